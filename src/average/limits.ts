@@ -12,6 +12,9 @@ export const BROADCAST_PEERS = 8
 /** Peers whose snapshots, at five rounds a second, fill a processor core: with more, `broadcast` leaves no time to learn. */
 export const MOST_BROADCAST_PEERS = 27
 
+/** Peers among which one that is gone is missed within half a minute by its beacons alone, as with every partner rule but `groups`. */
+export const MOST_PEERS_WITHOUT_GROUPS = 200
+
 /**
  * Rounds in which a group of the rule `groups` comes to its mean; it has 2 to this power of peers. Groups of 8 leave of the distance what pairs drawn
  * in every round would, and peers that know different others lose more partners in larger ones.

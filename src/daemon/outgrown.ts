@@ -1,8 +1,9 @@
 /** Tells a person that more peers take part in a run than its way of averaging is for, and how to found its successor. */
-import { MOST_BROADCAST_PEERS } from '../average/limits.ts'
+import { MOST_BROADCAST_PEERS, MOST_PEERS_WITHOUT_GROUPS } from '../average/limits.ts'
 import { flagsOfOptions } from '../envs/bridge/tasks/arguments.ts'
 import { quoted } from '../node/quoted.ts'
 import type { PeerEvent } from '../observe/events.ts'
+import { BEACON_PERIOD_PER_PEER_MS, SILENT_AFTER_PERIODS } from '../peer/members/limits.ts'
 import type { OwnModule } from '../ports/learner.ts'
 import type { RunManifest } from '../wire/manifest.ts'
 
@@ -23,20 +24,29 @@ export interface SizeOptions {
 /** Warns once; the returned function ends the watch. */
 export function watchSize(options: SizeOptions): () => void {
   const { manifest, alive, on, emit } = options
-  const { strategy, partner, stretch } = manifest.averaging
-  if (strategy !== 'broadcast' || partner !== 'all') return () => {}
   const release = on(({ event }) => {
+    if (event !== 'peer') return
     const peers = alive() + 1
-    if (event !== 'peer' || peers <= MOST_BROADCAST_PEERS) return
+    const cost = costOf(manifest.averaging, peers)
+    if (cost === null) return
     release()
-    const cost =
-      stretch === undefined
-        ? `each takes in the snapshots of all others, which is for ${MOST_BROADCAST_PEERS} at most`
-        : `rounds take ${(peers / stretch).toFixed(1)} times as long as with ${stretch}`
-    const message = `${peers} peers take part in this run, and with broadcast ${cost}. ${successor(options, 2 * peers)}`
+    const message = `${peers} peers take part in this run, and ${cost}. ${successor(options, 2 * peers)}`
     emit({ event: 'warning', code: 'outgrown', message })
   })
   return release
+}
+
+/** What so many peers cost; null: the run bears them. */
+function costOf({ strategy, partner, stretch }: RunManifest['averaging'], peers: number): string | null {
+  if (strategy === 'broadcast' && partner === 'all') {
+    if (peers <= MOST_BROADCAST_PEERS) return null
+    return stretch === undefined
+      ? `with broadcast each takes in the snapshots of all others, which is for ${MOST_BROADCAST_PEERS} at most`
+      : `with broadcast rounds take ${(peers / stretch).toFixed(1)} times as long as with ${stretch}`
+  }
+  if (strategy === 'none' || partner === 'groups' || peers <= MOST_PEERS_WITHOUT_GROUPS) return null
+  const seconds = Math.round((SILENT_AFTER_PERIODS * BEACON_PERIOD_PER_PEER_MS * peers) / 1_000)
+  return `its partners are for ${MOST_PEERS_WITHOUT_GROUPS} at most: a peer that is gone is counted on for ${seconds} s more`
 }
 
 /** Twice as many are expected, because a run that grew goes on growing. */

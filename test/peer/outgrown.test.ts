@@ -36,6 +36,9 @@ test('a run that grows past what broadcast is for says so once, with the command
   ])
   assert.match(told(all, [27], { program: {} })[0]!, /A run that your program founds with --expect 56 is for as many\.$/)
   assert.deepEqual(told({ strategy: 'pairwise', partner: 'groups' }, [400]), [])
+  assert.deepEqual(told({ strategy: 'pairwise', partner: 'random' }, [199, 200, 300]), [
+    `outgrown: 201 peers take part in this run, and its partners are for 200 at most: a peer that is gone is counted on for 30 s more. ${way.replace('56', '402')}`,
+  ])
 })
 
 test('the successor gets what the founder of the run typed with --set', () => {
