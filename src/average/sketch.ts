@@ -72,7 +72,10 @@ export function consensusDistance(sketches: readonly Float32Array[], dimension: 
 
 /** The middle of `values`, the mean of the two middle ones of an even number; NaN of none. */
 export function median(values: readonly number[]): number {
-  const sorted = [...values].sort((a, b) => a - b)
+  return middleOf([...values].sort((a, b) => a - b))
+}
+
+function middleOf(sorted: ArrayLike<number>): number {
   const middle = sorted.length >>> 1
   if (sorted.length === 0) return Number.NaN
   return sorted.length % 2 === 1 ? sorted[middle]! : (sorted[middle - 1]! + sorted[middle]!) / 2
@@ -80,7 +83,11 @@ export function median(values: readonly number[]): number {
 
 /** Coordinate-wise median of at least one sketch. */
 export function medianSketch(sketches: readonly Float32Array[]): Float64Array {
-  return Float64Array.from({ length: SKETCH_BUCKETS }, (_, bucket) => median(sketches.map((sketch) => sketch[bucket]!)))
+  const column = new Float32Array(sketches.length)
+  return new Float64Array(SKETCH_BUCKETS).map((_, bucket) => {
+    for (let i = 0; i < column.length; i++) column[i] = sketches[i]![bucket]!
+    return middleOf(column.sort())
+  })
 }
 
 interface Stand {

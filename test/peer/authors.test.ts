@@ -3,7 +3,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MAX_FRAME_AGE_MS } from '../../src/peer/averaging/strategies/limits.ts'
 import { Authors } from '../../src/peer/members/authors.ts'
-import { MAX_PENDING_FRAMES } from '../../src/peer/members/limits.ts'
+import { MAX_AUTHORS, MAX_PENDING_FRAMES, SAMPLED_PARTNERS } from '../../src/peer/members/limits.ts'
+import { seededRandom } from '../../src/util/random.ts'
+import type { Beacon } from '../../src/wire/beacon.ts'
 
 const frame = (receivedAtMs: number) => ({
   parameters: new Float32Array(1),
@@ -37,4 +39,32 @@ test('a frame of a minute is mixed, an older one is not', () => {
     ['young'],
   )
   assert.equal(authors.dropped, 1)
+})
+
+test('counts and the sorted view follow every change, also where authors are forgotten', () => {
+  const authors = new Authors()
+  const random = seededRandom('authors')
+  const first = authors.hear('first', 0)
+  authors.change(first, { state: 'alive' })
+  for (let i = 0; i < 3 * MAX_AUTHORS; i++) {
+    const author = authors.hear(`peer ${random.below(2 * MAX_AUTHORS)}`, i)
+    authors.change(author, { state: random.below(3) === 0 ? 'silent' : 'alive', beacon: { observing: random.below(5) === 0 } as Beacon })
+  }
+  assert.equal(authors.get('first'), undefined)
+  authors.change(first, { state: 'alive' })
+  const ids = authors.partners().map(({ id }) => id)
+  assert.deepEqual([authors.aliveCount, authors.partnerCount], [authors.alive().length, ids.length])
+  assert.deepEqual(authors.viewOf('peer 5x'), [...ids, 'peer 5x'].sort())
+  assert.equal(new Set(authors.sample()).size, SAMPLED_PARTNERS)
+})
+
+test('an author counts as mixed lately for half a minute', () => {
+  const authors = new Authors()
+  const [a, b] = [authors.hear('a', 0), authors.hear('b', 0)]
+  authors.mixed(a, 0)
+  authors.mixed(b, 1_000)
+  authors.mixed(a, 20_000)
+  assert.deepEqual(authors.mixedLately(31_000), [b, a])
+  assert.deepEqual(authors.mixedLately(31_001), [a])
+  assert.equal(a.mixes, 2)
 })

@@ -104,11 +104,10 @@ export class Mixing {
 export function tellMixed(
   { author, version, distance, bytes, receivedAtMs }: Omit<Mixed, 'normalisers' | 'moments'>,
   strategy: string,
-  { clock, emit }: Pick<PeerContext, 'clock' | 'emit'>,
+  { authors, clock, emit }: Pick<PeerContext, 'authors' | 'clock' | 'emit'>,
 ): void {
   const nowMs = clock.now()
-  author.mixes++
-  author.lastMixMs = nowMs
+  authors.mixed(author, nowMs)
   emit({
     event: 'mix',
     with: author.id,

@@ -8,7 +8,7 @@ import type { Moments, Normaliser } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Beacon } from '../../wire/beacon.ts'
 import type { ExchangeId } from '../../wire/exchange.ts'
-import { MAX_ADDRESSES_PER_AUTHOR, MAX_AUTHORS, MAX_PENDING_FRAMES } from './limits.ts'
+import { MAX_ADDRESSES_PER_AUTHOR, MAX_AUTHORS, MAX_PENDING_FRAMES, RECENT_MIX_MS, SAMPLED_PARTNERS } from './limits.ts'
 import { distrusted, newTrust, type Trust, trustAt } from './trust.ts'
 
 /** A frame that passed the gate, decoded, not yet mixed. */
@@ -58,6 +58,11 @@ export class Authors {
   dropped = 0
   /** Frames and beacons that came after a newer one of their author, or after its goodbye. */
   late = 0
+  /** Kept up with each change: in a swarm of many, going through all authors takes longer than a round of a small model. */
+  readonly #partnerIds: PeerId[] = []
+  #aliveCount = 0
+  /** Mixed within RECENT_MIX_MS of the last mix, in the order of their mixes. */
+  readonly #mixed = new Set<Author>()
   /** Counts changes of who is among the partners. */
   changes = 0
   readonly #onMuted: (author: Author) => void
@@ -99,18 +104,42 @@ export class Authors {
     author.heardAtMs = nowMs
     this.#byId.set(id, author)
     if (this.#byId.size > MAX_AUTHORS) {
-      const [oldest] = this.#byId.keys()
-      if (oldest !== undefined) this.#byId.delete(oldest)
-      this.changes++
+      const [oldest] = this.#byId.values()
+      this.change(oldest!, { state: 'silent' })
+      this.#byId.delete(oldest!.id)
     }
     return author
   }
 
   /** How an author stands, or what its last beacon said. */
   change(author: Author, news: Partial<Pick<Author, 'state' | 'beacon'>>): void {
-    const before = isPartner(author)
+    const [wasPartner, wasAlive] = [isPartner(author), author.state === 'alive']
     Object.assign(author, news)
-    if (isPartner(author) !== before) this.changes++
+    // It may have been forgotten while its frame was read.
+    if (this.#byId.get(author.id) !== author) return
+    this.#aliveCount += Number(author.state === 'alive') - Number(wasAlive)
+    if (isPartner(author) === wasPartner) return
+    this.changes++
+    const place = placeAmong(this.#partnerIds, author.id)
+    if (wasPartner) this.#partnerIds.splice(place, 1)
+    else this.#partnerIds.splice(place, 0, author.id)
+  }
+
+  /** Counts a mix with this author. */
+  mixed(author: Author, nowMs: number): void {
+    author.mixes++
+    author.lastMixMs = nowMs
+    this.#mixed.delete(author)
+    this.#mixed.add(author)
+    for (const oldest of this.#mixed) {
+      if (nowMs - oldest.lastMixMs! <= RECENT_MIX_MS) break
+      this.#mixed.delete(oldest)
+    }
+  }
+
+  /** Those that were mixed within RECENT_MIX_MS. */
+  mixedLately(nowMs: number): readonly Author[] {
+    return [...this.#mixed].filter(({ lastMixMs }) => nowMs - lastMixMs! <= RECENT_MIX_MS)
   }
 
   /** Keeps `frame` as the newest of its author; an older unmixed one is replaced. */
@@ -178,6 +207,26 @@ export class Authors {
     return this.#all().filter(isPartner)
   }
 
+  get aliveCount(): number {
+    return this.#aliveCount
+  }
+
+  get partnerCount(): number {
+    return this.#partnerIds.length
+  }
+
+  /** Ids of all partners and `self`, sorted. */
+  viewOf(self: PeerId): readonly PeerId[] {
+    return this.#partnerIds.toSpliced(placeAmong(this.#partnerIds, self), 0, self)
+  }
+
+  /** All partners, or of more than SAMPLED_PARTNERS as many, spread evenly over their ids. */
+  sample(): readonly Author[] {
+    const ids = this.#partnerIds
+    const length = Math.min(ids.length, SAMPLED_PARTNERS)
+    return Array.from({ length }, (_, i) => this.#byId.get(ids[Math.floor((i * ids.length) / length)]!)!)
+  }
+
   /** The newest beacon of each peer that is there. */
   beacons(): ReadonlyMap<PeerId, Beacon> {
     return new Map(this.alive().flatMap(({ id, beacon }) => (beacon === null ? [] : [[id, beacon]])))
@@ -204,6 +253,17 @@ export class Authors {
 
 function isPartner({ state, beacon }: Author): boolean {
   return state === 'alive' && beacon?.observing !== true
+}
+
+/** How many of `sorted` come before `id`. */
+function placeAmong(sorted: readonly PeerId[], id: PeerId): number {
+  let [low, high] = [0, sorted.length]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (sorted[middle]! < id) low = middle + 1
+    else high = middle
+  }
+  return low
 }
 
 interface Order {

@@ -21,7 +21,6 @@ import {
   MAX_AUTHORS,
   MAX_EPOCH,
   OWN_BEACON_BURST,
-  RECENT_MIX_MS,
   SILENT_AFTER_PERIODS,
   SKETCH_PERIOD_MS,
   TOTAL_BEACON_RATE,
@@ -61,17 +60,29 @@ export class Beacons {
 
   /** Until the peer stops; a beacon that fails costs no other. */
   async run(): Promise<void> {
-    const { clock, random, signal, onFailure } = this.#options
+    const { signal, onFailure } = this.#options
     while (!signal.aborted) {
       await this.#publish().catch(onFailure)
       this.#markSilent()
-      const pauseMs = this.periodMs * (0.9 + 0.2 * random.uniform())
       this.#nap = new AbortController()
       const unlink = follow(signal, this.#nap)
-      await clock.sleep(pauseMs, this.#nap.signal).catch(() => undefined)
+      await this.#pause(this.#nap.signal).catch(() => undefined)
       unlink()
     }
     this.#greeting?.()
+  }
+
+  /**
+   * Waits for a period, and longer where more peers were heard of meanwhile: a newcomer knows few, and would otherwise send as often as in a small swarm.
+   * [RFC 3550, section 6.3.6]
+   */
+  async #pause(signal: AbortSignal): Promise<void> {
+    const { clock, random } = this.#options
+    const jitter = 0.9 + 0.2 * random.uniform()
+    for (let waitedMs = 0, dueMs = jitter * this.periodMs; waitedMs < dueMs; dueMs = jitter * this.periodMs) {
+      await clock.sleep(dueMs - waitedMs, signal)
+      waitedMs = dueMs
+    }
   }
 
   /** A new connection: the next beacon goes out soon, but not sooner than others accept it. */
@@ -145,11 +156,7 @@ export class Beacons {
   consensusDistance(): number | null {
     const { authors, clock } = this.#options
     if (this.#sketch === null) return null
-    const nowMs = clock.now()
-    const others = authors
-      .values()
-      .filter((author) => author.lastMixMs !== null && nowMs - author.lastMixMs <= RECENT_MIX_MS && author.beacon !== null)
-    const sketches = others.map((author) => author.beacon!.sketch)
+    const sketches = authors.mixedLately(clock.now()).flatMap(({ beacon }) => (beacon === null ? [] : [beacon.sketch]))
     // An observer holds a copy of another's replica.
     if (!this.#options.observing) sketches.push(this.#sketch)
     return sketches.length < 2 ? null : consensusDistance(sketches, this.#options.sketcher.dimension)
@@ -158,7 +165,7 @@ export class Beacons {
   /** Time between two beacons, before jitter. */
   get periodMs(): number {
     const { authors, periodPerPeerMs } = this.#options
-    return Math.max(BEACON_PERIOD_MS, periodPerPeerMs * (authors.alive().length + 1))
+    return Math.max(BEACON_PERIOD_MS, periodPerPeerMs * (authors.aliveCount + 1))
   }
 
   async #publish(): Promise<void> {

@@ -3,6 +3,9 @@
 /** Authors remembered; the least recently heard is forgotten first. 4096 states of about 2 KiB are 8 MiB. */
 export const MAX_AUTHORS = 4096
 
+/** Partners that stand for all where a median is taken in every round: that of 32 lies between the swarm's quartiles in 99 of 100 draws. */
+export const SAMPLED_PARTNERS = 32
+
 /** Frames accepted and not yet mixed; 64 of at most 1 MiB each bound the memory that strangers can make us hold. */
 export const MAX_PENDING_FRAMES = 64
 
