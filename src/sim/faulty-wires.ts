@@ -43,14 +43,15 @@ export class FaultyWires implements Wires {
   /** What the wires did, so that a test can see that a fault happened. */
   readonly counts = { lost: 0, duplicated: 0, reordered: 0, reset: 0, stalled: 0 }
   readonly #options: FaultyWiresOptions
-  /** When the last message over each way arrives. */
-  readonly #arrivals = new Map<number, number>()
+  /** When the last message over each way arrives [from, to]. */
+  readonly #arrivals: Float64Array
   /** When each peer has sent what it was given. */
   readonly #busyUntil: Float64Array
 
   constructor(options: FaultyWiresOptions) {
     const { nodes, bytesPerMs, loss } = options
     this.#options = options
+    this.#arrivals = new Float64Array(nodes * nodes)
     this.#busyUntil = new Float64Array(nodes)
     this.peers = Array.from({ length: nodes }, () => ({
       latencyMs: null,
@@ -107,8 +108,8 @@ export class FaultyWires implements Wires {
       this.#busyUntil[from] = sentMs
     }
     const way = from * this.peers.length + to
-    const arrivalMs = Math.max(sentMs + this.#latency(from, to), this.#arrivals.get(way) ?? 0)
-    this.#arrivals.set(way, arrivalMs)
+    const arrivalMs = Math.max(sentMs + this.#latency(from, to), this.#arrivals[way]!)
+    this.#arrivals[way] = arrivalMs
     return arrivalMs - nowMs
   }
 

@@ -23,7 +23,6 @@ import { type Fault, GrapevineError } from '../util/errors.ts'
 import { FLOOD_NEIGHBOURS, FORWARD_HOLD_MS, KEEP_ALIVE_MS, KEPT_CONNECTIONS, MESH_DEGREE } from './limits.ts'
 import { Pending } from './pending.ts'
 import { Rejections } from './rejections.ts'
-import { Seen } from './seen.ts'
 import type { StreamFate, Wires } from './wires.ts'
 
 /** Does what reached a peer: at once, or when a peer that is held up goes on. */
@@ -39,11 +38,12 @@ export interface Hub {
   at(slot: number): MemoryPeer | undefined
 }
 
-/** For how long a message counts as seen, in milliseconds (at least this, at most twice). Gossipsub: 2 minutes. */
+/** For how long a message counts as seen, in milliseconds. Gossipsub: 2 minutes. */
 const SEEN_MS = 120_000
 
 interface Message {
-  readonly key: string
+  /** When each peer first saw it. The message keeps that, so nothing is left when its last copy has arrived. */
+  readonly seenAtMs: Map<MemoryPeer, number>
   readonly author: PeerId
   readonly topic: string
   readonly bytes: Uint8Array
@@ -71,9 +71,9 @@ export class MemoryPeer implements Network {
   readonly #handlers = new Map<string, ServeOptions & { readonly maxRequestBytes: number; readonly handler: RequestHandler }>()
   readonly #listeners = new Set<(change: PeerChange) => void>()
   readonly #pending: Pending
-  readonly #seen = new Seen(SEEN_MS)
   #state: 'new' | 'running' | 'stopped' = 'new'
-  #published = 0
+  /** Sent: copies of gossip, requests and answers. */
+  messagesOut = 0
   #turn = 0
   #bytesIn = 0
   #bytesOut = 0
@@ -125,9 +125,9 @@ export class MemoryPeer implements Network {
         'local',
       )
     this.#mustRun()
-    const message = { key: `${this.id} ${this.#published++}`, author: this.id, topic, bytes: bytes.slice() }
-    this.#seen.first(message.key, this.#hub.clock.now())
-    const subscribers = this.#subscribers(message)
+    const message: Message = { seenAtMs: new Map(), author: this.id, topic, bytes: bytes.slice() }
+    this.#isFirst(message, this.#hub.clock.now())
+    const subscribers = this.neighbours().filter((peer) => this.#mayGet(peer, message))
     for (const peer of subscribers) this.#hand(message, peer)
     return subscribers.length
   }
@@ -154,7 +154,7 @@ export class MemoryPeer implements Network {
     link.usedAtMs = this.#hub.clock.now()
     const operation = this.#pending.begin<Uint8Array>({ timeoutMs: options.timeoutMs, signal: options.signal, peer })
     const broken = () => operation.fail(failure('reset', `Peer ${peer} broke off a request on ${protocol}.`))
-    this.#bytesOut += body.length
+    this.#count(body)
     const sent = body.slice()
     const back = (bytes: number, act: () => void) => link.peer.#send(this, bytes, act, broken)
     const receive = (answer: Uint8Array) => {
@@ -252,7 +252,7 @@ export class MemoryPeer implements Network {
     this.#bytesIn += body.length
     const answer = joined(await served.handler(from, body))
     if (this.#state !== 'running' || !this.#links.has(from)) throw new Error('gone')
-    this.#bytesOut += answer.length
+    this.#count(answer)
     return answer
   }
 
@@ -263,23 +263,30 @@ export class MemoryPeer implements Network {
     else if (fate === 'reset') this.#hub.clock.after(0, () => this.#admit(broken))
   }
 
-  /** Connected peers that may not know the message. */
-  #subscribers({ author, topic }: Message): readonly MemoryPeer[] {
-    const subscribers: MemoryPeer[] = []
-    for (const { peer } of this.#links.values())
-      if (peer.id !== author && peer.#topics.has(topic) && !this.#isRelayed(peer)) subscribers.push(peer)
-    return subscribers
+  #count(sent: Uint8Array): void {
+    this.#bytesOut += sent.length
+    this.messagesOut++
+  }
+
+  #mayGet(neighbour: MemoryPeer, { author, topic }: Message): boolean {
+    return neighbour.id !== author && neighbour.#topics.has(topic) && !this.#isRelayed(neighbour)
+  }
+
+  #isFirst({ seenAtMs }: Message, nowMs: number): boolean {
+    if (nowMs - (seenAtMs.get(this) ?? Number.NEGATIVE_INFINITY) < SEEN_MS) return false
+    seenAtMs.set(this, nowMs)
+    return true
   }
 
   /** Passes on what came from a neighbour. */
   #forward(message: Message, from: PeerId): void {
     if (this.#links.size <= FLOOD_NEIGHBOURS) {
-      for (const peer of this.#subscribers(message)) if (peer.id !== from) this.#hand(message, peer)
+      for (const peer of this.neighbours()) if (peer.id !== from && this.#mayGet(peer, message)) this.#hand(message, peer)
       return
     }
     this.#hub.clock.after(FORWARD_HOLD_MS, () => {
       if (this.#state !== 'running') return
-      const without = this.#subscribers(message).filter((peer) => !peer.#seen.has(message.key))
+      const without = this.neighbours().filter((peer) => !message.seenAtMs.has(peer) && this.#mayGet(peer, message))
       // Others each time, so that nobody is always left out.
       const first = this.#turn++
       for (let i = 0; i < Math.min(MESH_DEGREE, without.length); i++) this.#hand(message, without[(first + i) % without.length]!)
@@ -287,7 +294,7 @@ export class MemoryPeer implements Network {
   }
 
   #hand(message: Message, peer: MemoryPeer): void {
-    this.#bytesOut += message.bytes.length
+    this.#count(message.bytes)
     for (const [copy, afterMs] of this.#hub.wires.gossip(this.slot, peer.slot, message.bytes.length).entries())
       this.#hub.clock.after(afterMs, () => peer.#admit(() => peer.#receive(message, this.id, copy > 0)))
   }
@@ -299,7 +306,7 @@ export class MemoryPeer implements Network {
     const topic = this.#topics.get(message.topic)
     if (this.#state !== 'running' || link === undefined || link.rejections.tooMany(nowMs)) return
     this.#bytesIn += message.bytes.length
-    if (topic === undefined || (!this.#seen.first(message.key, nowMs) && !again)) return
+    if (topic === undefined || (!this.#isFirst(message, nowMs) && !again)) return
     const verdict = message.bytes.length > topic.maxBytes ? 'reject' : judge(topic.validator, message)
     if (verdict === 'reject') link.rejections.add(nowMs)
     if (verdict === 'accept') this.#forward(message, from)

@@ -18,7 +18,7 @@ import { seededRandom } from '../util/random.ts'
 import { peerIdText } from '../wire/peer-id.ts'
 import type { Attack, Knowledge } from './hostile/attack.ts'
 import { hostileLearner, hostileNetwork } from './hostile/kinds.ts'
-import { REJOIN_MS } from './limits.ts'
+import { FIRST_CONNECTIONS, REJOIN_ADDRESSES, REJOIN_MS } from './limits.ts'
 import { NodeClock } from './node-clock.ts'
 import { MemoryStorage } from './storage.ts'
 import { inlineWorkers } from './workers.ts'
@@ -32,7 +32,7 @@ export interface NodeContext {
   readonly makeCore: (settings: LearnerSettings) => Promise<PacedCore>
   readonly network: (node: SimulatedNode) => Network
   readonly peerOptions: Partial<Pick<PeerOptions, 'pace' | 'view'>>
-  /** Addresses that a node which comes back tries. */
+  /** Addresses of all that are up, for a node which comes back. */
   readonly addresses: () => readonly string[]
   readonly emit: (node: number, event: PeerEvent) => void
   /** How this node attacks; null: it is honest. */
@@ -141,12 +141,21 @@ export class SimulatedNode {
     const network = hostility === null ? joined : hostileNetwork(joined, hostility.attack, hostility.knowledge)
     await network.start(NEVER)
     const slowness = () => this.slowness
+    const stepPace = new StepPace(own.maxStepsPerSecond)
+    let [made, counted] = [0, 0]
     const pace: Pace = {
       get updateMs() {
         return updateMs * slowness()
       },
       sliceUpdates: 1,
-      steps: new StepPace(own.maxStepsPerSecond),
+      steps: {
+        // Each step of a slow machine counts as several.
+        waitMs(nowMs, steps) {
+          counted += (steps - made) * slowness()
+          made = steps
+          return stepPace.waitMs(nowMs, counted)
+        },
+      },
     }
     const workers = inlineWorkers(clock, pace, async (settings) => {
       this.#nextCore = await makeCore(settings)
@@ -220,7 +229,11 @@ export class SimulatedNode {
     const ports = await this.open()
     const turn = this.#turns
     while (turn === this.#turns) {
-      const known = addresses()
+      const all = addresses()
+      const known =
+        all.length <= REJOIN_ADDRESSES
+          ? all
+          : Array.from({ length: FIRST_CONNECTIONS }, () => all[Math.floor(ports.random.uniform() * all.length)]!)
       try {
         const warn = (code: string, message: string) => emit(this.index, { event: 'warning', code, message })
         const { run, from, version, digest } = await joinRun(known, settings, ports, NEVER, warn)

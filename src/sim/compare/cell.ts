@@ -49,6 +49,8 @@ export interface CellResult {
   /** [environment steps of each peer, mean return] of every evaluation, whole numbers of steps and hundredths. */
   readonly curve: readonly (readonly [number, number])[]
   readonly rounds: number
+  /** Virtual seconds in which `steps` were made; files of older results lack them. */
+  readonly seconds?: number
 }
 
 /** Seeds of evaluations: far from those of training. */
@@ -114,13 +116,14 @@ export async function runCell(cell: Cell, environment: string): Promise<CellResu
     const replica = { parameters: node.replica(new Float32Array(core.description.parameterCount)), normalisers: core.normalisers().all }
     if (returns.add(own, meanReturn(replica, index))) sustained ??= own
   }
-  let [updatesToGo, made] = [1, 0]
+  let [updatesToGo, made, begunAtMs, seconds] = [1, 0, 0, 0]
   const [stepsMade, updatesMade] = [new Made(nodes), new Made(nodes)]
   const look = (peers: readonly SimulatedNode[]) => {
     if (over.signal.aborted) return
     const progress = peers.map(({ core }) => core!.progress(false, null))
     const own = stepsMade.mean(progress.map(({ steps }) => steps))
     made = own
+    seconds = (peers[0]!.clock.now() - begunAtMs) / 1_000
     const updates = updatesMade.mean(progress.map(({ updates }) => updates))
     const index = returns.evaluations.length
     if (own >= (index + 1) * evalEvery) evaluate(own, peers[index % nodes]!, index)
@@ -132,6 +135,9 @@ export async function runCell(cell: Cell, environment: string): Promise<CellResu
   }
   const { summary } = await runSimulation(planned.settings, {
     signal: over.signal,
+    onSwarm: ([founder]) => {
+      begunAtMs = founder!.clock.now()
+    },
     between: { updates: () => updatesToGo, look },
   })
   const last = returns.evaluations.slice(-8).map(([, value]) => value)
@@ -143,6 +149,7 @@ export async function runCell(cell: Cell, environment: string): Promise<CellResu
     finalReturn: last.reduce((sum, value) => sum + value, 0) / last.length,
     curve: returns.evaluations.map(([own, value]) => [Math.round(own), Math.round(100 * value) / 100]),
     rounds: summary.rounds,
+    seconds,
   }
 }
 
