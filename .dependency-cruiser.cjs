@@ -26,6 +26,7 @@ const rooms = {
     members: ['run'],
     averaging: ['members', 'run'],
     joining: ['averaging', 'members', 'run'],
+    sharing: ['joining', 'averaging', 'members', 'run'],
   },
   learn: {
     beside: ['limits', 'state', 'hyperparameters'],

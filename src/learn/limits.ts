@@ -43,8 +43,8 @@ export const ABSURD_THRESHOLD_RATIO = 100
 /** Bad updates in a row after which the learner gives up: one may be an unlucky batch, ten are a replica beyond repair. */
 export const MAX_BAD_UPDATES = 10
 
-/** Milliseconds after which a time counts half in what is said of a learner's collecting: some rollouts of a slow task. */
-export const COLLECTING_MEMORY_MS = 60_000
+/** Milliseconds after which a time counts half in what is said of a learner's collecting: half a minute after a peer came, it is right again. */
+export const COLLECTING_MEMORY_MS = 10_000
 
 /** Milliseconds between two progress reports, so that a fast learner does not flood its listeners. */
 export const PROGRESS_INTERVAL_MS = 100

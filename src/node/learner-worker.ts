@@ -13,6 +13,7 @@ import { CollectingTime } from '../learn/collecting-time.ts'
 import { createLearner, type LearnerCore } from '../learn/learner.ts'
 import { PROGRESS_INTERVAL_MS } from '../learn/limits.ts'
 import { rankKernels } from '../learn/networks/engines/wasm/builds.ts'
+import { isCollectedTogether } from '../learn/sharing/sharing.ts'
 import { StepPace } from '../learn/step-pace.ts'
 import type { LearnerState, Progress } from '../ports/learner.ts'
 import { actorThreads } from './actor-threads.ts'
@@ -77,7 +78,7 @@ class LearnerThread {
     this.#watch = watch
     watch.onProgress = (steps) => this.#report(steps)
     const { experience } = core.description
-    this.#together = experience?.kind === 'rollout' && experience.parts !== undefined
+    this.#together = experience !== undefined && isCollectedTogether(experience)
     const pacer = { holding: () => this.#holding, run: () => this.#run(), hold: () => this.#hold() }
     this.#answers = answersOf(core, pacer, sharedVector)
   }
@@ -97,14 +98,24 @@ class LearnerThread {
       else if (this.#holding) this.#rest()
       else if (!this.#early()) {
         this.#agents?.tell()
-        const [startedAtMs, updates] = [performance.now(), core.updates]
-        core.update()
-        this.#times.add(performance.now() - startedAtMs, core.updates > updates)
+        if (this.#together) this.#timedUpdate()
+        else core.update()
         this.#changed = true
         if (core.exhausted) this.#hold()
         else await this.#afterUpdate()
       }
     }
+  }
+
+  /** A call that made no update collected; of one that did, what its environments took. */
+  #timedUpdate(): void {
+    const [startedAtMs, updates, steppedMs] = [performance.now(), this.#core.updates, this.#watch.steppingMs]
+    this.#core.update()
+    const ms = performance.now() - startedAtMs
+    const learned = this.#core.updates > updates
+    const collectingMs = learned ? this.#watch.steppingMs - steppedMs : ms
+    this.#times.collected(collectingMs)
+    if (learned) this.#times.learned(ms - collectingMs)
   }
 
   #rest(): void {
@@ -115,9 +126,13 @@ class LearnerThread {
 
   /** Whether the next update would come too soon; if so, it has waited until then, or until somebody asks for something. */
   #early(): boolean {
-    const waitMs = this.#pace.waitMs(performance.now(), this.#core.steps)
-    if (waitMs > 0) Atomics.wait(mailbox, MESSAGES, this.#handled, waitMs)
-    return waitMs > 0
+    const nowMs = performance.now()
+    const waitMs = this.#pace.waitMs(nowMs, this.#core.steps)
+    if (waitMs === 0) return false
+    Atomics.wait(mailbox, MESSAGES, this.#handled, waitMs)
+    // Steps that are held back are slow steps.
+    this.#times.collected(performance.now() - nowMs)
+    return true
   }
 
   async #afterUpdate(): Promise<void> {
@@ -219,7 +234,7 @@ class LearnerThread {
   #progress(within: number | null = null): Progress {
     const progress = this.#core.progress(this.#holding, threadCpuMs(), within)
     const { share } = this.#times
-    return share === null || !this.#together ? progress : { ...progress, collecting: share }
+    return share === null ? progress : { ...progress, collecting: share }
   }
 }
 

@@ -9,6 +9,8 @@ import { ROLLOUT_PROGRESS_MS } from './limits.ts'
 export class RolloutWatch implements StepWatch {
   /** Called every ROLLOUT_PROGRESS_MS at most, with the steps made since `begun`. */
   onProgress: (steps: number) => void = () => undefined
+  /** Milliseconds in which environments were at work, in all. */
+  steppingMs = 0
   readonly #mailbox: Int32Array | null
   readonly #now: () => number
   #steps = 0
@@ -16,6 +18,7 @@ export class RolloutWatch implements StepWatch {
   #before = 0
   /** Whether the last step of all environments took so long that each of them is worth telling. */
   #slow = false
+  #beganAtMs = 0
   #endedAtMs = 0
   #toldAtMs = 0
 
@@ -34,6 +37,7 @@ export class RolloutWatch implements StepWatch {
   }
 
   begin(): void {
+    this.#beganAtMs = this.#now()
     this.#move(1)
   }
 
@@ -49,6 +53,7 @@ export class RolloutWatch implements StepWatch {
     this.#before += steps
     this.#steps = this.#before
     const nowMs = this.#now()
+    this.steppingMs += nowMs - this.#beganAtMs
     this.#slow = nowMs - this.#endedAtMs > ROLLOUT_PROGRESS_MS
     this.#endedAtMs = nowMs
     this.#tell(nowMs)

@@ -1,7 +1,7 @@
 /** What another machine would bring to peers that collect rollouts together. */
 
 /** Below it nobody would notice the other machine. */
-const LEAST_GAIN = 1.1
+export const LEAST_GAIN = 1.1
 
 const ORDINALS = ['a second', 'a third', 'a fourth', 'a fifth', 'a sixth', 'a seventh', 'an eighth']
 

@@ -17,7 +17,6 @@ import { TOLD_REFUSALS } from './averaging/gate/limits.ts'
 import type { Mass } from './averaging/strategies/push-sum-mass.ts'
 import type { RoundOptions } from './averaging/strategies/strategy.ts'
 import { type EvaluationListener, Evaluations } from './evaluations.ts'
-import { ExperienceLane } from './experience.ts'
 import type { Adopted } from './joining/adopt.ts'
 import { Donor } from './joining/donor.ts'
 import { compareLater } from './joining/donor-check.ts'
@@ -28,6 +27,7 @@ import { Membership, muted } from './members/membership.ts'
 import { Observer } from './observer.ts'
 import type { PeerPorts, Run } from './run/run.ts'
 import { Snapshots } from './run/snapshots.ts'
+import { ExperienceLane } from './sharing/experience.ts'
 import { Stats } from './stats.ts'
 import { Training } from './training.ts'
 
@@ -119,6 +119,7 @@ export class Peer {
       keepDeltas: options.keepDeltas === true,
       driven: options.pace === 'driven',
       view: options.view,
+      collectsAlone: () => this.collectsAlone !== null,
       onHeard: (author) => this.#membership.met(author),
       onUnreached: (id) => this.#membership.unreached(id),
     })
@@ -224,6 +225,11 @@ export class Peer {
     return this.#experience?.period ?? null
   }
 
+  /** Why this peer collects for itself at present, in a run whose peers may collect together; else null. */
+  get collectsAlone(): string | null {
+    return this.#experience?.against ?? null
+  }
+
   /** Experience for others, as of now. */
   async offerExperience(): Promise<void> {
     await this.#experience?.offer()
@@ -250,7 +256,7 @@ export class Peer {
 
   /** Others that learn and average. */
   get alive(): number {
-    return this.authors.partners().length
+    return this.authors.partnerCount
   }
 
   get observing(): boolean {

@@ -46,7 +46,7 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
     stepsPerSecond: peer.stepsPerSecond,
     returnMean: progress.returnMean,
     episodes: progress.episodes,
-    ...forecastOf(progress, peers),
+    ...forecastOf(progress, peers, peer.collectsAlone),
     paused: peer.paused,
     observing: peer.observing,
     consensusDistance: peer.consensusDistance(),
@@ -57,7 +57,12 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
   }
 }
 
-function forecastOf({ collecting }: Progress, peers: PeerStatus['peers']): Pick<PeerStatus, 'collecting' | 'forecast'> {
+function forecastOf(
+  { collecting }: Progress,
+  peers: PeerStatus['peers'],
+  against: string | null,
+): Pick<PeerStatus, 'collecting' | 'forecast'> {
+  if (against !== null) return { forecast: `another machine would only be averaged with: ${against}` }
   return collecting === undefined ? {} : { collecting, forecast: forecastText(collecting, 1 + partnerCount({ peers })) }
 }
 

@@ -55,7 +55,9 @@ export interface Founding extends Task, AveragingChoice {
   /** Share of what a learner learns from that may be others' experience; 1: peers collect rollouts together; absent: none is shared. */
   readonly experienceShare?: number
   /** What changes where its peers collect rollouts together, which is decided when it is founded; absent: it is decided. */
-  readonly undecided?: Pick<AveragingChoice, 'period' | 'rate'>
+  readonly undecided?: Pick<AveragingChoice, 'shrink'>
+  /** They do, each peer for as long as it pays. */
+  readonly sharesWhilePaying?: true
   /** What was decided then, and why. */
   readonly sharing?: string
 }
@@ -73,6 +75,8 @@ const MAX_RATE_PEERS = 1_000
 const MAX_RATE_CAP = 64
 /** Smaller ones than that leave nothing of a rollout. */
 const MAX_SHRINK = 64
+/** How many times shorter the rollouts of a program get at most: as those of our own PPO. */
+const PROGRAM_SHRINK = 8
 
 /** What helped a little in measurements at a period of 20 updates; 0.9 often broke them. */
 const DEFAULT_OUTER_MOMENTUM = 0.5
@@ -150,16 +154,10 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
       horizonSteps: horizonSteps ?? until ?? base?.horizonSteps ?? 1,
       ...(Object.keys(assigned).length === 0 ? {} : { typed: assigned }),
       ...(share === undefined ? {} : { experienceShare: share }),
-      ...(asked === 'auto' ? { undecided: together(given, assigned, averaging) } : {}),
+      ...(asked === 'auto'
+        ? { undecided: 'shrink' in assigned ? {} : shrinkOf(algorithm, assigned, base?.swarm?.shrink ?? 1, faults) }
+        : {}),
     },
-  }
-}
-
-/** Peers that collect rollouts together average more seldom, and make the updates of one. */
-function together(given: GivenSettings, assigned: Assigned, { period, rate }: AveragingChoice): NonNullable<Founding['undecided']> {
-  return {
-    period: typeof given.period === 'number' ? period : period * SHARING_PERIOD_TIMES,
-    rate: RATE_ASSIGNMENTS.some((name) => name in assigned) ? rate : null,
   }
 }
 
@@ -173,7 +171,7 @@ export function foundProgram(
 ): { readonly program: ProgramFounding } {
   for (const name of ['env', 'algo', 'preset', 'moments', 'share-experience', 'init-from'] as const)
     if (name in given) faults.add('usage', `--${name} is for learners of Grapevine's own, and your program learns this run; leave it out.`)
-  for (const name of Object.keys(assigned).filter((name) => ![...AVERAGING_ASSIGNMENTS, ...OWN_ASSIGNMENTS].includes(name)))
+  for (const name of Object.keys(assigned).filter((name) => !['shrink', ...AVERAGING_ASSIGNMENTS, ...OWN_ASSIGNMENTS].includes(name)))
     faults.add('usage', `"${name}" (--set) is for learners of Grapevine's own; set it in your program.`)
   const defaults = {
     strategy: 'auto',
@@ -182,7 +180,8 @@ export function foundProgram(
     rate: { rule: 'sqrt', from: 1, cap: DEFAULT_RATE_CAP },
     name: program.task,
   } as const
-  return { program: { ...averagingChoice(given, assigned, randomSeed, faults, defaults), program } }
+  const shrink = wholeAssignment('shrink', assigned, 1, MAX_SHRINK, faults) ?? PROGRAM_SHRINK
+  return { program: { ...averagingChoice(given, assigned, randomSeed, faults, defaults), ...(shrink > 1 ? { shrink } : {}), program } }
 }
 
 /** What the run has where nothing else is given. `target`: of --period auto. */
@@ -232,7 +231,6 @@ function rateRule(assigned: Assigned, preset: RateRule | null, faults: Faults): 
   return { rule, from: from ?? preset?.from ?? 1, cap: cap ?? preset?.cap ?? DEFAULT_RATE_CAP }
 }
 
-/** Peers that collect together learn from whole rollouts, whatever their number. */
 function shrinkOf(algorithm: AlgorithmId, assigned: Assigned, preset: number, faults: Faults): Pick<AveragingChoice, 'shrink'> {
   const shrink = wholeAssignment('shrink', assigned, 1, MAX_SHRINK, faults) ?? preset
   if (shrink > 1 && algorithm !== 'ppo') faults.add('usage', `shrink (--set) is for ppo; ${algorithm} learns from short rollouts anyway`)

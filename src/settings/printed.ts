@@ -27,7 +27,7 @@ function foundingOf(manifest: Map, settings: Map) {
     ...{ env: mapOf(module).file ?? mapOf(environment).id, algo, name, seed, strategy, codec, robust, moments, ...served, expect: stretch },
     period: periodTarget === undefined ? period : 'auto',
     outer: outer === undefined ? undefined : 'nesterov',
-    'share-experience': mapOf(experience).share,
+    'share-experience': mapOf(experience).auto === true ? 'auto' : mapOf(experience).share,
     set: {
       ...mapOf(hyperparameters),
       ...{ horizonSteps, wrappers, consensusTarget: periodTarget, outerLearningRate: learningRate, outerMomentum: momentum },

@@ -52,7 +52,13 @@ export interface Manifest extends Agreed {
   readonly algorithm: { readonly id: string; readonly hyperparameters: Readonly<Record<string, HyperValue>>; readonly horizonSteps: number }
   readonly network: NetworkSpec
   /** Share of what a learner learns from that may be others' experience; 1: peers collect rollouts together; when absent: none is shared. */
-  readonly experience?: { readonly share: number } | undefined
+  readonly experience?:
+    | {
+        readonly share: number
+        /** Each peer collects together with others only while that pays; `averaging` holds for the time in which it does not. */
+        readonly auto?: true | undefined
+      }
+    | undefined
   /** SHA-256 (hex) of the initial parameters in canonical order, little-endian float32. */
   readonly initialDigest: string
 }
@@ -72,6 +78,11 @@ export function taskOf(manifest: RunManifest): string {
 /** What learns it, for people. */
 export function algorithmOf(manifest: RunManifest): string {
   return 'program' in manifest ? 'a program' : manifest.algorithm.id
+}
+
+/** How its peers share experience; undefined: they do not. */
+export function experienceOf(manifest: RunManifest): Manifest['experience'] {
+  return 'program' in manifest ? undefined : manifest.experience
 }
 
 /** For what needs an environment or a policy that Grapevine can run. Throws `program_learns` where there is none. */
@@ -163,7 +174,7 @@ const ownSchema: z.ZodMiniType<Manifest> = z.strictObject({
   wrappers: z.array(z.strictObject(configured)),
   algorithm: z.strictObject({ id, hyperparameters: z.record(key, hyperValue), horizonSteps: count }),
   network: networkSchema,
-  experience: z.exactOptional(z.strictObject({ share: z.number().check(z.positive(), z.lte(1)) })),
+  experience: z.exactOptional(z.strictObject({ share: z.number().check(z.positive(), z.lte(1)), auto: z.exactOptional(z.literal(true)) })),
   initialDigest: hex(32),
 })
 

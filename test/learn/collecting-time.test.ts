@@ -3,13 +3,15 @@ import { test } from 'node:test'
 import { CollectingTime } from '../../src/learn/collecting-time.ts'
 import { COLLECTING_MEMORY_MS } from '../../src/learn/limits.ts'
 
-test('the share of collecting is that of the last minutes, and is not known before the first updates', () => {
+test('the share of collecting is that of whole rollouts, of which older ones count less', () => {
   const times = new CollectingTime()
-  times.add(300, false)
+  times.collected(0.75 * COLLECTING_MEMORY_MS)
   assert.equal(times.share, null)
-  times.add(100, true)
-  assert.ok(Math.abs(times.share! - 0.75) < 0.001)
-  // As long again as half of it is forgotten after.
-  times.add(COLLECTING_MEMORY_MS, true)
-  assert.ok(times.share! < 0.003)
+  times.learned(0.25 * COLLECTING_MEMORY_MS)
+  assert.equal(times.share, 0.75)
+  times.collected(0.15 * COLLECTING_MEMORY_MS)
+  assert.equal(times.share, 0.75)
+  times.learned(0.85 * COLLECTING_MEMORY_MS)
+  // (0.75 / 2 + 0.15) / 1.5
+  assert.ok(Math.abs(times.share! - 0.35) < 1e-9)
 })

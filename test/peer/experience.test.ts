@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { registerEnv } from '../../src/envs/registry.ts'
-import { EXPERIENCE_REQUEST_RATE } from '../../src/peer/limits.ts'
+import { EXPERIENCE_REQUEST_RATE } from '../../src/peer/sharing/limits.ts'
 import type { SharedTransitions } from '../../src/ports/learner.ts'
 import { resolveSimulation } from '../../src/sim/options.ts'
 import { type NodeEvent, runSimulation } from '../../src/sim/simulate.ts'

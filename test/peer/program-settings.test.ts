@@ -39,6 +39,7 @@ test('the manifest of a program has what it says of itself, and nothing of learn
     averaging: {
       ...{ strategy: 'broadcast', partner: 'all', period: 5, codec: 'f32', robust: 'none' },
       rate: { rule: 'sqrt', from: 1, cap: 2 },
+      shrink: 8,
     },
     seed: 3,
   })

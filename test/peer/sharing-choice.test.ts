@@ -16,13 +16,10 @@ async function chosen(times: TaskTimes, flags: Readonly<Record<string, unknown>>
   return run.found
 }
 
-test('a slow task is collected together, as with all', async () => {
-  const found = await chosen(SLOW)
-  const all = await chosen(SLOW, { 'share-experience': 'all' })
-  const { sharing, ...rest } = found
-  assert.equal(sharing, 'peers collect together; a second machine: about 1.8 times sooner')
-  assert.deepEqual(rest, all)
-  assert.equal(all.experienceShare, 1)
+test('a slow task is collected together while that pays, and averaged as without the flag otherwise', async () => {
+  const without = await chosen(SLOW, { 'share-experience': undefined })
+  const sharing = 'peers collect together; a second machine: about 1.8 times sooner'
+  assert.deepEqual(await chosen(SLOW), { ...without, sharing, experienceShare: 1, sharesWhilePaying: true })
 })
 
 test('what speaks against it is told, and the run is as without the flag', async () => {

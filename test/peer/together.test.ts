@@ -1,7 +1,11 @@
 /** Peers that collect rollouts together, each at its own pace, on virtual time. */
 import assert from 'node:assert/strict'
 import { suite, test } from 'node:test'
+import { FaultyWires } from '../../src/sim/faulty-wires.ts'
 import { resolveSimulation } from '../../src/sim/options.ts'
+import { runSimulation } from '../../src/sim/simulate.ts'
+import type { Between } from '../../src/sim/swarm.ts'
+import { seededRandom } from '../../src/util/random.ts'
 import { type VirtualPeer, VirtualSwarm } from '../support/virtual-swarm.ts'
 
 /** A rollout of 512 steps in 32 parts; 10 ms of virtual time for each part. */
@@ -13,6 +17,14 @@ const paced = (updateMs: number) => ({ updateMs, sliceUpdates: 1 })
 
 const share = ({ peer }: VirtualPeer) => peer.run.learner.progress().statistics['train/foreign_share'] ?? 0
 const updates = ({ peer }: VirtualPeer) => peer.run.learner.progress().updates
+
+/** Own steps for each update in the next `ms`. */
+async function stepsPerUpdate(swarm: VirtualSwarm, { peer }: VirtualPeer, ms: number): Promise<number> {
+  const before = peer.run.learner.progress()
+  await swarm.clock.run(ms)
+  const after = peer.run.learner.progress()
+  return (after.steps - before.steps) / (after.updates - before.updates)
+}
 
 suite('collecting together', { timeout: 60_000 }, () => {
   test('three peers bring a third of each rollout; one that leaves costs nothing, and one that comes brings its part', async () => {
@@ -26,10 +38,8 @@ suite('collecting together', { timeout: 60_000 }, () => {
       assert.equal(peer.peer.counters().experienceRefused, 0)
       assert.ok(!peer.events.some(({ event }) => event === 'refused' || event === 'warning'))
     }
-    const [steps, made] = [a.peer.run.learner.progress().steps, updates(a)]
-    await swarm.clock.run(20_000)
     // Eight updates of each 512 steps, a third of which are its own.
-    const perUpdate = (a.peer.run.learner.progress().steps - steps) / (updates(a) - made)
+    const perUpdate = await stepsPerUpdate(swarm, a, 20_000)
     assert.ok(perUpdate > 18 && perUpdate < 28, `${perUpdate} own steps for each update`)
     await c.crash()
     const before = updates(a)
@@ -52,6 +62,84 @@ suite('collecting together', { timeout: 60_000 }, () => {
     await slow.leave()
     await a.leave()
   })
+})
+
+function faultySwarm() {
+  let wires!: FaultyWires
+  const swarm = new VirtualSwarm((clock) => {
+    wires = new FaultyWires({ clock, random: seededRandom('wires'), nodes: 2, latencyMs: [5, 5], bytesPerMs: null, loss: 0 })
+    return wires
+  })
+  return { swarm, wires }
+}
+
+test('where a twentieth of all messages is lost, nine tenths of what the other collects still count', { timeout: 60_000 }, async () => {
+  const { swarm, wires } = faultySwarm()
+  const a = await swarm.add({ flags: FLAGS, set: SET, ...paced(100) })
+  const b = await swarm.add({ join: a.network.addresses(), ...paced(100) })
+  await swarm.clock.run(5_000)
+  wires.peers[0]!.loss = 0.05
+  const perUpdate = await stepsPerUpdate(swarm, a, 60_000)
+  // 64 steps for an update, of which 1 / 1.9 are its own.
+  assert.ok(wires.counts.stalled > 20 && perUpdate < 33.7, `${perUpdate} own steps for each update`)
+  for (const peer of [a, b]) await peer.leave()
+})
+
+test('with auto, peers average while their line is too slow for parts, and collect together again after', { timeout: 60_000 }, async () => {
+  const { swarm, wires } = faultySwarm()
+  const flags = { ...FLAGS, 'share-experience': 'auto', period: 8 }
+  const a = await swarm.add({ flags, set: { ...SET, shrink: 8 }, ...paced(100) })
+  const b = await swarm.add({ join: a.network.addresses(), ...paced(100) })
+  const both = [a, b]
+  const periods = () => both.map(({ peer }) => peer.counters().period)
+  await swarm.clock.run(40_000)
+  assert.deepEqual([periods(), a.of('warning')], [[80, 80], []])
+
+  wires.peers[0]!.latencyMs = [1_000, 1_000]
+  await swarm.until(() => both.every(({ peer }) => peer.collectsAlone !== null), 60_000, 'both give it up')
+  assert.match(a.of('warning')[0]!.message, /collects for itself and averages, because too little of what others collect arrives in time/)
+  await swarm.clock.run(45_000)
+  const [taken, mixes] = [a.peer.counters().experienceIn, a.of('mix').length]
+  // Rollouts and batches are half as large.
+  assert.ok(Math.abs((await stepsPerUpdate(swarm, a, 20_000)) - 32) < 3)
+  assert.deepEqual([periods(), a.peer.counters().experienceIn, share(a)], [[8, 8], taken, 0])
+  assert.ok(a.of('mix').length >= mixes + 5)
+
+  wires.peers[0]!.latencyMs = null
+  await swarm.until(() => both.every((peer) => share(peer) > 0.4), 120_000, 'both take it up again')
+  await swarm.clock.run(40_000)
+  assert.ok(Math.abs((await stepsPerUpdate(swarm, a, 20_000)) - 32) < 3)
+  assert.deepEqual([periods(), a.of('warning').length], [[80, 80], 1])
+  for (const peer of both) await peer.leave()
+})
+
+test('made-up parts are learned from; impossible ones are refused until their author is muted', { timeout: 60_000 }, async () => {
+  for (const reward of [-1, 1e9]) {
+    const swarm = new VirtualSwarm()
+    const a = await swarm.add({ flags: FLAGS, set: SET, ...paced(50) })
+    const liar = await swarm.add({ join: a.network.addresses(), ...paced(50) })
+    const { learner } = liar.peer.run
+    const offer = learner.offerExperience.bind(learner)
+    learner.offerExperience = async (most) => {
+      const part = await offer(most)
+      return part === null ? null : { ...part, rewards: part.rewards.map(() => reward) }
+    }
+    await swarm.clock.run(10_000)
+    const isMuted = a.of('warning').some(({ code }) => code === 'muted')
+    if (reward === -1) assert.ok(!isMuted && share(a) > 0.4)
+    else assert.deepEqual([isMuted, a.peer.counters().experienceIn, updates(a) > 0], [true, 0, true])
+    for (const peer of [a, liar]) await peer.leave()
+  }
+})
+
+test('a slow simulated peer makes fewer steps, also where steps set the pace', async () => {
+  let steps: readonly number[] = []
+  const settings = resolveSimulation({ nodes: 2, rounds: 10, mode: 'free', slow: '1:5', set: ['maxStepsPerSecond=200'] })
+  const look: Between['look'] = (nodes) => {
+    steps = nodes.map(({ core }) => core!.steps)
+  }
+  await runSimulation(settings, { between: { updates: () => 10, look } })
+  assert.equal(Math.round(steps[0]! / steps[1]!), 5)
 })
 
 test('with IMPALA every peer makes an update of every rollout', { timeout: 60_000 }, async () => {

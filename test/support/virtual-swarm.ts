@@ -7,6 +7,7 @@ import type { PeerEvent } from '../../src/observe/events.ts'
 import { foundRun } from '../../src/peer/joining/found.ts'
 import { joinRun } from '../../src/peer/joining/join.ts'
 import { resumeRun } from '../../src/peer/joining/resume.ts'
+import { withSharingChosen } from '../../src/peer/joining/sharing-choice.ts'
 import { Keeper } from '../../src/peer/keeper.ts'
 import { Peer, type PeerOptions } from '../../src/peer/peer.ts'
 import { learnerSettings, type PeerPorts, type Run } from '../../src/peer/run/run.ts'
@@ -55,6 +56,9 @@ export interface VirtualPeerOptions {
   readonly keepDeltas?: boolean
 }
 
+/** What `--share-experience auto` finds here. */
+const SLOW_TASK = { stepMs: 5, collecting: 0.9, bytesPerSecond: 4_000 }
+
 export class VirtualSwarm {
   readonly clock = new VirtualClock()
   readonly hub: MemoryHub
@@ -86,7 +90,7 @@ export class VirtualSwarm {
       storage: options.storage ?? new MemoryStorage(),
       workers,
     }
-    const settings = this.#settings(options)
+    const settings = await withSharingChosen(this.#settings(options), async () => SLOW_TASK)
     await network.start(new AbortController().signal)
     const signal = new AbortController().signal
     const warn = (code: string, message: string) => emit({ event: 'warning', code, message })

@@ -84,6 +84,7 @@ export class PPO implements Algorithm {
     this.#make = (shrink, before) => {
       const smaller = (size: number) => Math.max(1, Math.round(size / shrink))
       const last = before?.rollout instanceof Rollout ? before.rollout : null
+      this.sharing?.shrink(shrink)
       const rollout = this.sharing ?? new Rollout({ ...acting, policy: this.#policy, length: smaller(own.rolloutLength) }, last)
       return samplesOf(rollout, Math.min(smaller(batchSize), rollout.rows), own.normaliseAdvantages, random, this.network.inputs)
     }
@@ -141,9 +142,8 @@ export class PPO implements Algorithm {
     return statistics
   }
 
-  /** Peers that learn from the same rollout learn from the whole of it. */
   shrink(times: number): void {
-    if (this.sharing === null) this.#shrink.next = times
+    this.#shrink.next = times
   }
 
   state(fields: StateFields): void {

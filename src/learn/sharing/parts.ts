@@ -34,9 +34,9 @@ export class Parts {
     this.dropped++
   }
 
-  /** What the next iteration learns from, one collector's after the other's; null: there is not enough yet. `steps`: of now. */
-  take(steps: number): readonly Part[] | null {
-    const { count, rows } = this.#options
+  /** What the next iteration learns from, one collector's after the other's; null: there is not enough yet. `steps`: of now; `count`: of parts. */
+  take(steps: number, count = this.#options.count): readonly Part[] | null {
+    const { rows } = this.#options
     const fresh = this.#waiting.filter(({ part }) => steps - part.steps <= MAX_PART_LAG * rows)
     this.dropped += this.#waiting.length - fresh.length
     this.#waiting = fresh

@@ -33,11 +33,12 @@ interface SharedRolloutsOptions extends Omit<CollectorOptions, 'environments'> {
 
 export class SharedRollouts implements RolloutSource, Sharing {
   readonly format: RolloutFormat
-  readonly rows: number
-  readonly observations: Float32Array
-  readonly actions: Actions
-  readonly masks: Uint8Array | null
-  readonly logProbs: Float32Array
+  rows: number
+  observations: Float32Array
+  actions: Actions
+  masks: Uint8Array | null
+  logProbs: Float32Array
+  values: Float32Array
   readonly memory = null
   othersSteps = 0
   readonly #options: SharedRolloutsOptions
@@ -48,6 +49,8 @@ export class SharedRollouts implements RolloutSource, Sharing {
   /** Where the environments write. */
   readonly #experience: Experience
   readonly #parts: Parts
+  /** As long as a rollout that has not shrunk. */
+  readonly #room: Pick<SharedRollouts, 'rows' | 'observations' | 'actions' | 'masks' | 'logProbs'>
   readonly #whole: Trajectory
   /** Of each part, as views. */
   readonly #trajectories: readonly Trajectory[]
@@ -99,15 +102,25 @@ export class SharedRollouts implements RolloutSource, Sharing {
     }
     this.#trajectories = Array.from({ length: count }, (_, i) => stretch(this.#whole, steps, i))
     this.#ahead = new Float64Array(environments)
+    this.values = this.#whole.values
+    this.#room = { rows, observations: this.observations, actions: this.actions, masks: this.masks, logProbs: this.logProbs }
   }
 
-  get values(): Float32Array {
-    return this.#whole.values
+  /** Rollouts have so many times fewer parts from now on, one at least: for a peer that averages instead of taking those of others. */
+  shrink(times: number): void {
+    const { rows, observations, actions, masks, logProbs } = this.#room
+    this.rows = Math.max(1, Math.round(this.#trajectories.length / times)) * this.#experience.rewards.length
+    const first = <T extends Actions | Uint8Array>(values: T) => values.subarray(0, (values.length / rows) * this.rows) as T
+    this.observations = first(observations)
+    this.actions = first(actions)
+    this.masks = masks === null ? null : first(masks)
+    this.logProbs = first(logProbs)
+    this.values = first(this.#whole.values)
   }
 
   collect(parameters: Arena, steps: number): boolean {
     this.othersSteps = 0
-    const chosen = this.#parts.take(steps)
+    const chosen = this.#parts.take(steps, this.rows / this.#experience.rewards.length)
     // What others made meanwhile arrives between two calls.
     if (chosen === null) {
       this.#collectPart(parameters, steps)
@@ -123,7 +136,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
 
   estimate(lambda: number, advantages: Float32Array, returns: Float32Array): void {
     const size = this.#experience.rewards.length
-    for (let i = this.#trajectories.length - 1; i >= 0; i--) {
+    for (let i = this.#chosen.length - 1; i >= 0; i--) {
       if (!goesOn(this.#chosen[i]!, this.#chosen[i + 1])) this.#ahead.fill(0)
       const of = (values: Float32Array) => values.subarray(i * size, (i + 1) * size)
       generalisedAdvantages(this.#trajectories[i]!, lambda, of(advantages), of(returns), this.#ahead)
@@ -151,7 +164,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
 
   describe(statistics: Record<string, number>): void {
     const others = this.#chosen.filter(({ part }) => part.collector !== this.#id)
-    statistics['train/foreign_share'] = others.length / this.#trajectories.length
+    statistics['train/foreign_share'] = others.length / Math.max(1, this.#chosen.length)
     statistics['train/foreign_dropped'] = this.#parts.dropped
   }
 
@@ -194,8 +207,8 @@ export class SharedRollouts implements RolloutSource, Sharing {
   /** Puts the parts side by side, and values them by `parameters`. */
   #complete(parameters: Arena): void {
     const { gamma } = this.#options
-    const { rewards, discounts, truncated, values } = this.#whole
-    const terminated = new Uint8Array(this.rows)
+    const { rewards, discounts, truncated } = this.#whole
+    const terminated = new Uint8Array(discounts.length)
     for (const [i, part] of this.#chosen.entries()) {
       place(part.observations, this.observations, i)
       place(part.actions, this.actions, i)
@@ -206,7 +219,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
       place(part.truncated, truncated, i)
     }
     discountsOf(terminated, gamma, discounts)
-    this.#value(parameters, this.observations, values, (from, to) => {
+    this.#value(parameters, this.observations, this.values, (from, to) => {
       const actionWidth = this.actions.length / this.rows
       const flags = (this.masks?.length ?? 0) / this.rows
       forbidChoices(this.#options.network, this.masks?.subarray(from * flags, to * flags) ?? null)

@@ -87,6 +87,11 @@ export function sharesAll(share: number | undefined): boolean {
   return share === 1
 }
 
+/** The same, by what their learners exchange. */
+export function isCollectedTogether(format: ExperienceFormat): boolean {
+  return format.kind === 'rollout' ? format.parts !== undefined : format.together === true
+}
+
 /** Algorithms with a replay memory, which learn from any policy's experience. */
 const WITH_REPLAY: readonly string[] = ['apex', 'sac']
 

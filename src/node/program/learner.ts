@@ -47,6 +47,7 @@ export class ProgramLearner implements Learner {
   #waiters: readonly Waiter[] = []
   #mixes = 0
   #rateFactor = 1
+  #shrink = 1
   #updates = 0
   #adopted = { version: 0, steps: 0 }
   #isNewsOfOthers = false
@@ -167,8 +168,9 @@ export class ProgramLearner implements Learner {
     this.#isNewsOfOthers = this.#normalisers.length > 0
   }
 
-  /** A program decides itself how much it learns from at a time. */
-  async setShrink(): Promise<void> {}
+  async setShrink(times: number): Promise<void> {
+    this.#shrink = times
+  }
 
   async setRateFactor(factor: number): Promise<void> {
     this.#rateFactor = factor
@@ -256,7 +258,7 @@ export class ProgramLearner implements Learner {
       this.#link.memory.hand(this.#pending)
       this.#pending.fill(0)
     }
-    this.#link.say({ answer: { mixes: this.#mixes, rate: this.#rateFactor, ...this.#news() } })
+    this.#link.say({ answer: { mixes: this.#mixes, rate: this.#rateFactor, shrink: this.#shrink, ...this.#news() } })
     this.#mixes = 0
   }
 

@@ -57,6 +57,8 @@ export interface Answer extends Others {
   readonly mixes: number
   /** Factor for the learning rate. */
   readonly rate: number
+  /** How many times shorter its rollouts may be. */
+  readonly shrink: number
 }
 
 export type Said = { ready: ProgramRun } | { begin: Begin } | { answer: Answer } | { hold: boolean } | { stopped: string }

@@ -9,8 +9,11 @@ import { isPlainAveraging, NO_OUTER_STEP } from '../../average/outer.ts'
 import { isMutual, pairRuleNamed, partnerBy } from '../../average/partners.ts'
 import { consensusLevels } from '../../average/period.ts'
 import { Sketcher } from '../../average/sketch.ts'
+import { sharesAll } from '../../learn/sharing/sharing.ts'
 import type { PeerId } from '../../ports/network.ts'
+import { SHARING_PERIOD_TIMES } from '../../settings/limits.ts'
 import { encodedFrameBytes } from '../../wire/frame.ts'
+import { experienceOf } from '../../wire/manifest.ts'
 import type { PeerContext } from '../members/context.ts'
 import { relayedPeers } from '../members/relayed.ts'
 import { NO_CLIP, SelfCentredClip } from './clip.ts'
@@ -34,6 +37,8 @@ interface AveragingOptions extends PeerContext, Pick<GateOptions, 'strictQuotas'
   /** Of `broadcast`, where the manifest has none. */
   readonly stretch: number | undefined
   readonly keepDeltas: boolean
+  /** Has it given up collecting together for now, in a run that leaves that to each peer? */
+  readonly collectsAlone: () => boolean
   /** A partner did not answer, or could not be connected to. */
   readonly onUnreached: (peer: PeerId) => void
   /** All peers that take part, this one included, sorted; when absent: those that are reached without a relay. */
@@ -49,7 +54,7 @@ export class Averaging {
   readonly #gate: Gate
   #strategy: RunningStrategy | null = null
   #rounds: Rounds | null = null
-  /** Sorted once for each change of the partners: in a swarm of many that takes longer than a round of a small model. */
+  /** The same array until the partners change, so that what a rule drew from it is drawn once. */
   #view: { readonly changes: number; readonly ids: readonly PeerId[] } | null = null
 
   constructor(options: AveragingOptions) {
@@ -78,15 +83,17 @@ export class Averaging {
   start(): void {
     const { run, learner, authors, keepDeltas, driven, refuse, onFailure } = this.#options
     const { averaging } = run.manifest
+    const experience = experienceOf(run.manifest)
     const stretch = averaging.stretch ?? (averaging.strategy === broadcast.name ? this.#options.stretch : undefined)
     const [frames, consensus, gate] = [this.#frames, this.#consensus, this.#gate]
     const rate = new Rate({
       rule: averaging.rate ?? null,
-      shrink: averaging.shrink ?? 1,
+      // Peers that always collect together learn from whole rollouts.
+      shrink: sharesAll(experience?.share) && experience?.auto !== true ? 1 : (averaging.shrink ?? 1),
       learner,
       rounds: () => this.count,
       isThere: (id) => this.#isThere(id),
-      together: () => consensus.together,
+      together: () => consensus.together && !this.#onlyHeals(),
     })
     const mixing = new Mixing({ ...this.#context, consensus, rate, peers: () => this.view().length })
     this.#strategy = strategyNamed(averaging.strategy).start({
@@ -110,16 +117,16 @@ export class Averaging {
       },
     })
     if (this.#strategy === null) return
-    rate.begin(this.view().length).catch(onFailure)
+    rate.begin(this.#onlyHeals() ? 1 : this.view().length).catch(onFailure)
     this.#rounds = new Rounds({
       ...this.#options,
       strategy: this.#strategy,
-      period: () => consensus.period,
+      period: () => this.#period(),
       stretch: stretch === undefined ? undefined : () => Math.max(1, this.view().length / stretch),
       patienceMs: 'program' in run.manifest && averaging.strategy === broadcast.name ? PROGRAM_ROUND_MS : undefined,
       inCompany: () => this.view().length > 1,
       onAlone: () => rate.mixed([]),
-      ahead: () => (driven ? [] : authors.partners().flatMap((author) => author.ahead ?? [])),
+      ahead: () => (driven ? [] : authors.sample().flatMap((author) => author.ahead ?? [])),
     })
   }
 
@@ -158,7 +165,7 @@ export class Averaging {
       roundsFailed: this.#rounds?.failed ?? 0,
       ...this.#strategy?.counters(),
       clipped: this.#clip?.clipped ?? 0,
-      period: this.#consensus.period,
+      period: this.#period(),
     }
   }
 
@@ -182,11 +189,21 @@ export class Averaging {
     const { view, authors, network } = this.#options
     if (view !== undefined) return view()
     const relayed = relayedPeers(network)
-    if (relayed.size === 0 && this.#view?.changes === authors.changes) return this.#view.ids
-    const reached = authors.partners().filter(({ id }) => !relayed.has(id))
-    const ids = [network.id, ...reached.map(({ id }) => id)].sort()
-    this.#view = relayed.size === 0 ? { changes: authors.changes, ids } : null
-    return ids
+    if (this.#view?.changes !== authors.changes) this.#view = { changes: authors.changes, ids: authors.viewOf(network.id) }
+    return relayed.size === 0 ? this.#view.ids : this.#view.ids.filter((id) => !relayed.has(id))
+  }
+
+  /**
+   * With `--share-experience auto` the manifest says how peers average that collect for themselves. While they collect together, each learns as one alone
+   * does, and rounds are seldom.
+   */
+  #onlyHeals(): boolean {
+    const { run, collectsAlone } = this.#options
+    return experienceOf(run.manifest)?.auto === true && !collectsAlone()
+  }
+
+  #period(): number {
+    return this.#consensus.period * (this.#onlyHeals() ? SHARING_PERIOD_TIMES : 1)
   }
 
   /** null where frames are too large to be looked at as a whole here, or carry other coordinates every time. */

@@ -17,7 +17,7 @@ export interface RateOptions {
   readonly rounds: () => number
   /** Has it not left, fallen silent or been muted? */
   readonly isThere: (author: PeerId) => boolean
-  /** Do replicas stay so close that averaging them helps? */
+  /** Does averaging take noise away: do replicas stay close, and learn from different samples? */
   readonly together: () => boolean
 }
 
@@ -39,7 +39,8 @@ export class Rate {
   /** Before the first update, with so many peers there already: the first rollout need not be longer than those that follow. */
   async begin(peers: number): Promise<void> {
     this.#shrink = shrinkFor(peers, this.#options.shrink)
-    if (this.#shrink > 1) await this.#options.learner.setShrink(this.#shrink)
+    // A checkpoint may have been written in larger company.
+    if (this.#options.shrink > 1) await this.#options.learner.setShrink(this.#shrink)
   }
 
   /** After a mix with these authors; with none, after a round in which no other peer was there. `within` a round the factor does not rise. */

@@ -52,7 +52,9 @@ export function planRun(founding: Founding, random: Random, self: PeerId): RunPl
       horizonSteps: founding.horizonSteps,
     },
     network,
-    ...(founding.experienceShare === undefined ? {} : { experience: { share: founding.experienceShare } }),
+    ...(founding.experienceShare === undefined
+      ? {}
+      : { experience: { share: founding.experienceShare, ...(founding.sharesWhilePaying ? { auto: true as const } : {}) } }),
   }
 }
 

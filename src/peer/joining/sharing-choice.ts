@@ -1,6 +1,7 @@
 /**
  * `--share-experience auto`: whether the peers of a new run collect rollouts together, decided when it is founded. They do where they know each other,
- * two would learn much sooner than one, and a line to other machines carries what they see.
+ * two would learn much sooner than one, and a line to other machines carries what they see. Each peer then goes on judging it
+ * (sharing/worth.ts).
  */
 import { hasMemory } from '../../learn/presets/without-preset.ts'
 import { sharingFault } from '../../learn/sharing/sharing.ts'
@@ -38,10 +39,8 @@ export async function withSharingChosen(settings: PeerSettings, timeTask: TimeTa
   const times = await timeTask(found, settings)
   const why = against(times, listen.every(isLoopback))
   if (why !== null) return alone(why)
-  // They learn from whole rollouts, whatever their number.
-  const { shrink: _, ...whole } = found
   const sharing = `peers collect together; ${forecastText(times.collecting, 1)}`
-  return { ...settings, run: { found: { ...whole, ...undecided, experienceShare: 1, sharing } } }
+  return { ...settings, run: { found: { ...found, ...undecided, experienceShare: 1, sharesWhilePaying: true, sharing } } }
 }
 
 /** What speaks against collecting together; null: nothing. */

@@ -6,12 +6,13 @@
  *
  * Where peers collect rollouts together, every part reaches every peer as soon as it is made: a question for the next one waits until there is one.
  */
-import type { ExperienceFormat, SharedExperience } from '../ports/learner.ts'
-import type { PeerId } from '../ports/network.ts'
-import { equalBytes } from '../util/bytes.ts'
-import { within } from '../util/deadline.ts'
-import { GrapevineError } from '../util/errors.ts'
-import { KeyedGcra } from '../util/gcra.ts'
+import { isCollectedTogether } from '../../learn/sharing/sharing.ts'
+import type { ExperienceFormat, SharedExperience } from '../../ports/learner.ts'
+import type { PeerId } from '../../ports/network.ts'
+import { equalBytes } from '../../util/bytes.ts'
+import { within } from '../../util/deadline.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { KeyedGcra } from '../../util/gcra.ts'
 import {
   decodeExperienceRequest,
   decodeExperienceResponse,
@@ -21,10 +22,14 @@ import {
   encodeExperienceResponse,
   mostTransitions,
   type OfferNumber,
-} from '../wire/experience.ts'
-import { MAX_EXPERIENCE_BYTES, MAX_REQUEST_BYTES } from '../wire/limits.ts'
-import { EXPERIENCE_PROTOCOL, MASKED_EXPERIENCE_PROTOCOL } from '../wire/protocol.ts'
-import { HOLDING_PERIOD_MS } from './averaging/limits.ts'
+} from '../../wire/experience.ts'
+import { MAX_EXPERIENCE_BYTES, MAX_REQUEST_BYTES } from '../../wire/limits.ts'
+import { EXPERIENCE_PROTOCOL, MASKED_EXPERIENCE_PROTOCOL } from '../../wire/protocol.ts'
+import { HOLDING_PERIOD_MS } from '../averaging/limits.ts'
+import { isNewer } from '../members/authors.ts'
+import type { PeerContext } from '../members/context.ts'
+import { MAX_AUTHORS, REQUEST_TIMEOUT_MS } from '../members/limits.ts'
+import { Following } from './following.ts'
 import {
   COLLECTORS_PERIOD_MS,
   EXPERIENCE_PACE,
@@ -32,15 +37,11 @@ import {
   EXPERIENCE_PULLS,
   EXPERIENCE_REQUEST_RATE,
   KEPT_PARTS,
-  MAX_COLLECTORS,
   MAX_PARTS_UNSEEN,
   PART_PACE_MS,
   PART_REQUEST_RATE,
   PART_WAIT_MS,
 } from './limits.ts'
-import { isNewer } from './members/authors.ts'
-import type { PeerContext } from './members/context.ts'
-import { MAX_AUTHORS, REQUEST_TIMEOUT_MS } from './members/limits.ts'
 
 interface ExperienceLaneOptions extends PeerContext {
   readonly format: ExperienceFormat
@@ -65,6 +66,7 @@ export class ExperienceLane {
   readonly #protocol: string
   /** Whether peers collect rollouts together. */
   readonly #together: boolean
+  readonly #following: Following | null
   readonly #asked: KeyedGcra
   readonly #counts = { experienceIn: 0, experienceOut: 0, experienceRefused: 0, experienceUnanswered: 0, experienceWithheld: 0 }
   /** What others may ask for, the newest last: one, or as many parts as are kept. */
@@ -80,7 +82,15 @@ export class ExperienceLane {
   constructor(options: ExperienceLaneOptions) {
     this.#options = options
     const { format } = options
-    this.#together = format.kind === 'rollout' ? format.parts !== undefined : format.together === true
+    this.#together = isCollectedTogether(format)
+    this.#following = this.#together
+      ? new Following({
+          ...options,
+          others: () => this.#others(),
+          pull: async (peer, timeoutMs) => this.#unseen < MAX_PARTS_UNSEEN && this.#pullFrom(peer, timeoutMs),
+          steps: () => ({ taken: this.#counts.experienceIn - this.#droppedSteps(), given: this.#counts.experienceOut }),
+        })
+      : null
     this.#asked = new KeyedGcra(this.#together ? PART_REQUEST_RATE : EXPERIENCE_REQUEST_RATE, MAX_AUTHORS)
     this.#protocol = format.masked === true ? MASKED_EXPERIENCE_PROTOCOL : EXPERIENCE_PROTOCOL
   }
@@ -97,7 +107,10 @@ export class ExperienceLane {
   /** Exchanges at its own pace until the signal aborts. */
   async run(): Promise<void> {
     const { learner, clock, minPeriodMs, signal } = this.#options
-    if (this.#together) return this.#collectTogether()
+    if (this.#following !== null) {
+      await Promise.all([this.#passOn(), this.#following.run()])
+      return
+    }
     while (!signal.aborted) {
       const startedAtMs = clock.now()
       const progress = await learner.reach(this.#at + this.period, signal)
@@ -114,37 +127,26 @@ export class ExperienceLane {
     return EXPERIENCE_PERIOD_UPDATES[this.#options.format.kind]
   }
 
-  /** Passes on each part that the learner makes, and follows all others, until the signal aborts. */
-  async #collectTogether(): Promise<void> {
+  /** Why this peer collects for itself at present, in a run whose peers may collect together; else null. */
+  get against(): string | null {
+    return this.#following?.against ?? null
+  }
+
+  /** Passes on each part that the learner makes, until the signal aborts. */
+  async #passOn(): Promise<void> {
     const { learner, clock, signal } = this.#options
-    const followed = new Map<PeerId, Promise<void>>()
-    let lookAtMs = clock.now()
     while (!signal.aborted) {
       // It is answered when the part under way is complete.
       await this.offer()
-      if (clock.now() >= lookAtMs) {
-        lookAtMs = clock.now() + COLLECTORS_PERIOD_MS
-        for (const id of this.#others()) {
-          if (followed.size >= MAX_COLLECTORS || followed.has(id)) continue
-          followed.set(
-            id,
-            this.#follow(id)
-              .catch((error: unknown) => this.#options.onFailure(error))
-              .finally(() => followed.delete(id)),
-          )
-        }
-      }
       await clock.sleep(learner.progress().holding ? COLLECTORS_PERIOD_MS : PART_PACE_MS, signal)
     }
   }
 
-  /** Takes what this peer collects for as long as it is there. */
-  async #follow(id: PeerId): Promise<void> {
-    const { clock, signal } = this.#options
-    while (!signal.aborted && this.#others().includes(id)) {
-      const answered = this.#unseen < MAX_PARTS_UNSEEN && (await this.#pullFrom(id))
-      if (!answered) await clock.sleep(COLLECTORS_PERIOD_MS, signal)
-    }
+  /** Steps of parts that were too old when their turn came. */
+  #droppedSteps(): number {
+    const { format, learner } = this.#options
+    if (format.kind !== 'rollout') return 0
+    return format.steps * format.environments * (learner.progress().statistics['train/foreign_dropped'] ?? 0)
   }
 
   /** Makes what others may ask for from now on. */
@@ -189,12 +191,12 @@ export class ExperienceLane {
   }
 
   /** False where there was no answer of any use. */
-  async #pullFrom(peer: PeerId): Promise<boolean> {
+  async #pullFrom(peer: PeerId, timeoutMs = REQUEST_TIMEOUT_MS): Promise<boolean> {
     const { network, authors, clock, signal } = this.#options
     const after = authors.get(peer)?.experience ?? NONE
     let bytes: Uint8Array
     try {
-      const limits = { maxResponseBytes: MAX_EXPERIENCE_BYTES, timeoutMs: REQUEST_TIMEOUT_MS, signal }
+      const limits = { maxResponseBytes: MAX_EXPERIENCE_BYTES, timeoutMs, signal }
       bytes = await network.request(peer, this.#protocol, encodeExperienceRequest({ after }), limits)
     } catch (error) {
       // An answer over the limit is a message like any other that no honest peer sends.
