@@ -76,6 +76,36 @@ class Model:
         callback._on_training_end()
 
 
+class PPO(Model):
+    """Reads `n_steps` and empties its buffer before the callback hears of a rollout, as OnPolicyAlgorithm does."""
+
+    n_epochs, n_envs, n_steps, batch_size = 4, 2, 256, 96
+
+    def __init__(self, seed):
+        super().__init__(seed)
+        self.rollout_buffer = Buffer(self.n_steps)
+
+    def learn(self, rollouts, callback, during):
+        callback.init_callback(self)
+        callback._on_training_start()
+        for rollout in range(rollouts):
+            length = self.n_steps
+            self.rollout_buffer.reset()
+            callback._on_rollout_start()
+            during(rollout, length)
+            callback._on_rollout_end()
+            self._n_updates += 1
+        callback._on_training_end()
+
+
+class Buffer:
+    def __init__(self, size):
+        self.buffer_size = size
+
+    def reset(self):
+        self.rewards = np.zeros(self.buffer_size)
+
+
 def install():
     for name, members in {
         "": {},

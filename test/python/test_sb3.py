@@ -67,6 +67,17 @@ class Callback(unittest.TestCase):
         self.assertIs(model.lr_schedule, float)
         self.assertIs(type(model.env.obs_rms), stand_in.RunningMeanStd)
 
+    def test_rollouts_of_ppo_shrink_down_to_a_minibatch_and_the_model_keeps_its_settings(self):
+        model, callback, seen = stand_in.PPO(1), self.swarm(), []
+
+        def during(rollout, length):
+            seen.append((length, len(model.rollout_buffer.rewards), model.n_steps))
+            callback.swarm.shrink = [4, 8, 1, 2, 2][rollout]
+
+        model.learn(5, callback, during)
+        self.assertEqual(seen, [(length, length, 256) for length in (256, 64, 48, 256, 128)])
+        self.assertEqual((model.n_steps, model.rollout_buffer.buffer_size), (256, 256))
+
     def test_one_that_was_interrupted_leaves_when_the_next_begins(self):
         interrupted = self.swarm()
 

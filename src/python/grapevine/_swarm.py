@@ -59,6 +59,8 @@ class Swarm:
 
     #: Factor for the learning rate: with more peers each bears a higher one. 1 alone.
     rate: float
+    #: How many times shorter a rollout can be, because others collect the rest: a power of two, 1 alone.
+    shrink: int
     #: Whether the daemon is there. If it is not, training goes on alone, and another daemon is started.
     alive: bool
     #: Address of this peer, for `join`.
@@ -110,7 +112,7 @@ class Swarm:
             "parameters": self._parameters.described(),
             "normalisers": [int(math.prod(each.mean.shape)) for each in self._normalisers],
         }
-        self.rate, self.peers, self.updates, self.mixes = 1.0, 0, 0, 0
+        self.rate, self.shrink, self.peers, self.updates, self.mixes = 1.0, 1, 0, 0, 0
         self.address, self.invitation, self.dashboard = "", None, None
         self.alive = False
         self._steps = 0
@@ -225,7 +227,7 @@ class Swarm:
         """The daemon has ended: training goes on alone, and finds its swarm again through another one, unless somebody wanted it so."""
         line, self._line = self._line, None
         assert line is not None
-        had_run, self.alive, self.peers, self.rate = self._begun, False, 0, 1.0
+        had_run, self.alive, self.peers, self.rate, self.shrink = self._begun, False, 0, 1.0, 1
         self._begun = self._asked = self._held = False
         error, self._error = self._error, None
         if error is not None and error["code"] == "program":
@@ -278,7 +280,7 @@ class Swarm:
         if "answer" in message:
             answer = message["answer"]
             self._asked = False
-            self.rate = answer["rate"]
+            self.rate, self.shrink = answer["rate"], answer["shrink"]
             if answer["mixes"] > 0:
                 self._parameters.add(line.theirs)
                 self.mixes += answer["mixes"]

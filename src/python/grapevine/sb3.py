@@ -5,12 +5,14 @@ A model of Stable-Baselines3 (or of its contrib package) as a peer of a swarm:
     model.learn(1_000_000, callback=grapevine.sb3.Swarm(join="grapevine:AQ..."))
 
 Shared are all parameters of the policy, the temperature of SAC and its like, and the statistics of VecNormalize. The model and its environments can
-be saved at any time, and load where there is no Grapevine.
+be saved at any time, and load where there is no Grapevine. PPO's rollouts get shorter as peers come, so that all together collect as much
+between two updates as one does alone.
 """
 
 from __future__ import annotations
 
 import copy
+import math
 import operator
 import threading
 from collections.abc import Callable, Iterator, Mapping
@@ -68,6 +70,9 @@ class Swarm(BaseCallback):
             **self._options,
         )
         self._follow_rate(self.swarm)
+        self._rollouts = _Rollouts(self.model) if _Rollouts.can_shrink(self.model) else None
+        if self._rollouts is not None:
+            self._restore.append(self._rollouts.restore)
         self._updates, self._steps = self.model._n_updates, self.num_timesteps
         self._returns: list[float] = []
         if self.verbose > 0:
@@ -83,6 +88,12 @@ class Swarm(BaseCallback):
         assert self.swarm is not None
         self.logger.record("grapevine/peers", self.swarm.peers)
         self.logger.record("grapevine/mixes", self.swarm.mixes)
+        if self._rollouts is not None:
+            self.logger.record("grapevine/n_steps", self._rollouts.begin())
+
+    def _on_rollout_end(self) -> None:
+        if self._rollouts is not None and self.swarm is not None:
+            self._rollouts.plan(self.swarm.shrink)
 
     def _on_training_end(self) -> None:
         self._updated()
@@ -123,6 +134,36 @@ class Swarm(BaseCallback):
             vec.ret_rms = _Moments(vec.ret_rms)
             yield vec.ret_rms
             self._restore.append(lambda: setattr(vec, "ret_rms", copy.deepcopy(vec.ret_rms)))
+
+
+class _Rollouts:
+    """Shortens the rollouts of PPO. Minibatches keep their size, so a step costs as much time as before."""
+
+    def __init__(self, model: Any) -> None:
+        self._model, self._whole = model, int(model.n_steps)
+
+    @staticmethod
+    def can_shrink(model: Any) -> bool:
+        """A2C makes one update of a few steps anyway, and the buffer of a recurrent policy has a fixed length."""
+        return hasattr(model, "n_epochs") and not hasattr(model.rollout_buffer, "hidden_state_shape")
+
+    def plan(self, shrink: int) -> None:
+        """The next rollout is up to `shrink` times shorter, and a minibatch at least."""
+        least = math.ceil(self._model.batch_size / self._model.n_envs)
+        self._model.n_steps = min(self._whole, max(least, self._whole // shrink))
+
+    def begin(self) -> int:
+        """Fits the buffer to the rollout that begins, and returns its length. `learn` has read it, so the model has its own again."""
+        length, buffer = int(self._model.n_steps), self._model.rollout_buffer
+        self._model.n_steps = self._whole
+        if buffer.buffer_size != length:
+            buffer.buffer_size = length
+            buffer.reset()
+        return length
+
+    def restore(self) -> None:
+        self._model.n_steps = self._whole
+        self.begin()
 
 
 class _Schedule:
