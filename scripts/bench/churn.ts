@@ -89,7 +89,7 @@ export async function main(args: string[]): Promise<void> {
 }
 
 /** Every so often a share of the peers, drawn from the seed, crashes and comes back; none within the last interval, so that all end in the swarm. */
-function killing({ nodes, share, everySeconds, downSeconds, seconds }: Kills, seed: number) {
+export function killing({ nodes, share, everySeconds, downSeconds, seconds }: Kills, seed: number) {
   const random = seededRandom('churn', seed)
   const steps: { at: string; do: 'crash'; peers: number[]; for: string }[] = []
   for (let at = everySeconds; at < seconds; at += everySeconds) {

@@ -1,104 +1,99 @@
 /**
- * How many times fewer steps does each of N peers need than one alone, founded for as many (`--expect`), with nothing tuned for the task? Five tasks that no preset knows,
- * simulated, with a table for each and one for all.
+ * How many times fewer steps does each of N peers need than one alone, with nothing tuned for the task? Five tasks that no preset knows, PPO, simulated
+ * with 5 ms a step and 20 ms from peer to peer.
  *
- *   nohup npm run bench -- gain --results gain.jsonl > gain.log &
- *   npm run bench -- gain [--peers 1,2,4,8] [--seeds 3] [--seed 1] [--share-experience none,all] [--tasks lander,breakout,hopper,lake,pendulum]
- *     [--trouble] [--until solved,steps=N] [--jobs 1] [--results gain.jsonl]
+ *   npm run bench -- gain [--peers 2,4,8] [--ways together] [--seeds 3] [--seed 2] [--tasks lander,breakout,inverted,lake,pendulum] [--jobs 1]
+ *     [--results gain.jsonl]
  *
- * Results are kept in --results as they come: the same command goes on where it stopped. hopper and lake need python3 with Gymnasium and MuJoCo.
- * --trouble loses 5 % of all messages, makes one peer five times slower, and kills and replaces another (the founder) each minute; one peer alone has none of it.
+ * --ways: `together` (--share-experience all), `expect` (as with --expect 8), `plain` (no flag), and `trouble`: together, where 5 % of all messages are
+ * lost, one peer is five times slower, and another is killed and replaced each minute. Results are kept in --results as they come: the same command goes
+ * on where it stopped. inverted and lake need python3 with Gymnasium and MuJoCo. One way takes about an hour of one core.
  */
-import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { Kept } from '../../src/cli/compare/kept.ts'
-import { compare } from '../../src/cli/compare/run.ts'
-import { processIo } from '../../src/cli/io.ts'
-import type { CellResult } from '../../src/sim/compare/cell.ts'
-import { goalOf, groupsOf, heldAt, quantile, timesFewer } from '../../src/sim/compare/groups.ts'
+import { runInProcesses } from '../../src/cli/compare/processes.ts'
+import { type Cell, type CellResult, nameOf } from '../../src/sim/compare/cell.ts'
+import { quantile } from '../../src/sim/compare/groups.ts'
+import { EVALUATIONS_OF_A_RUN } from '../../src/sim/compare/limits.ts'
 import { short } from '../../src/sim/compare/table.ts'
-import { chosen } from '../usage.ts'
+import { chosen, numberOf, numbersOf } from '../usage.ts'
+import { type Task, tasksNamed } from './gain/tasks.ts'
 
-const TASKS: Readonly<Record<string, { readonly env: string; readonly threshold: number; readonly steps: string }>> = {
-  lander: { env: './scripts/bench/swarm/lander.ts', threshold: 200, steps: '400k' },
-  breakout: { env: './scripts/bench/gain/breakout.ts', threshold: 8, steps: '600k' },
-  // MuJoCo, through Python.
-  hopper: { env: 'gym:Hopper-v5', threshold: 1_000, steps: '300k' },
-  // Its only reward is at the end of the way.
-  lake: { env: 'gym:FrozenLake-v1', threshold: 0.7, steps: '200k' },
-  pendulum: { env: './scripts/bench/gain/pendulum.ts', threshold: -250, steps: '300k' },
+/** The first comes soon, because the smallest task is learned within a minute. */
+const KILLS = Array.from({ length: 30 }, (_, minute) => ({ at: `${60 * minute + 10}s`, do: 'crash', peers: 0, for: '2s' }))
+
+const WAYS: Readonly<Record<string, Cell['flags']>> = {
+  together: { 'share-experience': 'all' },
+  expect: { 'set.shrink': '8' },
+  plain: {},
+  trouble: { 'share-experience': 'all', loss: '0.05', slow: '1:5', scenario: JSON.stringify(KILLS) },
 }
 
-/** What `start --expect N` brings PPO. */
-const SWARM = 'shrink=8'
-/** Minutes pass where an environment takes 5 ms a step. */
-const SLOW = 'maxStepsPerSecond=200'
-const TROUBLE = { loss: '0.05', slow: '1:5', scenario: join(import.meta.dirname, 'gain/trouble.yaml') }
+/** A run is given up after so many horizons. Peers that collect together count the steps of all for theirs. */
+const PATIENCE = 1.5
+
+interface Side {
+  readonly way: string
+  readonly nodes: number
+}
+
+const ALONE: Side = { way: 'plain', nodes: 1 }
 
 export async function main(args: string[]): Promise<void> {
   const { values } = parseArgs({
     args,
     options: {
-      peers: { type: 'string', default: '1,2,4,8' },
+      peers: { type: 'string', default: '2,4,8' },
+      ways: { type: 'string', default: 'together' },
       seeds: { type: 'string', default: '3' },
-      seed: { type: 'string', default: '1' },
-      'share-experience': { type: 'string', default: 'none,all' },
-      tasks: { type: 'string', default: Object.keys(TASKS).join() },
-      trouble: { type: 'boolean', default: false },
-      until: { type: 'string' },
+      seed: { type: 'string', default: '2' },
+      tasks: { type: 'string' },
       jobs: { type: 'string', default: '1' },
       results: { type: 'string', default: 'gain.jsonl' },
     },
   })
-  const { tasks, trouble, until, ...common } = values
-  const names = tasks.split(',').map((name) => chosen('tasks', 'task', name, Object.keys(TASKS)))
-  const io = processIo(() => undefined)
-  let left = false
-  io.onLeave(() => {
-    left = true
-  })
-  for (const name of names) {
-    const { env, threshold, steps } = TASKS[name]!
-    const set = trouble ? [SWARM, SLOW] : [SWARM]
-    const flags = {
-      ...common,
-      ...(trouble ? TROUBLE : {}),
-      set,
-      env,
-      threshold: String(threshold),
-      until: until ?? `solved,steps=${steps}`,
-    }
-    if (!left) await compare(flags, `npm run bench -- gain --tasks ${name}`, { io })
+  const tasks = tasksNamed(values.tasks)
+  const ways = values.ways.split(',').map((way) => chosen('ways', 'way', way, Object.keys(WAYS)))
+  const swarms = ways.flatMap((way) => numbersOf(values, 'peers').map((nodes) => ({ way, nodes })))
+  const seeds = Array.from({ length: numberOf(values, 'seeds') }, (_, i) => numberOf(values, 'seed') + i)
+  const kept = new Kept<CellResult>(values.results)
+  const resultOf = (cell: Cell) => kept.all.find((result) => nameOf(result.cell) === nameOf(cell))
+  const cells = seeds.flatMap((seed) => tasks.flatMap((task) => [ALONE, ...swarms].map((side) => cellOf(task, side, seed))))
+  const done = (result: CellResult) => {
+    kept.add(result)
+    const { env, nodes, seed } = result.cell
+    console.log(JSON.stringify({ env, nodes, seed, held: result.sustained, seconds: result.seconds }))
   }
-  if (!left) console.log(`\n${gainTable(new Kept<CellResult>(values.results).all, names)}`)
+  const failed = (error: Error) => {
+    throw error
+  }
+  const missing = cells.filter((cell) => resultOf(cell) === undefined)
+  await runInProcesses(missing, numberOf(values, 'jobs'), { done, failed }, new AbortController().signal)
+  for (const [title, measure] of [
+    ['times fewer steps of each', 'sustained'],
+    ['times sooner', 'seconds'],
+  ] as const) {
+    const needed = (task: Task, side: Side) => {
+      const results = seeds.map((seed) => resultOf(cellOf(task, side, seed))!)
+      return quantile(
+        results.map((result) => (result.sustained === null ? Number.POSITIVE_INFINITY : result[measure]!)),
+        0.5,
+      )
+    }
+    const rows = swarms.map((side) => {
+      const times = tasks.map((task) => needed(task, ALONE) / needed(task, side))
+      return [`${side.nodes} peers, ${side.way}`, ...[...times, quantile(times, 0.5)].map(short)]
+    })
+    const columns = [title, ...tasks.map(({ name }) => name), 'median']
+    const alone = ['one peer needs', ...tasks.map((task) => short(needed(task, ALONE))), '-']
+    console.log(`\n${[columns, columns.map(() => '---'), alone, ...rows].map((row) => `| ${row.join(' | ')} |`).join('\n')}`)
+  }
 }
 
-/** How many times fewer steps, for each task, way and number of peers, and the median over the tasks. */
-export function gainTable(results: readonly CellResult[], names: readonly string[]): string {
-  const gains = names.flatMap((name) => {
-    const { env, threshold } = TASKS[name]!
-    const own = results.filter(({ cell }) => cell.env === env)
-    if (own.length === 0) return []
-    const goal = goalOf(own, threshold)
-    const groups = groupsOf(own.map((result) => heldAt(result, goal)))
-    const alone = groups.find(({ nodes }) => nodes === 1)
-    const swarms = groups.filter(({ nodes }) => nodes > 1 && alone !== undefined)
-    return swarms.map(({ nodes, label, steps }) => ({ name, way: `${nodes} peers, ${label}`, times: timesFewer(alone!.steps, steps).best }))
-  })
-  const rows = [...new Set(gains.map(({ way }) => way))].map((way) => {
-    const own = gains.filter((gain) => gain.way === way)
-    const times = names.map((name) => own.find((gain) => gain.name === name)?.times ?? Number.NaN)
-    return [
-      way,
-      ...times.map(short),
-      short(
-        quantile(
-          times.filter((value) => !Number.isNaN(value)),
-          0.5,
-        ),
-      ),
-    ]
-  })
-  const columns = ['times fewer steps of each', ...names, 'median']
-  return [columns, columns.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n')
+function cellOf({ env, threshold, horizon, episodes }: Task, { way, nodes }: Side, seed: number): Cell {
+  const flags = { latency: '20ms', 'set.maxStepsPerSecond': '200', 'set.horizonSteps': String(horizon), ...WAYS[way] }
+  const steps = Math.ceil((PATIENCE * horizon) / ('share-experience' in flags ? nodes : 1))
+  // As often in all: what several peers learn in a while one needs longer for.
+  const evalEvery = Math.ceil(horizon / EVALUATIONS_OF_A_RUN / nodes)
+  return { algo: 'ppo', env, nodes, seed, flags, steps, evalEvery, episodes, threshold }
 }

@@ -6,16 +6,17 @@
  * What a loop with 100 thousand parameters loses to its daemon: steps of its optimiser a second, alone and in a swarm of two in turn; medians. The
  * machine must have nothing else to do, and a core for the daemon.
  *
- *   npm run bench -- python --study lander|pendulum [--steps 200000] [--seeds 3] [--seed 1] [--peers 4] [--rates 0.5,1,2]
+ *   npm run bench -- python --study lander|pendulum [--steps 200000] [--seeds 3] [--seed 1] [--peers 4] [--rates 0.5,1,2] [--file study.jsonl]
  *
  * What others gain a loop: mean returns over steps per process, of one alone with each of these times the zoo's learning rate, and of a swarm with the
- * zoo's. LunarLander-v3 is learned by PPO, Pendulum-v1 by SAC. Each line of JSON is one run; processes of a swarm run at once.
+ * zoo's. LunarLander-v3 is learned by PPO, Pendulum-v1 by SAC. Each line of JSON is one run; those that --file holds are not made again.
  */
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { chosen, Misuse, numberOf, numbersOf } from '../usage.ts'
 import { median } from './learn/statistics.ts'
 import { type PythonProgram, startPython } from './python/program.ts'
+import { runStudy } from './python/study.ts'
 
 const FOLDER = join(import.meta.dirname, 'python')
 
@@ -32,6 +33,7 @@ export async function main(args: readonly string[]): Promise<void> {
       seed: { type: 'string', default: '1' },
       peers: { type: 'string', default: '4' },
       rates: { type: 'string', default: '0.5,1,2' },
+      file: { type: 'string' },
     },
   })
   const { python } = values
@@ -39,18 +41,8 @@ export async function main(args: readonly string[]): Promise<void> {
   const task = chosen('study', 'task', values.study, ['lander', 'pendulum'])
   const [steps, peers, rates] = [numberOf(values, 'steps'), numberOf(values, 'peers'), numbersOf(values, 'rates')]
   const first = numberOf(values, 'seed')
-  for (let seed = first; seed < first + numberOf(values, 'seeds'); seed++) {
-    for (const rate of rates) {
-      const alone = await started(python, 'study.py', [task, seed, steps, rate])
-      console.log(JSON.stringify({ task, seed, rate, alone: await curve(alone) }))
-    }
-    const founder = await started(python, 'study.py', [task, 100 * seed, steps, 1, 'start'])
-    const joiners = Array.from({ length: peers - 1 }, (_, i) =>
-      started(python, 'study.py', [task, 100 * seed + i + 1, steps, 1, JSON.parse(founder.first)]),
-    )
-    const swarm = await Promise.all([curve(founder), ...joiners.map(async (joiner) => curve(await joiner))])
-    console.log(JSON.stringify({ task, seed, swarm }))
-  }
+  const seeds = Array.from({ length: numberOf(values, 'seeds') }, (_, i) => first + i)
+  console.log(await runStudy({ task, steps, seeds, peers, rates, file: values.file }, (words) => started(python, 'study.py', words)))
 }
 
 async function speed(python: string, rounds: number, seconds: number): Promise<void> {
@@ -68,13 +60,5 @@ async function speed(python: string, rounds: number, seconds: number): Promise<v
 async function started(python: string, script: string, args: readonly unknown[]): Promise<PythonProgram> {
   const program = await startPython(python, join(FOLDER, script), args.map(String))
   if (program !== null) return program
-  const ways = `name a Python that has PyTorch and Stable-Baselines3 with --python, and more --steps than a swarm makes while its last process starts`
-  throw new Misuse(`${script} ended before it learned; ${ways}`)
-}
-
-/** What a program of the study says until it ends. */
-async function curve({ lines }: PythonProgram): Promise<unknown[]> {
-  const points: unknown[] = []
-  for (let line = await lines.next(); line.done !== true; line = await lines.next()) points.push(JSON.parse(line.value))
-  return points
+  throw new Misuse(`${script} ended before it learned; name a Python that has PyTorch and Stable-Baselines3 with --python`)
 }

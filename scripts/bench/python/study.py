@@ -1,6 +1,6 @@
 """
 One process of the study: `study.py TASK SEED STEPS RATE [start | ADDRESS]` trains Stable-Baselines3 with the zoo's settings, its learning rate times RATE, and
-prints the address of its peer (or null), then every tenth of the way steps, mean return of the last episodes and mixes, as JSON lines.
+prints the address of its peer (or null). It begins when its input ends, and prints every tenth of the way steps, mean return of the last episodes and mixes, as JSON lines.
 """
 
 import json
@@ -17,10 +17,11 @@ from stable_baselines3.common.env_util import make_vec_env
 sys.path.insert(0, str(Path(__file__).parents[3] / "src/python"))
 from grapevine import sb3  # noqa: E402
 
-# rl-baselines3-zoo's, and how many episodes tell how good it is.
+# rl-baselines3-zoo's, and how many episodes tell how good it is. SAC differs from the zoo's, with which the study takes hours: it has layers of 64
+# units, and four environments, so an update every four steps.
 TASKS = {
     "lander": (PPO, "LunarLander-v3", 16, 3e-4, 100, {"n_steps": 1024, "batch_size": 64, "gae_lambda": 0.98, "gamma": 0.999, "n_epochs": 4, "ent_coef": 0.01}),
-    "pendulum": (SAC, "Pendulum-v1", 1, 1e-3, 10, {}),
+    "pendulum": (SAC, "Pendulum-v1", 4, 1e-3, 12, {"policy_kwargs": {"net_arch": [64, 64]}}),
 }
 
 task, seed, steps, rate, *join = sys.argv[1:]
@@ -32,17 +33,18 @@ class Watch(BaseCallback):
 
     def __init__(self):
         super().__init__()
-        self.returns, self.next = deque(maxlen=window), int(steps) // 10
+        self.returns, self.next = deque(maxlen=window), 1
 
     def _on_training_start(self):
         print(json.dumps(swarm.swarm.address if swarm else None), flush=True)
+        sys.stdin.read()
 
     def _on_step(self):
         self.returns.extend(info["episode"]["r"] for info in self.locals["infos"] if "episode" in info)
-        if self.num_timesteps >= self.next:
+        if 10 * self.num_timesteps >= self.next * int(steps):
             mixes = swarm.swarm.mixes if swarm else 0
             print(json.dumps([self.num_timesteps, float(np.mean(self.returns)) if self.returns else None, mixes]), flush=True)
-            self.next += int(steps) // 10
+            self.next += 1
         return True
 
 

@@ -1,0 +1,37 @@
+/** Real daemons on this machine, whose learners are held to a trickle, join one run by its founder's address. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { TestDaemon } from '../../../test/support/daemon.ts'
+import { median } from '../learn/statistics.ts'
+
+/** A round every five seconds. */
+const STEPS_PER_SECOND = 80
+/** Processes that start at a time: a start takes a core for a second or two. */
+const AT_ONCE = 2
+const PATIENCE_MS = 180_000
+const WATCHED_MS = 30_000
+
+export async function processesOf(peers: number, seed: number) {
+  const endings: (() => Promise<void>)[] = []
+  const context = { after: (ending: () => Promise<void>) => endings.push(ending) } as never
+  const all: TestDaemon[] = []
+  const spawn = (...words: string[]) => {
+    all.push(TestDaemon.spawn(context, [...words, '--no-http'], { stepsPerSecond: STEPS_PER_SECOND }))
+    return all.at(-1)!
+  }
+  try {
+    const begunMs = performance.now()
+    const { addresses } = await spawn('start', '--expect', `${peers}`, '--seed', `${seed}`).event('listening', PATIENCE_MS)
+    const join = async () => {
+      while (all.length < peers) await spawn('join', addresses[0]!).event('joined', PATIENCE_MS)
+    }
+    await Promise.all(Array.from({ length: AT_ONCE }, join))
+    const joinedSeconds = Math.round((performance.now() - begunMs) / 1_000)
+    const from = all.map(({ events }) => events.length)
+    await sleep(WATCHED_MS)
+    const mixes = all.map((daemon, i) => daemon.all('mix', from[i]).length)
+    const known = all.map((daemon) => daemon.all('stats').at(-1)?.peers ?? 0)
+    return { joinedSeconds, mixing: mixes.filter((count) => count > 0).length, medianMixes: median(mixes), fewestKnown: Math.min(...known) }
+  } finally {
+    await Promise.all(endings.map((ending) => ending()))
+  }
+}
