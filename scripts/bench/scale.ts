@@ -6,7 +6,8 @@
  * --only names what is measured:
  *   cost       simulated: bytes, messages and processor time of a peer a minute, and the time until a killed peer is noticed
  *   steps      simulated: steps of each peer until CartPole-v1 is held
- *   churn      simulated: the return where 30 % of the peers are killed and replaced a minute, beside a calm run, and how many end alone
+ *   churn      simulated: the return where 30 % of the peers are killed and replaced a minute, and how many end alone
+ *   calm       the same run without kills
  *   processes  real daemons (take --peers 40): seconds until all have joined, and how many mix in the half minute after
  *
  * Prints a JSON line for each run, then medians over the seeds. Runs that --file holds are not made again. One of 1,000 peers takes five to ten minutes.
@@ -16,7 +17,7 @@ import { chosen, numberOf, numbersOf } from '../usage.ts'
 import { Kept } from './kept.ts'
 import { median } from './learn/statistics.ts'
 import { costOf } from './scale/cost.ts'
-import { churnOf, stepsOf } from './scale/learning.ts'
+import { calmOf, churnOf, stepsOf } from './scale/learning.ts'
 import { processesOf } from './scale/processes.ts'
 
 /** null: it never happened. */
@@ -26,6 +27,7 @@ const PARTS: Readonly<Record<string, (peers: number, seed: number) => Promise<Fi
   cost: costOf,
   steps: stepsOf,
   churn: churnOf,
+  calm: calmOf,
   processes: processesOf,
 }
 

@@ -38,7 +38,8 @@ export class Sketcher {
       )
     }
     const sums = this.#project(parameters)
-    return Float32Array.from(sums, (sum, bucket) => sum - this.#origin[bucket]!)
+    for (let b = 0; b < SKETCH_BUCKETS; b++) sums[b]! -= this.#origin[b]!
+    return new Float32Array(sums)
   }
 
   /**
@@ -57,7 +58,8 @@ export class Sketcher {
     const sums = new Float64Array(2 * SKETCH_BUCKETS)
     const table = this.#table
     for (let i = 0; i < values.length; i++) sums[table[i]!]! += values[i]!
-    return Float64Array.from({ length: SKETCH_BUCKETS }, (_, bucket) => sums[bucket]! - sums[bucket + SKETCH_BUCKETS]!)
+    for (let b = 0; b < SKETCH_BUCKETS; b++) sums[b]! -= sums[b + SKETCH_BUCKETS]!
+    return sums.subarray(0, SKETCH_BUCKETS)
   }
 }
 
@@ -119,10 +121,10 @@ function withoutOutliers(sketches: readonly Float32Array[]): readonly Float32Arr
 }
 
 function meanSketch(sketches: readonly Float32Array[]): Float64Array {
-  return Float64Array.from(
-    { length: SKETCH_BUCKETS },
-    (_, bucket) => sketches.reduce((sum, sketch) => sum + sketch[bucket]!, 0) / sketches.length,
-  )
+  const mean = new Float64Array(SKETCH_BUCKETS)
+  for (const sketch of sketches) for (let b = 0; b < SKETCH_BUCKETS; b++) mean[b]! += sketch[b]!
+  for (let b = 0; b < SKETCH_BUCKETS; b++) mean[b]! /= sketches.length
+  return mean
 }
 
 /** Root mean square over sketches of their distance from `mean`. */

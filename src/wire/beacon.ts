@@ -143,8 +143,11 @@ function readSketch(reader: Reader): Float32Array {
   if (!Number.isFinite(scale) || scale < 0) throw badBeacon('the scale of its sketch is no magnitude')
   const sketch = new Float32Array(SKETCH_BUCKETS)
   readHalves(reader.bytes(2 * SKETCH_BUCKETS), sketch)
-  if (!sketch.every((value) => Math.abs(value) <= 1)) throw badBeacon('its sketch has values over its scale')
-  return sketch.map((value) => value * scale)
+  for (let b = 0; b < SKETCH_BUCKETS; b++) {
+    if (!(Math.abs(sketch[b]!) <= 1)) throw badBeacon('its sketch has values over its scale')
+    sketch[b]! *= scale
+  }
+  return sketch
 }
 
 /** The longest common end of the addresses and what precedes it in each, as many of them as fit. */

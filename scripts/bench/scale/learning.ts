@@ -3,7 +3,7 @@ import { type Cell, evaluatorFor, planCell, runCell } from '../../../src/sim/com
 import { runSimulation } from '../../../src/sim/simulate.ts'
 import { killing } from '../churn.ts'
 
-/** Virtual seconds of a run with churn, and of the calm one beside it: half as long again as learning takes. */
+/** Virtual seconds of a run with churn, and of the calm one beside it: twice what learning takes. */
 const SECONDS = 75
 /** Kills come in waves until then; the last peers that they bring have the rest of the time to find company. */
 const KILLS = { seconds: 61, everySeconds: 20, downSeconds: 2 }
@@ -29,13 +29,12 @@ export async function stepsOf(peers: number, seed: number) {
 export async function churnOf(peers: number, seed: number) {
   const scenario = killing({ ...KILLS, nodes: peers, share: (KILLED_PER_MINUTE * KILLS.everySeconds) / 60 }, seed)
   const churn = await endOf(cellOf(peers, seed, { scenario: JSON.stringify(scenario) }))
-  const calm = await endOf(cellOf(peers, seed))
-  return {
-    killed: scenario.reduce((sum, step) => sum + step.peers.length, 0),
-    ...churn,
-    calmReturn: calm.meanReturn,
-    calmAlone: calm.alone,
-  }
+  return { killed: scenario.reduce((sum, step) => sum + step.peers.length, 0), ...churn }
+}
+
+export async function calmOf(peers: number, seed: number) {
+  const { meanReturn, alone } = await endOf(cellOf(peers, seed))
+  return { calmReturn: meanReturn, calmAlone: alone }
 }
 
 async function endOf(cell: Cell) {

@@ -22,7 +22,9 @@ export function groups(view: readonly PeerId[], run: string, epoch: number): rea
   // The first round of a run is 1.
   const key = seededRandom('groups', run, Math.ceil(epoch / ROUNDS_OF_GROUP)).uint32()
   // A drawn number and its place in the view make one number, which is exact and sorts quickly.
-  const drawn = Float64Array.from(view, (id, place) => (hash32(id, key) >>> 0) * PLACES + place).sort()
+  const drawn = new Float64Array(view.length)
+  for (let place = 0; place < view.length; place++) drawn[place] = (hash32(view[place]!, key) >>> 0) * PLACES + place
+  drawn.sort()
   const numberAt = (i: number) => Math.floor(drawn[i]! / PLACES)
   const whole: Group[] = []
   /** Of those drawn from `from` to `to`, which share all bits above `bit`: the unfinished groups, at most one of each size, by its logarithm. */

@@ -42,6 +42,8 @@ export interface BeaconsOptions extends PeerContext {
 }
 
 export class Beacons {
+  /** Whether gossip had a neighbour to hand the last beacon to. */
+  isHeard = false
   readonly #options: BeaconsOptions
   readonly #own = new Gcra({ perSecond: BEACON_RATE_PER_SECOND, burst: OWN_BEACON_BURST })
   readonly #perAuthor = new KeyedGcra({ perSecond: BEACON_RATE_PER_SECOND, burst: BEACON_BURST }, MAX_AUTHORS)
@@ -173,7 +175,7 @@ export class Beacons {
     const bytes = await this.next()
     this.#own.spend(clock.now())
     onPublished(bytes)
-    await network.publish(beaconTopic(run.id), bytes)
+    this.isHeard = (await network.publish(beaconTopic(run.id), bytes)) > 0
   }
 
   /** A beacon of this moment. */

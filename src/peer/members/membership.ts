@@ -11,7 +11,7 @@ import { beaconTopic } from '../../wire/protocol.ts'
 import type { Author } from './authors.ts'
 import { Beacons, type BeaconsOptions } from './beacons.ts'
 import type { PeerContext } from './context.ts'
-import { BEACON_PERIOD_MS, BEACON_PERIOD_PER_PEER_MS, CALM_BEACON_PERIOD_PER_PEER_MS, GREETING_DELAY_MS } from './limits.ts'
+import { BEACON_PERIOD_PER_PEER_MS, CALM_BEACON_PERIOD_PER_PEER_MS, GREETING_DELAY_MS } from './limits.ts'
 import { Missing } from './missing.ts'
 import { Redialler } from './redial.ts'
 import { Relayed } from './relayed.ts'
@@ -128,11 +128,14 @@ export class Membership {
       authors.change(authors.hear(id, clock.now()), { state: 'connecting' })
       emit({ event: 'peer', id, state: 'connecting' })
     }
-    if (this.#missing === null || this.#beacons.periodMs <= BEACON_PERIOD_MS) this.#beacons.greet()
+    if (this.#missing === null) this.#beacons.greet()
     else this.#greet(id)
   }
 
-  /** Gives a beacon to this new neighbour alone: in a swarm of many, partners change with every round, which is no news to all. */
+  /**
+   * Gives a beacon to this new neighbour alone: in a swarm of many, partners change with every round, which is no news to all. All get one where the
+   * last reached nobody.
+   */
   #greet(id: PeerId): void {
     const { clock, signal, onFailure } = this.#options
     this.#greeted.add(id)
@@ -141,6 +144,7 @@ export class Membership {
       await clock.sleep(GREETING_DELAY_MS, signal)
       const greeted = this.#greeted
       this.#greeted = new Set()
+      if (!this.#beacons.isHeard) this.#beacons.greet()
       this.#relayed.hand(await this.#beacons.next(), greeted)
     }
     greet().catch((error: unknown) => {
