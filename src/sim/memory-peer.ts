@@ -295,8 +295,11 @@ export class MemoryPeer implements Network {
 
   #hand(message: Message, peer: MemoryPeer): void {
     this.#count(message.bytes)
-    for (const [copy, afterMs] of this.#hub.wires.gossip(this.slot, peer.slot, message.bytes.length).entries())
-      this.#hub.clock.after(afterMs, () => peer.#admit(() => peer.#receive(message, this.id, copy > 0)))
+    for (const [copy, afterMs] of this.#hub.wires.gossip(this.slot, peer.slot, message.bytes.length).entries()) {
+      // Half of a flood goes to peers that have the message, and would cost a timer each.
+      if (copy === 0 && message.seenAtMs.has(peer)) peer.#bytesIn += message.bytes.length
+      else this.#hub.clock.after(afterMs, () => peer.#admit(() => peer.#receive(message, this.id, copy > 0)))
+    }
   }
 
   /** `again`: a copy that comes when it is forgotten that the first was seen. */

@@ -1,5 +1,8 @@
 /** Two real daemons on loopback share what they experience, and nothing else. Every step waits for an event, or asks a daemon how it stands. */
 import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import { said } from '../cli/fake.ts'
 import { TestDaemon } from '../support/daemon.ts'
@@ -28,21 +31,29 @@ test('two daemons with Ape-X learn from each other without averaging', async (co
   assert.deepEqual(await Promise.all([joiner.terminate(), founder.terminate()]), [0, 0])
 })
 
-test('two daemons with PPO collect each rollout together, and say what a third would bring', async (context) => {
+test('two daemons with PPO collect each rollout together, keep a stranger out, and say what a third would bring', async (context) => {
+  const folder = mkdtempSync(join(tmpdir(), 'grapevine-together-'))
+  context.after(() => rmSync(folder, { recursive: true }))
+  const key = ['--swarm-key', join(folder, 'swarm.key')]
+  await said(['keygen', key[1]!])
   const rollouts = ['environments=4', 'rolloutLength=64', 'batchSize=64'].flatMap((assignment) => ['--set', assignment])
-  const flags = ['--algo', 'ppo', '--share-experience', 'all', '--seed', '1', '--no-http', ...rollouts]
+  const flags = ['--algo', 'ppo', '--share-experience', 'all', '--seed', '1', '--no-http', ...rollouts, ...key]
   const pace = { stepsPerSecond: 400 }
   const founder = TestDaemon.spawn(context, ['start', ...flags], pace)
   const [address] = (await founder.event('listening', START_DEADLINE_MS)).addresses
-  const joiner = TestDaemon.spawn(context, ['join', address!, '--no-http'], pace)
+  const joiner = TestDaemon.spawn(context, ['join', address!, '--no-http', ...key], pace)
+  const stranger = TestDaemon.spawn(context, ['join', address!, '--no-http', '--trust'], pace)
+  assert.equal((await stranger.ended).code, 3)
   await joiner.event('joined', START_DEADLINE_MS)
   for (const daemon of [founder, joiner]) {
-    const { counters, updates, collecting } = await daemon.status(
+    const { counters, updates, collecting, peers } = await daemon.status(
       SHARE_DEADLINE_MS,
       ({ collecting: share, counters: { experienceIn = 0, experienceOut = 0 } }) =>
         share !== undefined && experienceIn >= 512 && experienceOut >= 512,
     )
-    assert.ok(updates > 0 && collecting! > 0 && collecting! < 1)
+    // Waiting for the pace counts as collecting.
+    assert.ok(updates > 0 && collecting! > 0.5 && collecting! < 1)
+    assert.equal(peers.length, 1)
     assert.equal(counters.experienceRefused, 0)
   }
   assert.deepEqual(await Promise.all([joiner.terminate(), founder.terminate()]), [0, 0])
