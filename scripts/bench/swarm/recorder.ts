@@ -26,8 +26,13 @@ if (import.meta.main) {
   const words = process.argv.slice(2)
   const dataDir = words[words.indexOf('--data-dir') + 1]!
   let made = 0
-  ThreadEvaluator.prototype.evaluate = async ({ parameters, normalisers }) => {
-    await writeFile(fileOf(dataDir, made++), serialize({ parameters, normalisers, atMs: Date.now() } satisfies RecordedReplica))
+  const kept = new WeakSet<object>()
+  ThreadEvaluator.prototype.evaluate = async (replica) => {
+    const { parameters, normalisers } = replica
+    // The best replica so far is evaluated once more, without an event.
+    if (!kept.has(replica))
+      await writeFile(fileOf(dataDir, made++), serialize({ parameters, normalisers, atMs: Date.now() } satisfies RecordedReplica))
+    kept.add(replica)
     return { deterministic: 0, stochastic: 0, episodes: 0 }
   }
   process.exitCode = await main(words, () => {})
