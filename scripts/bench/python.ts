@@ -1,7 +1,7 @@
 /**
  * A program in Python as a peer. PYTHON has PyTorch, for the study Stable-Baselines3 as well.
  *
- *   npm run bench -- python [--python python3] [--rounds 10] [--seconds 3]
+ *   npm run bench -- python [--python python3] [--rounds 10] [--seconds 4]
  *
  * What a loop with 100 thousand parameters loses to its daemon: steps of its optimiser a second, alone and in a swarm of two in turn; medians. The
  * machine must have nothing else to do, and a core for the daemon.
@@ -26,7 +26,7 @@ export async function main(args: readonly string[]): Promise<void> {
     options: {
       python: { type: 'string', default: 'python3' },
       rounds: { type: 'string', default: '10' },
-      seconds: { type: 'string', default: '3' },
+      seconds: { type: 'string', default: '4' },
       study: { type: 'string' },
       steps: { type: 'string', default: '200000' },
       seeds: { type: 'string', default: '3' },

@@ -83,6 +83,9 @@ class Loop(unittest.TestCase):
                     swarm.updated()
                 self.assertFalse(swarm.alive)
 
+    def test_a_larger_model_has_rounds_more_seldom(self):
+        self.assertEqual([grapevine._swarm._every_for(size) for size in (10, 100_000, 10_000_000)], [0.05, 2.0, 5.0])
+
     def test_a_checkpoint_loads_back(self):
         weights = {"a": Tensor([[1, 2], [3, 4]]), "b": Tensor([5, 6])}
         with tempfile.TemporaryDirectory() as folder:

@@ -58,9 +58,9 @@ alone, together, mixes = [], [], 0
 for _ in range(rounds):
     alone.append(speed(seconds))
     with grapevine.Swarm(net, join=address, **OPTIONS) as swarm:
-        # It finds the other one first.
+        # It finds the other one first, and its daemon has compiled what a round needs.
         for _ in range(FINDING_SECONDS):
-            if swarm.mixes == 0:
+            if swarm.mixes < 3:
                 speed(1, lambda: swarm.updated(64))
         together.append(speed(seconds, lambda: swarm.updated(64)))
         mixes += swarm.mixes

@@ -41,7 +41,7 @@ class Watch(BaseCallback):
 
     def _on_step(self):
         self.returns.extend(info["episode"]["r"] for info in self.locals["infos"] if "episode" in info)
-        if 10 * self.num_timesteps >= self.next * int(steps):
+        if self.next <= 10 and 10 * self.num_timesteps >= self.next * int(steps):
             mixes = swarm.swarm.mixes if swarm else 0
             print(json.dumps([self.num_timesteps, float(np.mean(self.returns)) if self.returns else None, mixes]), flush=True)
             self.next += 1

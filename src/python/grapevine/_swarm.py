@@ -30,6 +30,11 @@ HANGING_SECONDS = 60.0
 BOUNDARY_REST = 100
 MOST_REST_SECONDS = 30.0
 
+#: Seconds between two update boundaries for each parameter, and their bounds. A boundary brings a round, which then takes the daemon about 1 % of a core.
+EVERY_SECONDS_PER_PARAMETER = 2e-5
+LEAST_EVERY_SECONDS = 0.05
+MOST_EVERY_SECONDS = 5.0
+
 #: Seconds from a daemon's end to the next one; twice as long after each that did not come to its run, up to a minute.
 RESTART_SECONDS = 0.5
 MOST_RESTART_SECONDS = 60.0
@@ -87,7 +92,7 @@ class Swarm:
         lan: bool = False,
         data_dir: str | None = None,
         flags: Sequence[str] = (),
-        every: float = 0.05,
+        every: float | None = None,
     ) -> None:
         """Founds a run, or takes part in the one that `join` leads to and takes over its parameters. Raises `Refused` with the reason.
 
@@ -99,11 +104,11 @@ class Swarm:
         lan: lets other machines of the local network find this one
         data_dir: where checkpoints are kept; a run that lies there goes on, unless `join` names one
         flags: more flags of `grapevine start` or `grapevine join`
-        every: seconds between two exchanges with the daemon at least
+        every: seconds between two exchanges with the daemon at least; unless given, 2 for 100,000 parameters, and from 0.05 to 5
         """
         self._parameters = Parameters(parameters)
         self._normalisers = list(normalisers)
-        self._every = every
+        self._every = _every_for(self._parameters.size) if every is None else every
         self._flags = [*(["--lan"] if lan else []), *flags]
         self._first = ["join", join] if join else ["start"]
         self._spec = {
@@ -325,6 +330,10 @@ def start(parameters: Any, **options: Any) -> Swarm:
 def join(address: str, parameters: Any, **options: Any) -> Swarm:
     """Takes part in the run that `address` leads to; the options are those of `Swarm`."""
     return Swarm(parameters, join=address, **options)
+
+
+def _every_for(parameters: int) -> float:
+    return min(MOST_EVERY_SECONDS, max(LEAST_EVERY_SECONDS, EVERY_SECONDS_PER_PARAMETER * parameters))
 
 
 def _for_programs(sentence: str) -> str:
