@@ -47,7 +47,7 @@ export const FORWARD_HOLD_MS = 400
 export const MESH_DEGREE = 6
 
 /** Peers that a restarted one dials at once, as many as it keeps connections. Of a larger swarm it knows FIRST_CONNECTIONS, drawn at random. */
-export const REJOIN_ADDRESSES = KEPT_CONNECTIONS
+export const REJOIN_ADDRESSES = 20
 
 /** Restarted peers that find no peer to join try again after this many milliseconds. */
 export const REJOIN_MS = 5_000

@@ -65,6 +65,8 @@ export class SimulatedNode {
   /** Counts starts and crashes, so that a restart in vain ends with the next crash. */
   #turns = 0
   #bytesBefore = 0
+  /** The network of its last restart, which a crash ends also before it has joined. */
+  #joining: Network | null = null
 
   /** `id`: one drawn for its number when absent. */
   constructor(context: NodeContext, index: number, id = simulatedPeerId(context.seed, index)) {
@@ -211,7 +213,9 @@ export class SimulatedNode {
     const life = this.#life
     this.#turns++
     this.#life = null
-    if (life === null) return
+    const joining = this.#joining
+    this.#joining = null
+    if (life === null) return joining?.stop()
     const { network, workers } = life.ports
     // Its memory is given back below.
     this.#lost = this.replica(new Float32Array(life.run.parameterCount))
@@ -224,9 +228,10 @@ export class SimulatedNode {
 
   /** Comes back as a joiner of the swarm, and tries until a peer lets it in. */
   async restart(): Promise<void> {
-    if (this.#life !== null) return
+    if (this.#life !== null || this.#joining !== null) return
     const { settings, addresses, emit } = this.#context
     const ports = await this.open()
+    this.#joining = ports.network
     const turn = this.#turns
     while (turn === this.#turns) {
       const all = addresses()
