@@ -7,6 +7,7 @@ import { median } from '../learn/statistics.ts'
 const STEPS_PER_SECOND = 80
 /** Processes that start at a time: a start takes a core for a second or two. */
 const AT_ONCE = 2
+/** No process is started after so long. */
 const PATIENCE_MS = 180_000
 const WATCHED_MS = 30_000
 
@@ -22,7 +23,9 @@ export async function processesOf(peers: number, seed: number) {
     const begunMs = performance.now()
     const { addresses } = await spawn('start', '--expect', `${peers}`, '--seed', `${seed}`).event('listening', PATIENCE_MS)
     const join = async () => {
-      while (all.length < peers) await spawn('join', addresses[0]!).event('joined', PATIENCE_MS)
+      // A join that fails is a result: it is missing from `inSwarm`.
+      while (all.length < peers && performance.now() - begunMs < PATIENCE_MS)
+        await Promise.allSettled([spawn('join', addresses[0]!).event('joined', PATIENCE_MS)])
     }
     await Promise.all(Array.from({ length: AT_ONCE }, join))
     const joinedSeconds = Math.round((performance.now() - begunMs) / 1_000)
@@ -30,7 +33,14 @@ export async function processesOf(peers: number, seed: number) {
     await sleep(WATCHED_MS)
     const mixes = all.map((daemon, i) => daemon.all('mix', from[i]).length)
     const known = all.map((daemon) => daemon.all('stats').at(-1)?.peers ?? 0)
-    return { joinedSeconds, mixing: mixes.filter((count) => count > 0).length, medianMixes: median(mixes), fewestKnown: Math.min(...known) }
+    const inSwarm = 1 + all.filter((daemon) => daemon.all('joined').length > 0).length
+    return {
+      inSwarm,
+      joinedSeconds,
+      mixing: mixes.filter((count) => count > 0).length,
+      medianMixes: median(mixes),
+      fewestKnown: Math.min(...known),
+    }
   } finally {
     await Promise.all(endings.map((ending) => ending()))
   }
