@@ -229,7 +229,9 @@ export class SimulatedNode {
   /** Comes back as a joiner of the swarm, and tries until a peer lets it in. */
   async restart(): Promise<void> {
     if (this.#life !== null || this.#joining !== null) return
-    const { settings, addresses, emit } = this.#context
+    const { addresses, emit } = this.#context
+    // The run is this simulation's own, so a task in Python is the one that its user named.
+    const settings = { ...this.#context.settings, allowPython: true }
     const ports = await this.open()
     this.#joining = ports.network
     const turn = this.#turns
