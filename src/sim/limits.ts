@@ -46,6 +46,9 @@ export const FLOOD_NEIGHBOURS = 12
 export const FORWARD_HOLD_MS = 400
 export const MESH_DEGREE = 6
 
+/** Beacons wait longer there: for the first of a peer's beats, one in so many milliseconds, that comes a whole beat after them. */
+export const BEACON_BEAT_MS = 1_000
+
 /** Peers that a restarted one dials at once, as many as it keeps connections. Of a larger swarm it knows FIRST_CONNECTIONS, drawn at random. */
 export const REJOIN_ADDRESSES = 20
 

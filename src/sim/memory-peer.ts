@@ -20,7 +20,8 @@ import type {
 } from '../ports/network.ts'
 import { joined } from '../util/bytes.ts'
 import { type Fault, GrapevineError } from '../util/errors.ts'
-import { FLOOD_NEIGHBOURS, FORWARD_HOLD_MS, KEEP_ALIVE_MS, KEPT_CONNECTIONS, MESH_DEGREE } from './limits.ts'
+import { MAX_BEACON_BYTES } from '../wire/limits.ts'
+import { BEACON_BEAT_MS, FLOOD_NEIGHBOURS, FORWARD_HOLD_MS, KEEP_ALIVE_MS, KEPT_CONNECTIONS, MESH_DEGREE } from './limits.ts'
 import { Pending } from './pending.ts'
 import { Rejections } from './rejections.ts'
 import type { StreamFate, Wires } from './wires.ts'
@@ -284,13 +285,19 @@ export class MemoryPeer implements Network {
       for (const peer of this.neighbours()) if (peer.id !== from && this.#mayGet(peer, message)) this.#hand(message, peer)
       return
     }
-    this.#hub.clock.after(FORWARD_HOLD_MS, () => {
+    this.#hub.clock.after(this.#holdMs(message), () => {
       if (this.#state !== 'running') return
       const without = this.neighbours().filter((peer) => !message.seenAtMs.has(peer) && this.#mayGet(peer, message))
       // Others each time, so that nobody is always left out.
       const first = this.#turn++
       for (let i = 0; i < Math.min(MESH_DEGREE, without.length); i++) this.#hand(message, without[(first + i) % without.length]!)
     })
+  }
+
+  #holdMs({ bytes }: Message): number {
+    if (bytes.length > MAX_BEACON_BYTES) return FORWARD_HOLD_MS
+    // A step that shares no factor with the beat spreads the peers over it.
+    return 2 * BEACON_BEAT_MS - ((this.#hub.clock.now() + 617 * this.slot) % BEACON_BEAT_MS)
   }
 
   #hand(message: Message, peer: MemoryPeer): void {

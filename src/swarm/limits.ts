@@ -213,12 +213,23 @@ export const FLOOD_SUBSCRIBERS = 12
 export const FORWARD_HOLD_MS = 50
 
 /**
- * The same for smaller messages, which neighbours are told of every DISCLAIM_MS. It makes them late only for peers that have no link to the author.
+ * The same for smaller messages, which neighbours are told of every DISCLAIM_MS: they are held at least that long, and DISCLAIM_WAY_MS for the
+ * word to arrive. It makes them late only for peers that have no link to the author.
  * Of 8 connected peers that learn CartPole, each takes in 65 frames of gossipsub a second; with the mesh, and a word to every neighbour for each
  * snapshot, it takes 190.
  */
-export const FORWARD_SMALL_HOLD_MS = 400
 export const DISCLAIM_MS = 200
+export const DISCLAIM_WAY_MS = 100
+
+/**
+ * The same for beacons where so many neighbours subscribe to them, as every peer of a larger swarm has: with DISCLAIM_MS the words about ten beacons a
+ * second are twice as many packets as the beacons. Twice this time must be less than HISTORY_HEARTBEATS, for which such a word is remembered.
+ */
+export const CROWDED_DISCLAIM_MS = 1_000
+export const CROWDED_SUBSCRIBERS = 8
+
+/** Milliseconds in which an announced message must come once it is asked for: the specification's 3 s, and the time that we hold it back ourselves. */
+export const FETCH_MS = 3_000 + 2 * CROWDED_DISCLAIM_MS
 
 /** Subscriptions of one neighbour that are remembered, in bytes; each costs its name and 1 KiB. A peer has two topics; 64 KiB is room for about 50. */
 export const MAX_SUBSCRIPTION_BYTES = 65_536

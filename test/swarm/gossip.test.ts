@@ -6,13 +6,7 @@ import { systemClock } from '../../src/node/clock.ts'
 import type { Clock } from '../../src/ports/clock.ts'
 import type { Network } from '../../src/ports/network.ts'
 import type { SwarmOptions } from '../../src/swarm/host.ts'
-import {
-  DISCLAIM_MS,
-  FLOOD_MESSAGE_BYTES,
-  FORWARD_HOLD_MS,
-  FORWARD_SMALL_HOLD_MS,
-  MAX_GOSSIP_MESSAGE_BYTES,
-} from '../../src/swarm/limits.ts'
+import { DISCLAIM_MS, FLOOD_MESSAGE_BYTES, FORWARD_HOLD_MS, MAX_GOSSIP_MESSAGE_BYTES } from '../../src/swarm/limits.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
 import { rawGossipNode } from './raw-node.ts'
 import { forever, loopbackSwarm, until } from './support.ts'
@@ -169,7 +163,7 @@ test('a large message is not forwarded to those that have said meanwhile that th
 })
 
 test('nor are small ones, of which all that came in a while are named together', async () => {
-  const { clock, holds } = heldClock(FORWARD_SMALL_HOLD_MS)
+  const { clock, holds } = heldClock(DISCLAIM_MS)
   const { networks, heard, everythingArrived, bytesSent } = await crowd(clock)
   const idle = bytesSent()
   await everythingArrived()
@@ -177,12 +171,16 @@ test('nor are small ones, of which all that came in a while are named together',
   const [count, bytes] = [20, FLOOD_MESSAGE_BYTES]
   const before = bytesSent()
   for (let i = 0; i < count; i++) await networks[0]!.publish(TOPIC, new Uint8Array(bytes))
-  await until(() => heard.slice(1).every((list) => list.length === count) && holds.length === 3 * count, 'the messages')
+  await until(() => heard.slice(1).every((list) => list.length === count) && holds.length === 3, 'the messages')
+  await everythingArrived()
+  // On the first beat they are named, on the second forwarded.
+  for (const beat of holds.splice(0)) beat()
   await sleep(2 * DISCLAIM_MS)
   await everythingArrived()
-  for (const release of holds) release()
+  for (const beat of holds.splice(0)) beat()
   await everythingArrived()
-  const copies = (bytesSent() - before - 2 * askingBytes) / (count * bytes)
+  assert.equal(holds.length, 0, 'nothing is held any more')
+  const copies = (bytesSent() - before - 3 * askingBytes) / (count * bytes)
   assert.ok(copies > 3 && copies < 3.5, `${copies} copies where three are needed and nine would be sent without the hold`)
 })
 

@@ -85,6 +85,21 @@ test('after a gap of the network the silent connection is replaced within two se
   stop()
 })
 
+test('of twenty connections a quiet one is pinged after five seconds, and replaced after seven', async () => {
+  const { clock, lines, log, state, stop } = setting()
+  for (let i = 1; i < 20; i++) lines.add({ name: 'other', bytes: 0 })
+  await clock.run(9_900)
+  assert.equal(state.pings, 20, 'one for the round trip of each')
+  Object.assign([...lines][0]!, { name: 'deaf' })
+  await clock.run(5_000)
+  assert.equal(state.pings, 20)
+  await clock.run(1_000)
+  assert.deepEqual([state.pings, log], [21, []])
+  await clock.run(2_000)
+  assert.deepEqual(log, ['deaf ended'])
+  stop()
+})
+
 test('where nobody is, a connection ends after 20 s, and where the machine is and not the peer, after 90 s', async () => {
   for (const [fault, looks] of [
     ['gap', GONE_LOOKS],

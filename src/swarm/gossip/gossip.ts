@@ -7,8 +7,7 @@
  * within a heartbeat, and can miss what was forwarded before that. Lost messages are announced in the next heartbeats and fetched.
  *
  * A peer waits a little before it forwards a message, because nearly all its neighbours have heard the author themselves and say so (IDONTWANT). They
- * say so at once for a large message, and every DISCLAIM_MS for all small ones together, because each such word costs a neighbour as much as a small
- * message.
+ * say so at once for a large message, and for small ones together (holding.ts), because each such word costs a neighbour as much as a small message.
  */
 import {
   type GossipSub,
@@ -26,6 +25,8 @@ import type { Load, NetworkErrorCode, PeerId, Validator, Verdict } from '../../p
 import type { Random } from '../../ports/random.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import * as limits from '../limits.ts'
+import { slept } from '../operation.ts'
+import { Holding } from './holding.ts'
 import { Lanes } from './lanes.ts'
 import { lineOf, pace, type Sending } from './pacing.ts'
 import { SETTINGS, TOPIC_SCORE } from './settings.ts'
@@ -42,6 +43,7 @@ interface Topic {
   readonly maxBytes: number
   /** null: no longer subscribed. Late messages are ignored then, and not held against their sender. */
   readonly validator: Validator | null
+  readonly holding: Holding
 }
 
 const RESULTS: Readonly<Record<Exclude<Verdict, 'excess'>, TopicValidatorResult>> = {
@@ -62,8 +64,6 @@ export class Gossip {
   /** Settles with the last large message that is held back. */
   #held: Promise<void> = Promise.resolve()
   readonly #lanes: Lanes
-  /** Ids of small messages, by topic, that the neighbours have not been told of yet; they will be in a moment. */
-  readonly #disclaimed = new Map<string, Uint8Array[]>()
 
   constructor(options: {
     readonly self: PeerId
@@ -101,7 +101,7 @@ export class Gossip {
     })
     const service = create(components)
     this.#service = service as GossipSub & GossipInternals
-    pace(this.#service, this.#lanes)
+    pace(this.#service, this.#lanes, (name) => this.#isCrowded(name))
     return service
   }
 
@@ -135,7 +135,13 @@ export class Gossip {
   }
 
   subscribe(name: string, maxBytes: number, validator: Validator): void {
-    this.#topics.set(name, { maxBytes: Math.min(maxBytes, limits.MAX_GOSSIP_MESSAGE_BYTES), validator })
+    const holding = new Holding({
+      clock: this.#clock,
+      stopping: this.#stopping,
+      beatMs: () => (this.#isCrowded(name) ? limits.CROWDED_DISCLAIM_MS : limits.DISCLAIM_MS),
+      disclaim: (ids) => this.#disclaim(name, ids),
+    })
+    this.#topics.set(name, { maxBytes: Math.min(maxBytes, limits.MAX_GOSSIP_MESSAGE_BYTES), validator, holding })
     if (this.#running) this.#join(name)
   }
 
@@ -171,36 +177,26 @@ export class Gossip {
 
   /** Accepts a delivered message once its neighbours had time to say that they have it, large ones after those that came before. */
   async #heldBack(name: string, message: Message): Promise<TopicValidatorResult> {
-    const wait = (milliseconds: number) => this.#clock.sleep(milliseconds, this.#stopping).catch(() => {})
     if (message.data.length <= limits.FLOOD_MESSAGE_BYTES) {
-      await this.#disclaim(name, message)
-      await wait(limits.FORWARD_SMALL_HOLD_MS)
+      await this.#topics.get(name)!.holding.hold(await this.#service!.msgIdFn(message))
       return RESULTS.accept
     }
     const earlier = this.#held
-    this.#held = wait(limits.FORWARD_HOLD_MS).then(() => earlier)
+    this.#held = slept(this.#clock, limits.FORWARD_HOLD_MS, this.#stopping).then(() => earlier)
     await this.#held
     return RESULTS.accept
   }
 
-  /** Says to the mesh that we have a small message, together with others that come until then. */
-  async #disclaim(name: string, message: Message): Promise<void> {
-    const service = this.#service!
-    const id = await service.msgIdFn(message)
-    const waiting = this.#disclaimed.get(name)
-    if (waiting !== undefined) {
-      waiting.push(id)
-      return
-    }
-    const ids = [id]
-    this.#disclaimed.set(name, ids)
-    const say = () => {
-      this.#disclaimed.delete(name)
-      const neighbours = new Set(service.mesh.get(name))
-      const control = { ihave: [], iwant: [], graft: [], prune: [], idontwant: [{ messageIDs: ids }] } as const
-      if (this.#running) service.sendRpcInBatch(neighbours, { subscriptions: [], messages: [], control })
-    }
-    void this.#clock.sleep(limits.DISCLAIM_MS, this.#stopping).then(say, () => {})
+  #disclaim(name: string, messageIDs: readonly Uint8Array[]): void {
+    if (this.#service === null || !this.#running) return
+    const control = { ihave: [], iwant: [], graft: [], prune: [], idontwant: [{ messageIDs }] } as const
+    this.#service.sendRpcInBatch(new Set(this.#service.mesh.get(name)), { subscriptions: [], messages: [], control })
+  }
+
+  /** It carries nothing but beacons, of so many peers that the words about them would cost more than they do. */
+  #isCrowded(name: string): boolean {
+    const maxBytes = this.#topics.get(name)?.maxBytes ?? limits.MAX_GOSSIP_MESSAGE_BYTES
+    return maxBytes <= limits.SMALL_MESSAGE_BYTES && (this.#service?.topics.get(name)?.size ?? 0) >= limits.CROWDED_SUBSCRIBERS
   }
 
   #validate(name: string, neighbour: PeerId, message: Message): TopicValidatorResult | Promise<TopicValidatorResult> {

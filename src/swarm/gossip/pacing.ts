@@ -1,10 +1,11 @@
 /** Holds gossipsub to the lanes of its neighbours (lanes.ts), by what its streams tell of how far they got. */
 import type { PeerId } from '../../ports/network.ts'
-import { STREAM_WINDOW_BYTES } from '../limits.ts'
+import { HISTORY_GOSSIP_HEARTBEATS, STREAM_WINDOW_BYTES } from '../limits.ts'
 import type { Lanes, Line } from './lanes.ts'
 
 /** What gossipsub's class has and its interface does not name. */
 export interface Sending {
+  readonly heartbeatTicks: number
   readonly streamsOutbound: ReadonlyMap<PeerId, { readonly rawStream: Stream }>
   sendRpc(neighbour: PeerId, frame: Frame): boolean
   sendRpcInBatch(neighbours: Set<PeerId>, frame: Frame): void
@@ -49,7 +50,8 @@ export function lineOf(stream: Stream | undefined): Line | null {
   return { unarrivedBytes, roundTripMs: Number.isFinite(roundTripMs) ? roundTripMs : 0 }
 }
 
-export function pace(service: Sending, lanes: Lanes): void {
+/** Each message of a topic that `isCrowded` is announced in one heartbeat only. */
+export function pace(service: Sending, lanes: Lanes, isCrowded: (topic: string) => boolean): void {
   const { sendRpc, sendRpcInBatch, selectPeersToForward, forwardMessage, doEmitGossip } = service
   const watched = new WeakSet<Stream>()
   const watch = (neighbour: PeerId) => {
@@ -91,6 +93,7 @@ export function pace(service: Sending, lanes: Lanes): void {
   }
   // Who is told of a message may ask for it, and must get it then. Tabs would ask for all that they were spared.
   service.doEmitGossip = (topic, neighbours, ids) => {
+    if (isCrowded(topic) && service.heartbeatTicks % HISTORY_GOSSIP_HEARTBEATS !== 0) return
     const { tabs } = lanes
     const told = new Set([...neighbours].filter((peer) => !tabs.has(peer) && !lanes.isBehind(peer)))
     doEmitGossip.call(service, topic, told, ids)

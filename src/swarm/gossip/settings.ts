@@ -40,6 +40,7 @@ export const SETTINGS: Partial<GossipsubOpts> = {
   heartbeatInterval: limits.HEARTBEAT_MS,
   mcacheLength: limits.HISTORY_HEARTBEATS,
   mcacheGossip: limits.HISTORY_GOSSIP_HEARTBEATS,
+  gossipsubIWantFollowupMs: limits.FETCH_MS,
   seenTTL: limits.SEEN_MS,
   D: limits.MESH_DEGREE,
   Dlo: limits.MESH_DEGREE_LOW,

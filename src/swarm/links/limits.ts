@@ -8,6 +8,13 @@ export const LOOK_MS = 1_000
 /** Looks between two pings of a connection that is not quiet: the shortest answer tells how far away its peer is (gossip/lanes.ts). */
 export const LOOKS_PER_PING = 5
 
+/**
+ * A quiet connection is pinged after one look for so many connections, so that pings get no more as connections do. After MOST_PATIENT_LOOKS at the latest:
+ * then a gap of 5 s is still mended within 5 s of its end.
+ */
+export const CONNECTIONS_PER_LOOK = 4
+export const MOST_PATIENT_LOOKS = 5
+
 /** Looks without a byte after which a connection is silent: it was pinged at the first, and a full line answers within the second. */
 export const SILENT_LOOKS = 3
 

@@ -1,6 +1,7 @@
 /**
  * Connections on which nothing comes any more. Every look that finds no new byte on one asks for an answer, one ping at a time: a frame of the
- * multiplexer, which costs neither side a stream. After SILENT_LOOKS its peer is sought at its addresses, on a second connection.
+ * multiplexer, which costs neither side a stream. After SILENT_LOOKS its peer is sought at its addresses, on a second connection. A peer with
+ * many connections lets a few quiet looks pass before all that (CONNECTIONS_PER_LOOK).
  *
  * - It answers there: packets lost in a gap of the network come again only after as long a time as the gap was, so the silent connection ends and
  *   the new one takes its place.   - Its machine takes the connection, and the peer says nothing: it stands still, and both are kept for when it
@@ -10,7 +11,16 @@ import type { Clock } from '../../ports/clock.ts'
 import type { Log } from '../../ports/log.ts'
 import { follow } from '../../util/abort.ts'
 import { slept } from '../operation.ts'
-import { GONE_LOOKS, LAST_WORD_MS, LOOK_MS, LOOKS_PER_PING, SILENT_LOOKS, STILL_LOOKS } from './limits.ts'
+import {
+  CONNECTIONS_PER_LOOK,
+  GONE_LOOKS,
+  LAST_WORD_MS,
+  LOOK_MS,
+  LOOKS_PER_PING,
+  MOST_PATIENT_LOOKS,
+  SILENT_LOOKS,
+  STILL_LOOKS,
+} from './limits.ts'
 
 /** What is used here of a connection: `L` is libp2p's, or a test's. */
 export interface SilenceContext<L> {
@@ -32,6 +42,8 @@ interface Pulse {
   bytes: number
   /** Looks in a row that found nothing new. */
   quiet: number
+  /** Of them, those since it was pinged for that. */
+  unanswered: number
   pinged: boolean
   /** Ends the search for another way. */
   search: AbortController | null
@@ -49,23 +61,26 @@ export async function watchSilence<L extends object>(context: SilenceContext<L>,
       pulse.search?.abort()
       pulses.delete(connection)
     }
+    const patience = Math.min(MOST_PATIENT_LOOKS, Math.max(1, Math.floor(connections.size / CONNECTIONS_PER_LOOK)))
     for (const connection of connections) {
-      const pulse = pulses.get(connection) ?? { looks: 0, bytes: -1, quiet: 0, pinged: false, search: null, isStill: false }
+      const pulse = pulses.get(connection) ?? { looks: 0, bytes: -1, quiet: 0, unanswered: 0, pinged: false, search: null, isStill: false }
       pulses.set(connection, pulse)
-      look(context, connection, pulse, signal)
+      look(context, connection, pulse, patience, signal)
     }
   }
 }
 
-function look<L>(context: SilenceContext<L>, connection: L, pulse: Pulse, signal: AbortSignal): void {
+/** `patience`: quiet looks up to the first ping. */
+function look<L>(context: SilenceContext<L>, connection: L, pulse: Pulse, patience: number, signal: AbortSignal): void {
   const bytes = context.heard(connection)
   const isQuiet = bytes === pulse.bytes
-  if (isQuiet || pulse.looks++ % LOOKS_PER_PING === 0) ping(context, connection, pulse)
   pulse.bytes = bytes
   pulse.quiet = isQuiet ? pulse.quiet + 1 : 0
+  if (isQuiet ? pulse.quiet >= patience : pulse.looks++ % (LOOKS_PER_PING * patience) === 0) ping(context, connection, pulse)
+  pulse.unanswered = pulse.quiet >= patience ? pulse.unanswered + 1 : 0
   if (!isQuiet) pulse.search?.abort()
   else if (pulse.quiet >= (pulse.isStill ? STILL_LOOKS : GONE_LOOKS)) context.end(connection, new Error('silent'))
-  else if (pulse.quiet >= SILENT_LOOKS && pulse.search === null) void search(context, connection, pulse, signal)
+  else if (pulse.unanswered >= SILENT_LOOKS && pulse.search === null) void search(context, connection, pulse, signal)
 }
 
 function ping<L>(context: SilenceContext<L>, connection: L, pulse: Pulse): void {

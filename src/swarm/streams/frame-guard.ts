@@ -5,9 +5,10 @@
  */
 import type { StreamMuxer, StreamMuxerFactory } from '@libp2p/interface'
 import type { Clock } from '../../ports/clock.ts'
-import { asError, messageOf } from '../../util/errors.ts'
+import { messageOf } from '../../util/errors.ts'
 import { Gcra } from '../../util/gcra.ts'
 import { MAX_STREAM_WINDOW_BYTES, PING_RATE, STREAM_RATE } from '../limits.ts'
+import { sparing, type Windowed } from './window-updates.ts'
 
 const HEADER_BYTES = 12
 const DATA = 0
@@ -65,13 +66,7 @@ export class FrameGuard {
 /** yamux's muxers take bytes through `onData`; what it throws ends the connection. */
 interface TakesBytes {
   onData(bytes: Uint8Array | Iterable<Uint8Array>): void
-  _newStream(...details: readonly unknown[]): OpensLater
-}
-
-/** yamux tells of a new stream a moment after it made it, where nobody catches what fails. */
-interface OpensLater {
-  sendWindowUpdate(): void
-  abort(error: Error): void
+  _newStream(...details: readonly unknown[]): Windowed
 }
 
 /** `factory`, each of whose muxers sees only what a guard let pass; `refused` is told why one did not. */
@@ -92,21 +87,8 @@ export function guarded(factory: StreamMuxerFactory, clock: Clock, refused: (rea
       take(bytes)
     }
     const make = muxer._newStream.bind(muxer)
-    muxer._newStream = (...details) => harmless(make(...details))
+    muxer._newStream = (...details) => sparing(make(...details))
     return muxer
   }
   return outer
-}
-
-/** A connection that ends in that moment ends the stream, and not the process. */
-function harmless<Stream extends OpensLater>(stream: Stream): Stream {
-  const send = stream.sendWindowUpdate.bind(stream)
-  stream.sendWindowUpdate = () => {
-    try {
-      send()
-    } catch (error) {
-      stream.abort(asError(error))
-    }
-  }
-  return stream
 }
