@@ -8,7 +8,7 @@
  *   steps      simulated: steps of each peer until CartPole-v1 is held
  *   churn      simulated: the return where 30 % of the peers are killed and replaced a minute, and how many end alone
  *   calm       the same run without kills
- *   processes  real daemons (take --peers 40): how many join within three minutes, how soon, and how many mix in the half minute after
+ *   processes  real daemons (take --peers 40): how many join, how soon, and how many mix in the minute after
  *
  * Prints a JSON line for each run, then medians over the seeds. Runs that --file holds are not made again. One of 1,000 peers takes ten minutes and more.
  */

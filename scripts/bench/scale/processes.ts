@@ -3,13 +3,13 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { TestDaemon } from '../../../test/support/daemon.ts'
 import { median } from '../learn/statistics.ts'
 
-/** A round every five seconds. */
-const STEPS_PER_SECOND = 80
+/** A round every ten seconds. */
+const STEPS_PER_SECOND = 40
 /** Processes that start at a time: a start takes a core for a second or two. */
-const AT_ONCE = 2
+const AT_ONCE = 4
 /** No process is started after so long. */
-const PATIENCE_MS = 180_000
-const WATCHED_MS = 30_000
+const PATIENCE_MS = 360_000
+const WATCHED_MS = 60_000
 
 export async function processesOf(peers: number, seed: number) {
   const endings: (() => Promise<void>)[] = []

@@ -16,7 +16,13 @@ import type { PeerContext } from './context.ts'
 import {
   BEACON_BURST,
   BEACON_PERIOD_MS,
+  BEACON_PERIOD_PER_PEER_MS,
   BEACON_RATE_PER_SECOND,
+  CALM_BEACON_PERIOD_PER_PEER_MS,
+  CALM_LONGEST_MS,
+  CALM_LONGEST_PER_PEER_MS,
+  CALM_LOOK_MS,
+  CALM_ROUNDS_PER_BEACON,
   GREETING_DELAY_MS,
   MAX_AUTHORS,
   MAX_EPOCH,
@@ -28,8 +34,8 @@ import {
 
 export interface BeaconsOptions extends PeerContext {
   readonly sketcher: Sketcher
-  /** Least time between two beacons for each peer that is there. */
-  readonly periodPerPeerMs: number
+  /** Partners tell who is gone (missing.ts), so that beacons can be rarer. */
+  readonly isCalm: boolean
   /** Epoch of the last own round. */
   readonly epoch: () => number
   /** Own rounds so far, without what followed the others'. */
@@ -76,15 +82,18 @@ export class Beacons {
 
   /**
    * Waits for a period, and longer where more peers were heard of meanwhile: a newcomer knows few, and would otherwise send as often as in a small swarm.
-   * [RFC 3550, section 6.3.6]
+   * [RFC 3550, section 6.3.6] A calm peer whose rounds are slow waits for them as well: it has no news before.
    */
   async #pause(signal: AbortSignal): Promise<void> {
-    const { clock, random } = this.#options
+    const { clock, random, ownRounds } = this.#options
+    const dueRounds = ownRounds() + CALM_ROUNDS_PER_BEACON
     const jitter = 0.9 + 0.2 * random.uniform()
-    for (let waitedMs = 0, dueMs = jitter * this.periodMs; waitedMs < dueMs; dueMs = jitter * this.periodMs) {
+    let waitedMs = 0
+    for (let dueMs = jitter * this.periodMs; waitedMs < dueMs; dueMs = jitter * this.periodMs) {
       await clock.sleep(dueMs - waitedMs, signal)
       waitedMs = dueMs
     }
+    for (; ownRounds() < dueRounds && waitedMs < jitter * this.#longestMs; waitedMs += CALM_LOOK_MS) await clock.sleep(CALM_LOOK_MS, signal)
   }
 
   /** A new connection: the next beacon goes out soon, but not sooner than others accept it. */
@@ -166,8 +175,14 @@ export class Beacons {
 
   /** Time between two beacons, before jitter. */
   get periodMs(): number {
-    const { authors, periodPerPeerMs } = this.#options
-    return Math.max(BEACON_PERIOD_MS, periodPerPeerMs * (authors.aliveCount + 1))
+    const { authors, isCalm } = this.#options
+    return Math.max(BEACON_PERIOD_MS, (isCalm ? CALM_BEACON_PERIOD_PER_PEER_MS : BEACON_PERIOD_PER_PEER_MS) * (authors.aliveCount + 1))
+  }
+
+  /** The same of a peer that makes no rounds. */
+  get #longestMs(): number {
+    const { authors, isCalm } = this.#options
+    return Math.max(this.periodMs, isCalm ? Math.min(CALM_LONGEST_MS, CALM_LONGEST_PER_PEER_MS * (authors.aliveCount + 1)) : 0)
   }
 
   async #publish(): Promise<void> {
@@ -212,7 +227,7 @@ export class Beacons {
 
   #markSilent(): void {
     const { authors, clock } = this.#options
-    const limitMs = SILENT_AFTER_PERIODS * this.periodMs
+    const limitMs = SILENT_AFTER_PERIODS * this.#longestMs
     for (const author of authors.alive()) {
       if (clock.now() - author.heardAtMs > limitMs) this.setState(author, 'silent')
     }

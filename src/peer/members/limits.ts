@@ -19,6 +19,14 @@ export const BEACON_PERIOD_PER_PEER_MS = 50
  */
 export const CALM_BEACON_PERIOD_PER_PEER_MS = 100
 
+/** Such a peer also makes so many rounds between two beacons, and looks every so many milliseconds: else a slow run spends more on beacons than on mixing. */
+export const CALM_ROUNDS_PER_BEACON = 2
+export const CALM_LOOK_MS = 500
+
+/** It waits for its rounds at most so long for each peer that is there, and in all: a few peers have no witnesses, and a dashboard should move. */
+export const CALM_LONGEST_PER_PEER_MS = 500
+export const CALM_LONGEST_MS = 15_000
+
 /** Peers that must have failed to reach another before it counts as silent: one alone may be at fault itself. */
 export const MISSING_WITNESSES = 2
 

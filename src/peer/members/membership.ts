@@ -11,7 +11,7 @@ import { beaconTopic } from '../../wire/protocol.ts'
 import type { Author } from './authors.ts'
 import { Beacons, type BeaconsOptions } from './beacons.ts'
 import type { PeerContext } from './context.ts'
-import { BEACON_PERIOD_PER_PEER_MS, CALM_BEACON_PERIOD_PER_PEER_MS, GREETING_DELAY_MS } from './limits.ts'
+import { GREETING_DELAY_MS } from './limits.ts'
 import { Missing } from './missing.ts'
 import { Redialler } from './redial.ts'
 import { Relayed } from './relayed.ts'
@@ -45,7 +45,7 @@ export class Membership {
       : null
     this.#beacons = new Beacons({
       ...options,
-      periodPerPeerMs: isLarge ? CALM_BEACON_PERIOD_PER_PEER_MS : BEACON_PERIOD_PER_PEER_MS,
+      isCalm: isLarge,
       sketcher: new Sketcher(options.run.id, options.run.initial),
       onState: (author, state) => this.#onState(author, state),
       onPublished: (bytes) => this.#relayed.published(bytes),
