@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { MAX_AUTHORS_PER_ADDRESS, QUOTA_MEMORY_MS } from '../../src/peer/averaging/gate/limits.ts'
+import { GrapevineError } from '../../src/util/errors.ts'
 import { type VirtualPeer, VirtualSwarm } from '../support/virtual-swarm.ts'
 
+type Three = [VirtualPeer, VirtualPeer, VirtualPeer]
+
+const partnersOf = (peer: VirtualPeer) => peer.of('mix').map((mix) => mix.with)
 const pairwise = { strategy: 'pairwise' }
 const parametersOf = async ({ peer }: VirtualPeer) => (await peer.run.learner.snapshot()).parameters.slice()
 
@@ -105,6 +109,46 @@ describe('pairwise', () => {
     near(await shiftOf(a), 1.5)
     near(await shiftOf(b), 1.5)
     assert.equal(a.peer.counters().exchanges! + b.peer.counters().exchanges!, 1)
+    await end()
+  })
+
+  for (const late of ['dial', 'request'] as const) {
+    test(`a proposal that gave way during its ${late} keeps the partner from nobody`, async () => {
+      const { swarm, peers, end } = await held(3)
+      const [low, high, third] = peers.toSorted((a, b) => (a.network.id < b.network.id ? -1 : 1)) as Three
+      await swarm.clock.run(3_000)
+      const request = high.network.request.bind(high.network)
+      high.network.request = async (...words) => {
+        high.network.request = request
+        await swarm.clock.sleep(500)
+        if (late === 'dial') throw new GrapevineError('refused', 'network', 'Not connected.')
+        return request(...words)
+      }
+      const proposed = high.peer.round({ partner: low.network.id })
+      await swarm.clock.run(100)
+      await swarm.during(Promise.all([proposed, low.peer.round({ partner: high.network.id })]))
+      await swarm.clock.run(100)
+      await swarm.during(third.peer.round({ partner: low.network.id }))
+      assert.deepEqual(partnersOf(low), [high.network.id, third.network.id])
+      if (late === 'dial') assert.deepEqual(low.of('refused'), [])
+      await end()
+    })
+  }
+
+  test('nor does a proposal whose connection ends before its commit', async () => {
+    const { swarm, peers, end } = await held(3)
+    const [a, b, third] = peers as Three
+    const request = b.network.request.bind(b.network)
+    b.network.request = async (...words) => {
+      b.network.request = request
+      const accepted = await request(...words)
+      await b.network.hangUp(a.network.id)
+      return accepted
+    }
+    await swarm.during(b.peer.round({ partner: a.network.id }))
+    await swarm.clock.run(100)
+    await swarm.during(third.peer.round({ partner: a.network.id }))
+    assert.deepEqual([partnersOf(a), partnersOf(b)], [[third.network.id], []])
     await end()
   })
 

@@ -81,7 +81,12 @@ export class Exchanges {
   }
 
   serve(): void {
-    this.#context.network.serve(EXCHANGE_PROTOCOL, MAX_RESPONSE_BYTES, async (peer, bytes) =>
+    const { network, signal } = this.#context
+    const release = network.onPeer(({ id, state }) => {
+      if (state === 'disconnected') this.#slots.lose(id)
+    })
+    signal.addEventListener('abort', release, { once: true })
+    network.serve(EXCHANGE_PROTOCOL, MAX_RESPONSE_BYTES, async (peer, bytes) =>
       exchangeResponseParts(await this.#answers.answer(peer, bytes)),
     )
   }
@@ -139,7 +144,11 @@ export class Exchanges {
     exchange.own = own
     const timeoutMs = exchangeTimeoutMs(own.bytes.length)
     const answer = await this.#open(exchange, own, paired ? pairTimeoutMs(own.bytes.length) : timeoutMs)
-    if (!this.#slots.holds(exchange)) return this.#crossed(exchange)
+    if (!this.#slots.holds(exchange)) {
+      // It arrived when the exchange that took its place was over, and the partner would keep its slot for it.
+      if (answer?.kind === 'accept') this.#abort(exchange)
+      return this.#crossed(exchange)
+    }
     if (answer === null) {
       this.#abort(exchange)
       return 'absent'
@@ -156,8 +165,9 @@ export class Exchanges {
     return this.#commit(exchange, own, theirs, untilMs)
   }
 
-  /** null: it could not be reached. */
-  async #open({ partner, id, draw, paired }: Exchange, own: OwnFrame, timeoutMs: number): Promise<ExchangeResponse | null> {
+  /** null: it could not be reached, or proposed an exchange itself while it was dialled. */
+  async #open(exchange: Exchange, own: OwnFrame, timeoutMs: number): Promise<ExchangeResponse | null> {
+    const { partner, id, draw, paired } = exchange
     const settled = this.#unsettled.settledWith(partner)
     const head = own.bytes.subarray(0, RANGE_BYTES)
     const request: ExchangeRequest = { kind: 'open', id, draw, patient: paired, frameBytes: own.bytes.length, head, settled }
@@ -165,10 +175,11 @@ export class Exchanges {
     const untilMs = clock.now() + timeoutMs
     try {
       let askedAtMs = clock.now()
-      const answer = await reaching(this.#context, partner, () => {
+      const answer = await reaching(this.#context, partner, async () => {
         askedAtMs = clock.now()
-        return askPatiently(this.#context, partner, request, untilMs)
+        return this.#slots.holds(exchange) ? askPatiently(this.#context, partner, request, untilMs) : null
       })
+      if (answer === null) return null
       // A partner that waits for its turn is not slow.
       if (!paired) this.#times.took(partner, clock.now() - askedAtMs)
       this.#unsettled.told(partner, settled)

@@ -97,6 +97,13 @@ export class ExchangeSlots {
     exchange.ended.resolve()
   }
 
+  /** The connection to this peer has ended: what it proposed and did not commit keeps nobody else waiting. */
+  lose(peer: PeerId): void {
+    this.#waiting.get(peer)?.leave(false)
+    const exchange = this.with(peer)
+    if (exchange?.role === 'responder' && !exchange.committed) this.end(exchange)
+  }
+
   holds(exchange: Exchange): boolean {
     return this.#current === exchange || this.#aside === exchange
   }
