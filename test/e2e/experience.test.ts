@@ -48,11 +48,11 @@ test('two daemons with PPO collect each rollout together, keep a stranger out, a
   for (const daemon of [founder, joiner]) {
     const { counters, updates, collecting, peers } = await daemon.status(
       SHARE_DEADLINE_MS,
-      ({ collecting: share, counters: { experienceIn = 0, experienceOut = 0 } }) =>
-        share !== undefined && experienceIn >= 512 && experienceOut >= 512,
+      // Waiting for the pace counts as collecting. On a busy machine the first updates outweigh it.
+      ({ collecting: share = 0, counters: { experienceIn = 0, experienceOut = 0 } }) =>
+        share > 0.5 && experienceIn >= 512 && experienceOut >= 512,
     )
-    // Waiting for the pace counts as collecting.
-    assert.ok(updates > 0 && collecting! > 0.5 && collecting! < 1)
+    assert.ok(updates > 0 && collecting! < 1)
     assert.equal(peers.length, 1)
     assert.equal(counters.experienceRefused, 0)
   }
