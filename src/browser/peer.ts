@@ -129,6 +129,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
     ...tabPace,
     knownAddresses: invited.addresses,
     waitForPeers: 0,
+    trust: settings.trust,
     adopted,
     onUsurped: () => leave('While this tab slept, another one took its place; reload the page to take part as one more peer.'),
     emit,

@@ -22,7 +22,7 @@ const FOUNDING: readonly [string, string][] = [
   ['--moments <policy>', "optimiser's moments at a mix: local, averaged, reset (local)"],
   ['--outer <step>', 'momentum over mixes: nesterov, none (none)'],
   ['--robust <rule>', 'against liars: clip, median, trimmed, none (clip)'],
-  ['--share-experience <x>', "learn from others' experience: up to 0.2, all, or auto"],
+  ['--share-experience <x>', "learn from others' experience: up to 0.2, all, auto, none"],
   ['--init-from <file>', 'begin with the weights of an export or checkpoint'],
   ['--name <text>', 'what to call the run'],
   ['--resume [folder|run]', 'go on with the last run of a data folder, or a named one'],

@@ -20,7 +20,7 @@ const FLAGS: readonly [string, string][] = [
   ['--robust <rule>', 'against liars: clip, median, trimmed, none (clip)'],
   ['--moments <policy>', "optimiser's moments at a mix: local, averaged, reset (local)"],
   ['--outer <step>', 'momentum over mixes: nesterov, none (none)'],
-  ['--share-experience <x>', "learn from others' experience, up to 0.2 of it, or all"],
+  ['--share-experience <x>', "learn from others' experience: up to 0.2, all, none"],
   ['--learning <on|off>', 'off: averaging only (on)'],
   ['--init <name>', 'shared, or independent: N(0,1) each (shared)'],
   ['--dim <n>', 'with --learning off: size of a replica (1000)'],

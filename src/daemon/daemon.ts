@@ -204,6 +204,7 @@ class Daemon implements PeerDaemon {
       minPeriodMs: settings.minPeriodMs,
       knownAddresses,
       waitForPeers: settings.waitForPeers,
+      trust: settings.trust,
       strictQuotas: settings.strictQuotas,
       observing: settings.observe,
       evaluation: evaluationOf(run, settings, network.id),

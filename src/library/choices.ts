@@ -31,7 +31,7 @@ export interface PeerFlags {
   readonly outer?: 'none' | 'nesterov'
   /** Against liars: clip, median, trimmed, none (clip). */
   readonly robust?: 'clip' | 'none' | 'median' | 'trimmed'
-  /** Learn from others' experience: up to 0.2, all, or auto. */
+  /** Learn from others' experience: up to 0.2, all, auto, none. */
   readonly shareExperience?: string | number | 'auto'
   /** Begin with the weights of an export or checkpoint. */
   readonly initFrom?: string
@@ -135,7 +135,7 @@ export interface SimulationFlags {
   readonly moments?: 'local' | 'averaged' | 'reset'
   /** Momentum over mixes: nesterov, none (none). */
   readonly outer?: 'none' | 'nesterov'
-  /** Learn from others' experience, up to 0.2 of it, or all. */
+  /** Learn from others' experience: up to 0.2, all, none. */
   readonly shareExperience?: string | number | 'auto'
   /** Off: averaging only (on). */
   readonly learning?: 'on' | 'off' | boolean

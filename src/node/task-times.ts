@@ -2,12 +2,16 @@
 import { requireAlgorithm, resolveHyperparameters } from '../learn/hyperparameters.ts'
 import { createEngine } from '../learn/networks/engines/create.ts'
 import { planTask, type Task } from '../learn/presets/without-preset.ts'
+import { stepsOfPart } from '../learn/sharing/shared-rollouts.ts'
 import type { NetworkSpec, OwnModule } from '../ports/learner.ts'
 import { TIMED_UPDATES } from './limits.ts'
-import { tryModule } from './trial.ts'
+import { stepMsOf } from './trial.ts'
 
 /** Beside its observation, a step has an action, its log-probability, a reward, and how it ended. */
 const STEP_BYTES = 16
+
+/** A part is at most so many times as large as its steps: it also has the observations that follow, masks, and what normalisers know. */
+const PART_ROOM = 2
 
 interface Sizes {
   readonly environments: number
@@ -17,12 +21,13 @@ interface Sizes {
   readonly updatesPerStep?: number
 }
 
-/** For an algorithm whose peers can collect rollouts together. Throws what is wrong with the task. */
+/** For an algorithm whose peers can collect rollouts together. null: the task failed while it was tried. */
 export async function timeTask(
   task: Task,
   { modules }: { readonly modules: readonly OwnModule[] },
-): Promise<{ readonly stepMs: number; readonly collecting: number; readonly bytesPerSecond: number }> {
-  const { stepMs = 0 } = await tryModule(modules[0]?.file ?? task.environment, false, undefined, task.environmentOptions)
+): Promise<{ readonly stepMs: number; readonly collecting: number; readonly bytesPerSecond: number; readonly partBytes: number } | null> {
+  const stepMs = await stepMsOf(modules[0]?.file ?? task.environment, task.environmentOptions)
+  if (stepMs === null) return null
   const { hyperparameters, network } = planTask(task)
   const own: Sizes = resolveHyperparameters(requireAlgorithm(task.algorithm), hyperparameters)
   const rows = own.environments * own.rolloutLength
@@ -32,10 +37,13 @@ export async function timeTask(
   const updates = updatesPerStep === undefined ? epochs * Math.ceil(rows / batch) : rows * updatesPerStep
   const updatesMs = updates * (await timeUpdate(network, batch))
   const rolloutMs = rows * stepMs
+  const stepBytes = Float32Array.BYTES_PER_ELEMENT * sizeOf(network.input) + STEP_BYTES
   return {
     stepMs,
     collecting: rolloutMs / (rolloutMs + updatesMs),
-    bytesPerSecond: (1_000 * rows * (Float32Array.BYTES_PER_ELEMENT * sizeOf(network.input) + STEP_BYTES)) / (rolloutMs + updatesMs),
+    bytesPerSecond: (1_000 * rows * stepBytes) / (rolloutMs + updatesMs),
+    partBytes:
+      updatesPerStep === undefined ? PART_ROOM * stepsOfPart(own.rolloutLength, own.environments) * own.environments * stepBytes : 0,
   }
 }
 

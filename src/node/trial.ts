@@ -2,6 +2,7 @@
  * An environment or a model of the user's own is tried in a thread before anything else touches it, so that one that never returns is told in a
  * sentence and holds nothing up.
  */
+import { resolve as absolute } from 'node:path'
 import type { NetworkSpec, OwnModule } from '../ports/learner.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { TRIAL_MS } from './limits.ts'
@@ -31,9 +32,24 @@ export async function tryModule(
   options: Readonly<Record<string, unknown>> = {},
 ): Promise<Trial> {
   const data: TrialData = { path, options, full, stage: stageWord() }
-  return tried<Trial>('trial-worker', data, limitMs, (now, how) =>
+  const trial = await tried<Trial>('trial-worker', data, limitMs, (now, how) =>
     failed('environment_module', `The module ${path} cannot serve as an environment`, now, how),
   )
+  last = { what: nameOf(path, options), trial }
+  return trial
+}
+
+/** The last trial that came to an end: a start tries a module before it asks how long its steps take. */
+let last: { readonly what: string; readonly trial: Trial } | null = null
+
+/** Milliseconds of one step of what --env names, which is tried unless it just was; null where it fails, whatever the reason. */
+export async function stepMsOf(path: string, options: Readonly<Record<string, unknown>>): Promise<number | null> {
+  const trial = last?.what === nameOf(path, options) ? last.trial : await tryModule(path, false, undefined, options).catch(() => null)
+  return trial?.stepMs ?? null
+}
+
+function nameOf(path: string, options: Readonly<Record<string, unknown>>): string {
+  return JSON.stringify([absolute(path), options])
 }
 
 /**

@@ -5,12 +5,14 @@
  * Life: `start` announces the peer and begins to learn; `stop` says goodbye and ends every loop. Nothing here waits for another peer
  * before learning goes on.
  */
+
 import type { PeerEvent } from '../observe/events.ts'
 import type { LearnerSettings, Snapshot } from '../ports/learner.ts'
 import type { PeerId } from '../ports/network.ts'
 import { within } from '../util/deadline.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { Gcra } from '../util/gcra.ts'
+import { experienceOf } from '../wire/manifest.ts'
 import { Averaging } from './averaging/averaging.ts'
 import type { LedgerEntry } from './averaging/exchange/ledger.ts'
 import { TOLD_REFUSALS } from './averaging/gate/limits.ts'
@@ -40,6 +42,8 @@ export interface PeerOptions {
   readonly knownAddresses: readonly string[]
   /** Training holds until this many others are alive. */
   readonly waitForPeers: number
+  /** false: it does not know the others, and collects for itself in a run that leaves that to each peer. */
+  readonly trust?: boolean
   /** Quotas of authors per address hold for private and loopback addresses, too. */
   readonly strictQuotas?: boolean
   /** Evaluation every so many environment steps of this peer, of the replicas of a learner with these settings; absent: none. */
@@ -57,6 +61,13 @@ export interface PeerOptions {
   /** Another peer that began later has the identity of this one, so that others do not hear this one any more. May be called again. */
   readonly onUsurped?: () => void
   readonly emit: (event: PeerEvent) => void
+}
+
+const AMONG_STRANGERS: PeerEvent = {
+  event: 'warning',
+  code: 'collects_alone',
+  message:
+    'This peer collects for itself and averages, because peers that collect together decide what the others learn from; if you know those of this run, add --trust.',
 }
 
 export class Peer {
@@ -127,7 +138,7 @@ export class Peer {
     this.#observer = observing ? new Observer(context) : null
     const format = learner.describe().experience
     this.#experience =
-      format === undefined || observing
+      format === undefined || observing || this.#amongStrangers
         ? null
         : new ExperienceLane({
             ...context,
@@ -154,6 +165,7 @@ export class Peer {
     if (this.#observer === null) this.#averaging.start()
     this.#donor.serve()
     this.#experience?.serve()
+    if (this.#amongStrangers && !this.observing) this.#options.emit(AMONG_STRANGERS)
     this.#releases = [this.#membership.watch(), this.#training.watch()]
     if (this.#evaluations !== null) this.#releases.push(this.#evaluations.watch())
     this.#loops = [...this.#membership.run(), this.#stats.run()]
@@ -227,7 +239,11 @@ export class Peer {
 
   /** Why this peer collects for itself at present, in a run whose peers may collect together; else null. */
   get collectsAlone(): string | null {
-    return this.#experience?.against ?? null
+    return this.#amongStrangers ? 'only peers that know each other share experience (--trust)' : (this.#experience?.against ?? null)
+  }
+
+  get #amongStrangers(): boolean {
+    return this.#options.trust === false && experienceOf(this.run.manifest)?.auto === true
   }
 
   /** Experience for others, as of now. */

@@ -4,12 +4,12 @@ import { BROADCAST_PEERS, OTHER_CONSENSUS_LEVELS } from '../average/limits.ts'
 import { NO_OUTER_STEP, type OuterSettings } from '../average/outer.ts'
 import { consensusLevels } from '../average/period.ts'
 import type { RateRule } from '../average/rate.ts'
-import { isBridged } from '../envs/bridge/script.ts'
+import { isBridged, isDriven } from '../envs/bridge/script.ts'
 import { foundingOptions } from '../envs/bridge/tasks/atari.ts'
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
 import { type AlgorithmId, hyperparameterFaults, hyperparameterRules } from '../learn/hyperparameters.ts'
 import { hyperparameterMeant } from '../learn/other-names.ts'
-import { planTask, type Task } from '../learn/presets/without-preset.ts'
+import { hasMemory, planTask, type Task } from '../learn/presets/without-preset.ts'
 import { defaultAlgorithm, hasPreset, preset } from '../learn/presets.ts'
 import { sharesAll, sharingFault } from '../learn/sharing/sharing.ts'
 import type { HyperValue, MomentsPolicy } from '../ports/learner.ts'
@@ -56,6 +56,8 @@ export interface Founding extends Task, AveragingChoice {
   readonly experienceShare?: number
   /** What changes where its peers collect rollouts together, which is decided when it is founded; absent: it is decided. */
   readonly undecided?: Pick<AveragingChoice, 'shrink'>
+  /** Nobody asked for that decision, so it is for sharing only where steps are slow. */
+  readonly unasked?: true
   /** They do, each peer for as long as it pays. */
   readonly sharesWhilePaying?: true
   /** What was decided then, and why. */
@@ -114,7 +116,7 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
     faults.add('usage', `--until solved needs --threshold: no mean return counts as solved for ${environment} by itself.`)
   }
   const asked = given['share-experience']
-  const share = asked === 'auto' ? undefined : asked
+  const share = typeof asked === 'number' ? asked : undefined
   const base = faults.has('env') || faults.has('algo') ? undefined : faults.try(() => preset(algorithm, environment, given.preset))
   if (share !== undefined && base !== undefined) {
     const fault = sharingFault(algorithm, { ...defaultsOf(algorithm), ...base.hyperparameters, ...own }, share)
@@ -157,8 +159,19 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
       ...(asked === 'auto'
         ? { undecided: 'shrink' in assigned ? {} : shrinkOf(algorithm, assigned, base?.swarm?.shrink ?? 1, faults) }
         : {}),
+      ...(asked === undefined && base !== undefined && decidesUnasked(task, given) ? { undecided: {}, unasked: true } : {}),
     },
   }
+}
+
+/**
+ * Whether a founder who says nothing of experience gets `--share-experience auto`: with PPO, which released peers can then join (wire/implied.ts), on a
+ * task that nobody tuned. Not where the founder chose how peers average or expects many, nor where timing must not change the run.
+ */
+function decidesUnasked(task: Task, { strategy, period, expect = 1, deterministic, network }: GivenSettings): boolean {
+  const isUntuned = task.algorithm === 'ppo' && !hasPreset(task.algorithm, task.environment) && !isDriven(task.environment)
+  const isChosen = strategy !== undefined || period !== undefined || expect > BROADCAST_PEERS
+  return isUntuned && !isChosen && deterministic !== true && network === undefined && !hasMemory(task)
 }
 
 /** A run of the user's program: nothing of a learner of ours can be chosen. */

@@ -18,7 +18,7 @@ export function memoryFaults(algorithm: string, choices: TaskChoices, given: Giv
     ...(given.engine === 'tfjs' || given.network !== undefined
       ? ["A memory (--set memory) needs --engine wasm and layers of Grapevine's own; leave --engine and --network out, or the memory."]
       : []),
-    ...(share === undefined || share === 'auto'
+    ...(typeof share !== 'number'
       ? []
       : ['Experience of a network with a memory (--set memory) cannot be shared; leave --share-experience out, or the memory.']),
   ]

@@ -23,11 +23,13 @@ function foundingOf(manifest: Map, settings: Map) {
   const [module] = Array.isArray(settings.modules) ? settings.modules : []
   // Only who founds the run is named so: it has no id yet.
   const served = strategy === 'server' ? { server: partner === 'this peer' ? undefined : partner } : { partner }
+  // Of a program's run nothing can be said about experience.
+  const unshared = algo === undefined ? undefined : 'none'
   return {
     ...{ env: mapOf(module).file ?? mapOf(environment).id, algo, name, seed, strategy, codec, robust, moments, ...served, expect: stretch },
     period: periodTarget === undefined ? period : 'auto',
     outer: outer === undefined ? undefined : 'nesterov',
-    'share-experience': mapOf(experience).auto === true ? 'auto' : mapOf(experience).share,
+    'share-experience': mapOf(experience).auto === true ? 'auto' : (mapOf(experience).share ?? unshared),
     set: {
       ...mapOf(hyperparameters),
       ...{ horizonSteps, wrappers, consensusTarget: periodTarget, outerLearningRate: learningRate, outerMomentum: momentum },

@@ -5,10 +5,12 @@
  * has peers go their own way on a network with latency, joins, beacons and faults. Lock step is the default. `--latency`, `--bandwidth`, `--slow`,
  * `--scenario` and `--share-experience all` need time, and mean free running where no `--mode` is given.
  */
+
 import { stringify } from 'yaml'
 import { z } from 'zod'
 import { graphNamed } from '../average/partners/graph.ts'
 import { sharesAll } from '../learn/sharing/sharing.ts'
+import { type TaskTimes, withSharingBy } from '../peer/joining/sharing-choice.ts'
 import { settingMeant } from '../settings/elsewhere.ts'
 import type { Fault } from '../settings/faults.ts'
 import { FOUNDING_NAMES } from '../settings/flags.ts'
@@ -120,7 +122,7 @@ export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] 
   const given = readOwn(own, faults)
   checkTogether(given, ofStart, faults)
   const scenario = given.scenario === undefined ? [] : steps(given.scenario, given.nodes ?? DEFAULT_NODES, faults)
-  const peer = resolveSettings({
+  const asked = resolveSettings({
     command: 'start',
     addresses: [],
     // Replicas that do not learn never move by themselves, so there is no radius to clip by.
@@ -130,11 +132,13 @@ export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] 
     randomSeed: DEFAULT_SEED,
   })
   const learning = given.learning !== 'off'
-  if ('found' in peer.run && peer.run.found.undecided !== undefined) {
+  if (ofStart['share-experience'] === 'auto') {
     const message =
       '--share-experience auto measures how long steps take on a machine, and simulated ones take none; choose all, or leave it out.'
     throw new GrapevineError('usage', 'local', message)
   }
+  const isFree = given.mode === 'free' || TIMED.some((name) => name in own)
+  const peer = withSharingBy(isFree && learning ? timesAt(asked.maxStepsPerSecond) : null, asked)
   const together = 'found' in peer.run && sharesAll(peer.run.found.experienceShare)
   if (given.mode === 'lockstep' && together) {
     const message = '--share-experience all needs time, in which parts of rollouts travel, and in lock step none passes; add --mode free.'
@@ -145,12 +149,11 @@ export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] 
     const message = `The graph (--partner) is one of ${graph.peers} peers, 0 to ${graph.peers - 1}, and ${given.nodes ?? DEFAULT_NODES} are simulated; make the two the same.`
     throw new GrapevineError('usage', 'local', message)
   }
-  const timed = together || TIMED.some((name) => name in own)
   return {
     nodes: given.nodes ?? DEFAULT_NODES,
     rounds: given.rounds ?? (given['until-return'] === undefined ? DEFAULT_ROUNDS : PATIENT_ROUNDS),
     untilReturn: given['until-return'] ?? null,
-    mode: given.mode ?? (timed ? 'free' : 'lockstep'),
+    mode: given.mode ?? (together || isFree ? 'free' : 'lockstep'),
     learning,
     init: given.init ?? 'shared',
     dimension: learning ? null : (given.dim ?? (ofStart.env === undefined ? DEFAULT_DIMENSION : null)),
@@ -165,6 +168,11 @@ export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] 
     graph: graph !== null,
     peer,
   }
+}
+
+/** Simulated steps take the time that `maxStepsPerSecond` gives them, and all of it; null: none. */
+function timesAt(stepsPerSecond: number | null): TaskTimes | null {
+  return stepsPerSecond === null ? null : { stepMs: 1_000 / stepsPerSecond, collecting: 1, bytesPerSecond: 0, partBytes: 0 }
 }
 
 function readOwn(own: Record<string, unknown>, faults: Fault[]): Given {

@@ -12,6 +12,7 @@ import type { Fault } from '../util/errors.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { sha256Hex } from '../util/sha256.ts'
 import { faultOfCbor } from './cbor-scan.ts'
+import { withImplied, withoutImplied } from './implied.ts'
 import { MAX_MANIFEST_BYTES, MAX_MANIFEST_DEPTH, MAX_MANIFEST_EDGES, MAX_MANIFEST_TEXT, MAX_NORMALISERS } from './limits.ts'
 import { PROTOCOL_VERSION } from './protocol.ts'
 
@@ -200,7 +201,7 @@ const programRunSchema: z.ZodMiniType<ProgramManifest> = z.strictObject({ ...agr
 
 /** Deterministic CBOR of `manifest`: shortest numbers, keys sorted. Throws `bad_manifest` (fault local) when a field is not usable. */
 export function encodeManifest(manifest: RunManifest): Uint8Array {
-  const bytes = encode(checked(manifest, 'local'))
+  const bytes = encode(withoutImplied(checked(manifest, 'local')))
   const fault = faultOfBytes(bytes)
   if (fault !== null) throw badManifest('local', '', fault)
   return bytes
@@ -216,8 +217,8 @@ export function decodeManifest(bytes: Uint8Array): RunManifest {
   const value = decodeStrictly(bytes)
   checkMajor(value)
   const manifest = checked(value, 'peer')
-  if (!equalBytes(encode(manifest), bytes)) throw badManifest('peer', '', 'is not in canonical form')
-  return manifest
+  if (!equalBytes(encode(withoutImplied(manifest)), bytes)) throw badManifest('peer', '', 'is not in canonical form')
+  return withImplied(manifest)
 }
 
 /** SHA-256 of the encoded manifest, in hex. */

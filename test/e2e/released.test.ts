@@ -1,7 +1,7 @@
 /** Peers of the released package and of this tree take part in each other's runs. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { copyFileSync, existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
@@ -36,6 +36,21 @@ test('a released peer joins a run of this version and the other way round, and b
     await Promise.all([founder.event('mix', DEADLINE_MS), joiner.event('mix', DEADLINE_MS)])
     await Promise.all([founder.terminate(), joiner.terminate()])
   }
+})
+
+test('a released peer joins a run whose peers collect a slow task together, and averages with them', { skip }, async (context) => {
+  const { folder, launcher } = unpacked(context)
+  const task = join(folder, 'slow.ts')
+  copyFileSync(join(root, '../shared/cases/tasks/slow.ts'), task)
+  const flags = ['--env', task, '--no-http']
+  const sizes = ['env.ms=1', 'rolloutLength=16', 'epochs=32'].flatMap((each) => ['--set', each])
+  const founder = TestDaemon.spawn(context, ['start', ...flags, ...sizes, '--set', 'layers=8'])
+  const { addresses } = await founder.event('listening', DEADLINE_MS)
+  const [ours, theirs] = [{}, { launcher }].map((how) => TestDaemon.spawn(context, ['join', addresses[0]!, ...flags], how))
+  await founder.status(DEADLINE_MS, ({ counters }) => (counters.experienceIn ?? 0) > 0)
+  await Promise.all([founder, ours!, theirs!].map((daemon) => daemon.event('mix', DEADLINE_MS)))
+  assert.deepEqual([founder.all('refused'), theirs!.all('refused')], [[], []])
+  await Promise.all([founder, ours!, theirs!].map((daemon) => daemon.terminate()))
 })
 
 test('a run of the release opens again whose manifest has options of one machine', {

@@ -1,12 +1,17 @@
 /** `--share-experience auto`: what a founder decides, by what its task takes on its machine. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { decode, encode } from 'cborg'
+import { planRun } from '../../src/peer/joining/found.ts'
 import { type TaskTimes, withSharingChosen } from '../../src/peer/joining/sharing-choice.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
+import { resolveSimulation } from '../../src/sim/options.ts'
+import { seededRandom } from '../../src/util/random.ts'
+import { decodeManifest, encodeManifest, experienceOf } from '../../src/wire/manifest.ts'
 
-const SLOW: TaskTimes = { stepMs: 5, collecting: 0.9, bytesPerSecond: 4_000 }
+const SLOW: TaskTimes = { stepMs: 5, collecting: 0.9, bytesPerSecond: 4_000, partBytes: 2_000 }
 
-async function chosen(times: TaskTimes, flags: Readonly<Record<string, unknown>> = {}) {
+async function chosen(times: TaskTimes | null, flags: Readonly<Record<string, unknown>> = {}) {
   const settings = resolveSettings({
     ...{ command: 'start', addresses: [], file: null, randomSeed: 1 },
     flags: { algo: 'ppo', 'share-experience': 'auto', ...flags },
@@ -28,10 +33,50 @@ test('what speaks against it is told, and the run is as without the flag', async
     [{ ...SLOW, stepMs: 0.0123, collecting: 0.4 }, {}, 'a step takes 0.012 ms, and updates most of the time'],
     [SLOW, { lan: true }, 'only peers that know each other share experience (--trust)'],
     [{ ...SLOW, bytesPerSecond: 3e6 }, { lan: true, trust: true }, 'what one sees takes 24 Mbit/s to each of the others'],
+    [{ ...SLOW, partBytes: 300_000 }, {}, 'observations are too large to pass on'],
+    [null, {}, 'how long a step takes is not known'],
     [SLOW, { algo: 'a3c' }, 'a3c cannot do otherwise'],
   ] as const) {
     const { sharing, ...found } = await chosen(times, flags)
     assert.equal(sharing, `peers average, and each collects for itself: ${why}`)
     if (!('algo' in flags)) assert.deepEqual(found, without)
   }
+})
+
+test('PPO on a slow task that nobody tuned collects together unasked, unless its founder chose otherwise', async () => {
+  const untuned = { env: 'MountainCar-v0', 'share-experience': undefined }
+  const found = await chosen(SLOW, untuned)
+  assert.deepEqual([found.experienceShare, found.sharesWhilePaying, found.shrink], [1, true, undefined])
+  const others = [{ 'share-experience': 'none' }, { period: 8 }, { strategy: 'none' }, { expect: 100 }, { deterministic: true }]
+  for (const flags of [...others, { set: ['memory=8'] }, { algo: 'a2c' }, { env: 'CartPole-v1' }]) {
+    const { experienceShare, sharing } = await chosen(SLOW, { ...untuned, ...flags })
+    assert.deepEqual([experienceShare, sharing], [undefined, undefined], JSON.stringify(flags))
+  }
+  const quick = { ...SLOW, stepMs: 0.1 }
+  assert.match((await chosen(quick, untuned)).sharing!, /for itself: a step takes 0\.1 ms only \(--share-experience auto tries it/)
+  assert.equal((await chosen(quick, { env: 'MountainCar-v0' })).experienceShare, 1)
+})
+
+test('the manifest of such a run has no field that released peers refuse, and is read as it was founded', async () => {
+  const found = await chosen(SLOW, { env: 'MountainCar-v0', 'share-experience': undefined })
+  const manifest = { ...planRun(found, seededRandom(1), 'this peer'), initialDigest: '0'.repeat(64) }
+  const bytes = encodeManifest(manifest)
+  const written = decode(bytes)
+  assert.deepEqual([written.protocol, 'experience' in written], [[1, 1], false])
+  assert.deepEqual(decodeManifest(bytes), manifest)
+  // A run of 1.0 keeps what its manifest says, and a run has one id.
+  assert.equal('experience' in decodeManifest(encode({ ...written, protocol: [1, 0] })), false)
+  assert.deepEqual(experienceOf(decodeManifest(encode({ ...manifest, protocol: [1, 0] }))), { share: 1, auto: true })
+  assert.throws(() => decodeManifest(encode(manifest)), /not in canonical form/)
+})
+
+test('a simulation decides alike, by the time that it gives a step', () => {
+  const share = (flags: Readonly<Record<string, unknown>>) => {
+    const { run } = resolveSimulation({ env: 'MountainCar-v0', algo: 'ppo', ...flags }).peer
+    return 'found' in run ? run.found.experienceShare : null
+  }
+  const slow = { set: ['maxStepsPerSecond=200'] }
+  assert.equal(share({ ...slow, latency: '20ms' }), 1)
+  for (const flags of [slow, { latency: '20ms' }, { ...slow, mode: 'free', 'share-experience': 'none' }])
+    assert.equal(share(flags), undefined)
 })

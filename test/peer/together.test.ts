@@ -113,6 +113,18 @@ test('with auto, peers average while their line is too slow for parts, and colle
   for (const peer of both) await peer.leave()
 })
 
+test('a peer that does not know the others joins such a run, takes and gives no parts, and averages', { timeout: 60_000 }, async () => {
+  const swarm = new VirtualSwarm()
+  const a = await swarm.add({ flags: { env: 'MountainCar-v0', algo: 'ppo' }, set: { ...SET, epochs: 4 }, ...paced(50) })
+  const b = await swarm.add({ join: a.network.addresses(), ...paced(50) })
+  const stranger = await swarm.add({ join: a.network.addresses(), flags: { lan: true }, ...paced(50) })
+  await swarm.until(() => share(a) > 0.35 && share(a) < 0.6, 60_000, 'half are the other one')
+  await swarm.until(() => [a, stranger].every((peer) => peer.of('mix').length > 0), 120_000, 'both average')
+  assert.match(stranger.of('warning')[0]!.message, /collects for itself and averages, .* add --trust\.$/)
+  assert.deepEqual([share(stranger), stranger.peer.counters().experienceOut, a.of('refused')], [0, undefined, []])
+  for (const peer of [a, b, stranger]) await peer.leave()
+})
+
 test('made-up parts are learned from; impossible ones are refused until their author is muted', { timeout: 60_000 }, async () => {
   for (const reward of [-1, 1e9]) {
     const swarm = new VirtualSwarm()

@@ -57,7 +57,7 @@ export interface VirtualPeerOptions {
 }
 
 /** What `--share-experience auto` finds here. */
-const SLOW_TASK = { stepMs: 5, collecting: 0.9, bytesPerSecond: 4_000 }
+const SLOW_TASK = { stepMs: 5, collecting: 0.9, bytesPerSecond: 4_000, partBytes: 2_000 }
 
 export class VirtualSwarm {
   readonly clock = new VirtualClock()
@@ -107,6 +107,7 @@ export class VirtualSwarm {
       minPeriodMs: settings.minPeriodMs,
       knownAddresses: [...(options.join ?? []), ...(await loadAddresses(ports.storage, run.id))],
       waitForPeers: settings.waitForPeers,
+      trust: settings.trust,
       strictQuotas: settings.strictQuotas,
       observing: settings.observe,
       evaluation:

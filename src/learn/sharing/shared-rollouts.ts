@@ -252,7 +252,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
 }
 
 /** Steps of each environment in a part: the fewest that divide a rollout into at most PARTS_OF_ROLLOUT parts, each of PART_ROWS or all. */
-function stepsOfPart(length: number, environments: number): number {
+export function stepsOfPart(length: number, environments: number): number {
   const least = Math.min(length, Math.max(Math.ceil(length / PARTS_OF_ROLLOUT), Math.ceil(PART_ROWS / environments)))
   for (let steps = least; ; steps++) if (length % steps === 0) return steps
 }

@@ -115,7 +115,8 @@ function checkExperience({ algorithm: { id, hyperparameters }, experience }: Man
   if (share > MAX_FOREIGN_SHARE && !sharesAll(share))
     throw cannotJoin('experience', `a share of ${share} of others' experience is over ${MAX_FOREIGN_SHARE}`)
   const fault = sharingFault(id, hyperparameters, share)
-  if (sharesAll(share) && !trust)
+  // Where each peer decides for itself, one that does not know the others collects alone.
+  if (sharesAll(share) && experience.auto !== true && !trust)
     throw cannotJoin(
       'experience',
       'every peer of it decides what the others learn from (--share-experience all); if you know them, add --trust',

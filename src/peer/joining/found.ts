@@ -19,6 +19,7 @@ import type { PeerSettings } from '../../settings/settings.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { experienceBytes } from '../../wire/experience.ts'
+import { protocolFor } from '../../wire/implied.ts'
 import { MAX_EXPERIENCE_BYTES } from '../../wire/limits.ts'
 import { decodeManifest, encodeManifest, type Manifest } from '../../wire/manifest.ts'
 import { PROTOCOL_VERSION } from '../../wire/protocol.ts'
@@ -38,7 +39,7 @@ export function planRun(founding: Founding, random: Random, self: PeerId): RunPl
   const hyperparameters = resolveHyperparameters(algorithm, task.hyperparameters)
   const moments = founding.moments === 'averaged' ? momentsOf(algorithm, hyperparameters) : []
   const partners = resolveAveraging(founding, { parameterCount, slices: slices.map(({ length }) => length), moments }, self)
-  return {
+  const plan: RunPlan = {
     ...agreedBy(founding, partners, random),
     environment: {
       id: environment.id,
@@ -56,6 +57,7 @@ export function planRun(founding: Founding, random: Random, self: PeerId): RunPl
       ? {}
       : { experience: { share: founding.experienceShare, ...(founding.sharesWhilePaying ? { auto: true as const } : {}) } }),
   }
+  return { ...plan, protocol: protocolFor(plan) }
 }
 
 /** What the manifests of all runs have. */

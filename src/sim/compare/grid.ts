@@ -63,13 +63,10 @@ export function gridOf(given: Given, task: { readonly env: string; readonly dige
   return cells
 }
 
-/** Every choice of one value for each name; `none` shares no experience. */
+/** Every choice of one value for each name. */
 function combinations(choices: readonly (readonly [string, readonly string[]])[]): readonly Flags[] {
   return choices.reduce<readonly Flags[]>(
-    (all, [name, values]) =>
-      all.flatMap((flags) =>
-        values.map((value) => (name === 'share-experience' && value === 'none' ? flags : { ...flags, [name]: value })),
-      ),
+    (all, [name, values]) => all.flatMap((flags) => values.map((value) => ({ ...flags, [name]: value }))),
     [{}],
   )
 }
