@@ -2,12 +2,13 @@
  * How many times fewer steps does each of N peers need than one alone, with nothing tuned for the task? Five tasks that no preset knows, PPO, simulated
  * with 5 ms a step and 20 ms from peer to peer.
  *
- *   npm run bench -- gain [--peers 2,4,8] [--ways together] [--seeds 3] [--seed 2] [--tasks lander,breakout,inverted,lake,pendulum] [--jobs 1]
+ *   npm run bench -- gain [--peers 2,4,8] [--ways defaults] [--seeds 3] [--seed 2] [--tasks lander,breakout,inverted,lake,pendulum] [--jobs 1]
  *     [--results gain.jsonl]
  *
- * --ways: `together` (--share-experience all), `expect` (as with --expect 8), `plain` (no flag), and `trouble`: together, where 5 % of all messages are
- * lost, one peer is five times slower, and another is killed and replaced each minute. Results are kept in --results as they come: the same command goes
- * on where it stopped. inverted and lake need python3 with Gymnasium and MuJoCo. One way takes about an hour of one core.
+ * --ways: `defaults` (no flag, so peers collect together), `trouble` (the same, where 5 % of all messages are lost, one peer is five times slower, and
+ * another is killed and replaced each minute), `apart` (peers only average, as strangers do) and `expect` (the same with --expect 8). Results are kept
+ * in --results as they come: the same command goes on where it stopped.
+ * inverted and lake need python3 with Gymnasium and MuJoCo. One way takes about an hour of one core.
  */
 import { parseArgs } from 'node:util'
 import { Kept } from '../../src/cli/compare/kept.ts'
@@ -23,10 +24,10 @@ import { type Task, tasksNamed } from './gain/tasks.ts'
 const KILLS = Array.from({ length: 30 }, (_, minute) => ({ at: `${60 * minute + 10}s`, do: 'crash', peers: 0, for: '2s' }))
 
 const WAYS: Readonly<Record<string, Cell['flags']>> = {
-  together: { 'share-experience': 'all' },
-  expect: { 'set.shrink': '8' },
-  plain: {},
-  trouble: { 'share-experience': 'all', loss: '0.05', slow: '1:5', scenario: JSON.stringify(KILLS) },
+  defaults: {},
+  trouble: { loss: '0.05', slow: '1:5', scenario: JSON.stringify(KILLS) },
+  apart: { 'share-experience': 'none' },
+  expect: { 'share-experience': 'none', 'set.shrink': '8' },
 }
 
 /** A run is given up after so many horizons. Peers that collect together count the steps of all for theirs. */
@@ -37,14 +38,14 @@ interface Side {
   readonly nodes: number
 }
 
-const ALONE: Side = { way: 'plain', nodes: 1 }
+const ALONE: Side = { way: 'defaults', nodes: 1 }
 
 export async function main(args: string[]): Promise<void> {
   const { values } = parseArgs({
     args,
     options: {
       peers: { type: 'string', default: '2,4,8' },
-      ways: { type: 'string', default: 'together' },
+      ways: { type: 'string', default: 'defaults' },
       seeds: { type: 'string', default: '3' },
       seed: { type: 'string', default: '2' },
       tasks: { type: 'string' },
@@ -92,7 +93,7 @@ export async function main(args: string[]): Promise<void> {
 
 function cellOf({ env, threshold, horizon, episodes }: Task, { way, nodes }: Side, seed: number): Cell {
   const flags = { latency: '20ms', 'set.maxStepsPerSecond': '200', 'set.horizonSteps': String(horizon), ...WAYS[way] }
-  const steps = Math.ceil((PATIENCE * horizon) / ('share-experience' in flags ? nodes : 1))
+  const steps = Math.ceil((PATIENCE * horizon) / ('share-experience' in flags ? 1 : nodes))
   // As often in all: what several peers learn in a while one needs longer for.
   const evalEvery = Math.ceil(horizon / EVALUATIONS_OF_A_RUN / nodes)
   return { algo: 'ppo', env, nodes, seed, flags, steps, evalEvery, episodes, threshold }

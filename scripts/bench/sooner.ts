@@ -3,7 +3,7 @@
  * founder's policy holds the threshold (the mean of 8 evaluations in a row, as in `bench -- swarm`), beside that of one process.
  *
  *   npm run bench -- sooner [--nodes 1,4] [--seeds 3] [--algo ppo] [--steps 60000] [--eval-every 1024] [--threshold 475]
- *     [--together share-experience=all ...] [--file sooner.json]
+ *     [--together share-experience=none ...] [--file sooner.json]
  *
  * --together are flags for several peers. Runs that --file holds already are not made again. All processes share this machine, and a task that sleeps
  * leaves its processor to the others.
@@ -38,7 +38,7 @@ export async function main(args: string[]): Promise<void> {
       steps: { type: 'string', default: '60000' },
       'eval-every': { type: 'string', default: '1024' },
       threshold: { type: 'string', default: '475' },
-      together: { type: 'string', multiple: true, default: ['share-experience=all'] },
+      together: { type: 'string', multiple: true, default: [] },
       file: { type: 'string' },
     },
   })
