@@ -42,7 +42,8 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
             ...status,
             version: options.version,
             dataDir: daemon.dataDir ?? '',
-            sharing: ('found' in settings.run ? settings.run.found.sharing : undefined) ?? status.forecast,
+            // With --continue the run may be an older one, for which it was decided otherwise.
+            sharing: ('found' in settings.run && status.steps === 0 ? settings.run.found.sharing : undefined) ?? status.forecast,
             joinFlags: joinFlags(settings, status.environment),
             // So does the key of a private swarm.
             tabLink: io.out.isTerminal ? (daemon.tabLink ?? null) : null,

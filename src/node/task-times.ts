@@ -11,7 +11,7 @@ import { stepMsOf } from './trial.ts'
 const STEP_BYTES = 16
 
 /** A part is at most so many times as large as its steps: it also has the observations that follow, masks, and what normalisers know. */
-const PART_ROOM = 2
+const PART_ROOM = 3
 
 interface Sizes {
   readonly environments: number

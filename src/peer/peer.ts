@@ -5,7 +5,6 @@
  * Life: `start` announces the peer and begins to learn; `stop` says goodbye and ends every loop. Nothing here waits for another peer
  * before learning goes on.
  */
-
 import type { PeerEvent } from '../observe/events.ts'
 import type { LearnerSettings, Snapshot } from '../ports/learner.ts'
 import type { PeerId } from '../ports/network.ts'

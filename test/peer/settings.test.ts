@@ -417,7 +417,7 @@ test('sharing experience is a choice of the founder, for algorithms that can, wi
   }
   for (const share of ['0', '0.21', 'half', 'NaN']) {
     assert.deepEqual(faults(given({ algo: 'apex', 'share-experience': share })).lines, [
-      `--share-experience must be a number above 0 and at most 0.2, all or auto, not "${share}".`,
+      `--share-experience must be a number above 0 and at most 0.2, all, auto or none, not "${share}".`,
     ])
   }
   assert.match(

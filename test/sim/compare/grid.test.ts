@@ -13,7 +13,7 @@ test('each way to average for each number of peers, and one peer alone once for 
     ...['broadcast', 'pairwise'].flatMap((strategy) => [`2 ${gamma} ${strategy}`, `4 ${gamma} ${strategy}`]),
   ]
   assert.deepEqual(shape(given), [...ways('0.9'), ...ways('0.99')])
-  assert.deepEqual(shape({ peers: '2', 'share-experience': 'none,all' }), ['2', '2 all'])
+  assert.deepEqual(shape({ peers: '2', 'share-experience': 'none,all' }), ['2 none', '2 all'])
 })
 
 test('one seed after the other, evaluated as often in all whatever the number of peers', () => {
