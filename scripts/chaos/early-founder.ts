@@ -28,6 +28,8 @@ export const EARLY_FOUNDER: Case = {
       await founder.kill()
       lab.injected++
       const members = await membersOf(joiners, turnedAway)
+      // Nobody listened any more at its only address. One that reached the founder must come in.
+      for (const joiner of joiners) if (joiner.all('error').at(-1)?.code === 'refused') lab.cameTooLate(joiner)
       sizes[members.length] = (sizes[members.length] ?? 0) + 1
       // Everybody that is in hears everybody else that is.
       const whole = ({ run: theirs, peers }: PeerStatus) =>

@@ -44,6 +44,7 @@ export class Lab {
   readonly #expectedToEnd = new Set<TestDaemon>()
   readonly #settling: { readonly daemon: TestDaemon; readonly before: Handles; readonly endedAtMs: number }[] = []
   readonly #outOfTime = new Set<TestDaemon>()
+  readonly #tooLate = new Set<TestDaemon>()
   injected = 0
 
   constructor(seed: number, times: number | null = null) {
@@ -103,6 +104,11 @@ export class Lab {
     this.#expectedToEnd.add(daemon)
   }
 
+  /** Its join failed before it reached any peer, and that is right. */
+  cameTooLate(daemon: TestDaemon): void {
+    this.#tooLate.add(daemon)
+  }
+
   /** I1 for all daemons, with what they wrote. */
   checkAlive(): void {
     const honest = this.daemons.filter((daemon) => !this.#expectedToEnd.has(daemon) && !this.#outOfTime.has(daemon))
@@ -114,7 +120,9 @@ export class Lab {
     )
     const bad = this.daemons.flatMap((daemon) => daemon.log).filter((line) => /unhandled|uncaught/i.test(line))
     this.check('I1: no unhandled rejection', bad.length === 0, bad.slice(0, 3))
-    const broken = this.daemons.filter((daemon) => !this.#outOfTime.has(daemon)).flatMap((daemon) => daemon.all('error'))
+    const broken = this.daemons
+      .filter((daemon) => !this.#outOfTime.has(daemon) && !this.#tooLate.has(daemon))
+      .flatMap((daemon) => daemon.all('error'))
     const errors = broken.filter(({ code }) => !['out_of_memory', 'not_admitted'].includes(code))
     this.check('I2: no learner failed, no replica that is not finite', errors.length === 0, errors.slice(0, 3))
   }

@@ -38,8 +38,8 @@ export class Donor {
   readonly #frozen = new Map<PeerId, Frozen>()
   /** Joiners whose copy is being made. */
   readonly #freezing = new Set<PeerId>()
-  /** Joiners that were told where others are, as long as they are connected. */
-  readonly #introduced = new Set<PeerId>()
+  /** Joiners that were told where others are when they asked for this, as long as they are connected. */
+  readonly #introduced = { manifest: new Set<PeerId>(), snapshot: new Set<PeerId>() }
   /** Downloads completed. */
   served = 0
 
@@ -56,7 +56,7 @@ export class Donor {
   /** A joiner that is gone needs its copy no more; should it come back, it asks for a newer one. */
   forget(peer: PeerId): void {
     this.#frozen.delete(peer)
-    this.#introduced.delete(peer)
+    for (const told of Object.values(this.#introduced)) told.delete(peer)
   }
 
   async #answer(peer: PeerId, bytes: Uint8Array): Promise<StateResponse> {
@@ -68,6 +68,8 @@ export class Donor {
     }
     switch (request.kind) {
       case 'manifest':
+        // It builds its learner before it asks for the weights, and this peer may end meanwhile.
+        this.#introduce(peer, 'manifest')
         return this.#manifest(request.offset, request.length)
       case 'snapshot':
         return this.#freeze(peer)
@@ -78,6 +80,13 @@ export class Donor {
     }
   }
 
+  /** Tells a joiner where others are, so that it can go on with them when this peer ends a moment later. */
+  #introduce(peer: PeerId, asked: 'manifest' | 'snapshot'): void {
+    if (this.#introduced[asked].has(peer)) return
+    this.#introduced[asked].add(peer)
+    void this.#options.network.introduce?.(peer)
+  }
+
   #manifest(offset: number, length: number): StateResponse {
     const { manifestBytes } = this.#options.run
     if (offset >= manifestBytes.length) return refusal('refused')
@@ -85,10 +94,9 @@ export class Donor {
   }
 
   async #freeze(peer: PeerId): Promise<StateResponse> {
-    const { network, snapshots, compute, clock, order } = this.#options
-    // Whoever downloads can go on with others when this peer ends a moment later.
-    if (!this.#introduced.has(peer)) void network.introduce?.(peer)
-    this.#introduced.add(peer)
+    const { snapshots, compute, clock, order } = this.#options
+    // Others may have come since it asked for the manifest.
+    this.#introduce(peer, 'snapshot')
     this.#thaw()
     this.#frozen.delete(peer)
     if (this.#freezing.has(peer) || this.#frozen.size + this.#freezing.size >= MAX_DOWNLOADS_SERVED) return refusal('busy')
