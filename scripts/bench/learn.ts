@@ -10,7 +10,7 @@
  * --network "64,64" (units of each head's tanh layers; "+64,64": of a torso they share)  --wrappers JSON  --engine wasm|tfjs  --threshold R
  *
  * Prints one JSON object: settings, results of each seed, and over the seeds interquartile means with 95 % bootstrap intervals.
- * A short line per seed goes to stderr.
+ * For robots and Atari's games it holds what rl-zoo3 reached as well. A short line per seed goes to stderr.
  */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -26,6 +26,7 @@ import { chosen, numberOf } from '../usage.ts'
 import { drawCurves } from './learn/picture.ts'
 import { iqmInterval, median } from './learn/statistics.ts'
 import { type Reached, type TrainPlan, type TrainResult, train } from './learn/train.ts'
+import { zooFigure } from './learn/zoo.ts'
 
 /** Evaluations of a run at most, so that long runs do not spend their time on them. */
 const MAX_EVALUATIONS = 400
@@ -106,9 +107,11 @@ export async function main(args: readonly string[]): Promise<void> {
   const results = await inParallel(plans, Math.min(2, numberOf(values, 'jobs')))
   const { environment, algorithm, engine } = settings
   const summary = summarise(results)
+  const zoo = zooFigure(algorithm.id, environment.id)
+  if (zoo !== null) console.error(`rl-zoo3: ${zoo.steps} steps; ${zoo.kind} ${zoo.meanReturn}`)
   console.log(
     JSON.stringify(
-      { environment: environment.id, algorithm, network, wrappers, engine, steps, evalEvery, summary, seeds: results },
+      { environment: environment.id, algorithm, network, wrappers, engine, steps, evalEvery, summary, zoo, seeds: results },
       null,
       1,
     ),
