@@ -20,6 +20,7 @@ import type { GivenSettings } from './flags.ts'
 import { SHARING_PERIOD_TIMES } from './limits.ts'
 import { memoryFaults } from './memory-choice.ts'
 import { TASK_ASSIGNMENTS } from './readers.ts'
+import { scaledFinals } from './schedules.ts'
 import { taskChoices } from './task-choices.ts'
 
 /** How the peers of a new run average, and what it is called. */
@@ -98,11 +99,11 @@ const EXTRA_ASSIGNMENTS = ['horizonSteps', 'shrink', ...AVERAGING_ASSIGNMENTS, .
 
 export function found(given: GivenSettings, assigned: Assigned, randomSeed: number, faults: Faults): { readonly found: Founding } {
   const environment = given.env ?? DEFAULT_ENVIRONMENT
-  const algorithm = given.algo ?? defaultAlgorithm(environment)
   const horizonSteps = wholeAssignment('horizonSteps', assigned, 1, Number.MAX_SAFE_INTEGER, faults)
   const own = Object.fromEntries(
     Object.entries(assigned).filter(([name]) => !EXTRA_ASSIGNMENTS.includes(name) && !name.startsWith(ENVIRONMENT_PREFIX)),
   )
+  const algorithm = given.algo ?? algorithmFor(environment, own)
   const options = foundingOptions(environment, environmentOptions(assigned, isBridged(environment)))
   if (!faults.has('env')) checkOptions(environment, options, faults)
   // Without knowing the algorithm nothing can be said of its hyper-parameters.
@@ -128,7 +129,7 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
     ...{ environment, environmentOptions: options, algorithm },
     ...(given.preset === undefined ? {} : { preset: given.preset }),
     ...choices,
-    hyperparameters: { ...base?.hyperparameters, ...own },
+    hyperparameters: { ...base?.hyperparameters, ...own, ...scaledFinals(algorithm, base?.hyperparameters ?? {}, own) },
   }
   if (algorithm === 'sac' && (given.engine === 'tfjs' || given.network !== undefined)) {
     faults.add('usage', "sac needs --engine wasm and layers of Grapevine's own; leave --engine and --network out, or use ppo.")
@@ -162,6 +163,16 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
       ...(asked === undefined && base !== undefined && decidesUnasked(task, given) ? { undecided: {}, unasked: true } : {}),
     },
   }
+}
+
+/**
+ * The algorithm where none is named. Release 3afa0c7 took A2C for every environment, so hyperparameters that A2C takes and the default algorithm does
+ * not, such as `optimiser`, still mean A2C.
+ */
+function algorithmFor(environment: string, hyperparameters: Assigned): AlgorithmId {
+  const usual = defaultAlgorithm(environment)
+  const takesAll = (algorithm: AlgorithmId) => hyperparameterFaults(algorithm, hyperparameters).length === 0
+  return !takesAll(usual) && takesAll('a2c') ? 'a2c' : usual
 }
 
 /**
