@@ -2,6 +2,7 @@
  * Metrics of a run in files, for other tools: TensorBoard's event files and CSV, a line every two seconds (at each `stats` event). Every start begins
  * new files. A file that cannot be written is reported once, and training goes on.
  */
+import { csvLine } from '../util/csv.ts'
 import { messageOf } from '../util/errors.ts'
 import type { PeerEvent } from './events.ts'
 import { MixMeans } from './http/history.ts'
@@ -90,10 +91,10 @@ export class MetricFiles {
     const values: Readonly<Record<string, number | null>> = { unix_seconds: this.#options.unixSeconds(), ...line, ...statistics }
     if (this.#header === null) {
       this.#header = Object.keys(values)
-      this.#append(name, new TextEncoder().encode(`${this.#header.join(',')}\n`))
+      this.#append(name, new TextEncoder().encode(csvLine(this.#header)))
     }
     const row = this.#header.map((column) => values[column] ?? '')
-    this.#append(name, new TextEncoder().encode(`${row.join(',')}\n`))
+    this.#append(name, new TextEncoder().encode(csvLine(row)))
   }
 
   #append(name: string, bytes: Uint8Array): void {

@@ -1,5 +1,6 @@
 /** A comparison as a table, in Markdown that also reads well on a terminal, and as CSV with every evaluation. */
 
+import { csvLine } from '../../util/csv.ts'
 import type { CellResult } from './cell.ts'
 import { type Group, groupsOf, quantile, timesFewer } from './groups.ts'
 
@@ -73,12 +74,11 @@ export function short(value: number): string {
 /** A line for each evaluation: what the run was, the environment steps of each peer, and the mean return. */
 export function comparisonCsv(results: readonly CellResult[]): string {
   const names = [...new Set(results.flatMap(({ cell }) => Object.keys(cell.flags)))].filter((name) => name !== 'scenario')
-  const quoted = (value: string | number) => (/[",\n]/.test(String(value)) ? `"${String(value).replaceAll('"', '""')}"` : String(value))
   const lines = results.flatMap(({ cell, curve }) => {
     const { env, algo, nodes, seed, flags } = cell
     const run = [env, algo, ...names.map((name) => flags[name] ?? ''), nodes, seed]
     return curve.map(([steps, value]) => [...run, steps, value])
   })
   const header = ['env', 'algo', ...names.map((name) => name.replace(/^set\./, '')), 'peers', 'seed', 'steps', 'return']
-  return [header, ...lines].map((values) => `${values.map(quoted).join(',')}\n`).join('')
+  return [header, ...lines].map(csvLine).join('')
 }
