@@ -31,6 +31,10 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
   /** What is counted of some of the rows, one after the other. */
   const counted = new Float32Array(count * size)
 
+  const readMoments = (): void => {
+    moments.read(mean, scale)
+    for (let i = 0; i < size; i++) scale[i] = 1 / Math.sqrt(scale[i]! + epsilon)
+  }
   /** Counts the rows whose flag is 1 (null: all). */
   const learnFrom = (observations: Float32Array, flags: Uint8Array | null): void => {
     let rows = 0
@@ -47,8 +51,7 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
       }
       moments.add(counted, rows)
     }
-    moments.read(mean, scale)
-    for (let i = 0; i < size; i++) scale[i] = 1 / Math.sqrt(scale[i]! + epsilon)
+    readMoments()
   }
   const apply = (values: Float32Array, row: number): void => {
     let i = 0
@@ -63,6 +66,8 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
   const scaling: Scaling = {
     deferred: false,
     apply(observations) {
+      // A checkpoint or other peers may have changed the moments since the last step.
+      readMoments()
       for (let row = 0; row * width < observations.length; row++) apply(observations, row)
     },
   }
