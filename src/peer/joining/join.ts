@@ -20,7 +20,7 @@ import { type Adopted, adopt, adoptFrom, download, maxBodyBytes, requireSameRun,
 import { checkCompatible } from './compatible.ts'
 import { DonorCheck, FAR_DONOR, farDonor } from './donor-check.ts'
 import { downloadManifest, requestOffer } from './download.ts'
-import { knock } from './knock.ts'
+import { isAnswer, knock } from './knock.ts'
 import { ANSWER_TIMEOUT_MS, CATCH_UP_TIMEOUT_MS, DIRECT_POLL_MS, DIRECT_TIMEOUT_MS, NO_RUN_MS, NO_RUN_RETRY_MS } from './limits.ts'
 import { programRun } from './program-run.ts'
 
@@ -123,18 +123,33 @@ interface Found {
   readonly manifestBytes: Uint8Array
 }
 
-/** Asks at all addresses at once; the first peer that gives its manifest wins. All failed: throws the most telling failure. */
+/**
+ * Asks at all addresses at once; the first peer that gives its manifest wins. All failed: throws the most telling failure, with
+ * `data.unanswered` where nobody was there at any of them.
+ */
 async function findRun(addresses: readonly string[], wanted: string | null, ports: PeerPorts, signal: AbortSignal): Promise<Found> {
+  let isAnswered = false
+  const answered = () => {
+    isAnswered = true
+  }
+  const attempt = (address: string, others: AbortSignal) =>
+    ask(address, wanted, ports, others, answered).catch((error: unknown) => {
+      if (isAnswer(error)) answered()
+      throw error
+    })
   try {
-    return await firstOf(addresses, signal, (address, others) => knock(() => ask(address, wanted, ports, others), ports, others))
+    return await firstOf(addresses, signal, (address, others) => knock(() => attempt(address, others), ports, others))
   } catch (error) {
     signal.throwIfAborted()
     const failures = error instanceof AggregateError ? error.errors : [error]
-    throw mostTelling(failures, addresses)
+    const failure = mostTelling(failures, addresses)
+    if (isAnswered || !(failure instanceof GrapevineError)) throw failure
+    throw new GrapevineError(failure.code, failure.fault, failure.message, { ...failure.data, unanswered: true })
   }
 }
 
-async function ask(address: string, wanted: string | null, ports: PeerPorts, signal: AbortSignal): Promise<Found> {
+/** `reached` is called once the peer has accepted the connection. */
+async function ask(address: string, wanted: string | null, ports: PeerPorts, signal: AbortSignal, reached: () => void): Promise<Found> {
   // Through a relay there are two to dial.
   const limitMs = isRelayed(address) ? 2 * ANSWER_TIMEOUT_MS : ANSWER_TIMEOUT_MS
   const why = `The peer at ${address} did not send the manifest of its run within ${limitMs / 1_000} s; try again, or join through another one.`
@@ -147,6 +162,7 @@ async function ask(address: string, wanted: string | null, ports: PeerPorts, sig
   }
   const met = await timely(async (inTime) => {
     const peer = await ports.network.dial(address, inTime)
+    reached()
     return relayedPeers(ports.network).has(peer) ? peer : read(peer, inTime)
   })
   if (typeof met !== 'string') return met

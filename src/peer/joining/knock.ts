@@ -22,3 +22,11 @@ export async function knock<T>(attempt: () => Promise<T>, { clock, random, log }
 function wasTurnedAway(error: unknown): boolean {
   return error instanceof GrapevineError && (error.code === 'not_admitted' || error.data.heardBytes === 0)
 }
+
+/** Whether a failed dial shows that somebody is at the address: every failure does but silence and a port or host that is not there. */
+export function isAnswer(error: unknown): boolean {
+  if (!(error instanceof GrapevineError) || (error.code !== 'refused' && error.code !== 'timeout')) return true
+  const { heardBytes, waitedMs, inHandshake, cause } = error.data
+  const isDeniedByRelay = String(cause).includes('PERMISSION_DENIED')
+  return error.fault !== 'network' || (heardBytes ?? waitedMs ?? inHandshake) !== undefined || isDeniedByRelay
+}

@@ -85,10 +85,10 @@ async function joinOrGoOn(
       const { run, caughtUp } = await resumeRun(resumed, ports, folder, signal, warn)
       return { run, joined: caughtUp }
     }
-    // Others of the run that was joined there before are as good.
-    const known = await storedRun(ports.storage)
-    if (known === null || !isUnreachable(error) || !choice.join.some((address) => known.addresses.includes(address)))
-      throw leadsNowhere(error, choice.join)
+    // Where the peer is gone, others of the run that was joined there before are as good. One that answers and refuses may be in another run by now.
+    const known = isUnanswered(error) ? await storedRun(ports.storage) : null
+    const isMeant = known !== null && (choice.runId ?? known.run) === known.run
+    if (!isMeant || !choice.join.some((address) => known.addresses.includes(address))) throw leadsNowhere(error, choice.join)
     warn('joins_elsewhere', `${messageOf(error)} Joining its run through others that were there before.`)
     const again = { ...settings, run: { join: known.addresses, runId: known.run } }
     const { run, ...joined } = await joinRun(known.addresses, again, ports, signal, warn)
@@ -146,6 +146,10 @@ function isThisMachine(address: string): boolean {
 
 function isSelf(error: unknown): boolean {
   return error instanceof GrapevineError && error.code === 'self'
+}
+
+function isUnanswered(error: unknown): boolean {
+  return error instanceof GrapevineError && error.data.unanswered === true
 }
 
 function isUnreachable(error: unknown): boolean {
