@@ -1,8 +1,9 @@
 /** Reads the file of `--config`: YAML, a map of settings. Fails with `config`, saying what and, where it is known, in which line. */
+
+import { readTextFile } from '../node/text-file.ts'
 import { settingsIn } from '../settings/printed.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { withPartnerGraph } from './partner-graph.ts'
-import { readTextFile } from './text-file.ts'
 
 export async function readConfigFile(path: string): Promise<{ readonly path: string; readonly values: unknown }> {
   // Most daemons start without such a file.

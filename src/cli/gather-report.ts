@@ -2,9 +2,11 @@
  * Gathers what a report tells from a path: a data folder (of a running peer, too) with the record and the checkpoints of its latest run, one
  * checkpoint, or an exported policy. Missing parts are named in `missing`.
  */
-import { readFile, stat } from 'node:fs/promises'
+
+import { stat } from 'node:fs/promises'
 import { basename, resolve, sep } from 'node:path'
 import { STATISTICS } from '../learn/statistics.ts'
+import { readTensorFile } from '../node/bounded-file.ts'
 import { systemClock } from '../node/clock.ts'
 import { homeFolder } from '../node/data-folder.ts'
 import { lockHolder } from '../node/lock.ts'
@@ -96,7 +98,7 @@ function told(name: string, { problem, checkpoint, size }: ReadCheckpoint): Repo
 
 /** A checkpoint names its run itself; only exports need to be read for it. */
 async function ofFile(path: string): Promise<Gathered> {
-  const bytes = new Uint8Array(await readFile(path))
+  const bytes = await readTensorFile(path)
   const alone = { running: false, record: null, settings: null }
   if (isExport(bytes)) {
     const { environment, wrappers, algorithm, network, run, version, steps, returnMean } = (await loadSavedPolicy(path, 'self')).facts

@@ -3,9 +3,6 @@
 /** Bytes kept for a reader of stdout that does not read: an hour of events of a small swarm. Beyond, lines are dropped and counted. */
 export const MAX_UNREAD_BYTES = 8_388_608
 
-/** A configuration file in bytes: settings, not data. */
-export const MAX_CONFIG_BYTES = 1_048_576
-
 /** The live line on a terminal is redrawn once in this many milliseconds: four times a second look smooth and cost nothing. */
 export const LIVE_PERIOD_MS = 250
 

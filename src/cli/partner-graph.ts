@@ -1,7 +1,7 @@
 /** `--partner graph:FILE`: the edges in the file take its place, so that settings and manifests hold the graph itself. */
 import { isGraph, nameOfGraph, readGraph } from '../average/partners/graph.ts'
+import { readTextFile } from '../node/text-file.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
-import { readTextFile } from './text-file.ts'
 
 /** A partner rule as the settings take it. Throws `usage` where the file holds no graph that peers can average along. */
 export async function readPartnerGraph(partner: string): Promise<string> {

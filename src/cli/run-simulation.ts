@@ -3,6 +3,7 @@
  * the end. A signal ends it after the round under way; the summary then tells of the rounds that were made.
  */
 import { systemClock } from '../node/clock.ts'
+import { readTextFile } from '../node/text-file.ts'
 import { plural } from '../observe/format.ts'
 import { type SimulationReport, simulationPage } from '../observe/simulation-page.ts'
 import { type AttackersNoticed, simulationLine, simulationTable } from '../observe/simulation-text.ts'
@@ -14,7 +15,6 @@ import { resolveSimulation, type SimulateFlags, type SimulateSettings } from '..
 import { type NodeEvent, runSimulation, type SimulationHooks, type SimulationResult } from '../sim/simulate.ts'
 import { messageOf } from '../util/errors.ts'
 import type { Context } from './command.ts'
-
 import { DONE } from './exit.ts'
 import type { Io } from './io.ts'
 import { LIVE_PERIOD_MS, PLAIN_PERIOD_MS } from './limits.ts'
@@ -22,7 +22,6 @@ import { ownEnvironment } from './own-environment.ts'
 import { writePage } from './page-file.ts'
 import { pageParts } from './page-parts.ts'
 import { withPartnerGraph } from './partner-graph.ts'
-import { readTextFile } from './text-file.ts'
 import type { WatchedSimulation, watchSimulation } from './watched-simulation.ts'
 
 export interface PrintOptions {

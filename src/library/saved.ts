@@ -1,7 +1,9 @@
 /** Trained policies as a program of Node reads them: what `export` wrote, a checkpoint, or a data folder. */
-import { readFile, stat } from 'node:fs/promises'
+
+import { stat } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { policyOf } from '../learn/policies/trained-policy.ts'
+import { readTensorFile } from '../node/bounded-file.ts'
 import { loadSavedPolicy, type WhichReplica } from '../node/saved-policy.ts'
 import { loadPolicy as loadExport, type Policy } from '../policy.ts'
 import { isCheckpoint } from '../store/checkpoint-file.ts'
@@ -28,5 +30,5 @@ function pathOf(source: unknown): string | null {
 
 async function isSaved(path: string): Promise<boolean> {
   const found = await stat(path).catch(() => null)
-  return found !== null && (found.isDirectory() || isCheckpoint(new Uint8Array(await readFile(path))))
+  return found !== null && (found.isDirectory() || isCheckpoint(await readTensorFile(path)))
 }

@@ -91,8 +91,8 @@ export const ACTOR_PAUSE_MS = 100
 /** Longest such pause. */
 export const MAX_ACTOR_PAUSE_MS = 5_000
 
-/** A swarm key or an allow-list in bytes: ten thousand peer ids with comments. */
-export const MAX_ACCESS_FILE_BYTES = 1_048_576
+/** A text file that a user wrote, in bytes: settings, not data; the longest is an allow-list of ten thousand peer ids with comments. */
+export const MAX_TEXT_FILE_BYTES = 1_048_576
 
 /** Milliseconds between two steps of the policy that plays for a watcher: 30 a second, CartPole a little slower than life. */
 export const PLAY_STEP_MS = 33

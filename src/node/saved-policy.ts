@@ -2,7 +2,8 @@
  * The trained policy behind a path: a data folder (of a running peer, too), one checkpoint, or an exported policy. Fails with `no_checkpoint`,
  * `bad_checkpoint`, `bad_policy`, `path`, or an error of the registry where the environment is not known here.
  */
-import { readFile, stat } from 'node:fs/promises'
+
+import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { optionsHere, requireNamed } from '../envs/bridge/tasks/arguments.ts'
 import { RunningMoments } from '../envs/wrappers/moments.ts'
@@ -19,6 +20,7 @@ import { sha256Hex } from '../util/sha256.ts'
 import { decodeManifest, requireOwn } from '../wire/manifest.ts'
 import { decodeSafetensors } from '../wire/safetensors.ts'
 import { sealIn } from '../wire/seal.ts'
+import { readTensorFile } from './bounded-file.ts'
 import { folderStorage } from './storage.ts'
 
 /** Which replica of a data folder is meant: the best one, the newest, or the mean of those kept. */
@@ -46,7 +48,7 @@ export async function loadSavedPolicy(path: string, of: WhichReplica, typed: Typ
   if (found === null)
     throw new GrapevineError('path', 'local', `There is nothing at ${resolve(path)}; name a data folder, a checkpoint or an export.`)
   if (found.isDirectory()) return fromFolder(folderStorage(resolve(path)), path, of, typed)
-  const bytes = new Uint8Array(await readFile(path))
+  const bytes = await readTensorFile(path)
   if (isExport(bytes)) {
     requireWhole(bytes)
     const policy = decodePolicy(bytes, (network) => layout(network).slices)

@@ -82,6 +82,21 @@ export function decodeSafetensors(bytes: Uint8Array): TensorFile {
   return { tensors, metadata }
 }
 
+/** How long a file is by its first bytes, as far as they tell; 0 where they begin no safetensors file. */
+export function declaredBytes(head: Uint8Array): number {
+  if (head.length < LENGTH_BYTES) return LENGTH_BYTES
+  const headerBytes = Number(new DataView(head.buffer, head.byteOffset, LENGTH_BYTES).getBigUint64(0, true))
+  if (headerBytes > MAX_TENSOR_HEADER_BYTES) return 0
+  const start = LENGTH_BYTES + headerBytes
+  if (head.length < start) return start
+  try {
+    const entries = Object.values(parseHeader(head.subarray(LENGTH_BYTES, start))).filter(isEntry)
+    return start + entries.reduce((end, { data_offsets }) => Math.max(end, data_offsets[1]), 0)
+  } catch {
+    return 0
+  }
+}
+
 function parseHeader(bytes: Uint8Array): Record<string, unknown> {
   try {
     const header: unknown = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes))

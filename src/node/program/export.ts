@@ -1,10 +1,12 @@
 /** The parameters that a program of the user's has learned, as a safetensors file: a tensor for each, with its name and shape, in float32. */
-import { readFile, stat } from 'node:fs/promises'
+
+import { stat } from 'node:fs/promises'
 import { basename, dirname, resolve } from 'node:path'
 import { programSlices } from '../../learn/networks/slices.ts'
 import type { Checkpoint } from '../../store/checkpoint-file.ts'
 import { decodeManifest, type ProgramManifest } from '../../wire/manifest.ts'
 import { sealTensors } from '../../wire/sealed-tensors.ts'
+import { readTensorFile } from '../bounded-file.ts'
 import { checkpointAt, chosenCheckpoint, type WhichReplica } from '../saved-policy.ts'
 import { folderStorage } from '../storage.ts'
 
@@ -40,5 +42,5 @@ export async function exportParameters(path: string, of: WhichReplica, out: stri
 
 async function saved(path: string, of: WhichReplica): Promise<{ readonly checkpoint: Checkpoint; readonly from: string }> {
   if ((await stat(path)).isDirectory()) return chosenCheckpoint(folderStorage(resolve(path)), path, of)
-  return { checkpoint: checkpointAt(path, new Uint8Array(await readFile(path))), from: path }
+  return { checkpoint: checkpointAt(path, await readTensorFile(path)), from: path }
 }
