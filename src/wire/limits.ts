@@ -9,6 +9,9 @@ export const MAX_MANIFEST_DEPTH = 8
 /** Characters of a name or id in a manifest: they are printed on one terminal line. */
 export const MAX_MANIFEST_TEXT = 200
 
+/** Abilities that a manifest may ask for: far more than any version has, and few enough to be named in one message. */
+export const MAX_MANIFEST_ABILITIES = 64
+
 /** Characters of a graph that peers average along: half of a manifest. */
 export const MAX_MANIFEST_EDGES = 32_768
 

@@ -1,25 +1,36 @@
 /**
  * The manifest: what every peer of a run must agree on. Deterministic CBOR, at most 64 KiB and 8 levels deep; its SHA-256 is the run id.
- * It carries ids and digests, never paths or code. Its schema is made of the small form of zod, a fifth of the other one, because browser tabs load it.
+ * It carries ids, digests and names that are compared, never code or a path to load. Its schema is made of the small form of zod,
+ * a fifth of the other one, because browser tabs load it.
  */
 import { decode, encode } from 'cborg'
 import * as z from 'zod/mini'
 import english from 'zod/v4/locales/en.js'
+import type { ListedFiles } from '../ports/files.ts'
 import type { HyperValue, MomentsPolicy, NetworkSpec } from '../ports/learner.ts'
 import type { ProgramSpec } from '../ports/program.ts'
 import { equalBytes } from '../util/bytes.ts'
 import type { Fault } from '../util/errors.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { sha256Hex } from '../util/sha256.ts'
+import { canGrow, lackedAbilities, withImplied, withoutImplied } from './abilities.ts'
 import { faultOfCbor } from './cbor-scan.ts'
-import { withImplied, withoutImplied } from './implied.ts'
-import { MAX_MANIFEST_BYTES, MAX_MANIFEST_DEPTH, MAX_MANIFEST_EDGES, MAX_MANIFEST_TEXT, MAX_NORMALISERS } from './limits.ts'
+import {
+  MAX_MANIFEST_ABILITIES,
+  MAX_MANIFEST_BYTES,
+  MAX_MANIFEST_DEPTH,
+  MAX_MANIFEST_EDGES,
+  MAX_MANIFEST_TEXT,
+  MAX_NORMALISERS,
+} from './limits.ts'
 import { PROTOCOL_VERSION } from './protocol.ts'
 
 /** What the manifests of all runs have. */
 interface Agreed {
   /** [major, minor]; equal majors join. */
   readonly protocol: readonly [number, number]
+  /** The abilities that a joiner must have (abilities.ts); when absent: none. */
+  readonly needs?: readonly string[] | undefined
   readonly name: string
   readonly averaging: {
     readonly strategy: string
@@ -48,7 +59,13 @@ interface Agreed {
 
 /** Of a run that learners of Grapevine's own train. */
 export interface Manifest extends Agreed {
-  readonly environment: { readonly id: string; readonly version: string; readonly options: Readonly<Record<string, unknown>> }
+  readonly environment: {
+    readonly id: string
+    readonly version: string
+    readonly options: Readonly<Record<string, unknown>>
+    /** Of a custom environment; absent in runs of protocol 1.0 and 1.1. */
+    readonly files?: ListedFiles | undefined
+  }
   readonly wrappers: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
   readonly algorithm: { readonly id: string; readonly hyperparameters: Readonly<Record<string, HyperValue>>; readonly horizonSteps: number }
   readonly network: NetworkSpec
@@ -145,8 +162,11 @@ export const networkSchema = z.strictObject({
   ),
 })
 
+const needs = z.array(id).check(z.maxLength(MAX_MANIFEST_ABILITIES))
+
 const agreed = {
   protocol: z.tuple([whole, whole]),
+  needs: z.exactOptional(needs),
   name: text,
   averaging: z.strictObject({
     strategy: id,
@@ -169,9 +189,15 @@ const agreed = {
   nonce: hex(16),
 }
 
+const files = z.strictObject({
+  digests: z.array(z.tuple([id, hex(8)])),
+  included: z.exactOptional(z.array(id)),
+  excluded: z.exactOptional(z.array(id)),
+})
+
 const ownSchema: z.ZodMiniType<Manifest> = z.strictObject({
   ...agreed,
-  environment: z.strictObject({ ...configured, version: id }),
+  environment: z.strictObject({ ...configured, version: id, files: z.exactOptional(files) }),
   wrappers: z.array(z.strictObject(configured)),
   algorithm: z.strictObject({ id, hyperparameters: z.record(key, hyperValue), horizonSteps: count }),
   network: networkSchema,
@@ -208,16 +234,17 @@ export function encodeManifest(manifest: RunManifest): Uint8Array {
 }
 
 /**
- * Throws `protocol_version` when the major differs from ours, `bad_manifest` naming the field otherwise (fault peer). Fields that this
- * version does not know are refused, and so is any encoding but the one that `encodeManifest` makes: one manifest has one run id.
+ * Throws `protocol_version` when the major differs from ours or the run needs an ability that we lack, `bad_manifest` naming the field otherwise
+ * (fault peer). Unknown fields are refused before protocol 1.2 and skipped from then on; they stay in `bytes`, and so in the run id. Any encoding but
+ * the deterministic one is refused: one manifest has one run id.
  */
 export function decodeManifest(bytes: Uint8Array): RunManifest {
   const fault = faultOfBytes(bytes)
   if (fault !== null) throw badManifest('peer', '', fault)
   const value = decodeStrictly(bytes)
-  checkMajor(value)
-  const manifest = checked(value, 'peer')
-  if (!equalBytes(encode(withoutImplied(manifest)), bytes)) throw badManifest('peer', '', 'is not in canonical form')
+  const grows = canGrow(supportedMinor(value))
+  const manifest = checked(grows ? withoutUnknown(value) : value, 'peer')
+  if (!equalBytes(encode(grows ? value : withoutImplied(manifest)), bytes)) throw badManifest('peer', '', 'is not in canonical form')
   return withImplied(manifest)
 }
 
@@ -246,20 +273,44 @@ function decodeStrictly(bytes: Uint8Array): unknown {
   }
 }
 
-/** Looked at before the fields: another major version may have other fields, and the user has to hear of the version. */
-function checkMajor(value: unknown): void {
+/** Looked at before the fields: another major version, or an ability, may bring other fields, and the user has to hear of the version. */
+function supportedMinor(value: unknown): number {
   const version = z.object({ protocol: z.tuple([z.int(), z.int()]) }).safeParse(value)
-  if (!version.success) return
+  if (!version.success) return 0
   const [major, minor] = version.data.protocol
-  if (major === PROTOCOL_VERSION[0]) return
+  if (major === PROTOCOL_VERSION[0]) {
+    requireAbilities(value)
+    return minor
+  }
   const ours = PROTOCOL_VERSION.join('.')
   const message = `This run speaks protocol ${major}.${minor} there, ${ours} here: install the version of Grapevine that the swarm runs.`
   throw new GrapevineError('protocol_version', 'peer', message, { theirs: `${major}.${minor}`, ours })
 }
 
+function requireAbilities(value: unknown): void {
+  const lacked = lackedAbilities(z.object({ needs }).safeParse(value).data?.needs ?? [])
+  if (lacked.length === 0) return
+  const message = `This run needs ${printable(lacked.join(', '))}, which this version of Grapevine lacks: install the version that the swarm runs.`
+  throw new GrapevineError('protocol_version', 'peer', message, { lacked })
+}
+
+function schemaOf(value: unknown): z.ZodMiniType<RunManifest> {
+  return typeof value === 'object' && value !== null && 'program' in value ? programRunSchema : ownSchema
+}
+
+/** A copy without the fields that the schema does not know, at any depth. */
+function withoutUnknown(value: unknown): unknown {
+  const copy = structuredClone(value)
+  for (const issue of schemaOf(value).safeParse(value).error?.issues ?? []) {
+    if (issue.code !== 'unrecognized_keys') continue
+    const owner = issue.path.reduce((parent, name) => Reflect.get(parent, name), copy as object)
+    for (const name of issue.keys) Reflect.deleteProperty(owner, name)
+  }
+  return copy
+}
+
 function checked(value: unknown, fault: Fault): RunManifest {
-  const ofProgram = typeof value === 'object' && value !== null && 'program' in value
-  const result = (ofProgram ? programRunSchema : ownSchema).safeParse(value)
+  const result = schemaOf(value).safeParse(value)
   if (result.success) return result.data
   const issue = result.error.issues[0]!
   const path = issue.code === 'unrecognized_keys' ? [...issue.path, issue.keys[0]!] : issue.path

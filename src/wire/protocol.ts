@@ -3,7 +3,7 @@
  * "unknown", and never changes a layout.
  */
 
-/** [major, minor] of the wire formats. A manifest may name a later minor: see implied.ts. */
+/** [major, minor] of the wire formats. A manifest may name a later minor: see abilities.ts. */
 export const PROTOCOL_VERSION: readonly [number, number] = [1, 0]
 
 /** The identify agent version: anything that does not begin with `grapevine/` is another network. */

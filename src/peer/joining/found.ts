@@ -18,8 +18,8 @@ import type { Founding, ProgramFounding } from '../../settings/founding.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
+import { withProtocol } from '../../wire/abilities.ts'
 import { experienceBytes } from '../../wire/experience.ts'
-import { protocolFor } from '../../wire/implied.ts'
 import { MAX_EXPERIENCE_BYTES } from '../../wire/limits.ts'
 import { decodeManifest, encodeManifest, type Manifest } from '../../wire/manifest.ts'
 import { PROTOCOL_VERSION } from '../../wire/protocol.ts'
@@ -57,7 +57,7 @@ export function planRun(founding: Founding, random: Random, self: PeerId): RunPl
       ? {}
       : { experience: { share: founding.experienceShare, ...(founding.sharesWhilePaying ? { auto: true as const } : {}) } }),
   }
-  return { ...plan, protocol: protocolFor(plan) }
+  return withProtocol(plan)
 }
 
 /** What the manifests of all runs have. */

@@ -1,0 +1,9 @@
+/** The files of a custom environment as a manifest or a policy lists them. Names are compared and shown, never opened. */
+export interface ListedFiles {
+  /** Name (from the environment's folder, with forward slashes) and 16 hex digits of its digest; `maps/*` stands for several files. */
+  readonly digests: readonly (readonly [name: string, digest: string])[]
+  /** What the run's creator gave as `--include`: a joiner is told to give the same. */
+  readonly included?: readonly string[] | undefined
+  /** What it gave as `--exclude`: no peer compares these files and folders. */
+  readonly excluded?: readonly string[] | undefined
+}

@@ -1,0 +1,70 @@
+/**
+ * Which protocol a manifest names, and what each minor version means.
+ *
+ *   1.0  A field that the reader does not know is refused.
+ *   1.1  The same, and a PPO run shares rollouts while that pays without a field for it, so that peers of 1.0 can join and only average.
+ *   1.2  And later: unknown fields are skipped, `needs` lists the abilities that a joiner must have, and the number implies nothing else.
+ *
+ * A new run names the lowest one that can describe it.
+ */
+import { PROTOCOL_VERSION } from './protocol.ts'
+
+/** Stored runs rely on this number. */
+const SHARING_MINOR = 1
+
+/** The first minor whose manifests can grow. */
+const GROWING_MINOR = 2
+
+/** What is looked at of a manifest; that of a program has no environment and no algorithm. */
+interface Plan {
+  readonly protocol: readonly [number, number]
+  readonly environment?: { readonly id: string; readonly files?: unknown }
+  readonly algorithm?: { readonly id: string }
+  readonly experience?: { readonly share: number; readonly auto?: true | undefined } | undefined
+}
+
+/** The abilities of this version, and whether a run uses each. A new field that a peer must not skip gets an entry here. Names never change. */
+const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
+  'environment-files': ({ environment }) => environment?.files !== undefined,
+}
+
+/** The plan of a new run with its `protocol` and, where it uses an ability, its `needs`. */
+export function withProtocol<Planned extends Plan>(plan: Planned): Planned {
+  const [major] = PROTOCOL_VERSION
+  const needs = Object.keys(ABILITIES).filter((name) => ABILITIES[name]!(plan))
+  if (needs.length > 0) return { ...plan, protocol: [major, GROWING_MINOR], needs: needs.sort() }
+  return { ...plan, protocol: isPpo(plan) && sharesWhilePaying(plan) ? [major, SHARING_MINOR] : PROTOCOL_VERSION }
+}
+
+/** Whether readers skip the fields that they do not know in a manifest of this minor. */
+export function canGrow(minor: number): boolean {
+  return minor >= GROWING_MINOR
+}
+
+/** Those of `needs` that this version lacks. */
+export function lackedAbilities(needs: readonly string[]): string[] {
+  return needs.filter((name) => !Object.hasOwn(ABILITIES, name))
+}
+
+/** As it is read: with the sharing that 1.1 implies, where no field says otherwise. */
+export function withImplied<Manifest extends Plan>(manifest: Manifest): Manifest {
+  return impliesSharing(manifest) ? { ...manifest, experience: manifest.experience ?? { share: 1, auto: true } } : manifest
+}
+
+/** As it is written: without that. */
+export function withoutImplied(manifest: Plan): Plan {
+  const { experience: _, ...written } = manifest
+  return impliesSharing(manifest) && sharesWhilePaying(manifest) ? written : manifest
+}
+
+function impliesSharing(plan: Plan): boolean {
+  return isPpo(plan) && plan.protocol[1] === SHARING_MINOR
+}
+
+function isPpo(plan: Plan): boolean {
+  return plan.algorithm?.id === 'ppo'
+}
+
+function sharesWhilePaying(plan: Plan): boolean {
+  return plan.experience?.share === 1 && plan.experience.auto === true
+}

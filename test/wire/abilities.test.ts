@@ -1,0 +1,48 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { decode, encode } from 'cborg'
+import { withProtocol } from '../../src/wire/abilities.ts'
+import { decodeManifest, encodeManifest, experienceOf, type Manifest, runId } from '../../src/wire/manifest.ts'
+import { EXAMPLE_MANIFEST } from '../support/manifest.ts'
+import { refusal } from '../support/refusal.ts'
+
+const AUTO = { share: 1, auto: true } as const
+const PPO: Manifest = { ...EXAMPLE_MANIFEST, algorithm: { ...EXAMPLE_MANIFEST.algorithm, id: 'ppo' } }
+const CUSTOM: Manifest = { ...PPO, environment: { ...PPO.environment, files: { digests: [['task.py', '0123456789abcdef']] } } }
+
+test('a new run names the lowest protocol that can describe it', () => {
+  const named = (manifest: Manifest) => {
+    const { protocol, needs, experience } = decode(encodeManifest(withProtocol(manifest)))
+    return [protocol, needs, experience]
+  }
+  assert.deepEqual(named(PPO), [[1, 0], undefined, undefined])
+  assert.deepEqual(named({ ...PPO, experience: AUTO }), [[1, 1], undefined, undefined])
+  assert.deepEqual(named(CUSTOM), [[1, 2], ['environment-files'], undefined])
+  assert.deepEqual(named({ ...CUSTOM, experience: AUTO }), [[1, 2], ['environment-files'], AUTO])
+})
+
+test('only minor 1 implies shared rollouts', () => {
+  const sharing = [0, 1, 2, 3].map((minor) => experienceOf(decodeManifest(encode({ ...PPO, protocol: [1, minor] }))))
+  assert.deepEqual(sharing, [undefined, AUTO, undefined, undefined])
+})
+
+test('from 1.2 on unknown fields are skipped at any depth, and stay in the run id', () => {
+  const known = withProtocol(CUSTOM)
+  const grown = {
+    ...known,
+    colour: 'red',
+    averaging: { ...known.averaging, later: { nested: [1, 2] } },
+    network: { ...known.network, heads: known.network.heads.map((head) => ({ ...head, label: 'x' })) },
+  }
+  assert.deepEqual(decodeManifest(encode(grown)), known)
+  assert.notEqual(runId(encode(grown)), runId(encodeManifest(known)))
+  assert.equal(refusal(() => decodeManifest(encode({ ...grown, protocol: [1, 1] }))).code, 'bad_manifest')
+  assert.equal(refusal(() => decodeManifest(encode({ ...grown, seed: 'x' }))).data.field, 'seed')
+  assert.match(refusal(() => decodeManifest(encode(grown, { mapSorter: () => 0 }))).message, /canonical/)
+})
+
+test('an ability that this version lacks is named, before any field that comes with it', () => {
+  const error = refusal(() => decodeManifest(encode({ ...PPO, protocol: [1, 3], needs: ['environment-files', 'toString'], seed: 'new' })))
+  assert.equal(error.code, 'protocol_version')
+  assert.equal(error.message, 'This run needs toString, which this version of Grapevine lacks: install the version that the swarm runs.')
+})
