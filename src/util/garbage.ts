@@ -2,19 +2,27 @@
  * Collects this thread's garbage on demand. V8 looks at the memory behind buffers late. It does not count shared memory, so a thread that allocates
  * little else keeps it for ever. For some ten MiB of other buffers it marks the whole heap, where a look at the young objects would do.
  */
-import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
+import { setFlag, withFlags } from './v8-flags.ts'
 
-setFlagsFromString('--expose-gc')
-const gc = runInNewContext('gc') as (options: { type: 'minor' | 'major' }) => void
-setFlagsFromString('--no-expose-gc')
+type Collect = (options: { type: 'minor' | 'major' }) => void
+
+const gc = (withFlags(['--expose-gc'], () => runInNewContext('globalThis.gc')) as Collect | undefined) ?? collectWithoutFlag
+
+/** The inspector collects everything or nothing; young objects are left to V8. */
+function collectWithoutFlag({ type }: Parameters<Collect>[0]): void {
+  if (type === 'minor' || !process.features.inspector) return
+  const session = new (process.getBuiltinModule('node:inspector').Session)()
+  session.connect()
+  session.post('HeapProfiler.collectGarbage', () => setImmediate(() => session.disconnect()))
+}
 
 /**
  * Heaps of this process may grow to four times what is alive before all of it is marked. Otherwise V8 counts large buffers against its limit, marks
  * 25 MB of live objects at every second exchange of 4 MB, and drops compiled code with them.
  */
 export function markSeldom(): void {
-  setFlagsFromString('--heap-growing-percent=300')
+  setFlag('--heap-growing-percent=300')
 }
 
 /** Collects what is young, or with `all` everything, in the next turn of the event loop after every `atBytes` of garbage. */

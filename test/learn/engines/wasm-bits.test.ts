@@ -1,11 +1,12 @@
 /**
  * The deterministic engine gives the same bits whatever V8 makes of the kernels: baseline or optimised code, with and without AVX and fused
- * multiply-add, wide or narrow tiles, Node 22 or Node 24 (the interpreter that NODE_24 names; CI sets it from the package node@24).
+ * multiply-add, wide or narrow tiles, this Node or a newer one.
  */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { newerNodes, withoutNewerNodes } from '../../support/newer-nodes.ts'
 
 const script = join(import.meta.dirname, '../../support/wasm-digest.ts')
 const run = (node: string, flags: readonly string[]) =>
@@ -30,10 +31,9 @@ for (const flags of [
   })
 }
 
-const node24 = process.env.NODE_24
-test('the same bits on Node 24', {
-  skip: node24 === undefined && process.env.CI !== 'true' && 'set NODE_24 to the path of a Node 24, as .ci/run does',
-}, () => {
-  assert.equal(run(node24!, []).digest, expected.digest)
-  assert.equal(run(node24!, ['--liftoff-only']).digest, expected.digest)
+test('the same bits on newer Nodes', { skip: withoutNewerNodes }, () => {
+  for (const node of newerNodes()) {
+    assert.equal(run(node, []).digest, expected.digest)
+    assert.equal(run(node, ['--liftoff-only']).digest, expected.digest)
+  }
 })

@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { test } from 'node:test'
+
+const source = (path: string) => JSON.stringify(new URL(`../../src/${path}`, import.meta.url).href)
+
+/** Compiles the kernels and collects garbage in a Node that calls its V8 `version`. */
+function onV8(version: string) {
+  const script = `
+    import v8 from 'node:v8'
+    import { syncBuiltinESMExports } from 'node:module'
+    import { setTimeout as sleep } from 'node:timers/promises'
+    Object.defineProperty(process.versions, 'v8', { value: '${version}' })
+    const flags = []
+    v8.setFlagsFromString = (flag) => flags.push(flag)
+    syncBuiltinESMExports()
+    const { createWasmEngine } = await import(${source('learn/networks/engines/wasm/wasm.ts')})
+    const { Garbage, markSeldom } = await import(${source('util/garbage.ts')})
+    createWasmEngine({ deterministic: true })
+    markSeldom()
+    const dropped = new WeakRef({})
+    for (let i = 0; i < 500 && dropped.deref() !== undefined; i++) {
+      new Garbage(1, { all: true }).add(1)
+      await sleep(10)
+    }
+    console.log(JSON.stringify({ flags, collected: dropped.deref() === undefined }))`
+  return JSON.parse(execFileSync(process.execPath, ['--input-type=module', '-e', script], { encoding: 'utf8' }))
+}
+
+test('a V8 that was not tried gets no flag, and the kernels and garbage collection work on it', () => {
+  assert.deepEqual(onV8('14.7.1.1-node.1'), { flags: [], collected: true })
+})
+
+test('from V8 14 on inlining is off for as long as the baseline compiler is', () => {
+  const first = onV8('14.1.146.11-node.25').flags.filter((flag: string) => /inlining|liftoff/.test(flag))
+  assert.deepEqual(first.slice(0, 4), ['--no-wasm-inlining', '--no-liftoff', '--liftoff', '--wasm-inlining'])
+})
