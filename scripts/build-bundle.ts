@@ -84,6 +84,8 @@ function bundled(options: BuildOptions) {
     platform: 'node',
     target: 'node22',
     mainFields: ['module', 'main'],
+    // Its ES module has another default export than the CommonJS file that Node loads for the source tree.
+    alias: { gifenc: 'gifenc/dist/gifenc.js' },
     // Names and lines stay: Node shows the line of an error that nobody caught, and some errors are known by the name of their class.
     minifySyntax: true,
     legalComments: 'none',

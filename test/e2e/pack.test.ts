@@ -22,15 +22,19 @@ import { tmpdir } from 'node:os'
 import { basename, delimiter, dirname, extname, join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { promisify } from 'node:util'
+import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { launchBrowser, skipWithoutBrowser } from '../support/browser.ts'
 import { TestDaemon } from '../support/daemon.ts'
+import { NatNetwork } from '../support/nat.ts'
+import { newerNodes, withoutNewerNodes } from '../support/newer-nodes.ts'
 import { olderNode } from '../support/older-node.ts'
+import { readmeCommands, typeCommand } from '../support/readme.ts'
 
 const root = join(import.meta.dirname, '../..')
 const folder = mkdtempSync(join(tmpdir(), 'grapevine-pack-'))
 const [fromGit, fromTarball, fromFolder] = [join(folder, 'from-git'), join(folder, 'from-tarball'), join(folder, 'from-folder')]
-/** Another one that the package is for, which continuous integration has. */
-const newerNode = process.env.NODE_24 ?? process.execPath
+/** The newest that the package is for, which continuous integration has. */
+const newerNode = withoutNewerNodes ? process.execPath : newerNodes().at(-1)!
 /** Seconds that npm took, by project. */
 const installing = new Map<string, number>()
 /** Where npm keeps its cache and its clones. */
@@ -232,6 +236,49 @@ test('what was installed any way trains and leaves, also on another Node', async
     assert.deepEqual(await daemon.ended, { code: 0, signal: null })
     context.diagnostic(`${name}: installed in ${installedIn.toFixed(1)} s`)
   }
+})
+
+function assertGif(path: string): void {
+  const bytes = readFileSync(path)
+  assert.equal(bytes.toString('latin1', 0, 6), 'GIF89a')
+  assert.ok(bytes.length > 1_000, `${bytes.length} bytes`)
+}
+
+test('the installed package trains, evaluates with --gif and exports on every Node, in silence', { skip: withoutNewerNodes }, () => {
+  for (const node of [process.execPath, ...newerNodes()]) {
+    const cwd = mkdtempSync(join(folder, 'node-'))
+    const grapevine = (...args: readonly string[]) => {
+      const { status, stdout, stderr } = spawnSync(node, [join(installed, 'lib/cli/grapevine.cjs'), ...args], { cwd, encoding: 'utf8' })
+      assert.deepEqual([node, status, stderr], [node, 0, ''])
+      return stdout
+    }
+    const meanOf = (...args: readonly string[]) => JSON.parse(grapevine('eval', ...args, '--episodes', '5', '--seed', '1', '--json')).mean
+    grapevine('start', '--data-dir', 'run', '--until', 'steps=20000', '--deterministic', '--no-http', '--quiet')
+    const mean = meanOf('run', '--gif', 'play.gif')
+    assert.ok(mean > 50, `a return of ${mean}, where random actions get 22`)
+    assertGif(join(cwd, 'play.gif'))
+    grapevine('export', 'run', '--out', 'policy.safetensors')
+    grapevine('export', 'run', '--out', 'policy.onnx')
+    assert.equal(meanOf('policy.safetensors'), mean)
+    assert.ok(statSync(join(cwd, 'policy.onnx')).size > 10_000)
+  }
+})
+
+const withoutNamespaces = process.env.CI !== 'true' && (NatNetwork.missing() ?? false)
+
+test('every command of the README works with the installed package', { skip: withoutGymnasium() || withoutNamespaces }, async (context) => {
+  const home = join(fromTarball, 'home')
+  cpSync(join(root, 'scripts/examples'), join(home, 'scripts/examples'), { recursive: true })
+  // One of them listens on every interface.
+  const network = new NatNetwork()
+  context.after(() => network.remove())
+  const env = { ...environment(), HOME: home }
+  const terminal = { cwd: home, env: { ...env, PATH: `${join(fromTarball, 'node_modules/.bin')}${delimiter}${env.PATH}` } }
+  const { before } = network.open()
+  const commands = readmeCommands()
+  assert.ok(commands.length >= 8, commands.join('\n'))
+  for (const command of commands) await typeCommand(command, { ...terminal, before })
+  assertGif(join(home, 'play.gif'))
 })
 
 test('the installed package runs what it seldom loads: TensorFlow.js and pages', async (context) => {
