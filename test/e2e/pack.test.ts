@@ -272,7 +272,7 @@ test('every command of the README works with the installed package', { skip: wit
   // One of them listens on every interface.
   const network = new NatNetwork()
   context.after(() => network.remove())
-  const env = { ...environment(), HOME: home }
+  const env: NodeJS.ProcessEnv = { ...environment(), HOME: home }
   const terminal = { cwd: home, env: { ...env, PATH: `${join(fromTarball, 'node_modules/.bin')}${delimiter}${env.PATH}` } }
   const { before } = network.open()
   const commands = readmeCommands()
