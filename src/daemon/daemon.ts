@@ -37,6 +37,7 @@ import { peerStatus } from '../peer/status.ts'
 import type { Learner } from '../ports/learner.ts'
 import type { Log } from '../ports/log.ts'
 import type { PeerId } from '../ports/network.ts'
+import type { ProgramSpec } from '../ports/program.ts'
 import type { Storage } from '../ports/storage.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { loadAddresses } from '../store/addresses.ts'
@@ -222,6 +223,7 @@ class Daemon implements PeerDaemon {
       pathOf: (name) => join(folder, name),
       emit: this.#emit,
     })
+    if (this.#link !== null) this.#link.save = () => keeper.checkpoint()
     this.#life.closers.push(() => keeper.giveUp())
     this.#life.closers.push(async () => {
       // What a learner that failed holds is nothing to go on from. Saving and the goodbye do not wait for each other: time is short.
@@ -238,7 +240,7 @@ class Daemon implements PeerDaemon {
     const browsers = this.#openTabs(door, swarmKey)
     this.#emit({ event: 'listening', addresses: network.addresses(), peer: network.id, run: run.id, http, ...browsers })
     this.#link?.say({
-      ready: { addresses: network.addresses(), invitation: invitation(door, false, null), dashboard: http, dataDir: folder },
+      ready: { run: run.id, addresses: network.addresses(), invitation: invitation(door, false, null), dashboard: http, dataDir: folder },
     })
     if (joined !== null) {
       this.#emit({ event: 'joined', run: run.id, from: joined.from, version: joined.version, digest: joined.digest })
@@ -308,7 +310,7 @@ class Daemon implements PeerDaemon {
   }
 
   /** Makes the learner that the user's program is; null: there is none. The program hears what happens here, and this peer leaves with it. */
-  async #reachProgram(): Promise<(() => Learner) | null> {
+  async #reachProgram(): Promise<((spec: ProgramSpec) => Learner) | null> {
     const { program, threshold } = this.#settings
     if (program === null) return null
     const link = await ProgramLink.connect(program)
@@ -316,7 +318,7 @@ class Daemon implements PeerDaemon {
     this.#link = link
     this.on((event) => link.tell(event))
     void link.ended.then(() => this.stop('its program has ended'))
-    return () => new ProgramLearner(link, program, threshold)
+    return (spec) => new ProgramLearner(link, program, threshold, spec)
   }
 
   /** What a report of the run will show. */

@@ -7,6 +7,7 @@ import { comesAlong, findEnvironment } from '../envs/registry.ts'
 import { StepPace } from '../learn/step-pace.ts'
 import type { ReplicaEvaluator } from '../ports/evaluator.ts'
 import type { Learner, LearnerSettings } from '../ports/learner.ts'
+import type { ProgramSpec } from '../ports/program.ts'
 import type { Workers } from '../ports/workers.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { systemClock } from './clock.ts'
@@ -17,7 +18,13 @@ import { registerOwn } from './own-network.ts'
 import { raiseLearnerThread } from './watched-thread.ts'
 
 /** `early`: a thread for the first learner begins to load now, before its settings are known. `program`: makes a learner of the user's program. */
-export function threadWorkers({ early = false, program }: { readonly early?: boolean; readonly program?: () => Learner } = {}): Workers {
+export function threadWorkers({
+  early = false,
+  program,
+}: {
+  readonly early?: boolean
+  readonly program?: (spec: ProgramSpec) => Learner
+} = {}): Workers {
   const compute = new ThreadCompute()
   const learners: Promise<Learner>[] = []
   const evaluators: ReplicaEvaluator[] = []
@@ -38,8 +45,8 @@ export function threadWorkers({ early = false, program }: { readonly early?: boo
     ...(program === undefined
       ? {}
       : {
-          async program() {
-            const learner = program()
+          async program(spec: ProgramSpec) {
+            const learner = program(spec)
             learners.push(Promise.resolve(learner))
             return learner
           },

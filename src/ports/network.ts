@@ -30,6 +30,8 @@ export interface RequestOptions {
   readonly maxResponseBytes: number
   /** Total time for the request. */
   readonly timeoutMs: number
+  /** Time that the other side may work on its answer, beyond the silence that ends any request. */
+  readonly workMs?: number
   readonly signal?: AbortSignal
   /** May go through a relay: for small messages. */
   readonly overRelay?: boolean

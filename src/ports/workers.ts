@@ -1,6 +1,7 @@
 /** Where work runs that must not hold up the caller: threads in the daemon, inline in the simulator. */
 import type { ReplicaEvaluator } from './evaluator.ts'
 import type { Learner, LearnerSettings, Replica } from './learner.ts'
+import type { ProgramSpec } from './program.ts'
 import type { TensorFile } from './tensors.ts'
 
 /** Passes over large arrays; each call may run in a helper thread. Arrays may be transferred back and forth: the caller uses what is returned. */
@@ -33,8 +34,8 @@ export interface FrozenReplica {
 
 export interface Workers {
   learner(settings: LearnerSettings): Promise<Learner>
-  /** The user's program that started this peer, as a learner; absent: none did. */
-  program?(): Promise<Learner>
+  /** The user's program that started this peer, as a learner of the run with `spec`; absent: none did. */
+  program?(spec: ProgramSpec): Promise<Learner>
   /** Of the replicas that such a learner makes. */
   evaluator(settings: LearnerSettings): ReplicaEvaluator
   readonly compute: Compute

@@ -3,6 +3,9 @@
 /** A manifest, in bytes. It is settings, not data: presets encode to about 1 KiB. */
 export const MAX_MANIFEST_BYTES = 65_536
 
+/** The manifest of a training loop, in bytes. It lists every tensor, in about 100 bytes: room for 5,000. */
+export const MAX_PROGRAM_MANIFEST_BYTES = 524_288
+
 /** Nesting of a manifest. The network reaches 6; environment options get the rest. Bounds the decoder's recursion. */
 export const MAX_MANIFEST_DEPTH = 8
 

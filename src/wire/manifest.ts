@@ -1,5 +1,6 @@
 /**
- * The manifest: what every peer of a run must agree on. Deterministic CBOR, at most 64 KiB and 8 levels deep; its SHA-256 is the run id.
+ * The manifest: what every peer of a run must agree on. Deterministic CBOR, at most 64 KiB (512 KiB for a training loop) and 8 levels deep; its
+ * SHA-256 is the run id.
  * It carries ids, digests and names that are compared, never code or a path to load. Its schema is made of the small form of zod,
  * a fifth of the other one, because browser tabs load it.
  */
@@ -22,6 +23,7 @@ import {
   MAX_MANIFEST_EDGES,
   MAX_MANIFEST_TEXT,
   MAX_NORMALISERS,
+  MAX_PROGRAM_MANIFEST_BYTES,
 } from './limits.ts'
 import { PROTOCOL_VERSION } from './protocol.ts'
 
@@ -228,7 +230,7 @@ const programRunSchema: z.ZodMiniType<ProgramManifest> = z.strictObject({ ...agr
 /** Deterministic CBOR of `manifest`: shortest numbers, keys sorted. Throws `bad_manifest` (fault local) when a field is not usable. */
 export function encodeManifest(manifest: RunManifest): Uint8Array {
   const bytes = encode(withoutImplied(checked(manifest, 'local')))
-  const fault = faultOfBytes(bytes)
+  const fault = faultOfLength(bytes, manifest) ?? faultOfCbor(bytes, MAX_MANIFEST_DEPTH)
   if (fault !== null) throw badManifest('local', '', fault)
   return bytes
 }
@@ -239,9 +241,11 @@ export function encodeManifest(manifest: RunManifest): Uint8Array {
  * the deterministic one is refused: one manifest has one run id.
  */
 export function decodeManifest(bytes: Uint8Array): RunManifest {
-  const fault = faultOfBytes(bytes)
+  const fault = overLimit(bytes, MAX_PROGRAM_MANIFEST_BYTES) ?? faultOfCbor(bytes, MAX_MANIFEST_DEPTH)
   if (fault !== null) throw badManifest('peer', '', fault)
   const value = decodeStrictly(bytes)
+  const long = faultOfLength(bytes, value)
+  if (long !== null) throw badManifest('peer', '', long)
   const grows = canGrow(supportedMinor(value))
   const manifest = checked(grows ? withoutUnknown(value) : value, 'peer')
   if (!equalBytes(encode(grows ? value : withoutImplied(manifest)), bytes)) throw badManifest('peer', '', 'is not in canonical form')
@@ -253,9 +257,13 @@ export function runId(bytes: Uint8Array): string {
   return sha256Hex(bytes)
 }
 
-function faultOfBytes(bytes: Uint8Array): string | null {
-  if (bytes.length > MAX_MANIFEST_BYTES) return `is ${bytes.length} bytes long, over the limit of ${MAX_MANIFEST_BYTES}`
-  return faultOfCbor(bytes, MAX_MANIFEST_DEPTH)
+function faultOfLength(bytes: Uint8Array, value: unknown): string | null {
+  const ofProgram = typeof value === 'object' && value !== null && 'program' in value
+  return overLimit(bytes, ofProgram ? MAX_PROGRAM_MANIFEST_BYTES : MAX_MANIFEST_BYTES)
+}
+
+function overLimit(bytes: Uint8Array, limit: number): string | null {
+  return bytes.length > limit ? `is ${bytes.length} bytes long, over the limit of ${limit}` : null
 }
 
 function decodeStrictly(bytes: Uint8Array): unknown {

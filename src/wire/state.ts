@@ -16,7 +16,7 @@ import { equalBytes } from '../util/bytes.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { SHA256_BYTES, sha256 } from '../util/sha256.ts'
 import { Reader, Writer } from './binary.ts'
-import { MAX_CHUNKS, MAX_MANIFEST_BYTES, MAX_REQUEST_BYTES, MAX_RESPONSE_BYTES, RANGE_BYTES } from './limits.ts'
+import { MAX_CHUNKS, MAX_PROGRAM_MANIFEST_BYTES, MAX_REQUEST_BYTES, MAX_RESPONSE_BYTES, RANGE_BYTES } from './limits.ts'
 
 export type StateRequest =
   | { readonly kind: 'manifest'; readonly offset: number; readonly length: number }
@@ -155,7 +155,8 @@ export function decodeStateResponse(bytes: Uint8Array): StateResponse {
 function readResponse(kind: number, reader: Reader): StateResponse | null {
   if (kind === MANIFEST) {
     const totalBytes = reader.u32()
-    if (totalBytes > MAX_MANIFEST_BYTES) throw badMessage(`a manifest of ${totalBytes} bytes is over the limit of ${MAX_MANIFEST_BYTES}`)
+    if (totalBytes > MAX_PROGRAM_MANIFEST_BYTES)
+      throw badMessage(`a manifest of ${totalBytes} bytes is over the limit of ${MAX_PROGRAM_MANIFEST_BYTES}`)
     return { kind: 'manifest', totalBytes, bytes: reader.bytes(reader.remaining).slice() }
   }
   if (kind === SNAPSHOT) return { kind: 'offer', offer: readOffer(reader) }

@@ -14,6 +14,7 @@ import {
   MAX_BEACON_BYTES,
   MAX_MANIFEST_BYTES,
   MAX_PARAMETERS,
+  MAX_PROGRAM_MANIFEST_BYTES,
   MAX_RESPONSE_BYTES,
   RANGE_BYTES,
   SKETCH_BUCKETS,
@@ -54,10 +55,11 @@ test('manifest: one of 64 KiB is read, one byte more is refused, written or read
   decodeManifest(largest)
   assert.equal(refusal(() => encodeManifest(padded(room + 1))).code, 'bad_manifest')
   assert.equal(refusal(() => decodeManifest(encode(padded(room + 1)))).code, 'bad_manifest')
-  // Nor does a joiner take in more of one.
+  // A joiner takes in no more than the manifest of a training loop may have.
+  assert.equal(MAX_PROGRAM_MANIFEST_BYTES, 524_288)
   const part = (totalBytes: number) => encodeStateResponse({ kind: 'manifest', totalBytes, bytes: new Uint8Array(8) })
-  assert.equal(decodeStateResponse(part(MAX_MANIFEST_BYTES)).kind, 'manifest')
-  assert.equal(refusal(() => decodeStateResponse(part(MAX_MANIFEST_BYTES + 1))).code, 'bad_message')
+  assert.equal(decodeStateResponse(part(MAX_PROGRAM_MANIFEST_BYTES)).kind, 'manifest')
+  assert.equal(refusal(() => decodeStateResponse(part(MAX_PROGRAM_MANIFEST_BYTES + 1))).code, 'bad_message')
 })
 
 test('parameters inline in gossip: auto sends 64 KiB so and one parameter more in pairs; 1 MiB at most go so at all', () => {

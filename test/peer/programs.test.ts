@@ -34,6 +34,7 @@ class ToyProgram implements ProgramLine {
   readonly memory = {
     read: () => this.parameters,
     hand: (values: Float32Array) => this.#handed.set(values),
+    arrange: () => undefined,
     close: () => undefined,
   }
 

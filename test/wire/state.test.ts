@@ -4,8 +4,8 @@ import fc from 'fast-check'
 import { sha256 } from '../../src/util/sha256.ts'
 import {
   MAX_CHUNKS,
-  MAX_MANIFEST_BYTES,
   MAX_PARAMETERS,
+  MAX_PROGRAM_MANIFEST_BYTES,
   MAX_REQUEST_BYTES,
   MAX_RESPONSE_BYTES,
   RANGE_BYTES,
@@ -45,7 +45,7 @@ const requests: StateRequest[] = [
 ]
 
 const responses: StateResponse[] = [
-  { kind: 'manifest', totalBytes: MAX_MANIFEST_BYTES, bytes: Uint8Array.of(1, 2, 3) },
+  { kind: 'manifest', totalBytes: MAX_PROGRAM_MANIFEST_BYTES, bytes: Uint8Array.of(1, 2, 3) },
   { kind: 'offer', offer: offerOf(200_000) },
   { kind: 'range', bytes: new Uint8Array(RANGE_BYTES).fill(7) },
   { kind: 'done' },
@@ -109,7 +109,7 @@ test('what a later version says gets an answer', () => {
 test('messages over their limits and manifests over theirs are refused', () => {
   assert.equal(refusal(() => decodeStateRequest(new Uint8Array(MAX_REQUEST_BYTES + 1).fill(2))).code, 'bad_message')
   assert.equal(refusal(() => decodeStateResponse(new Uint8Array(MAX_RESPONSE_BYTES + 1).fill(3))).code, 'bad_message')
-  const manifest = encodeStateResponse({ kind: 'manifest', totalBytes: MAX_MANIFEST_BYTES + 1, bytes: new Uint8Array(1) })
+  const manifest = encodeStateResponse({ kind: 'manifest', totalBytes: MAX_PROGRAM_MANIFEST_BYTES + 1, bytes: new Uint8Array(1) })
   assert.equal(refusal(() => decodeStateResponse(manifest)).code, 'bad_message')
 })
 

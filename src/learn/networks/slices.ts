@@ -10,10 +10,11 @@ export class SliceList {
   count = 0
   /** Before the names of the slices to come. */
   prefix = ''
+  readonly #names = new Set<string>()
 
   add(bare: string, shape: readonly number[]): Slice {
     const name = this.prefix + bare
-    if (this.all.some((slice) => slice.name === name)) {
+    if (this.#names.has(name)) {
       throw bad(`two parts of the network are named ${name}; rename the head or vector that clashes`)
     }
     const slice = { name, shape, offset: this.count, length: product(shape) }
@@ -22,6 +23,7 @@ export class SliceList {
       throw bad(`the network passes ${MAX_PARAMETER_BYTES / 1_048_576} MiB of parameters at ${name}; make it smaller`)
     }
     this.all.push(slice)
+    this.#names.add(name)
     return slice
   }
 }

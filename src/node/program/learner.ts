@@ -9,7 +9,8 @@ import { Episodes } from '../../learn/acting/episodes.ts'
 import { programSlices } from '../../learn/networks/slices.ts'
 import { restoreFields, type StateFields, saveFields } from '../../learn/state.ts'
 import type { Learner, LearnerDescription, LearnerState, Normaliser, Progress, Replica, Slice, Snapshot } from '../../ports/learner.ts'
-import type { ProgramOffer } from '../../ports/program.ts'
+import type { ProgramOffer, ProgramSpec } from '../../ports/program.ts'
+import { arrange } from './arrangement.ts'
 import type { ProgramLine, ToldMoments } from './link.ts'
 import { faultOfValues, refused } from './offer.ts'
 
@@ -21,6 +22,7 @@ const boundary = z.object({
   updates: count,
   steps: count,
   returns: z.array(z.number()),
+  save: z.boolean().optional(),
   normalisers: z.array(z.object({ count, mean: z.array(z.number()), m2: z.array(z.number().nonnegative()) })),
 })
 
@@ -35,6 +37,7 @@ export class ProgramLearner implements Learner {
   readonly #link: ProgramLine
   readonly #offer: ProgramOffer
   readonly #slices: readonly Slice[]
+  readonly #variances: readonly Slice[]
   /** As of the last boundary, and mixes since. */
   readonly #replica: Float32Array
   /** Mixes that were not handed over yet. */
@@ -57,15 +60,19 @@ export class ProgramLearner implements Learner {
   #begun = false
   #holding = true
 
-  /** `threshold`: mean return that counts as solved; null: none does. */
-  constructor(link: ProgramLine, offer: ProgramOffer, threshold: number | null) {
+  /** `threshold`: mean return that counts as solved; null: none does. `run`: what its run agrees on, which fits the offer. */
+  constructor(link: ProgramLine, offer: ProgramOffer, threshold: number | null, run: ProgramSpec = offer.spec) {
     const failure = Promise.withResolvers<never>()
     this.failed = failure.promise
     this.failed.catch(() => undefined)
     this.#fail = failure.reject
     this.#link = link
     this.#offer = offer
-    this.#slices = programSlices(offer.spec)
+    this.#slices = programSlices(run)
+    const { stretches, unshared, variances } = arrange(offer, run)
+    this.#variances = variances
+    link.memory.arrange(stretches)
+    if (unshared.length > 0) link.say({ unshared })
     this.#replica = this.#link.memory.read().slice()
     this.#pending = new Float32Array(this.#replica.length)
     this.#lent = new Float32Array(this.#replica.length)
@@ -156,10 +163,12 @@ export class ProgramLearner implements Learner {
   }
 
   async mix(delta: Float32Array): Promise<void> {
+    const [pending, replica] = [this.#pending, this.#replica]
     for (let i = 0; i < delta.length; i++) {
-      this.#pending[i]! += delta[i]!
-      this.#replica[i]! += delta[i]!
+      pending[i]! += delta[i]!
+      replica[i]! += delta[i]!
     }
+    keepPositive(this.#variances, replica, pending)
     this.#mixes++
   }
 
@@ -241,16 +250,19 @@ export class ProgramLearner implements Learner {
     const values = this.#link.memory.read()
     const fault = faultOfValues(values, this.#slices)
     if (fault !== null) throw refused(fault)
-    const { updates, steps, returns, normalisers } = said.data
+    const { updates, steps, returns, normalisers, save } = said.data
     for (const [i, { count: samples, mean, m2 }] of normalisers.entries())
       this.#normalisers[i]?.setOwn({ count: samples, mean: Float64Array.from(mean), m2: Float64Array.from(m2) })
-    for (let i = 0; i < values.length; i++) this.#replica[i] = values[i]! + this.#pending[i]!
+    const [pending, replica] = [this.#pending, this.#replica]
+    for (let i = 0; i < values.length; i++) replica[i] = values[i]! + pending[i]!
+    keepPositive(this.#variances, replica, pending)
     this.#updates += updates
     this.#episodes.steps += steps
     for (const each of returns) this.#episodes.recordFinished(each, 0)
     this.#answer()
     this.#settle(this.#updates)
     this.#tell()
+    if (save === true) void Promise.resolve(this.#link.save?.()).then(() => this.#link.say({ saved: true }))
   }
 
   #answer(): void {
@@ -275,6 +287,17 @@ export class ProgramLearner implements Learner {
   #tell(): void {
     for (const listener of [...this.#listeners]) listener(this.progress())
   }
+}
+
+/** A variance may have fallen since the snapshot that a mix was computed from. Where the mixes would take it below zero, they are dropped. */
+function keepPositive(variances: readonly Slice[], replica: Float32Array, pending: Float32Array): void {
+  for (const { offset, length } of variances)
+    for (let i = offset; i < offset + length; i++) {
+      const own = replica[i]! - pending[i]!
+      if (replica[i]! >= 0 || own < 0) continue
+      replica[i] = own
+      pending[i] = 0
+    }
 }
 
 function told({ count: samples, mean, m2 }: Normaliser): ToldMoments {

@@ -3,14 +3,17 @@
  * listens and the daemon connects, so that the daemon's end is the program's news, and the program's end is the daemon's.
  *
  * The daemon says
+ *   {"unshared": [...]}        names of the program's buffers that its run does not have, once
  *   {"ready": {...}}            where it and its run are found (ProgramRun), once
  *   {"begin": {...}}            the program may learn (Begin); its parameters may be in the memory
  *   {"answer": {...}}           to each boundary (Answer); what is to be added is in the memory
+ *   {"saved": true}             after the answer to a boundary with "save": the checkpoint is written, or a warning said why not
  *   {"hold": true}, false       the program waits, or goes on
  *   {"event": {...}}            what --json prints
  *   {"stopped": "why"}          this daemon leaves; a program that hears nothing of it starts another one
  * and the program at its update boundaries, never twice without an answer in between,
  *   {"updates": 3, "steps": 2048, "returns": [21.5], "normalisers": [...]}      all since the last one; its parameters are in the memory
+ * With "save": true the program asks for a checkpoint of them.
  */
 import { once } from 'node:events'
 import { rm, rmdir } from 'node:fs/promises'
@@ -30,6 +33,8 @@ export interface ToldMoments {
 }
 
 export interface ProgramRun {
+  /** The run's id. */
+  readonly run: string
   readonly addresses: readonly string[]
   /** With which others join it. */
   readonly invitation: string | null
@@ -61,7 +66,14 @@ export interface Answer extends Others {
   readonly shrink: number
 }
 
-export type Said = { ready: ProgramRun } | { begin: Begin } | { answer: Answer } | { hold: boolean } | { stopped: string }
+export type Said =
+  | { unshared: readonly string[] }
+  | { saved: true }
+  | { ready: ProgramRun }
+  | { begin: Begin }
+  | { answer: Answer }
+  | { hold: boolean }
+  | { stopped: string }
 
 /** What the learner needs of the line. */
 export interface ProgramLine {
@@ -69,12 +81,15 @@ export interface ProgramLine {
   /** Each line that the program says. */
   onLine(listener: (line: string) => void): void
   say(said: Said): void
+  /** Writes a checkpoint; never rejects. Absent: none can be written. */
+  readonly save?: (() => Promise<void>) | undefined
 }
 
 export class ProgramLink implements ProgramLine {
   /** Resolves when the program has ended, or hung up. */
   readonly ended: Promise<void>
   readonly memory: ProgramMemory
+  save: (() => Promise<void>) | undefined
   readonly #socket: Socket
 
   private constructor(socket: Socket, memory: ProgramMemory) {

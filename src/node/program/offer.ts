@@ -16,6 +16,13 @@ const TYPES = ['float16', 'float32', 'float64']
 
 const offerSchema: z.ZodType<Omit<ProgramOffer, 'folder'>> = z.strictObject({
   spec: programSchema,
+  essentialAlike: z.array(z.string()).exactOptional(),
+  buffers: z.array(z.string()).exactOptional(),
+  variances: z.array(z.string()).exactOptional(),
+  run: z
+    .string()
+    .regex(/^[0-9a-f]{64}$/)
+    .exactOptional(),
   engine: z.string().min(1).max(64),
   goesOn: z.boolean(),
   tcp: z.strictObject({ port: z.int().positive(), secret: z.string().min(1) }).exactOptional(),
@@ -45,8 +52,10 @@ export function readProgramOffer(folder: string): ProgramOffer {
 
 /** The first parameter that holds something else than finite numbers, in words; null where none does. */
 export function faultOfValues(values: Float32Array, slices: readonly Slice[]): string | null {
-  const at = values.findIndex((value) => !Number.isFinite(value))
-  if (at < 0) return null
+  // Several times as fast as `findIndex`, and the daemon answers nobody meanwhile.
+  let at = 0
+  while (at < values.length && Number.isFinite(values[at])) at++
+  if (at === values.length) return null
   const slice = slices.find(({ offset, length }) => at < offset + length)
   return `The parameter ${slice?.name} is not finite: it holds ${values[at]}, and averaging would pass that on to every peer; mend what made it`
 }

@@ -13,7 +13,7 @@ import { decodeReplica } from '../../wire/replica.ts'
 import type { Offer } from '../../wire/state.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
 import { DonorCheck, FAR_DONOR, farDonor, type SketchedSnapshot } from './donor-check.ts'
-import { downloadBody, downloadManifest, requestOffer } from './download.ts'
+import { downloadBody, downloadManifest, freezeMs, requestOffer } from './download.ts'
 import { BUSY_PATIENCE_MS, BUSY_RETRY_MS, JOIN_TIMEOUT_MS, REPLICA_OVERHEAD_BYTES } from './limits.ts'
 
 /** Codes of a peer that is there and cannot serve yet. */
@@ -64,8 +64,10 @@ export async function adoptFrom(
   const dialled = new Set<string>()
   const nextAddress = () => [...addresses, ...check.addresses(asked)].find((address) => !dialled.has(address))
   let far: Downloaded | null = null
-  const late = new GrapevineError('timeout', 'network', `It took more than ${JOIN_TIMEOUT_MS / 1_000} s.`)
-  const adopted = await withDeadline(ports.clock, JOIN_TIMEOUT_MS, signal, late, async (inTime) => {
+  // A busy peer must first send its snapshot to another joiner.
+  const limitMs = JOIN_TIMEOUT_MS + 2 * freezeMs(maxBodyBytes(run))
+  const late = new GrapevineError('timeout', 'network', `It took more than ${Math.round(limitMs / 1_000)} s.`)
+  const adopted = await withDeadline(ports.clock, limitMs, signal, late, async (inTime) => {
     for (let donor: PeerId | null = first; !inTime.aborted; ) {
       if (donor !== null && !asked.has(donor)) {
         const from = donor

@@ -15,16 +15,15 @@ import { MAX_FOREIGN_SHARE } from '../../learn/limits.ts'
 import { describeDifference } from '../../learn/networks/difference.ts'
 import { layout } from '../../learn/networks/layout.ts'
 import { policyOutputs } from '../../learn/networks/policy-head.ts'
-import { programSlices } from '../../learn/networks/slices.ts'
 import { sharesAll, sharingFault } from '../../learn/sharing/sharing.ts'
-import type { NetworkSpec, Slice } from '../../ports/learner.ts'
+import type { NetworkSpec } from '../../ports/learner.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { strategyNames } from '../../settings/strategy-names.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { CODEC_FORMS, readCodecName } from '../../wire/codec-names.ts'
 import type { Manifest, RunManifest } from '../../wire/manifest.ts'
 import { partnerFault, strategyNamed } from '../averaging/strategies/registry.ts'
-import { BYTES_OF_TRAVELLING_MOMENTS, BYTES_PER_PARAMETER } from './limits.ts'
+import { memoryFault } from './memory-need.ts'
 import { checkProgram } from './program-run.ts'
 
 /** Hex digits of a digest that tell two files apart for a person. */
@@ -32,7 +31,17 @@ const SHOWN_DIGEST_DIGITS = 12
 
 type Own = Pick<
   PeerSettings,
-  'maxMemoryBytes' | 'trust' | 'allowPython' | 'networkModule' | 'engine' | 'environmentOptions' | 'run' | 'modules' | 'dataDir' | 'program'
+  | 'maxMemoryBytes'
+  | 'memoryLimitBytes'
+  | 'trust'
+  | 'allowPython'
+  | 'networkModule'
+  | 'engine'
+  | 'environmentOptions'
+  | 'run'
+  | 'modules'
+  | 'dataDir'
+  | 'program'
 >
 
 /**
@@ -44,7 +53,7 @@ export function checkCompatible(manifest: RunManifest, settings: Own, stored?: b
 export function checkCompatible(manifest: RunManifest, settings: Own, stored = false): EnvironmentSpec | null {
   if ('program' in manifest) {
     checkProgram(manifest, settings.program)
-    checkMemory(programSlices(manifest.program), 0, settings)
+    checkMemory(manifest, settings, stored)
     checkAveraging(manifest)
     return null
   }
@@ -64,7 +73,7 @@ export function checkCompatible(manifest: RunManifest, settings: Own, stored = f
   const unknown = manifest.wrappers.find((wrapper) => !wrapperIds().includes(wrapper.id))
   if (unknown !== undefined) throw cannotJoin('wrappers', `wrapper ${unknown.id} is not known here (${wrapperIds().join(', ')} are)`)
   checkOwnModel(manifest.network, settings)
-  checkNetwork(manifest, settings)
+  checkNetwork(manifest, settings, stored)
   checkAveraging(manifest)
   return environment
 }
@@ -163,14 +172,14 @@ function checkOwnModel({ own }: NetworkSpec, { networkModule, engine }: Pick<Pee
   if (engine !== 'tfjs') throw cannotJoin('network', `its network is a model of ${theirs}, which needs --engine tfjs`)
 }
 
-function checkNetwork(manifest: Manifest, settings: Own): void {
+function checkNetwork(manifest: Manifest, settings: Own, stored: boolean): void {
   let theirs: ReturnType<typeof layout>
   try {
     theirs = layout(manifest.network)
   } catch (error) {
     throw cannotJoin('network', `its network cannot be built: ${messageOf(error)}`)
   }
-  checkMemory(theirs.slices, manifest.averaging.moments === 'averaged' ? BYTES_OF_TRAVELLING_MOMENTS : 0, settings)
+  checkMemory(manifest, settings, stored)
   const probe = makeProbe(manifest, optionsHere(manifest.environment, settings.environmentOptions))
   const ours = layout(fitted(manifest.network, probe.observationSpace, probe.actionSpace))
   probe.close()
@@ -183,13 +192,9 @@ function checkNetwork(manifest: Manifest, settings: Own): void {
   }
 }
 
-/** `travelling`: bytes more for each parameter. */
-function checkMemory(slices: readonly Slice[], travelling: number, { maxMemoryBytes }: Own): void {
-  const parameterCount = slices.reduce((sum, { length }) => sum + length, 0)
-  const neededBytes = parameterCount * (BYTES_PER_PARAMETER + travelling)
-  if (neededBytes <= maxMemoryBytes) return
-  const gib = (bytes: number) => `${(bytes / 1_073_741_824).toFixed(2)} GiB`
-  throw cannotJoin('network', `its ${parameterCount} parameters need about ${gib(neededBytes)}, --max-memory allows ${gib(maxMemoryBytes)}`)
+function checkMemory(manifest: RunManifest, settings: Own, stored: boolean): void {
+  const fault = memoryFault(manifest, settings, stored)
+  if (fault !== null) throw cannotJoin('network', fault)
 }
 
 function makeProbe({ environment, wrappers, network }: Manifest, options: Readonly<Record<string, unknown>>): VectorEnvironment {

@@ -12,7 +12,7 @@ import { MAX_RESPONSE_BYTES, PROGRESS_BYTES, PROGRESS_MS, RANGE_BYTES } from '..
 import { STATE_PROTOCOL } from '../../wire/protocol.ts'
 import { chunkBytes, decodeStateResponse, encodeStateRequest, type Offer, type StateRequest, type StateResponse } from '../../wire/state.ts'
 import { REQUEST_TIMEOUT_MS } from '../members/limits.ts'
-import { BUSY_RETRY_MS, DOWNLOAD_BASE_MS, DOWNLOAD_BYTES_PER_SECOND } from './limits.ts'
+import { BUSY_RETRY_MS, DOWNLOAD_BASE_MS, DOWNLOAD_BYTES_PER_SECOND, FREEZE_BYTES_PER_SECOND, REPLICA_OVERHEAD_BYTES } from './limits.ts'
 
 export interface DownloadPorts {
   readonly network: Network
@@ -33,6 +33,11 @@ export async function downloadManifest(ports: DownloadPorts, peer: PeerId, signa
   }
 }
 
+/** Whole milliseconds that a peer may take to copy and hash a snapshot. Every deadline that waits for an offer is longer by so much. */
+export function freezeMs(maxBodyBytes: number): number {
+  return Math.floor((1_000 * Math.max(0, maxBodyBytes - REPLICA_OVERHEAD_BYTES)) / FREEZE_BYTES_PER_SECOND)
+}
+
 /**
  * What the donor offers; `maxBodyBytes`: the exact size is known from the manifest. Throws `busy` where it has served others for `patienceMs`, which by
  * default is as long as `signal` lasts.
@@ -46,7 +51,7 @@ export async function requestOffer(
 ): Promise<Offer> {
   const untilMs = ports.clock.now() + patienceMs
   for (;;) {
-    const answer = await ask(ports, peer, { kind: 'snapshot' }, signal)
+    const answer = await ask(ports, peer, { kind: 'snapshot' }, signal, freezeMs(maxBodyBytes))
     if (answer.kind === 'offer') {
       if (answer.offer.bodyBytes > maxBodyBytes) {
         throw new GrapevineError(
@@ -165,11 +170,12 @@ async function* verified(chunks: AsyncIterable<Uint8Array>, offer: Offer, peer: 
   }
 }
 
-async function ask(ports: DownloadPorts, peer: PeerId, request: StateRequest, signal: AbortSignal): Promise<StateResponse> {
+async function ask(ports: DownloadPorts, peer: PeerId, request: StateRequest, signal: AbortSignal, workMs = 0): Promise<StateResponse> {
   const body = encodeStateRequest(request)
   const bytes = await ports.network.request(peer, STATE_PROTOCOL, body, {
     maxResponseBytes: MAX_RESPONSE_BYTES,
-    timeoutMs: REQUEST_TIMEOUT_MS,
+    timeoutMs: REQUEST_TIMEOUT_MS + workMs,
+    workMs,
     signal,
   })
   return decodeStateResponse(bytes)

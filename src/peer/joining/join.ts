@@ -19,7 +19,7 @@ import { learnerSettings, type PeerPorts, type Run, runOf } from '../run/run.ts'
 import { type Adopted, adopt, adoptFrom, download, maxBodyBytes, requireSameRun, type Warn } from './adopt.ts'
 import { checkCompatible } from './compatible.ts'
 import { DonorCheck, FAR_DONOR, farDonor } from './donor-check.ts'
-import { downloadManifest, requestOffer } from './download.ts'
+import { downloadManifest, freezeMs, requestOffer } from './download.ts'
 import { isAnswer, knock } from './knock.ts'
 import { ANSWER_TIMEOUT_MS, CATCH_UP_TIMEOUT_MS, DIRECT_POLL_MS, DIRECT_TIMEOUT_MS, NO_RUN_MS, NO_RUN_RETRY_MS } from './limits.ts'
 import { programRun } from './program-run.ts'
@@ -78,7 +78,7 @@ export async function catchUp(
   const check = new DonorCheck(run, ports)
   const late = new GrapevineError('timeout', 'network', 'No peer answered in time.')
   const ask = (address: string, others: AbortSignal) =>
-    withDeadline(ports.clock, CATCH_UP_TIMEOUT_MS, others, late, async (inTime) => {
+    withDeadline(ports.clock, CATCH_UP_TIMEOUT_MS + freezeMs(maxBodyBytes(run)), others, late, async (inTime) => {
       const peer = await ports.network.dial(address, inTime)
       await requireSameRun(peer, run, ports, inTime)
       return { peer, offer: await requestOffer(ports, peer, maxBodyBytes(run), inTime) }

@@ -20,7 +20,7 @@ export const NO_RUN_RETRY_MS = 500
 /** A peer that goes on from a checkpoint looks this long for one that is ahead before it trains: an unreachable address takes 5 s to be given up. */
 export const CATCH_UP_TIMEOUT_MS = 5_000
 
-/** A whole join: addresses dialled, manifest read, first donor found. Half of it per address is plenty on any link that can average. */
+/** A whole join: addresses dialled, manifest read, first donor found, beside the time to freeze a snapshot. Half of it per address is plenty on any link that can average. */
 export const JOIN_TIMEOUT_MS = 30_000
 
 /** Authors whose beacons a joiner keeps to compare its donor's snapshot with: a median of so many is not moved by a few. */
@@ -36,6 +36,9 @@ export const DIRECT_POLL_MS = 100
 /** Waiting for a donor that is busy. */
 export const BUSY_RETRY_MS = 500
 
+/** Bytes of a snapshot that a busy machine copies and hashes twice in a second, at least. An idle one does twenty times as many. */
+export const FREEZE_BYTES_PER_SECOND = 8_388_608
+
 /** A download of `bytes` may take 30 s plus one second per MiB. */
 export const DOWNLOAD_BASE_MS = 30_000
 export const DOWNLOAD_BYTES_PER_SECOND = 1_048_576
@@ -43,7 +46,13 @@ export const DOWNLOAD_BYTES_PER_SECOND = 1_048_576
 /** Memory that one parameter takes in a peer: parameters, gradient, two moments, snapshots, a frozen copy and messages, 4 bytes each. */
 export const BYTES_PER_PARAMETER = 48
 
-/** The same for two moments that travel: the learner's snapshot, a copy, our message and theirs, what it decodes to, and the difference. */
+/** The same in the daemon of a training loop, which also keeps the loop's last values and the mixes that it has not taken yet: 70 to 100 were measured. */
+export const BYTES_PER_PROGRAM_PARAMETER = 100
+
+/** Memory of a peer beside its parameters, in bytes: code, threads and sockets take about 200 MiB, and garbage up to 256 MiB before it is collected. */
+export const PROCESS_BYTES = 536_870_912
+
+/** Bytes more for each parameter where two moments travel: the learner's snapshot, a copy, our message and theirs, what it decodes to, and the difference. */
 export const BYTES_OF_TRAVELLING_MOMENTS = 2 * 6 * 4
 
 /** What a snapshot may hold beside its parameters: a header and normalisers (an Atari frame's moments are 441 KiB). */

@@ -15,6 +15,7 @@ import type { PeerPorts, Run } from '../run/run.ts'
 import type { Adopted } from './adopt.ts'
 import { foundRun, initialiseFrom, type NetworkTrial, withOwnNetwork } from './found.ts'
 import { joinRun } from './join.ts'
+import { memoryWarning } from './memory-need.ts'
 import { foundProgramRun } from './program-run.ts'
 import { resumeRun } from './resume.ts'
 import { type TimeTask, withSharingChosen } from './sharing-choice.ts'
@@ -43,16 +44,21 @@ export async function obtainRun({
   signal,
   warn,
 }: Obtaining): Promise<{ run: Run; joined: Adopted | null }> {
-  const stored = 'resume' in settings.run ? null : await storedCheckpoint(ports.storage, folder, settings)
+  const stored = 'resume' in settings.run ? null : await storedCheckpoint(ports.storage, folder, settings, settings.program?.run)
   if ('resume' in settings.run || (settings.continues && stored !== null)) {
     const { run, caughtUp } = await resumeRun(settings, ports, folder, signal, warn)
     return { run, joined: caughtUp }
   }
   const choice = settings.run
-  if ('program' in choice) {
-    const run = await foundProgramRun(choice.program, ports)
+  const created = (run: Run) => {
+    const tooLarge = memoryWarning(run.manifest, settings.memoryLimitBytes)
+    if (tooLarge !== null) warn('needs_memory', tooLarge)
     if (stored !== null) warn('run_left', leftBehind(stored, folder))
     return { run, joined: null }
+  }
+  if ('program' in choice) {
+    const run = await foundProgramRun(choice.program, ports)
+    return created(run)
   }
   if ('found' in choice) {
     // Read first: what is wrong with it is told before anything is built.
@@ -60,8 +66,7 @@ export async function obtainRun({
     const { run: chosen } = await withSharingChosen(await withOwnNetwork(settings, tryNetwork), timeTask)
     const run = await foundRun(settings, 'found' in chosen ? chosen.found : choice.found, ports)
     if (weights !== null) await initialiseFrom(run, weights, settings.initFrom ?? '', warn)
-    if (stored !== null) warn('run_left', leftBehind(stored, folder))
-    return { run, joined: null }
+    return created(run)
   }
   const { run, joined } = await joinOrGoOn(choice, { settings, ports, folder, signal, warn })
   if (stored !== null && stored.facts.run !== run.id) warn('run_left', leftBehind(stored, folder))

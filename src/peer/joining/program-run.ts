@@ -5,7 +5,7 @@
 import { describeDifference } from '../../learn/networks/difference.ts'
 import { programSlices } from '../../learn/networks/slices.ts'
 import type { PeerId } from '../../ports/network.ts'
-import type { ProgramOffer } from '../../ports/program.ts'
+import type { ProgramOffer, ProgramSpec } from '../../ports/program.ts'
 import type { Random } from '../../ports/random.ts'
 import type { ProgramFounding } from '../../settings/founding.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -13,6 +13,7 @@ import { encodeManifest, type ProgramManifest } from '../../wire/manifest.ts'
 import { resolveAveraging } from '../averaging/strategies/registry.ts'
 import { type PeerPorts, type Run, runOf } from '../run/run.ts'
 import { agreedBy } from './found.ts'
+import { counterparts } from './program-tensors.ts'
 
 /** `self`: the founder, which is the server where no other peer is named. */
 export function planProgramRun(founding: ProgramFounding, random: Random, self: PeerId): ProgramManifest {
@@ -30,7 +31,7 @@ export function foundProgramRun(founding: ProgramFounding, ports: PeerPorts): Pr
 
 /** The run of a manifest that fits the program which started this peer. `joined`: as of Run. */
 export async function programRun(manifestBytes: Uint8Array, manifest: ProgramManifest, ports: PeerPorts, joined: boolean): Promise<Run> {
-  const learner = await ports.workers.program?.()
+  const learner = await ports.workers.program?.(manifest.program)
   if (learner === undefined) throw noProgram(manifest.program.task)
   const first = await learner.snapshot()
   // Of weights that are no peer's, so that the sketches of all compare.
@@ -40,7 +41,7 @@ export async function programRun(manifestBytes: Uint8Array, manifest: ProgramMan
 /** Is this the run of such a program? Throws `cannot_join`, naming the field that differs. */
 export function checkProgram({ program: theirs }: ProgramManifest, offer: ProgramOffer | null): void {
   if (offer === null) throw noProgram(theirs.task)
-  const ours = offer.spec
+  const ours = asInRun(offer, theirs)
   if (theirs.task !== ours.task) throw cannotJoin('task', `its task is ${quoted(theirs.task)} there and ${quoted(ours.task)} here`)
   const difference = describeDifference(programSlices(ours), programSlices(theirs))
   if (difference !== null) throw cannotJoin('parameters', difference)
@@ -50,8 +51,16 @@ export function checkProgram({ program: theirs }: ProgramManifest, offer: Progra
   }
   if (String(theirs.normalisers) !== String(ours.normalisers))
     throw cannotJoin('normalisers', `its normalisers have [${theirs.normalisers}] values there and [${ours.normalisers}] here`)
-  if (theirs.essential !== ours.essential)
+  if (theirs.essential !== ours.essential && offer.essentialAlike?.includes(theirs.essential) !== true)
     throw cannotJoin('essential', 'the settings that the program calls essential are others there than here; give the same')
+}
+
+/** The offer's tensors as the run names and orders them, then those that the run lacks. Buffers that it lacks are no obstacle. */
+function asInRun({ spec, buffers }: ProgramOffer, run: ProgramSpec): ProgramSpec {
+  const { matched, extra } = counterparts(spec.parameters, run.parameters)
+  const optional = new Set(buffers)
+  const found = matched.flatMap(({ ours, theirs }) => (ours === undefined ? [] : [{ ...ours, name: theirs.name }]))
+  return { ...spec, parameters: [...found, ...extra.filter(({ name }) => !optional.has(name))] }
 }
 
 function noProgram(task: string): GrapevineError {

@@ -28,7 +28,7 @@ export async function resumeRun(
   signal: AbortSignal,
   warn: (code: string, message: string) => void,
 ): Promise<ResumedRun> {
-  const runDigits = 'resume' in settings.run ? settings.run.runDigits : undefined
+  const runDigits = 'resume' in settings.run ? settings.run.runDigits : settings.program?.run
   const { name, damaged, state, facts, manifestBytes } = await loadCheckpoint(ports.storage, folder, runDigits)
   for (const { name: bad, problem } of damaged) {
     warn('bad_checkpoint', `The checkpoint ${bad} cannot be used (${problem}); going on from ${name}, which is older.`)

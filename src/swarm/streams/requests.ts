@@ -4,7 +4,7 @@
  *   asker: 1. opens a stream for the protocol, 2. sends the request and closes its direction, 3. reads the answer
  *   answerer: 1. waits until the asker is admitted, 2. reads the request, 3. awaits the handler, 4. sends the answer
  *
- * A request ends in an answer, or in one of these: `refused` (not connected); `timeout` (no first byte for FIRST_BYTE_TIMEOUT_MS, then less than
+ * A request ends in an answer, or in one of these: `refused` (not connected); `timeout` (no first byte for FIRST_BYTE_TIMEOUT_MS and `workMs`, then less than
  * PROGRESS_BYTES in PROGRESS_MS, or `timeoutMs` in all); `too_large`; `reset` (protocol not served, request over the other side's limit, handler
  * failed, connection lost); `closed`; the reason of the caller's signal. A stream that did not end well is reset.
  */
@@ -59,7 +59,7 @@ export async function request(
   let stream: Stream | undefined
   try {
     operation.deadline(options.timeoutMs, late('took too long to answer'))
-    const silence = operation.deadline(FIRST_BYTE_TIMEOUT_MS, late('fell silent instead of answering'))
+    const silence = operation.deadline(FIRST_BYTE_TIMEOUT_MS + (options.workMs ?? 0), late('fell silent instead of answering'))
     stream = await open(connection, protocol, operation)
     silence.restart()
     const reader = new BodyReader(stream, options.maxResponseBytes)

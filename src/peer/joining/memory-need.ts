@@ -1,0 +1,55 @@
+/** How much memory a peer of a run needs, and what to say where `--max-memory` allows less. */
+import { layout } from '../../learn/networks/layout.ts'
+import { programSlices } from '../../learn/networks/slices.ts'
+import { DEFAULT_MAX_MEMORY_BYTES } from '../../settings/limits.ts'
+import type { PeerSettings } from '../../settings/settings.ts'
+import type { RunManifest } from '../../wire/manifest.ts'
+import { BYTES_OF_TRAVELLING_MOMENTS, BYTES_PER_PARAMETER, BYTES_PER_PROGRAM_PARAMETER, PROCESS_BYTES } from './limits.ts'
+
+const GIB = 1_073_741_824
+
+interface MemoryNeed {
+  readonly bytes: number
+  /** "its 50000000 parameters need about 4.66 GiB" */
+  readonly said: string
+  /** With room for the rest of the process, which the flag limits as a whole. */
+  readonly flag: string
+}
+
+/** Why a peer with these settings cannot take part, as half a sentence; null: it can. `stored`: the run lies in its own data folder. */
+export function memoryFault(
+  manifest: RunManifest,
+  { maxMemoryBytes, memoryLimitBytes }: Pick<PeerSettings, 'maxMemoryBytes' | 'memoryLimitBytes'>,
+  stored: boolean,
+): string | null {
+  // The default guards against the manifests of others. A stored run was created or accepted here.
+  if (stored && memoryLimitBytes === null) return null
+  const { bytes, said, flag } = memoryNeed(manifest)
+  if (bytes <= maxMemoryBytes) return null
+  return `${said}, --max-memory allows ${inGib(maxMemoryBytes)}; if this machine has the memory, give ${flag}`
+}
+
+/** What the creator of a run must know about its size; null: nothing. `limitBytes`: its own --max-memory, if given. */
+export function memoryWarning(manifest: RunManifest, limitBytes: number | null): string | null {
+  const { bytes, said, flag } = memoryNeed(manifest)
+  if (limitBytes !== null && bytes > limitBytes)
+    return `This run is too large for the memory limit of this peer: ${said}, and it leaves above ${inGib(limitBytes)}. Start it and every peer that joins with ${flag}.`
+  if (bytes <= DEFAULT_MAX_MEMORY_BYTES) return null
+  return `Peers with default settings cannot join this run: ${said}, and the default limit is ${inGib(DEFAULT_MAX_MEMORY_BYTES)}. They must join with ${flag}.`
+}
+
+function memoryNeed(manifest: RunManifest): MemoryNeed {
+  const slices = 'program' in manifest ? programSlices(manifest.program) : layout(manifest.network).slices
+  const parameterCount = slices.reduce((sum, { length }) => sum + length, 0)
+  const travelling = manifest.averaging.moments === 'averaged' ? BYTES_OF_TRAVELLING_MOMENTS : 0
+  const bytes = parameterCount * ('program' in manifest ? BYTES_PER_PROGRAM_PARAMETER : BYTES_PER_PARAMETER + travelling)
+  return {
+    bytes,
+    said: `its ${parameterCount} parameters need about ${inGib(bytes)}`,
+    flag: `--max-memory ${Math.ceil((bytes + PROCESS_BYTES) / GIB)}GiB`,
+  }
+}
+
+function inGib(bytes: number): string {
+  return `${(bytes / GIB).toFixed(2)} GiB`
+}
