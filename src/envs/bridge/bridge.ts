@@ -1,15 +1,19 @@
 /**
  * The calling side of a bridged environment: synchronous requests to a thread that owns the Python children. The caller sleeps on an Atomic
  * until the answer lies in shared memory; a step may be begun before, and goes on while the caller does other things; a thread that stays silent beyond every deadline of its children throws `bridge_lost`.
- * Python starts with the first reset. `close` leaves neither child nor thread behind; an exit without it takes them along.
+ * Python starts with the first reset. `close` leaves neither child nor thread behind; an exit without it closes them, too.
  */
 import { writeSync } from 'node:fs'
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads'
 import { GrapevineError } from '../../util/errors.ts'
+import { besideOthers, hasIndex } from '../indexed.ts'
 import type { Picture } from '../picture.ts'
 import { WORKER } from './files.ts'
 import { HEADER_BYTES, KIND, newFrame, setSequence } from './frames.ts'
-import { CLOSE_GRACE_MS, THREAD_START_TIMEOUT_MS, WORKER_GRACE_MS } from './limits.ts'
+import { beforeCall, keepOpen } from './life/instances.ts'
+import { CLOSE_TIMEOUT_MS } from './life/limits.ts'
+import { claimIndex, moved, openInProcess, releaseIndex } from './life/threads.ts'
+import { LEAVE_WATCH_MS, THREAD_START_TIMEOUT_MS, WORKER_GRACE_MS } from './limits.ts'
 import {
   ANSWERED,
   type BridgeNotice,
@@ -53,6 +57,9 @@ export class Bridge {
   readonly #frames: readonly Uint8Array[]
   readonly #tell: (message: string) => void
   #thread: Thread | null = null
+  /** Ends the thread once it is started. */
+  #end = (): void => undefined
+  #closing = false
   #requests = 0
   /** What was drawn last. */
   #drawn: Drawn | null = null
@@ -70,7 +77,7 @@ export class Bridge {
     this.actions = description.action.kind === 'discrete' ? new Int32Array(shared, 0, numbers) : new Float32Array(shared, 0, numbers)
     this.#answers = lanes.map((lane) => [answerOf(plan, lane, 0), answerOf(plan, lane, 1)])
     this.#frames = lanes.map(({ layout }) => newFrame(KIND.step, layout.count * plan.actionBytesPerRow))
-    this.#patienceMs = Math.max(options.startTimeoutMs, options.stepTimeoutMs) + CLOSE_GRACE_MS + WORKER_GRACE_MS
+    this.#patienceMs = Math.max(options.startTimeoutMs, options.stepTimeoutMs, CLOSE_TIMEOUT_MS) + WORKER_GRACE_MS
   }
 
   /** Begins episodes in the flagged rows (null: all); row i is seeded with `seed` + i (null: its stream goes on). */
@@ -115,16 +122,15 @@ export class Bridge {
     return this.#answers.length
   }
 
-  /** Ends children and thread, in the middle of a step, too; they have CLOSE_GRACE_MS. Any further request throws `closed`. */
+  /** Ends children and thread, in the middle of a step, too; each instance has CLOSE_TIMEOUT_MS. Any further request throws `closed`. */
   close(): void {
-    this.#begun = null
-    if (this.#over === null && this.#thread !== null) this.#tryClose()
+    this.#end()
     this.#over ??= new GrapevineError('closed', 'local', `${this.#plan.id} was closed and takes no more calls; make it again.`)
-    this.#thread?.worker.terminate()
-    this.#thread = null
   }
 
   #tryClose(): void {
+    this.#begun = null
+    this.#closing = true
     try {
       this.#ask('close')
     } catch (error) {
@@ -177,18 +183,37 @@ export class Bridge {
     }
     if (Atomics.load(control, TOLD) === toldBefore) return
     const failure = this.#readNotices()
-    if (failure !== null) throw this.#giveUp(failure)
+    if (failure === null) return
+    const { making, id } = failure.data
+    const isAlone = this.#plan.count === this.#plan.description.agents && openInProcess() <= 1
+    // One instance was created when the environment was described.
+    throw this.#giveUp(making === undefined || isAlone || this.#requests > 1 ? failure : besideOthers(String(id), String(making)))
   }
 
   #start(): Thread {
-    this.#thread = startThread(this.#plan)
+    const { count, description, options } = this.#plan
+    const indices = hasIndex(options.arguments) ? Array.from({ length: count / description.agents }, claimIndex) : []
+    const thread = startThread(this.#plan, indices)
+    this.#thread = thread
+    this.#end = keepOpen(() => {
+      if (this.#over === null) this.#tryClose()
+      void thread.worker.terminate()
+      this.#thread = null
+      for (const index of indices) releaseIndex(index)
+    })
     this.#awaitPulse(0, THREAD_START_TIMEOUT_MS)
-    return this.#thread
+    return thread
   }
 
   /** Sleeps until the word PULSE is another than `pulse`. */
   #awaitPulse(pulse: number, timeoutMs: number): void {
-    if (Atomics.wait(this.#plan.control, PULSE, pulse, timeoutMs) === 'timed-out') throw this.#giveUp(lost(this.#plan.id, timeoutMs))
+    for (let waitedMs = 0; waitedMs < timeoutMs; waitedMs += LEAVE_WATCH_MS) {
+      if (!this.#closing) beforeCall()
+      if (Atomics.wait(this.#plan.control, PULSE, pulse, LEAVE_WATCH_MS) === 'timed-out') continue
+      if (this.#closing) moved()
+      return
+    }
+    throw this.#giveUp(lost(this.#plan.id, timeoutMs))
   }
 
   /** Passes on what was told; returns the failure, if there is one. */
@@ -204,7 +229,7 @@ export class Bridge {
   }
 
   #giveUp(error: GrapevineError): GrapevineError {
-    if (error.code !== 'bridge_lost') this.#tryClose()
+    if (error.code !== 'bridge_lost' && !this.#closing) this.#tryClose()
     this.#over = error
     this.close()
     return error
@@ -235,9 +260,9 @@ interface Thread {
   readonly port: MessagePort
 }
 
-function startThread(plan: BridgePlan): Thread {
+function startThread(plan: BridgePlan, indices: readonly number[]): Thread {
   const { port1, port2 } = new MessageChannel()
-  const data: BridgeThreadData = { plan, port: port2 }
+  const data: BridgeThreadData = { plan, indices, port: port2 }
   // Arguments of the process, such as --eval, would keep the thread from starting.
   const worker = new Worker(WORKER, { workerData: data, transferList: [port2], name: 'environment bridge', execArgv: [] })
   // The caller is told of its end by its own deadline; unheard, an error would end the process.

@@ -1,20 +1,31 @@
 /**
- * One Python child, seen from the thread that owns its pipes: one request at a time, each with a deadline. Whatever goes wrong with the
+ * One Python child, seen from the thread that owns its pipes: one request at a time, each with a deadline that begins again with each call of an instance. Whatever goes wrong with the
  * process itself (killed, ended, silent past the deadline, frames that make no sense) rejects with ChildFailure, what Python refuses in words
  * and a start past its deadline with a GrapevineError. After either the child is only good for `stop`.
  */
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, write } from 'node:fs'
-import { Socket, type SocketConstructorOpts } from 'node:net'
 import type { Readable, Writable } from 'node:stream'
 import { showPrinted } from '../../util/prints.ts'
 import { pixelPicture } from '../picture.ts'
 import { SCRIPT } from './files.ts'
 import { decodeHeader, HEADER_BYTES, type Header, isRowsLength, KIND, newFrame, type RowsLayout, setSequence } from './frames.ts'
-import { ANSWER_BUFFER_BYTES, CLOSE_GRACE_MS, LAST_WORDS_CHARACTERS, LAST_WORDS_MS, PICTURE_BYTES_MAX, TEXT_BYTES_MAX } from './limits.ts'
+import { spawnOptions } from './interpreter.ts'
+import { CLOSE_TIMEOUT_MS } from './life/limits.ts'
+import { newMark, Warden } from './life/warden.ts'
+import {
+  ANSWER_BUFFER_BYTES,
+  CLOSE_BEGIN_MS,
+  INTERRUPT_AFTER_MS,
+  LAST_WORDS_CHARACTERS,
+  LAST_WORDS_MS,
+  PICTURE_BYTES_MAX,
+  TEXT_BYTES_MAX,
+} from './limits.ts'
 import { makePipe } from './pipe.ts'
 import type { Drawn } from './plan.ts'
+import { readInto } from './read-into.ts'
 import { ending, refused, slowStart, startFailure } from './tasks/refusals.ts'
 
 /** The process is lost; `message` continues "it ...". */
@@ -36,6 +47,8 @@ export interface Steps {
   answered(length: number): void
   /** The child is lost while no request of this thread is under way. */
   lost(error: Error): void
+  /** Another call of one of its instances begins, in whatever request. */
+  alive(): void
 }
 
 interface Request {
@@ -55,6 +68,12 @@ export class PythonChild {
   #requests: number | null
   readonly #process: Process
   readonly #exited: Promise<unknown>
+  readonly #warden: Warden
+  /** Of the request under way. */
+  #deadline: NodeJS.Timeout | null = null
+  /** Hears of every sign of life while it is ending. */
+  #closing: (() => void) | null = null
+  #stopping: Promise<void> | null = null
   readonly #header = new Uint8Array(HEADER_BYTES)
   #headerBytes = 0
   #incoming: { readonly header: Header; readonly payload: Uint8Array } | null = null
@@ -80,7 +99,9 @@ export class PythonChild {
     this.#steps = steps
     const pipe = makePipe()
     this.#requests = pipe?.writeEnd ?? null
-    this.#process = spawn(python, [SCRIPT], { stdio: [pipe?.readEnd ?? 'pipe', 'pipe', 'pipe'], windowsHide: true }) as Process
+    const mark = newMark()
+    this.#process = spawn(python, [SCRIPT], { stdio: [pipe?.readEnd ?? 'pipe', 'pipe', 'pipe'], ...spawnOptions(mark) }) as Process
+    this.#warden = new Warden(mark, this.#process.pid)
     if (pipe !== null) closeSync(pipe.readEnd)
     const { stdin, stdout, stderr } = this.#process
     this.#exited = new Promise<void>((resolve) => {
@@ -136,19 +157,37 @@ export class PythonChild {
     return (await this.#ask(frame, KIND.rows, { into, layout }, timeoutMs)).length
   }
 
-  /** Ends the process and resolves when it is gone: politely first, unless `now`. */
-  async stop(now: boolean): Promise<void> {
+  /**
+   * Lets it close its environments, and resolves when it is gone with all that it started. One that has `failed` is interrupted at once, and killed
+   * unless it begins to close within CLOSE_BEGIN_MS.
+   */
+  stop(failed: boolean): Promise<void> {
+    this.#stopping ??= this.#stop(failed)
+    return this.#stopping
+  }
+
+  async #stop(failed: boolean): Promise<void> {
     if (this.#over === null) {
       this.#over = new ChildFailure('was told to end')
       this.#request?.reject(this.#over)
       this.#request = null
     }
-    if (now) this.#process.kill('SIGKILL')
-    else this.#closeRequests()
-    const deadline = setTimeout(() => this.#process.kill('SIGKILL'), CLOSE_GRACE_MS)
-    await this.#exited
+    const killAfter = (ms: number) => setTimeout(() => this.#process.kill('SIGKILL'), ms)
+    // On Windows every signal kills.
+    const interrupt = setTimeout(() => process.platform === 'win32' || this.#process.kill('SIGTERM'), failed ? 0 : INTERRUPT_AFTER_MS)
+    let deadline = killAfter(CLOSE_BEGIN_MS + (failed ? 0 : CLOSE_TIMEOUT_MS))
+    this.#closing = () => {
+      clearTimeout(deadline)
+      deadline = killAfter(CLOSE_BEGIN_MS + CLOSE_TIMEOUT_MS)
+      this.#steps.alive()
+    }
     this.#closeRequests()
+    await this.#exited
+    this.#closing = null
+    clearTimeout(interrupt)
     clearTimeout(deadline)
+    this.#steps.alive()
+    await this.#warden.sweep()
   }
 
   #closeRequests(): void {
@@ -168,6 +207,7 @@ export class PythonChild {
     setSequence(frame, this.#sequence)
     return new Promise((resolve, reject) => {
       const deadline = setTimeout(() => this.#end(this.#late(expects, timeoutMs)), timeoutMs)
+      this.#deadline = deadline
       this.#request = {
         expects,
         rows,
@@ -189,10 +229,11 @@ export class PythonChild {
   /** A child that never was ready would not be so the next time either. */
   #late(expects: number, timeoutMs: number): Error {
     if (expects === KIND.ready) return slowStart(this.#id, { python: this.#python, startTimeoutMs: timeoutMs })
-    return new ChildFailure(`gave no answer for ${timeoutMs} ms`)
+    return new ChildFailure(`gave no answer for ${timeoutMs} ms (env.stepTimeoutMs, which --set raises)`)
   }
 
   #onData(chunk: Uint8Array): void {
+    this.#closing?.()
     let at = 0
     while (at < chunk.length && this.#over === null) {
       if (this.#incoming === null) {
@@ -218,10 +259,11 @@ export class PythonChild {
     const request = this.#request
     const expects = request?.expects ?? KIND.rows
     const direct = request === null && header !== null ? this.#steps.target(header.sequence) : null
+    // A child that ends by itself closes its instances between two requests, too.
     const expected =
       header !== null &&
-      (request === null ? direct !== null : header.sequence === this.#sequence) &&
-      [expects, KIND.failed, KIND.notice].includes(header.kind)
+      (header.kind === KIND.alive || (request === null ? direct !== null : header.sequence === this.#sequence)) &&
+      [expects, KIND.failed, KIND.notice, KIND.alive].includes(header.kind)
     if (!expected) {
       this.#end(new ChildFailure('wrote something that is no answer'))
       return
@@ -242,6 +284,11 @@ export class PythonChild {
     const { header, payload } = this.#incoming!
     this.#incoming = null
     this.#headerBytes = 0
+    if (header.kind === KIND.alive) {
+      if (this.#request !== null) this.#deadline?.refresh()
+      this.#steps.alive()
+      return
+    }
     if (header.kind === KIND.notice) {
       const fault = readJson(payload) as RowFault | undefined
       if (fault === undefined) this.#end(new ChildFailure('told of a fault in words that are not JSON'))
@@ -284,19 +331,6 @@ export class PythonChild {
     this.#request = null
     return error
   }
-}
-
-/**
- * Passes on what `output` says, each time in the same `buffer`. The stream that Node makes of a child's output takes 64 KiB of new memory for each
- * answer, which costs more than a small step; only a socket of one's own can be told to do without, so one takes over the handle.
- */
-function readInto(buffer: Uint8Array, output: Readable, take: (chunk: Uint8Array) => void): Socket {
-  const callback = (length: number): boolean => {
-    take(buffer.subarray(0, length))
-    return true
-  }
-  const { _handle: handle } = output as Readable & { readonly _handle?: unknown }
-  return new Socket({ handle, readable: true, writable: false, onread: { buffer, callback } } as SocketConstructorOpts).resume()
 }
 
 /** undefined: it is none. */

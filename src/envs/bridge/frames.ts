@@ -11,7 +11,7 @@ export const HEADER_BYTES = 16
  * What a frame is. The child answers `open` with `ready`, `reset` and `step` with `rows`, `render` with `picture`, and anything with `failed`; any
  * number of `notice` may come before.
  */
-export const KIND = { open: 1, reset: 2, step: 3, render: 4, ready: 16, rows: 17, failed: 18, notice: 19, picture: 20 } as const
+export const KIND = { open: 1, reset: 2, step: 3, render: 4, ready: 16, rows: 17, failed: 18, notice: 19, picture: 20, alive: 21 } as const
 type Kind = (typeof KIND)[keyof typeof KIND]
 
 /** A seed of all ones: the row's stream goes on. */

@@ -4,6 +4,7 @@
  * given up. New episodes after a restart have seeds of their own, so that what killed a child does not come back by itself.
  */
 import { GrapevineError } from '../../util/errors.ts'
+import { indexedOptions, withIndex } from '../indexed.ts'
 import {
   BROKEN_EPISODES_MAX,
   BROKEN_MEMORY_EPISODES,
@@ -30,6 +31,8 @@ export interface LaneOwner {
   stepped(): void
   /** The child is lost while no request of the thread is under way: in a step that the caller wrote, or in none. */
   broken(error: Error): void
+  /** Another call of an instance begins. */
+  alive(): void
 }
 
 export class Lane {
@@ -52,8 +55,11 @@ export class Lane {
   #restarts = 0
   #goodSteps = 0
   #closed = false
+  /** The arguments of each world that have its `{index}`. */
+  readonly #indexed: readonly Readonly<Record<string, unknown>>[]
 
-  constructor(plan: BridgePlan, index: number, owner: LaneOwner) {
+  /** `indices`: of all worlds of the vector. */
+  constructor(plan: BridgePlan, index: number, indices: readonly number[], owner: LaneOwner) {
     const lane = plan.lanes[index]!
     const { count, maxBytes } = lane.layout
     this.#plan = plan
@@ -67,6 +73,8 @@ export class Lane {
     const { agents } = plan.description
     this.#allWorlds = new Uint8Array(count / agents).fill(1)
     this.#seeds = Array.from({ length: count / agents }, (_, world) => lane.first / agents + world)
+    const indexed = indexedOptions(plan.options.arguments)
+    this.#indexed = this.#seeds.map((world) => withIndex(indexed, indices[world] ?? 0))
   }
 
   /**
@@ -168,6 +176,7 @@ export class Lane {
         },
         answered: (length) => this.#finish(length),
         lost: (error) => this.#owner.broken(error),
+        alive: () => this.#owner.alive(),
       },
     )
     if (this.#child.requests !== null) setPipe(this.#plan, this.#index, this.#child.requests)
@@ -177,7 +186,9 @@ export class Lane {
       count: this.#allWorlds.length,
       maxEpisodeSteps,
       autoreset,
-
+      indexed: this.#indexed,
+      seed: this.#freshSeeds(true)[0],
+      separateRandom: options.separateRandom,
       mask,
       faults: {
         barrenFaults: ENVIRONMENT_FAULTS_MAX,
@@ -238,6 +249,7 @@ export class Lane {
     while (Atomics.load(this.#plan.control, WRITING) === 1) await new Promise((resolve) => setTimeout(resolve, 1))
     await this.#child?.stop(true)
     this.#child = null
+    if (this.#closed) throw new ChildFailure(reason)
     this.#lost = this.#begun
     if (this.#goodSteps >= RECOVERED_STEPS) this.#failures = 0
     this.#goodSteps = 0

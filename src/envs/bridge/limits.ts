@@ -1,13 +1,19 @@
 /** Limits of the Python bridge: each with its unit and the reason for its value. */
 
-/** Milliseconds until Python has imported gymnasium and made the environments: a second when warm; minutes only where something hangs. */
+/** Milliseconds until Python has imported gymnasium or made one more instance: a second when warm; minutes only where something hangs. */
 export const START_TIMEOUT_MS = 60_000
 
-/** Milliseconds that one vector step or reset may take: 64 Atari games take 50 ms, a reset of a slow simulator seconds. */
+/** Milliseconds that one step or reset of one instance may take: that of a slow simulator takes seconds. */
 export const STEP_TIMEOUT_MS = 30_000
 
-/** Milliseconds that a child has to close its environments before it is killed; a learner has 500 ms to leave in all. */
-export const CLOSE_GRACE_MS = 250
+/** Milliseconds that a child has to finish its step when it is told to end; then the step is interrupted, and it closes its environments. */
+export const INTERRUPT_AFTER_MS = 250
+
+/** Milliseconds in which a child that failed has to begin closing its environments before it is killed, and that any has beyond CLOSE_TIMEOUT_MS. */
+export const CLOSE_BEGIN_MS = 1_000
+
+/** Milliseconds between two looks of a thread that waits for Python at whether it is to leave. */
+export const LEAVE_WATCH_MS = 100
 
 /** Milliseconds until the thread that owns the children runs: a tenth of a second, and more where every core is busy. */
 export const THREAD_START_TIMEOUT_MS = 20_000

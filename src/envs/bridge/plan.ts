@@ -78,6 +78,8 @@ export interface BridgePlan {
 
 export interface BridgeThreadData {
   readonly plan: BridgePlan
+  /** What `{index}` is in each world; empty where no argument has one. */
+  readonly indices: readonly number[]
   readonly port: MessagePort
 }
 

@@ -21,8 +21,8 @@ import {
 } from './plan.ts'
 
 /** Serves until `close`, after which nothing keeps the thread alive. */
-export function serveBridge({ plan, port }: BridgeThreadData): void {
-  const server = new Server(plan, (notice) => port.postMessage(notice))
+export function serveBridge({ plan, indices, port }: BridgeThreadData): void {
+  const server = new Server(plan, indices, (notice) => port.postMessage(notice))
   port.on('message', async (request: BridgeRequest) => {
     await server.answer(request)
     if (request === 'close') port.close()
@@ -37,20 +37,28 @@ class Server {
   readonly #lanes: readonly Lane[]
   /** Lanes that have not answered the step that the caller wrote, or will write next. */
   readonly #open = new Set<Lane>()
+  /** When a call of an instance of each lane last began. */
+  readonly #aliveAtMs = new Map<Lane, number>()
+  /** Lanes that are starting another child, whose requests have deadlines of their own. */
+  readonly #mending = new Set<Lane>()
   readonly #watch: NodeJS.Timeout
   #closing = false
 
-  constructor(plan: BridgePlan, post: (notice: BridgeNotice) => void) {
+  constructor(plan: BridgePlan, indices: readonly number[], post: (notice: BridgeNotice) => void) {
     this.#plan = plan
     this.#post = post
     this.#lanes = plan.lanes.map((_, index) => {
-      const lane: Lane = new Lane(plan, index, {
+      const lane: Lane = new Lane(plan, index, indices, {
         lost: (message) => {
           this.#tell({ kind: 'lost', message })
           this.pulse()
         },
         stepped: () => this.#settle(lane),
         broken: (error) => void this.#mend(lane, error),
+        alive: () => {
+          this.#aliveAtMs.set(lane, performance.now())
+          this.pulse()
+        },
       })
       return lane
     })
@@ -90,10 +98,12 @@ class Server {
   async #mend(lane: Lane, error: Error): Promise<void> {
     const { control } = this.#plan
     if (Atomics.compareExchange(control, STATE, READY, SLOW) !== BUSY || !this.#open.has(lane)) return
+    this.#mending.add(lane)
     const failure = await lane.step(error).then(
       () => undefined,
       (reason: unknown) => reason,
     )
+    this.#mending.delete(lane)
     this.#settle(lane, failure)
   }
 
@@ -127,9 +137,11 @@ class Server {
       if (Atomics.load(control, STATE) !== BUSY || now !== step) {
         step = now
         sinceMs = performance.now()
-      } else if (performance.now() - sinceMs > options.stepTimeoutMs) {
-        for (const lane of this.#open) lane.late()
-        sinceMs = Number.POSITIVE_INFINITY
+        return
+      }
+      for (const lane of this.#open) {
+        if (this.#mending.has(lane)) continue
+        if (performance.now() - Math.max(sinceMs, this.#aliveAtMs.get(lane) ?? 0) > options.stepTimeoutMs) lane.late()
       }
     }
     return setInterval(look, Math.min(STEP_WATCH_MS, options.stepTimeoutMs / 4))

@@ -4,8 +4,8 @@
 `bridge.py` answers frames on its standard input with frames on its standard output until the input ends; what the environments print
 goes to standard error. A frame is a header of four little-endian 32-bit words (MAGIC, kind, sequence, length of the payload) and the payload:
 
-    OPEN   JSON: task, arguments, count (of worlds), maxEpisodeSteps (null: none), autoreset, mask,
-           faults (how many are borne)                                                                      -> READY, JSON: the spaces
+    OPEN   JSON: task, arguments, count (of worlds), indexed (each world's own arguments), seed, separateRandom,
+           maxEpisodeSteps (null: none), autoreset, mask, faults (how many are borne)                       -> READY, JSON: the spaces
     RESET  flags u8[w] padded to 8, seeds u64[w] (all ones: the stream goes on), JSON                       -> ROWS
     STEP   actions i32[n] or f32[n, a]                                                                      -> ROWS
     RENDER row u32                                                                                          -> PICTURE
@@ -14,9 +14,11 @@ goes to standard error. A frame is a header of four little-endian 32-bit words (
            order of the rows (none without autoreset); u8 or f32 as the description says
     PICTURE width u32, height u32, RGB bytes; both 0 and, in the place of the bytes, why there is none
     NOTICE JSON: what befell a row; any number of them come before an answer
+    ALIVE  one byte: another call of an instance begins, and has the whole deadline; any number of them come before an answer, and while closing
     FAILED JSON: why a request could not be answered; the child ends after it
 
-A world has one row for each of its agents.
+A world has one row for each of its agents. However the process ends (the end of its input, SIGTERM, a refusal, an exception), it closes its
+instances first, each within the seconds in GRAPEVINE_CLOSE_SECONDS.
 """
 
 import json
@@ -24,6 +26,7 @@ import os
 import signal
 import struct
 import sys
+import traceback
 
 # The folder of this script is no place to import from, and its package is compiled anew each time rather than written beside the sources.
 HERE = os.path.dirname(os.path.realpath(__file__))
@@ -31,14 +34,17 @@ sys.dont_write_bytecode, WRITES = True, sys.dont_write_bytecode
 if not sys.path or os.path.realpath(sys.path[0]) != HERE:
     sys.path.insert(0, HERE)
 import grapevine_bridge.tasks as tasks  # noqa: E402
+from grapevine_bridge.chance import SeparateGlobals  # noqa: E402
+from grapevine_bridge.instances import Leave, instances  # noqa: E402
 from grapevine_bridge.refusal import Refusal  # noqa: E402
+from grapevine_bridge.unsaved import unsaved_statistics  # noqa: E402
 
 del sys.path[0]
 
 MAGIC = 0x31425647
 HEADER = struct.Struct("<IIII")
 OPEN, RESET, STEP, RENDER = 1, 2, 3, 4
-READY, ROWS, FAILED, NOTICE, PICTURE = 16, 17, 18, 19, 20
+READY, ROWS, FAILED, NOTICE, PICTURE, ALIVE = 16, 17, 18, 19, 20, 21
 STREAM_GOES_ON = 2**64 - 1
 
 
@@ -48,6 +54,8 @@ class Pipes:
     def __init__(self):
         self.reader = os.fdopen(os.dup(0), "rb", buffering=1 << 16)
         self.out = os.dup(1)
+        # Of the request that was read last.
+        self.sequence = 0
         nothing = os.open(os.devnull, os.O_RDONLY)
         os.dup2(nothing, 0)
         os.close(nothing)
@@ -68,6 +76,7 @@ class Pipes:
         magic, kind, sequence, length = HEADER.unpack(header)
         if magic != MAGIC:
             raise Refusal("protocol")
+        self.sequence = sequence
         payload = self.reader.read(length)
         return None if len(payload) < length else (kind, sequence, payload)
 
@@ -76,6 +85,13 @@ class Pipes:
         while len(view) > 0:
             view = view[os.write(self.out, view) :]
 
+    def write_alive(self):
+        try:
+            self.write(HEADER.pack(MAGIC, ALIVE, self.sequence, 1) + b"\0")
+        except OSError:
+            # The other side is gone, and the instances are still to be closed.
+            pass
+
     def write_json(self, kind, sequence, value):
         text = json.dumps(value).encode()
         self.write(HEADER.pack(MAGIC, kind, sequence, len(text)) + text)
@@ -83,7 +99,7 @@ class Pipes:
 
 def open_task(request):
     """The task, and what can be imported only where Gymnasium is."""
-    task = tasks.load(request["task"])
+    task = tasks.load(request["task"], request.get("seed", 0))
     from grapevine_bridge import form, rows
 
     sys.dont_write_bytecode = WRITES
@@ -100,6 +116,7 @@ def reset(rows, payload):
 
 def serve(pipes):
     rows = None
+    instances.alive = pipes.write_alive
     while True:
         message = pipes.read()
         if message is None:
@@ -117,6 +134,7 @@ def serve(pipes):
             else:
                 request = json.loads(payload)
                 task, _, rows_module = open_task(request)
+                instances.on_turn = SeparateGlobals() if request["separateRandom"] else None
                 rows = rows_module.Rows(task, request, HEADER.size)
                 pipes.write_json(READY, sequence, rows.form.described())
                 continue
@@ -130,8 +148,6 @@ def serve(pipes):
         length = rows.fixed_bytes + ended * rows.row_bytes
         HEADER.pack_into(rows.frame, 0, MAGIC, ROWS, sequence, length)
         pipes.write(memoryview(rows.frame)[: HEADER.size + length])
-    if rows is not None:
-        rows.close()
 
 
 def describe_once(pipes):
@@ -139,32 +155,58 @@ def describe_once(pipes):
     try:
         task, form, _ = open_task(request)
         answer = {"description": form.describe(task, request["arguments"])}
+        answer["description"]["unsaved"] = [one for env in instances.all() for one in unsaved_statistics(env)]
     except Refusal as refusal:
         answer = {"refusal": refusal.json}
     pipes.write(json.dumps(answer).encode())
 
 
-def die_with_parent():
-    """On Linux the kernel ends this process with the thread that started it, even in the middle of a step."""
+def leave_with_parent():
+    """On Linux the kernel tells this process when the thread that started it has ended, even in the middle of a step."""
     if sys.platform == "linux":
         import ctypes
 
         PR_SET_PDEATHSIG = 1
-        ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
+        ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGTERM)
+
+
+def work(pipes):
+    """Returns the exit code."""
+    try:
+        signal.signal(signal.SIGTERM, instances.leave)
+        leave_with_parent()
+        (describe_once if "--describe" in sys.argv else serve)(pipes)
+    except (Leave, BrokenPipeError):
+        pass
+    except SystemExit as error:
+        if isinstance(error.code, int):
+            return error.code
+        print(error.code or "sys.exit()", file=sys.stderr)
+        return 1
+    except BaseException:
+        traceback.print_exc()
+        return 1
+    return 0
 
 
 def main():
-    # Ctrl-C in a terminal reaches the whole group; this process ends when its input does.
-    signal.signal(signal.SIGINT, signal.SIG_IGN)
-    pipes = Pipes()
-    if "--describe" in sys.argv:
-        describe_once(pipes)
-    else:
-        die_with_parent()
-        serve(pipes)
-    sys.stderr.flush()
-    # Without the interpreter's own teardown, in which native libraries hang or crash.
-    os._exit(0)
+    # Ctrl-C is the other side's to act on. A handler rather than SIG_IGN, which the simulators that an environment starts would inherit.
+    signal.signal(signal.SIGINT, lambda *_: None)
+    own, code = os.getpid(), 1
+    if hasattr(os, "register_at_fork"):
+        # Process.terminate() of multiprocessing must end a worker that an environment forked.
+        os.register_at_fork(after_in_child=lambda: signal.signal(signal.SIGTERM, signal.SIG_DFL))
+    try:
+        code = work(Pipes())
+    finally:
+        try:
+            if os.getpid() == own:
+                instances.close_all(float(os.environ.get("GRAPEVINE_CLOSE_SECONDS", 0)))
+            sys.stdout.flush()
+            sys.stderr.flush()
+        finally:
+            # Without the interpreter's own teardown, in which native libraries hang or crash.
+            os._exit(code)
 
 
 if __name__ == "__main__":

@@ -2,13 +2,13 @@
  * What Python says of a task, checked, and our spaces of it. It is asked for in a short process of its own, with a deadline, the
  * caller waiting: spaces must be known when an environment is made. Asked once for each task and its options: threads that start later know it, too.
  */
-import { spawnSync } from 'node:child_process'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import { GrapevineError } from '../../../util/errors.ts'
+import { withIndex } from '../../indexed.ts'
 import { OBSERVATION_NUMBERS_MAX } from '../../limits.ts'
 import type { BoxSpace, ObservationPart, Space } from '../../types.ts'
-import { SCRIPT } from '../files.ts'
-import { TEXT_BYTES_MAX } from '../limits.ts'
+import { runDescribe } from '../interpreter.ts'
+import { claimIndex, releaseIndex } from '../life/threads.ts'
 import { type PythonTask, wordsOf } from './names.ts'
 import type { BridgeOptions } from './options.ts'
 import { badAnswer, refused, slowStart, startFailure } from './refusals.ts'
@@ -42,6 +42,8 @@ export interface Description extends Form {
   readonly actionNames: readonly string[] | null
   /** Whether it gives pictures. */
   readonly draws: boolean
+  /** Wrappers inside it that keep running statistics; absent: none. */
+  readonly unsaved?: readonly { readonly name: string; readonly of: 'observations' | 'rewards' }[]
 }
 
 interface Bounds {
@@ -63,7 +65,7 @@ function keyOf(task: PythonTask, { python, arguments: given }: BridgeOptions): s
   return JSON.stringify([python, requestOf(task, given)])
 }
 
-function requestOf(task: PythonTask, given: BridgeOptions['arguments']): string {
+function requestOf(task: PythonTask, given: Readonly<Record<string, unknown>>): string {
   return JSON.stringify({ task, arguments: given })
 }
 
@@ -77,20 +79,20 @@ export function describe(task: PythonTask, options: BridgeOptions, id = wordsOf(
   const key = keyOf(task, options)
   const found = known()[key]
   if (found !== undefined) return found
-  const { error, stdout, stderr, status, signal } = spawnSync(options.python, [SCRIPT, '--describe'], {
-    input: requestOf(task, options.arguments),
-    encoding: 'utf8',
-    timeout: options.startTimeoutMs,
-    killSignal: 'SIGKILL',
-    maxBuffer: TEXT_BYTES_MAX,
-    windowsHide: true,
-  })
+  const index = claimIndex()
+  let ran: ReturnType<typeof runDescribe>
+  try {
+    ran = runDescribe(options.python, requestOf(task, withIndex(options.arguments, index)), options.startTimeoutMs)
+  } finally {
+    releaseIndex(index)
+  }
+  const { error, stdout, stderr, status, signal } = ran
+  const answer = parsed(stdout)
   const failure = error !== undefined && 'code' in error ? error.code : undefined
-  // A child that ended before it read its request (EPIPE) did start: what it said and how it ended tells more.
-  if (error !== undefined && failure !== 'EPIPE') {
+  // A child that ended before it read its request (EPIPE) did start: what it said and how it ended tells more. One that answered ran out of time closing.
+  if (error !== undefined && failure !== 'EPIPE' && answer === null) {
     throw failure === 'ETIMEDOUT' ? slowStart(id, options) : startFailure(id, options.python, error)
   }
-  const answer = parsed(stdout)
   if (answer === null) throw badAnswer(id, options.python, status, signal, stderr)
   if ('refusal' in answer) throw refused(id, options.python, answer.refusal)
   const description = readDescription(id, answer.description)

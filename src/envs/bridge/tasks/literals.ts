@@ -1,8 +1,10 @@
 /** Arguments as a person types them for Python: `True`, `None`, `'4x4'`, `[1, 2]`, `{"lanes_count": 3}`. Data alone: there are no names and no calls. */
+import { INDEX_PATTERN } from '../../indexed.ts'
 import type { Argument } from './options.ts'
 
 const WORDS: Readonly<Record<string, Argument>> = { True: true, False: false, None: null, true: true, false: false, null: null }
 const CLOSING: Readonly<Record<string, string>> = { '[': ']', '(': ')', '{': '}' }
+const INDEX = new RegExp(`^\\s*(${INDEX_PATTERN})`)
 const TOKEN = /\s*(?:([[\](){},:])|'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"|([^\s[\](){},:'"]+))/y
 
 /** What `text` says in Python, where it is a literal that JSON can say, too; else the text itself, as most words are. */
@@ -21,6 +23,12 @@ function tokensOf(text: string): readonly Token[] | null {
   const tokens: Token[] = []
   TOKEN.lastIndex = 0
   while (text.slice(TOKEN.lastIndex).trim() !== '') {
+    const index = INDEX.exec(text.slice(TOKEN.lastIndex))
+    if (index !== null) {
+      tokens.push({ value: index[1]! })
+      TOKEN.lastIndex += index[0].length
+      continue
+    }
     const match = TOKEN.exec(text)
     if (match === null) return null
     const [, mark, single, double, word] = match

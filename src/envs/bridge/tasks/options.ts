@@ -12,10 +12,12 @@ export interface BridgeOptions {
   readonly python: string
   /** Children that share the rows of a vector environment; at most one for each row. */
   readonly processes: number
-  /** How long Python may take to have the environments ready. */
+  /** How long Python may take to import the environment, and to create each instance. */
   readonly startTimeoutMs: number
-  /** How long one step or reset of all rows may take before the child counts as hung. */
+  /** How long one step or reset of one instance may take before the child counts as hung. */
   readonly stepTimeoutMs: number
+  /** For checks: each instance has its own state of Python's global random generators. */
+  readonly separateRandom: boolean
   /** Keyword arguments of the environment. */
   readonly arguments: Readonly<Record<string, Argument>>
 }
@@ -23,12 +25,16 @@ export interface BridgeOptions {
 /** What Gymnasium calls it, as its argument `render_mode`, where an environment is to give pictures. */
 export const DRAWING = 'rgb_array'
 
+/** The option for `separateRandom`: no keyword argument can have this name. */
+export const SEPARATE_RANDOM = 'separate random'
+
 /** What JSON can say. */
 export type Argument = string | number | boolean | null | readonly Argument[] | { readonly [name: string]: Argument }
 
 /** Throws `option` for a value that cannot be. Names that are not the bridge's go to the environment, which knows them or refuses them. */
 export function readBridgeOptions(id: string, options: Readonly<Record<string, unknown>>): BridgeOptions {
-  const { python = 'python3', processes = 1, startTimeoutMs = START_TIMEOUT_MS, stepTimeoutMs = STEP_TIMEOUT_MS, ...given } = options
+  const { python = 'python3', processes = 1, startTimeoutMs = START_TIMEOUT_MS, stepTimeoutMs = STEP_TIMEOUT_MS, ...rest } = options
+  const { [SEPARATE_RANDOM]: separateRandom, ...given } = rest
   if (typeof python !== 'string' || python === '' || python.includes('\0'))
     throw wrong(id, 'python', 'must be the command that starts Python 3')
   for (const name of Object.keys(rangesOf(given)))
@@ -40,7 +46,7 @@ export function readBridgeOptions(id: string, options: Readonly<Record<string, u
     processes: whole(id, 'processes', processes, PROCESSES_MAX),
     startTimeoutMs: whole(id, 'startTimeoutMs', startTimeoutMs, 2 ** 31 - 1),
     stepTimeoutMs: whole(id, 'stepTimeoutMs', stepTimeoutMs, 2 ** 31 - 1),
-
+    separateRandom: separateRandom === true,
     arguments: given as BridgeOptions['arguments'],
   }
 }

@@ -1,6 +1,7 @@
 /** Why a bridged environment cannot be, each as one sentence with what to do. */
 import { GrapevineError } from '../../../util/errors.ts'
 import { nearest } from '../../../util/nearest.ts'
+import { ONE_INSTANCE_HINT } from '../../indexed.ts'
 import { isGymnasiumId } from '../script.ts'
 
 /** The command could not be started. */
@@ -23,7 +24,7 @@ export function slowStart(
   return new GrapevineError(
     'environment_failed',
     'local',
-    `${id} was not ready after ${startTimeoutMs} ms in "${python}"; start it there by hand to see where it hangs, or raise the option startTimeoutMs.`,
+    `${id} was not ready after ${startTimeoutMs} ms in "${python}"; start it there by hand to see where it hangs, or raise the option startTimeoutMs (--set env.startTimeoutMs=${2 * startTimeoutMs}).`,
     { id, python },
   )
 }
@@ -70,6 +71,7 @@ export function refused(words: string, python: string, refusal: unknown): Grapev
         { module: said.module },
       )
     case 'import':
+      if (said.missing === 'gym') return fail('environment_failed', `${words} ${KINDS['old gym']}.`)
       return said.missing === undefined
         ? fail('environment_failed', `${words} cannot be used because importing ${said.module} ${said.reason}; correct it.`)
         : fail(
@@ -117,13 +119,13 @@ export function refused(words: string, python: string, refusal: unknown): Grapev
     case 'extra':
       return fail('option', `${words} has no argument ${said.name}; leave out --set env.${said.name}.`)
     case 'make':
-      return fail('environment_failed', `${words} cannot be made: it ${said.reason}.`)
+      return fail('environment_failed', `${words} cannot be made: it ${said.reason}.`, { making: said.reason })
     case 'begin':
       return fail('environment_failed', `${words} cannot begin an episode: its reset ${said.reason}; correct the environment.`)
     case 'faults':
       return fail(
         'environment_failed',
-        `${words} is given up because it failed ${said.times} times in a row without a whole episode, at last because it ${said.reason}; correct the environment.`,
+        `${words} is given up because it failed ${said.times} times in a row without a whole episode, at last because it ${said.reason}; ${IN_USE.test(String(said.reason)) ? `its instances need the same address, so ${ONE_INSTANCE_HINT}` : 'correct the environment'}.`,
       )
     case 'space':
       return fail('unsupported_space', `${words} has the ${said.which} space ${said.space}, ${SPACES[String(said.why)]}`, {
@@ -136,10 +138,13 @@ export function refused(words: string, python: string, refusal: unknown): Grapev
   }
 }
 
+const IN_USE = /address already in use|EADDRINUSE|only one usage of each socket address/i
+
 /** What `make` may return instead. */
 const KINDS: Readonly<Record<string, string>> = {
   turns: 'is a game in turns, and its agents cannot act at once; return its parallel form (parallel_env)',
-  'old gym': 'is an environment of the old package gym; make it one of gymnasium, whose reset and step return more',
+  'old gym':
+    'is an environment of the old package gym; port it: import gymnasium as gym, let reset(self, *, seed=None, options=None) return (observation, info), and let step return (observation, reward, terminated, truncated, info)',
 }
 
 /** Why a space cannot be had, and the way out. */

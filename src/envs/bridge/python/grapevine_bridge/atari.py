@@ -6,6 +6,8 @@ An episode begins after up to thirty idle frames, so that no two are alike. All 
 import gymnasium
 import numpy
 
+from .refusal import Trouble
+
 SIDE = 84
 FRAMES = 4
 IDLE_FRAMES_MAX = 30
@@ -14,6 +16,8 @@ IDLE_FRAMES_MAX = 30
 def made(make, arguments, limit):
     """`make`: of arguments and a limit of steps, which are those of the agent."""
     frames = arguments.get("frameskip", FRAMES)
+    if not isinstance(frames, int) or frames < 1:
+        raise Trouble(f"was given frameskip={frames}, and Atari preprocessing takes an integer of at least 1")
     env = AtariScreen(make({**arguments, "frameskip": 1, "obs_type": "grayscale"}, None), frames)
     return gymnasium.wrappers.TimeLimit(env, limit) if limit else env
 
@@ -40,9 +44,11 @@ class AtariScreen(gymnasium.Wrapper):
 
     def step(self, action):
         total = 0.0
-        for frame in range(self.frames):
+        for _ in range(self.frames):
             screen, reward, terminated, truncated, info = self.env.step(action)
-            self.last[frame % 2] = screen
+            # Where no frame is skipped, the agent sees each as it is.
+            self.last[0] = self.last[1] if self.frames > 1 else screen
+            self.last[1] = screen
             total += reward
             if terminated or truncated:
                 break

@@ -1,6 +1,7 @@
 """Reasons, as data that the other side turns into sentences."""
 
 import os
+import re
 import traceback
 
 
@@ -31,4 +32,6 @@ def reason_of(error):
     frames = [frame for frame in traceback.extract_tb(error.__traceback__) if is_code(frame.filename) and os.path.dirname(frame.filename) != own]
     # A SyntaxError says itself where it is.
     where = f" ({os.path.basename(frames[-1].filename)}, line {frames[-1].lineno})" if frames and not isinstance(error, SyntaxError) else ""
-    return f"raised {name}{where}"
+    old = isinstance(error, TypeError) and re.search(r"reset\(\) got an unexpected keyword argument '(seed|options)'", text)
+    hint = ", as one written for the old package gym does: Gymnasium calls reset(self, *, seed=None, options=None)" if old else ""
+    return f"raised {name}{where}{hint}"

@@ -8,7 +8,9 @@ episode is over, with a return as low as the lowest whole one; a world that does
 import numpy
 
 from .actions import flat_mask
+from .chance import seed_globals
 from .form import MASK, Form, make_world
+from .instances import instances
 from .observations import NUMBER_MAX, require_numbers, surely_numbers
 from .refusal import Refusal, Trouble, reason_of
 
@@ -66,7 +68,8 @@ class Rows:
     def __init__(self, task, request, header):
         self.task, self.arguments, self.limit = task, request["arguments"], request["maxEpisodeSteps"]
         self.autoreset = request["autoreset"]
-        self.worlds = [self.made() for _ in range(request["count"])]
+        self.indexed = request["indexed"]
+        self.worlds = [self.made(at) for at in range(request["count"])]
         self.form = form = Form(self.worlds[0], request["mask"])
         self.agents = form.agents
         self.count = count = self.agents * len(self.worlds)
@@ -102,8 +105,9 @@ class Rows:
         self.checks = dtype.kind == "f"
         self.choice_starts = numpy.cumsum([0, *form.actions.choices[:-1]])
 
-    def made(self):
-        return make_world(self.task, self.arguments, self.limit)
+    def made(self, at):
+        instances.turn(at)
+        return make_world(self.task, {**self.arguments, **self.indexed[at]}, self.limit)
 
     # Requests
 
@@ -123,6 +127,7 @@ class Rows:
         self.steps += 1
         self.ended.clear()
         for at in range(len(self.worlds)):
+            instances.turn(at)
             try:
                 self.advance(at, actions)
             except Refusal:
@@ -148,10 +153,6 @@ class Rows:
         if picture.ndim != 3 or picture.shape[2] not in (3, 4) or picture.size == 0:
             return 0, 0, f"drew something of the shape {list(picture.shape)}, which is no RGB picture".encode()
         return picture.shape[1], picture.shape[0], picture[:, :, :3].astype(numpy.uint8).tobytes()
-
-    def close(self):
-        for world in self.worlds:
-            world.env.close()
 
     # One world
 
@@ -197,6 +198,9 @@ class Rows:
         if seed is not None:
             self.faults[at].seed = seed
         while True:
+            instances.turn(at)
+            if seed is not None:
+                seed_globals(seed)
             try:
                 self.see(at, *self.worlds[at].reset(seed, options))
                 self.require_numbers(at)
@@ -227,12 +231,12 @@ class Rows:
             self.faults[at].add(self.steps, reason)
             self.notices.append({"row": at * self.agents, "reason": reason})
             try:
-                self.worlds[at].env.close()
+                instances.close(self.worlds[at].env)
             except Exception:
                 # It is broken and replaced; why is told already.
                 pass
             try:
-                self.worlds[at] = self.made()
+                self.worlds[at] = self.made(at)
                 return
             except Refusal as refusal:
                 if refusal.json["code"] != "make":

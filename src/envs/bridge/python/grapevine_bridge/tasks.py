@@ -13,6 +13,8 @@ import os
 import re
 import sys
 
+from .chance import seed_globals
+from .instances import instances
 from .known import packages_of
 from .refusal import Refusal, reason_of
 
@@ -33,16 +35,19 @@ class Task:
 
     def __init__(self, make, spec=None, module=None):
         """`make`: of arguments and a limit of steps (None: none). `module`: the name of the one that has it."""
-        self.make = make
+        self.make = lambda arguments, limit: instances.make(lambda: make(arguments, limit))
         self.threshold = None if spec is None or spec.reward_threshold is None else float(spec.reward_threshold)
         self.limit = None if spec is None else spec.max_episode_steps
         self.id = None if spec is None else spec.id
         self.module = module
 
 
-def load(request):
-    """The task of a request. Raises Refusal."""
+def load(request, seed=0):
+    """The task of a request. `seed`: of what its modules and constructors draw from the global generators. Raises Refusal."""
     gymnasium = import_gymnasium()
+    seed_globals(seed)
+    # A file that parses the command line when it is imported finds none of ours.
+    sys.argv = [request.get("file") or request.get("module") or request["id"]]
     if request.get("file"):
         return from_file(gymnasium, request["file"])
     if not request.get("module"):
@@ -54,6 +59,8 @@ def load(request):
     if find(gymnasium, request["id"]) is None:
         register_own(module)
     new = sorted(set(gymnasium.registry) - before)
+    if find(gymnasium, request["id"]) is None and request["id"] in old_gym_ids():
+        raise Refusal("kind", kind="old gym")
     if new and find(gymnasium, request["id"]) is None:
         raise Refusal("unknown", ids=new, module=request["module"])
     return registered(gymnasium, resolve(gymnasium, request["id"], known=False), module)
@@ -111,9 +118,24 @@ def from_file(gymnasium, path):
     classes = [value for value in vars(module).values() if inspect.isclass(value) and value.__module__ == module.__name__]
     classes = [one for one in classes if issubclass(one, gymnasium.Env) or {"possible_agents", "step"} <= set(dir(one)) or is_parallel(one)]
     last = [one for one in classes if not any(one in other.__mro__[1:] for other in classes)]
+    if not last and any(map(is_old_gym, vars(module).values())):
+        raise Refusal("kind", kind="old gym")
     if len(last) != 1:
         raise Refusal("nothing" if not last else "classes", names=[one.__name__ for one in last])
     return Task(lambda arguments, limit: limited(gymnasium, last[0](**arguments), limit))
+
+
+def is_old_gym(value):
+    """Whether it is somebody's subclass of gym.Env."""
+    packages = [base.__module__.split(".")[0] for base in value.__mro__ if base is value or base.__name__ == "Env"] if inspect.isclass(value) else []
+    return "gym" in packages[1:]
+
+
+def old_gym_ids():
+    """What was registered with the old package gym, with and without versions."""
+    registry = getattr(sys.modules.get("gym.envs.registration"), "registry", {})
+    ids = list(getattr(registry, "env_specs", registry))
+    return ids + [re.sub(r"-v\d+$", "", one) for one in ids]
 
 
 def is_parallel(one):
@@ -139,7 +161,7 @@ def import_by_name(name):
         if error.name and name.split(".")[0] == error.name.split(".")[0]:
             raise Refusal("module", module=name, folder=os.getcwd()) from None
         raise Refusal("import", module=name, missing=error.name) from None
-    except Exception as error:
+    except (Exception, SystemExit) as error:
         raise Refusal("import", module=name, reason=reason_of(error)) from None
 
 
@@ -157,7 +179,7 @@ def import_file(path):
         spec.loader.exec_module(module)
     except ModuleNotFoundError as error:
         raise Refusal("import", module=name, missing=error.name) from None
-    except Exception as error:
+    except (Exception, SystemExit) as error:
         raise Refusal("relative" if "no known parent package" in str(error) else "import", module=name, reason=reason_of(error)) from None
     return module
 

@@ -1,0 +1,53 @@
+/** How Python is started for the bridge: in a process group of its own, which Ctrl-C in a terminal does not reach, and marked for its warden. */
+import { spawnSync } from 'node:child_process'
+import { closeSync, fstatSync, mkdtempSync, openSync, readSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { SCRIPT } from './files.ts'
+import { CLOSE_TIMEOUT_MS } from './life/limits.ts'
+import { HAS_WARDENS, newMark, Warden } from './life/warden.ts'
+import { TEXT_BYTES_MAX } from './limits.ts'
+
+export function spawnOptions(mark: string) {
+  // With a random hash seed the order of a set of strings differs between two runs of one --seed.
+  const env = { PYTHONHASHSEED: '0', ...process.env, [mark]: '1', GRAPEVINE_CLOSE_SECONDS: String(CLOSE_TIMEOUT_MS / 1_000) }
+  return { env, detached: HAS_WARDENS, windowsHide: true }
+}
+
+export interface Described {
+  readonly error: Error | undefined
+  readonly status: number | null
+  readonly signal: string | null
+  readonly stdout: string
+  readonly stderr: string
+}
+
+/** Runs `bridge.py --describe` and ends what it leaves behind. It writes to files: the end of a pipe would wait for every process that inherited it. */
+export function runDescribe(python: string, input: string, timeoutMs: number): Described {
+  const folder = mkdtempSync(join(tmpdir(), 'grapevine-'))
+  const [out, err] = [openSync(join(folder, 'out'), 'a+'), openSync(join(folder, 'err'), 'a+')]
+  const mark = newMark()
+  const warden = new Warden(mark)
+  try {
+    const { error, status, signal, pid } = spawnSync(python, [SCRIPT, '--describe'], {
+      ...spawnOptions(mark),
+      input,
+      stdio: ['pipe', out, err],
+      timeout: timeoutMs,
+      killSignal: 'SIGKILL',
+    })
+    warden.sweepNow(pid)
+    return { error, status, signal, stdout: endOf(out), stderr: endOf(err) }
+  } finally {
+    closeSync(out)
+    closeSync(err)
+    rmSync(folder, { recursive: true, force: true })
+  }
+}
+
+function endOf(file: number): string {
+  const { size } = fstatSync(file)
+  const bytes = Buffer.alloc(Math.min(size, TEXT_BYTES_MAX))
+  readSync(file, bytes, 0, bytes.length, size - bytes.length)
+  return bytes.toString('utf8')
+}
