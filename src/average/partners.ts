@@ -8,7 +8,8 @@ import type { PeerId } from '../ports/network.ts'
 import type { Random } from '../ports/random.ts'
 import { seededRandom } from '../util/random.ts'
 import { FAR_SHIFT } from './limits.ts'
-import { type Graph, graphNamed, matchedAlong } from './partners/graph.ts'
+import { graphNamed, matchedAlong } from './partners/graph.ts'
+import type { Graph } from './partners/graph-text.ts'
 import { groupPartner } from './partners/groups.ts'
 
 /** Rules of strategies that average pair by pair. */

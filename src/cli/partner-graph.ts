@@ -1,10 +1,24 @@
 /** `--partner graph:FILE`: the edges in the file take its place, so that settings and manifests hold the graph itself. */
-import { isGraph, nameOfGraph, readGraph } from '../average/partners/graph.ts'
+import { isGraph, nameOfGraph } from '../average/partners/graph.ts'
+import { readGraph, sizeOfGraph } from '../average/partners/graph-text.ts'
+import { systemLog } from '../node/log.ts'
 import { readTextFile } from '../node/text-file.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
+import type { Io } from './io.ts'
+
+/** Is given a sentence on how a graph's file was read; `isWarning`: something in it is not used. */
+export type GraphNote = (sentence: string, isWarning: boolean) => void
+
+/** On stderr: as text, or with --json as a line of the log. */
+export function graphNote(io: Io, { json, quiet = false }: { readonly json: boolean; readonly quiet?: boolean }): GraphNote {
+  return (sentence, isWarning) => {
+    const log = systemLog({ level: quiet ? 'warn' : 'info', json, write: (line) => io.err.write(line) })
+    log[isWarning ? 'warn' : 'info'](sentence)
+  }
+}
 
 /** A partner rule as the settings take it. Throws `usage` where the file holds no graph that peers can average along. */
-export async function readPartnerGraph(partner: string): Promise<string> {
+export async function readPartnerGraph(partner: string, note: GraphNote): Promise<string> {
   // Edges that are written out need no file.
   if (!isGraph(partner) || /^graph:\d+-\d+( |$)/.test(partner)) return partner
   const file = partner.slice('graph:'.length)
@@ -13,13 +27,15 @@ export async function readPartnerGraph(partner: string): Promise<string> {
   })
   const read = readGraph(text)
   if ('fault' in read) throw refused(file, read.fault)
+  const weights = read.weighted ? '; the third column is read as weights, which averaging does not use' : ''
+  note(`The graph ${file} has ${sizeOfGraph(read.graph)}${weights}.`, read.weighted === true)
   return nameOfGraph(read.graph)
 }
 
 /** The same settings, where they have no such partner. */
-export async function withPartnerGraph<T>(settings: T): Promise<T> {
+export async function withPartnerGraph<T>(settings: T, note: GraphNote): Promise<T> {
   const { partner } = Object(settings) as Readonly<Record<string, unknown>>
-  return isGraph(partner) ? { ...settings, partner: await readPartnerGraph(partner) } : settings
+  return isGraph(partner) ? { ...settings, partner: await readPartnerGraph(partner, note) } : settings
 }
 
 function refused(file: string, why: string): GrapevineError {

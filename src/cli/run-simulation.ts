@@ -21,7 +21,7 @@ import { LIVE_PERIOD_MS, PLAIN_PERIOD_MS } from './limits.ts'
 import { ownEnvironment } from './own-environment.ts'
 import { writePage } from './page-file.ts'
 import { pageParts } from './page-parts.ts'
-import { withPartnerGraph } from './partner-graph.ts'
+import { graphNote, withPartnerGraph } from './partner-graph.ts'
 import type { WatchedSimulation, watchSimulation } from './watched-simulation.ts'
 
 export interface PrintOptions {
@@ -41,7 +41,7 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
   const address = pageAddress(options.http, faults)
   const own = await ownEnvironment(flags.env).catch(told(faults, ['env']))
   const env = own === null ? flags.env : own.id
-  const given = (await withPartnerGraph(flags).catch(told(faults, ['partner']))) ?? flags
+  const given = (await withPartnerGraph(flags, graphNote(io, options)).catch(told(faults, ['partner']))) ?? flags
   const settings = resolveSimulation({ ...given, env, scenario: await readScenarioFile(flags.scenario, faults) }, faults)
   const leaving = new AbortController()
   const leave = () => {

@@ -67,6 +67,8 @@ export interface PeerStatus {
   readonly environment: string
   readonly algorithm: string
   readonly strategy: string
+  /** Size of the graph that peers average along, as in "4 peers and 4 edges"; absent: they use none. */
+  readonly graph?: string
   readonly engine: string
   readonly steps: number
   readonly updates: number

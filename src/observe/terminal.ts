@@ -38,6 +38,8 @@ export interface Greeting {
   readonly command: 'start' | 'join'
   /** How its peers collect experience, and what another machine would bring; absent: not known. */
   readonly sharing?: string | undefined
+  /** Size of the graph that peers average along; absent: they use none. */
+  readonly graph?: string
   /** Absent: it learns. */
   readonly observing?: boolean
   /** Steps of this peer so far: none, or it goes on with a run. */
@@ -56,6 +58,7 @@ export function greeting(facts: Greeting): string[] {
     ...facts.addresses.map((address, i) => `  ${i === 0 ? 'addresses' : '         '}    ${address}`),
     `  open to      ${reach}`,
     ...(facts.sharing === undefined ? [] : [`  together     ${facts.sharing}`]),
+    ...(facts.graph === undefined ? [] : [`  graph        ${facts.graph}`]),
     ...dashboardLines(facts),
     ...(best === undefined ? [] : ['Paste this to join:', `  ${[facts.program, 'join', best, ...facts.joinFlags].join(' ')}`]),
     ...(facts.tabLink == null

@@ -1,4 +1,6 @@
 /** What a peer says of itself when asked: one plain, cloneable value. */
+import { graphNamed } from '../average/partners/graph.ts'
+import { sizeOfGraph } from '../average/partners/graph-text.ts'
 import type { PeerStatus } from '../observe/events.ts'
 import { forecastText } from '../observe/forecast.ts'
 import { partnerCount } from '../observe/terminal.ts'
@@ -40,6 +42,7 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
     environment: taskOf(manifest),
     algorithm: algorithmOf(manifest),
     strategy: manifest.averaging.strategy,
+    ...graphOf(manifest.averaging.partner),
     engine: learner.describe().engine,
     steps: progress.steps,
     updates: progress.updates,
@@ -69,4 +72,9 @@ function forecastOf(
 function trustOf({ trust, refusals }: Author, nowMs: number) {
   const { score, muted } = trustAt(trust, nowMs)
   return { trust: score, muted, causes: Object.fromEntries(refusals) }
+}
+
+function graphOf(partner: string): Pick<PeerStatus, 'graph'> {
+  const graph = graphNamed(partner)
+  return graph === null ? {} : { graph: sizeOfGraph(graph) }
 }

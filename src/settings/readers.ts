@@ -1,6 +1,7 @@
 /** The values that a peer's settings have forms of their own for: sizes, shares, names, addresses, ends, assignments. */
 import { z } from 'zod'
-import { isGraph, nameOfGraph, readGraph } from '../average/partners/graph.ts'
+import { isGraph, nameOfGraph } from '../average/partners/graph.ts'
+import { readGraph } from '../average/partners/graph-text.ts'
 import { PARTNER_RULES } from '../average/partners.ts'
 import { MAX_FOREIGN_SHARE } from '../learn/limits.ts'
 import { sharesAll } from '../learn/sharing/sharing.ts'

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { graphNamed, graphNeighbours, nameOfGraph, readGraph } from '../../src/average/partners/graph.ts'
+import { graphNamed, graphNeighbours, nameOfGraph } from '../../src/average/partners/graph.ts'
+import { readGraph } from '../../src/average/partners/graph-text.ts'
 import { isMutual, pairRuleNamed, partnerBy } from '../../src/average/partners.ts'
 import { seededRandom } from '../../src/util/random.ts'
 
