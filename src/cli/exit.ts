@@ -29,6 +29,7 @@ const USAGE_CODES = [
   'unknown_preset',
   'hyperparameter',
   'replay_memory',
+  'too_much_memory',
   'actors',
   'action_space',
   'bad_network',

@@ -28,8 +28,8 @@ export const MAX_DEEP_SEA_SIZE = 100
 /** Seeds are 32-bit words. */
 export const MAX_DEEP_SEA_MAPPING = 4_294_967_295
 
-/** Numbers of one observation: 2^24 are four screens of 1920 x 1080 in colour, more than any network here takes. */
-export const OBSERVATION_NUMBERS_MAX = 16_777_216
+/** Numbers of one observation: 2^22 are 2048 x 2048 pixels, or 1182 x 1182 in colour, and the most that a network takes (MAX_LAYER_FLOATS). */
+export const OBSERVATION_NUMBERS_MAX = 4_194_304
 
 /** Numbers that stand for choices in an observation, one for each that there is: nothing learns from more, and coordinates say the same. */
 export const ONE_HOT_MAX = 65_536

@@ -25,6 +25,9 @@ export const MAX_PRIORITY_RATIO = 100
 export const MAX_ROLLOUT_BYTES = 256 * 1_048_576
 export const DEFAULT_REPLAY_BYTES = 1_024 * 1_048_576
 
+/** Steps of one rollout, of all its environments: at least 1.75 GiB of the smallest observations, and a thousand times what tuned settings have. */
+export const MAX_ROLLOUT_STEPS = 67_108_864
+
 /** Episodes behind the mean return that is reported and compared with the threshold: Gymnasium's definition of solved. */
 export const EPISODE_WINDOW = 100
 

@@ -1,10 +1,12 @@
 /** How long the steps of a task take on this machine, and the updates of its learner: tried for a moment before a run is founded. */
+import { type Holder, requireFits } from '../learn/footprint.ts'
 import { requireAlgorithm, resolveHyperparameters } from '../learn/hyperparameters.ts'
 import { createEngine } from '../learn/networks/engines/create.ts'
 import { planTask, type Task } from '../learn/presets/without-preset.ts'
 import { stepsOfPart } from '../learn/sharing/shared-rollouts.ts'
 import type { NetworkSpec, OwnModule } from '../ports/learner.ts'
 import { TIMED_UPDATES } from './limits.ts'
+import { withMemoryLimit } from './memory-watchdog.ts'
 import { stepMsOf } from './trial.ts'
 
 /** Beside its observation, a step has an action, its log-probability, a reward, and how it ended. */
@@ -21,14 +23,15 @@ interface Sizes {
   readonly updatesPerStep?: number
 }
 
-/** For an algorithm whose peers can collect rollouts together. null: the task failed while it was tried. */
+/** For an algorithm whose peers can collect rollouts together. null: the task failed while it was tried. Throws where it does not fit into memory. */
 export async function timeTask(
   task: Task,
-  { modules }: { readonly modules: readonly OwnModule[] },
+  settings: Holder & { readonly modules: readonly OwnModule[] },
 ): Promise<{ readonly stepMs: number; readonly collecting: number; readonly bytesPerSecond: number; readonly partBytes: number } | null> {
-  const stepMs = await stepMsOf(modules[0]?.file ?? task.environment, task.environmentOptions)
-  if (stepMs === null) return null
   const { hyperparameters, network } = planTask(task)
+  requireFits({ algorithm: { id: task.algorithm, hyperparameters }, network }, withMemoryLimit(settings))
+  const stepMs = await stepMsOf(settings.modules[0]?.file ?? task.environment, task.environmentOptions)
+  if (stepMs === null) return null
   const own: Sizes = resolveHyperparameters(requireAlgorithm(task.algorithm), hyperparameters)
   const rows = own.environments * own.rolloutLength
   const { batchSize = rows, epochs = 1, updatesPerStep } = own

@@ -157,7 +157,7 @@ test('what cannot be learned from is refused in a sentence', () => {
       /^observationSpace\.spaces\.a\.n must be an integer of at least 1, but it is undefined\.$/,
     ],
     [{ kind: 'box', shape: [2], low: [0], high: 1 }, /^observationSpace\.low must be a number, or a list of 2, but it is a list of 1\.$/],
-    [{ kind: 'box', shape: [1e4, 1e4], low: 0, high: 1 }, /^observationSpace has 100000000 numbers, over the limit of 16777216/],
+    [{ kind: 'box', shape: [1e4, 1e4], low: 0, high: 1 }, /^observationSpace has 100000000 numbers, over the limit of 4194304/],
     [
       { kind: 'discrete', n: 1e5 },
       /^"observation" in observationSpace has 100000 choices, over the limit of 65536; say the same with coordinates/,

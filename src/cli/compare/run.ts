@@ -4,11 +4,14 @@
  */
 import { appendFile, writeFile } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
+import { requireFits } from '../../learn/footprint.ts'
 import { systemClock } from '../../node/clock.ts'
+import { withMemoryLimit } from '../../node/memory-watchdog.ts'
 import { readTextFile } from '../../node/text-file.ts'
 import { compact, duration, harmless, mean, plural } from '../../observe/format.ts'
 import { planRun } from '../../peer/joining/found.ts'
 import { earlyOptions } from '../../settings/assignments.ts'
+import type { PeerSettings } from '../../settings/settings.ts'
 import { wholeNumber } from '../../settings/values.ts'
 import { type Cell, type CellResult, nameOf, planCell } from '../../sim/compare/cell.ts'
 import { panelsOf } from '../../sim/compare/curves.ts'
@@ -21,7 +24,7 @@ import { seededRandom } from '../../util/random.ts'
 import type { Context } from '../command.ts'
 import { DONE, FAILURE } from '../exit.ts'
 import { ownEnvironment } from '../own-environment.ts'
-import { readPartnerGraph } from '../partner-graph.ts'
+import { type GraphNote, graphNote, readPartnerGraph } from '../partner-graph.ts'
 import { Kept } from './kept.ts'
 import { runInProcesses } from './processes.ts'
 
@@ -36,7 +39,10 @@ export async function compare(given: Given, command: string, { io }: Pick<Contex
   if ('fault' in jobs) throw usage(`--jobs ${jobs.fault}.`)
   const env = String(given.env ?? DEFAULT_ENVIRONMENT)
   const own = await ownEnvironment(env, earlyOptions([given.set]))
-  const grid = gridOf(await withFiles(given), { env, ...(own === null ? {} : { digest: own.module.version }) })
+  const grid = gridOf(await withFiles(given, graphNote(io, { json: given.json === true })), {
+    env,
+    ...(own === null ? {} : { digest: own.module.version }),
+  })
   const { cells, leftOut, threshold } = check(grid, own?.id ?? env)
   const file = String(given.results ?? DEFAULT_FILE)
   for (const flag of ['csv', 'svg']) if (given[flag] !== undefined) await requireWritable(String(given[flag]), `--${flag}`)
@@ -95,7 +101,7 @@ function check(grid: readonly Cell[], environment: string) {
     if (!verdicts.has(way)) {
       const planned = planCell(cell, environment)
       if (Number.isFinite(planned.threshold)) threshold = planned.threshold
-      verdicts.set(way, impossible(planned.settings.peer.run))
+      verdicts.set(way, impossible(planned.settings.peer))
     }
     return verdicts.get(way) === null
   })
@@ -104,9 +110,9 @@ function check(grid: readonly Cell[], environment: string) {
   return { cells, leftOut: faults.map((fault) => `left out: ${fault}`), threshold: threshold as number | null }
 }
 
-function impossible(run: ReturnType<typeof planCell>['settings']['peer']['run']): GrapevineError | null {
+function impossible(peer: PeerSettings): GrapevineError | null {
   try {
-    if ('found' in run) planRun(run.found, seededRandom('comparison'), '')
+    if ('found' in peer.run) requireFits(planRun(peer.run.found, seededRandom('comparison'), ''), withMemoryLimit(peer))
     return null
   } catch (error) {
     if (error instanceof GrapevineError && error.code === 'usage') return error
@@ -120,8 +126,9 @@ function told({ cell: { nodes, seed }, sustained, steps, finalReturn }: CellResu
 }
 
 /** What files hold is a part of each run, so that a changed one makes others. */
-async function withFiles(given: Given): Promise<Given> {
-  const partner = given.partner === undefined ? undefined : await Promise.all(String(given.partner).split(',').map(readPartnerGraph))
+async function withFiles(given: Given, note: GraphNote): Promise<Given> {
+  const rules = given.partner === undefined ? undefined : String(given.partner).split(',')
+  const partner = rules === undefined ? undefined : await Promise.all(rules.map((rule) => readPartnerGraph(rule, note)))
   if (typeof given.scenario !== 'string') return { ...given, partner: partner?.join() }
   const scenario = await readTextFile(given.scenario).catch((error: unknown) => {
     throw usage(`Cannot read the scenario ${given.scenario}: ${messageOf(error)}.`)

@@ -74,6 +74,20 @@ export function replayBytes({ capacity, observationSize, bytes, maskSize = 0, ac
   return capacity * (observationSize * (bytes ? 1 : 4) + maskSize + 4 * words) + SumTree.bytes(capacity)
 }
 
+/** Throws GrapevineError `replay_memory` where a replay buffer would pass its bound. */
+export function requireReplayFits(options: Omit<ReplayOptions, 'alpha'>): void {
+  const { capacity } = options
+  const needed = replayBytes(options)
+  if (needed > MAX_REPLAY_BYTES) {
+    throw new GrapevineError(
+      'replay_memory',
+      'local',
+      `A replay memory of ${capacity} observations takes ${mebibytes(needed)} MiB, over the bound of ${mebibytes(MAX_REPLAY_BYTES)} MiB; lower replayCapacity, or set byteObservations where observations are whole numbers up to 255.`,
+      { needed, bound: MAX_REPLAY_BYTES },
+    )
+  }
+}
+
 export class PrioritisedReplay implements TransitionSink {
   /** Transitions refused so far because their reward is not a finite number. */
   refused = 0
@@ -96,15 +110,7 @@ export class PrioritisedReplay implements TransitionSink {
   /** Throws GrapevineError `replay_memory` when it would pass its bound; nothing is allocated then. */
   constructor(options: ReplayOptions) {
     const { capacity, observationSize, maskSize = 0, actionWidth = 0 } = options
-    const needed = replayBytes(options)
-    if (needed > MAX_REPLAY_BYTES) {
-      throw new GrapevineError(
-        'replay_memory',
-        'local',
-        `A replay memory of ${capacity} observations takes ${mebibytes(needed)} MiB, over the bound of ${mebibytes(MAX_REPLAY_BYTES)} MiB; lower replayCapacity, or set byteObservations where observations are whole numbers up to 255.`,
-        { needed, bound: MAX_REPLAY_BYTES },
-      )
-    }
+    requireReplayFits(options)
     this.capacity = capacity
     this.#options = options
     const words = () => allocateShared(capacity * 4)

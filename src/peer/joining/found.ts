@@ -6,6 +6,7 @@ import { toString as encodeText } from 'uint8arrays/to-string'
 import { isPlainAveraging } from '../../average/outer.ts'
 import { manifestOptions } from '../../envs/bridge/tasks/arguments.ts'
 import { findEnvironment } from '../../envs/registry.ts'
+import { requireFits } from '../../learn/footprint.ts'
 import { momentsOf, requireAlgorithm, resolveHyperparameters } from '../../learn/hyperparameters.ts'
 import { takeOver } from '../../learn/networks/initial-slices.ts'
 import { layout } from '../../learn/networks/layout.ts'
@@ -87,6 +88,7 @@ export function agreedBy(founding: Founding | ProgramFounding, { strategy, partn
 export async function foundRun(settings: PeerSettings, founding: Founding, ports: PeerPorts): Promise<Run> {
   const random = settings.deterministic ? seededRandom(founding.seed, 'founding') : ports.random
   const plan = planRun(founding, random, ports.network.id)
+  requireFits(plan, settings)
   const learner = await ports.workers.learner(learnerSettings(plan, settings, ports.network.id, false))
   checkExperienceFits(learner)
   const first = await learner.snapshot()

@@ -128,7 +128,7 @@ export function refused(words: string, python: string, refusal: unknown): Grapev
         `${words} is given up because it failed ${said.times} times in a row without a whole episode, at last because it ${said.reason}; ${IN_USE.test(String(said.reason)) ? `its instances need the same address, so ${ONE_INSTANCE_HINT}` : 'correct the environment'}.`,
       )
     case 'space':
-      return fail('unsupported_space', `${words} has the ${said.which} space ${said.space}, ${SPACES[String(said.why)]}`, {
+      return fail('unsupported_space', `${words} has the ${said.which} space ${said.space}, ${sizeOver(said)}${SPACES[String(said.why)]}`, {
         space: said.space,
       })
     case 'picture':
@@ -151,7 +151,13 @@ const KINDS: Readonly<Record<string, string>> = {
 const SPACES: Readonly<Record<string, string>> = {
   kind: 'which has no numbers to learn from; put a wrapper around the environment that gives Box, Discrete, MultiDiscrete, MultiBinary, Dict or Tuple.',
   long: 'which is too long to learn from; put a wrapper around the environment that says the same in fewer numbers, such as coordinates.',
+  large:
+    'which is too large to learn from; put a wrapper around the environment that makes it smaller, such as gymnasium.wrappers.ResizeObservation.',
   empty: 'which is empty; correct the environment.',
+}
+
+function sizeOver({ size, limit }: Readonly<Record<string, unknown>>): string {
+  return size === undefined ? '' : `with ${size} numbers where the limit is ${limit}, `
 }
 
 function unknown(words: string, python: string, known: readonly string[]): GrapevineError {

@@ -12,7 +12,7 @@ from gymnasium import spaces
 from .refusal import Refusal, Trouble
 
 # As OBSERVATION_NUMBERS_MAX, ONE_HOT_MAX, PICTURE_SIDE_MIN and NUMBER_MAX in envs/limits.ts, which say why.
-NUMBERS_MAX = 16_777_216
+NUMBERS_MAX = 4_194_304
 ONE_HOT_MAX = 65_536
 PICTURE_SIDE_MIN = 8
 NUMBER_MAX = 9e18
@@ -24,13 +24,14 @@ DOT_MAX = 10_000
 SPACE_SHOWN = 200
 
 
-def refuse(which, space, why="kind"):
-    return Refusal("space", which=which, space=str(space)[:SPACE_SHOWN], why=why)
+def refuse(which, space, why="kind", **sizes):
+    return Refusal("space", which=which, space=str(space)[:SPACE_SHOWN], why=why, **sizes)
 
 
 def bound(values):
     """One number where all are equal, else a list; infinities as text, which JSON has no numbers for."""
-    numbers = [float(value) for value in numpy.asarray(values).reshape(-1)]
+    flat = numpy.asarray(values).reshape(-1)
+    numbers = [float(value) for value in (flat[:1] if (flat == flat[:1]).all() else flat)]
     words = [number if math.isfinite(number) else str(number).replace("inf", "Infinity") for number in numbers]
     return words[0] if len(set(words)) == 1 else words
 
@@ -129,7 +130,7 @@ class OneHotPart:
         self.start = numpy.asarray(start).reshape(-1)
         self.size = int(self.counts.sum())
         if self.size > ONE_HOT_MAX:
-            raise refuse("observation", space, "long")
+            raise refuse("observation", space, "long", size=self.size, limit=ONE_HOT_MAX)
 
     def described(self):
         return {"kind": "vector", "shape": [self.size], "low": 0, "high": 1}
@@ -189,8 +190,10 @@ class Observations:
     def __init__(self, space):
         self.parts = [(name, part) for name, part in parts_of(space) if part.size > 0]
         self.width = sum(part.size for _, part in self.parts)
-        if self.width == 0 or self.width > NUMBERS_MAX:
-            raise refuse("observation", space, "empty" if self.width == 0 else "long")
+        if self.width == 0:
+            raise refuse("observation", space, "empty")
+        if self.width > NUMBERS_MAX:
+            raise refuse("observation", space, "large", size=self.width, limit=NUMBERS_MAX)
         self.is_byte = all(part.is_byte for _, part in self.parts)
 
     def described(self):

@@ -1,0 +1,137 @@
+/**
+ * Whether a learner fits into memory, worked out from its sizes before anything is allocated. The sums are lower bounds: what is refused here cannot
+ * run, and what is close to a limit is left to the engine and the memory watchdog.
+ */
+import { MEMORY_MAXIMUM_PAGES } from '../kernels/limits.ts'
+import type { HyperValue, LearnerSettings } from '../ports/learner.ts'
+import { byteSize } from '../util/byte-size.ts'
+import { GrapevineError } from '../util/errors.ts'
+import { momentsOf, requireAlgorithm, resolveHyperparameters } from './hyperparameters.ts'
+import { MAX_ROLLOUT_STEPS } from './limits.ts'
+import { outputSize } from './networks/layers.ts'
+import { layout, type NetworkLayout } from './networks/layout.ts'
+import { replayBytes, requireReplayFits } from './replay/replay.ts'
+
+const FLOAT_BYTES = Float32Array.BYTES_PER_ELEMENT
+
+/** Of one step of a rollout beside its observation: action, reward, log-probability, value, advantage and return. */
+const STEP_FLOATS = 6
+
+/** What the engine `wasm` can address. */
+const ENGINE_BYTES = MEMORY_MAXIMUM_PAGES * 65_536
+
+type Sized = Pick<LearnerSettings, 'network'> & { readonly algorithm: Pick<LearnerSettings['algorithm'], 'id' | 'hyperparameters'> }
+
+/** The peer that is to hold the learner. */
+export interface Holder extends Pick<LearnerSettings, 'engine' | 'actors'> {
+  /** null: not known. */
+  readonly memoryLimitBytes: number | null
+  /** Where it stops after a number of steps, it fills no more of a replay buffer. */
+  readonly until: { readonly kind: string; readonly steps?: number }
+}
+
+/** One use of memory; `smaller`: the settings that shrink it. */
+interface Use {
+  readonly what: string
+  readonly smaller: string
+  readonly bytes: number
+}
+
+/** The hyperparameters that are sizes; those that an algorithm lacks are absent. */
+interface Sizes {
+  readonly environments: number
+  readonly rolloutLength: number
+  readonly batchSize?: number
+  readonly replayCapacity?: number
+  readonly byteObservations?: boolean
+  readonly workers?: number
+  readonly inlineLag?: number
+}
+
+/** Throws `too_much_memory` with the size, the limit and the settings to lower; `replay_memory` and `bad_network` for a part over its own limit. */
+export function requireFits(learner: Sized, holder: Holder): void {
+  const { environments, rolloutLength } = sizesOf(learner)
+  const steps = environments * rolloutLength
+  const { inEngine, beside } = footprint(learner, holder)
+  if (steps > MAX_ROLLOUT_STEPS) {
+    const what = `A rollout of environments=${environments} and rolloutLength=${rolloutLength} has ${counted(steps)} steps (${byteSize(beside[0]!.bytes)})`
+    const message = `${what}, over the limit of ${counted(MAX_ROLLOUT_STEPS)} steps; lower environments or rolloutLength (--set).`
+    throw new GrapevineError('too_much_memory', 'local', message, { steps, limit: MAX_ROLLOUT_STEPS })
+  }
+  if (holder.engine === 'wasm') requireWithin(inEngine, ENGINE_BYTES, 'that the engine wasm can address', '')
+  if (holder.memoryLimitBytes === null) return
+  requireWithin([...inEngine, ...beside], holder.memoryLimitBytes, 'for this peer', ', or raise --max-memory if the machine has more')
+}
+
+/** What lies in the engine's memory, and what beside it, the rollouts first. */
+export function footprint(
+  learner: Sized,
+  { actors, until }: Holder,
+): { readonly inEngine: readonly Use[]; readonly beside: readonly Use[] } {
+  const { environments, rolloutLength, batchSize, replayCapacity, byteObservations = false, workers, inlineLag } = sizesOf(learner)
+  const network = layout(learner.network)
+  const { inputSize, parameterCount } = network
+  const steps = environments * rolloutLength
+  const isOffPolicy = replayCapacity !== undefined
+  // A3C has a rollout for each worker, or for each actor thread in their place.
+  const rollouts = workers === undefined ? 1 : actors > 0 ? actors : workers
+  const minibatch = batchSize === undefined ? steps : isOffPolicy ? batchSize : Math.min(batchSize, steps)
+  const rows = Math.max(minibatch, environments, network.memory === null ? 0 : rolloutLength)
+  const algorithm = requireAlgorithm(learner.algorithm.id)
+  const laggingPolicies = inlineLag === undefined || actors > 0 ? 0 : inlineLag + 1
+  // Parameters and gradient, the optimiser's moments, and a target network.
+  const copies = 2 + momentsOf(algorithm, learner.algorithm.hyperparameters).length + Number(isOffPolicy) + laggingPolicies
+  const inEngine = [
+    {
+      what: `${copies} copies of ${counted(parameterCount)} parameters`,
+      smaller: laggingPolicies > 2 ? 'inlineLag or layers' : 'layers',
+      bytes: copies * parameterCount * FLOAT_BYTES,
+    },
+    {
+      what: `the activations of a batch of ${counted(rows)}`,
+      smaller: `${batchSize === undefined ? 'environments, rolloutLength' : rows === minibatch ? 'batchSize' : 'environments'} or layers`,
+      bytes: rows * (inputSize + activationsOf(network)) * FLOAT_BYTES,
+    },
+  ]
+  const rollout = {
+    what: `${rollouts === 1 ? 'a rollout' : `${rollouts} rollouts`} of ${counted(steps)} steps`,
+    smaller: 'environments or rolloutLength',
+    bytes: rollouts * ((steps + 2 * environments) * inputSize + steps * STEP_FLOATS) * FLOAT_BYTES,
+  }
+  if (!isOffPolicy) return { inEngine, beside: [rollout] }
+  const stored = { capacity: replayCapacity, observationSize: inputSize, bytes: byteObservations }
+  requireReplayFits(stored)
+  const capacity = Math.min(replayCapacity, until.steps ?? replayCapacity)
+  const replay = {
+    what: `a replay buffer of ${counted(capacity)} steps`,
+    smaller: 'replayCapacity',
+    bytes: replayBytes({ ...stored, capacity }),
+  }
+  return { inEngine, beside: [rollout, replay] }
+}
+
+function sizesOf({ algorithm: { id, hyperparameters } }: Sized): Sizes & Readonly<Record<string, HyperValue>> {
+  return resolveHyperparameters(requireAlgorithm(id), hyperparameters)
+}
+
+/** Floats that the layers make of one observation. */
+function activationsOf({ parts, torso, heads, critics }: NetworkLayout): number {
+  const layers = [...parts, { layers: torso }, ...heads].flatMap((chain) => chain.layers)
+  return layers.reduce((sum, layer) => sum + outputSize(layer), critics === null ? 0 : activationsOf(critics))
+}
+
+function requireWithin(uses: readonly Use[], limit: number, whose: string, instead: string): void {
+  const bytes = uses.reduce((sum, use) => sum + use.bytes, 0)
+  if (bytes <= limit) return
+  const largest = uses.reduce((most, use) => (use.bytes > most.bytes ? use : most))
+  throw new GrapevineError(
+    'too_much_memory',
+    'local',
+    `This run needs at least ${byteSize(bytes)} of memory, over the limit of ${byteSize(limit)} ${whose}. The largest part is ${byteSize(largest.bytes)} for ${largest.what}; lower ${largest.smaller} (--set)${instead}.`,
+    { bytes, limit },
+  )
+}
+
+function counted(count: number): string {
+  return count.toLocaleString('en-US')
+}
