@@ -7,26 +7,26 @@ import { readNetworkModule } from '../node/own-network.ts'
 import { systemRandom } from '../node/random.ts'
 import { timeTask } from '../node/task-times.ts'
 import { tryNetwork } from '../node/trial.ts'
-import { planRun, withOwnNetwork } from '../peer/joining/found.ts'
-import { planProgramRun } from '../peer/joining/program-run.ts'
+import { withOwnNetwork } from '../peer/joining/found.ts'
 import { withSharingChosen } from '../peer/joining/sharing-choice.ts'
 import type { OwnModule } from '../ports/learner.ts'
 import type { ProgramOffer } from '../ports/program.ts'
-import { earlyOptions } from '../settings/assignments.ts'
+import { earlyAssignments, earlyOptions } from '../settings/assignments.ts'
 import { told } from '../settings/faults.ts'
-import { type PeerSettings, resolveSettings } from '../settings/settings.ts'
+import { resolveSettings } from '../settings/settings.ts'
 import type { Context } from './command.ts'
-import { readConfigFile } from './config-file.ts'
+import type { ConfigFile } from './config-file.ts'
 import { DONE } from './exit.ts'
 import { ownEnvironment } from './own-environment.ts'
-import { withPartnerGraph } from './partner-graph.ts'
+import { type GraphNote, graphNote, withPartnerGraph } from './partner-graph.ts'
 import type { PeerFlags } from './peer-options.ts'
 import { programWords } from './program-words.ts'
 import { runDaemon } from './run-daemon.ts'
 
 export async function launch(command: 'start' | 'join', flags: PeerFlags, { io, version }: Context): Promise<number> {
   const faults = [...flags.faults]
-  const file = flags.config === null ? null : await readConfigFile(flags.config).catch(told(faults, ['env', 'algo'], flags.settings))
+  const note = graphNote(io, flags)
+  const file = await readConfig(flags, note).catch(told(faults, ['env', 'algo'], flags.settings))
   const env = flags.settings.env ?? valueIn(file?.values, 'env')
   const options = earlyOptions([valueIn(file?.values, 'set'), flags.settings.set])
   const own = await ownEnvironment(env, options).catch(told(faults, ['env']))
@@ -34,7 +34,7 @@ export async function launch(command: 'start' | 'join', flags: PeerFlags, { io, 
   const networkModule = await readNetwork(network).catch(told(faults, ['network']))
   const program = await readProgram(flags.settings.program).catch(told(faults, ['program']))
   const founds = command === 'start' && (flags.settings.resume ?? valueIn(file?.values, 'resume') ?? false) === false
-  const given = (await withPartnerGraph(flags.settings).catch(told(faults, ['partner']))) ?? flags.settings
+  const given = (await withPartnerGraph(flags.settings, note).catch(told(faults, ['partner']))) ?? flags.settings
   const resolved = resolveSettings({
     command,
     addresses: flags.words,
@@ -50,8 +50,8 @@ export async function launch(command: 'start' | 'join', flags: PeerFlags, { io, 
   })
   const settings = await withSharingChosen(await withOwnNetwork(resolved, tryNetwork), timeTask)
   if (flags.dryRun) {
-    const { stringify } = await import('yaml')
-    io.out.write(flags.json ? `${JSON.stringify(plan(settings))}\n` : stringify(plan(settings), { aliasDuplicateObjects: false }))
+    const { dryRun } = await import('./dry-run.ts')
+    io.out.write(dryRun(settings, { flags: flags.settings, file }, flags.json))
     return DONE
   }
   // Threads take over the priority of the one that starts them.
@@ -60,6 +60,11 @@ export async function launch(command: 'start' | 'join', flags: PeerFlags, { io, 
   const { createPeer } = await import('../daemon/daemon.ts')
   const words = programWords({ env: io.env, launcher: process.argv[1] ?? '', node: process.execPath, cwd: process.cwd() })
   return runDaemon(createPeer, settings, { ...flags, command, version, program: words }, io, systemClock)
+}
+
+/** Most daemons start without such a file, and need no YAML parser. */
+async function readConfig({ config, settings }: PeerFlags, note: GraphNote): Promise<ConfigFile | null> {
+  return config === null ? null : (await import('./config-file.ts')).readConfigFile(config, earlyAssignments([settings.set]), note)
 }
 
 /** The schema of the settings refuses a value that is no text. */
@@ -88,19 +93,4 @@ function withoutEnvironment<T extends { readonly values: unknown } | null>(file:
  */
 function withEnvironment(founds: boolean, flags: Readonly<Record<string, unknown>>, id: string): Readonly<Record<string, unknown>> {
   return { ...flags, env: founds ? id : undefined }
-}
-
-/** A founder has no id before the data folder is open. */
-const NO_PEER_YET = 'this peer'
-
-/** The manifest as far as it is known before the weights are drawn, and the settings of this peer. */
-function plan(settings: PeerSettings): unknown {
-  const { run, ...rest } = settings
-  // A key that came with an invitation is secret, and not printed.
-  const local = rest.swarmKey !== null && 'hex' in rest.swarmKey ? { ...rest, swarmKey: 'from the invitation' } : rest
-  if ('join' in run) return { join: run.join, settings: local }
-  if ('resume' in run) return { resume: run.resume, settings: local }
-  const { nonce: _, ...manifest } =
-    'program' in run ? planProgramRun(run.program, systemRandom, NO_PEER_YET) : planRun(run.found, systemRandom, NO_PEER_YET)
-  return { manifest, settings: local }
 }

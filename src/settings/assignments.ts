@@ -39,10 +39,15 @@ export function environmentOptions(assigned: Assigned, inPython: boolean): Reado
   return inPython ? readArguments(options) : options
 }
 
-/** The same before anything else is judged; `sets`: what `--set` was given, in the order in which later ones win. What cannot be read is told elsewhere. */
+/** The same before anything else is judged. */
 export function earlyOptions(sets: readonly unknown[]): Readonly<Record<string, unknown>> {
+  return environmentOptions(earlyAssignments(sets), true)
+}
+
+/** `sets`: what `--set` was given, in the order in which later ones win. What cannot be read is left out, and reported elsewhere. */
+export function earlyAssignments(sets: readonly unknown[]): Assigned {
   const read = sets.map((set) => (set === undefined ? null : readAssignments(set)))
-  return environmentOptions(Object.assign({}, ...read.map((one) => (one !== null && 'value' in one ? one.value : {}))), true)
+  return Object.assign({}, ...read.map((one) => (one !== null && 'value' in one ? one.value : {})))
 }
 
 /**

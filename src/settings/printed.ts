@@ -1,17 +1,79 @@
 /**
  * What `--dry-run` prints, as a settings file: `grapevine start ... --dry-run > run.yaml`, then `start --config run.yaml`. Values are taken as they
- * stand, also where a person changed them; the schema of the settings judges them.
+ * stand, also where a person changed them; the schema of the settings judges them. What nobody gave (defaults that follow other settings, and the
+ * section `derived`) is left out and derived again, so that the file grants nothing and flags beside it have their whole effect.
  */
+import { isPythonTask } from '../envs/bridge/tasks/choose.ts'
+import { ALGORITHMS } from '../learn/hyperparameters.ts'
+import { isLoopback } from '../wire/address.ts'
+import type { Assigned } from './assignments.ts'
+import { scaledFinals, schedulesOf } from './schedules.ts'
+import { defaultEngine, defaultListen } from './settings.ts'
 
 type Map = Readonly<Record<string, unknown>>
 
-/** The file's own values where it is no such print. */
-export function settingsIn(values: unknown): unknown {
+/** The file's own values where it is no such print. `assigned`: what `--set` gives on the command line. */
+export function settingsIn(values: unknown, assigned: Assigned = {}): unknown {
   if (!isMap(values) || !isMap(values.settings)) return values
-  const { manifest, settings, resume } = values
-  const founding = isMap(manifest) ? foundingOf(manifest, settings) : { set: {} }
-  const local = localOf(settings)
-  return without(undefined, { ...founding, ...local, resume, set: without(undefined, { ...founding.set, ...local.set }) })
+  const { manifest, settings, runDigits, resume } = values
+  const founding = isMap(manifest) ? foundingOf(withShapeOf(manifest, assigned), settings) : { set: {} }
+  const local = localOf(asGiven(settings, values))
+  const set = without(undefined, { ...founding.set, ...scaledIn(values, assigned), ...keptMemory(manifest, assigned), ...local.set })
+  return without(undefined, { ...founding, ...local, resume: runDigits ?? resume, set })
+}
+
+/** The final values of a print's schedules that nobody gave or edited, in their printed ratio to the first values of now. */
+export function scaledIn(values: unknown, assigned: Assigned): Assigned {
+  const { manifest, derived } = mapOf(values)
+  const { id, hyperparameters } = mapOf(mapOf(manifest).algorithm)
+  const algorithm = ALGORITHMS.find((known) => known === id)
+  if (algorithm === undefined) return {}
+  const printed = mapOf(hyperparameters) as Assigned
+  // Release 6a90513 does not say what was given.
+  const schedules = derived === undefined ? printed : (mapOf(mapOf(derived).schedules) as Assigned)
+  const following = schedulesOf(algorithm).filter(
+    ([first, final]) => typeof schedules[first] === 'number' && typeof schedules[final] === 'number' && schedules[final] === printed[final],
+  )
+  return scaledFinals(
+    algorithm,
+    schedules,
+    Object.fromEntries(following.map(([first]) => [first, assigned[first] ?? printed[first] ?? null])),
+  )
+}
+
+/** The printed settings without those that nobody gave. */
+function asGiven(settings: Map, { derived: listed, join }: Map): Map {
+  const { listen, mdns, engine, networkModule, modules, trust, actors, threads } = settings
+  const derived = listed === undefined ? { trust: isTrustExplained(settings, join) } : mapOf(listed)
+  const namesPython = listOf(modules).some((module) => isPythonTask(String(mapOf(module).file)))
+  return {
+    ...settings,
+    ...(trust === true && derived.trust === true ? { trust: null } : {}),
+    ...(actors !== undefined && actors === derived.actors ? { actors: 'auto' } : {}),
+    ...(threads !== undefined && threads === derived.threads ? { threads: 'auto' } : {}),
+    ...(String(listen) === String(defaultListen(mdns === true)) ? { listen: null } : {}),
+    ...(engine === defaultEngine(isMap(networkModule)) ? { engine: null } : {}),
+    ...(namesPython ? { allowPython: null } : {}),
+  }
+}
+
+/** Of a print without the section `derived`: whether its peers are trusted without `--trust`. */
+function isTrustExplained({ swarmKey, allow, listen }: Map, join: unknown): boolean {
+  return (swarmKey ?? allow ?? null) !== null || [...listOf(listen), ...listOf(join)].every((address) => isLoopback(String(address)))
+}
+
+/** The printed network would win over `--set layers`, `convolutions` and `memory`, so it gives way to them. */
+function withShapeOf(manifest: Map, assigned: Assigned): Map {
+  if (hasOtherLayers(assigned)) return { ...manifest, network: undefined }
+  return 'memory' in assigned ? { ...manifest, network: { ...mapOf(manifest.network), memory: assigned.memory } } : manifest
+}
+
+function keptMemory(manifest: unknown, assigned: Assigned): Map {
+  return hasOtherLayers(assigned) ? { memory: mapOf(mapOf(manifest).network).memory } : {}
+}
+
+function hasOtherLayers(assigned: Assigned): boolean {
+  return 'layers' in assigned || 'convolutions' in assigned
 }
 
 function foundingOf(manifest: Map, settings: Map) {
@@ -20,7 +82,7 @@ function foundingOf(manifest: Map, settings: Map) {
   const { learningRate, momentum } = mapOf(outer)
   const { rule = 'none', from, cap } = mapOf(rate)
   const { id: algo, hyperparameters, horizonSteps } = mapOf(algorithm)
-  const [module] = Array.isArray(settings.modules) ? settings.modules : []
+  const [module] = listOf(settings.modules)
   // Only who founds the run is named so: it has no id yet.
   const served = strategy === 'server' ? { server: partner === 'this peer' ? undefined : partner } : { partner }
   // Of a program's run nothing can be said about experience.
@@ -87,6 +149,10 @@ function environmentSet(options: unknown): Map {
 
 function without(nothing: null | undefined, values: Map): Map {
   return Object.fromEntries(Object.entries(values).filter(([, value]) => value !== nothing))
+}
+
+function listOf(value: unknown): readonly unknown[] {
+  return Array.isArray(value) ? value : []
 }
 
 function mapOf(value: unknown): Map {

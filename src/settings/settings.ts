@@ -134,6 +134,14 @@ const DEFAULT_HTTP = { host: '127.0.0.1', port: 0 }
 const THIS_MACHINE = ['/ip4/127.0.0.1/tcp/0']
 const ALL_INTERFACES = ['/ip4/0.0.0.0/tcp/0', '/ip6/::/tcp/0']
 
+export function defaultListen(lan: boolean): readonly string[] {
+  return lan ? ALL_INTERFACES : THIS_MACHINE
+}
+
+export function defaultEngine(hasOwnModel: boolean): PeerSettings['engine'] {
+  return hasOwnModel ? OWN_MODEL_ENGINE : DEFAULT_ENGINE
+}
+
 /**
  * Throws one GrapevineError for all faults: its message has a line for each, `data.faults` lists them with their codes (`usage`, `malformed`,
  * `unknown_environment`, `unknown_algorithm`, `unknown_preset`, `hyperparameter`), and its own code is theirs when they agree, else `usage`.
@@ -143,7 +151,8 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const { file } = sources
   const inFile = readGiven(file?.values ?? {}, sources.command, file?.path ?? null, faults)
   const onLine = readGiven(sources.flags, sources.command, null, faults)
-  const given = { ...inFile, ...onLine }
+  // An address on the command line also wins over a file that turns the dashboard off.
+  const given = { ...inFile, ...(onLine.http === undefined ? {} : { 'no-http': false }), ...onLine }
   const assigned = { ...inFile.set, ...onLine.set }
   const target = readJoinWords(sources.addresses)
   for (const { code, message } of target.faults) faults.add(code, message)
@@ -156,7 +165,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const cores = given.observe === true || given.network !== undefined || isAgents ? 1 : (sources.cores ?? 1)
   const actors = actorCount(given, cores)
   if (actors === 'not deterministic') faults.add('usage', '--deterministic needs --actors 0: threads differ in their order each time.')
-  const engine = given.engine ?? (given.network === undefined ? DEFAULT_ENGINE : OWN_MODEL_ENGINE)
+  const engine = given.engine ?? defaultEngine(given.network !== undefined)
   if (engine === 'tfjs' && given.threads === 2) faults.add('usage', '--threads 2 needs --engine wasm: tfjs has threads of its own.')
   if (given.network !== undefined && engine !== OWN_MODEL_ENGINE)
     faults.add(
@@ -178,7 +187,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   if (given.observe === true) refuseLearning(sources.command, given, faults)
   if (sources.program != null) refuseOwnLearner(given, assigned, faults)
   const lan = given.lan === true
-  const listen = given.listen ?? (lan ? ALL_INTERFACES : THIS_MACHINE)
+  const listen = given.listen ?? defaultListen(lan)
   if (given.upnp === true && listen.every(isLoopback))
     faults.add('usage', '--upnp needs --lan or --listen: a router opens no port of an address that is for this machine only.')
   const isKnown = given['swarm-key'] !== undefined || target.swarmKey !== null || given.allow !== undefined

@@ -1,0 +1,45 @@
+/**
+ * The section `derived` of what `--dry-run` prints: values that follow from other settings or from the machine, and that nobody gave. When the print
+ * is read as a settings file (printed.ts), a value that still equals its entry here is derived again, and one that was edited counts as given.
+ */
+import { requireAlgorithm, resolveHyperparameters } from '../learn/hyperparameters.ts'
+import { type Assigned, earlyAssignments } from './assignments.ts'
+import { flagsOf } from './given.ts'
+import { yesOrNo } from './readers.ts'
+import { schedulesOf } from './schedules.ts'
+import type { PeerSettings } from './settings.ts'
+
+export interface Derived {
+  /** From a swarm key, an allow-list, or addresses on this machine only. */
+  readonly trust?: true
+  /** What `auto` came to on this machine. */
+  readonly actors?: number
+  readonly threads?: number
+  /** First and final values of the schedules whose final value follows the first. */
+  readonly schedules?: Assigned
+}
+
+/** What the settings were resolved from. */
+export interface Sources {
+  readonly flags: Readonly<Record<string, unknown>>
+  /** `scaled`: final values among its `values` that are derived. */
+  readonly file: { readonly values: unknown; readonly scaled: readonly string[] } | null
+}
+
+export function derivedOf({ run, trust, actors, threads }: PeerSettings, { flags, file }: Sources): Derived {
+  const inFile = flagsOf(Object(file?.values))
+  const given = { ...inFile, ...flags }
+  const said = yesOrNo(given.trust)
+  const local: Derived = {
+    ...(trust && !('value' in said && said.value) ? { trust } : {}),
+    ...(given.actors === 'auto' ? { actors } : {}),
+    ...(given.threads === 'auto' ? { threads } : {}),
+  }
+  if (!('found' in run)) return local
+  const algorithm = requireAlgorithm(run.found.algorithm)
+  const values: Assigned = resolveHyperparameters(algorithm, run.found.hyperparameters)
+  const isGiven = (name: string) =>
+    name in earlyAssignments([flags.set]) || (name in earlyAssignments([inFile.set]) && !file?.scaled.includes(name))
+  const names = schedulesOf(algorithm).flatMap((pair) => (isGiven(pair[1]) ? [] : pair))
+  return names.length === 0 ? local : { ...local, schedules: Object.fromEntries(names.map((name) => [name, values[name]!])) }
+}
