@@ -89,6 +89,9 @@ export const DEFAULT_ENVIRONMENT = 'CartPole-v1'
 /** With `--deterministic` the same command gives the same run, so the seed cannot be drawn. */
 const DETERMINISTIC_SEED = 1
 
+/** Partner rules that `broadcast` does not have. */
+const RULES_OF_PAIRS: readonly string[] = ['random', 'matching', 'exponential', 'groups']
+
 /** Algorithms that cannot act in every task. */
 const OF_SOME_ACTIONS: readonly string[] = ['apex', 'sac']
 
@@ -228,7 +231,7 @@ function averagingChoice(
   if ('consensusTarget' in assigned && given.period !== 'auto') faults.add('usage', 'consensusTarget (--set) needs --period auto')
   return {
     // What suits few peers may not suit as many.
-    strategy: given.strategy ?? ((given.expect ?? 0) > BROADCAST_PEERS ? 'auto' : defaults.strategy),
+    strategy: given.strategy ?? ((given.expect ?? 0) > BROADCAST_PEERS ? 'auto' : (strategyNeeded(given) ?? defaults.strategy)),
     ...(given.expect === undefined ? {} : { expect: given.expect }),
     codec: given.codec ?? 'f32',
     robust: given.robust ?? 'clip',
@@ -242,6 +245,12 @@ function averagingChoice(
     seed: given.seed ?? (given.deterministic === true ? DETERMINISTIC_SEED : randomSeed),
     name: given.name ?? defaults.name,
   }
+}
+
+/** The strategy that a given partner or robust rule needs, whatever the size of the model; null: none in particular. */
+function strategyNeeded({ partner, robust }: GivenSettings): string | null {
+  if (partner === 'all' || robust === 'median' || robust === 'trimmed') return 'broadcast'
+  return partner !== undefined && RULES_OF_PAIRS.includes(partner) ? 'pairwise' : null
 }
 
 /** The preset's, changed by --set; `rateRule=none` takes it away, and the numbers alone begin one. */
