@@ -1,4 +1,4 @@
-/** Five tasks that no preset knows, on which nothing of a swarm's recipe was tuned. */
+/** Tasks that no preset knows, on which nothing of a swarm's recipe was tuned. */
 import { chosen } from '../../usage.ts'
 
 export interface Task {
@@ -22,8 +22,12 @@ const TASKS: readonly Task[] = [
   { name: 'pendulum', env: './scripts/bench/gain/pendulum.ts', threshold: -250, horizon: 200_000, episodes: 20 },
 ]
 
-/** Those that --tasks lists; all where it is not given. */
+/** Says little about speed, and much about the final return. */
+const TABLE: Task = { name: 'table', env: './scripts/bench/gain/table.ts', threshold: 13, horizon: 64_000, episodes: 20 }
+
+/** Those that --tasks lists; all but `table` where it is not given. */
 export function tasksNamed(list: string | undefined): readonly Task[] {
-  const names = TASKS.map(({ name }) => name)
-  return list?.split(',').map((name) => TASKS[names.indexOf(chosen('tasks', 'task', name, names))]!) ?? TASKS
+  const all = [...TASKS, TABLE]
+  const names = all.map(({ name }) => name)
+  return list?.split(',').map((name) => all[names.indexOf(chosen('tasks', 'task', name, names))]!) ?? TASKS
 }

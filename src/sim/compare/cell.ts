@@ -51,6 +51,8 @@ export interface CellResult {
   readonly rounds: number
   /** Virtual seconds in which `steps` were made; files of older results lack them. */
   readonly seconds?: number
+  /** Virtual seconds until the threshold was sustained; absent: it never was. */
+  readonly sustainedSeconds?: number
 }
 
 /** Seeds of evaluations: far from those of training. */
@@ -111,10 +113,13 @@ export async function runCell(cell: Cell, environment: string): Promise<CellResu
   const returns = new Sustained(planned.threshold)
   const over = new AbortController()
   let sustained: number | null = null
+  let sustainedAt: Pick<CellResult, 'sustainedSeconds'> = {}
   const evaluate = (own: number, node: SimulatedNode, index: number) => {
     const core = node.core!
     const replica = { parameters: node.replica(new Float32Array(core.description.parameterCount)), normalisers: core.normalisers().all }
-    if (returns.add(own, meanReturn(replica, index))) sustained ??= own
+    if (!returns.add(own, meanReturn(replica, index)) || sustained !== null) return
+    sustained = own
+    sustainedAt = { sustainedSeconds: seconds }
   }
   let [updatesToGo, made, begunAtMs, seconds] = [1, 0, 0, 0]
   const [stepsMade, updatesMade] = [new Made(nodes), new Made(nodes)]
@@ -150,6 +155,7 @@ export async function runCell(cell: Cell, environment: string): Promise<CellResu
     curve: returns.evaluations.map(([own, value]) => [Math.round(own), Math.round(100 * value) / 100]),
     rounds: summary.rounds,
     seconds,
+    ...sustainedAt,
   }
 }
 
