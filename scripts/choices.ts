@@ -17,6 +17,8 @@ const SHAPES: Readonly<Record<string, string>> = {
   env: 'string',
   set: 'Readonly<Record<string, unknown>> | readonly string[]',
   scenario: 'readonly Readonly<Record<string, unknown>>[]',
+  include: 'string | readonly string[]',
+  exclude: 'string | readonly string[]',
   listen: 'string | readonly string[]',
   announce: 'string | readonly string[]',
   http: 'string | number | false',

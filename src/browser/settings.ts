@@ -16,6 +16,8 @@ export function tabSettings({ addresses, run }: Invitation): PeerSettings {
     continues: false,
     modules: [],
     environmentOptions: {},
+    include: [],
+    exclude: [],
     networkModule: null,
     program: null,
     dataDir: null,

@@ -32,6 +32,8 @@ const JOINING: readonly [string, string][] = [['--env <module>', "the run's envi
 
 const LOCAL: readonly [string, string][] = [
   ['--set <key=value>', 'a hyper-parameter, or env.OPTION; repeatable'],
+  ['--include <path>', "also compare this file or folder with other peers'; repeatable"],
+  ['--exclude <path>', 'do not compare this file or folder; repeatable'],
   ['--config <file>', 'YAML with these settings; flags win over it'],
   ['--data-dir <folder>', 'where to keep key and state (~/.grapevine/default)'],
   ['--listen <addr>', 'address to listen on; repeatable (127.0.0.1:0)'],
@@ -72,7 +74,7 @@ const LOCAL: readonly [string, string][] = [
 const COMMON = ['--env', '--algo', '--set', '--data-dir', '--lan', '--until', '--json', '--dry-run', '--help-all']
 
 /** Flags that may come more than once. */
-const REPEATABLE = ['--set', '--listen', '--announce', '--until']
+const REPEATABLE = ['--set', '--include', '--exclude', '--listen', '--announce', '--until']
 
 /** These flags say how this command prints, and are no settings of the daemon. */
 const OF_THE_LINE = ['config', 'quiet', 'verbose', 'json', 'dry-run', 'help-all']

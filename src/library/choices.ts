@@ -41,6 +41,10 @@ export interface PeerFlags {
   readonly resume?: string | boolean
   /** A hyper-parameter, or env.OPTION; repeatable. */
   readonly set?: Readonly<Record<string, unknown>> | readonly string[]
+  /** Also compare this file or folder with other peers'; repeatable. */
+  readonly include?: string | readonly string[]
+  /** Do not compare this file or folder; repeatable. */
+  readonly exclude?: string | readonly string[]
   /** Where to keep key and state (~/.grapevine/default). */
   readonly dataDir?: string
   /** Address to listen on; repeatable (127.0.0.1:0). */

@@ -23,6 +23,7 @@ import {
   readMetrics,
   readName,
   readPartner,
+  readPaths,
   readShare,
   readUntil,
   yesOrNo,
@@ -91,6 +92,8 @@ const foundingShape = {
 
 const localShape = {
   set: field(readAssignments),
+  include: field(readPaths),
+  exclude: field(readPaths),
   'data-dir': field((value) =>
     typeof value === 'string' && value !== '' ? { value } : { fault: `must be a folder, not ${shown(value)}` },
   ),

@@ -128,6 +128,7 @@ function localOf(settings: Map) {
       'eval-every': evalEvery,
       'init-from': initFrom,
     },
+    ...{ include: some(settings.include), exclude: some(settings.exclude) },
     ...{ observe, 'checkpoint-replay': checkpointReplay, continue: continues },
     ...(http === null
       ? { 'no-http': true }

@@ -58,6 +58,12 @@ export function readFileName(value: unknown): Read<string> {
   return typeof value === 'string' && value !== '' ? { value } : { fault: `must be a file, not ${shown(value)}` }
 }
 
+export function readPaths(value: unknown): Read<readonly string[]> {
+  const paths: unknown[] = Array.isArray(value) ? value : [value]
+  if (paths.every((path): path is string => typeof path === 'string' && path !== '')) return { value: paths }
+  return { fault: `must be a file or folder, or a list of them, not ${shown(value)}` }
+}
+
 export function readName(value: unknown): Read<string> {
   // What YAML made of it may be other than what was written: 007, 1e3.
   if (typeof value === 'number') return { fault: `must be text, and this is the number ${value}; write it in quotes` }

@@ -41,6 +41,9 @@ export interface PeerSettings {
   readonly modules: readonly OwnModule[]
   /** What this machine's person said of the environment; of a run that exists, only what may differ from machine to machine, and what has to be repeated. */
   readonly environmentOptions: Readonly<Record<string, unknown>>
+  /** Files and folders that count among the environment's files although they were not found, and those that do not count; as they were typed. */
+  readonly include: readonly string[]
+  readonly exclude: readonly string[]
   /** The module that builds the network, where that is a model of one's own. */
   readonly networkModule: OwnModule | null
   /** The user's program that learns in the place of a learner of ours; null: none does. */
@@ -203,6 +206,8 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
     continues: given.continue === true,
     modules: sources.modules ?? [],
     environmentOptions: 'found' in run ? run.found.environmentOptions : environmentOptions(assigned, true),
+    include: given.include ?? [],
+    exclude: given.exclude ?? [],
     networkModule: sources.networkModule ?? null,
     program: sources.program ?? null,
     dataDir: given['data-dir'] ?? (typeof given.resume === 'string' && !isRunDigits(given.resume) ? given.resume : null),

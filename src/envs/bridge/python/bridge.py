@@ -36,6 +36,7 @@ if not sys.path or os.path.realpath(sys.path[0]) != HERE:
 import grapevine_bridge.tasks as tasks  # noqa: E402
 from grapevine_bridge.chance import SeparateGlobals  # noqa: E402
 from grapevine_bridge.instances import Leave, instances  # noqa: E402
+from grapevine_bridge.files import FileWatch  # noqa: E402
 from grapevine_bridge.refusal import Refusal  # noqa: E402
 from grapevine_bridge.unsaved import unsaved_statistics  # noqa: E402
 
@@ -152,10 +153,12 @@ def serve(pipes):
 
 def describe_once(pipes):
     request = json.loads(pipes.reader.read())
+    watch = FileWatch()
     try:
         task, form, _ = open_task(request)
         answer = {"description": form.describe(task, request["arguments"])}
         answer["description"]["unsaved"] = [one for env in instances.all() for one in unsaved_statistics(env)]
+        answer["description"]["files"] = watch.report(request["task"])
     except Refusal as refusal:
         answer = {"refusal": refusal.json}
     pipes.write(json.dumps(answer).encode())

@@ -4,6 +4,7 @@
  */
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import { GrapevineError } from '../../../util/errors.ts'
+import type { UsedFiles } from '../../files/used.ts'
 import { withIndex } from '../../indexed.ts'
 import { OBSERVATION_NUMBERS_MAX } from '../../limits.ts'
 import type { BoxSpace, ObservationPart, Space } from '../../types.ts'
@@ -39,6 +40,8 @@ export interface Description extends Form {
   readonly id: string | null
   /** What tells the module of somebody's own from another state of it. */
   readonly release: string | null
+  /** null: it is installed as a package. */
+  readonly files?: UsedFiles | null
   readonly actionNames: readonly string[] | null
   /** Whether it gives pictures. */
   readonly draws: boolean
