@@ -2,6 +2,7 @@
 import { basename, dirname, resolve } from 'node:path'
 import type { EvaluationOptions } from '../learn/acting/evaluate.ts'
 import type { Engine } from '../learn/networks/engine.ts'
+import { interruptible } from '../node/interrupts.ts'
 import { harmless, mean as shownMean } from '../observe/format.ts'
 import type { Importance } from '../ports/play.ts'
 import type { PolicyFile } from '../ports/policy.ts'
@@ -49,7 +50,7 @@ export const addEval: AddCommand = (program, { io }, finish) => {
     ])
     const engine = await createEngine(await registerSavedNetwork(policy.facts.network, network ?? null), { deterministic: true })
     const { returns, lengths, mean, deviation, sampled } = await hinted(() =>
-      evaluatePolicy(policy, engine, { episodes, deterministic, seed }),
+      interruptible(() => evaluatePolicy(policy, engine, { episodes, deterministic, seed })),
     )
     const parts = explain === true ? await explained(policy, engine, { episodes, deterministic, seed }) : null
     if (gif !== undefined) await writeGif(policy, engine, { deterministic, seed }, gif)
@@ -66,7 +67,7 @@ export const addEval: AddCommand = (program, { io }, finish) => {
 
 async function explained(policy: PolicyFile, engine: Engine, options: EvaluationOptions): Promise<readonly Importance[]> {
   const { explainPolicy } = await import('../learn/policies/evaluate-policy.ts')
-  return explainPolicy(policy, engine, options)
+  return interruptible(() => explainPolicy(policy, engine, options))
 }
 
 function ranking(parts: readonly Importance[]): string {
@@ -87,6 +88,6 @@ async function writeGif(
     import('../node/storage.ts'),
   ])
   const pictures = playPictures(policy, engine, { ...how, width: GIF_PIXELS, height: GIF_PIXELS, maxFrames: MAX_GIF_FRAMES })
-  const bytes = encodeGif(pictures, GIF_PIXELS, GIF_PIXELS, GIF_FRAME_MS)
+  const bytes = interruptible(() => encodeGif(pictures, GIF_PIXELS, GIF_PIXELS, GIF_FRAME_MS))
   await folderStorage(dirname(resolve(file)), dirname(resolve(file))).write(basename(file), bytes)
 }

@@ -5,6 +5,7 @@
  */
 
 import type { Worker } from 'node:worker_threads'
+import { endThread } from '../envs/bridge/life/threads.ts'
 import { stepPatienceMs } from '../envs/bridge/script.ts'
 import type { ActorJob, ActorThreads, RunningActors } from '../learn/acting/actors.ts'
 import { messageOf } from '../util/errors.ts'
@@ -72,7 +73,7 @@ class Pool implements RunningActors {
     Atomics.store(this.#life, STOP, 1)
     Atomics.notify(this.#life, STOP)
     for (const place of this.#places) {
-      void place.worker?.terminate()
+      if (place.worker !== null) void endThread(place.worker, 0)
       place.worker = null
     }
   }

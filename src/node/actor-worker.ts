@@ -3,6 +3,8 @@
  * fault to fault, so that a broken one does not eat the machine.
  */
 import { parentPort, workerData } from 'node:worker_threads'
+import { watchCalls } from '../envs/bridge/life/instances.ts'
+import { isLeaving } from '../envs/bridge/life/threads.ts'
 import type { ActorLife } from '../learn/acting/actors.ts'
 import { actOn } from '../learn/acting/threaded-actors.ts'
 import { workFreely } from '../learn/algorithms/a3c-threads.ts'
@@ -20,7 +22,7 @@ const life: ActorLife = {
   index,
   restarts,
   get stopped() {
-    return Atomics.load(words, STOP) !== 0
+    return Atomics.load(words, STOP) !== 0 || isLeaving()
   },
   beat() {
     Atomics.add(words, beatsWord(index), 1)
@@ -33,6 +35,7 @@ const life: ActorLife = {
   },
 }
 
+watchCalls(life.beat)
 standBehind(LEARNER_NICENESS)
 inheritKernelRanking()
 await registerOwn(job.settings)

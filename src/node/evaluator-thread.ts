@@ -4,6 +4,7 @@
  */
 
 import type { Worker } from 'node:worker_threads'
+import { endThread } from '../envs/bridge/life/threads.ts'
 import { stepPatienceMs } from '../envs/bridge/script.ts'
 import type { EvaluationReturns, ReplicaEvaluator } from '../ports/evaluator.ts'
 import type { LearnerSettings, Replica } from '../ports/learner.ts'
@@ -92,9 +93,8 @@ function start(settings: LearnerSettings): Thread {
 async function leave({ worker, words, exited }: Thread): Promise<void> {
   Atomics.store(words, STOP, 1)
   worker.postMessage(null)
-  const deadline = setTimeout(() => worker.terminate(), LEARNER_STOP_MS)
+  await endThread(worker, LEARNER_STOP_MS)
   await exited
-  clearTimeout(deadline)
 }
 
 function lost(reason: string): GrapevineError<'evaluation_failed'> {

@@ -1,6 +1,7 @@
 /** Entry of the evaluator's thread: plays one evaluation for each message, and leaves when the shared word says so or its environments fail. */
 import { once } from 'node:events'
 import { parentPort, workerData } from 'node:worker_threads'
+import { watchCalls } from '../envs/bridge/life/instances.ts'
 import { evaluatorFor, playBoth } from '../learn/acting/replica-evaluation.ts'
 import type { EvaluationReturns } from '../ports/evaluator.ts'
 import { BEATS, type EvaluatorReply, type EvaluatorRequest, type EvaluatorThreadData, STOP } from './evaluator-protocol.ts'
@@ -15,6 +16,7 @@ const port = parentPort!
 
 async function live(): Promise<void> {
   standBehind(LEARNER_NICENESS)
+  watchCalls(() => Atomics.add(words, BEATS, 1))
   const first = once(port, 'message')
   inheritKernelRanking()
   await registerOwn(settings)

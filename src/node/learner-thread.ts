@@ -1,7 +1,7 @@
 /**
  * The Learner port over a thread. Calls are answered between two updates, in the order in which they were made. Where that takes long, because an
  * environment takes long for a step, snapshots and saved states are made of what the learner left in shared memory at its last update boundary.
- * A thread that crashes rejects `failed` and whatever was waiting. `stop` gives the thread LEARNER_STOP_MS to leave and ends it then.
+ * A thread that crashes rejects `failed` and whatever was waiting. `stop` gives the thread LEARNER_STOP_MS to leave and ends it then, unless it is closing environments.
  *
  * An environment of one's own that hangs in the learner's thread takes that thread with it. It is replaced by another one, which goes on from the
  * state that the first one left last, with new episodes and other draws, and with the calls that were not answered yet. An environment that hangs
@@ -161,7 +161,7 @@ class ThreadLearner extends CalledByName implements Learner {
     const steps = this.#progress?.steps ?? 0
     this.#hangsInARow = steps - this.#hungAtSteps < ENVIRONMENT_RECOVERED_STEPS ? this.#hangsInARow + 1 : 1
     this.#hungAtSteps = steps
-    void this.#thread.leave(0)
+    this.#thread.abandon()
     if (this.#hangsInARow > ENVIRONMENT_FAULTS_MAX) {
       this.#crash(hung(id, hangMs, this.#hangsInARow))
       return

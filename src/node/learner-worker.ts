@@ -8,6 +8,7 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { receiveMessageOnPort, workerData } from 'node:worker_threads'
+import { watchCalls } from '../envs/bridge/life/instances.ts'
 import { type Answers, answer, answersOf } from '../learn/calls.ts'
 import { CollectingTime } from '../learn/collecting-time.ts'
 import { createLearner, type LearnerCore } from '../learn/learner.ts'
@@ -255,6 +256,7 @@ try {
   await registerOwn(settings)
   // Only environments of one's own can hang without anybody noticing.
   const watch = new RolloutWatch(settings.modules.length === 0 ? null : mailbox)
+  watchCalls(() => watch.called())
   const core = await createLearner(settings, undefined, actorThreads(settings.actors), watch, before)
   const agents = await learningSide(settings, core)
   await new LearnerThread(core, new StepPace(settings.maxStepsPerSecond ?? null), watch, agents).live()

@@ -4,6 +4,7 @@
  */
 import { readFile } from 'node:fs/promises'
 import { dirname, relative, resolve } from 'node:path'
+import { asProgram } from '../envs/bridge/life/instances.ts'
 import { isAgentFile } from '../envs/bridge/script.ts'
 import { chooseTask, isPythonTask } from '../envs/bridge/tasks/choose.ts'
 import { nameTask } from '../envs/bridge/tasks/names.ts'
@@ -52,7 +53,7 @@ export async function registerOwnModule({ file, version, masked }: OwnModule): P
 
 async function imported(file: string): ReturnType<typeof importOwn> {
   keepPrintsApart()
-  return importOwn(file).catch((error: unknown) => {
+  return asProgram(file, () => importOwn(file)).catch((error: unknown) => {
     throw amiss(file, `importing it threw "${messageOf(error)}"${placeOf(error)}.`)
   })
 }

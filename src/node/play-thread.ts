@@ -2,6 +2,7 @@
  * Lets the current policy play in a thread of its own while somebody watches: a replica at most PLAY_REPLICA_MS old, one step every PLAY_STEP_MS.
  * The returned function ends it, and resolves when the thread is gone. What goes wrong is told once, and training goes on.
  */
+import { endThread } from '../envs/bridge/life/threads.ts'
 import type { LearnerSettings, Replica } from '../ports/learner.ts'
 import type { PlayFrame } from '../ports/play.ts'
 import { messageOf } from '../util/errors.ts'
@@ -22,7 +23,7 @@ export function playPolicy(settings: LearnerSettings, replica: () => Promise<Rep
   const end = async () => {
     over = true
     clearInterval(timer)
-    await worker.terminate()
+    await endThread(worker, 0)
   }
   const fail = (message: string) => {
     if (!over) audience.failed(message)

@@ -38,6 +38,7 @@ try {
       setTimeout(step, stepMs)
     } catch (error) {
       post({ error: plainError(error) })
+      process.exit()
     }
   }
   parentPort!.on('message', ({ parameters, normalisers, version }: PlayRequest) => {
@@ -48,4 +49,5 @@ try {
   })
 } catch (error) {
   post({ error: plainError(error) })
+  process.exit()
 }

@@ -41,6 +41,11 @@ export class RolloutWatch implements StepWatch {
     this.#move(1)
   }
 
+  /** A call of one instance begins, which has the whole time before it counts as hung. */
+  called(): void {
+    this.#move(2)
+  }
+
   stepped(): void {
     // The word stays odd: a step is being made.
     this.#move(2)

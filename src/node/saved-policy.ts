@@ -7,6 +7,7 @@ import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { optionsHere, requireNamed } from '../envs/bridge/tasks/arguments.ts'
 import { RunningMoments } from '../envs/wrappers/moments.ts'
+import { trainedInstances } from '../learn/acting/instances.ts'
 import { layout } from '../learn/networks/layout.ts'
 import { policyFacts } from '../learn/policies/policy-facts.ts'
 import type { LearnerState, NetworkSpec, Normaliser } from '../ports/learner.ts'
@@ -132,6 +133,7 @@ function fromCheckpoint(
     environment: { ...environment, options: optionsHere(environment, typed) },
     wrappers,
     algorithm: algorithm.id,
+    ...trainedInstances(environment.id, algorithm),
     network,
     normalisers,
     run,

@@ -3,11 +3,14 @@
  * they are loaded through the cache of stripped sources.
  */
 import { Worker, type WorkerOptions } from 'node:worker_threads'
+import { closeAtExit } from '../envs/bridge/life/instances.ts'
+import { withInstances } from '../envs/bridge/life/threads.ts'
 import { shareFlagTurns } from '../util/v8-flags.ts'
 
 export function startWorker(entry: string, options: WorkerOptions): Worker {
   shareFlagTurns()
+  closeAtExit()
   const beside = (file: string) => new URL(`./${file}`, import.meta.url)
-  if (import.meta.url.endsWith('.js')) return new Worker(beside(`${entry}.js`), options)
-  return new Worker(beside('source-worker.cjs'), { ...options, argv: [beside(`${entry}.ts`).href] })
+  if (import.meta.url.endsWith('.js')) return withInstances(() => new Worker(beside(`${entry}.js`), options))
+  return withInstances(() => new Worker(beside('source-worker.cjs'), { ...options, argv: [beside(`${entry}.ts`).href] }))
 }

@@ -6,6 +6,7 @@
 
 import { isBridged } from '../envs/bridge/script.ts'
 import type { ActingReplica } from '../learn/acting/evaluate.ts'
+import { instancesWithin, trainedInstances } from '../learn/acting/instances.ts'
 import type { Engine } from '../learn/networks/engine.ts'
 import { Explainer } from '../learn/policies/explain.ts'
 import type { LearnerSettings } from '../ports/learner.ts'
@@ -18,6 +19,8 @@ export class Thinker {
   found: Pick<PlayFrame, 'looksAt'> = {}
   readonly #settings: LearnerSettings
   readonly #engine: Engine
+  /** Instances beside the one that plays. */
+  readonly #rows: number
   #explainer: Explainer | null = null
   #explaining: ReturnType<Explainer['explain']> | null = null
   /** Never for environments in Python, which would start another one, and not again after a fault: the policy plays on. */
@@ -26,7 +29,9 @@ export class Thinker {
   constructor(settings: LearnerSettings, engine: Engine) {
     this.#settings = settings
     this.#engine = engine
-    this.#againAtMs = isBridged(settings.environment.id) ? Number.POSITIVE_INFINITY : 0
+    const { id } = settings.environment
+    this.#rows = instancesWithin(EXPLAIN_EPISODES + 1, trainedInstances(id, settings.algorithm)) - 1
+    this.#againAtMs = isBridged(id) || this.#rows === 0 ? Number.POSITIVE_INFINITY : 0
   }
 
   /** Goes on for EXPLAIN_SLICE_MS. `stepMs`: what a step of the player took. */
@@ -44,7 +49,7 @@ export class Thinker {
     const beganMs = performance.now()
     if (this.#explaining === null) {
       if (this.replica === null || stepMs > EXPLAIN_SLICE_MS || beganMs < this.#againAtMs) return
-      this.#explainer ??= new Explainer(this.#settings, this.#engine, EXPLAIN_EPISODES)
+      this.#explainer ??= new Explainer(this.#settings, this.#engine, this.#rows)
       this.#explaining = this.#explainer.explain(this.replica, { episodes: EXPLAIN_EPISODES, deterministic: false, seed: 0 })
     }
     while (performance.now() - beganMs < EXPLAIN_SLICE_MS) {

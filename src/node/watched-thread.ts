@@ -4,6 +4,7 @@
  * and never after `leave`.
  */
 import { MessageChannel, type MessagePort, receiveMessageOnPort, type Worker } from 'node:worker_threads'
+import { endThread } from '../envs/bridge/life/threads.ts'
 import type { LearnerSettings, Progress } from '../ports/learner.ts'
 import type { GrapevineError } from '../util/errors.ts'
 import { asError } from '../util/errors.ts'
@@ -101,14 +102,18 @@ export class WatchedThread {
     for (let packet = receiveMessageOnPort(port); packet !== undefined; packet = receiveMessageOnPort(port)) this.#take(packet.message)
   }
 
-  /** From now on nobody is told anything; the thread is ended after `graceMs`, if it has not left by then. */
+  /** Ends a thread that hangs, and so cannot close anything. */
+  abandon(): void {
+    void this.#thread.worker.terminate()
+    void this.leave(0)
+  }
+
+  /** From now on nobody is told anything; the thread is ended after `graceMs`, if it has not left by then and has no environments to close. */
   async leave(graceMs: number): Promise<void> {
     this.#over = true
     clearInterval(this.#watch)
-    if (graceMs === 0) void this.#thread.worker.terminate()
-    const deadline = setTimeout(() => this.#thread.worker.terminate(), graceMs)
+    await endThread(this.#thread.worker, graceMs)
     await this.#thread.exited
-    clearTimeout(deadline)
     this.#thread.port.close()
   }
 

@@ -100,6 +100,8 @@ export interface PolicyFacts {
     | { readonly kind: 'composite'; readonly choices: readonly number[]; readonly size: number; readonly stages: readonly ActionStage[] }
   /** Whether its environment says which choices are allowed; absent: it does not. */
   readonly masked?: boolean
+  /** Instances of a custom environment that a peer trained in, which evaluation does not exceed; absent: any number. */
+  readonly instances?: number
   readonly run: string
   /** Updates behind the parameters. */
   readonly version: number

@@ -11,10 +11,13 @@ import { seededRandom } from '../../util/random.ts'
 import { EVALUATION_EPISODES, EVALUATION_ROWS, EVALUATION_SLICE_STEPS, MAX_ENVIRONMENT_SEED } from '../limits.ts'
 import { createEngine } from '../networks/engines/create.ts'
 import { type ActingReplica, Evaluator } from './evaluate.ts'
+import { instancesWithin, trainedInstances } from './instances.ts'
 
 /** An evaluator of the replicas that a learner with these settings makes. Throws what its environments and engine throw. */
-export async function evaluatorFor({ environment, wrappers, network, engine, deterministic }: LearnerSettings): Promise<Evaluator> {
-  const made = wrapFor(network.input, makeVectorEnv(environment.id, EVALUATION_ROWS, environment.options), wrappers)
+export async function evaluatorFor(settings: LearnerSettings): Promise<Evaluator> {
+  const { environment, wrappers, algorithm, network, engine, deterministic } = settings
+  const rows = instancesWithin(EVALUATION_ROWS, trainedInstances(environment.id, algorithm))
+  const made = wrapFor(network.input, makeVectorEnv(environment.id, rows, environment.options), wrappers)
   return new Evaluator(made, network, await createEngine(engine, { deterministic, threads: 1 }))
 }
 

@@ -4,6 +4,7 @@ import { wrapFor } from '../../envs/wrappers/channels-first.ts'
 import type { Importance } from '../../ports/play.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
 import { type ActingReplica, type Evaluation, type EvaluationOptions, Evaluator } from '../acting/evaluate.ts'
+import { instancesWithin } from '../acting/instances.ts'
 import { MAX_EVALUATION_ROWS } from '../limits.ts'
 import type { Engine } from '../networks/engine.ts'
 import { Explainer } from './explain.ts'
@@ -16,7 +17,7 @@ interface PolicyEvaluation extends Evaluation {
 /** Throws GrapevineErrors of the registry, and `network_mismatch` where the environment is another than it was trained in. */
 export function evaluatePolicy(policy: PolicyFile, engine: Engine, options: EvaluationOptions): PolicyEvaluation {
   const { environment, wrappers, network } = policy.facts
-  const rows = Math.min(options.episodes, MAX_EVALUATION_ROWS)
+  const rows = instancesWithin(Math.min(options.episodes, MAX_EVALUATION_ROWS), policy.facts)
   const evaluator = new Evaluator(
     wrapFor(network.input, makeVectorEnv(environment.id, rows, environment.options), wrappers),
     network,
@@ -32,7 +33,7 @@ export function evaluatePolicy(policy: PolicyFile, engine: Engine, options: Eval
 
 /** What it looks at, the most important first (see explain.ts). Throws as `evaluatePolicy` does. */
 export function explainPolicy(policy: PolicyFile, engine: Engine, options: EvaluationOptions): readonly Importance[] {
-  const explainer = new Explainer(policy.facts, engine, options.episodes)
+  const explainer = new Explainer(policy.facts, engine, instancesWithin(options.episodes, policy.facts))
   try {
     const explaining = explainer.explain(replicaOf(policy), options)
     for (;;) {

@@ -21,6 +21,7 @@ export interface TrainedReplica {
   readonly network: NetworkSpec
   /** Of the normalising wrappers, innermost first. */
   readonly normalisers: readonly Normaliser[]
+  readonly instances?: number
   readonly run: string
   readonly version: number
   readonly steps: number
@@ -57,6 +58,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
     observe,
     action: actionFacts(actionSpace, act, replica.network.critics !== undefined),
     ...(whole.masked ? { masked: true } : {}),
+    ...(replica.instances === undefined ? {} : { instances: replica.instances }),
     run: replica.run,
     version: replica.version,
     steps: replica.steps,
