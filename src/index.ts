@@ -34,6 +34,7 @@ export type { EnvironmentFactory } from './envs/registry.ts'
 export { listEnvironments, makeEnv, makeVectorEnv, registerEnv } from './envs/registry.ts'
 export type {
   ActionMasks,
+  AgentSteps,
   BoxSpace,
   CompositeSpace,
   Environment,
@@ -42,6 +43,7 @@ export type {
   ResetOptions,
   Space,
   StepResult,
+  TeamRows,
   VectorBuffers,
   VectorEnvironment,
 } from './envs/types.ts'

@@ -6,6 +6,7 @@
  */
 import { GrapevineError } from '../util/errors.ts'
 import { nearest } from '../util/nearest.ts'
+import { withTeam } from './agents/team-rows.ts'
 import { gymEnvironment } from './bridge/gym.ts'
 import { isBridged, isGymnasiumId } from './bridge/script.ts'
 import { BUILTIN } from './builtin.ts'
@@ -132,11 +133,12 @@ export function makeVectorEnv(id: string, count: number, options: Options = {}, 
     })
   const { limit, rest } = splitLimit(spec, options)
   if (spec.makeVector !== undefined && !hasRanges(rest)) {
-    if (faults === undefined) return spec.makeVector(count, rest, limit)
+    if (faults === undefined) return withTeam(spec.makeVector(count, rest, limit), count)
     const tell = (message: string) => faults.tell(message)
-    return comesAlong(id)
+    const vector = comesAlong(id)
       ? spec.makeVector(count, rest, limit, tell)
       : mendedVector(() => spec.makeVector!(count, rest, limit, tell), id, tell)
+    return withTeam(vector, count)
   }
   const make = (): Environment => makeEnv(id, options)
   const singles = Array.from({ length: count }, (_, row) => (faults === undefined ? make() : mended(make, id, faults.first + row, faults)))

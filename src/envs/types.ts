@@ -51,6 +51,28 @@ export interface StepResult {
   readonly terminated: boolean
   readonly truncated: boolean
   readonly info: Readonly<Record<string, unknown>>
+  /** With several agents: the step of each. `reward` is then the sum of theirs, and the flags above say that the episode is over for all. */
+  readonly team?: AgentSteps
+}
+
+/** One step of the agents of one environment; [agents] each, flags 0 or 1. */
+export interface AgentSteps {
+  readonly rewards: Float32Array
+  /** Whether this step ended the agent's own episode; 0 for an absent one. */
+  readonly terminated: Uint8Array
+  readonly truncated: Uint8Array
+  /** It had not entered yet, or had left: its action was not used. */
+  readonly absent: Uint8Array
+  /** It takes part in the next step. */
+  readonly present: Uint8Array
+}
+
+/** What `reset` returns. */
+export interface ResetResult {
+  readonly observation: Float32Array
+  readonly info: Readonly<Record<string, unknown>>
+  /** With several agents: who takes part in the first step. */
+  readonly team?: Pick<AgentSteps, 'present'>
 }
 
 /**
@@ -62,7 +84,7 @@ export interface Environment {
   readonly actionSpace: Space
   /** Above 1 (absent: 1), observations, actions and masks hold a row for each agent, one after another, and the info of `step` has `rewards`, one for each. */
   readonly agents?: number
-  reset(options?: ResetOptions): { readonly observation: Float32Array; readonly info: Readonly<Record<string, unknown>> }
+  reset(options?: ResetOptions): ResetResult
   step(action: number | Float32Array): StepResult
   saveState?(): Uint8Array
   restoreState?(bytes: Uint8Array): void
@@ -93,6 +115,25 @@ export interface ActionMasks {
   readonly finalObservations: Uint8Array
 }
 
+/**
+ * A vector step whose rows are agents, `agents` neighbouring ones for each environment; flags [n], 0 or 1. A row's `terminated` and `truncated` are
+ * the agent's own. The step of an absent agent is flagged terminated, so that no value, trace, stacked frame or recurrent state passes through it, and
+ * nothing is learned from it.
+ */
+export interface TeamStep {
+  readonly agents: number
+  /** The agent had not entered yet, or had left. */
+  readonly absent: Uint8Array
+  /** In all rows of an environment whose episode ended in this step. */
+  readonly over: Uint8Array
+}
+
+/** The same of the last step, and who is there now. */
+export interface TeamRows extends TeamStep {
+  /** For the observations that `reset`, `step` and `restart` wrote last; 0: the row is all zeros, and its action will not be used. */
+  readonly present: Uint8Array
+}
+
 /** `count` environments (or agents) as rows. */
 export interface VectorEnvironment {
   readonly count: number
@@ -100,6 +141,8 @@ export interface VectorEnvironment {
   readonly actionSpace: Space
   /** The same arrays for as long as the environment lives; absent: every choice is always allowed. */
   readonly actionMasks?: ActionMasks | undefined
+  /** The same arrays for as long as the environment lives; left out where each row is an environment. */
+  readonly team?: TeamRows | undefined
   /** Begins new episodes everywhere; row i is seeded with `seed` + i (null: streams go on). Writes [n, d]. */
   reset(seed: number | null, observations: Float32Array): void
   /** Actions: Int32Array [n] for a discrete space, Float32Array [n, a] for a box or a composite space. */

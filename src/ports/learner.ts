@@ -157,6 +157,8 @@ export interface RolloutFormat {
   readonly choices?: readonly number[]
   /** Whether it says what could be chosen; absent: everything, always. */
   readonly masked?: true
+  /** Rows of one environment, where it has several agents. */
+  readonly agents?: number
   /** Where rollouts are parts of one that peers collect together: values of each normaliser. Absent: each stands for itself. */
   readonly parts?: readonly number[]
 }
@@ -209,6 +211,8 @@ export interface SharedRollout {
   readonly terminated: Uint8Array
   /** [T * B], 0 or 1 */
   readonly truncated: Uint8Array
+  /** [T * B], 1: the step of an agent that was absent, which is terminated as well; left out where there is none. */
+  readonly absent?: Uint8Array
   /** Of the truncated rows, in their order [k, d]. */
   readonly finalObservations: Float32Array
   /** [T * B, m]: what could be chosen, where the format is masked */

@@ -8,7 +8,8 @@
  * errors at least 0. The learner judges whether rewards are plausible.
  *
  * First byte: the kind; then fields, little-endian, in the order of the types below; arrays as float32, actions as uint32, observations of `bytes`
- * formats as bytes. Masked formats end with the masks, a byte for each flag. A format with parts begins with where the part belongs.
+ * formats as bytes. Masked formats end with the masks, a byte for each flag. In a format with agents, the flag `terminated` of an
+ * absent agent's step is ABSENT. A format with parts begins with where the part belongs.
  */
 import type {
   ExperienceFormat,
@@ -49,6 +50,9 @@ const PULL = 1
 const EXPERIENCE = 1
 const NOTHING = 2
 const ERROR = 255
+
+/** In the place of the flag `terminated`. */
+const ABSENT = 2
 
 const REFUSALS: readonly ExperienceRefusal[] = ['refused', 'unknown_request']
 
@@ -158,7 +162,8 @@ function writeRollout(writer: Writer, experience: SharedRollout): void {
   else writeVector(writer, actions)
   writeVector(writer, logProbs)
   writeVector(writer, rewards)
-  writer.set(terminated)
+  const { absent } = experience
+  writer.set(absent === undefined ? terminated : terminated.map((flag, row) => (absent[row] === 1 ? ABSENT : flag)))
   writer.set(truncated)
   if (masks !== undefined) writer.set(masks)
 }
@@ -227,7 +232,7 @@ function readRollout(reader: Reader, format: RolloutFormat, finals: number): Sha
     // Densities of continuous actions may pass 1.
     logProbs: readVector(reader, rows, 'a log-probability', (value) => Number.isFinite(value) && (choices === null || value <= 0)),
     rewards: readVector(reader, rows, 'a reward', Number.isFinite),
-    terminated: readFlags(reader, rows),
+    ...readTerminated(reader, rows, format),
     truncated: readFlags(reader, rows),
     ...(masked ? { masks: readMasks(reader, rows, format) } : {}),
   }
@@ -288,9 +293,15 @@ function readActions(reader: Reader, length: number, choices: number): Int32Arra
   return actions
 }
 
-function readFlags(reader: Reader, length: number): Uint8Array {
+function readTerminated(reader: Reader, rows: number, { agents }: RolloutFormat): Pick<SharedRollout, 'terminated' | 'absent'> {
+  const flags = readFlags(reader, rows, agents === undefined ? 1 : ABSENT)
+  if (!flags.includes(ABSENT)) return { terminated: flags }
+  return { terminated: flags.map((flag) => Math.min(flag, 1)), absent: flags.map((flag) => (flag === ABSENT ? 1 : 0)) }
+}
+
+function readFlags(reader: Reader, length: number, largest = 1): Uint8Array {
   const flags = reader.bytes(length).slice()
-  for (const flag of flags) if (flag > 1) throw badMessage(`a flag is ${flag}`)
+  for (const flag of flags) if (flag > largest) throw badMessage(`a flag is ${flag}`)
   return flags
 }
 

@@ -141,8 +141,7 @@ test('masks are taken as one list, or in the form of the space', () => {
     ],
     [0, 1, 1, 0, 1, 1],
   )
-  const message = /^The action mask allows none of the 2 choices; it needs one flag for each/
-  assert.throws(() => several.mask([1, 1, 0, 0, 1, 1], false), { code: 'action_mask', message })
+  assert.deepEqual([...several.mask([1, 1, 0, 0, 1, 1], false)], [1, 1, 1, 0, 1, 1])
   assert.deepEqual([...several.mask([1, 1, 0, 0, 1, 1], true)], [1, 1, 1, 1, 1, 1])
   assert.throws(() => single.mask([1, 1], false), { code: 'action_mask' })
 })
@@ -176,7 +175,7 @@ test('what cannot be learned from is refused in a sentence', () => {
   for (const [value, message] of bad) assert.throws(() => form.row(value), { code: 'observation', message })
 })
 
-test('agents of one environment are rows of the vector, and begin and end together', () => {
+test('agents of one environment are rows of the vector, and each terminates by itself', () => {
   registerEnv('Test/Team-v0', () => {
     let t = 0
     const look = () => [
@@ -207,10 +206,11 @@ test('agents of one environment are rows of the vector, and begin and end togeth
   const actions = Float32Array.of(0, 1, 1, 2, 1, 0, 0, 0)
   vector.step(actions, out)
   assert.deepEqual([...out.rewards], [1, 12, 10, 0])
-  assert.deepEqual([...out.terminated], [0, 0, 0, 0])
+  assert.deepEqual([...out.terminated, ...vector.team!.over], [1, 0, 1, 0, 0, 0, 0, 0])
   assert.deepEqual([...masks.observations], Array(20).fill(1))
   vector.step(actions, out)
   assert.deepEqual([...out.terminated], [1, 1, 1, 1])
-  assert.deepEqual([...out.finalObservations.subarray(0, 4)], [2, 0, 2, 1])
+  assert.deepEqual([...out.rewards, ...vector.team!.absent], [0, 12, 0, 0, 1, 0, 1, 0])
+  assert.deepEqual([...out.finalObservations.subarray(0, 4)], [0, 0, 2, 1])
   assert.deepEqual([...out.observations.subarray(0, 4)], [0, 0, 0, 1])
 })

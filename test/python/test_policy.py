@@ -116,7 +116,7 @@ class Refusals(unittest.TestCase):
             ((np.zeros(4),), r"has the shape \[5\], and this one has \[4\]"),
             (([0, 0, np.nan, 0, 0],), "Element 2 of the observation is nan"),
             ((np.zeros(5), None, None, True, [1, 1]), "have 5 flags"),
-            ((np.zeros(5), None, None, True, [1, 1, 0, 0, 0]), "allows nothing"),
+            ((np.zeros(5), None, None, True, {"a": [1, 1], "b": [1, 1, 1]}), "give the environment"),
         ]:
             with self.assertRaisesRegex(ValueError, message):
                 policy.predict(*arguments)

@@ -40,6 +40,9 @@ export interface LaneAnswer {
   readonly rewards: Float64Array
   readonly terminated: Uint8Array
   readonly truncated: Uint8Array
+  /** With several agents [n] each, as of TeamRows; else empty. */
+  readonly present: Uint8Array
+  readonly over: Uint8Array
   /** [n, choices] each; without columns where every choice is always allowed. */
   readonly masks: Uint8Array
   readonly finalMasks: Uint8Array
@@ -276,6 +279,7 @@ function startThread(plan: BridgePlan, indices: readonly number[]): Thread {
 function answerOf({ shared }: BridgePlan, { first, layout, slots }: LanePlan, slot: 0 | 1): LaneAnswer {
   const at = slots[slot]
   const { count, width, type } = layout
+  const agentRows = (layout.masksAt - layout.presentAt) / 2
   const view = (from: number) =>
     type === 'u8' ? new Uint8Array(shared, at + from, count * width) : new Float32Array(shared, at + from, count * width)
   return {
@@ -285,6 +289,8 @@ function answerOf({ shared }: BridgePlan, { first, layout, slots }: LanePlan, sl
     rewards: new Float64Array(shared, at, count),
     terminated: new Uint8Array(shared, at + layout.terminatedAt, count),
     truncated: new Uint8Array(shared, at + layout.truncatedAt, count),
+    present: new Uint8Array(shared, at + layout.presentAt, agentRows),
+    over: new Uint8Array(shared, at + layout.presentAt + agentRows, agentRows),
     masks: new Uint8Array(shared, at + layout.masksAt, count * layout.choices),
     finalMasks: new Uint8Array(shared, at + layout.masksAt + count * layout.choices, count * layout.choices),
     observations: view(layout.observationsAt),

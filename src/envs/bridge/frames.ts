@@ -68,7 +68,7 @@ export function renderFrame(row: number): Uint8Array {
   return frame
 }
 
-/** Where the parts of the payload of `rows` lie, in bytes: rewards f64[n] at 0, then flags, action masks, observations and the final ones. */
+/** Where the parts of the payload of `rows` lie, in bytes: rewards f64[n] at 0, then flags, those of agents, action masks, observations and the final ones. */
 export interface RowsLayout {
   readonly count: number
   /** Numbers of one observation. */
@@ -80,6 +80,8 @@ export interface RowsLayout {
   readonly choices: number
   readonly terminatedAt: number
   readonly truncatedAt: number
+  /** With several agents: who is present now [n], and behind that in which rows the episode is over for all [n]. Else there are none, up to `masksAt`. */
+  readonly presentAt: number
   /** Masks of the observations [n, choices], and behind them those of final ones. */
   readonly masksAt: number
   readonly observationsAt: number
@@ -88,12 +90,13 @@ export interface RowsLayout {
   readonly maxBytes: number
 }
 
-export function rowsLayout(count: number, { observation, action, mask }: Form): RowsLayout {
+export function rowsLayout(count: number, { observation, action, mask, agents }: Form): RowsLayout {
   const width = observation.parts.reduce((sum, { shape }) => sum + numbersOf(shape), 0)
   const rowBytes = width * (observation.type === 'u8' ? 1 : 4)
   const choices = mask === null ? 0 : choicesOf(action)
   const terminatedAt = 8 * count
-  const masksAt = terminatedAt + 2 * count
+  const presentAt = terminatedAt + 2 * count
+  const masksAt = presentAt + (agents > 1 ? 2 * count : 0)
   const observationsAt = padded(masksAt + 2 * count * choices)
   const finalsAt = observationsAt + count * rowBytes
   return {
@@ -104,6 +107,7 @@ export function rowsLayout(count: number, { observation, action, mask }: Form): 
     choices,
     terminatedAt,
     truncatedAt: terminatedAt + count,
+    presentAt,
     masksAt,
     observationsAt,
     finalsAt,
@@ -138,11 +142,12 @@ export function finalsAgree(layout: RowsLayout, payload: Uint8Array, length: num
  * `all`: every row was lost, whatever `next` says. Returns how many episodes ended otherwise.
  */
 export function endLost(layout: RowsLayout, next: Uint8Array, last: Uint8Array, autoreset: boolean, all: boolean): number {
-  const { count, choices, rowBytes, terminatedAt, truncatedAt, masksAt, observationsAt, finalsAt } = layout
+  const { count, choices, rowBytes, terminatedAt, truncatedAt, presentAt, masksAt, observationsAt, finalsAt } = layout
   let whole = 0
   if (all) {
     next.fill(0, 0, truncatedAt)
-    next.fill(LOST, truncatedAt, masksAt)
+    next.fill(LOST, truncatedAt, presentAt)
+    next.fill(1, presentAt + count, masksAt)
   }
   for (let row = 0, ended = 0; row < count; row++) {
     if ((next[terminatedAt + row]! | next[truncatedAt + row]!) === 0) continue
@@ -158,7 +163,9 @@ export function endLost(layout: RowsLayout, next: Uint8Array, last: Uint8Array, 
 }
 
 /** Makes `row` look in `next` as it did in `last`. */
-export function keepRow({ rowBytes, choices, masksAt, observationsAt }: RowsLayout, next: Uint8Array, last: Uint8Array, row: number): void {
+export function keepRow(layout: RowsLayout, next: Uint8Array, last: Uint8Array, row: number): void {
+  const { rowBytes, choices, presentAt, masksAt, observationsAt } = layout
+  if (presentAt < masksAt) copy(last, presentAt + row, next, presentAt + row, 1)
   copy(last, observationsAt + row * rowBytes, next, observationsAt + row * rowBytes, rowBytes)
   copy(last, masksAt + row * choices, next, masksAt + row * choices, choices)
 }

@@ -1,8 +1,9 @@
 /** The vector form of a bridged environment. What is not finite never comes this far: it cost its episode in Python. */
 import { GrapevineError } from '../../util/errors.ts'
+import { endAbsentSteps, teamRows } from '../agents/team-rows.ts'
 import type { Picture } from '../picture.ts'
 import { checkActions, sizeOf } from '../spaces.ts'
-import type { ActionMasks, BoxSpace, Space, VectorBuffers, VectorEnvironment } from '../types.ts'
+import type { ActionMasks, BoxSpace, Space, TeamRows, VectorBuffers, VectorEnvironment } from '../types.ts'
 import { Bridge } from './bridge.ts'
 import type { BridgePlan } from './plan.ts'
 import { actionSpaceOf, observationSpaceOf } from './tasks/description.ts'
@@ -13,6 +14,7 @@ export class BridgeVector implements VectorEnvironment {
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
   readonly actionMasks?: ActionMasks
+  readonly team?: TeamRows
   /** Where it was made for pictures. */
   readonly render?: (row: number) => Picture
   readonly #bridge: Bridge
@@ -26,6 +28,7 @@ export class BridgeVector implements VectorEnvironment {
     this.#bridge = new Bridge(plan, tell)
     this.#width = sizeOf(this.observationSpace)
     if (plan.options.arguments.render_mode === DRAWING) this.render = (row) => this.#bridge.render(row)
+    if (plan.description.agents > 1) this.team = teamRows(plan.description.agents, plan.count)
     const flags = plan.count * plan.lanes[0]!.layout.choices
     if (flags > 0) this.actionMasks = { observations: new Uint8Array(flags), finalObservations: new Uint8Array(flags) }
   }
@@ -50,6 +53,7 @@ export class BridgeVector implements VectorEnvironment {
       const answer = this.#bridge.answer(lane)
       for (let i = 0, row = answer.first; i < answer.count; i++, row++) {
         if (flags[row] !== 1) continue
+        if (this.team !== undefined) this.team.present[row] = answer.present[i]!
         observations.set(answer.observations.subarray(i * width, (i + 1) * width), row * width)
         masks?.set(rowOf(answer.masks, i, answer.count), (row * masks.length) / this.count)
       }
@@ -71,6 +75,8 @@ export class BridgeVector implements VectorEnvironment {
     this.#checkLength('rewards', Math.min(rewards.length, terminated.length, truncated.length), this.count)
     if (!this.#bridge.stepping) this.begin(actions)
     this.#bridge.step()
+    const { team } = this
+    if (team !== undefined) for (let row = 0; row < this.count; row++) team.absent[row] = 1 - team.present[row]!
     this.#read(observations)
     const masks = this.actionMasks?.finalObservations
     for (let lane = 0; lane < this.#bridge.lanes; lane++) {
@@ -78,6 +84,7 @@ export class BridgeVector implements VectorEnvironment {
       rewards.set(answer.rewards, answer.first)
       terminated.set(answer.terminated, answer.first)
       truncated.set(answer.truncated, answer.first)
+      team?.over.set(answer.over, answer.first)
       let ended = 0
       for (let i = 0, row = answer.first; i < answer.count; i++, row++) {
         if ((terminated[row]! | truncated[row]!) === 0) continue
@@ -86,6 +93,7 @@ export class BridgeVector implements VectorEnvironment {
         ended++
       }
     }
+    if (team !== undefined) endAbsentSteps(team, out)
   }
 
   close(): void {
@@ -97,6 +105,7 @@ export class BridgeVector implements VectorEnvironment {
     for (let lane = 0; lane < this.#bridge.lanes; lane++) {
       const answer = this.#bridge.answer(lane)
       observations.set(answer.observations, answer.first * this.#width)
+      this.team?.present.set(answer.present, answer.first)
       this.actionMasks?.observations.set(answer.masks, (answer.first * answer.masks.length) / answer.count)
     }
   }

@@ -2,19 +2,17 @@
  * From an action as learners have it to what `step` of an environment of one's own expects: a number, an array of choices, an object. And from the
  * mask that it gives, which has the form of its action space or is one list, to a flag for each choice.
  */
-import { GrapevineError } from '../../util/errors.ts'
 import type { CompositeSpace, Space } from '../types.ts'
-import { type ChoicesLeaf, type DeclaredSpace, leavesOf } from './declared.ts'
-import { copyNumbers, isList, joined, valueAt } from './values.ts'
+import { type DeclaredSpace, leavesOf } from './declared.ts'
+import { allowedFlags, type MaskLayout, maskLayout } from './masks.ts'
+import { joined } from './values.ts'
 
 export interface ActionForm {
   readonly space: Space
   /** What `step` gets; arrays are its own to keep. */
   native(action: number | Float32Array): unknown
-  /**
-   * One flag for each choice, those of the first first; undefined allows all. Throws `action_mask` where `given` is no mask of this space, or leaves nothing to choose;
-   * where the episode is `over` that does not matter.
-   */
+  readonly layout: MaskLayout
+  /** One flag for each choice, as `allowedFlags` reads them. Throws `action_mask` where `given` is no mask of this space. */
   mask(given: unknown, over: boolean): Uint8Array
 }
 
@@ -24,7 +22,7 @@ type Build = (row: ArrayLike<number>) => unknown
 /** Throws `space` where `declared` is none that can be acted in. */
 export function actionForm(declared: unknown): ActionForm {
   // Learners' own form needs no other.
-  if (isComposite(declared)) return { space: declared, native: (action) => action, mask: maskOf([{ counts: declared.choices, path: [] }]) }
+  if (isComposite(declared)) return { space: declared, native: (action) => action, ...masksOf(declared) }
   const leaves = leavesOf(declared, 'actionSpace')
   const choices = leaves.filter((leaf) => leaf.kind === 'choices')
   const boxes = leaves.filter((leaf) => leaf.kind === 'numbers')
@@ -33,7 +31,7 @@ export function actionForm(declared: unknown): ActionForm {
   return {
     space: spaceOf(counts, boxes),
     native: (action) => build(typeof action === 'number' ? [action] : action),
-    mask: maskOf(choices),
+    ...masksOf(declared as DeclaredSpace),
   }
 }
 
@@ -69,44 +67,9 @@ function buildOf(space: DeclaredSpace, next: { choice: number; number: number })
   return form === 'one' ? (row) => row[from]! + starts[0]! : (row) => starts.map((start, i) => row[from + i]! + start)
 }
 
-function maskOf(leaves: readonly Pick<ChoicesLeaf, 'counts' | 'path'>[]): ActionForm['mask'] {
-  const groups = leaves.flatMap(({ counts }) => counts)
-  const sizes = leaves.map(({ counts }) => sum(counts))
-  const size = sum(groups)
-  return (given, over) => {
-    const flags = new Uint8Array(size)
-    if (given === undefined) return flags.fill(1)
-    if (!isList(given) || copyNumbers(given, flags, 0, size) !== size) {
-      let at = 0
-      for (const [i, { path }] of leaves.entries()) {
-        const part = path.length === 0 ? given : valueAt(given, path)
-        const end = at + sizes[i]!
-        // A part that is not named is free.
-        if (part === undefined && path.length > 0) flags.fill(1, at, end)
-        else if (copyNumbers(part, flags, at, end) !== end)
-          throw badMask(`is none for ${sizes[i]} choices${path.length === 0 ? '' : ` of "${path.join('.')}"`}`)
-        at = end
-      }
-    }
-    for (const [i, flag] of flags.entries()) flags[i] = flag === 0 ? 0 : 1
-    let at = 0
-    for (const n of groups) {
-      if (!flags.includes(1, at) || flags.indexOf(1, at) >= at + n) {
-        if (!over) throw badMask(`allows none of the ${n} choices`)
-        flags.fill(1, at, at + n)
-      }
-      at += n
-    }
-    return flags
-  }
-}
-
-function badMask(what: string): GrapevineError {
-  return new GrapevineError('action_mask', 'local', `The action mask ${what}; it needs one flag for each, true where it is allowed.`)
-}
-
-function sum(numbers: readonly number[]): number {
-  return numbers.reduce((total, n) => total + n, 0)
+function masksOf(space: DeclaredSpace): Pick<ActionForm, 'layout' | 'mask'> {
+  const layout = maskLayout(space)
+  return { layout, mask: (given, over) => allowedFlags(layout, given, over) }
 }
 
 function isComposite(space: unknown): space is CompositeSpace {

@@ -7,7 +7,7 @@ import type { BoxSpace, Environment, ResetOptions, Space, StepResult } from '../
 import { type ActionForm, actionForm } from './acting.ts'
 import type { OwnEnvironment } from './declared.ts'
 import { type ObservationForm, observationForm } from './observing.ts'
-import { readBeginning, readResult, requireReward } from './results.ts'
+import { type Beginning, maskIn, readBeginning, readResult, requireReward } from './results.ts'
 import { Team } from './team.ts'
 
 type Info = Readonly<Record<string, unknown>>
@@ -17,10 +17,11 @@ export function adaptEnvironment(made: unknown, id: string): Environment {
   const own = requireEnvironment(made, id)
   const { agents = 1, saveState, restoreState, render } = own
   const [seen, acted] = [observationForm(own.observationSpace), actionForm(own.actionSpace)]
+  const team = agents === 1 ? null : new Team(own, seen, acted, agents)
   return Object.assign(
-    agents === 1 ? new Adapted(own, seen, acted) : new Team(own, seen, acted, agents),
-    saveState === undefined ? {} : { saveState: () => saveState.call(own) },
-    restoreState === undefined ? {} : { restoreState: (bytes: Uint8Array) => restoreState.call(own, bytes) },
+    team ?? new Adapted(own, seen, acted),
+    saveState === undefined ? {} : { saveState: () => (team === null ? saveState.call(own) : team.save(saveState.call(own))) },
+    restoreState === undefined ? {} : { restoreState: (bytes: Uint8Array) => restoreState.call(own, team?.restore(bytes) ?? bytes) },
     render === undefined ? {} : { render: () => render.call(own) },
   )
 }
@@ -56,8 +57,8 @@ class Adapted implements Environment {
   }
 
   reset(options: ResetOptions = {}): ReturnType<Environment['reset']> {
-    const { observation, info } = readBeginning(this.#own.reset(options))
-    return { observation: this.#seen.row(observation), info: this.#masked(info, false) }
+    const begun = readBeginning(this.#own.reset(options))
+    return { observation: this.#seen.row(begun.observation), info: this.#masked(begun, false) }
   }
 
   step(action: number | Float32Array): StepResult {
@@ -68,7 +69,7 @@ class Adapted implements Environment {
       reward: requireReward(result.reward),
       terminated,
       truncated,
-      info: this.#masked(result.info, terminated || truncated),
+      info: this.#masked(result, terminated || truncated),
     }
   }
 
@@ -76,7 +77,10 @@ class Adapted implements Environment {
     this.#own.close?.()
   }
 
-  #masked(info: Info, over: boolean): Info {
-    return info.actionMask === undefined ? info : { ...info, actionMask: this.#acted.mask(info.actionMask, over) }
+  #masked({ observation, info }: Beginning, over: boolean): Info {
+    let mask = maskIn(info)
+    if (mask === undefined) mask = maskIn(observation)
+    if (mask === undefined && typeof this.#own.actionMasks === 'function') mask = this.#own.actionMasks() ?? null
+    return mask === undefined ? info : { ...info, actionMask: this.#acted.mask(mask, over) }
   }
 }

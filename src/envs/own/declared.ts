@@ -29,7 +29,7 @@ export type DeclaredSpace =
 
 /**
  * What people write: Environment with any spaces. With `agents` above 1 it is several players that one policy plays: actions, observations, rewards
- * and action masks are lists then, with one for each.
+ * and action masks are lists then, with one for each. An agent whose observation is null has not entered yet, or has left.
  */
 export interface OwnEnvironment {
   readonly observationSpace: DeclaredSpace
@@ -39,11 +39,13 @@ export interface OwnEnvironment {
   step(action: never): {
     readonly observation: unknown
     readonly reward: number | readonly number[]
-    /** An episode is over for all agents when it is over for each. */
+    /** Of each agent, or one for all. The episode is over when it is over for each. */
     readonly terminated: boolean | readonly boolean[]
     readonly truncated: boolean | readonly boolean[]
     readonly info?: Readonly<Record<string, unknown>>
   }
+  /** The action mask of now, where neither `info` nor the observation has one as `actionMask`. */
+  actionMasks?(): unknown
   saveState?(): Uint8Array
   restoreState?(bytes: Uint8Array): void
   render?(): Picture

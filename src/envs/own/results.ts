@@ -1,6 +1,7 @@
 /** What `reset` and `step` of an environment of one's own return: as Gymnasium has it now, and as it had it once (`done`, lists in the place of objects). */
 import { GrapevineError } from '../../util/errors.ts'
 import { NUMBER_MAX } from '../limits.ts'
+import { isList } from './values.ts'
 
 type Info = Readonly<Record<string, unknown>>
 
@@ -46,9 +47,22 @@ export function readResult(returned: unknown): Result {
   return { observation, reward, terminated: terminated ?? (done === true && late !== true), truncated: late, info }
 }
 
+/** The action mask that an info or an observation has, under our name or Gymnasium's; undefined: none. */
+export function maskIn(holder: unknown): unknown {
+  if (!isObject(holder)) return undefined
+  return holder.actionMask === undefined ? holder.action_mask : holder.actionMask
+}
+
 /** Throws `reward` where nobody can learn from it. */
 export function requireReward(reward: unknown): number {
   if (typeof reward === 'number' && reward <= NUMBER_MAX && reward >= -NUMBER_MAX) return reward
+  const parts = isList(reward) ? reward.length : isObject(reward) ? Object.keys(reward).length : 0
+  if (parts > 0) {
+    const given =
+      parts === 1 ? `${isList(reward) ? 'a list' : 'an object'} as its reward where a number` : `a reward of ${parts} numbers where one`
+    const remedy = parts === 1 ? 'return the number itself' : 'return their weighted sum, or declare `agents` if each belongs to an agent'
+    throw new GrapevineError('reward', 'local', `The environment's step returned ${given} is needed; ${remedy}.`)
+  }
   const why = Number.isFinite(reward) ? 'which is too large to learn from' : 'not a finite number'
   throw new GrapevineError('reward', 'local', `The environment returned the reward ${String(reward)}, ${why}; correct its step().`)
 }

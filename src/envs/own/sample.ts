@@ -3,6 +3,7 @@
  * environment throws.
  */
 import type { Random } from '../../ports/random.ts'
+import { RunningEpisodes } from '../agents/running-episodes.ts'
 import { allocateActions, allocateBuffers } from '../buffers.ts'
 import { choicesOf, sampleAction, sizeOf } from '../spaces.ts'
 import type { VectorEnvironment } from '../types.ts'
@@ -34,7 +35,7 @@ export interface Sampling {
 }
 
 export function sampleVector(vector: VectorEnvironment, { seed, random, steps, nowMs, goOn }: Sampling): Sample {
-  const { count, observationSpace, actionSpace, actionMasks } = vector
+  const { count, observationSpace, actionSpace, actionMasks, team } = vector
   const out = allocateBuffers(vector)
   // What the environment does not write stays this, and is no number.
   out.observations.fill(Number.NaN)
@@ -50,12 +51,15 @@ export function sampleVector(vector: VectorEnvironment, { seed, random, steps, n
     lowest: new Float32Array(width).fill(Number.POSITIVE_INFINITY),
     highest: new Float32Array(width).fill(Number.NEGATIVE_INFINITY),
   }
-  const sums = new Float64Array(count)
-  const lengths = new Int32Array(count)
+  const running = new RunningEpisodes(count, (_, episodeReturn, length) => {
+    found.returns.push(episodeReturn)
+    found.lengths.push(length)
+  })
   const tookMs: number[] = []
   const see = (): void => {
     const { lowest, highest } = found
     for (let i = 0; i < out.observations.length; i++) {
+      if (team?.present[Math.floor(i / width)] === 0) continue
       const value = out.observations[i]!
       const element = i % width
       if (value < lowest[element]!) lowest[element] = value
@@ -75,14 +79,9 @@ export function sampleVector(vector: VectorEnvironment, { seed, random, steps, n
     tookMs.push(nowMs() - beganMs)
     see()
     for (const [row, reward] of out.rewards.entries()) {
-      found.rewards = [Math.min(found.rewards[0], reward), Math.max(found.rewards[1], reward)]
-      sums[row]! += reward
-      lengths[row]! += 1
-      if ((out.terminated[row]! | out.truncated[row]!) === 0) continue
-      found.returns.push(sums[row]!)
-      found.lengths.push(lengths[row]!)
-      sums[row] = lengths[row] = 0
+      if (team?.absent[row] !== 1) found.rewards = [Math.min(found.rewards[0], reward), Math.max(found.rewards[1], reward)]
     }
+    running.add(out.rewards, out.terminated, out.truncated, team)
     found.steps += count
   }
   return { ...found, stepMs: tookMs.sort((a, b) => a - b)[Math.floor(tookMs.length / 2)]! }

@@ -1,14 +1,25 @@
-/** Several agents in one environment, which one policy plays: each is a row, and all begin and end together. */
+/**
+ * Several agents in one environment, which one policy plays: each is a row. An agent takes part in a step if it was given an observation, and was not
+ * flagged terminated or truncated, in the step before; so agents may enter, leave and come back. The episode is over when each has left or is flagged.
+ */
 import { GrapevineError } from '../../util/errors.ts'
-import { sizeOf } from '../spaces.ts'
-import type { BoxSpace, Environment, ResetOptions, Space, StepResult } from '../types.ts'
+import { blankObservation } from '../agents/team-rows.ts'
+import type { AgentSteps, BoxSpace, Environment, ResetOptions, ResetResult, Space, StepResult } from '../types.ts'
 import type { ActionForm } from './acting.ts'
 import type { OwnEnvironment } from './declared.ts'
 import type { ObservationForm } from './observing.ts'
-import { readBeginning, readResult, requireReward } from './results.ts'
+import { maskIn, type Result, readBeginning, readResult, requireReward } from './results.ts'
 import { isList } from './values.ts'
 
 type Info = Readonly<Record<string, unknown>>
+
+/** Where an agent stands in the episode. */
+const PRESENT = 0
+const WAITING = 1
+const LEFT = 2
+
+/** Opens a saved state in which agents are absent; any other is the environment's own bytes alone. */
+const SAVED_MARK = new TextEncoder().encode('grapevine agents')
 
 export class Team implements Environment {
   readonly observationSpace: BoxSpace
@@ -17,7 +28,9 @@ export class Team implements Environment {
   readonly #own: OwnEnvironment
   readonly #seen: ObservationForm
   readonly #acted: ActionForm
-  /** Rows of the last observation: what an agent that is done and sees nothing more goes on to see. */
+  readonly #standing: Uint8Array
+  readonly #blank: Float32Array
+  /** Rows of the last observation, which stay for an agent that gets none. */
   #last: Float32Array
 
   constructor(own: OwnEnvironment, seen: ObservationForm, acted: ActionForm, agents: number) {
@@ -27,12 +40,18 @@ export class Team implements Environment {
     this.observationSpace = seen.space
     this.actionSpace = acted.space
     this.agents = agents
-    this.#last = new Float32Array(agents * sizeOf(seen.space))
+    this.#standing = new Uint8Array(agents)
+    this.#blank = blankObservation(seen.space, agents)
+    this.#last = this.#blank
   }
 
-  reset(options: ResetOptions = {}): ReturnType<Environment['reset']> {
+  reset(options: ResetOptions = {}): ResetResult {
     const { observation, info } = readBeginning(this.#own.reset(options))
-    return { observation: this.#rows(observation), info: this.#masked(info, false) }
+    const observations = this.#each('observation', observation, false)
+    for (const [i, seen] of observations.entries()) this.#standing[i] = isGiven(seen) ? PRESENT : WAITING
+    this.#last = this.#blank
+    const present = this.#present()
+    return { observation: this.#rows(observations), info: this.#masked(info, observations, present), team: { present } }
   }
 
   /** `actions`: a row for each agent, numbers of a discrete space as well. */
@@ -43,48 +62,106 @@ export class Team implements Environment {
     const each = Array.from({ length: this.agents }, (_, i) =>
       this.#acted.native(discrete ? rows[i]! : rows.slice(i * width, (i + 1) * width)),
     )
-    const { observation, reward, terminated, truncated, info } = readResult(this.#own.step(each as never))
-    const ended = this.#each('terminated', terminated).map(Boolean)
-    const late = this.#each('truncated', truncated).map(Boolean)
-    const over = ended.every((flag, i) => flag || late[i]!)
-    // An agent that was done before may get no reward any more.
-    const rewards = Float32Array.from(this.#each('reward', reward), (value) => requireReward(value ?? 0))
+    const result = readResult(this.#own.step(each as never))
+    const observations = this.#each('observation', result.observation, false)
+    const team = this.#advance(result, observations)
+    const over = this.#standing.every((standing) => standing === LEFT)
+    const cut = over && team.truncated.some((flag, i) => flag === 1 && team.terminated[i] === 0)
     return {
-      observation: this.#rows(observation),
-      reward: rewards.reduce((sum, value) => sum + value, 0),
-      terminated: over && ended.every(Boolean),
-      truncated: over && !ended.every(Boolean),
-      info: { ...this.#masked(info, over), rewards },
+      observation: this.#rows(observations),
+      reward: team.rewards.reduce((sum, value) => sum + value, 0),
+      terminated: over && !cut,
+      truncated: cut,
+      info: { ...this.#masked(result.info, observations, team.present), rewards: team.rewards },
+      team,
     }
+  }
+
+  /** `own`: the saved state of the environment itself. */
+  save(own: Uint8Array): Uint8Array {
+    if (this.#standing.every((standing) => standing === PRESENT)) return own
+    const bytes = new Uint8Array(SAVED_MARK.length + this.agents + own.length)
+    bytes.set([...SAVED_MARK, ...this.#standing])
+    bytes.set(own, SAVED_MARK.length + this.agents)
+    return bytes
+  }
+
+  /** Takes from `bytes` who is absent, and returns what is left for the environment. */
+  restore(bytes: Uint8Array): Uint8Array {
+    this.#standing.fill(PRESENT)
+    if (SAVED_MARK.some((byte, i) => bytes[i] !== byte)) return bytes
+    this.#standing.set(bytes.subarray(SAVED_MARK.length, SAVED_MARK.length + this.agents))
+    return bytes.subarray(SAVED_MARK.length + this.agents)
   }
 
   close(): void {
     this.#own.close?.()
   }
 
-  #rows(observation: unknown): Float32Array {
-    const width = sizeOf(this.observationSpace)
-    const rows = this.#last.slice()
-    for (const [i, seen] of this.#each('observation', observation, false).entries()) {
-      if (seen !== undefined && seen !== null) rows.set(this.#seen.row(seen), i * width)
+  /** An agent that loses its observation without a flag has terminated. One that enters may get a reward of its own, but no share in one for all. */
+  #advance(result: Result, observations: readonly unknown[]): AgentSteps {
+    const ended = this.#each('terminated', result.terminated)
+    const late = this.#each('truncated', result.truncated)
+    const given = this.#each('reward', result.reward)
+    const absent = this.#present().map((flag) => 1 - flag)
+    const rewards = new Float32Array(this.agents)
+    const terminated = new Uint8Array(this.agents)
+    const truncated = new Uint8Array(this.agents)
+    for (let i = 0; i < this.agents; i++) {
+      const acted = absent[i] === 0
+      const flagged = Boolean(ended[i] || late[i])
+      const stays = !flagged && isGiven(observations[i])
+      if (acted || (stays && isList(result.reward))) rewards[i] = requireReward(given[i] ?? 0)
+      if (acted && !stays) {
+        terminated[i] = ended[i] || !late[i] ? 1 : 0
+        truncated[i] = late[i] ? 1 : 0
+      }
+      if (stays) this.#standing[i] = PRESENT
+      else if (acted || flagged) this.#standing[i] = LEFT
     }
+    return { rewards, terminated, truncated, absent, present: this.#present() }
+  }
+
+  #present(): Uint8Array {
+    return this.#standing.map((standing) => (standing === PRESENT ? 1 : 0))
+  }
+
+  #rows(observations: readonly unknown[]): Float32Array {
+    const rows = this.#last.slice()
+    for (const [i, seen] of observations.entries()) if (isGiven(seen)) rows.set(this.#seen.row(seen), (i * rows.length) / this.agents)
     this.#last = rows
     return rows
   }
 
-  /** One mask for each agent; one that is absent allows all. */
-  #masked(info: Info, over: boolean): Info {
-    if (info.actionMask === undefined) return info
-    const masks = this.#each('info.actionMask', info.actionMask, false).map((mask) => [...this.#acted.mask(mask, over)])
-    return { ...info, actionMask: Uint8Array.from(masks.flat()) }
+  /** `info` with the masks of all agents in a row, where there are any; an agent without one is allowed everything. */
+  #masked(info: Info, observations: readonly unknown[], present: Uint8Array): Info {
+    const masks = this.#masks(info, observations)
+    if (masks === null) return info
+    const { size } = this.#acted.layout
+    const actionMask = new Uint8Array(this.agents * size)
+    for (const [i, mask] of masks.entries()) actionMask.set(this.#acted.mask(mask, present[i] === 0), i * size)
+    return { ...info, actionMask }
+  }
+
+  #masks(info: Info, observations: readonly unknown[]): readonly unknown[] | null {
+    const each = (what: string, masks: unknown) => this.#each(what, masks ?? null, !isGiven(masks))
+    if (maskIn(info) !== undefined) return each('info.actionMask', maskIn(info))
+    const observed = observations.map(maskIn)
+    if (observed.some((mask) => mask !== undefined)) return observed
+    return typeof this.#own.actionMasks === 'function' ? each('actionMasks()', this.#own.actionMasks()) : null
   }
 
   /** `value` as a list with one for each agent; `shared`: one alone is meant for all. */
   #each(what: string, value: unknown, shared = true): readonly unknown[] {
     if (isList(value) && value.length === this.agents) return Array.from(value)
-    if (shared && !isList(value)) return Array(this.agents).fill(value)
-    const given = isList(value) ? `a list of ${value.length}` : String(value)
+    const isObject = typeof value === 'object' && value !== null
+    if (shared && !isObject) return Array(this.agents).fill(value)
+    const given = isList(value) ? `a list of ${value.length}` : isObject ? 'an object' : String(value)
     const message = `The environment has ${this.agents} agents and must return ${what} as a list with one for each, not ${given}.`
     throw new GrapevineError('environment', 'local', message)
   }
+}
+
+function isGiven(value: unknown): boolean {
+  return value !== undefined && value !== null
 }

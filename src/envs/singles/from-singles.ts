@@ -1,7 +1,18 @@
 /** The vector form of any environment: `count` of them stepped one after another, with same-step autoreset. */
 import { GrapevineError } from '../../util/errors.ts'
+import { endAbsentSteps, teamRows } from '../agents/team-rows.ts'
 import { checkActions, choicesOf, sizeOf } from '../spaces.ts'
-import type { ActionMasks, BoxSpace, Environment, Space, StepResult, VectorBuffers, VectorEnvironment } from '../types.ts'
+import type {
+  ActionMasks,
+  BoxSpace,
+  Environment,
+  ResetResult,
+  Space,
+  StepResult,
+  TeamRows,
+  VectorBuffers,
+  VectorEnvironment,
+} from '../types.ts'
 import { packStates, restoreStates } from './states.ts'
 
 /**
@@ -29,6 +40,7 @@ class SinglesVector implements VectorEnvironment {
   readonly count: number
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
+  readonly team?: TeamRows
   readonly #singles: readonly Environment[]
   readonly #agents: number
   /** Numbers of one single's observation, and of its action, for all of its agents. */
@@ -46,6 +58,7 @@ class SinglesVector implements VectorEnvironment {
     this.#singles = singles
     this.#agents = first.agents ?? 1
     this.count = singles.length * this.#agents
+    if (this.#agents > 1) this.team = teamRows(this.#agents, this.count)
     this.observationSpace = first.observationSpace
     this.actionSpace = first.actionSpace
     this.#width = this.#agents * sizeOf(first.observationSpace)
@@ -66,23 +79,20 @@ class SinglesVector implements VectorEnvironment {
 
   step(actions: Int32Array | Float32Array, out: VectorBuffers): void {
     checkActions(this.actionSpace, actions, this.count)
-    const agents = this.#agents
+    const { team } = this
     for (const [i, single] of this.#singles.entries()) {
       const result = single.step(this.#actionOf(actions, i))
-      const { observation, terminated, truncated, info } = result
-      const row = i * agents
-      this.#reward(result, out.rewards, row)
-      out.terminated.fill(terminated ? 1 : 0, row, row + agents)
-      out.truncated.fill(truncated ? 1 : 0, row, row + agents)
-      if (terminated || truncated) {
-        out.finalObservations.set(observation, i * this.#width)
-        this.#mask(info, i, 'finalObservations')
-        this.#begin(single, i, out.observations, {})
-      } else {
-        out.observations.set(observation, i * this.#width)
-        this.#mask(info, i, 'observations')
-      }
+      const over = result.terminated || result.truncated
+      if (team === undefined) {
+        out.rewards[i] = result.reward
+        out.terminated[i] = result.terminated ? 1 : 0
+        out.truncated[i] = result.truncated ? 1 : 0
+        if (over) this.#keepFinal(result, i, out)
+      } else this.#stepAgents(team, result, i, out)
+      if (over) this.#begin(single, i, out.observations, {})
+      else this.#show(result, i, out.observations)
     }
+    if (team !== undefined) endAbsentSteps(team, out)
   }
 
   restart(flags: Uint8Array, observations: Float32Array): void {
@@ -94,9 +104,23 @@ class SinglesVector implements VectorEnvironment {
   }
 
   #begin(single: Environment, i: number, observations: Float32Array, options: { readonly seed?: number }): void {
-    const { observation, info } = single.reset(options)
+    this.#show(single.reset(options), i, observations)
+  }
+
+  #show({ observation, info, team }: ResetResult, i: number, observations: Float32Array): void {
     observations.set(observation, i * this.#width)
     this.#mask(info, i, 'observations')
+    if (team === undefined) return
+    const width = this.#width / this.#agents
+    for (let agent = 0, row = i * this.#agents; agent < this.#agents; agent++, row++) {
+      this.team!.present[row] = team.present[agent]!
+      if (team.present[agent] === 0) observations.fill(0, row * width, (row + 1) * width)
+    }
+  }
+
+  #keepFinal({ observation, info }: StepResult, i: number, out: VectorBuffers): void {
+    out.finalObservations.set(observation, i * this.#width)
+    this.#mask(info, i, 'finalObservations')
   }
 
   #actionOf(actions: Int32Array | Float32Array, i: number): number | Float32Array {
@@ -104,11 +128,23 @@ class SinglesVector implements VectorEnvironment {
     return Float32Array.from(actions.subarray(i * this.#actionWidth, (i + 1) * this.#actionWidth))
   }
 
-  /** Agents whose episode was cut short have one reward for all. */
-  #reward({ reward, info }: StepResult, rewards: Float32Array, row: number): void {
-    if (this.#agents === 1) rewards[row] = reward
-    else if (info.rewards instanceof Float32Array) rewards.set(info.rewards, row)
-    else rewards.fill(reward, row, row + this.#agents)
+  /** A time limit cuts the episodes of all who acted; a fault, which says nothing of single agents, ends theirs and shares its reward among them. */
+  #stepAgents(team: TeamRows, result: StepResult, i: number, out: VectorBuffers): void {
+    const first = i * this.#agents
+    const present = team.present.subarray(first, first + this.#agents)
+    const share = result.team === undefined ? result.reward / Math.max(1, present.filter(Boolean).length) : 0
+    const over = result.terminated || result.truncated
+    let ended = false
+    for (let agent = 0, row = first; agent < this.#agents; agent++, row++) {
+      const terminated = result.team?.terminated[agent] ?? Number(result.terminated)
+      team.absent[row] = result.team?.absent[agent] ?? 1 - present[agent]!
+      team.over[row] = Number(over)
+      out.rewards[row] = result.team?.rewards[agent] ?? share * present[agent]!
+      out.terminated[row] = terminated
+      out.truncated[row] = over && terminated === 0 ? 1 : (result.team?.truncated[agent] ?? 0)
+      ended ||= (terminated | out.truncated[row]!) === 1
+    }
+    if (ended) this.#keepFinal(result, i, out)
   }
 
   #allocateMasks(): ActionMasks {

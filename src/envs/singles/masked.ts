@@ -6,10 +6,11 @@ import type { Environment } from '../types.ts'
 export function givesMasks(make: () => Environment): boolean {
   try {
     const environment = make()
-    const masked =
-      choicesOf(environment.actionSpace) > 0 && (hasMask(environment.reset()) || hasMask(environment.step(firstAction(environment))))
-    environment.close()
-    return masked
+    try {
+      return choicesOf(environment.actionSpace) > 0 && (hasMask(environment.reset()) || hasMask(environment.step(firstAction(environment))))
+    } finally {
+      environment.close()
+    }
   } catch {
     return false
   }

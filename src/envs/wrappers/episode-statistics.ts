@@ -1,8 +1,9 @@
 /** Keeps return and length of the last episodes that ended, from the rewards as they pass this wrapper (innermost: the raw ones). */
 import { GrapevineError } from '../../util/errors.ts'
+import { RunningEpisodes } from '../agents/running-episodes.ts'
 import { readOptions } from '../options.ts'
 import type { VectorEnvironment } from '../types.ts'
-import { forEnded, type Layer, overlay } from './layer.ts'
+import { type Layer, overlay } from './layer.ts'
 
 export interface EpisodeStatistics {
   /** Episodes that ended, all told. */
@@ -26,11 +27,15 @@ export function keepEpisodes(
       `Option "window" of episodeStatistics must be an integer of at least 1, but it is ${window}.`,
     )
   const { count } = inner
-  const running = new Float64Array(count)
-  const elapsed = new Int32Array(count)
   const returns = new Float64Array(window)
   const lengths = new Float64Array(window)
   const ended = new Float64Array(1)
+  const running = new RunningEpisodes(count, (_, episodeReturn, length) => {
+    const slot = ended[0]! % window
+    returns[slot] = episodeReturn
+    lengths[slot] = length
+    ended[0]! += 1
+  })
 
   const inOrder = (ring: Float64Array): number[] => {
     const episodes = ended[0]!
@@ -42,34 +47,18 @@ export function keepEpisodes(
     inner,
     {
       reset(seed, observations) {
-        running.fill(0)
-        elapsed.fill(0)
+        running.forget()
         inner.reset(seed, observations)
       },
       step(actions, out) {
         inner.step(actions, out)
-        for (let row = 0; row < count; row++) {
-          running[row]! += out.rewards[row]!
-          elapsed[row]! += 1
-        }
-        forEnded(out, (row) => {
-          const slot = ended[0]! % window
-          returns[slot] = running[row]!
-          lengths[slot] = elapsed[row]!
-          ended[0]! += 1
-          running[row] = 0
-          elapsed[row] = 0
-        })
+        running.add(out.rewards, out.terminated, out.truncated, inner.team)
       },
       restarted(flags) {
-        for (let row = 0; row < count; row++) {
-          if (flags[row] !== 1) continue
-          running[row] = 0
-          elapsed[row] = 0
-        }
+        for (let row = 0; row < count; row++) if (flags[row] === 1) running.forget(row, 1)
       },
     },
-    [running, elapsed, returns, lengths, ended],
+    [running.returns, running.lengths, returns, lengths, ended],
   )
   return {
     environment,

@@ -47,6 +47,7 @@ export function overlay(inner: VectorEnvironment, changes: Changes, memory: read
     observationSpace: changes.observationSpace ?? inner.observationSpace,
     actionSpace: changes.actionSpace ?? inner.actionSpace,
     ...(inner.actionMasks === undefined ? {} : { actionMasks: inner.actionMasks }),
+    ...(inner.team === undefined ? {} : { team: inner.team }),
     reset: changes.reset ?? ((seed, observations) => inner.reset(seed, observations)),
     step: changes.step ?? ((actions, out) => inner.step(actions, out)),
     close: () => inner.close(),
@@ -78,14 +79,16 @@ export function overlay(inner: VectorEnvironment, changes: Changes, memory: read
 
 /**
  * Of a wrapper that changes nothing but observations, each by itself: `change` works on one row of `values`. `learn` sees the new observations before
- * they are changed, `flags` telling which rows have one; null: all.
+ * they are changed, `flags` telling which rows have one; null: all. Rows of absent agents have none.
  */
 export function changingObservations(
   inner: VectorEnvironment,
   change: (values: Float32Array, row: number) => void,
   learn: (observations: Float32Array, flags: Uint8Array | null) => void = () => undefined,
 ): Pick<Changes, 'reset' | 'step' | 'restarted'> {
-  const all = (observations: Float32Array, flags: Uint8Array | null): void => {
+  const { team } = inner
+  const all = (observations: Float32Array, written: Uint8Array | null): void => {
+    const flags = team === undefined ? written : (written?.map((flag, row) => flag & team.present[row]!) ?? team.present)
     learn(observations, flags)
     for (let row = 0; row < inner.count; row++) if (flags === null || flags[row] === 1) change(observations, row)
   }
@@ -97,7 +100,9 @@ export function changingObservations(
     step(actions, out) {
       inner.step(actions, out)
       all(out.observations, null)
-      forEnded(out, (row) => change(out.finalObservations, row))
+      forEnded(out, (row) => {
+        if (team?.absent[row] !== 1) change(out.finalObservations, row)
+      })
     },
     restarted: (flags, observations) => all(observations, flags),
   }

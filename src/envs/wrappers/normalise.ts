@@ -113,7 +113,9 @@ export function normaliseRewards(inner: VectorEnvironment, options: Options): La
         inner.step(actions, out)
         rawRewards.set(out.rewards)
         for (let row = 0; row < count; row++) returns[row] = returns[row]! * gamma + out.rewards[row]!
-        moments.add(returns, count)
+        const { absent } = inner.team ?? {}
+        const counted = absent?.includes(1) ? returns.filter((_, row) => absent[row] === 0) : returns
+        moments.add(counted, counted.length)
         moments.read(mean, variance)
         const scale = 1 / Math.sqrt(variance[0]! + epsilon)
         for (let row = 0; row < count; row++) out.rewards[row] = Math.max(-clip, Math.min(clip, out.rewards[row]! * scale))

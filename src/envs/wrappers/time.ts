@@ -19,7 +19,7 @@ export function limitSteps(inner: VectorEnvironment, options: Options): Layer {
       'local',
       'The wrapper timeLimit needs an environment that can restart single rows, and this one cannot.',
     )
-  const { count, actionMasks: masks } = inner
+  const { count, actionMasks: masks, team } = inner
   const width = sizeOf(inner.observationSpace)
   const maskSize = (masks?.observations.length ?? 0) / count
   const elapsed = new Int32Array(count)
@@ -37,14 +37,17 @@ export function limitSteps(inner: VectorEnvironment, options: Options): Layer {
         for (let row = 0; row < count; row++) {
           flags[row] = 0
           const ended = (out.terminated[row]! | out.truncated[row]!) !== 0
+          const begunAgain = team === undefined ? ended : team.over[row] === 1
           const over = ++elapsed[row]! >= steps
-          if (ended || over) elapsed[row] = 0
+          if (begunAgain || over) elapsed[row] = 0
           if (!over) continue
-          out.truncated[row] = 1
+          if (team?.absent[row] !== 1) out.truncated[row] = 1
           // An episode that ended by itself has its final observation and its successor already.
-          if (ended) continue
+          if (begunAgain) continue
           late = true
           flags[row] = 1
+          if (team !== undefined) team.over[row] = 1
+          if (ended) continue
           out.finalObservations.set(out.observations.subarray(row * width, (row + 1) * width), row * width)
           masks?.finalObservations.set(masks.observations.subarray(row * maskSize, (row + 1) * maskSize), row * maskSize)
         }

@@ -78,7 +78,7 @@ function forNetworks(space: BoxSpace): BoxSpace {
 
 /** The methods of an environment that may be a class instance, whose methods a spread leaves behind. */
 function bound(environment: VectorEnvironment): VectorEnvironment {
-  const { actionMasks, begin, taken, ignore, restart, saveState, restoreState, render } = environment
+  const { actionMasks, team, begin, taken, ignore, restart, saveState, restoreState, render } = environment
   return {
     count: environment.count,
     observationSpace: environment.observationSpace,
@@ -87,6 +87,7 @@ function bound(environment: VectorEnvironment): VectorEnvironment {
     step: (actions, out) => environment.step(actions, out),
     close: () => environment.close(),
     ...(actionMasks === undefined ? {} : { actionMasks }),
+    ...(team === undefined ? {} : { team }),
     ...(begin === undefined ? {} : { begin: begin.bind(environment) }),
     ...(taken === undefined ? {} : { taken: taken.bind(environment) }),
     ...(ignore === undefined ? {} : { ignore: ignore.bind(environment) }),

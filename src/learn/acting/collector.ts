@@ -81,6 +81,7 @@ export function experienceShape(environment: WrappedVector, steps: number, netwo
     actionWidth: sizeOf(actionSpace),
     discrete: actionSpace.kind === 'discrete',
     maskSize: maskSize(environment),
+    ...(environment.team === undefined ? {} : { agents: environment.team.agents }),
     ...(network?.memory === undefined ? {} : { memory: network.memory }),
   }
 }

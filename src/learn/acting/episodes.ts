@@ -1,8 +1,10 @@
 /**
  * Environment steps and finished training episodes of one peer: raw returns and lengths of the last 100, and when they first solved the task.
- * One record per vector step; nothing is allocated.
+ * With several agents an episode is that of their environment, and each agent's row counts as a step. One record per vector step; nothing is allocated.
  */
 
+import { RunningEpisodes } from '../../envs/agents/running-episodes.ts'
+import type { TeamStep } from '../../envs/types.ts'
 import type { LearnerState } from '../../ports/learner.ts'
 import { ABSURD_RETURN_RATIO, ABSURD_THRESHOLD_RATIO, EPISODE_WINDOW, MAX_ABSURD_RETURNS } from '../limits.ts'
 import { requireLength } from '../maths/shapes.ts'
@@ -16,9 +18,7 @@ export class Episodes {
   /** When the mean of a full window first reached the threshold, without the returns that absurd rewards made; null before. */
   solved: { readonly steps: number; readonly returnMean: number } | null = null
   readonly #threshold: number | null
-  readonly #counted: Uint8Array | null
-  readonly #running: Float64Array
-  readonly #lengths: Int32Array
+  readonly #running: RunningEpisodes
   readonly #lastReturns = new Float64Array(EPISODE_WINDOW)
   readonly #lastLengths = new Float64Array(EPISODE_WINDOW)
 
@@ -28,9 +28,10 @@ export class Episodes {
   /** `environments` rows; `threshold` null: never solved; `counted` [rows]: 1 where returns and lengths enter the means (null: everywhere). */
   constructor(environments: number, threshold: number | null, counted: Uint8Array | null = null) {
     this.#threshold = threshold
-    this.#counted = counted
-    this.#running = new Float64Array(environments)
-    this.#lengths = new Int32Array(environments)
+    this.#running = new RunningEpisodes(environments, (row, episodeReturn, length) => {
+      if (counted !== null && counted[row] !== 1) this.finished++
+      else this.recordFinished(episodeReturn, length)
+    })
   }
 
   /** Mean raw return over the last 100 finished episodes, fewer at the start; null before the first and when it is not finite. */
@@ -44,29 +45,23 @@ export class Episodes {
   }
 
   /** One step of every environment: rewards, terminated and truncated, each one per row. */
-  record(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array): void {
-    const rows = this.#running.length
+  record(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array, team?: TeamStep): void {
+    const rows = this.#running.returns.length
     requireLength('rewards', rewards, rows)
     requireLength('terminated', terminated, rows)
     requireLength('truncated', truncated, rows)
-    this.recordFrom(0, rewards, terminated, truncated)
+    this.recordFrom(0, rewards, terminated, truncated, team)
   }
 
   /** One step of the environments from row `first` on, as many as there are rewards. */
-  recordFrom(first: number, rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array): void {
+  recordFrom(first: number, rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array, team?: TeamStep): void {
     this.steps += rewards.length
-    for (let i = 0; i < rewards.length; i++) {
-      const row = first + i
-      this.#running[row]! += rewards[i]!
-      this.#lengths[row]! += 1
-      if (terminated[i] === 1 || truncated[i] === 1) this.#finish(row)
-    }
+    this.#running.add(rewards, terminated, truncated, team, first)
   }
 
   /** Forgets the episodes that run in the `count` rows from `first` on: their environments began anew. */
   forget(first: number, count: number): void {
-    this.#running.fill(0, first, first + count)
-    this.#lengths.fill(0, first, first + count)
+    this.#running.forget(first, count)
   }
 
   /** Counters and means; episodes that run go on with `runningState`. */
@@ -87,17 +82,11 @@ export class Episodes {
 
   /** Returns and lengths of the episodes that run. */
   runningState(fields: StateFields): void {
-    fields.array('running', this.#running)
-    fields.array('elapsed', this.#lengths)
-  }
-
-  #finish(row: number): void {
-    const episodeReturn = this.#running[row]!
-    const length = this.#lengths[row]!
-    this.#running[row] = 0
-    this.#lengths[row] = 0
-    if (this.#counted !== null && this.#counted[row] !== 1) this.finished++
-    else this.recordFinished(episodeReturn, length)
+    const { returns, lengths, missed } = this.#running
+    fields.array('running', returns)
+    fields.array('elapsed', lengths)
+    if (fields.restoring) missed.fill(0)
+    if (fields.restoring ? fields.has('missed') : missed.some((steps) => steps > 0)) fields.array('missed', missed)
   }
 
   /** An episode that was counted elsewhere. */

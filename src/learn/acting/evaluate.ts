@@ -5,8 +5,10 @@
  *   const evaluator = new Evaluator(wrapVector(makeVectorEnv(id, 20), wrappers), spec, engine)
  *   const { returns } = evaluator.evaluate(replica, { episodes: 100, deterministic: true, seed: 7 })
  *
- * Each row plays a fixed share of the episodes, because taking those that end first would favour short ones. Knows neither time nor messages.
+ * Each environment plays a fixed share of the episodes, because taking those that end first would favour short ones. With several agents an
+ * episode's return is the mean over them. Knows neither time nor messages.
  */
+import { RunningEpisodes } from '../../envs/agents/running-episodes.ts'
 import type { VectorBuffers } from '../../envs/types.ts'
 import type { Moments } from '../../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
@@ -32,7 +34,7 @@ export interface ActingReplica {
 }
 
 export interface EvaluationOptions {
-  /** How many, over all rows. */
+  /** How many, over all environments. */
   readonly episodes: number
   /** The most probable actions instead of samples. Replicas that learn from a replay memory take the best either way. */
   readonly deterministic: boolean
@@ -41,7 +43,7 @@ export interface EvaluationOptions {
 }
 
 export interface Evaluation {
-  /** Raw returns [episodes], in the order of the rows, each row's in the order played. */
+  /** Raw returns [episodes], in the order of the environments, each one's in the order played. */
   readonly returns: Float64Array
   /** Lengths in steps [episodes]. */
   readonly lengths: Int32Array
@@ -110,11 +112,22 @@ export class Evaluator {
 
     const returns = new Float64Array(episodes)
     const lengths = new Int32Array(episodes)
-    // Row r plays the episodes next[r] to before end[r].
-    const end = Int32Array.from({ length: rows }, (_, row) => Math.ceil(((row + 1) * episodes) / rows))
-    const next = Int32Array.of(0, ...end.subarray(0, rows - 1))
+    const agents = environment.team?.agents ?? 1
+    const count = rows / agents
+    // Environment i plays the episodes next[i] to before end[i].
+    const end = Int32Array.from({ length: count }, (_, i) => Math.ceil(((i + 1) * episodes) / count))
+    const next = Int32Array.of(0, ...end.subarray(0, count - 1))
     const random = deterministic ? null : seededRandom(seed, 'evaluation')
     let left = episodes
+    const finish = (row: number, episodeReturn: number, length: number): void => {
+      const i = row / agents
+      if (next[i] === end[i]) return
+      returns[next[i]!] = episodeReturn
+      lengths[next[i]!] = length
+      left--
+      if (++next[i]! === end[i]) this.#played.fill(1, row, row + agents)
+    }
+    const running = new RunningEpisodes(rows, finish)
     this.#played.fill(0)
     this.#remembered?.clear()
     environment.reset(seed, observations)
@@ -123,19 +136,10 @@ export class Evaluator {
       this.#policy.act(random, this.#actions)
       environment.step(this.#policy.executable(this.#actions), this.#out)
       this.#remembered?.forget(terminated, truncated)
-      const raw = environment.rawRewards ?? rewards
-      for (let row = 0; row < rows; row++) {
-        const episode = next[row]!
-        if (episode === end[row]) continue
-        returns[episode]! += raw[row]!
-        lengths[episode]! += 1
-        if (terminated[row] !== 1 && truncated[row] !== 1) continue
-        next[row]! += 1
-        left--
-        if (next[row] === end[row]) this.#played[row] = 1
-      }
+      running.add(environment.rawRewards ?? rewards, terminated, truncated, environment.team)
       yield
     }
+    for (let row = 0; row < rows; row += agents) finish(row, running.returnOf(row, agents), running.lengths[row]!)
     return { returns, lengths, ...summary(returns) }
   }
 

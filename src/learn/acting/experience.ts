@@ -2,7 +2,7 @@
  * Rollouts on their way from actors to a learner: T steps of B environments under one policy, with all that off-policy correction needs.
  * One lies in one buffer, which may be shared between threads; row t * B + b. What the learner knows better by then (values) is left out.
  */
-import type { VectorBuffers } from '../../envs/types.ts'
+import type { TeamStep, VectorBuffers } from '../../envs/types.ts'
 import type { Progress } from '../../ports/learner.ts'
 import type { Arena } from '../networks/engine.ts'
 import type { Actions } from '../networks/heads/head.ts'
@@ -20,6 +20,8 @@ export interface ExperienceShape {
   readonly discrete: boolean
   /** Flags of one action mask; absent or 0: every choice is always allowed. */
   readonly maskSize?: number
+  /** Rows of one environment, where it has several agents. */
+  readonly agents?: number
   /** Units of the network's memory; absent: it has none. */
   readonly memory?: number
   /** Whether actors that choose by Q values leave those here. */
@@ -36,6 +38,7 @@ export interface ExperienceStep {
   readonly bestQ: Float32Array
   readonly actionQ: Float32Array
   readonly out: VectorBuffers
+  readonly team: TeamStep | undefined
 }
 
 /** Floats of the head, two doubles: version of the policy, and whether its environments begin here. */
@@ -63,6 +66,8 @@ export class Experience {
   readonly terminated: Uint8Array
   /** [T * B], 0 or 1 */
   readonly truncated: Uint8Array
+  /** 1: the step of an agent that was absent [T * B]; null: the rows are no agents. */
+  readonly absent: Uint8Array | null
   /** The final observations of the truncated episodes, packed in the order of their rows: room for [T * B, d]. */
   readonly finalObservations: Float32Array
   /** Largest Q value of each of those; empty without `qValues`. */
@@ -73,6 +78,8 @@ export class Experience {
   readonly memory: Float32Array
   readonly steps: readonly ExperienceStep[]
   readonly #head: Float64Array
+  /** As of TeamStep [T * B]. */
+  readonly #over: Uint8Array | null
   /** Of all steps: observations [(T + 1) * B, d], Q values, and where environments write final observations [B, d]. */
   readonly #views: Readonly<Record<'observations' | 'bestQ' | 'actionQ' | 'finalObservations', Float32Array>>
   /** Steps of some rows, by the first of them. */
@@ -109,6 +116,9 @@ export class Experience {
     this.terminated = new Uint8Array(buffer, at, rows)
     this.truncated = new Uint8Array(buffer, at + rows, rows)
     at += 2 * rows
+    this.absent = shape.agents === undefined ? null : new Uint8Array(buffer, at, rows)
+    this.#over = shape.agents === undefined ? null : new Uint8Array(buffer, at + rows, rows)
+    if (shape.agents !== undefined) at += 2 * rows
     this.masks = maskSize === 0 ? null : new Uint8Array(buffer, at, rows * maskSize)
     this.finalMasks = maskSize === 0 || !qValues ? null : new Uint8Array(buffer, at + rows * maskSize, rows * maskSize)
     this.#views = { observations, bestQ, actionQ, finalObservations: new Float32Array(count * width) }
@@ -119,7 +129,7 @@ export class Experience {
   rows(first: number, count: number): readonly ExperienceStep[] {
     const known = this.#rows.get(first)
     if (known !== undefined && known.count === count) return known.steps
-    const { environments, observationSize: width, actionWidth, maskSize = 0 } = this.shape
+    const { environments, observationSize: width, actionWidth, agents, maskSize = 0 } = this.shape
     const { observations, bestQ, actionQ, finalObservations } = this.#views
     const steps = Array.from({ length: this.shape.steps }, (_, t) => {
       const from = t * environments + first
@@ -132,6 +142,7 @@ export class Experience {
         rawRewards: perStep(this.rawRewards),
         bestQ: perStep(bestQ),
         actionQ: perStep(actionQ),
+        team: agents === undefined ? undefined : { agents, absent: perStep(this.absent!), over: perStep(this.#over!) },
         out: {
           observations: observations.subarray((from + environments) * width, (from + environments + count) * width),
           rewards: perStep(this.rewards),
@@ -170,7 +181,7 @@ export function experienceBytes(shape: ExperienceShape): number {
   const rows = steps * environments
   const floats =
     HEAD_FLOATS + (2 * rows + environments) * observationSize + rows * (actionWidth + (qValues ? 6 : 3)) + environments * memory
-  const flags = rows * (2 + maskSize * (qValues ? 2 : 1))
+  const flags = rows * ((shape.agents === undefined ? 2 : 4) + maskSize * (qValues ? 2 : 1))
   return Math.ceil((floats * Float32Array.BYTES_PER_ELEMENT + flags) / 8) * 8
 }
 

@@ -2,7 +2,7 @@
  * Collects rollouts: T steps of B environments under one set of parameters, written straight into arrays that are used again for the next.
  * Row t * B + b. Episodes run on across rollouts; the final observation of a truncated episode is valued at once, while its parameters hold.
  */
-import type { VectorBuffers } from '../../envs/types.ts'
+import type { TeamStep, VectorBuffers } from '../../envs/types.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { SeededRandom } from '../../util/random.ts'
 import { maskSize } from '../maths/masks.ts'
@@ -15,7 +15,7 @@ import { environmentFields, randomField, type StateFields } from '../state.ts'
 
 /** Who counts steps and episodes: one call per step of all environments. */
 export interface EpisodeRecord {
-  record(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array): void
+  record(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array, team?: TeamStep): void
 }
 
 /** What the network remembered when a rollout of so many steps began, and where in it episodes begin. */
@@ -32,6 +32,8 @@ export interface RolloutSource {
   readonly actions: Actions
   /** What the policy was allowed to choose [rows, m]; null: everything, always. */
   readonly masks: Uint8Array | null
+  /** 1: the step of an agent that was absent [rows]; null: the rows are no agents. */
+  readonly absent?: Uint8Array | null
   /** Values of the observations under the parameters of now [rows] */
   readonly values: Float32Array
   /** Log-probabilities of the actions under the policy of now [rows]; null: nobody computed them yet. */
@@ -72,6 +74,7 @@ export class Rollout implements RolloutSource {
   readonly actions: Actions
   /** What the policy was allowed to choose [T * B, m]; null: everything, always. */
   readonly masks: Uint8Array | null
+  readonly absent: Uint8Array | null
   readonly rows: number
   /** Null without a memory: then they can be computed for any rows together. */
   readonly logProbs: Float32Array | null
@@ -116,6 +119,7 @@ export class Rollout implements RolloutSource {
     this.actions = policy.allocate(rows)
     const flags = count * maskSize(environment)
     this.masks = flags === 0 ? null : new Uint8Array(length * flags)
+    this.absent = environment.team === undefined ? null : new Uint8Array(rows)
     this.#remembered = Remembered.of(options.network, count)
     this.memory =
       this.#remembered === null ? null : { steps: length, states: this.#remembered.states.slice(), begins: new Uint8Array(rows) }
@@ -167,7 +171,8 @@ export class Rollout implements RolloutSource {
       if (logProbs !== null) policy.evaluate(actions, logProbs)
       environment.taken?.(actions)
       environment.step(policy.executable(actions), out)
-      episodes.record(environment.rawRewards ?? out.rewards, out.terminated, out.truncated)
+      episodes.record(environment.rawRewards ?? out.rewards, out.terminated, out.truncated, environment.team)
+      this.absent?.set(environment.team!.absent, t * count)
       this.#valueFinalObservations(parameters, t * count, out.truncated)
       if (remembered !== null) this.#forget(remembered, t)
     }

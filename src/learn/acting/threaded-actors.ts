@@ -174,7 +174,10 @@ function qActor({ algorithm, actorSeed }: LearnerSettings, actors: number): Acto
     shape: (environment) => ({ ...experienceShape(environment, Math.max(rolloutLength, THREAD_ROLLOUT_STEPS)), qValues: true }),
     collector(options, index) {
       const count = options.environments.reduce((sum, part) => sum + part.count, 0)
-      const epsilons = ladder(actors * count, actorSeed, own).subarray(index * count, (index + 1) * count)
+      const epsilons = ladder(actors * count, actorSeed, own, options.environments[0]!.team?.agents).subarray(
+        index * count,
+        (index + 1) * count,
+      )
       return new QCollector({ ...options, epsilons })
     },
   }

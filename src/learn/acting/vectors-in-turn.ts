@@ -67,6 +67,8 @@ export class VectorsInTurn {
         part.environment.step(acting.executable(step.actions), step.out)
         acting.stepped?.(step.out, part.first)
         step.rawRewards.set(part.environment.rawRewards ?? step.out.rewards)
+        step.team?.absent.set(part.environment.team!.absent)
+        step.team?.over.set(part.environment.team!.over)
         const before = finals
         finals = keepFinals(step.out, part.environment, into, finals)
         if (finals > before) acting.ended?.(before, finals)

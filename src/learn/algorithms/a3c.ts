@@ -124,8 +124,8 @@ class InlineWorkers implements A3CWorkers {
     this.#order = seededRandom(settings.actorSeed, 'turns')
     this.#turns = environments.map((environment, i) => {
       const first = i * environment.count
-      const record = (rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array) =>
-        episodes.recordFrom(first, rewards, terminated, truncated)
+      const record: Episodes['record'] = (rewards, terminated, truncated, team) =>
+        episodes.recordFrom(first, rewards, terminated, truncated, team)
       const random = seededRandom(settings.actorSeed, 'actions', i)
       const worker = new ActorCriticWorker({
         settings: own,

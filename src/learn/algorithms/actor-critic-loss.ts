@@ -10,7 +10,8 @@
 
 import { policyGradientLoss, valueLoss } from '../maths/losses.ts'
 import type { EngineNetwork } from '../networks/engine.ts'
-import type { Actions, PolicyHead } from '../networks/heads/head.ts'
+import { type Actions, type Outputs, type PolicyHead, prefix } from '../networks/heads/head.ts'
+import { PresentRows } from './present-rows.ts'
 
 export interface ActorCriticCoefficients {
   readonly valueCoefficient: number
@@ -37,6 +38,7 @@ export class ActorCriticLoss {
   readonly #policy: PolicyHead
   readonly #coefficients: ActorCriticCoefficients
   readonly #dLogProbs: Float32Array
+  #present: PresentRows | null = null
 
   constructor(network: EngineNetwork, policy: PolicyHead, rows: number, coefficients: ActorCriticCoefficients) {
     this.logProbs = new Float32Array(rows)
@@ -51,14 +53,42 @@ export class ActorCriticLoss {
     this.entropy = this.#policy.evaluate(actions, this.logProbs)
   }
 
-  /** Writes the gradients of the network's outputs for the actions scored last; false where a term is not finite. All arrays [rows]. */
-  differentiate(actions: Actions, advantages: Float32Array, targets: Float32Array): boolean {
-    const { valueCoefficient, entropyCoefficient } = this.#coefficients
-    const network = this.#network
-    this.policyLoss = policyGradientLoss(this.logProbs, advantages, this.#dLogProbs)
-    this.valueLoss = valueLoss(network.output('value'), targets, valueCoefficient, network.outputGradient('value'))
-    this.#policy.backward(actions, this.#dLogProbs, -entropyCoefficient / this.logProbs.length)
+  /**
+   * Writes the gradients of the network's outputs for the actions scored last; false where a term is not finite. All arrays [rows]; rows whose flag in
+   * `absent` is 1 are left out.
+   */
+  differentiate(actions: Actions, advantages: Float32Array, targets: Float32Array, absent: Uint8Array | null = null): boolean {
+    if (absent?.includes(1)) this.#differentiatePresent(actions, advantages, targets, absent)
+    else this.#differentiate(this.#network, this.#policy, actions, this.logProbs, advantages, targets)
     return Number.isFinite(this.total)
+  }
+
+  #differentiatePresent(actions: Actions, advantages: Float32Array, targets: Float32Array, absent: Uint8Array): void {
+    this.#present ??= new PresentRows(this.#network, this.#policy, this.logProbs.length)
+    const present = this.#present
+    const logProbs = new Float32Array(present.narrow(absent))
+    if (logProbs.length === 0) this.policyLoss = this.valueLoss = this.entropy = 0
+    else {
+      const taken = present.of(actions, this.#policy.width)
+      this.entropy = present.policy.evaluate(taken, logProbs)
+      this.#differentiate(present, present.policy, taken, logProbs, present.of(advantages), present.of(targets))
+    }
+    present.spread()
+  }
+
+  #differentiate(
+    outputs: Outputs,
+    policy: PolicyHead,
+    actions: Actions,
+    logProbs: Float32Array,
+    advantages: Float32Array,
+    targets: Float32Array,
+  ): void {
+    const { valueCoefficient, entropyCoefficient } = this.#coefficients
+    const dLogProbs = prefix(this.#dLogProbs, logProbs.length)
+    this.policyLoss = policyGradientLoss(logProbs, advantages, dLogProbs)
+    this.valueLoss = valueLoss(outputs.output('value'), targets, valueCoefficient, outputs.outputGradient('value'))
+    policy.backward(actions, dLogProbs, -entropyCoefficient / logProbs.length)
   }
 
   get total(): number {

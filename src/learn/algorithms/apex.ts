@@ -66,7 +66,7 @@ export class ApeX implements Algorithm {
     const flags = maskSize(environment)
     const rows = own.batchSize
     const all = (threads?.count ?? 1) * count
-    const epsilons = ladder(all, settings.actorSeed, own)
+    const epsilons = ladder(all, settings.actorSeed, own, environment.team?.agents)
     const steps = threads === null ? own.rolloutLength : Math.max(own.rolloutLength, THREAD_ROLLOUT_STEPS)
     const shape = { ...experienceShape(environment, steps), qValues: true }
     this.#settings = own

@@ -16,7 +16,8 @@ import { InlineActors } from '../acting/inline-actors.ts'
 import { LagWindow } from '../acting/policy-lag.ts'
 import { ThreadedActors } from '../acting/threaded-actors.ts'
 import { type Hyperparameters, optimiserSpec, resolveHyperparameters } from '../hyperparameters.ts'
-import { discountsOf, explainedVariance, standardise, type Trajectory } from '../maths/returns.ts'
+import { ofPresent, standardisePresent } from '../maths/absent.ts'
+import { discountsOf, explainedVariance, type Trajectory } from '../maths/returns.ts'
 import { linearSchedule } from '../maths/schedules.ts'
 import { vtrace } from '../maths/vtrace.ts'
 import type { Arena, EngineNetwork, OptimiserState } from '../networks/engine.ts'
@@ -47,6 +48,8 @@ export class Impala implements Algorithm {
   /** Null: the network has no memory. */
   readonly #sequences: Sequences | null
   readonly #loss: ActorCriticLoss
+  /** Of the same rollout; null: its rows are no agents. */
+  readonly #absent: Uint8Array | null
   readonly #logRhos: Float32Array
   readonly #targets: Float32Array
   readonly #advantages: Float32Array
@@ -93,6 +96,7 @@ export class Impala implements Algorithm {
       values: new Float32Array(rows),
       nextValues: new Float32Array(rows),
     }
+    this.#absent = shape.agents === undefined ? null : new Uint8Array(rows)
     this.#logRhos = new Float32Array(rows)
     this.#targets = new Float32Array(rows)
     this.#advantages = new Float32Array(rows)
@@ -139,7 +143,10 @@ export class Impala implements Algorithm {
     const statistics: Record<string, number> = {
       'train/gradient_norm': last.gradientNorm,
       'train/learning_rate': last.learningRate,
-      'train/explained_variance': explainedVariance(this.#trajectory.values, this.#targets),
+      'train/explained_variance': explainedVariance(
+        ofPresent(this.#trajectory.values, this.#absent),
+        ofPresent(this.#targets, this.#absent),
+      ),
       'train/approx_kl': last.approximateKl,
       'train/policy_lag': this.#lags.mean,
       'train/policy_lag_max': this.#lags.max,
@@ -171,7 +178,7 @@ export class Impala implements Algorithm {
 
   #record({ firstRow, fresh, shape, steps }: Experience): void {
     if (fresh) this.episodes.forget(firstRow, shape.environments)
-    for (const { rawRewards, out } of steps) this.episodes.recordFrom(firstRow, rawRewards, out.terminated, out.truncated)
+    for (const { rawRewards, out, team } of steps) this.episodes.recordFrom(firstRow, rawRewards, out.terminated, out.truncated, team)
   }
 
   #update(experience: Experience, steps: number, rateFactor: number): void {
@@ -187,8 +194,8 @@ export class Impala implements Algorithm {
     this.#loss.score(actions)
     this.#complete(experience)
     vtrace(this.#trajectory, this.#logRhos, this.#settings, this.#targets, this.#advantages)
-    if (normaliseAdvantages) standardise(this.#advantages)
-    const finite = this.#loss.differentiate(actions, this.#advantages, this.#targets)
+    if (normaliseAdvantages) standardisePresent(this.#advantages, this.#absent)
+    const finite = this.#loss.differentiate(actions, this.#advantages, this.#targets, this.#absent)
     last.learningRate =
       rateFactor * linearSchedule(this.#settings.learningRate, this.#settings.finalLearningRate, this.#horizonSteps, steps)
     if (finite) {
@@ -222,24 +229,28 @@ export class Impala implements Algorithm {
   }
 
   /** The rest of the trajectory, and the log ratios of the policy of now to the one that acted, from the last forward pass. */
-  #complete({ rewards, terminated, truncated, logProbs, shape }: Experience): void {
+  #complete({ rewards, terminated, truncated, absent, logProbs, shape }: Experience): void {
     const trajectory = this.#trajectory
     const { values, nextValues } = trajectory
     const rows = values.length
     const count = shape.environments
     trajectory.rewards.set(rewards)
     trajectory.truncated.set(truncated)
+    if (absent !== null) this.#absent?.set(absent)
     discountsOf(terminated, this.#settings.gamma, trajectory.discounts)
     values.set(this.network.output('value'))
     for (let i = 0; i + count < rows; i++) if (truncated[i] !== 1) nextValues[i] = values[i + count]!
     let divergence = 0
+    let present = 0
     for (let i = 0; i < rows; i++) {
       const logRho = this.#loss.logProbs[i]! - logProbs[i]!
       this.#logRhos[i] = logRho
+      if (absent?.[i] === 1) continue
+      present++
       divergence += exp(logRho) - 1 - logRho
     }
     // The low-variance estimate of KL(policy that acted, policy of now). [Schulman, "Approximating KL divergence"]
-    this.#last.approximateKl = divergence / rows
+    this.#last.approximateKl = divergence / Math.max(1, present)
   }
 }
 

@@ -15,6 +15,8 @@ export interface Samples {
   readonly actions: Actions
   /** What could be chosen; null: everything, always. */
   readonly masks: Uint8Array | null
+  /** 1: the step of an agent that was absent, from which nothing is learned; null or left out: there are none. */
+  readonly absent?: Uint8Array | null
   /** Log-probabilities of the actions under the policy that took them. */
   readonly logProbs: Float32Array
   /** Values by the network that acted. */
@@ -100,6 +102,7 @@ export class Minibatches {
       else for (let i = 0; i < width; i++) into.observations[row * width + i] = source.observations[from * width + i]!
       for (let i = 0; i < actionWidth; i++) into.actions[row * actionWidth + i] = source.actions[from * actionWidth + i]!
       for (let i = 0; i < flags; i++) into.masks![row * flags + i] = source.masks![from * flags + i]!
+      if (into.absent) into.absent[row] = source.absent![from]!
       into.logProbs[row] = source.logProbs[from]!
       into.values[row] = source.values[from]!
       into.advantages[row] = source.advantages[from]!
@@ -126,6 +129,7 @@ function room(source: Samples, sequences: number, steps: number, inputs: Float32
     observations: inputs.subarray(0, (observations.length / source.logProbs.length) * rows),
     actions,
     masks: masks === null ? null : new Uint8Array((masks.length / source.logProbs.length) * rows),
+    absent: source.absent ? new Uint8Array(rows) : null,
     logProbs: of(logProbs),
     values: of(values),
     advantages: of(advantages),
@@ -143,6 +147,7 @@ export function rowsOf(samples: Samples, first: number, end: number): Samples {
     observations: view(observations),
     actions: view(actions),
     masks: masks === null ? null : view(masks),
+    absent: samples.absent ? view(samples.absent) : null,
     logProbs: view(logProbs),
     values: view(values),
     advantages: view(advantages),

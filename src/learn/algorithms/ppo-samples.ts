@@ -25,9 +25,9 @@ export function samplesOf<Source extends RolloutSource>(
   random: SeededRandom,
   inputs: Float32Array,
 ): PpoSamples<Source> {
-  const { rows, observations, actions, masks, memory, logProbs, values } = rollout
+  const { rows, observations, actions, masks, memory, logProbs, values, absent = null } = rollout
   const samples = {
-    ...{ observations, actions, masks, memory, values },
+    ...{ observations, actions, masks, absent, memory, values },
     logProbs: logProbs ?? new Float32Array(rows),
     advantages: new Float32Array(rows),
     returns: new Float32Array(rows),

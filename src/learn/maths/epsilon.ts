@@ -24,10 +24,10 @@ export function ladderEpsilon(u: number, { epsilonBase, epsilonExponent }: Ladde
   return pow(epsilonBase, 1 + epsilonExponent * u)
 }
 
-/** One epsilon per environment [count], for the peer whose actors have `seed`. */
-export function ladder(count: number, seed: number, shape: LadderShape): Float64Array {
+/** One epsilon per row [count], for the peer whose actors have `seed`. The `agents` rows of one environment share theirs, as they share a return. */
+export function ladder(count: number, seed: number, shape: LadderShape, agents = 1): Float64Array {
   const offset = seededRandom(seed, 'epsilon').uniform()
-  return Float64Array.from({ length: count }, (_, j) => ladderEpsilon((offset + vanDerCorput(j)) % 1, shape))
+  return Float64Array.from({ length: count }, (_, j) => ladderEpsilon((offset + vanDerCorput(Math.floor(j / agents))) % 1, shape))
 }
 
 /** Flags [n]: 1 for the third (rounded up) of `epsilons` that explores least. Their returns stand for the policy's. */

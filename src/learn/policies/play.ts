@@ -32,8 +32,8 @@ function maskIn({ actionMask }: Readonly<Record<string, unknown>>): Pick<ActOpti
 }
 
 /** How all agents of an environment act at once: each has a policy of its own to remember what it saw, with the same parameters. */
-function actingOf(agents: number, make: () => Policy): Policy['act'] {
-  const policies = Array.from({ length: agents }, make)
+function actingOf(policies: readonly Policy[]): Policy['act'] {
+  const agents = policies.length
   if (agents === 1) return (observation, how) => policies[0]!.act(observation, how)
   return (observations, { actionMask, seed, ...how } = {}) => {
     const own = <T>(values: ArrayLike<T>, i: number): T[] => {
@@ -44,7 +44,7 @@ function actingOf(agents: number, make: () => Policy): Policy['act'] {
       policy.act(own(observations, i), {
         ...how,
         ...(seed === undefined ? {} : { seed: seed + i }),
-        ...(actionMask === undefined ? {} : { actionMask: own(actionMask, i) }),
+        ...(actionMask === undefined ? {} : { actionMask: own(actionMask as ArrayLike<number>, i) }),
       }),
     )
     return Float32Array.from(actions.flatMap((action) => (typeof action === 'number' ? [action] : [...action])))
@@ -59,9 +59,10 @@ export function* playPictures(
 ): Generator<Uint8Array> {
   const { id, options } = policy.facts.environment
   const environment = makeEnv(id, { ...options, ...findEnvironment(id, options).drawn })
-  const act = actingOf(environment.agents ?? 1, () =>
+  const policies = Array.from({ length: environment.agents ?? 1 }, () =>
     policyOf(policy, policy.facts.network.own === undefined ? {} : { pass: passOf(policy, engine) }),
   )
+  const act = actingOf(policies)
   try {
     if (environment.render === undefined)
       throw new GrapevineError('no_picture', 'local', `Environment ${id} draws no pictures; leave out --gif.`)
@@ -74,6 +75,8 @@ export function* playPictures(
       const step = environment.step(act(observation, how))
       how = { deterministic, ...maskIn(step.info) }
       observation = step.observation
+      // An agent that enters begins with no stacked frames and no recurrent state.
+      for (const [i, absent] of step.team?.absent.entries() ?? []) if (absent === 1) policies[i]!.reset()
       yield picture()
       if (step.terminated || step.truncated) return
     }

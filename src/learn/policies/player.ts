@@ -1,9 +1,10 @@
 /**
  * A policy that plays for a watcher, one step at a time: in an environment and on a random stream of its own, with frozen normalisers, so that
  * training does not notice. It samples its actions as training does; value-based policies take the best. Where several agents share a world,
- * what it thinks is the first one's. Knows neither time nor messages.
+ * what it thinks is the first one's, and the return is the mean over them. Knows neither time nor messages.
  */
 
+import { RunningEpisodes } from '../../envs/agents/running-episodes.ts'
 import type { Picture } from '../../envs/picture.ts'
 import { sizeOf } from '../../envs/spaces.ts'
 import type { BoxSpace, VectorBuffers } from '../../envs/types.ts'
@@ -30,9 +31,8 @@ export class Player {
   readonly #random: Random
   readonly #out: VectorBuffers
   #version = 0
-  #step = 0
+  readonly #running: RunningEpisodes
   #episode = 0
-  #episodeReturn = 0
 
   /** Takes over the environment: one world. Throws `network_mismatch` when the network's outputs do not fit its actions. */
   constructor(environment: WrappedVector, network: NetworkSpec, engine: Engine, random: Random) {
@@ -46,6 +46,7 @@ export class Player {
     this.#policy = actingPolicy(this.#network, environment)
     this.#actions = this.#policy.allocate(count)
     this.#random = random
+    this.#running = new RunningEpisodes(count, () => this.#episode++)
     this.#out = {
       observations: new Float32Array(size),
       rewards: new Float32Array(count),
@@ -75,20 +76,14 @@ export class Player {
       picture,
       action: this.#action(),
       ...thoughts,
-      step: this.#step,
-      episodeReturn: this.#episodeReturn,
+      step: this.#running.lengths[0]!,
+      episodeReturn: this.#running.returnOf(0, environment.count),
       episode: this.#episode,
       version: this.#version,
     }
     environment.step(this.#policy.executable(this.#actions), this.#out)
     this.#remembered?.forget(terminated, truncated)
-    this.#episodeReturn += (environment.rawRewards ?? rewards)[0]!
-    this.#step++
-    if (terminated[0] === 1 || truncated[0] === 1) {
-      this.#episode++
-      this.#step = 0
-      this.#episodeReturn = 0
-    }
+    this.#running.add(environment.rawRewards ?? rewards, terminated, truncated, environment.team)
     return frame
   }
 

@@ -1,6 +1,7 @@
 /**
  * A trained policy that acts alone, one observation at a time: what normalised, stacked, clipped and rescaled in training does so here, too.
  */
+import { allowedFlags, choicesLayout, type MaskLayout } from '../../envs/own/masks.ts'
 import type { ActionStage, PolicyFacts, PolicyFile } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { tanh } from '../../util/maths.ts'
@@ -20,9 +21,10 @@ export interface ActOptions {
   readonly seed?: number
   /**
    * Where not every choice is allowed: a flag for each, as the environment gives them (`info.actionMask`); one that is not allowed is never taken. Of an action
-   * of several choices the flags of the first come first.
+   * of several choices the flags of the first come first, or each has a list of its own (null: all allowed). Where a choice allows nothing, its
+   * first value is taken.
    */
-  readonly actionMask?: ArrayLike<number | boolean> | undefined
+  readonly actionMask?: ArrayLike<number | boolean> | readonly (ArrayLike<number | boolean> | null)[] | undefined
 }
 
 /** A trained policy that plays one episode at a time. */
@@ -73,7 +75,8 @@ class NetworkPolicy implements TrainedPolicy {
   readonly #sampled: Float32Array
   /** How many there are to choose from in each choice of an action. */
   readonly #choices: readonly number[]
-  readonly #mask: Uint8Array
+  readonly #layout: MaskLayout
+  #mask: Uint8Array = new Uint8Array(0)
   readonly #chosen = new Int32Array(1)
   #random: SeededRandom
   /** Of the last action. */
@@ -90,7 +93,7 @@ class NetworkPolicy implements TrainedPolicy {
     const { action } = facts
     this.#sampled = new Float32Array(action.kind === 'discrete' ? 0 : action.size)
     this.#choices = action.kind === 'discrete' ? [action.n] : action.kind === 'composite' ? action.choices : []
-    this.#mask = new Uint8Array(this.#choices.reduce((sum, n) => sum + n, 0))
+    this.#layout = choicesLayout('row', this.#choices)
   }
 
   act(observation: ArrayLike<number>, { deterministic = false, seed, actionMask }: ActOptions = {}): number | Float32Array {
@@ -132,16 +135,11 @@ class NetworkPolicy implements TrainedPolicy {
     this.#forward.memory?.fill(0)
   }
 
-  /** Throws `action_mask` unless it allows something of each choice. */
-  #readMask(mask: ArrayLike<number | boolean>): void {
-    requireLength('actionMask', mask, this.#mask.length)
-    for (let i = 0; i < mask.length; i++) this.#mask[i] = mask[i] ? 1 : 0
-    let first = 0
-    for (const n of this.#choices) {
-      if (!this.#mask.subarray(first, first + n).includes(1))
-        throw new GrapevineError('action_mask', 'local', 'The action mask allows nothing; an environment allows one choice at least.')
-      first += n
-    }
+  /** Throws `shape` for a flat list of another length, unless it has one number for each bit; else `action_mask`. */
+  #readMask(mask: NonNullable<ActOptions['actionMask']>): void {
+    const isBits = mask.length === this.#choices.length && this.#choices.every((n) => n === 2)
+    if (typeof mask[0] !== 'object' && !isBits) requireLength('actionMask', mask, this.#layout.size)
+    this.#mask = allowedFlags(this.#layout, mask)
   }
 
   #choose(n: number, deterministic: boolean, masked: boolean): number {

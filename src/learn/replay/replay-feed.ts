@@ -1,6 +1,6 @@
 /**
  * From rollouts of actors to the replay memory: their n-step transitions with the first priorities that the actors' own Q values give, or, where they
- * have none and priorities are all equal, with any. Counts steps and episodes on the way. Nothing is allocated.
+ * have none and priorities are all equal, with any. Steps of absent agents are left out. Counts steps and episodes on the way. Nothing is allocated.
  */
 import type { Episodes } from '../acting/episodes.ts'
 import type { Experience } from '../acting/experience.ts'
@@ -38,16 +38,18 @@ export class ReplayFeed {
       for (let i = 0; i < count; i++) transitions.forget(firstRow + i)
     }
     let final = 0
-    for (const { observations, actions, masks, rawRewards, bestQ, actionQ, out } of steps) {
+    for (const { observations, actions, masks, rawRewards, bestQ, actionQ, out, team } of steps) {
       const { rewards, terminated, truncated } = out
       for (let i = 0; i < count; i++) {
+        if (team?.absent[i] === 1) continue
         const slot = this.#replay.push(observations, i, masks)
         this.#replay.act(slot, actions, i)
         transitions.follow(firstRow + i, slot, bestQ[i] ?? 0)
         transitions.act(firstRow + i, actions[i]!, actionQ[i] ?? 0)
       }
-      this.#episodes.recordFrom(firstRow, rawRewards, terminated, truncated)
+      this.#episodes.recordFrom(firstRow, rawRewards, terminated, truncated, team)
       for (let i = 0; i < count; i++) {
+        if (team?.absent[i] === 1) continue
         if (!Number.isFinite(rewards[i]!)) this.badRewards++
         transitions.reward(firstRow + i, rewards[i]!)
         if (terminated[i] === 1) transitions.terminate(firstRow + i)

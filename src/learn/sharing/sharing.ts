@@ -26,6 +26,7 @@ export function formatOf(shape: ExperienceShape, actionSpace: Space): RolloutFor
     actions: actionSpace.kind === 'discrete' ? actionSpace.n : null,
     ...(actionSpace.kind === 'composite' ? { choices: actionSpace.choices } : {}),
     ...(maskSize === 0 ? {} : { masked: true }),
+    ...(shape.agents === undefined ? {} : { agents: shape.agents }),
   }
 }
 
@@ -45,15 +46,18 @@ export function sharedRollout(experience: Experience): SharedRollout {
     truncated: truncated.slice(),
     finalObservations: finalObservations.slice(0, finals * shape.observationSize),
     ...(masks === null ? {} : { masks: masks.slice() }),
+    ...(experience.absent?.includes(1) ? { absent: experience.absent.slice() } : {}),
   }
 }
 
 /** Copies what an update reads. */
-export function fill(into: Experience, from: Omit<SharedRollout, 'kind' | 'masks'> & { readonly masks?: Uint8Array | null }): void {
+export function fill(into: Experience, from: SharedRollout | Experience): void {
   into.observations.set(from.observations)
   into.lastObservations.set(from.lastObservations)
   into.actions.set(from.actions)
   if (from.masks) into.masks?.set(from.masks)
+  if (from.absent) into.absent?.set(from.absent)
+  else into.absent?.fill(0)
   into.logProbs.set(from.logProbs)
   into.rewards.set(from.rewards)
   into.terminated.set(from.terminated)

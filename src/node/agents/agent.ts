@@ -2,6 +2,7 @@
  * An agent of a loop that runs by itself: it acts at once, by the newest policy that its learner told, and tells the learner what it saw, did and earned.
  * Before there is a policy it acts at random; what it does then, and while it is too far ahead of the learner, is not learned from.
  */
+import { statedFlags } from '../../envs/own/masks.ts'
 import { sampleAction } from '../../envs/spaces.ts'
 import { policyOf, type TrainedPolicy } from '../../learn/policies/trained-policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -48,6 +49,10 @@ export class TellingAgent {
     if (allowed !== undefined && !masked)
       throw new GrapevineError('action_mask', 'local', 'This agent was made without masks; write masked: true beside its spaces.')
     const mask = masked ? acted.mask(allowed, false) : null
+    if (mask !== null && mask.length > 0 && !statedFlags(acted.layout, allowed).includes(1)) {
+      const message = `The action mask allows none of the ${mask.length} choices; it needs one flag for each, true where it is allowed.`
+      throw new GrapevineError('action_mask', 'local', message)
+    }
     this.reward(reward)
     const options = mask === null ? {} : { actionMask: mask }
     const policy = this.#newest()

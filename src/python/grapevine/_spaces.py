@@ -13,23 +13,41 @@ HERE = Path(__file__).resolve().parent
 BRIDGES = [HERE / "daemon/lib/envs/bridge/python", HERE.parents[1] / "envs/bridge/python"]
 
 
+def find_bridge() -> None:
+    """Makes `grapevine_bridge` importable."""
+    folder = str(next(folder for folder in BRIDGES if folder.exists()))
+    if folder not in sys.path:
+        sys.path.append(folder)
+
+
 class Spaces:
     def __init__(self, env: Any) -> None:
-        """`env`: one environment, or a vector of Gymnasium's or Stable-Baselines3's. Raises ValueError for spaces that Grapevine cannot learn with."""
-        folder = str(next(folder for folder in BRIDGES if folder.exists()))
-        if folder not in sys.path:
-            sys.path.append(folder)
+        """`env`: one environment (of PettingZoo: its agents' spaces), or a vector of Gymnasium's or Stable-Baselines3's. Raises ValueError for spaces that Grapevine cannot learn with."""
+        find_bridge()
         from grapevine_bridge.actions import Actions
+        from grapevine_bridge.mask_sources import MASK, has_mask, without_flat_mask
         from grapevine_bridge.observations import Observations
         from grapevine_bridge.refusal import Refusal
 
         self._several = hasattr(env, "num_envs")
         space, actions = (getattr(env, f"single_{kind}", getattr(env, kind)) for kind in ("observation_space", "action_space"))
+        if callable(space):
+            space, actions = space(env.possible_agents[0]), actions(env.possible_agents[0])
         try:
-            self._observations, self._actions = Observations(space), Actions(actions)
+            self._actions = Actions(actions)
+            self.mask_layout = self._actions.masks
+            self._observations = Observations(without_flat_mask(space, self.mask_layout))
         except Refusal as refusal:
             raise ValueError(f"Grapevine has no policies for the space {refusal.json['space']}.") from refusal
         self.width: int = self._observations.width
+        self._mask_key = MASK if has_mask(space, self.mask_layout) else None
+
+    def masks_in(self, observation: Any) -> list[Any] | None:
+        """The action masks that observations bring along, one for each row; None where they have none."""
+        masks = None if self._mask_key is None else observation.get(self._mask_key)
+        if masks is None:
+            return None
+        return [_row(masks, i) for i in range(_length(masks))] if self._several else [masks]
 
     def rows(self, observation: Any) -> tuple[np.ndarray, bool]:
         """Observations [batch, width], and whether it was one alone."""

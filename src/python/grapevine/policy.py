@@ -17,6 +17,7 @@ from typing import Any, Mapping, Sequence
 
 import numpy as np
 
+from ._masks import allowed_flags
 from ._network import BadPolicy, Network
 from ._spaces import Spaces
 from ._tensors import read
@@ -81,13 +82,16 @@ class Policy:
         state: State | None = None,
         episode_start: np.ndarray | None = None,
         deterministic: bool = False,
-        action_masks: np.ndarray | None = None,
+        action_masks: Any = None,
     ) -> tuple[Any, State | None]:
         """
         The action for one observation, or those for a batch, and what to give as `state` next time. Without `state` the policy goes on from its last
-        call, and `reset` or `episode_start` say where an episode begins. `action_masks`: the choices that are allowed, those of the first one first.
+        call, and `reset` or `episode_start` say where an episode begins. `action_masks`: the choices that are allowed, those of the first one first,
+        or in a form that the action space's `sample(mask=)` takes; for a batch, one for each observation. With an environment, a mask in the
+        observation is used without being given.
         """
         x, single = self._rows(observation)
+        allowed = self._flags(observation, action_masks, len(x), single)
         fresh = np.ones(len(x), bool) if episode_start is None else np.asarray(episode_start, bool).reshape(-1)
         state = self._state if state is None else state
         if state is None or any(len(frames) != len(x) for frames in state):
@@ -107,7 +111,7 @@ class Policy:
             frames.append(remembered)
         outputs = self._network(x, remembered)
         self._state = tuple(frames) or None
-        actions = self._act(outputs, deterministic, action_masks)
+        actions = self._act(outputs, deterministic, allowed)
         if self._spaces is not None:
             actions = self._spaces.actions(actions)
         return (actions[0] if single else actions), self._state
@@ -131,6 +135,16 @@ class Policy:
             raise ValueError(f"Element {i} of the observation is {x[row, i]}, not a finite number.")
         return x, single
 
+    def _flags(self, observation: Any, masks: Any, rows: int, single: bool) -> np.ndarray | None:
+        """Which choices are allowed [rows, flags]; None: all."""
+        action = self.facts["action"]
+        if action["kind"] == "box":
+            return None
+        if masks is None and self._spaces is not None:
+            masks, single = self._spaces.masks_in(observation), False
+        counts = [action["n"]] if action["kind"] == "discrete" else action["choices"]
+        return None if masks is None else allowed_flags(masks, counts, self._spaces, rows, single)
+
     def _act(self, outputs: Mapping[str, np.ndarray], deterministic: bool, masks: np.ndarray | None) -> np.ndarray:
         action = self.facts["action"]
         if action["kind"] == "box":
@@ -138,7 +152,9 @@ class Policy:
         counts = [action["n"]] if action["kind"] == "discrete" else action["choices"]
         values = outputs.get("advantage", outputs.get("q")) if action["kind"] == "discrete" else None
         # Value-based policies always take their best choice.
-        scores = _allowed(outputs["logits"] if values is None else values, counts, masks)
+        scores = outputs["logits"] if values is None else values
+        if masks is not None:
+            scores = np.where(masks, np.maximum(scores, LOWEST), -np.inf)
         if not deterministic and values is None:
             # The largest of logits with Gumbel noise is distributed as their softmax.
             scores = scores + self._random.gumbel(size=scores.shape)
@@ -169,19 +185,6 @@ class Policy:
             else:
                 raise BadPolicy(f"This policy's actions are changed by {stage['kind']}, which is not known here; install a newer grapevine-rl.")
         return numbers.astype(np.float32)
-
-
-def _allowed(scores: np.ndarray, counts: Sequence[int], masks: np.ndarray | None) -> np.ndarray:
-    """Minus infinity for what `masks` do not allow, and only for that."""
-    if masks is None:
-        return scores
-    allowed = np.asarray(masks).astype(bool)
-    if allowed.shape[-1:] != scores.shape[1:] or allowed.size not in (scores.shape[1], scores.size):
-        raise ValueError(f"Action masks of this policy have {scores.shape[1]} flags for each observation, and these have the shape {list(allowed.shape)}.")
-    allowed = np.broadcast_to(allowed.reshape(-1, scores.shape[1]), scores.shape)
-    if not np.logical_or.reduceat(allowed, np.cumsum([0, *counts[:-1]]), axis=1).all():
-        raise ValueError("The action mask allows nothing; an environment allows one choice at least.")
-    return np.where(allowed, np.maximum(scores, LOWEST), -np.inf)
 
 
 class _Normalise:

@@ -51,6 +51,7 @@ test('the layout of rows, by hand: three rows of a float32 [2], five of bytes [3
     choices: 0,
     terminatedAt: 24,
     truncatedAt: 27,
+    presentAt: 30,
     masksAt: 30,
     observationsAt: 32,
     finalsAt: 56,
@@ -60,6 +61,8 @@ test('the layout of rows, by hand: three rows of a float32 [2], five of bytes [3
   assert.deepEqual([bytes.width, bytes.rowBytes, bytes.observationsAt, bytes.finalsAt, bytes.maxBytes], [9, 9, 56, 101, 146])
   const masked = rowsLayout(3, form('f32', [2], 'info'))
   assert.deepEqual([masked.choices, masked.masksAt, masked.observationsAt], [2, 30, 48])
+  const team = rowsLayout(4, { ...form('f32', [2]), agents: 2 })
+  assert.deepEqual([team.presentAt, team.masksAt, team.observationsAt], [40, 48, 48])
 })
 
 test('only lengths that rows can have are taken, and only as many final observations as episodes ended', () => {

@@ -109,7 +109,7 @@ describe('spaces of Gymnasium', { skip: withoutGymnasium() }, () => {
     assert.deepEqual(findEnvironment(chooseTask('gym:everything:Named-v0', {}).id).actionNames, ['WAIT', 'GO'])
   })
 
-  test('agents that share a world are rows; one that is out sees zeros until the game is over for all', (context) => {
+  test('agents that share a world are rows; each terminates by itself, and is absent until the episode is over for all', (context) => {
     const env = fileEnv(context, 'team.py', TEAM, 1)
     assert.deepEqual([env.count, env.observationSpace.shape], [3, [1]])
     const out = buffers(3, 1)
@@ -117,21 +117,28 @@ describe('spaces of Gymnasium', { skip: withoutGymnasium() }, () => {
     assert.deepEqual([...out.observations, ...env.actionMasks!.observations], [1, 1, 1, 1, 0, 1, 1, 1, 0])
     const step = () => {
       env.step(Int32Array.of(0, 1, 0), out)
-      return [[...out.observations], [...out.rewards], [...out.terminated]]
+      return [[...out.observations], [...out.rewards], [...out.terminated], [...env.team!.absent], [...env.team!.over]]
     }
     assert.deepEqual(step(), [
-      [2, 2, 2],
+      [0, 2, 2],
       [1, 2, 1],
+      [1, 0, 0],
+      [0, 0, 0],
       [0, 0, 0],
     ])
+    assert.equal(out.finalObservations[0], 2)
     assert.deepEqual(step(), [
-      [0, 3, 3],
+      [0, 0, 3],
       [0, 2, 1],
+      [1, 1, 0],
+      [1, 0, 0],
       [0, 0, 0],
     ])
     assert.deepEqual(step(), [
       [1, 1, 1],
       [0, 0, 1],
+      [1, 1, 1],
+      [1, 1, 0],
       [1, 1, 1],
     ])
     assert.deepEqual([...out.finalObservations], [0, 0, 4])

@@ -9,7 +9,8 @@ goes to standard error. A frame is a header of four little-endian 32-bit words (
     RESET  flags u8[w] padded to 8, seeds u64[w] (all ones: the stream goes on), JSON                       -> ROWS
     STEP   actions i32[n] or f32[n, a]                                                                      -> ROWS
     RENDER row u32                                                                                          -> PICTURE
-    ROWS   rewards f64[n], terminated u8[n], truncated u8[n] (2: by a fault, and where it was last seen), action masks u8[n, m] and final ones
+    ROWS   rewards f64[n], terminated u8[n], truncated u8[n] (2: by a fault, and where it was last seen), with several agents
+           present u8[n] and over for all u8[n], action masks u8[n, m] and final ones
            u8[n, m] where there are masks, padded to 8, observations [n, d], final observations [k, d] of the k rows whose episode ended, in the
            order of the rows (none without autoreset); u8 or f32 as the description says
     PICTURE width u32, height u32, RGB bytes; both 0 and, in the place of the bytes, why there is none

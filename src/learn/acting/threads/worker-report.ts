@@ -5,6 +5,8 @@
  * Doubles: the counters in the order of COUNTERS, then for each place of the ring a return and a length. Words: episodes written, and read.
  */
 
+import { RunningEpisodes } from '../../../envs/agents/running-episodes.ts'
+import type { TeamStep } from '../../../envs/types.ts'
 import { EPISODES_AHEAD } from '../../limits.ts'
 import type { EpisodeRecord } from '../rollout.ts'
 import { waitWhile } from './waiting.ts'
@@ -86,27 +88,18 @@ export class WorkerReport {
 /** Counts the episodes of one worker and reports them as they finish. */
 export class ReportedEpisodes implements EpisodeRecord {
   readonly #report: WorkerReport
-  readonly #stopped: () => boolean
-  readonly #returns: Float64Array
-  readonly #lengths: Float64Array
+  readonly #running: RunningEpisodes
 
   constructor(environments: number, report: WorkerReport, stopped: () => boolean) {
     this.#report = report
-    this.#stopped = stopped
-    this.#returns = new Float64Array(environments)
-    this.#lengths = new Float64Array(environments)
+    this.#running = new RunningEpisodes(environments, (_, episodeReturn, length) => {
+      while (!report.push(episodeReturn, length)) if (stopped()) return
+    })
   }
 
-  record(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array): void {
+  record(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array, team?: TeamStep): void {
     this.#report.add('steps', rewards.length)
-    for (let row = 0; row < rewards.length; row++) {
-      this.#returns[row]! += rewards[row]!
-      this.#lengths[row]! += 1
-      if (terminated[row] !== 1 && truncated[row] !== 1) continue
-      while (!this.#report.push(this.#returns[row]!, this.#lengths[row]!)) if (this.#stopped()) return
-      this.#returns[row] = 0
-      this.#lengths[row] = 0
-    }
+    this.#running.add(rewards, terminated, truncated, team)
   }
 }
 

@@ -56,5 +56,9 @@ export class CategoricalHead implements PolicyHead {
     this.#maths.categoricalGradient(logPolicy, this.#classes, actions as Int32Array, entropies, dLogProbs, dEntropy, dLogits)
   }
 
+  on(outputs: Outputs, maxRows: number): PolicyHead {
+    return new CategoricalHead(outputs, this.#classes, maxRows)
+  }
+
   describe(): void {}
 }

@@ -11,11 +11,14 @@ import { type Actions, type Outputs, type PolicyHead, prefix } from './head.ts'
 export class CompositeHead implements PolicyHead {
   readonly samples = true
   readonly width: number
+  readonly #space: CompositeSpace
   readonly #parts: readonly Part[]
   readonly #logProbs: Float32Array
   #executable = new Float32Array(0)
 
-  constructor(outputs: Outputs, { choices, low, high }: CompositeSpace, maxRows: number) {
+  constructor(outputs: Outputs, space: CompositeSpace, maxRows: number) {
+    const { choices, low, high } = space
+    this.#space = space
     this.width = choices.length + low.length
     const all = choices.reduce((sum, n) => sum + n, 0)
     let column = 0
@@ -66,6 +69,10 @@ export class CompositeHead implements PolicyHead {
       part.head.backward(part.read(actions), dLogProbs, dEntropy)
       part.logits?.writeGradient()
     }
+  }
+
+  on(outputs: Outputs, maxRows: number): PolicyHead {
+    return new CompositeHead(outputs, this.#space, maxRows)
   }
 
   describe(statistics: Record<string, number>): void {

@@ -53,6 +53,10 @@ export class GaussianHead implements PolicyHead {
     gaussianGradient(outputs.output('mean'), outputs.output('logStd'), actions as Float32Array, dLogProbs, dEntropy, dMean, dLogStd)
   }
 
+  on(outputs: Outputs): PolicyHead {
+    return new GaussianHead(outputs, this.#low, this.#high)
+  }
+
   describe(statistics: Record<string, number>): void {
     const logStd = this.#outputs.output('logStd')
     let sum = 0

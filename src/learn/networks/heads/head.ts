@@ -21,6 +21,8 @@ export interface PolicyHead {
   evaluate(actions: Actions, logProbs: Float32Array): number
   /** Writes the output gradients for the last `evaluate`: from dL/d(log-probability) [n] and dL/d(entropy) of each sample. */
   backward(actions: Actions, dLogProbs: Float32Array, dEntropy: number): void
+  /** A head of the same kind that works on other outputs, of `maxRows` rows at most. */
+  on(outputs: Outputs, maxRows: number): PolicyHead
   /** Adds what is worth reporting to `statistics`. */
   describe(statistics: Record<string, number>): void
 }

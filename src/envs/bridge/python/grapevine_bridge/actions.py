@@ -10,6 +10,7 @@ import sys
 import numpy
 from gymnasium import spaces
 
+from .masks import MaskLayout, choices_layout
 from .observations import bounds, refuse
 
 # Whole numbers of more values than this are told as numbers and rounded, not as choices.
@@ -90,6 +91,7 @@ class Actions:
         self.width = len(self.choices) + sum(leaf.size for leaf in self.numbers)
         if self.width == 0:
             raise refuse("action", space, "empty")
+        self.masks = mask_layout(space)
         self.is_discrete = self.width == 1 and len(self.choices) == 1
 
     def builder(self, space):
@@ -132,13 +134,14 @@ class Actions:
         return [self.build(iter(values)) for values in zip(*columns)]
 
 
-def flat_mask(mask):
-    """Flags of all choices, those of the first choice first, from however an environment nests them."""
-    if isinstance(mask, dict):
-        mask = list(mask.values())
-    if isinstance(mask, (list, tuple)) and any(isinstance(part, (list, tuple, dict, numpy.ndarray)) for part in mask):
-        return numpy.concatenate([flat_mask(part) for part in mask])
-    return numpy.asarray(mask).reshape(-1)
+def mask_layout(space):
+    if isinstance(space, spaces.Dict):
+        return MaskLayout("dict", parts={key: mask_layout(sub) for key, sub in space.items()})
+    if isinstance(space, spaces.Tuple):
+        return MaskLayout("list", parts=dict(enumerate(map(mask_layout, space))))
+    if isinstance(space, spaces.MultiDiscrete):
+        return choices_layout(space.nvec)
+    return MaskLayout("bits" if isinstance(space, spaces.MultiBinary) else "choice", leaf_of(space).counts)
 
 
 def names_of(env, actions):

@@ -1,5 +1,6 @@
 """What a task looks like from outside: its spaces, its masks, and what else the other side wants to know before it trains."""
 
+import copy
 import inspect
 import os
 import re
@@ -7,13 +8,13 @@ import sys
 
 import numpy
 
-from .actions import Actions, flat_mask, names_of
+from .actions import Actions, names_of
+from .mask_sources import MASK, PROBE_STEPS, has_flat_mask, has_mask, may_give_masks, says_mask, without_flat_mask
 from .observations import Observations, require_numbers
-from .refusal import Refusal, reason_of
+from .refusal import Refusal, Trouble, reason_of
 from .tasks import release_of
 from .worlds import world_of
 
-MASK = "action_mask"
 # The argument that asks for what atari.py does; it is Grapevine's own.
 ATARI = "atariPreprocessing"
 # Resets that may fail before an environment counts as one that cannot begin.
@@ -92,7 +93,7 @@ class Form:
         self.actions = Actions(world.action_space)
         self.choices = sum(self.actions.choices)
         if mask == "observation":
-            space = type(space)({key: sub for key, sub in space.items() if key != MASK})
+            space = without_flat_mask(space, self.actions.masks)
         self.observations = Observations(space)
         self.mask = mask
         self.agents = world.agents
@@ -106,12 +107,6 @@ class Form:
         }
 
 
-def has_mask(space, choices):
-    """Whether an observation brings the mask along."""
-    found = space.spaces.get(MASK) if hasattr(space, "spaces") and isinstance(space.spaces, dict) else None
-    return found is not None and found.shape is not None and int(numpy.prod(found.shape)) == choices
-
-
 def found_mask(world, form):
     """Where the masks of a world are. It begins an episode, which shows whether it can."""
     choices = form.choices
@@ -120,7 +115,7 @@ def found_mask(world, form):
     for attempt in range(BEGINNINGS_MAX):
         try:
             observations, infos = world.reset(attempt, None)
-            write(0, observations[0])
+            write(0, next((seen for seen in observations if seen is not None), None))
             require_numbers(row[0])
             break
         except Exception as error:
@@ -128,14 +123,37 @@ def found_mask(world, form):
                 raise Refusal("begin", reason=reason_of(error)) from None
     if choices == 0:
         return None
-    if has_mask(world.observation_space, choices):
+    layout = form.actions.masks
+    if has_flat_mask(world.observation_space, layout):
         return "observation"
-    for mask in [info[MASK] for info in infos if isinstance(info, dict) and info.get(MASK) is not None]:
-        flags = len(flat_mask(mask))
-        if flags != choices:
-            raise Refusal("begin", reason=f"returned an action mask of {flags} flags for {choices} choices")
+    given = [info[MASK] for info in infos if says_mask([info]) and info[MASK] is not None]
+    try:
+        for mask in given:
+            layout.allowed(mask)
+    except Trouble as trouble:
+        raise Refusal("begin", reason=str(trouble)) from None
+    if given:
         return "info"
-    return "method" if world.method("action_masks") else None
+    if world.masker():
+        return "method"
+    if has_mask(world.observation_space, layout):
+        return "observation"
+    return "info" if says_mask(infos) or (may_give_masks(world.env) and masks_come_later(world)) else None
+
+
+def masks_come_later(world):
+    """Whether the info of a step has a mask, in an episode that has just begun."""
+    space = copy.deepcopy(world.action_space)
+    space.seed(0)
+    try:
+        for _ in range(PROBE_STEPS):
+            _, infos, over = world.play([space.sample() for _ in range(world.agents)])
+            if over or says_mask(infos):
+                return says_mask(infos)
+    except Exception:
+        # A step that fails is reported where it is learned from.
+        pass
+    return False
 
 
 def describe(task, arguments):

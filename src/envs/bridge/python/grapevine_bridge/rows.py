@@ -5,14 +5,18 @@ it last saw it. The rules are those of single environments in TypeScript (single
 episode is over, with a return as low as the lowest whole one; a world that does nothing but fail ends the run.
 """
 
+import sys
+
 import numpy
 
-from .actions import flat_mask
 from .chance import seed_globals
-from .form import MASK, Form, make_world
+from .form import Form, make_world
 from .instances import instances
-from .observations import NUMBER_MAX, require_numbers, surely_numbers
+from .mask_sources import MASK, says_mask
+from .observations import require_numbers, surely_numbers
 from .refusal import Refusal, Trouble, reason_of
+from .rewards import reward_of
+from .worlds import SharedWorld, SoloWorld
 
 # Odd and far from every small multiple: seeds after a fault do not meet those of neighbours.
 SEED_STRIDE = 0x9E3779B1
@@ -20,6 +24,7 @@ SEED_STRIDE = 0x9E3779B1
 LOST = 2
 # What Gymnasium's step returns; that of Gym, before it, returned one less.
 STEP_VALUES = 5
+LATE_MASKS = f'Warning: info["{MASK}"] is ignored, because reset gave none; give one from reset on (None allows everything).'
 
 
 def padded(length):
@@ -74,15 +79,17 @@ class Rows:
         self.agents = form.agents
         self.count = count = self.agents * len(self.worlds)
         self.notices = []
-        # Worlds whose episode ended in this step.
-        self.ended = []
+        # Whether the episode of any row ended in this step.
+        self.ended = False
+        self.told_of_masks = False
         self.steps = 0
         self.faults = [Faults(request["faults"], at) for at in range(len(self.worlds))]
 
         width, masks = form.observations.width, form.choices if form.mask else 0
         dtype = numpy.dtype("u1" if form.observations.is_byte else "<f4")
         self.row_bytes = width * dtype.itemsize
-        flags_at, masks_at = 8 * count, 10 * count
+        flags_at, present_at = 8 * count, 10 * count
+        masks_at = present_at + (2 * count if self.agents > 1 else 0)
         observations_at = padded(masks_at + 2 * count * masks)
         self.fixed_bytes = observations_at + count * self.row_bytes
         self.frame = bytearray(header + self.fixed_bytes + count * self.row_bytes)
@@ -95,6 +102,9 @@ class Rows:
         self.returns = numpy.zeros(count)
         self.flags = view("u1", 2 * count, flags_at)
         self.terminated, self.truncated = self.flags[:count], self.flags[count:]
+        # The other side hears of them only where a world has several agents.
+        of_agents = view("u1", 2 * count, present_at) if self.agents > 1 else numpy.zeros(2 * count, "u1")
+        self.present, self.over = of_agents[:count], of_agents[count:]
         both_masks = view("u1", 2 * count * masks, masks_at).reshape((2 * count, masks))
         self.masks, self.final_masks = both_masks[:count], both_masks[count:]
         flat = view(dtype, 2 * count * width, observations_at)
@@ -103,7 +113,6 @@ class Rows:
         self.observations, self.finals = both[:count], both[count:]
         self.write = form.observations.writer(self.observations)
         self.checks = dtype.kind == "f"
-        self.choice_starts = numpy.cumsum([0, *form.actions.choices[:-1]])
 
     def made(self, at):
         instances.turn(at)
@@ -125,7 +134,9 @@ class Rows:
         actions = self.form.actions.read(payload, self.count)
         self.flags[:] = 0
         self.steps += 1
-        self.ended.clear()
+        self.ended = False
+        if self.agents > 1:
+            self.over[:] = 0
         for at in range(len(self.worlds)):
             instances.turn(at)
             try:
@@ -158,39 +169,51 @@ class Rows:
 
     def advance(self, at, actions):
         world = self.worlds[at]
-        if self.agents == 1:
-            answer = world.env.step(actions[at])
-            if len(answer) != STEP_VALUES:
-                raise Trouble(f"returned {len(answer)} values from step instead of observation, reward, terminated, truncated, info")
-            observation, reward, terminated, truncated, info = answer
-            self.write(at, observation)
-            reward = reward.item() if isinstance(reward, numpy.ndarray) else reward
-            if not -NUMBER_MAX <= reward <= NUMBER_MAX:
-                raise Trouble(f"returned the reward {reward}")
-            self.rewards[at] = reward
-            if self.form.mask:
-                self.write_mask(at, world, observation, info)
-        else:
-            first = at * self.agents
-            observations, rewards, terminated, truncated, infos = world.step(actions[first : first + self.agents])
-            if not all(-NUMBER_MAX <= reward <= NUMBER_MAX for reward in rewards):
-                raise Trouble(f"returned the rewards {rewards}")
-            self.rewards[first : first + self.agents] = rewards
-            self.see(at, observations, infos)
+        if isinstance(world, SharedWorld):
+            self.advance_agents(at, world, actions)
+            return
+        answer = world.env.step(actions[at])
+        if len(answer) != STEP_VALUES:
+            raise Trouble(f"returned {len(answer)} values from step instead of observation, reward, terminated, truncated, info")
+        observation, reward, terminated, truncated, info = answer
+        self.write(at, observation)
+        self.rewards[at] = reward_of(reward)
+        if self.form.mask or (info and not self.told_of_masks):
+            self.write_mask(at, world, observation, info, terminated or truncated)
         if terminated or truncated:
-            self.finish(at, bool(terminated), bool(truncated))
+            self.require_numbers(at)
+            self.end(at, bool(terminated), bool(truncated))
+            self.finish(at)
 
-    def finish(self, at, terminated, truncated):
-        rows = slice(at * self.agents, (at + 1) * self.agents)
+    def advance_agents(self, at, world, actions):
+        first = at * self.agents
+        observations, rewards, terminated, truncated, infos = world.step(actions[first : first + self.agents])
+        self.rewards[first : first + self.agents] = [reward_of(reward) for reward in rewards]
+        self.see(at, observations, infos)
         self.require_numbers(at)
-        self.ended.append(at)
+        for agent in range(self.agents):
+            if terminated[agent] or truncated[agent]:
+                self.end(first + agent, terminated[agent], truncated[agent])
+        self.admit(at)
+        if not any(world.present):
+            self.finish(at)
+
+    def end(self, row, terminated, truncated):
+        """Ends the episode of one agent, in the observation that was written last."""
+        self.ended = True
+        self.terminated[row] = terminated
+        self.truncated[row] = truncated
+        if self.autoreset:
+            self.finals[row] = self.observations[row]
+            self.final_masks[row] = self.masks[row]
+
+    def finish(self, at):
+        """The episode of a world is over for all its agents."""
+        rows = slice(at * self.agents, (at + 1) * self.agents)
+        self.over[rows] = 1
         self.faults[at].whole(float(self.returns[rows].sum() + self.rewards[rows].sum()))
         self.returns[rows] = -self.rewards[rows]
-        self.terminated[rows] = terminated
-        self.truncated[rows] = truncated
         if self.autoreset:
-            self.finals[rows] = self.observations[rows]
-            self.final_masks[rows] = self.masks[rows]
             self.begin(at, None, None)
 
     def begin(self, at, seed, options):
@@ -202,8 +225,10 @@ class Rows:
             if seed is not None:
                 seed_globals(seed)
             try:
-                self.see(at, *self.worlds[at].reset(seed, options))
+                observations, infos = self.worlds[at].reset(seed, options)
+                self.see(at, observations, infos)
                 self.require_numbers(at)
+                self.admit(at)
                 return
             except Exception as error:
                 self.replace(at, reason_of(error))
@@ -213,12 +238,13 @@ class Rows:
         """Ends the episode of a world that failed."""
         rows = slice(at * self.agents, (at + 1) * self.agents)
         faults = self.faults[at]
-        if at not in self.ended:
-            self.ended.append(at)
+        self.ended = True
+        self.over[rows] = 1
         faults.count_episode(1)
         self.replace(at, reason)
         over = faults.of_task
-        self.rewards[rows] = min(0, faults.lowest - self.returns[rows].sum()) / self.agents if over else 0
+        share = self.present[rows] / max(1, self.present[rows].sum())
+        self.rewards[rows] = min(0, faults.lowest - self.returns[rows].sum()) * share if over else 0
         self.returns[rows] = -self.rewards[rows]
         self.terminated[rows] = LOST if over else 0
         self.truncated[rows] = 0 if over else LOST
@@ -246,29 +272,31 @@ class Rows:
     # What is written
 
     def see(self, at, observations, infos):
+        """An agent without an observation keeps its last one."""
         world = self.worlds[at]
-        for row, observation, info in zip(range(at * self.agents, self.count), observations, infos):
-            if observation is None:
+        for agent, (observation, info) in enumerate(zip(observations, infos)):
+            if observation is not None or isinstance(world, SoloWorld):
+                self.write(at * self.agents + agent, observation)
+                self.write_mask(at * self.agents + agent, world, observation, info, not world.present[agent])
+
+    def admit(self, at):
+        """Notes who is present. The rows of the others are cleared, but for a final observation that has no other place."""
+        for row, present in enumerate(self.worlds[at].present, at * self.agents):
+            self.present[row] = present
+            if not present and (self.autoreset or not (self.terminated[row] or self.truncated[row])):
                 self.observations[row] = 0
                 self.masks[row] = 1
-                continue
-            self.write(row, observation)
-            if self.form.mask:
-                self.write_mask(row, world, observation, info)
 
-    def write_mask(self, row, world, observation, info):
-        """Where nothing is allowed, or nothing is said, as after the end of a game, everything is."""
+    def write_mask(self, row, world, observation, info, over):
+        """`over`: the agent will not act in this observation."""
         source = self.form.mask
-        mask = world.method("action_masks")() if source == "method" else (observation if source == "observation" else info).get(MASK)
-        masks = self.masks[row]
-        masks[:] = 1
-        if mask is None:
+        if source is None:
+            if not self.told_of_masks and self.form.choices > 0 and says_mask([info]):
+                self.told_of_masks = True
+                print(LATE_MASKS, file=sys.stderr)
             return
-        flags = flat_mask(mask)
-        if flags.shape != masks.shape:
-            raise Trouble(f"returned an action mask of {len(flags)} flags for {len(masks)} choices")
-        if numpy.logical_or.reduceat(flags != 0, self.choice_starts).all():
-            masks[:] = flags != 0
+        mask = world.masker()(row % self.agents) if source == "method" else ((observation if source == "observation" else info) or {}).get(MASK)
+        self.masks[row] = self.form.actions.masks.allowed(mask, over)
 
     def require_numbers(self, at):
         if self.checks:
@@ -277,7 +305,7 @@ class Rows:
 
     def pack_finals(self):
         """Moves the final observations together, in the order of the rows; those of lost episodes are the other side's to fill."""
-        rows = [row for at in sorted(self.ended) for row in range(at * self.agents, (at + 1) * self.agents)]
+        rows = numpy.flatnonzero(self.terminated | self.truncated).tolist()
         for place, row in enumerate(rows):
             if place != row:
                 self.finals[place] = self.finals[row]

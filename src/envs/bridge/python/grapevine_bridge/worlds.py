@@ -1,11 +1,15 @@
 """What makes, begins and steps the environments of a task: one agent each, or several that share a world (PettingZoo's parallel environments).
 
-A world gives lists with one entry for each of its agents. An agent that is out of the game before the others sees zeros and gets no reward until the
-game ends for all: its return is whole, and rows stay as many as they are.
+A world gives lists with one entry for each of its agents. An agent is present while it is among the environment's `agents` and is not flagged
+terminated or truncated; it may enter late, leave early and come back. The episode is over when nobody is present.
 """
+
+import inspect
+from collections.abc import Mapping
 
 import gymnasium
 
+from .mask_sources import METHOD
 from .refusal import Refusal, Trouble
 
 
@@ -13,6 +17,7 @@ class SoloWorld:
     """A Gymnasium environment."""
 
     agents = 1
+    present = (True,)
 
     def __init__(self, env):
         self.env = env
@@ -25,16 +30,25 @@ class SoloWorld:
             raise Trouble("returned something else than an observation and its info, as in: return observation, {}")
         return [answer[0]], [answer[1]]
 
-    def method(self, name):
-        """A method of the environment, whatever wrappers are around it, or None."""
+    def play(self, actions):
+        """(observations, infos, whether the episode is over) after a step."""
+        observation, _, terminated, truncated, info = self.env.step(actions[0])
+        return [observation], [info], terminated or truncated
+
+    def masker(self):
+        """A function of an agent's number that gives its mask, from the environment's method, whatever wrappers are around it; or None."""
         env = self.env
         if hasattr(env, "has_wrapper_attr"):
-            return env.get_wrapper_attr(name) if env.has_wrapper_attr(name) else None
-        return getattr(env, name, None)
+            found = env.get_wrapper_attr(METHOD) if env.has_wrapper_attr(METHOD) else None
+        else:
+            found = getattr(env, METHOD, None)
+        if found is None:
+            return None
+        return lambda _agent: found() if callable(found) else found
 
 
 class SharedWorld:
-    """A parallel environment of PettingZoo, cut after `limit` steps; `None` stands for the observation of an agent that is out."""
+    """A parallel environment of PettingZoo, cut after `limit` steps; `None` stands for an observation that an agent was not given."""
 
     def __init__(self, env, limit):
         self.env = env
@@ -42,42 +56,87 @@ class SharedWorld:
         self.steps = 0
         self.names = list(env.possible_agents)
         self.agents = len(self.names)
+        self.present = [False] * self.agents
         spaces = [(env.observation_space(name), env.action_space(name)) for name in self.names]
         other = next((name for name, own in zip(self.names, spaces) if own != spaces[0]), None)
         if other is not None:
             raise Refusal("agents", one=str(self.names[0]), other=str(other))
         self.observation_space, self.action_space = spaces[0]
 
-    def method(self, _name):
-        return None
+    def masker(self):
+        """As of SoloWorld. The method takes an agent's name, or nothing and gives the masks of all by name or in the order of `possible_agents`."""
+        found = getattr(self.env, METHOD, None) or getattr(getattr(self.env, "unwrapped", None), METHOD, None)
+        if not callable(found):
+            return None
+        if inspect.signature(found).parameters:
+            return lambda agent: found(self.names[agent]) if self.present[agent] else None
+
+        def mask_of(agent):
+            masks = found()
+            if isinstance(masks, Mapping):
+                return masks.get(self.names[agent])
+            if len(masks) != self.agents:
+                raise Trouble(f"returned {len(masks)} masks from {METHOD}() for {self.agents} agents")
+            return masks[agent]
+
+        return mask_of
 
     def reset(self, seed, options):
         self.steps = 0
-        observations, infos = self.env.reset(seed=seed, options=options)
-        return [observations.get(name) for name in self.names], [(infos or {}).get(name, {}) for name in self.names]
+        answer = self.env.reset(seed=seed, options=options)
+        if not isinstance(answer, (tuple, list)) or len(answer) != 2:
+            raise Trouble("returned something else than observations and infos, as in: return observations, {}")
+        observations, infos = answer
+        self.present = self.who_is_present(observations, lambda _name: False)
+        if not any(self.present):
+            raise Trouble("left `agents` empty")
+        return self.each(observations, self.present), self.infos(infos)
 
     def step(self, actions):
-        """(observations, rewards, whether it ended by itself, whether it was cut, infos)"""
-        playing = set(self.env.agents)
+        """(observations, rewards, terminated, truncated, infos), each by agent. Flags are true only in the step that ends the agent's own episode."""
+        playing, acted = set(self.env.agents), self.present
         given = {name: action for name, action in zip(self.names, actions) if name in playing}
         observations, rewards, terminated, truncated, infos = self.env.step(given)
         self.steps += 1
-        over = len(self.env.agents) == 0 or all(terminated.get(name, True) or truncated.get(name, True) for name in playing)
-        cut = self.steps == self.limit or (over and any(truncated.get(name) and not terminated.get(name) for name in playing))
-        return (
-            [observations.get(name) if name in playing else None for name in self.names],
-            [rewards.get(name, 0.0) for name in self.names],
-            over and not cut,
-            cut,
-            [infos.get(name, {}) for name in self.names],
-        )
+        stays = self.who_is_present(observations, lambda name: terminated.get(name) or truncated.get(name))
+        cut = self.steps == self.limit
+        self.present = [False] * self.agents if cut else stays
+        concerned = [before or after for before, after in zip(acted, stays)]
+        # An agent that disappears without a flag has terminated.
+        ends = [before and not after and bool(terminated.get(name) or not truncated.get(name)) for name, before, after in zip(self.names, acted, stays)]
+        cuts = [before and (cut or bool(truncated.get(name))) for name, before in zip(self.names, acted)]
+        earned = [0.0 if reward is None else reward for reward in self.each(rewards, concerned)]
+        return self.each(observations, concerned), earned, ends, cuts, self.infos(infos)
+
+    def play(self, actions):
+        """As of SoloWorld."""
+        observations, _, _, _, infos = self.step(actions)
+        return observations, infos, not any(self.present)
+
+    def who_is_present(self, observations, is_flagged):
+        living = set(self.env.agents)
+        unknown = living.difference(self.names)
+        if unknown:
+            raise Trouble(f"has the agent {min(map(str, unknown))}, which is not in its possible_agents")
+        present = [name in living and not is_flagged(name) for name in self.names]
+        for name, there in zip(self.names, present):
+            if there and observations.get(name) is None:
+                raise Trouble(f"returned no observation for the agent {name}, which is in its `agents`")
+        return present
+
+    def each(self, values, wanted):
+        return [values.get(name) if flag else None for name, flag in zip(self.names, wanted)]
+
+    def infos(self, infos):
+        return [(infos or {}).get(name) or {} for name in self.names]
 
 
 def world_of(env, limit):
     if isinstance(env, gymnasium.Env):
         return SoloWorld(env)
     if hasattr(env, "possible_agents") and hasattr(env, "last"):
-        raise Refusal("kind", kind="turns")
+        at_once = (getattr(env, "metadata", None) or {}).get("is_parallelizable")
+        raise Refusal("kind", kind="cycle" if at_once else "turns")
     if hasattr(env, "possible_agents"):
         return SharedWorld(env, limit)
     old = type(env).__module__.split(".")[0] == "gym" or any(base.__module__.split(".")[0] == "gym" for base in type(env).__mro__)

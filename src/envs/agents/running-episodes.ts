@@ -1,0 +1,60 @@
+/**
+ * Returns and lengths of the episodes that run in the rows of a vector environment: the one place where they are added up, for training, evaluation
+ * and checks alike. With several agents an episode is that of their environment: its length counts the environment's steps, and its return is the
+ * mean over the agents that took part. Nothing is allocated per step.
+ */
+import type { TeamStep } from '../types.ts'
+
+/** `row`: the first of the environment whose episode ended. */
+export type EpisodeEnd = (row: number, episodeReturn: number, length: number) => void
+
+export class RunningEpisodes {
+  /** [rows] */
+  readonly returns: Float64Array
+  /** [rows] */
+  readonly lengths: Int32Array
+  /** [rows] Steps of the episode in which the agent was absent and got no reward; it took no part where they are all. */
+  readonly missed: Int32Array
+  readonly #ended: EpisodeEnd
+
+  constructor(rows: number, ended: EpisodeEnd) {
+    this.returns = new Float64Array(rows)
+    this.lengths = new Int32Array(rows)
+    this.missed = new Int32Array(rows)
+    this.#ended = ended
+  }
+
+  /** One step of the rows from `first` on, as many as there are rewards; `team`: where they are agents. */
+  add(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array, team?: TeamStep, first = 0): void {
+    const agents = team?.agents ?? 1
+    for (let at = 0; at < rewards.length; at += agents) {
+      for (let i = at; i < at + agents; i++) {
+        this.returns[first + i]! += rewards[i]!
+        this.lengths[first + i]! += 1
+        if (team?.absent[i] === 1 && rewards[i] === 0) this.missed[first + i]! += 1
+      }
+      if ((team?.over[at] ?? terminated[at]! | truncated[at]!) === 0) continue
+      const row = first + at
+      const episodeReturn = this.returnOf(row, agents)
+      const length = this.lengths[row]!
+      this.forget(row, agents)
+      this.#ended(row, episodeReturn, length)
+    }
+  }
+
+  /** The return so far in the environment whose `agents` rows begin at `first`. */
+  returnOf(first: number, agents = 1): number {
+    let sum = 0
+    let players = 0
+    for (let row = first; row < first + agents; row++) {
+      sum += this.returns[row]!
+      if (this.missed[row]! < this.lengths[row]!) players++
+    }
+    return sum / Math.max(1, players)
+  }
+
+  /** Drops the episodes that run in `count` rows from `first` on; by default in all. */
+  forget(first = 0, count = this.returns.length): void {
+    for (let row = first; row < first + count; row++) this.returns[row] = this.lengths[row] = this.missed[row] = 0
+  }
+}

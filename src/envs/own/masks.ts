@@ -1,0 +1,154 @@
+/**
+ * Action masks as people write them, read into one flag for each choice. A mask has the form that Gymnasium's `sample(mask=)` takes for its space:
+ *
+ *   discrete       n flags
+ *   multiDiscrete  a list of such masks
+ *   multiBinary    n numbers: 0 and 1 fix the bit, 2 leaves it free
+ *   tuple, dict    a list of masks, an object of masks by key
+ *   box            null
+ *
+ * Any part may be null or left out, which allows everything in it, or be one list of all its flags. Where a choice allows nothing its first value is
+ * taken, as Gymnasium does. bridge/python/grapevine_bridge/masks.py does the same, and test/vectors/masks.json checks both.
+ */
+import { GrapevineError } from '../../util/errors.ts'
+import type { DeclaredSpace } from './declared.ts'
+import { isList } from './values.ts'
+
+/** Where the flags of an action space lie. */
+export interface MaskLayout {
+  /** `row`: the choices of a composite space, of which nobody knows how its author nested them. */
+  readonly kind: 'choice' | 'bits' | 'list' | 'dict' | 'row'
+  /** How many values each choice has, in the order of the flags. */
+  readonly counts: readonly number[]
+  /** Flags in all. */
+  readonly size: number
+  readonly parts: ReadonlyMap<string | number, MaskLayout>
+}
+
+/** In the mask of a bit: it may be either. */
+const EITHER = 2
+
+/** `space` is a valid one. */
+export function maskLayout(space: DeclaredSpace): MaskLayout {
+  switch (space.kind) {
+    case 'discrete':
+      return leaf('choice', [space.n])
+    case 'multiBinary':
+      return leaf('bits', Array(space.n).fill(2))
+    case 'box':
+      return leaf('choice', [])
+    case 'multiDiscrete':
+      return choicesLayout('list', Array.from(space.n))
+    case 'composite':
+      return choicesLayout('row', space.choices)
+    case 'tuple':
+      return branch(
+        'list',
+        space.spaces.map((inner, i) => [i, maskLayout(inner)]),
+      )
+    case 'dict':
+      return branch(
+        'dict',
+        Object.entries(space.spaces).map(([key, inner]) => [key, maskLayout(inner)]),
+      )
+  }
+}
+
+/** Of several choices with `counts` values each. */
+export function choicesLayout(kind: 'list' | 'row', counts: readonly number[]): MaskLayout {
+  return branch(
+    kind,
+    counts.map((n, i) => [i, leaf('choice', [n])]),
+  )
+}
+
+function leaf(kind: MaskLayout['kind'], counts: readonly number[]): MaskLayout {
+  return { kind, counts, size: counts.reduce((sum, n) => sum + n, 0), parts: new Map() }
+}
+
+function branch(kind: MaskLayout['kind'], parts: readonly (readonly [string | number, MaskLayout])[]): MaskLayout {
+  return {
+    ...leaf(
+      kind,
+      parts.flatMap(([, part]) => part.counts),
+    ),
+    parts: new Map(parts),
+  }
+}
+
+/** The flags as `mask` states them, 0 or 1; a choice may have none. Throws `action_mask` where it is no mask of this layout. */
+export function statedFlags(layout: MaskLayout, mask: unknown): Uint8Array {
+  const flags = new Uint8Array(layout.size).fill(1)
+  read(layout, mask, flags, [])
+  return flags
+}
+
+/** The same with one value at least for each choice: the first, or where the episode is `over` and nothing will be chosen, all. */
+export function allowedFlags(layout: MaskLayout, mask: unknown, over = false): Uint8Array {
+  const flags = statedFlags(layout, mask)
+  let at = 0
+  for (const n of layout.counts) {
+    if (!flags.subarray(at, at + n).includes(1)) flags.fill(1, at, at + (over ? n : 1))
+    at += n
+  }
+  return flags
+}
+
+type Path = readonly (string | number)[]
+
+function read(layout: MaskLayout, mask: unknown, flags: Uint8Array, path: Path): void {
+  const { kind, counts, size, parts } = layout
+  if (mask === undefined || mask === null || size === 0) return
+  if (kind === 'dict' && typeof mask === 'object' && !isList(mask)) {
+    requireKeys(layout, mask, path)
+    readParts(layout, mask, flags, path)
+    return
+  }
+  const values = flattened(mask)
+  const isNested = isList(mask) && mask.length === parts.size && Array.from(mask).some((part) => !isFlag(part))
+  const isBits = (kind === 'bits' || (kind === 'row' && counts.every((n) => n === 2))) && values.length === counts.length
+  if (isNested && (kind === 'list' || (kind === 'row' && values.length !== size))) readParts(layout, mask, flags, path)
+  else if (values.length === size && values.every(isFlag)) for (const [i, value] of values.entries()) flags[i] = value ? 1 : 0
+  else if (isBits) readBits(values, flags, path)
+  else throw badMask(path, `is none for ${size} choices`, 'it needs one flag for each, true where it is allowed')
+}
+
+function readParts({ parts }: MaskLayout, mask: object, flags: Uint8Array, path: Path): void {
+  let at = 0
+  for (const [key, part] of parts) {
+    read(part, Reflect.get(mask, key), flags.subarray(at, at + part.size), [...path, key])
+    at += part.size
+  }
+}
+
+function readBits(values: readonly unknown[], flags: Uint8Array, path: Path): void {
+  for (const [i, value] of values.entries()) {
+    if (value !== 0 && value !== 1 && value !== EITHER)
+      throw badMask(path, `has ${String(value)} for a bit`, 'it needs 0 or 1 where the bit is fixed, and 2 where it is free')
+    flags[2 * i] = value === 1 ? 0 : 1
+    flags[2 * i + 1] = value === 0 ? 0 : 1
+  }
+}
+
+/** A misspelt key would leave its part unmasked. */
+function requireKeys({ parts }: MaskLayout, mask: object, path: Path): void {
+  const unknown = Object.keys(mask).find((key) => !parts.has(key))
+  if (unknown === undefined || [...parts].every(([key, { size }]) => size === 0 || key in mask)) return
+  throw badMask(path, `has the unknown key "${unknown}"`, `the keys of the action space are ${[...parts.keys()].join(', ')}`)
+}
+
+/** What nested lists hold, without null. */
+function flattened(mask: unknown, values: unknown[] = []): unknown[] {
+  if (isList(mask)) for (let i = 0; i < mask.length; i++) flattened(mask[i], values)
+  else if (mask !== undefined && mask !== null) values.push(mask)
+  return values
+}
+
+function isFlag(value: unknown): boolean {
+  return typeof value === 'number' || typeof value === 'boolean'
+}
+
+function badMask(path: Path, what: string, remedy: string): GrapevineError {
+  const place = path.length === 0 ? '' : ` of "${path.join('.')}"`
+  return new GrapevineError('action_mask', 'local', `The action mask ${what}${place}; ${remedy}.`)
+}

@@ -1,0 +1,61 @@
+/**
+ * The last forward pass of an actor-critic network, narrowed to the rows of agents that were present. A loss is computed on it as on a network whose
+ * batch has those rows alone; `spread` then leaves its gradients where the network's backward pass reads them, with zeros for absent agents.
+ */
+import type { EngineNetwork } from '../networks/engine.ts'
+import type { Actions, Outputs, PolicyHead } from '../networks/heads/head.ts'
+
+export class PresentRows implements Outputs {
+  /** Works on the narrowed outputs. */
+  readonly policy: PolicyHead
+  readonly #network: EngineNetwork
+  /** Of each head, room for its narrowed output and gradient. Vectors belong to no row and are the network's own. */
+  readonly #heads = new Map<string, { readonly size: number; readonly output: Float32Array; readonly gradient: Float32Array }>()
+  #rows: readonly number[] = []
+
+  constructor(network: EngineNetwork, policy: PolicyHead, maxRows: number) {
+    this.#network = network
+    for (const { name, kind, size } of network.outputs) {
+      if (kind === 'head')
+        this.#heads.set(name, { size, output: new Float32Array(maxRows * size), gradient: new Float32Array(maxRows * size) })
+    }
+    this.policy = policy.on(this, maxRows)
+  }
+
+  /** Narrows the last forward pass to the rows whose flag in `absent` [n] is 0; returns how many they are. */
+  narrow(absent: Uint8Array): number {
+    this.#rows = [...absent.keys()].filter((row) => absent[row] === 0)
+    for (const [name, { size, output }] of this.#heads) output.set(this.of(this.#network.output(name), size))
+    return this.#rows.length
+  }
+
+  /** A copy of those rows of `values` [n, width]. */
+  of<T extends Actions>(values: T, width = 1): T {
+    const narrowed = values.slice(0, this.#rows.length * width) as T
+    for (const [to, from] of this.#rows.entries()) for (let k = 0; k < width; k++) narrowed[to * width + k] = values[from * width + k]!
+    return narrowed
+  }
+
+  output(name: string): Float32Array {
+    const head = this.#heads.get(name)
+    return head?.output.subarray(0, this.#rows.length * head.size) ?? this.#network.output(name)
+  }
+
+  outputGradient(name: string): Float32Array {
+    const head = this.#heads.get(name)
+    return head?.gradient.subarray(0, this.#rows.length * head.size) ?? this.#network.outputGradient(name)
+  }
+
+  /** Writes the gradients of the network's outputs; all zeros where nobody was present. */
+  spread(): void {
+    for (const { name } of this.#network.outputs) {
+      const head = this.#heads.get(name)
+      if (head === undefined && this.#rows.length > 0) continue
+      const gradient = this.#network.outputGradient(name).fill(0)
+      if (head === undefined) continue
+      const { size } = head
+      for (const [from, to] of this.#rows.entries())
+        for (let k = 0; k < size; k++) gradient[to * size + k] = head.gradient[from * size + k]!
+    }
+  }
+}
