@@ -4,9 +4,7 @@ import { runPython, withoutNumpy } from './support.ts'
 
 const skip = withoutNumpy()
 
-test('a model of Stable-Baselines3 founds a run, another joins, and what is saved loads without Grapevine', { skip }, () =>
-  runPython('test_sb3'),
-)
+test('tensors are shared, joined and loaded by their names, and tied ones move once', { skip }, () => runPython('test_parameters'))
 
 test('an optimiser takes part by itself, and a checkpoint loads back into its loop', { skip }, () => runPython('test_loop'))
 

@@ -1,6 +1,6 @@
 /** Tests in Python, each a file of this folder for `unittest`, with the package as it lies in src/python. */
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
+import { execFile, spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { imports } from '../envs/bridge/support.ts'
@@ -14,6 +14,13 @@ export function packaged(): NodeJS.ProcessEnv {
 export function withoutNumpy(): string | false {
   if (process.env.CI === 'true' || imports('numpy')) return false
   return 'python3 cannot import numpy; install it with: pip install numpy'
+}
+
+/** The same for PyTorch and Stable-Baselines3. They take seconds to import, so they are only looked for. */
+export function withoutTorch(): string | false {
+  const look = 'import importlib.util as u; assert u.find_spec("torch") and u.find_spec("stable_baselines3")'
+  if (process.env.CI === 'true' || spawnSync('python3', ['-c', look]).status === 0) return false
+  return 'python3 cannot import torch and stable_baselines3; install them with: pip install stable-baselines3'
 }
 
 /** Fails with what unittest printed where one of `module`'s tests does. */

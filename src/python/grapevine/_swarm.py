@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
-import hashlib
-import json
+import contextlib
 import math
-import re
 import time
 import warnings
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from ._line import Line, engine
+from . import _idle
+from ._essential import digests
+from ._line import LEAVING_SECONDS, Line, engine
 from ._moments import SharedMoments, take
-from ._parameters import Parameters
+from ._parameters import Parameters, listed, log
+from ._refused import Refused, for_programs
 
 __all__ = ["Refused", "SharedMoments", "Swarm", "join", "start"]
 
@@ -25,6 +26,12 @@ QUICK_SECONDS = 1.0
 
 #: A daemon that owes an answer for so long hangs, and another one takes its place.
 HANGING_SECONDS = 60.0
+
+#: Seconds that a checkpoint is waited for, at the end of a loop.
+SAVING_SECONDS = 10.0
+
+#: Seconds that each wait for the daemon is longer for each parameter: a busy machine copies, hashes and writes 4 MB a second at least.
+PATIENCE_SECONDS_PER_PARAMETER = 1e-6
 
 #: An update boundary is due when so many times what the last one took has passed, so that the loop keeps 99 % of its time; but not later than this.
 BOUNDARY_REST = 100
@@ -42,15 +49,14 @@ MOST_RESTART_SECONDS = 60.0
 #: Seconds in which a daemon that hung up says why.
 LAST_WORDS_SECONDS = 0.5
 
+#: Hex digits of a run's id in messages: as many as the names of its checkpoints have.
+SHOWN_RUN_DIGITS = 16
+
+#: Why no daemon is started after `close`.
+CLOSED = "closed"
+
 #: What a run is called whose program names no task.
 NO_TASK = "a task of its own"
-
-
-class Refused(RuntimeError):
-    """The daemon cannot take part: its own sentence, and where flags go that it names."""
-
-    def __init__(self, sentence: str) -> None:
-        super().__init__(_for_programs(sentence))
 
 
 class Swarm:
@@ -96,7 +102,7 @@ class Swarm:
     ) -> None:
         """Founds a run, or takes part in the one that `join` leads to and takes over its parameters. Raises `Refused` with the reason.
 
-        parameters: a mapping from names to NumPy arrays or tensors, or a torch.nn.Module; changed in place
+        parameters: a mapping from names to NumPy arrays or tensors, or a torch.nn.Module with its floating buffers; changed in place
         join: the address or invitation of a peer; one that this peer printed itself before it ended goes on with its run
         task: what is learned; all peers of a run name the same
         essential: settings that all peers of a run must have alike, such as {"gamma": 0.99}
@@ -106,14 +112,16 @@ class Swarm:
         flags: more flags of `grapevine start` or `grapevine join`
         every: seconds between two exchanges with the daemon at least; unless given, 2 for 100,000 parameters, and from 0.05 to 5
         """
-        self._parameters = Parameters(parameters)
+        self._parameters = parameters if isinstance(parameters, Parameters) else Parameters(parameters)
+        self._patience = PATIENCE_SECONDS_PER_PARAMETER * self._parameters.size
         self._normalisers = list(normalisers)
         self._every = _every_for(self._parameters.size) if every is None else every
         self._flags = [*(["--lan"] if lan else []), *flags]
         self._first = ["join", join] if join else ["start"]
+        digest, self._essential_alike = digests(essential or {})
         self._spec = {
             "task": task or NO_TASK,
-            "essential": _digest(essential or {}),
+            "essential": digest,
             "parameters": self._parameters.described(),
             "normalisers": [int(math.prod(each.mean.shape)) for each in self._normalisers],
         }
@@ -126,12 +134,16 @@ class Swarm:
         self._told = (0, 0)
         self._before: tuple[int, int] | None = None
         self._data_dir, self._named = data_dir, data_dir is not None
+        #: Id of the run, once it is known.
+        self._run: str | None = None
         self._due = 0.0
         #: When `updated` was called last, and the seconds that this exchange with the daemon has taken so far.
         self._called, self._spent = -math.inf, 0.0
         #: The line is there, and the daemon has a run; it owes an answer; it was paused.
         self._begun = self._asked = self._held = False
         self._asked_at = 0.0
+        #: The daemon owes a checkpoint.
+        self._saving = False
         #: Why no other daemon is started any more.
         self._over: str | None = None
         self._error: Mapping[str, Any] | None = None
@@ -165,26 +177,60 @@ class Swarm:
 
     def close(self) -> None:
         """Leaves the swarm; the parameters stay as they are, and the daemon keeps them as a last checkpoint."""
-        line, self._line = self._line, None
-        self._over, self._due = "closed", math.inf
+        _idle.wake(self)
+        self._over, self._due = self._over or CLOSED, math.inf
+        line = self._line
         if line is None:
             return
         try:
-            if self.alive and not self._asked:
-                self._tell(line)
-                message = line.next(ANSWER_SECONDS)
-                while message is not None and "answer" not in message:
-                    message = line.next(ANSWER_SECONDS)
-        except EOFError:
-            pass
-        self.alive = False
-        line.close()
+            self._save(mixes=False)
+        finally:
+            self._line = None
+            self._begun = self._asked = self._held = self._saving = self.alive = False
+            line.close(LEAVING_SECONDS + self._patience)
 
     def __enter__(self) -> Swarm:
         return self
 
     def __exit__(self, *_: object) -> None:
         self.close()
+
+    def _save(self, mixes: bool) -> None:
+        """Waits for a checkpoint of the parameters as they are. A daemon that leaves has too little time for that of a large model."""
+        if self._line is None or not self.alive:
+            return
+        until = time.perf_counter() + SAVING_SECONDS + self._patience
+
+        def answered() -> bool:
+            while (self._asked or self._saving) and time.perf_counter() < until:
+                self._hear(ANSWER_SECONDS, mixes)
+            return not (self._asked or self._saving)
+
+        # The next boundary, if there is one, finds out why a daemon has ended.
+        with contextlib.suppress(EOFError):
+            if answered():
+                self._tell(self._line, save=True)
+            if not answered():
+                log.warning("Grapevine: the daemon wrote no checkpoint in time, so the one in %s may be older than your model.", self._data_dir)
+
+    def _rest(self) -> None:
+        """Saves as `close` does, and stays in the run for a while."""
+        self._save(mixes=True)
+        _idle.keep(self, str(self._data_dir))
+
+    def _reopen(self, parameters: Parameters) -> None:
+        """Takes part in its run again after `close`, or `_rest` and `_idle.wake`, with `parameters` as they are: of the same names and shapes."""
+        parameters.unshared = self._parameters.unshared
+        self._parameters = parameters
+        if self._over != CLOSED:
+            return
+        self._over, self._due, self._pause = None, 0.0, RESTART_SECONDS
+        self._line = self._start(goes_on=True, resumes=True)
+        try:
+            while not self._begun:
+                self._hear(1.0)
+        except EOFError:
+            self._lost()
 
     def _boundary(self, is_quick: bool) -> bool:
         mixes = self.mixes
@@ -217,7 +263,7 @@ class Swarm:
         while self._held:
             self._hear(1.0)
         paused = time.perf_counter() - began
-        if self._asked and time.perf_counter() - self._asked_at > HANGING_SECONDS:
+        if self._asked and time.perf_counter() - self._asked_at > HANGING_SECONDS + self._patience:
             raise EOFError
         if owed or not self._begun:
             return paused
@@ -233,7 +279,7 @@ class Swarm:
         line, self._line = self._line, None
         assert line is not None
         had_run, self.alive, self.peers, self.rate, self.shrink = self._begun, False, 0, 1.0, 1
-        self._begun = self._asked = self._held = False
+        self._begun = self._asked = self._held = self._saving = False
         error, self._error = self._error, None
         if error is not None and error["code"] == "program":
             line.close()
@@ -253,30 +299,45 @@ class Swarm:
             warnings.warn(f"Grapevine's daemon has ended ({why}); training goes on alone{then}.", stacklevel=5)
 
     def _start(self, goes_on: bool, resumes: bool) -> Line:
+        if self._data_dir is not None:
+            _idle.release(self._data_dir)
         folder = [] if self._data_dir is None else ["--data-dir", self._data_dir]
         words = [*self._first, *self._flags, *folder, *(["--continue"] if resumes else [])]
-        line = Line(words, {"spec": self._spec, "engine": engine(), "goesOn": goes_on}, self._parameters.size)
+        entries = self._parameters.entries
+        offer = {
+            "spec": self._spec,
+            "essentialAlike": self._essential_alike,
+            "buffers": [name for name, entry in entries.items() if entry.is_buffer],
+            "variances": [name for name, entry in entries.items() if entry.is_variance],
+            "engine": engine(),
+            "goesOn": goes_on,
+            **({} if self._run is None else {"run": self._run}),
+        }
+        line = Line(words, offer, self._parameters.size)
         self._parameters.copy_to(line.mine)
         line.start()
         return line
 
-    def _tell(self, line: Line) -> None:
+    def _tell(self, line: Line, save: bool = False) -> None:
+        # The daemon writes no second checkpoint of the same update, so a change without a call of `updated` counts as one.
+        least = 1 if save and not self._parameters.equal(line.mine) else 0
         self._parameters.copy_to(line.mine)
         updates, steps = self._told
         line.say(
             {
-                "updates": self.updates - updates,
+                "updates": max(least, self.updates - updates),
                 "steps": self._steps - steps,
+                "save": save,
                 "returns": [float(each) for each in self._returns if math.isfinite(each)],
                 "normalisers": [each._told() for each in self._normalisers],
             }
         )
         self._told = (self.updates, self._steps)
         self._returns.clear()
-        self._asked, self._asked_at = True, time.perf_counter()
+        self._asked, self._asked_at, self._saving = True, time.perf_counter(), save
 
-    def _hear(self, seconds: float) -> bool:
-        """Whether the daemon said something within `seconds`."""
+    def _hear(self, seconds: float, mixes: bool = True) -> bool:
+        """Whether the daemon said something within `seconds`. `mixes`: what it hands over is added to the parameters."""
         line = self._line
         assert line is not None
         message = line.next(seconds)
@@ -286,23 +347,28 @@ class Swarm:
             answer = message["answer"]
             self._asked = False
             self.rate, self.shrink = answer["rate"], answer["shrink"]
-            if answer["mixes"] > 0:
+            if mixes and answer["mixes"] > 0:
                 self._parameters.add(line.theirs)
                 self.mixes += answer["mixes"]
             take(self._normalisers, answer)
         elif "begin" in message:
             begin = message["begin"]
             if begin["taken"]:
-                self._parameters.set(line.theirs)
+                self._take_over(line, resumed="own" in begin)
             take(self._normalisers, begin)
             # A daemon that goes on from a checkpoint knows a little less than the one before.
             self._before = self._before or (begin["updates"], begin["steps"])
             self._told = (begin["updates"] - self._before[0], begin["steps"] - self._before[1])
             self._begun = self.alive = True
+        elif "saved" in message:
+            self._saving = False
+        elif "unshared" in message:
+            self._leave_out(message["unshared"])
         elif "hold" in message:
             self._held = message["hold"]
         elif "ready" in message:
             ready = message["ready"]
+            self._run = ready["run"]
             self.address = ready["addresses"][0] if ready["addresses"] else ""
             self.invitation, self.dashboard, self._data_dir = ready["invitation"], ready["dashboard"], ready["dataDir"]
         elif "stopped" in message:
@@ -312,6 +378,31 @@ class Swarm:
             self._event(message["event"])
         return True
 
+    def _take_over(self, line: Line, resumed: bool) -> None:
+        """Says so where that replaces other values. It is logged: a warning would end a program that runs with `-W error`."""
+        if self._parameters.equal(line.theirs):
+            return
+        self._parameters.set(line.theirs)
+        self._parameters.copy_to(line.mine)
+        run = str(self._run)[:SHOWN_RUN_DIGITS]
+        if resumed:
+            log.warning(
+                "Grapevine: run %s in %s goes on, and its parameters replaced those of your model. "
+                "To begin with your model's instead, create a new run with another data_dir.",
+                run,
+                self._data_dir,
+            )
+        else:
+            log.warning("Grapevine: joined run %s, and its parameters replaced those of your model.", run)
+
+    def _leave_out(self, buffers: list[str]) -> None:
+        if set(buffers) != self._parameters.unshared:
+            log.warning(
+                "Grapevine: this run was created without the buffers %s, so they are neither shared nor saved. A new run includes them.",
+                listed(buffers),
+            )
+        self._parameters.unshared = set(buffers)
+
     def _event(self, event: Mapping[str, Any]) -> None:
         if event["event"] == "stats":
             self.peers = event["peers"]
@@ -319,7 +410,7 @@ class Swarm:
             self._error = event
         # Where no folder is named, nobody means to go on with what an earlier loop left in the usual one.
         elif event["event"] == "warning" and (self._named or event["code"] != "run_left"):
-            warnings.warn(f"Grapevine: {_for_programs(event['message'])}", stacklevel=5)
+            warnings.warn(f"Grapevine: {for_programs(event['message'])}", stacklevel=5)
 
 
 def start(parameters: Any, **options: Any) -> Swarm:
@@ -334,20 +425,3 @@ def join(address: str, parameters: Any, **options: Any) -> Swarm:
 
 def _every_for(parameters: int) -> float:
     return min(MOST_EVERY_SECONDS, max(LEAST_EVERY_SECONDS, EVERY_SECONDS_PER_PARAMETER * parameters))
-
-
-def _for_programs(sentence: str) -> str:
-    """The command line's sentence, with what its flags are in a program."""
-    flags = list(dict.fromkeys(re.findall(r"(?<![\w-])--[a-z][a-z-]*", sentence)))
-    if not flags:
-        return sentence
-    own = {"--lan": "lan=True", "--data-dir": "data_dir=..."}
-    words = [own[flag] for flag in flags if flag in own]
-    others = [f'"{flag}"' for flag in flags if flag not in own]
-    if others:
-        words.append(f"flags=[{', '.join(others)}, ...]")
-    return f"{sentence} (In a program: Swarm(..., {', '.join(words)}).)"
-
-
-def _digest(essential: Mapping[str, object]) -> str:
-    return hashlib.sha256(json.dumps(essential, sort_keys=True, default=str).encode()).hexdigest()

@@ -4,8 +4,9 @@ A model of Stable-Baselines3 (or of its contrib package) as a peer of a swarm:
     model.learn(1_000_000, callback=grapevine.sb3.Swarm(lan=True))              # founds a run and prints how to join it
     model.learn(1_000_000, callback=grapevine.sb3.Swarm(join="grapevine:AQ..."))
 
-Shared are all parameters of the policy, the temperature of SAC and its like, and the statistics of VecNormalize. The model and its environments can
-be saved at any time, and load where there is no Grapevine. PPO's rollouts get shorter as peers come, so that all together collect as much
+Shared are the policy's parameters and floating buffers, target networks included, SAC's entropy coefficient, and the statistics of VecNormalize.
+A callback stays in its run from one `learn` to the next. The model and its environments can be saved at any time, and load where there is no
+Grapevine. PPO's rollouts get shorter as peers come, so that all together collect as much
 between two updates as one does alone.
 """
 
@@ -18,12 +19,15 @@ import threading
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
+import numpy as np
 from stable_baselines3.common.base_class import BaseAlgorithm
 from stable_baselines3.common.callbacks import BaseCallback
 from stable_baselines3.common.running_mean_std import RunningMeanStd
 from stable_baselines3.common.vec_env import VecEnv, VecNormalize, unwrap_vec_normalize
 
-from . import _swarm
+from . import _idle, _swarm
+from ._essential import digests
+from ._parameters import Parameters, log
 
 # The callback whose `learn` runs in each thread. One that was interrupted, as a notebook's cell is, is told by nobody: the next one ends it.
 _training: dict[int, Swarm] = {}
@@ -54,29 +58,50 @@ class Swarm(BaseCallback):
         self._options = {"join": join, "lan": lan, **options}
         self._task, self._essential = task, essential
         self._restore: list[Callable[[], None]] = []
+        #: The peer of the last `learn`, what its run agrees on, and the model that it shared.
+        self._peer: _swarm.Swarm | None = None
+        self._agreed: object = None
+        self._learned: BaseAlgorithm | None = None
+        self._is_reused = False
 
     def _on_training_start(self) -> None:
         former = _training.get(threading.get_ident())
         if former is not None:
             former._leave()
         _training[threading.get_ident()] = self
-        vec = unwrap_vec_normalize(self.training_env)
-        normalisers = [] if vec is None else list(self._share(vec))
-        self.swarm = _swarm.Swarm(
-            dict(_shared(self.model)),
-            task=self._task or _task(self.model, self.training_env),
-            essential=_essential(self.model, vec) if self._essential is None else self._essential,
-            normalisers=normalisers,
-            **self._options,
-        )
+        self.swarm = self._take_part(unwrap_vec_normalize(self.training_env))
         self._follow_rate(self.swarm)
         self._rollouts = _Rollouts(self.model) if _Rollouts.can_shrink(self.model) else None
         if self._rollouts is not None:
             self._restore.append(self._rollouts.restore)
         self._updates, self._steps = self.model._n_updates, self.num_timesteps
         self._returns: list[float] = []
-        if self.verbose > 0:
+        if self.verbose > 0 and not self._is_reused:
             print(_introduced(self.swarm))
+
+    def _take_part(self, vec: VecNormalize | None) -> _swarm.Swarm:
+        """The peer of the last `learn` where the same model goes on, or a copy of it that was saved and loaded; otherwise a new one."""
+        normalisers = [] if vec is None else list(self._share(vec))
+        parameters = _shared(self.model)
+        task = self._task or _task(self.model, self.training_env)
+        essential = _essential(self.model, vec) if self._essential is None else self._essential
+        agreed = (task, digests(essential)[0], parameters.described(), [each.mean.shape for each in normalisers])
+        peer = self._peer
+        self._is_reused = peer is not None and agreed == self._agreed and (self.model is self._learned or _is_copy(parameters, peer))
+        self._agreed, self._learned = agreed, self.model
+        if peer is not None and self._is_reused:
+            _idle.wake(peer)
+            for moments, before in zip(normalisers, peer._normalisers, strict=True):
+                moments.go_on_from(before)
+            peer._normalisers[:] = normalisers
+            peer._reopen(parameters)
+            return peer
+        if peer is not None:
+            self._peer = None
+            peer.close()
+            log.warning("Grapevine: this callback now has another model, environment or essential settings, and starts again as a new one would.")
+        self._peer = _swarm.Swarm(parameters, task=task, essential=essential, normalisers=normalisers, **self._options)
+        return self._peer
 
     def _on_step(self) -> bool:
         self._returns += [float(info["episode"]["r"]) for info in self.locals.get("infos", ()) if "episode" in info]
@@ -97,7 +122,8 @@ class Swarm(BaseCallback):
 
     def _on_training_end(self) -> None:
         self._updated()
-        self._leave()
+        # A callback that came back once will come again, and a daemon takes seconds to start and find its peers.
+        self._leave(rests=self._is_reused)
 
     def _updated(self) -> None:
         # Algorithms with a replay memory collect for a while before they learn.
@@ -106,13 +132,15 @@ class Swarm(BaseCallback):
         self.swarm.updated(self.num_timesteps - self._steps, self._returns)
         self._updates, self._steps, self._returns = self.model._n_updates, self.num_timesteps, []
 
-    def _leave(self) -> None:
+    def _leave(self, rests: bool = False) -> None:
         _training.pop(threading.get_ident(), None)
         while self._restore:
             self._restore.pop()()
-        if self.swarm is not None:
-            self.swarm.close()
-            self.swarm = None
+        swarm, self.swarm = self.swarm, None
+        if swarm is not None and rests:
+            swarm._rest()
+        elif swarm is not None:
+            swarm.close()
 
     def _follow_rate(self, swarm: _swarm.Swarm) -> None:
         model, schedule = self.model, self.model.lr_schedule
@@ -185,20 +213,33 @@ class _Moments(_swarm.SharedMoments, RunningMeanStd):
     def __init__(self, known: RunningMeanStd) -> None:
         super().__init__(known.mean.shape, count=known.count, mean=known.mean, var=known.var)
 
+    def go_on_from(self, before: _swarm.SharedMoments) -> None:
+        """These were copied from `before`, and may have seen more since. The samples of other peers must not become this one's own."""
+        own, others = self._own, before._others
+        count = own[0] - others[0]
+        if others[0] == 0 or self.count < before.count or count < 1:
+            return
+        mean = (own[0] * own[1] - others[0] * others[1]) / count
+        m2 = own[2] - others[2] - (others[1] - mean) ** 2 * (count * others[0] / own[0])
+        self._own, self._others = (count, mean, np.maximum(m2, 0)), others
+        self._merge()
+
     def __reduce__(self) -> tuple[Any, ...]:
         plain = RunningMeanStd(shape=self.mean.shape)
         plain.mean, plain.var, plain.count = self.mean, self.var, self.count
         return copy.copy, (plain,)
 
 
-def _shared(model: BaseAlgorithm) -> Iterator[tuple[str, Any]]:
-    """Each of the model's tensors that learning changes, once, with its name."""
-    yield from model.policy.named_parameters()
-    # Running statistics of normalising layers; whole numbers count batches.
-    yield from ((name, each) for name, each in model.policy.named_buffers() if each.is_floating_point())
+def _shared(model: BaseAlgorithm) -> Parameters:
+    """The tensors that learning changes. Target networks are modules of the policy."""
     temperature = getattr(model, "log_ent_coef", None)
-    if temperature is not None:
-        yield "log_ent_coef", temperature
+    return Parameters(model.policy, beside={} if temperature is None else {"log_ent_coef": temperature}, all_buffers=True)
+
+
+def _is_copy(parameters: Parameters, peer: _swarm.Swarm) -> bool:
+    flat = np.zeros(parameters.size, np.float32)
+    parameters.copy_to(flat)
+    return peer._parameters.equal(flat)
 
 
 def _task(model: BaseAlgorithm, env: VecEnv) -> str:
