@@ -13,6 +13,7 @@ import { BUILTIN } from './builtin.ts'
 import { VECTOR_ROWS_MAX } from './limits.ts'
 import { adaptEnvironment } from './own/adapt.ts'
 import type { OwnEnvironment } from './own/declared.ts'
+import { pettingZooMeant } from './pettingzoo-names.ts'
 import { vectorOfSingles } from './singles/from-singles.ts'
 import { givesMasks } from './singles/masked.ts'
 import { mendedVector } from './singles/mended-vector.ts'
@@ -83,6 +84,8 @@ export function findEnvironment(id: string, options: Options = {}): EnvironmentS
 
 /** How a sentence ends that refuses an id; `like`: registered ones that are like it. */
 export function environmentMeant(id: string, like: readonly string[]): string {
+  const zoo = pettingZooMeant(id, like.length === 0)
+  if (zoo !== null) return zoo
   const bridged = `gym:${id}`
   const isGymnasiums = isGymnasiumId(bridged) && (like.length === 0 || id.startsWith('ALE/'))
   if (like.length > 0 && !isGymnasiums) return `did you mean ${like.join(' or ')}?`

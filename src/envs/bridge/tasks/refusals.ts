@@ -2,6 +2,7 @@
 import { GrapevineError } from '../../../util/errors.ts'
 import { nearest } from '../../../util/nearest.ts'
 import { ONE_INSTANCE_HINT } from '../../indexed.ts'
+import { pettingZooMeant, TURNS_REMEDY } from '../../pettingzoo-names.ts'
 import { isGymnasiumId } from '../script.ts'
 
 /** The command could not be started. */
@@ -49,6 +50,8 @@ export function refused(words: string, python: string, refusal: unknown): Grapev
   const fail = (code: string, message: string, data: Readonly<Record<string, unknown>> = {}) =>
     new GrapevineError(code, 'local', message, { id: words, python, ...data })
   const install = (what: unknown) => `install it with: ${python} -m pip install ${what}`
+  const zoo = NOT_FOUND.includes(String(said.code)) && words.startsWith('gym:') ? pettingZooMeant(words, said.module === undefined) : null
+  if (zoo !== null) return fail('unknown_environment', `Gymnasium does not register ${words}: ${zoo}`)
   switch (said.code) {
     case 'package':
       return fail(
@@ -140,9 +143,14 @@ export function refused(words: string, python: string, refusal: unknown): Grapev
 
 const IN_USE = /address already in use|EADDRINUSE|only one usage of each socket address/i
 
+/** Refusals of a name that leads nowhere. */
+const NOT_FOUND = ['unknown', 'module', 'import']
+
 /** What `make` may return instead. */
 const KINDS: Readonly<Record<string, string>> = {
-  turns: 'is a game in turns, and its agents cannot act at once; return its parallel form (parallel_env)',
+  turns: `is a game in turns; ${TURNS_REMEDY}`,
+  cycle:
+    'steps its agents one after another (AEC), but they can act at once; return pettingzoo.utils.aec_to_parallel(env) from a function make',
   'old gym':
     'is an environment of the old package gym; port it: import gymnasium as gym, let reset(self, *, seed=None, options=None) return (observation, info), and let step return (observation, reward, terminated, truncated, info)',
 }

@@ -120,6 +120,10 @@ def from_file(gymnasium, path):
     last = [one for one in classes if not any(one in other.__mro__[1:] for other in classes)]
     if not last and any(map(is_old_gym, vars(module).values())):
         raise Refusal("kind", kind="old gym")
+    if not last and any(map(is_in_turns, vars(module).values())):
+        # Made, it is refused with the reason.
+        factory = module.env if callable(getattr(module, "env", None)) else next(filter(is_in_turns, vars(module).values()))
+        return Task(lambda arguments, limit: factory(**arguments))
     if len(last) != 1:
         raise Refusal("nothing" if not last else "classes", names=[one.__name__ for one in last])
     return Task(lambda arguments, limit: limited(gymnasium, last[0](**arguments), limit))
@@ -136,6 +140,11 @@ def old_gym_ids():
     registry = getattr(sys.modules.get("gym.envs.registration"), "registry", {})
     ids = list(getattr(registry, "env_specs", registry))
     return ids + [re.sub(r"-v\d+$", "", one) for one in ids]
+
+
+def is_in_turns(value):
+    """Whether it is somebody's subclass of PettingZoo's AECEnv."""
+    return inspect.isclass(value) and not value.__module__.startswith("pettingzoo.utils") and any(base.__name__ == "AECEnv" for base in value.__mro__)
 
 
 def is_parallel(one):

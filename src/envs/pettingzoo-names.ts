@@ -1,0 +1,43 @@
+/** What to tell somebody who gave `--env` an id or a module of PettingZoo, which Gymnasium does not register. Decided by the name alone. */
+
+/** What to do with a game whose players move one after another. */
+export const TURNS_REMEDY =
+  'only agents that act at once can be trained, so wrap it in a gymnasium.Env whose step also makes the moves of an opponent'
+
+/** Where PettingZoo's environments are imported from, by their names. Those of its Atari games are also Gymnasium's, and are left out. */
+const PACKAGES: readonly (readonly [RegExp, string])[] = [
+  [/^simple(_(adversary|crypto|push|reference|speaker_listener|spread|tag|world_comm))?$/, 'mpe2'],
+  [/^(cooperative_pong|knights_archers_zombies|pistonball)$/, 'pettingzoo.butterfly'],
+  [/^(multiwalker|pursuit|waterworld)$/, 'pettingzoo.sisl'],
+  [/^(chess|connect_four|gin_rummy|go|hanabi|leduc_holdem|rps|texas_holdem(_no_limit)?|tictactoe)$/, 'pettingzoo.classic'],
+]
+const FAMILIES = ['atari', 'butterfly', 'classic', 'mpe', 'sisl']
+/** Packages that hold environments with its interface. */
+const ROOTS = ['pettingzoo', 'mpe2', 'magent2']
+/** What its modules call the functions that make an environment. */
+const FACTORIES = ['env', 'raw_env', 'parallel_env']
+
+/**
+ * The end of a sentence that refuses `words`, or null where they are not PettingZoo's. `guess`: nothing else is like them, so its way of writing a
+ * version (`name_v0`) is enough.
+ */
+export function pettingZooMeant(words: string, guess: boolean): string | null {
+  const given = words.replace(/^gym:/, '').split(/[:./]/)
+  const path = given.filter((part, i) => !(i > 0 && FACTORIES.includes(part)))
+  const [first = ''] = path
+  const [, name, dash, version] = /^([a-z][a-z0-9_]*?)([_-])v(\d+)$/.exec(path.at(-1) ?? '') ?? []
+  const known = PACKAGES.find(([names]) => names.test(name ?? path.at(-1) ?? ''))?.[1]
+  const isNamed = ROOTS.includes(first.toLowerCase()) || (FAMILIES.includes(first) && path.length > 1)
+  const isSure = isNamed || given.at(-1) === 'parallel_env' || (known !== undefined && dash === '_')
+  if (!isSure && !(guess && (dash === '_' || known !== undefined))) return null
+  const what = `${isSure ? 'it is' : 'it looks like'} an environment of PettingZoo`
+  if (known === 'pettingzoo.classic' && !path.some((part) => part.startsWith('rps')))
+    return `${what} that is played in turns; ${TURNS_REMEDY}`
+  const module = name === undefined ? null : [known ?? packageOf(path.slice(0, -1)), `${name}_v${version}`].filter(Boolean).join('.')
+  const line = `from ${module ?? (isNamed || path.length === given.length ? 'MODULE' : path.join('.'))} import parallel_env`
+  return `${what}, and those are given as a file: write the line "${line}" into zoo_env.py, and use --env ./zoo_env.py`
+}
+
+function packageOf(path: readonly string[]): string {
+  return (FAMILIES.includes(path[0] ?? '') ? ['pettingzoo', ...path] : path).join('.')
+}
