@@ -1,7 +1,7 @@
 /** What `--dry-run` prints: the manifest as far as it is known before the weights are drawn, the settings of this peer, and which of them are derived. */
 import { stringify } from 'yaml'
 import { requireFits } from '../learn/footprint.ts'
-import { withMemoryLimit } from '../node/memory-watchdog.ts'
+import { defaultMemoryLimit } from '../node/memory-watchdog.ts'
 import { systemRandom } from '../node/random.ts'
 import { planRun } from '../peer/joining/found.ts'
 import { planProgramRun } from '../peer/joining/program-run.ts'
@@ -26,6 +26,6 @@ function runOf(settings: PeerSettings): object {
   if ('resume' in run) return run
   if ('program' in run) return { manifest: { ...planProgramRun(run.program, systemRandom, NO_PEER_YET), nonce: undefined } }
   const plan = planRun(run.found, systemRandom, NO_PEER_YET)
-  requireFits(plan, withMemoryLimit(settings))
+  requireFits(plan, settings, defaultMemoryLimit())
   return { manifest: { ...plan, nonce: undefined } }
 }

@@ -3,6 +3,9 @@
 /** Bytes kept for a reader of stdout that does not read: an hour of events of a small swarm. Beyond, lines are dropped and counted. */
 export const MAX_UNREAD_BYTES = 8_388_608
 
+/** The results file of `compare` in bytes: the longest string that Node makes is just under 512 MiB, and one run takes a few kilobytes. */
+export const MAX_RESULTS_BYTES = 500 * 1_048_576
+
 /** The live line on a terminal is redrawn once in this many milliseconds: four times a second look smooth and cost nothing. */
 export const LIVE_PERIOD_MS = 250
 

@@ -24,7 +24,7 @@ type Sized = Pick<LearnerSettings, 'network'> & { readonly algorithm: Pick<Learn
 
 /** The peer that is to hold the learner. */
 export interface Holder extends Pick<LearnerSettings, 'engine' | 'actors'> {
-  /** null: not known. */
+  /** null: none was given. */
   readonly memoryLimitBytes: number | null
   /** Where it stops after a number of steps, it fills no more of a replay buffer. */
   readonly until: { readonly kind: string; readonly steps?: number }
@@ -48,19 +48,38 @@ interface Sizes {
   readonly inlineLag?: number
 }
 
-/** Throws `too_much_memory` with the size, the limit and the settings to lower; `replay_memory` and `bad_network` for a part over its own limit. */
-export function requireFits(learner: Sized, holder: Holder): void {
+interface Misfit {
+  /** Follows "This run": the size and the limit. */
+  readonly reason: string
+  /** The settings that shrink it. */
+  readonly smaller: string
+  /** Whether the limit is this peer's own, which can be raised. */
+  readonly isOfPeer: boolean
+}
+
+/** For a new run. Throws `too_much_memory` with the size, the limit and the settings to lower, and what `whyTooLarge` throws. */
+export function requireFits(learner: Sized, holder: Holder, machineBytes?: number): void {
+  const misfit = whyTooLarge(learner, holder, machineBytes)
+  if (misfit === null) return
+  const instead = misfit.isOfPeer ? ', or raise --max-memory if the machine has more' : ''
+  throw new GrapevineError('too_much_memory', 'local', `This run ${misfit.reason}; lower ${misfit.smaller} (--set)${instead}.`)
+}
+
+/**
+ * null: it may fit. `machineBytes`: the peer's limit where none was given; absent: not known. Throws `replay_memory` and `bad_network` for a part
+ * that is over its own limit.
+ */
+export function whyTooLarge(learner: Sized, holder: Holder, machineBytes?: number): Misfit | null {
   const { environments, rolloutLength } = sizesOf(learner)
   const steps = environments * rolloutLength
   const { inEngine, beside } = footprint(learner, holder)
   if (steps > MAX_ROLLOUT_STEPS) {
-    const what = `A rollout of environments=${environments} and rolloutLength=${rolloutLength} has ${counted(steps)} steps (${byteSize(beside[0]!.bytes)})`
-    const message = `${what}, over the limit of ${counted(MAX_ROLLOUT_STEPS)} steps; lower environments or rolloutLength (--set).`
-    throw new GrapevineError('too_much_memory', 'local', message, { steps, limit: MAX_ROLLOUT_STEPS })
+    const { bytes, smaller } = beside[0]!
+    const size = `${environments} environments x ${rolloutLength} = ${counted(steps)} steps (${byteSize(bytes)})`
+    return { reason: `has rollouts of ${size}, over the limit of ${counted(MAX_ROLLOUT_STEPS)} steps`, smaller, isOfPeer: false }
   }
-  if (holder.engine === 'wasm') requireWithin(inEngine, ENGINE_BYTES, 'that the engine wasm can address', '')
-  if (holder.memoryLimitBytes === null) return
-  requireWithin([...inEngine, ...beside], holder.memoryLimitBytes, 'for this peer', ', or raise --max-memory if the machine has more')
+  const ofEngine = holder.engine === 'wasm' ? over(inEngine, ENGINE_BYTES, false) : null
+  return ofEngine ?? over([...inEngine, ...beside], holder.memoryLimitBytes ?? machineBytes ?? Number.POSITIVE_INFINITY, true)
 }
 
 /** What lies in the engine's memory, and what beside it, the rollouts first. */
@@ -120,16 +139,13 @@ function activationsOf({ parts, torso, heads, critics }: NetworkLayout): number 
   return layers.reduce((sum, layer) => sum + outputSize(layer), critics === null ? 0 : activationsOf(critics))
 }
 
-function requireWithin(uses: readonly Use[], limit: number, whose: string, instead: string): void {
+function over(uses: readonly Use[], limit: number, isOfPeer: boolean): Misfit | null {
   const bytes = uses.reduce((sum, use) => sum + use.bytes, 0)
-  if (bytes <= limit) return
+  if (bytes <= limit) return null
   const largest = uses.reduce((most, use) => (use.bytes > most.bytes ? use : most))
-  throw new GrapevineError(
-    'too_much_memory',
-    'local',
-    `This run needs at least ${byteSize(bytes)} of memory, over the limit of ${byteSize(limit)} ${whose}. The largest part is ${byteSize(largest.bytes)} for ${largest.what}; lower ${largest.smaller} (--set)${instead}.`,
-    { bytes, limit },
-  )
+  const size = `${byteSize(bytes)} of memory (${byteSize(largest.bytes)} for ${largest.what})`
+  const whose = isOfPeer ? 'for this peer' : 'that the engine wasm can address'
+  return { reason: `needs at least ${size}, over the limit of ${byteSize(limit)} ${whose}`, smaller: largest.smaller, isOfPeer }
 }
 
 function counted(count: number): string {

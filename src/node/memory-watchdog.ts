@@ -28,8 +28,3 @@ export function defaultMemoryLimit(): number {
   const available = constrained > 0 ? Math.min(totalmem(), constrained) : totalmem()
   return Math.floor(DEFAULT_MEMORY_SHARE * available)
 }
-
-/** The same settings with the limit that holds here, also where none was given. */
-export function withMemoryLimit<T extends { readonly memoryLimitBytes: number | null }>(settings: T): T {
-  return { ...settings, memoryLimitBytes: settings.memoryLimitBytes ?? defaultMemoryLimit() }
-}

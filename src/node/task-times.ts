@@ -6,7 +6,7 @@ import { planTask, type Task } from '../learn/presets/without-preset.ts'
 import { stepsOfPart } from '../learn/sharing/shared-rollouts.ts'
 import type { NetworkSpec, OwnModule } from '../ports/learner.ts'
 import { TIMED_UPDATES } from './limits.ts'
-import { withMemoryLimit } from './memory-watchdog.ts'
+import { defaultMemoryLimit } from './memory-watchdog.ts'
 import { stepMsOf } from './trial.ts'
 
 /** Beside its observation, a step has an action, its log-probability, a reward, and how it ended. */
@@ -29,7 +29,7 @@ export async function timeTask(
   settings: Holder & { readonly modules: readonly OwnModule[] },
 ): Promise<{ readonly stepMs: number; readonly collecting: number; readonly bytesPerSecond: number; readonly partBytes: number } | null> {
   const { hyperparameters, network } = planTask(task)
-  requireFits({ algorithm: { id: task.algorithm, hyperparameters }, network }, withMemoryLimit(settings))
+  requireFits({ algorithm: { id: task.algorithm, hyperparameters }, network }, settings, defaultMemoryLimit())
   const stepMs = await stepMsOf(settings.modules[0]?.file ?? task.environment, task.environmentOptions)
   if (stepMs === null) return null
   const own: Sizes = resolveHyperparameters(requireAlgorithm(task.algorithm), hyperparameters)

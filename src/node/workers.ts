@@ -14,6 +14,7 @@ import { systemClock } from './clock.ts'
 import { ThreadCompute } from './compute.ts'
 import { ThreadEvaluator } from './evaluator-thread.ts'
 import { startLearnerThread } from './learner-thread.ts'
+import { defaultMemoryLimit } from './memory-watchdog.ts'
 import { registerOwn } from './own-network.ts'
 import { raiseLearnerThread } from './watched-thread.ts'
 
@@ -37,6 +38,7 @@ export function threadWorkers({
   }
   return {
     compute,
+    memoryBytes: defaultMemoryLimit(),
     learner(settings) {
       const learner = livesHereOnly(settings) ? inlineLearner(settings) : startLearnerThread(settings, stopping.signal, nextThread())
       learners.push(learner)

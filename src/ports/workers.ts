@@ -39,5 +39,7 @@ export interface Workers {
   /** Of the replicas that such a learner makes. */
   evaluator(settings: LearnerSettings): ReplicaEvaluator
   readonly compute: Compute
+  /** Memory that this peer may use where no limit was given; absent: not known. */
+  readonly memoryBytes?: number
   stop(): Promise<void>
 }

@@ -199,7 +199,7 @@ export class MemoryPeer implements Network {
       if (this.#state === 'running' && target.#links.get(this.id)?.peer === this) {
         this.#connect(target)
         operation.succeed(target.id)
-      } else operation.fail(failure('refused', `${address} closed the connection at once.`))
+      } else operation.fail(new GrapevineError('refused', 'network', `${address} closed the connection at once.`, { inHandshake: true }))
     }
     const otherwise = () => operation.fail(failure('wrong_peer', `${address} is answered by peer ${target.id}.`))
     const arrive = () => {

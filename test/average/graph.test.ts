@@ -61,3 +61,27 @@ test('peers that are away are passed over, and one beyond the graph averages wit
   assert.equal(isMutual(graph, beyond), false)
   assert.notEqual(partnerBy(graph, beyond), null)
 })
+
+test('a weighted edge list gives its edges, and lists of two neighbours stay lists', () => {
+  const ring = 'graph:0-1 1-2 2-3 0-3'
+  const weighted = [
+    '0 1 3\n1 2 3\n2 3 1\n3 0 2',
+    '0 1 1\n1 2 1\n2 3 1\n0 3 1',
+    '0 1 10\n1 2 20\n2 3 30\n0 3 40',
+    '0 1 3.0\n1 2 1e-3\n2 3 -1\n3 0 2',
+    "0 1 {'weight': 3}\n1 2 {}\n2 3 {'weight': 0.5, 'name': 'a'}\n3 0 {}",
+    'source,target,weight\n0,1,2\n1,2,3\n2,3,0\n3,0,1',
+  ]
+  for (const text of weighted) assert.deepEqual([read(text), 'weighted' in readGraph(text)], [ring, true], text)
+  for (const text of ['0 1 {}\n1 2 {}\n2 3 {}\n3 0 {}', 'Source;Target\n0;1\n1;2\n2;3\n3;0'])
+    assert.deepEqual([read(text), 'weighted' in readGraph(text)], [ring, false], text)
+  assert.equal(read('0 1 3\n1 0 2\n2 1 3\n3 0 2'), 'graph:0-1 0-3 1-2 2-3')
+  assert.equal(read('0: 1 3\n1: 2 3\n2: 3 1\n3: 0 2'), 'graph:0-1 0-3 1-2 1-3 2-3')
+})
+
+test('third numbers that can be weights or neighbours are refused with both ways out', () => {
+  assert.equal(
+    read('0 1 2\n1 2 3'),
+    'its third numbers can be weights (2 edges) or neighbours (4 edges); leave weights out, as in "0 1", or write neighbours after a colon, as in "0: 1 2"',
+  )
+})

@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { registerModule } from '../../src/envs/own/module.ts'
 import { InlineLearner } from '../../src/learn/inline-learner.ts'
 import { createLearner, type LearnerCore } from '../../src/learn/learner.ts'
+import { planTask } from '../../src/learn/presets/without-preset.ts'
 import { preset, presetNetwork } from '../../src/learn/presets.ts'
 import { begunAnew } from '../../src/learn/state.ts'
 import type { HyperValue, LearnerSettings } from '../../src/ports/learner.ts'
@@ -97,6 +98,33 @@ test('sac on Pendulum-v1: saved and restored equals never stopped, with its memo
   assert.equal(third.steps, steps + 50, 'the memory fills anew')
   for (const learner of [whole, second, third]) learner.dispose()
 })
+
+const WRAPPED: readonly [string, Readonly<Record<string, HyperValue>>, number][] = [
+  ...CASES,
+  ['sac', { learningStarts: 50, replayCapacity: 300, batchSize: 16 }, 60],
+  // Stopped between two updates of one step.
+  ['sac', { environments: 2, updatesPerStep: 1.5, learningStarts: 50, replayCapacity: 300, batchSize: 16 }, 61],
+]
+
+for (const [algorithm, hyperparameters, updates] of WRAPPED) {
+  test(`${algorithm} in every wrapper that keeps something: saved after ${updates} updates and restored equals never stopped`, async () => {
+    const environment = algorithm === 'sac' ? 'Pendulum-v1' : 'CartPole-v1'
+    const wrappers = [
+      { id: 'timeLimit', options: { steps: 13 } },
+      { id: algorithm === 'sac' ? 'rescaleAction' : 'stickyActions', options: {} },
+      { id: 'frameStack', options: { frames: 2 } },
+      ...['episodeStatistics', 'normaliseRewards', 'clipRewards', 'normaliseObservations'].map((id) => ({ id, options: {} })),
+    ]
+    const { network } = planTask({ algorithm, environment, environmentOptions: {}, hyperparameters, wrappers, layers: [16] })
+    const chosen = { ...settings(algorithm, environment, hyperparameters), wrappers, network }
+    const [whole, second] = [await createLearner(chosen), await createLearner(chosen)]
+    advance(whole, updates)
+    second.restoreState(structuredClone(whole.saveState(WITH_REPLAY)))
+    for (const core of [whole, second]) advance(core, 2 * updates)
+    assert.deepEqual(second.saveState(WITH_REPLAY), whole.saveState(WITH_REPLAY))
+    for (const core of [whole, second]) core.dispose()
+  })
+}
 
 test("normalisers are restored with the replica, others' part included", async () => {
   const chosen = settings('ppo', 'Pendulum-v1', { environments: 4, rolloutLength: 16, batchSize: 32 })

@@ -1,6 +1,7 @@
 /** Joining when something is in the way: peers without a run, silent, of another run, or gone. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { exitCodeOf } from '../../src/cli/exit.ts'
 import { meet } from '../../src/daemon/control/meeting.ts'
 import { requestOffer } from '../../src/peer/joining/download.ts'
 import { ANSWER_TIMEOUT_MS, NO_RUN_MS, NO_RUN_RETRY_MS } from '../../src/peer/joining/limits.ts'
@@ -12,6 +13,7 @@ import { VirtualClock } from '../../src/sim/clock.ts'
 import { MemoryStorage } from '../../src/sim/storage.ts'
 import { saveAddresses } from '../../src/store/addresses.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
+import { seededRandom } from '../../src/util/random.ts'
 import { MAX_REQUEST_BYTES, MAX_RESPONSE_BYTES } from '../../src/wire/limits.ts'
 import { STATE_PROTOCOL } from '../../src/wire/protocol.ts'
 import { decodeStateRequest, encodeStateRequest, encodeStateResponse } from '../../src/wire/state.ts'
@@ -166,6 +168,38 @@ test('where the named peer cannot be reached, the run is joined through others t
   assert.equal(told.length, 1)
   assert.match(told[0]!, /^joins_elsewhere: .+\. Joining its run through others that were there before\.$/)
   await network.stop()
+})
+
+test('a peer that answers and refuses ends the join, and so does an invitation to another run than the stored one', async () => {
+  const [address, other, stored] = ['/memory/7', '/memory/8', 'ab'.repeat(32)]
+  const refusal = (code: string, data = {}) => new GrapevineError(code, 'network', 'Refused.', data)
+  const cases = [
+    ...['not_admitted', 'swarm_key', 'unwelcome', 'protocol_version', 'wrong_peer'].map((code) => ({ error: refusal(code), run: {} })),
+    { error: refusal('refused', { heardBytes: 0 }), run: {} },
+    { error: refusal('refused'), run: { runId: 'cd'.repeat(32) } },
+  ]
+  for (const { error, run } of cases) {
+    const swarm = new VirtualSwarm()
+    const storage = new MemoryStorage()
+    await saveAddresses(storage, stored, [address, other])
+    const dialled = new Set<string>()
+    const dial = async (to: string) => {
+      dialled.add(to)
+      throw error
+    }
+    const obtaining = obtainRun({
+      settings: { run: { join: [address], ...run }, continues: false } as unknown as PeerSettings,
+      ports: { clock: swarm.clock, network: { dial }, storage, random: seededRandom(1), log: { info() {} } } as unknown as PeerPorts,
+      folder: 'here',
+      readWeights: () => assert.fail('no run is created'),
+      tryNetwork: () => assert.fail('no run is created'),
+      timeTask: () => assert.fail('no run is created'),
+      signal: forever,
+      warn: (code) => assert.fail(code),
+    })
+    await assert.rejects(swarm.during(obtaining), (thrown: GrapevineError) => thrown.code === error.code && exitCodeOf(thrown) === 3)
+    assert.deepEqual([...dialled], [address], error.code)
+  }
 })
 
 test('where every checkpoint of a folder is damaged, start --continue says so and founds no other run', async () => {

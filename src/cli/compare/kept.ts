@@ -2,8 +2,10 @@
  * Results of long work in a file, a line of JSON each, so that the same command later makes only those that are missing. The file only grows; a line
  * that was cut short by a crash stays in it and counts for nothing.
  */
-import { appendFileSync, existsSync, readFileSync } from 'node:fs'
+import { appendFileSync, readFileSync, statSync } from 'node:fs'
+import { tooLarge } from '../../node/bounded-file.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { MAX_RESULTS_BYTES } from '../limits.ts'
 
 export class Kept<Result extends object> {
   readonly all: Result[] = []
@@ -16,7 +18,9 @@ export class Kept<Result extends object> {
     this.#file = file
     if (file === undefined) return
     try {
-      const text = existsSync(file) ? readFileSync(file, 'utf8') : ''
+      const size = statSync(file, { throwIfNoEntry: false })?.size ?? 0
+      if (size > MAX_RESULTS_BYTES) throw new Error(tooLarge(size, MAX_RESULTS_BYTES))
+      const text = size === 0 ? '' : readFileSync(file, 'utf8')
       this.all = resultsIn<Result>(text)
       if (!this.all.every(isResult)) throw new Error('it holds something else')
       if (text !== '' && !text.endsWith('\n')) this.#before = '\n'

@@ -6,7 +6,7 @@ import { appendFile, writeFile } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { requireFits } from '../../learn/footprint.ts'
 import { systemClock } from '../../node/clock.ts'
-import { withMemoryLimit } from '../../node/memory-watchdog.ts'
+import { defaultMemoryLimit } from '../../node/memory-watchdog.ts'
 import { readTextFile } from '../../node/text-file.ts'
 import { compact, duration, harmless, mean, plural } from '../../observe/format.ts'
 import { planRun } from '../../peer/joining/found.ts'
@@ -112,7 +112,7 @@ function check(grid: readonly Cell[], environment: string) {
 
 function impossible(peer: PeerSettings): GrapevineError | null {
   try {
-    if ('found' in peer.run) requireFits(planRun(peer.run.found, seededRandom('comparison'), ''), withMemoryLimit(peer))
+    if ('found' in peer.run) requireFits(planRun(peer.run.found, seededRandom('comparison'), ''), peer, defaultMemoryLimit())
     return null
   } catch (error) {
     if (error instanceof GrapevineError && error.code === 'usage') return error

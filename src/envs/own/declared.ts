@@ -150,7 +150,8 @@ function numbers(path: Path, { shape, low, high, picture }: Extract<DeclaredSpac
         `${where}.${name} must be a number, or a list of ${size}, but it is ${isList(given) ? `a list of ${given.length}` : shown(given)}.`,
       )
     if (given instanceof Float32Array) return given
-    return Float32Array.from({ length: size }, (_, i) => roundedInwards(typeof given === 'number' ? given : (given[i] as number), inwards))
+    if (typeof given === 'number') return new Float32Array(size).fill(roundedInwards(given, inwards))
+    return Float32Array.from({ length: size }, (_, i) => roundedInwards(given[i] as number, inwards))
   }
   const lowest = bounds('low', low, 1)
   const highest = bounds('high', high, -1)

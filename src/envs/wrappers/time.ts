@@ -1,5 +1,6 @@
 /** Wrappers that look across steps: a time limit, and the last few observations seen at once. */
 import { GrapevineError } from '../../util/errors.ts'
+import { OBSERVATION_NUMBERS_MAX } from '../limits.ts'
 import { readOptions } from '../options.ts'
 import { sizeOf } from '../spaces.ts'
 import type { BoxSpace, VectorBuffers, VectorEnvironment } from '../types.ts'
@@ -73,6 +74,10 @@ export function stackFrames(inner: VectorEnvironment, options: Options): Layer {
   const width = sizeOf(observationSpace)
   const runs = stackedRuns(observationSpace, frames)
   const wide = runs.reduce((sum, run) => sum + run.cells * run.depth * run.frames, 0)
+  if (wide > OBSERVATION_NUMBERS_MAX) {
+    const message = `A stack of ${frames} observations of ${width} numbers has ${wide}, over the limit of ${OBSERVATION_NUMBERS_MAX}; make the observation smaller, or stack fewer (--set frameStack=1).`
+    throw new GrapevineError('unsupported_space', 'local', message, { size: wide, limit: OBSERVATION_NUMBERS_MAX })
+  }
   const plain = new Float32Array(count * width)
   const plainFinal = new Float32Array(count * width)
   /** [n, wide] */
@@ -162,7 +167,7 @@ function stackedSpace({ shape, low, high, parts }: BoxSpace, runs: readonly Stac
     let [from, to] = [0, 0]
     for (const { cells, depth, frames } of runs) {
       for (let cell = 0; cell < cells; cell++, from += depth) {
-        for (let frame = 0; frame < frames; frame++, to += depth) all.set(bound.subarray(from, from + depth), to)
+        for (let frame = 0; frame < frames; frame++) for (let i = 0; i < depth; i++) all[to++] = bound[from + i]!
       }
     }
     return all

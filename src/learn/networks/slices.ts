@@ -1,6 +1,7 @@
 /** Slices as a layout finds them, and what it refuses: sizes, names and numbers that make no network throw GrapevineError `bad_network`. */
 import type { Slice } from '../../ports/learner.ts'
 import type { ProgramSpec } from '../../ports/program.ts'
+import { byteSize } from '../../util/byte-size.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { MAX_LAYER_FLOATS, MAX_PARAMETER_BYTES } from '../limits.ts'
 
@@ -20,7 +21,9 @@ export class SliceList {
     const slice = { name, shape, offset: this.count, length: product(shape) }
     this.count += slice.length
     if (this.count * 4 > MAX_PARAMETER_BYTES) {
-      throw bad(`the network passes ${MAX_PARAMETER_BYTES / 1_048_576} MiB of parameters at ${name}; make it smaller`)
+      throw bad(
+        `the network passes ${MAX_PARAMETER_BYTES / 1_048_576} MiB of parameters at ${name}, where it has ${byteSize(this.count * 4)}; make it smaller`,
+      )
     }
     this.all.push(slice)
     this.#names.add(name)

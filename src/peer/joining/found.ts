@@ -88,7 +88,7 @@ export function agreedBy(founding: Founding | ProgramFounding, { strategy, partn
 export async function foundRun(settings: PeerSettings, founding: Founding, ports: PeerPorts): Promise<Run> {
   const random = settings.deterministic ? seededRandom(founding.seed, 'founding') : ports.random
   const plan = planRun(founding, random, ports.network.id)
-  requireFits(plan, settings)
+  requireFits(plan, settings, ports.workers.memoryBytes)
   const learner = await ports.workers.learner(learnerSettings(plan, settings, ports.network.id, false))
   checkExperienceFits(learner)
   const first = await learner.snapshot()

@@ -7,6 +7,7 @@
  */
 import { toString as encodeText } from 'uint8arrays/to-string'
 import type { EnvironmentSpec } from '../../envs/types.ts'
+import { whyTooLarge } from '../../learn/footprint.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { follow } from '../../util/abort.ts'
@@ -57,6 +58,7 @@ export async function buildRun(
   const environment = checkCompatible(manifest, settings, stored)
   checkGoal(settings, environment)
   if ('program' in manifest || environment === null) return programRun(manifestBytes, manifest as ProgramManifest, ports, joined)
+  if (!stored) checkFits(manifest, settings, ports)
   const learner = await ports.workers.learner(learnerSettings(manifest, settings, ports.network.id, joined))
   const initial = await learner.snapshot()
   await checkInitial(manifest, initial.parameters, ports)
@@ -241,6 +243,14 @@ function mostTelling(failures: readonly unknown[], addresses: readonly string[])
   return new GrapevineError(worst.code, worst.fault, `None of the ${addresses.length} addresses led into a run. ${reasons.join(' ')}`, {
     ...worst.data,
   })
+}
+
+/** A joiner cannot lower the run's sizes, so it is told only what they come to. An observer fills no rollout and no replay buffer. */
+function checkFits(manifest: Manifest, settings: PeerSettings, { workers }: PeerPorts): void {
+  const misfit = settings.observe ? null : whyTooLarge(manifest, settings, workers.memoryBytes)
+  if (misfit === null) return
+  const advice = misfit.isOfPeer ? '; raise --max-memory, or join from a machine with more memory' : ''
+  throw new GrapevineError('cannot_join', 'local', `Cannot take part in this run: it ${misfit.reason}${advice}.`, { field: 'algorithm' })
 }
 
 function checkGoal({ until, threshold }: PeerSettings, environment: EnvironmentSpec | null): void {
