@@ -252,3 +252,23 @@ for (const algorithm of ['ppo', 'a2c'] as const) {
     }
   })
 }
+
+test('PPO clips against the policy that acted, and how far that is counts not against targetKl', async () => {
+  const settings = settingsOf('ppo', 0)
+  const hyperparameters = { ...settings.algorithm.hyperparameters, learningRate: 1e-5, finalLearningRate: 1e-5, targetKl: 0.05 }
+  const learner = await createLearner({ ...settings, algorithm: { ...settings.algorithm, hyperparameters } })
+  const other = await createLearner(settingsOf('ppo', 1))
+  // A whole rollout of a policy that gave each of its actions 0.9, where the learner's gives 0.5.
+  for (let i = 0; i < STEPS; i++) {
+    other.update()
+    for (let part = other.offerExperience(1); part?.kind === 'rollout'; part = other.offerExperience(1))
+      learner.takeExperience('other', { ...part, logProbs: part.logProbs.map(() => Math.log(0.9)) })
+  }
+  learner.update()
+  const { statistics } = learner.progress(true, null)
+  const ratio = 0.5 / 0.9
+  assert.ok(Math.abs(statistics['train/approx_kl']! - (ratio - 1 - Math.log(ratio))) < 0.005)
+  // Three epochs of three minibatches.
+  assert.deepEqual([statistics['train/clip_fraction'], learner.updates], [1, 9])
+  for (const peer of [learner, other]) peer.dispose()
+})

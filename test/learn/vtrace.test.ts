@@ -1,7 +1,8 @@
+import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { lambdaReturns, type Trajectory } from '../../src/learn/maths/returns.ts'
-import { vtrace } from '../../src/learn/maths/vtrace.ts'
+import { vtrace, weighByImportance } from '../../src/learn/maths/vtrace.ts'
 import { assertClose, columns, flat, trajectoryOf } from './helpers.ts'
 
 interface ScalableAgentVector {
@@ -106,4 +107,13 @@ test('a truncated step cuts the trace and the policy gradient uses the final val
   vtrace(trajectory, Float32Array.of(Math.log(2), 0), { rhoBar: 1, policyRhoBar: 1.5, lambda: 1 }, targets, advantages)
   assertClose(targets, [6, 1000])
   assertClose(advantages, [1.5 * 4, 1000])
+})
+
+test('an action that the policy takes less often than the one that acted counts for less, and never for more', () => {
+  const advantages = Float32Array.of(2, -4, 3)
+  weighByImportance(advantages, Float32Array.of(0.25, 0.1, 0.9).map(Math.log), Float32Array.of(0.5, 0.4, 0.3).map(Math.log))
+  assert.deepEqual(
+    [...advantages].map((value) => Number(value.toFixed(5))),
+    [1, -1, 3],
+  )
 })

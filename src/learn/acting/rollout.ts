@@ -36,7 +36,7 @@ export interface RolloutSource {
   readonly absent?: Uint8Array | null
   /** Values of the observations under the parameters of now [rows] */
   readonly values: Float32Array
-  /** Log-probabilities of the actions under the policy of now [rows]; null: nobody computed them yet. */
+  /** Log-probabilities of the actions under the policies that took them [rows]; null: this peer's current one did, and nobody computed them yet. */
   readonly logProbs: Float32Array | null
   /** Null: the network has none. */
   readonly memory: RolloutMemory | null

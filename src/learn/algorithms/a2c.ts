@@ -6,6 +6,7 @@
 import { seededRandom } from '../../util/random.ts'
 import { Episodes } from '../acting/episodes.ts'
 import { type Hyperparameters, optimiserSpec, resolveHyperparameters } from '../hyperparameters.ts'
+import { MAX_PART_LAG } from '../limits.ts'
 import { linearSchedule } from '../maths/schedules.ts'
 import type { Arena, EngineNetwork, OptimiserState } from '../networks/engine.ts'
 import { SharedRollouts } from '../sharing/shared-rollouts.ts'
@@ -47,6 +48,7 @@ export class A2C implements Algorithm {
       length: own.rolloutLength,
       gamma: own.gamma,
       maxRows: actorCriticRows(environment, own),
+      maxLag: MAX_PART_LAG.a2c,
     })
     this.#worker = new ActorCriticWorker({ ...acting, settings: own, rollout: this.sharing })
   }

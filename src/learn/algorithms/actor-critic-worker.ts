@@ -7,6 +7,7 @@ import type { SeededRandom } from '../../util/random.ts'
 import { type EpisodeRecord, Rollout, type RolloutSource } from '../acting/rollout.ts'
 import type { Hyperparameters } from '../hyperparameters.ts'
 import { explainedVariance, standardise } from '../maths/returns.ts'
+import { weighByImportance } from '../maths/vtrace.ts'
 import type { Arena, EngineNetwork } from '../networks/engine.ts'
 import { createPolicyHead, forbidChoices, requireOutput } from '../networks/policy-head.ts'
 import type { StateFields } from '../state.ts'
@@ -58,13 +59,14 @@ export class ActorCriticWorker {
   /** The gradient of the loss of the rollout that was completed last, by `parameters`; false where the loss is not finite. */
   differentiate(parameters: Arena): boolean {
     const { lambda, normaliseAdvantages } = this.#settings
-    const { observations, actions, masks, memory, rows } = this.rollout
+    const { observations, actions, masks, memory, rows, logProbs } = this.rollout
     this.rollout.estimate(lambda, this.#advantages, this.#returns)
-    if (normaliseAdvantages) standardise(this.#advantages)
 
     this.#network.forward(parameters, observations, rows, memory)
     forbidChoices(this.#network, masks)
     this.loss.score(actions)
+    if (logProbs !== null) weighByImportance(this.#advantages, this.loss.logProbs, logProbs)
+    if (normaliseAdvantages) standardise(this.#advantages)
     const finite = this.loss.differentiate(actions, this.#advantages, this.#returns)
     if (finite) this.#network.backward(parameters, observations, rows, this.gradient)
     return finite

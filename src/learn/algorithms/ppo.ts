@@ -5,10 +5,12 @@
  * elsewhere are mixed in only between the last epoch and the next rollout. An update whose loss or gradient is not finite is skipped and
  * named; the other samples of its rollout are learned from.
  */
+import { exp } from '../../util/maths.ts'
 import { seededRandom } from '../../util/random.ts'
 import { Episodes } from '../acting/episodes.ts'
 import { Rollout, type RolloutSource } from '../acting/rollout.ts'
 import { type Hyperparameters, resolveHyperparameters } from '../hyperparameters.ts'
+import { MAX_PART_LAG } from '../limits.ts'
 import { explainedVariance, standardise } from '../maths/returns.ts'
 import { linearSchedule } from '../maths/schedules.ts'
 import type { Arena, EngineNetwork, OptimiserState } from '../networks/engine.ts'
@@ -47,6 +49,8 @@ export class PPO implements Algorithm {
   readonly #iteration: Iteration = { updates: 0, bad: null }
   readonly #sums = new Sums()
   #learningRate = 0
+  /** Approximate KL of a minibatch at which the updates on this rollout end. */
+  #mostKl = Number.POSITIVE_INFINITY
 
   constructor({ settings, engine, makeEnvironments }: AlgorithmContext) {
     const own = resolveHyperparameters('ppo', settings.algorithm.hyperparameters)
@@ -79,7 +83,7 @@ export class PPO implements Algorithm {
       gamma: own.gamma,
       seed: settings.actorSeed,
     }
-    this.sharing = SharedRollouts.of(settings, { ...acting, maxRows: Math.max(batchSize, count) })
+    this.sharing = SharedRollouts.of(settings, { ...acting, maxRows: Math.max(batchSize, count), maxLag: MAX_PART_LAG.ppo })
     const random = seededRandom(settings.actorSeed, 'minibatches')
     this.#make = (shrink, before) => {
       const smaller = (size: number) => Math.max(1, Math.round(size / shrink))
@@ -95,7 +99,7 @@ export class PPO implements Algorithm {
   }
 
   iterate(steps: number, rateFactor: number): Iteration {
-    const { learningRate, finalLearningRate, clipRange, finalClipRange, lambda, epochs } = this.#settings
+    const { learningRate, finalLearningRate, clipRange, finalClipRange, lambda, epochs, targetKl } = this.#settings
     this.#resize(this.#shrink.next)
     const { rollout, samples, minibatches } = this.#at
     const { advantages, returns } = samples
@@ -109,6 +113,7 @@ export class PPO implements Algorithm {
     if (!complete) return this.#iteration
     rollout.estimate(lambda, advantages, returns)
     if (rollout.logProbs === null) this.#recordLogProbs()
+    if (targetKl !== null) this.#mostKl = KL_TOLERANCE * targetKl + (rollout.logProbs === null ? 0 : this.#klOfActors())
     // Peers that learn from the same rollout make the same updates of it.
     if (this.sharing !== null) minibatches.begin(seededRandom(this.#commonSeed, 'minibatches', steps))
     this.#sums.clear()
@@ -181,10 +186,23 @@ export class PPO implements Algorithm {
     }
   }
 
+  /** How far the policy is from those that acted before any update. Counted against `targetKl`, it would stop a replica that lags for good. */
+  #klOfActors(): number {
+    let sum = 0
+    for (const { observations, actions, masks, logProbs } of this.#at.stretches) {
+      const now = new Float32Array(logProbs.length)
+      this.network.forward(this.parameters, observations, now.length)
+      forbidChoices(this.network, masks)
+      this.#policy.evaluate(actions, now)
+      for (const [i, then] of logProbs.entries()) sum += exp(now[i]! - then) - 1 - (now[i]! - then)
+    }
+    return sum / this.#at.rollout.rows
+  }
+
   /** One optimiser step, or none where the loss is not finite; false where the iteration ends: the policy has moved far enough. */
   #update(batch: Samples): boolean {
     const { network, parameters } = this
-    const { targetKl, maxGradientNorm } = this.#settings
+    const { maxGradientNorm } = this.#settings
     const { observations, masks, memory, advantages } = batch
     const rows = advantages.length
     if (this.#at.normalise) standardise(advantages)
@@ -197,7 +215,7 @@ export class PPO implements Algorithm {
       return true
     }
     this.#sums.addKl(terms.surrogate.approximateKl)
-    if (targetKl !== null && terms.surrogate.approximateKl > KL_TOLERANCE * targetKl) return false
+    if (terms.surrogate.approximateKl > this.#mostKl) return false
     network.backward(parameters, observations, rows, this.#gradient)
     const norm = network.step(this.optimiser, parameters, this.#gradient, this.#learningRate, maxGradientNorm)
     if (!Number.isFinite(norm)) {

@@ -56,3 +56,10 @@ export function vtrace(
     }
   }
 }
+
+/** Multiplies advantages in place by min(1, pi / mu), where mu took the actions: V-trace's truncated importance weight. All arrays [n]. */
+export function weighByImportance(advantages: Float32Array, logPi: Float32Array, logMu: Float32Array): void {
+  requireLength('logPi', logPi, advantages.length)
+  requireLength('logMu', logMu, advantages.length)
+  for (let i = 0; i < advantages.length; i++) advantages[i]! *= Math.min(1, exp(logPi[i]! - logMu[i]!))
+}

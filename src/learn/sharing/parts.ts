@@ -3,7 +3,7 @@
  * same ones, in the same order. "Steps" here are environment steps behind the schedules, which all peers of a run count alike.
  */
 import type { RolloutPart, SharedRollout } from '../../ports/learner.ts'
-import { MAX_PART_LAG, MAX_WAITING_ROLLOUTS } from '../limits.ts'
+import { SPARE_WAITING_ROLLOUTS } from '../limits.ts'
 
 /** A rollout of a few steps, and where it belongs. */
 export interface Part extends SharedRollout {
@@ -15,6 +15,8 @@ export interface PartsOptions {
   readonly count: number
   /** Steps of one iteration. */
   readonly rows: number
+  /** Iterations since the policy of a part acted, after which it is dropped. */
+  readonly maxLag: number
 }
 
 export class Parts {
@@ -29,15 +31,15 @@ export class Parts {
 
   add(part: Part): void {
     this.#waiting.push(part)
-    if (this.#waiting.length <= MAX_WAITING_ROLLOUTS * this.#options.count) return
+    if (this.#waiting.length <= (this.#options.maxLag + SPARE_WAITING_ROLLOUTS) * this.#options.count) return
     this.#waiting.sort(byAge).shift()
     this.dropped++
   }
 
   /** What the next iteration learns from, one collector's after the other's; null: there is not enough yet. `steps`: of now; `count`: of parts. */
   take(steps: number, count = this.#options.count): readonly Part[] | null {
-    const { rows } = this.#options
-    const fresh = this.#waiting.filter(({ part }) => steps - part.steps <= MAX_PART_LAG * rows)
+    const { rows, maxLag } = this.#options
+    const fresh = this.#waiting.filter(({ part }) => steps - part.steps <= maxLag * rows)
     this.dropped += this.#waiting.length - fresh.length
     this.#waiting = fresh
     if (fresh.length < count) return null

@@ -2,12 +2,12 @@
  * Rollouts that several peers collect together, for algorithms that learn from what their own policy just did. Each peer steps its environments a
  * few steps at a time and passes on what it saw; every peer learns from the whole rollout once enough parts of it are there, whoever made them. So a
  * peer never waits: what others do not bring in time it collects itself, and a fast peer collects more. A part that comes late counts for the next
- * rollout, and one that is too old is dropped. What another policy than that of now would do less often counts for as much less: advantages are
- * multiplied by min(1, pi_now / pi_then), as in V-trace. [Espeholt et al. 2018, arXiv 1802.01561]
+ * rollout, and one that is too old is dropped. Values are this peer's; log-probabilities stay those of the policies that acted, by which the
+ * algorithm corrects for them. PPO's clip then also keeps each replica near the others' policies: with its own log-probabilities in their place,
+ * replicas drift apart between rounds and end worse than one peer alone.
  */
 import type { RunningMoments } from '../../envs/wrappers/moments.ts'
 import type { LearnerSettings, Normaliser, RolloutFormat, SharedExperience } from '../../ports/learner.ts'
-import { exp } from '../../util/maths.ts'
 import { seededRandom } from '../../util/random.ts'
 import { Collector, type CollectorOptions, experienceShape } from '../acting/collector.ts'
 import { Experience } from '../acting/experience.ts'
@@ -15,8 +15,7 @@ import type { EpisodeRecord, RolloutSource } from '../acting/rollout.ts'
 import { PART_ROWS, PARTS_OF_ROLLOUT } from '../limits.ts'
 import { discountsOf, generalisedAdvantages, type Trajectory } from '../maths/returns.ts'
 import type { Arena } from '../networks/engine.ts'
-import type { Actions, PolicyHead } from '../networks/heads/head.ts'
-import { createPolicyHead, forbidChoices } from '../networks/policy-head.ts'
+import type { Actions } from '../networks/heads/head.ts'
 import type { StateFields } from '../state.ts'
 import { goesOn, type Part, Parts } from './parts.ts'
 import { arePlausible, forgetOldest, formatOf, largestReward, type Sharing, sharedRollout, sharesAll } from './sharing.ts'
@@ -29,6 +28,8 @@ interface SharedRolloutsOptions extends Omit<CollectorOptions, 'environments'> {
   readonly gamma: number
   /** The largest batch that the network takes. */
   readonly maxRows: number
+  /** Iterations since the policy of a part acted, after which it is dropped. */
+  readonly maxLag: number
 }
 
 export class SharedRollouts implements RolloutSource, Sharing {
@@ -43,7 +44,6 @@ export class SharedRollouts implements RolloutSource, Sharing {
   othersSteps = 0
   readonly #options: SharedRolloutsOptions
   readonly #collector: Collector
-  readonly #policy: PolicyHead
   /** Tells this peer's parts from others'. */
   readonly #id: number
   /** Where the environments write. */
@@ -55,8 +55,6 @@ export class SharedRollouts implements RolloutSource, Sharing {
   /** Of each part, as views. */
   readonly #trajectories: readonly Trajectory[]
   readonly #ahead: Float64Array
-  /** Log-probabilities of the actions under the policies that took them [rows]. */
-  readonly #logProbsThen: Float32Array
   /** What the rollout at hand is made of. */
   #chosen: readonly Part[] = []
   /** Own parts that nobody was shown yet. */
@@ -73,7 +71,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
   }
 
   constructor(options: SharedRolloutsOptions, actorSeed: number) {
-    const { environment, length, network, maxRows } = options
+    const { environment, length, maxLag } = options
     const steps = stepsOfPart(length, environment.count)
     const count = length / steps
     const shape = experienceShape(environment, steps)
@@ -81,17 +79,15 @@ export class SharedRollouts implements RolloutSource, Sharing {
     const rows = length * environments
     this.#options = options
     this.#collector = new Collector({ ...options, environments: [environment] })
-    this.#policy = createPolicyHead(network, environment.actionSpace, maxRows)
     this.#id = seededRandom(actorSeed, 'collector').uint32()
     this.#experience = new Experience(shape)
-    this.#parts = new Parts({ count, rows })
+    this.#parts = new Parts({ count, rows, maxLag })
     this.format = { ...formatOf(shape, environment.actionSpace), parts: environment.moments.map(({ size }) => size) }
     this.rows = rows
     this.observations = new Float32Array(rows * observationSize)
     this.actions = discrete ? new Int32Array(rows) : new Float32Array(rows * actionWidth)
     this.masks = maskSize === 0 ? null : new Uint8Array(rows * maskSize)
     this.logProbs = new Float32Array(rows)
-    this.#logProbsThen = new Float32Array(rows)
     this.#whole = {
       ...{ steps: length, environments },
       rewards: new Float32Array(rows),
@@ -141,7 +137,6 @@ export class SharedRollouts implements RolloutSource, Sharing {
       const of = (values: Float32Array) => values.subarray(i * size, (i + 1) * size)
       generalisedAdvantages(this.#trajectories[i]!, lambda, of(advantages), of(returns), this.#ahead)
     }
-    for (let i = 0; i < this.rows; i++) advantages[i]! *= Math.min(1, exp(this.logProbs[i]! - this.#logProbsThen[i]!))
   }
 
   /** The oldest own part that nobody was shown. */
@@ -213,18 +208,13 @@ export class SharedRollouts implements RolloutSource, Sharing {
       place(part.observations, this.observations, i)
       place(part.actions, this.actions, i)
       if (part.masks !== undefined) place(part.masks, this.masks!, i)
-      place(part.logProbs, this.#logProbsThen, i)
+      place(part.logProbs, this.logProbs, i)
       place(part.rewards, rewards, i)
       place(part.terminated, terminated, i)
       place(part.truncated, truncated, i)
     }
     discountsOf(terminated, gamma, discounts)
-    this.#value(parameters, this.observations, this.values, (from, to) => {
-      const actionWidth = this.actions.length / this.rows
-      const flags = (this.masks?.length ?? 0) / this.rows
-      forbidChoices(this.#options.network, this.masks?.subarray(from * flags, to * flags) ?? null)
-      this.#policy.evaluate(this.actions.subarray(from * actionWidth, to * actionWidth), this.logProbs.subarray(from, to))
-    })
+    this.#value(parameters, this.observations, this.values)
     for (const [i, part] of this.#chosen.entries()) this.#valueNext(parameters, part, this.#trajectories[i]!)
   }
 
@@ -238,15 +228,14 @@ export class SharedRollouts implements RolloutSource, Sharing {
     for (let i = 0, final = 0; i < truncated.length; i++) if (truncated[i] === 1) nextValues[i] = finals[final++]!
   }
 
-  /** Values of `observations` [n, d] into `values` [n]; `passed` is told of the rows of each forward pass. */
-  #value(parameters: Arena, observations: Float32Array, values: Float32Array, passed?: (from: number, to: number) => void): void {
+  /** Values of `observations` [n, d] into `values` [n]. */
+  #value(parameters: Arena, observations: Float32Array, values: Float32Array): void {
     const { network, maxRows } = this.#options
     const width = this.format.observationSize
     for (let from = 0; from < values.length; from += maxRows) {
       const to = Math.min(from + maxRows, values.length)
       network.forward(parameters, observations.subarray(from * width, to * width), to - from)
       values.set(network.output('value'), from)
-      passed?.(from, to)
     }
   }
 }
