@@ -25,7 +25,7 @@ function runOf(settings: PeerSettings): object {
   if ('join' in run) return { join: run.join }
   if ('resume' in run) return run
   if ('program' in run) return { manifest: { ...planProgramRun(run.program, systemRandom, NO_PEER_YET), nonce: undefined } }
-  const plan = planRun(run.found, systemRandom, NO_PEER_YET)
+  const plan = planRun(run.found, systemRandom, NO_PEER_YET, settings)
   requireFits(plan, settings, defaultMemoryLimit())
   return { manifest: { ...plan, nonce: undefined } }
 }

@@ -9,7 +9,7 @@ import type { PolicyFile } from '../ports/policy.ts'
 import { type AddCommand, examples } from './command.ts'
 import { DONE } from './exit.ts'
 import { GIF_FRAME_MS, GIF_PIXELS, MAX_EVAL_EPISODES, MAX_GIF_FRAMES } from './limits.ts'
-import { addSavedArguments, hinted, playedHere, savedPolicy, wholeFlag } from './saved.ts'
+import { addSavedArguments, environmentChoice, hinted, reportedPlay, savedPolicy, wholeFlag } from './saved.ts'
 
 interface Flags {
   readonly of: string
@@ -41,8 +41,8 @@ export const addEval: AddCommand = (program, { io }, finish) => {
     const episodes = wholeFlag('--episodes', flags.episodes, 1, MAX_EVAL_EPISODES)
     const seed = wholeFlag('--seed', flags.seed, 0, 4_294_967_295)
     const deterministic = flags.deterministic === true
-    const given = { of, ...(env === undefined ? {} : { env }), ...(set === undefined ? {} : { set }) }
-    const policy = await playedHere(await savedPolicy(path, given, io.err), set)
+    const choice = await environmentChoice(env, set, io.err)
+    const { played: policy, differences } = await reportedPlay(await savedPolicy(path, of, choice, io.err), choice, io.err)
     const [{ createEngine }, { evaluatePolicy }, { registerSavedNetwork }] = await Promise.all([
       import('../learn/networks/engines/create.ts'),
       import('../learn/policies/evaluate-policy.ts'),
@@ -57,7 +57,16 @@ export const addEval: AddCommand = (program, { io }, finish) => {
     const { environment, algorithm, version } = policy.facts
     const actions = sampled ? 'sampled' : 'likeliest'
     const how = { episodes, deterministic, actions, seed }
-    const report = { environment: environment.id, algorithm, version, from: policy.from, ...how, mean, deviation }
+    const report = {
+      environment: environment.id,
+      algorithm,
+      version,
+      from: policy.from,
+      ...how,
+      mean,
+      deviation,
+      ...(differences.length === 0 ? {} : { differences }),
+    }
     const text = `${harmless(environment.id)}, version ${version}, from ${policy.from}: mean return ${shownMean(mean)} ± ${shownMean(deviation)} over ${episodes} episodes with ${sampled ? 'sampled actions' : 'the likeliest actions'}`
     const all = { ...report, returns: [...returns], lengths: [...lengths], ...(parts === null ? {} : { parts }) }
     io.out.write(json ? `${JSON.stringify(all)}\n` : `${text}\n${parts === null ? '' : ranking(parts)}`)

@@ -5,7 +5,7 @@ import { harmless, mean } from '../observe/format.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { type AddCommand, examples } from './command.ts'
 import { DONE } from './exit.ts'
-import { addSavedArguments, playedHere, savedPolicy } from './saved.ts'
+import { addSavedArguments, environmentChoice, reportedPlay, savedPolicy } from './saved.ts'
 
 interface Flags {
   readonly of: string
@@ -32,8 +32,8 @@ export const addExport: AddCommand = (program, { io }, finish) => {
     const chosen = EXPORT_FORMATS.find((name) => name === format)
     if (chosen === undefined) throw new GrapevineError('usage', 'local', `--format must be ${EXPORT_FORMATS.join(', ')}, not "${format}".`)
     if (out === undefined) throw new GrapevineError('usage', 'local', 'export needs --out: the file to write (for tfjs, the folder).')
-    const given = { of, ...(env === undefined ? {} : { env }), ...(set === undefined ? {} : { set }) }
-    const policy = await savedPolicy(path, given, io.err).catch(async (error: unknown) => {
+    const choice = await environmentChoice(env, set, io.err)
+    const policy = await savedPolicy(path, of, choice, io.err).catch(async (error: unknown) => {
       if (!(error instanceof GrapevineError && error.code === 'program_learns') || chosen !== 'safetensors') throw error
       // Such a run has no policy that can be run here, and parameters all the same.
       const { exportParameters } = await import('../node/program/export.ts')
@@ -51,13 +51,22 @@ export const addExport: AddCommand = (program, { io }, finish) => {
     const undescribed = facts.network.own !== undefined && facts.graph === undefined
     const needed = network !== undefined || of === 'mean' || chosen === 'tfjs' || (chosen === 'onnx' && undescribed)
     const engine = needed ? await (await import('../node/own-network.ts')).registerSavedNetwork(facts.network, network ?? null) : null
-    const { evaluation, lacking } = await exportPolicy(policy, chosen, out, {
-      engine,
-      played: of === 'mean' ? await playedHere(policy, set) : null,
-    })
+    // An export holds all that another format needs, so it is converted without its environment.
+    const here = policy.checkpoint !== null || of === 'mean' ? await reportedPlay(policy, choice, io.err) : null
+    const { evaluation, lacking } = await exportPolicy(policy, chosen, out, { engine, played: of === 'mean' ? here!.played : null })
+    const differences = here?.differences ?? []
     if (lacking !== null) io.err.write(`grapevine: ${lacking}\n`)
     const { environment, version, returnMean } = facts
-    const report = { out, format, from: policy.from, environment: environment.id, version, returnMean, evaluation }
+    const report = {
+      out,
+      format,
+      from: policy.from,
+      environment: environment.id,
+      version,
+      returnMean,
+      evaluation,
+      ...(differences.length === 0 ? {} : { differences }),
+    }
     const tested = evaluation === null ? '' : `; mean return ${mean(evaluation.mean)} over ${evaluation.episodes} episodes`
     io.out.write(
       json

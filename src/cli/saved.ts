@@ -1,38 +1,49 @@
 /** What the commands for saved policies share: their path, and which replica of a data folder is meant. */
 import { type Command, Option } from 'commander'
-import { optionsHere, requireNamed } from '../envs/bridge/tasks/arguments.ts'
+import type { EnvironmentChoice } from '../node/played-environment.ts'
 import { REPLICAS, type SavedPolicy, type WhichReplica } from '../node/saved-policy.ts'
-import { earlyOptions } from '../settings/assignments.ts'
+import { harmless } from '../observe/format.ts'
+import { ENVIRONMENT_PREFIX, earlyAssignments, earlyOptions, environmentOptions } from '../settings/assignments.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { Output } from './io.ts'
 
 export function addSavedArguments(command: Command): Command {
   return command
     .argument('<path>', 'a data folder, a checkpoint, or what export wrote')
-    .option('--env <module>', 'the module of its environment, where that is one of your own')
-    .option('--set <key=value>', 'env.OPTION of an environment in Python; repeatable', (value: string, before: readonly string[] = []) => [
-      ...before,
-      value,
-    ])
+    .option('--env <module>', 'its custom environment, or another one with the same spaces')
+    .option(
+      '--set <key=value>',
+      'env.OPTION, which may differ from training; repeatable',
+      (value: string, before: readonly string[] = []) => [...before, value],
+    )
     .option('--network <module>', 'the module of its network, where that is one of your own')
     .addOption(new Option('--of <replica>', 'of a data folder: best, self or mean (best)').default('best'))
 }
 
-/** The flags that say which policy is meant. */
-export interface SavedFlags {
-  readonly of: string
-  readonly env?: string
-  readonly set?: readonly string[]
+/** What `--env` and `--set` say; a module is registered. Throws what loading it throws. */
+export async function environmentChoice(
+  env: string | undefined,
+  set: readonly string[] | undefined,
+  err: Pick<Output, 'write'>,
+): Promise<EnvironmentChoice> {
+  const assigned = earlyAssignments([set])
+  for (const word of set ?? []) {
+    if (word.startsWith(ENVIRONMENT_PREFIX) && word.includes('=')) continue
+    err.write(`grapevine: --set ${harmless(word)} has no effect here; only env.OPTION=VALUE does.\n`)
+  }
+  const options = environmentOptions(assigned, false)
+  if (env === undefined) return { options }
+  const { loadOwnModule, looksLikeModule } = await import('../node/own-module.ts')
+  return { id: looksLikeModule(env) ? (await loadOwnModule(env, earlyOptions([set]))).id : env, options }
 }
 
 /**
  * Reports on `err` newer checkpoints that were passed over, and a daemon that does not answer. Throws `usage` where `of` is none of the replicas, and
  * what loading throws.
  */
-export async function savedPolicy(path: string, { of, env, set }: SavedFlags, err: Pick<Output, 'write'>): Promise<SavedPolicy> {
+export async function savedPolicy(path: string, of: string, choice: EnvironmentChoice, err: Pick<Output, 'write'>): Promise<SavedPolicy> {
   const which = REPLICAS.find((name) => name === of)
   if (which === undefined) throw new GrapevineError('usage', 'local', `--of must be ${REPLICAS.join(', ')}, not "${of}".`)
-  if (env !== undefined) await (await import('../node/own-module.ts')).loadOwnModule(env, earlyOptions([set]))
   const { askDaemon } = await import('../node/control.ts')
   // A running daemon first saves what it has learned since its last checkpoint.
   await askDaemon(path, 'checkpoint').catch((error: unknown) => {
@@ -40,21 +51,24 @@ export async function savedPolicy(path: string, { of, env, set }: SavedFlags, er
       err.write(`grapevine: ${error.message} Its last checkpoint is taken.\n`)
   })
   const { loadSavedPolicy } = await import('../node/saved-policy.ts')
-  const policy = await hinted(() => loadSavedPolicy(path, which satisfies WhichReplica, earlyOptions([set])))
+  const policy = await hinted(() => loadSavedPolicy(path, which satisfies WhichReplica, choice))
   for (const { name, problem } of policy.damaged) {
     err.write(`grapevine: The checkpoint ${name} cannot be used (${problem}); an older one is taken.\n`)
   }
   return policy
 }
 
-/** `policy` as it is played here: with what `set` says of an environment in Python in the place of what its file says. */
-export function playedHere(policy: SavedPolicy, set: readonly string[] | undefined): Promise<SavedPolicy> {
-  const { environment } = policy.facts
-  const typed = earlyOptions([set])
-  return hinted(() => {
-    requireNamed(environment, typed, policy.checkpoint !== null)
-    return { ...policy, facts: { ...policy.facts, environment: { ...environment, options: optionsHere(environment, typed) } } }
-  })
+/** `policy` as it is played here. Reports on `err` how that differs from training. */
+export async function reportedPlay(
+  policy: SavedPolicy,
+  choice: EnvironmentChoice,
+  err: Pick<Output, 'write'>,
+): Promise<{ readonly played: SavedPolicy; readonly differences: readonly string[] }> {
+  const { playedHere } = await import('../node/played-environment.ts')
+  const here = await hinted(() => playedHere(policy, choice, policy.checkpoint !== null))
+  if (here.differences.length > 0)
+    err.write(`grapevine: The environment differs from training: ${harmless(here.differences.join('; '))}.\n`)
+  return here
 }
 
 /** Does `work`. Where it fails because an environment is not known here, the error says how to name it. */

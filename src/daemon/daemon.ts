@@ -55,7 +55,7 @@ import type { Doorkeeper } from './control/keeping-out.ts'
 import { meet } from './control/meeting.ts'
 import { type Dashboard, openDashboard } from './dashboard.ts'
 import { watchFolder } from './emptied-folder.ts'
-import { warnOfEngine, warnOfReplay, watchActors, watchEpisodes } from './learner-warnings.ts'
+import { warnOfEngine, warnOfReplay, watchActors, watchEpisodes, watchReturns } from './learner-warnings.ts'
 import { Life } from './life.ts'
 import { watchLine } from './line-warning.ts'
 import { Listeners } from './listeners.ts'
@@ -186,7 +186,7 @@ class Daemon implements PeerDaemon {
       settings,
       ports,
       folder,
-      readWeights: (path) => readInitialWeights(path, this.#settings.environmentOptions),
+      readWeights: readInitialWeights,
       tryNetwork,
       timeTask,
       signal,
@@ -256,6 +256,8 @@ class Daemon implements PeerDaemon {
     const typed = 'found' in settings.run ? (settings.run.found.typed ?? {}) : null
     const size = { manifest: run.manifest, alive: () => peer.alive, dataDir: folder, modules: settings.modules, typed, emit: this.#emit }
     this.#life.closers.push(watchSize({ ...size, on: (listener) => this.on(listener) }))
+    const compared = { status: () => this.status(), clock: ports.clock, emit: this.#emit }
+    if (settings.trust) this.#life.closers.push(watchReturns(run, { ...compared, on: (listener) => this.on(listener) }))
     this.#life.closers.push(peer.onEvaluated((evaluated) => keeper.evaluated(evaluated)))
     this.#life.closers.push(watchUntil(settings.until, systemClock, peer, (reason) => void this.stop(reason)))
   }

@@ -1,10 +1,14 @@
-/** What a person should hear of the learner's threads and engine. */
+/** What a person should hear of the learner's threads, engine and returns. */
 import { usesActors } from '../learn/acting/actors.ts'
-import type { PeerEvent } from '../observe/events.ts'
+import { EPISODE_WINDOW } from '../learn/limits.ts'
+import type { PeerEvent, PeerStatus } from '../observe/events.ts'
+import { mean, shortId } from '../observe/format.ts'
 import type { Run } from '../peer/run/run.ts'
+import type { Clock } from '../ports/clock.ts'
 import type { Learner, Progress } from '../ports/learner.ts'
 import { algorithmOf, type RunManifest } from '../wire/manifest.ts'
-import { ENDLESS_STEPS } from './limits.ts'
+import { COMPARABLE_EPSILONS, ENDLESS_STEPS } from './limits.ts'
+import { oddReturns, type ReturnHistory, withReadings } from './odd-returns.ts'
 
 /** Causes that are told; an environment whose messages all differ has one cause in truth. */
 const MAX_CAUSES = 20
@@ -52,6 +56,48 @@ export function watchEpisodes({ learner, manifest, environment }: Run, emit: (ev
     emit({ event: 'warning', code: 'no_episodes', message })
   })
   return stop
+}
+
+interface Compared {
+  status(): Pick<PeerStatus, 'peer' | 'steps' | 'returnMean' | 'peers'>
+  on(listener: (event: PeerEvent) => void): () => void
+  emit(event: PeerEvent): void
+  readonly clock: Pick<Clock, 'now'>
+}
+
+/**
+ * Warns once for each peer, this one included, whose returns differ from all others' by far more than chance. For trusted peers only: others may
+ * report what they like. The returned function ends the watch.
+ */
+export function watchReturns({ learner, manifest }: Pick<Run, 'learner' | 'manifest'>, { status, on, emit, clock }: Compared): () => void {
+  const settings = 'program' in manifest ? {} : manifest.algorithm.hyperparameters
+  const hasEpsilons = 'epsilonBase' in settings
+  // Such peers act with different policies.
+  if (manifest.averaging.strategy === 'none' || (hasEpsilons && Number(settings.environments) < COMPARABLE_EPSILONS)) return () => undefined
+  // With epsilons only the third of the environments that explores least counts.
+  const episodes = (hasEpsilons ? 3 : 1) * EPISODE_WINDOW
+  const randomSteps = Number(settings.learningStarts ?? 0)
+  const warned = new Set<string>()
+  let history: ReturnHistory = new Map()
+  return on(({ event }) => {
+    const { lengthMean } = learner.progress()
+    if (event !== 'stats' || lengthMean === null) return
+    const own = status()
+    const all = [{ ...own, id: own.peer }, ...own.peers.filter(({ state, observing }) => state === 'alive' && observing !== true)]
+    const readings = all.flatMap(({ id, steps, returnMean }) =>
+      steps === null || steps < randomSteps || returnMean === null ? [] : [[id, { atMs: clock.now(), steps, returnMean }] as const],
+    )
+    history = withReadings(history, new Map(readings), episodes * lengthMean)
+    for (const { peer, theirs, others } of oddReturns(history)) {
+      // Of two peers each differs from the other.
+      if (warned.has(peer) || (peer === own.peer && history.size === 2)) continue
+      warned.add(peer)
+      const [who, rest] =
+        peer === own.peer ? ['This peer', 'the others'] : [`Peer ${shortId(peer)}`, history.size === 2 ? 'this peer' : 'the others']
+      const message = `${who} has a mean return of ${mean(theirs)} against ${mean(others)} for ${rest}, far more apart than chance explains. If their environments differ, that harms the run for all: compare package versions, environment variables, ranges of --set, and files that grapevine envs --check does not list.`
+      emit({ event: 'warning', code: 'returns_differ', message })
+    }
+  })
 }
 
 /**

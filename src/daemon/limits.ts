@@ -40,3 +40,16 @@ export const TAB_REQUEST_MS = 10_000
 
 /** Of one message of a tab, in bytes: what libp2p writes in one turn is a piece of a snapshot. */
 export const MAX_TAB_MESSAGE_BYTES = 16_777_216
+
+/** Windows of 100 episodes in a row in which a peer's returns must lie apart from all others': three differences are the least that show chance. */
+export const ODD_RETURN_WINDOWS = 4
+
+/** How far apart, in standard deviations of a window's mean, and as a share of the returns: replicas that average differ a little, and steadily. */
+export const ODD_RETURN_DEVIATIONS = 5
+export const ODD_RETURN_SHARE = 0.1
+
+/** Windows that are kept of each peer: enough to compare it with one that is fifty times slower. */
+export const RETURN_HISTORY_WINDOWS = 256
+
+/** Environments of a peer with an epsilon for each, below which peers explore too differently for their returns to be compared. */
+export const COMPARABLE_EPSILONS = 8

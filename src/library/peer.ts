@@ -11,9 +11,12 @@ import { askDaemon, type ControlCommand } from '../node/control.ts'
 import { type ExportFormat, exportPolicy } from '../node/export-policy.ts'
 import { systemLog } from '../node/log.ts'
 import { registerSavedNetwork } from '../node/own-network.ts'
+import { type EnvironmentChoice, playedHere } from '../node/played-environment.ts'
 import { loadSavedPolicy, type SavedPolicy } from '../node/saved-policy.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import type { Policy } from '../policy.ts'
+import { ENVIRONMENT_PREFIX, environmentOptions } from '../settings/assignments.ts'
+import { readAssignments } from '../settings/readers.ts'
 import { wholeNumber } from '../settings/values.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { type ActionOf, type Agent, ProgramAgent } from './agent.ts'
@@ -28,6 +31,10 @@ export interface EvaluationChoice extends ReplicaChoice {
   readonly deterministic?: boolean
   /** Of environments and actions (1): equal seeds give equal evaluations. */
   readonly seed?: number
+  /** The id of another environment with the same spaces (that of training). */
+  readonly env?: string
+  /** Options in the place of those of training, such as `{ 'env.part': 'test' }`. */
+  readonly set?: Readonly<Record<string, unknown>> | readonly string[]
 }
 
 export interface EvaluatedPolicy {
@@ -39,6 +46,8 @@ export interface EvaluatedPolicy {
   readonly lengths: readonly number[]
   /** Updates behind the replica. */
   readonly version: number
+  /** How the environment differed from that of training; absent: it did not. */
+  readonly differences?: readonly string[]
 }
 
 export interface ExportChoice extends ReplicaChoice {
@@ -195,13 +204,28 @@ export class ProgramPeer implements Peer {
     return policyOf(await this.#saved(choice))
   }
 
-  async evaluate({ episodes = 100, deterministic = false, seed = 1, ...choice }: EvaluationChoice = {}): Promise<EvaluatedPolicy> {
+  async evaluate({
+    episodes = 100,
+    deterministic = false,
+    seed = 1,
+    env,
+    set,
+    ...choice
+  }: EvaluationChoice = {}): Promise<EvaluatedPolicy> {
     const count = wholeNumber(episodes, 1, Number.MAX_SAFE_INTEGER)
     if ('fault' in count) throw new GrapevineError('usage', 'local', `episodes ${count.fault}.`)
-    const policy = await this.#saved(choice)
+    const environment = { id: env, options: optionsOf(set ?? {}) }
+    const { played: policy, differences } = playedHere(await this.#saved(choice), environment, true)
     const engine = await createEngine(await registerSavedNetwork(policy.facts.network, this.#network), { deterministic: true })
     const { mean, deviation, returns, lengths } = evaluatePolicy(policy, engine, { episodes, deterministic, seed })
-    return { mean, deviation, returns: [...returns], lengths: [...lengths], version: policy.facts.version }
+    return {
+      mean,
+      deviation,
+      returns: [...returns],
+      lengths: [...lengths],
+      version: policy.facts.version,
+      ...(differences.length === 0 ? {} : { differences }),
+    }
   }
 
   async export(path: string, { format = 'safetensors', ...choice }: ExportChoice = {}): Promise<void> {
@@ -269,6 +293,15 @@ export class ProgramPeer implements Peer {
     if (dataDir !== null) return dataDir
     throw new GrapevineError('not_running', 'local', 'This peer has learned nothing yet: await start() first.')
   }
+}
+
+/** Throws `usage` for anything but options of the environment. */
+function optionsOf(set: NonNullable<EvaluationChoice['set']>): NonNullable<EnvironmentChoice['options']> {
+  const read = readAssignments(set)
+  if ('fault' in read) throw new GrapevineError('usage', 'local', `set ${read.fault}.`)
+  const other = Object.keys(read.value).find((name) => !name.startsWith(ENVIRONMENT_PREFIX))
+  if (other === undefined) return environmentOptions(read.value, false)
+  throw new GrapevineError('usage', 'local', `An evaluation can only set options of the environment; write env.${other} for ${other}.`)
 }
 
 /** Codes of what depends on the spaces of a task. */

@@ -2,20 +2,21 @@
  * Environments of one's own: a module file, or a task in Python, that the user named on their own command line, never one that a peer named. Its
  * version is a digest of its files, so that only peers with the very same ones learn together.
  */
-import { readFile } from 'node:fs/promises'
+import { realpathSync } from 'node:fs'
 import { dirname, relative, resolve } from 'node:path'
 import { asProgram } from '../envs/bridge/life/instances.ts'
 import { isAgentFile } from '../envs/bridge/script.ts'
 import { chooseTask, isPythonTask } from '../envs/bridge/tasks/choose.ts'
 import { nameTask } from '../envs/bridge/tasks/names.ts'
+import { earlierDigests, fileDigest } from '../envs/files/digest.ts'
 import { registerModule } from '../envs/own/module.ts'
 import { moduleVersion } from '../envs/own/version.ts'
 import type { OwnModule } from '../ports/learner.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
-import { sha256Hex } from '../util/sha256.ts'
 import { readAgentFile, registerAgent } from './agents/task.ts'
 import { keepPrintsApart } from './own/prints.ts'
 import { importOwn, placeOf } from './own/sources.ts'
+import { usedFilesOf } from './own/used-files.ts'
 
 /** A path, or what Python knows, rather than the id of an environment: it begins like one or ends like a module. */
 export function looksLikeModule(text: string): boolean {
@@ -34,14 +35,17 @@ export async function loadOwnModule(
   if (isPythonTask(path)) return chooseTask(path, options)
   if (isAgentFile(path)) return readAgentFile(path)
   const file = resolve(path)
-  const own = await digestOf(file).catch((error: unknown) => {
-    throw amiss(path, `it cannot be read (${messageOf(error)}).`)
-  })
+  const own = digestOf(path, file)
   const { exported, files } = await imported(file)
-  const others = await Promise.all(files.slice(1).map(async (other) => `${relative(dirname(file), other)} ${await digestOf(other)}`))
-  const version = moduleVersion(own, others)
+  const others = files.slice(1)
+  const nameOf = (other: string) => relative(dirname(realpathSync(file)), other).replaceAll('\\', '/')
+  const version = moduleVersion(
+    own,
+    others.map((other) => `${nameOf(other)} ${digestOf(path, other)}`),
+  )
+  const sources = { used: usedFilesOf(file), earlierVersions: () => earlierVersions(file, others) }
   const module = { file, version, ...(masked === undefined ? {} : { masked }) }
-  return { id: registerModule(file, exported, version, masked), module }
+  return { id: registerModule(file, exported, version, masked, sources), module }
 }
 
 /** Imports and registers a module that was read before, in this thread. */
@@ -58,8 +62,22 @@ async function imported(file: string): ReturnType<typeof importOwn> {
   })
 }
 
-async function digestOf(file: string): Promise<string> {
-  return sha256Hex(await readFile(file))
+function digestOf(path: string, file: string): string {
+  try {
+    return fileDigest(file)
+  } catch (error) {
+    throw amiss(path, `it cannot be read (${messageOf(error)}).`)
+  }
+}
+
+/** As releases computed them: of bytes as they were, and of names with the slashes of the creator's system. */
+function earlierVersions(file: string, others: readonly string[]): readonly string[] {
+  const own = earlierDigests(file)
+  const imported = others.map((other) => ({ name: relative(dirname(file), other), digests: earlierDigests(other) }))
+  const lists = ['/', '\\'].flatMap((slash) =>
+    own.map((_, form) => imported.map(({ name, digests }) => `${name.replace(/[/\\]/g, slash)} ${digests[form]}`)),
+  )
+  return own.flatMap((digest) => lists.map((list) => moduleVersion(digest, list)))
 }
 
 function amiss(file: string, what: string): GrapevineError {

@@ -5,12 +5,11 @@
 
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import { optionsHere, requireNamed } from '../envs/bridge/tasks/arguments.ts'
 import { RunningMoments } from '../envs/wrappers/moments.ts'
 import { trainedInstances } from '../learn/acting/instances.ts'
 import { layout } from '../learn/networks/layout.ts'
 import { policyFacts } from '../learn/policies/policy-facts.ts'
-import type { LearnerState, NetworkSpec, Normaliser } from '../ports/learner.ts'
+import type { LearnerState, Normaliser } from '../ports/learner.ts'
 import type { PolicyFile } from '../ports/policy.ts'
 import type { Storage } from '../ports/storage.ts'
 import { type Checkpoint, decodeCheckpoint } from '../store/checkpoint-file.ts'
@@ -22,6 +21,7 @@ import { decodeManifest, requireOwn } from '../wire/manifest.ts'
 import { decodeSafetensors } from '../wire/safetensors.ts'
 import { sealIn } from '../wire/seal.ts'
 import { readTensorFile } from './bounded-file.ts'
+import { type EnvironmentChoice, playedEnvironment } from './played-environment.ts'
 import { folderStorage } from './storage.ts'
 
 /** Which replica of a data folder is meant: the best one, the newest, or the mean of those kept. */
@@ -29,34 +29,27 @@ export const REPLICAS = ['best', 'self', 'mean'] as const
 export type WhichReplica = (typeof REPLICAS)[number]
 
 export interface SavedPolicy extends PolicyFile {
-  /** All that was learned, also what acting does without (SAC's critics). */
-  readonly replica: { readonly network: NetworkSpec; readonly parameters: Float32Array }
   /** What it was read from, for a person. */
   readonly from: string
-  /** What its normalising wrappers know, innermost first; null of an export, which has what they make of it. */
-  readonly normalisers: readonly Normaliser[] | null
   /** Peer id in the words of the checkpoint; null of an export. */
   readonly checkpoint: Checkpoint['facts'] | null
   /** Newer checkpoints of a data folder that cannot be used, newest first. */
   readonly damaged: LoadedCheckpoint['damaged']
 }
 
-/** What a person said of the environment, where it is one in Python. */
-type Typed = Readonly<Record<string, unknown>>
-
-export async function loadSavedPolicy(path: string, of: WhichReplica, typed: Typed = {}): Promise<SavedPolicy> {
+/** `choice`: the environment whose spaces complete the policy of a checkpoint. Its facts name the environment of training all the same. */
+export async function loadSavedPolicy(path: string, of: WhichReplica, choice: EnvironmentChoice = {}): Promise<SavedPolicy> {
   const found = await stat(path).catch(() => null)
   if (found === null)
     throw new GrapevineError('path', 'local', `There is nothing at ${resolve(path)}; name a data folder, a checkpoint or an export.`)
-  if (found.isDirectory()) return fromFolder(folderStorage(resolve(path)), path, of, typed)
+  if (found.isDirectory()) return fromFolder(folderStorage(resolve(path)), path, of, choice)
   const bytes = await readTensorFile(path)
   if (isExport(bytes)) {
     requireWhole(bytes)
     const policy = decodePolicy(bytes, (network) => layout(network).slices)
-    const replica = { network: policy.facts.network, parameters: policy.parameters }
-    return { ...policy, replica, from: path, normalisers: null, checkpoint: null, damaged: [] }
+    return { ...policy, from: path, checkpoint: null, damaged: [] }
   }
-  return fromCheckpoint(checkpointAt(path, bytes), path, typed)
+  return fromCheckpoint(checkpointAt(path, bytes), path, choice)
 }
 
 /** Throws `bad_policy` where an export is damaged. */
@@ -76,9 +69,9 @@ export function checkpointAt(path: string, bytes: Uint8Array): Checkpoint {
   }
 }
 
-async function fromFolder(storage: Storage, path: string, of: WhichReplica, typed: Typed): Promise<SavedPolicy> {
+async function fromFolder(storage: Storage, path: string, of: WhichReplica, choice: EnvironmentChoice): Promise<SavedPolicy> {
   const { checkpoint, from, damaged } = await chosenCheckpoint(storage, path, of)
-  return fromCheckpoint(checkpoint, from, typed, damaged)
+  return fromCheckpoint(checkpoint, from, choice, damaged)
 }
 
 /** What is meant of a data folder, and what it was read from, for a person. Throws `no_checkpoint` and `bad_checkpoint`. */
@@ -121,16 +114,16 @@ function wholeState(bytes: Uint8Array): LearnerState | null {
 function fromCheckpoint(
   { facts, manifestBytes, state }: Checkpoint,
   from: string,
-  typed: Typed,
+  choice: EnvironmentChoice,
   damaged: SavedPolicy['damaged'] = [],
 ): SavedPolicy {
-  const { environment, wrappers, algorithm, network } = requireOwn(decodeManifest(manifestBytes))
+  const manifest = requireOwn(decodeManifest(manifestBytes))
+  const { environment, wrappers, algorithm, network } = manifest
   const normalisers = normalisersOf(state)
   const parameters = state.parameters as Float32Array
   const { run, version, steps, evaluation, returnMean } = facts
-  requireNamed(environment, typed, true)
   const described = policyFacts({
-    environment: { ...environment, options: optionsHere(environment, typed) },
+    environment: playedEnvironment(manifest, choice, true),
     wrappers,
     algorithm: algorithm.id,
     ...trainedInstances(environment.id, algorithm),
@@ -143,19 +136,17 @@ function fromCheckpoint(
   })
   return {
     // What is this machine's own is no part of a policy.
-    facts: { ...described, environment: { ...described.environment, options: environment.options } },
+    facts: { ...described, environment },
     // Critics lie behind what acts.
     parameters: parameters.slice(0, layout(described.network).parameterCount),
-    replica: { network, parameters },
     from,
-    normalisers,
     checkpoint: facts,
     damaged,
   }
 }
 
 /** What the replica knew in all, its own part and others'. */
-function normalisersOf(state: LearnerState): Normaliser[] {
+export function normalisersOf(state: LearnerState): Normaliser[] {
   const normalisers: Normaliser[] = []
   for (let i = 0; state[`normaliser/${i}/0`] !== undefined; i++) {
     const moments = new RunningMoments(state[`normaliser/${i}/1`]!.length)

@@ -7,3 +7,12 @@ export interface ListedFiles {
   /** What it gave as `--exclude`: no peer compares these files and folders. */
   readonly excluded?: readonly string[] | undefined
 }
+
+/** What a manifest or a policy says of its environment. */
+export interface StatedEnvironment {
+  readonly id: string
+  readonly version: string
+  readonly options: Readonly<Record<string, unknown>>
+  /** Absent where the environment has one file or none, and in the runs of earlier releases. */
+  readonly files?: ListedFiles | undefined
+}

@@ -1,4 +1,5 @@
 /** A trained policy as plain values: all that acting needs, and where it came from. JSON but for the arrays. */
+import type { StatedEnvironment } from './files.ts'
 import type { Activation, NetworkSpec } from './learner.ts'
 
 /** What happens to an observation before the network sees it, in this order. */
@@ -81,7 +82,7 @@ export interface NetworkGraph {
 
 /** What a policy was trained for and how it acts: what its file says beside the parameters. */
 export interface PolicyFacts {
-  readonly environment: { readonly id: string; readonly version: string; readonly options: Readonly<Record<string, unknown>> }
+  readonly environment: StatedEnvironment
   readonly wrappers: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
   readonly algorithm: string
   readonly network: NetworkSpec

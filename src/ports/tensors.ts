@@ -1,4 +1,5 @@
 /** Named arrays as they are stored in files. */
+import type { StatedEnvironment } from './files.ts'
 import type { Normaliser, StateArray } from './learner.ts'
 
 /** Row-major. */
@@ -11,6 +12,8 @@ export interface Tensor {
 export interface InitialWeights {
   readonly tensors: Readonly<Record<string, Tensor>>
   readonly normalisers: readonly Normaliser[]
+  /** What they were trained in; absent: not known. */
+  readonly environment?: StatedEnvironment
 }
 
 export interface TensorFile {

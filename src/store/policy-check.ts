@@ -9,11 +9,22 @@ export function malformedField(facts: unknown): string | null {
   const { network, observationShape, observe, action, instances } = facts
   if (instances !== undefined && !isSize(instances)) return 'instances'
   if (!isObject(network)) return 'network'
+  if (facts.environment !== undefined && !isEnvironment(facts.environment)) return 'environment'
   if (!isListOf(observationShape, isSize) || observationShape.reduce((total, size) => total * size, 1) > MAX_VALUES)
     return 'observationShape'
   if (!isListOf(observe, isObservationStage)) return 'observe'
   if (!isObject(action)) return 'action'
   return isAction(action) ? null : 'action'
+}
+
+function isEnvironment(environment: unknown): boolean {
+  if (!isObject(environment) || !isObject(environment.options)) return false
+  const { files } = environment
+  const isTexts = (value: unknown) => isListOf(value, (each) => typeof each === 'string')
+  return (
+    files === undefined ||
+    (isObject(files) && isListOf(files.digests, isTexts) && [files.included ?? [], files.excluded ?? []].every(isTexts))
+  )
 }
 
 function isAction({ kind, n, choices, size, stages }: Readonly<Record<string, unknown>>): boolean {

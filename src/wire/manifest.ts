@@ -7,7 +7,7 @@
 import { decode, encode } from 'cborg'
 import * as z from 'zod/mini'
 import english from 'zod/v4/locales/en.js'
-import type { ListedFiles } from '../ports/files.ts'
+import type { StatedEnvironment } from '../ports/files.ts'
 import type { HyperValue, MomentsPolicy, NetworkSpec } from '../ports/learner.ts'
 import type { ProgramSpec } from '../ports/program.ts'
 import { equalBytes } from '../util/bytes.ts'
@@ -61,13 +61,7 @@ interface Agreed {
 
 /** Of a run that learners of Grapevine's own train. */
 export interface Manifest extends Agreed {
-  readonly environment: {
-    readonly id: string
-    readonly version: string
-    readonly options: Readonly<Record<string, unknown>>
-    /** Of a custom environment; absent in runs of protocol 1.0 and 1.1. */
-    readonly files?: ListedFiles | undefined
-  }
+  readonly environment: StatedEnvironment
   readonly wrappers: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
   readonly algorithm: { readonly id: string; readonly hyperparameters: Readonly<Record<string, HyperValue>>; readonly horizonSteps: number }
   readonly network: NetworkSpec

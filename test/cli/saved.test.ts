@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { createPeer } from '../../src/daemon/daemon.ts'
+import { readInitialWeights } from '../../src/node/initial-weights.ts'
 import { acquireLock } from '../../src/node/lock.ts'
 import { loadSavedPolicy } from '../../src/node/saved-policy.ts'
 import { loadPolicy } from '../../src/policy.ts'
@@ -142,9 +143,10 @@ test('a run of sac begins with the critics of an earlier one, too', async () => 
   const earlier = await begin({ ...own, seed: 5 })
   const later = await begin({ ...own, seed: 6, 'init-from': earlier.dataDir })
   assert.deepEqual(later.warnings, [])
-  const [first, second] = await Promise.all([earlier, later].map(({ dataDir }) => loadSavedPolicy(dataDir, 'self')))
-  assert.ok(first!.replica.parameters.length > 2 * first!.parameters.length, 'critics are more than half')
-  assert.deepEqual(second!.replica, first!.replica)
+  const [first, second] = await Promise.all([earlier, later].map(({ dataDir }) => readInitialWeights(dataDir)))
+  const size = Object.values(first!.tensors).reduce((sum, { data }) => sum + data.length, 0)
+  assert.ok(size > 2 * (await loadSavedPolicy(earlier.dataDir, 'self')).parameters.length, 'critics are more than half')
+  assert.deepEqual(second!.tensors, first!.tensors)
 })
 
 test('bad input gets one sentence and its exit code', async () => {

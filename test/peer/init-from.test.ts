@@ -6,6 +6,7 @@ import type { Normaliser, Replica } from '../../src/ports/learner.ts'
 
 test('weights bring along what their normalisers know, where the run has the same ones', async () => {
   const known: Normaliser = { count: 9, mean: Float64Array.of(1_000, 5), m2: Float64Array.of(3, 4) }
+  const warnings: string[] = []
   const begin = async (normaliserSizes: readonly number[]): Promise<Replica> => {
     const adopted: Replica[] = []
     const learner = {
@@ -14,9 +15,11 @@ test('weights bring along what their normalisers know, where the run has the sam
     }
     const run = { learner, initial: new Float32Array(2), normaliserSizes } as unknown as Run
     const tensors = { 'value/kernel': { shape: [2, 1], data: Float32Array.of(7, 8) } }
-    await initialiseFrom(run, { tensors, normalisers: [known] }, 'old', () => assert.fail('everything fits'))
+    await initialiseFrom(run, { tensors, normalisers: [known] }, 'old', (_, message) => warnings.push(message))
     return adopted[0]!
   }
   assert.deepEqual(await begin([2]), { parameters: Float32Array.of(7, 8), target: null, version: 0, steps: 0, normalisers: [known] })
+  assert.equal(warnings.length, 0)
   for (const sizes of [[], [3], [2, 1]]) assert.deepEqual((await begin(sizes)).normalisers, [])
+  assert.equal(warnings.filter((message) => message.startsWith('The normalisation statistics in old do not fit')).length, 3)
 })

@@ -9,6 +9,7 @@ import { BridgeSingle } from './single.ts'
 import { type Description, describe, isDescribed } from './tasks/description.ts'
 import { taskOf } from './tasks/names.ts'
 import { type BridgeOptions, DRAWING, readBridgeOptions } from './tasks/options.ts'
+import { pythonSources } from './tasks/sources.ts'
 import { BridgeVector } from './vector.ts'
 
 type Options = Readonly<Record<string, unknown>>
@@ -62,6 +63,7 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
     get drawn() {
       return facts().draws ? { render_mode: DRAWING } : undefined
     },
+    files: pythonSources(known.task, (given) => described(readBridgeOptions(id, given))),
     make: (given) => new BridgeSingle(plan(1, given, null, false)),
     makeVector: (count, given, maxEpisodeSteps, tell) => new BridgeVector(plan(count, given, maxEpisodeSteps, true), tell),
   }

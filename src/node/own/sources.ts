@@ -13,6 +13,9 @@ const imports = new Map<string, { readonly files: Set<string>; readonly packages
 /** Grapevine's own files are no part of anybody's module, also where one in this tree imports them. */
 const grapevine = new URL('../..', import.meta.url).href
 
+const LATER_IMPORT = /\b(?:import|require)\(\s*['"](\.\.?\/[\w./-]+)['"]/g
+const ANY_IMPORT = /\b(?:import\(?|require\(|from)\s*['"](\.\.?\/[\w./-]+)['"]/g
+
 /** Imports the file; `files`: it and what it imports by relative paths, directly or not, as paths, itself first. */
 export async function importOwn(
   file: string,
@@ -34,6 +37,28 @@ export function placeOf(error: unknown): string {
 export function packagesOf(file: string): readonly string[] {
   const names = [...reachedFrom(urlOf(file))].flatMap((url) => [...(imports.get(url)?.packages ?? [])])
   return [...new Set(names)]
+}
+
+/**
+ * The file and the modules that it imports by relative paths, as paths: those that were loaded so far, and those that its sources name for later, as a
+ * `require` in `step` does.
+ */
+export function modulesOf(file: string): readonly string[] {
+  const loaded = reachedFrom(urlOf(file))
+  const modules = new Set(loaded)
+  for (const url of modules) {
+    if (!/\.[cm]?[jt]s$/.test(url)) continue
+    const source = readFileSync(fileURLToPath(url), 'utf8').replace(/^\s*(\/\/|\/?\*).*$/gm, '')
+    for (const [, specifier] of source.matchAll(loaded.has(url) ? LATER_IMPORT : ANY_IMPORT)) {
+      const path = fileURLToPath(new URL(written(specifier!, url), url))
+      if (statSync(path, { throwIfNoEntry: false })?.isFile() && !isGrapevines(path)) modules.add(urlOf(path))
+    }
+  }
+  return [...modules].map((url) => fileURLToPath(url))
+}
+
+export function isGrapevines(path: string): boolean {
+  return pathToFileURL(path).href.startsWith(grapevine)
 }
 
 /** As Node names it, which follows links. */

@@ -4,17 +4,16 @@
  */
 import { ROBUST_RULES } from '../../average/combine.ts'
 import { isBridged } from '../../envs/bridge/script.ts'
-import { flagsOfOptions, optionsHere, requireNamed } from '../../envs/bridge/tasks/arguments.ts'
-import { isSameVersion } from '../../envs/own/version.ts'
+import { optionsHere, requireNamed } from '../../envs/bridge/tasks/arguments.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
-import type { BoxSpace, EnvironmentSpec, Space, VectorEnvironment } from '../../envs/types.ts'
+import type { EnvironmentSpec, VectorEnvironment } from '../../envs/types.ts'
 import { wrapFor } from '../../envs/wrappers/channels-first.ts'
 import { wrapperIds } from '../../envs/wrappers/wrap.ts'
 import { ALGORITHMS, hyperparameterFaults } from '../../learn/hyperparameters.ts'
 import { MAX_FOREIGN_SHARE } from '../../learn/limits.ts'
 import { describeDifference } from '../../learn/networks/difference.ts'
+import { fitted } from '../../learn/networks/fit.ts'
 import { layout } from '../../learn/networks/layout.ts'
-import { policyOutputs } from '../../learn/networks/policy-head.ts'
 import { sharesAll, sharingFault } from '../../learn/sharing/sharing.ts'
 import type { NetworkSpec } from '../../ports/learner.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
@@ -25,6 +24,7 @@ import type { Manifest, RunManifest } from '../../wire/manifest.ts'
 import { partnerFault, strategyNamed } from '../averaging/strategies/registry.ts'
 import { memoryFault } from './memory-need.ts'
 import { checkProgram } from './program-run.ts'
+import { environmentFault } from './same-environment.ts'
 
 /** Hex digits of a digest that tell two files apart for a person. */
 const SHOWN_DIGEST_DIGITS = 12
@@ -38,6 +38,8 @@ type Own = Pick<
   | 'networkModule'
   | 'engine'
   | 'environmentOptions'
+  | 'include'
+  | 'exclude'
   | 'run'
   | 'modules'
   | 'dataDir'
@@ -90,7 +92,7 @@ function checkAveraging({ averaging }: Pick<RunManifest, 'averaging'>): void {
 }
 
 function checkEnvironment(manifest: Manifest, settings: Own, stored: boolean): EnvironmentSpec {
-  const { id, version } = manifest.environment
+  const { id } = manifest.environment
   let environment: EnvironmentSpec
   try {
     environment = findEnvironment(id, optionsHere(manifest.environment, settings.environmentOptions))
@@ -99,23 +101,9 @@ function checkEnvironment(manifest: Manifest, settings: Own, stored: boolean): E
     throw cannotJoin('environment', `environment ${id} is not registered here (one of your own needs --env MODULE)${command}`)
   }
   if (isBridged(id)) checkBridged(manifest, settings, stored)
-  if (!isSameVersion(version, environment.version)) throw otherTask(manifest, environment.version, settings, stored)
+  const fault = environmentFault(manifest, environment, settings, stored)
+  if (fault !== null) throw cannotJoin('environment', fault)
   return environment
-}
-
-/** A task of one's own goes on to be learned in a new run, which begins with what this one learned. */
-function otherTask({ environment, algorithm }: Manifest, here: string, { modules, dataDir }: Own, stored: boolean): GrapevineError {
-  const { id, version, options } = environment
-  const module = modules.find((own) => own.version === here)
-  const versions = `environment ${id} is version ${version} there and ${here} here`
-  if (module === undefined) return cannotJoin('environment', versions)
-  if (!stored)
-    return cannotJoin('environment', `${versions}: ${module.file}, or a file that it imports, is not the one of this run; get theirs`)
-  const folder = dataDir ?? 'FOLDER'
-  const algo = ['--algo', algorithm.id, ...flagsOfOptions(options, true)].join(' ')
-  const command = `grapevine start --env ${module.file} ${algo} --init-from ${folder} --data-dir ${folder}-2`
-  const what = `${module.file}, or a file that it imports, has changed since this run was founded`
-  return cannotJoin('environment', `${what}; put it back, or begin a new run with what this one learned: \`${command}\``)
 }
 
 function checkExperience({ algorithm: { id, hyperparameters }, experience }: Manifest, trust: boolean): void {
@@ -181,7 +169,7 @@ function checkNetwork(manifest: Manifest, settings: Own, stored: boolean): void 
   }
   checkMemory(manifest, settings, stored)
   const probe = makeProbe(manifest, optionsHere(manifest.environment, settings.environmentOptions))
-  const ours = layout(fitted(manifest.network, probe.observationSpace, probe.actionSpace))
+  const ours = layout(fitted(manifest.network, probe))
   probe.close()
   const difference = describeDifference(ours.slices, theirs.slices)
   if (difference !== null) throw cannotJoin('network', difference)
@@ -203,18 +191,6 @@ function makeProbe({ environment, wrappers, network }: Manifest, options: Readon
   } catch (error) {
     throw cannotJoin('environment', error instanceof Error ? error.message.replace(/\.$/, '') : String(error))
   }
-}
-
-/** The network as it would have to be for our environment's spaces. */
-function fitted(network: NetworkSpec, observations: BoxSpace, actions: Space): NetworkSpec {
-  const { heads, vectors } = policyOutputs(actions, [])
-  const sizes = new Map([...heads, ...vectors].map(({ name, size }) => [name, size])).set('value', 1)
-  if (actions.kind === 'discrete') sizes.set('advantage', actions.n)
-  const resize = <T extends { readonly name: string; readonly size: number }>(part: T): T => ({
-    ...part,
-    size: sizes.get(part.name) ?? part.size,
-  })
-  return { ...network, input: observations.shape, heads: network.heads.map(resize), vectors: network.vectors.map(resize) }
 }
 
 function cannotJoin(field: string, reason: string): GrapevineError {

@@ -5,6 +5,9 @@
 import { toString as encodeText } from 'uint8arrays/to-string'
 import { isPlainAveraging } from '../../average/outer.ts'
 import { manifestOptions } from '../../envs/bridge/tasks/arguments.ts'
+import { trainingDifferences } from '../../envs/files/difference.ts'
+import { listFiles } from '../../envs/files/listing.ts'
+import type { FileChoice } from '../../envs/files/used.ts'
 import { findEnvironment } from '../../envs/registry.ts'
 import { requireFits } from '../../learn/footprint.ts'
 import { momentsOf, requireAlgorithm, resolveHyperparameters } from '../../learn/hyperparameters.ts'
@@ -31,7 +34,7 @@ import { learnerSettings, type PeerPorts, type Run, runOf } from '../run/run.ts'
 export type RunPlan = Omit<Manifest, 'initialDigest'>
 
 /** Everything of the manifest but the digest. `self`: the founder, which is the server where no other peer is named. */
-export function planRun(founding: Founding, random: Random, self: PeerId): RunPlan {
+export function planRun(founding: Founding, random: Random, self: PeerId, files: FileChoice = { include: [], exclude: [] }): RunPlan {
   const environment = findEnvironment(founding.environment, founding.environmentOptions)
   const algorithm = requireAlgorithm(founding.algorithm)
   const task = planTask(founding)
@@ -40,12 +43,14 @@ export function planRun(founding: Founding, random: Random, self: PeerId): RunPl
   const hyperparameters = resolveHyperparameters(algorithm, task.hyperparameters)
   const moments = founding.moments === 'averaged' ? momentsOf(algorithm, hyperparameters) : []
   const partners = resolveAveraging(founding, { parameterCount, slices: slices.map(({ length }) => length), moments }, self)
+  const listing = listFiles(environment, founding.environmentOptions, files)
   const plan: RunPlan = {
     ...agreedBy(founding, partners, random),
     environment: {
       id: environment.id,
-      version: environment.version,
+      version: listing?.version ?? environment.version,
       options: manifestOptions(environment.id, founding.environmentOptions),
+      ...(listing === null || listing.isSingle ? {} : { files: listing.files }),
     },
     wrappers,
     algorithm: {
@@ -87,7 +92,7 @@ export function agreedBy(founding: Founding | ProgramFounding, { strategy, partn
 /** Builds the learner, whose weights complete the manifest. */
 export async function foundRun(settings: PeerSettings, founding: Founding, ports: PeerPorts): Promise<Run> {
   const random = settings.deterministic ? seededRandom(founding.seed, 'founding') : ports.random
-  const plan = planRun(founding, random, ports.network.id)
+  const plan = planRun(founding, random, ports.network.id, settings)
   requireFits(plan, settings, ports.workers.memoryBytes)
   const learner = await ports.workers.learner(learnerSettings(plan, settings, ports.network.id, false))
   checkExperienceFits(learner)
@@ -121,10 +126,13 @@ function nonce(random: Random): string {
   return Array.from({ length: 4 }, () => random.uint32().toString(16).padStart(8, '0')).join('')
 }
 
-/** Begins a new run with weights from elsewhere (transfer), before its first update. `warn` is told what was not taken over. Throws `init_from` where nothing fits. */
+/**
+ * Begins a new run with weights from elsewhere (transfer), before its first update. `warn` is told what was not taken over, and how
+ * the environment differs from the one they were trained in. Throws `init_from` where nothing fits.
+ */
 export async function initialiseFrom(
   run: Run,
-  { tensors, normalisers }: InitialWeights,
+  { tensors, normalisers, environment }: InitialWeights,
   path: string,
   warn: (code: string, message: string) => void,
 ): Promise<void> {
@@ -136,9 +144,18 @@ export async function initialiseFrom(
   }
   if (left.length > 0)
     warn('init_from', `These parts of the network were not taken from ${path} and start from their initial values: ${left.join(', ')}.`)
+  const differences =
+    environment === undefined || 'program' in run.manifest ? [] : trainingDifferences(environment, run.manifest.environment)
+  if (differences.length > 0)
+    warn('init_from', `This run begins with the weights in ${path}, which were trained otherwise: ${differences.join('; ')}.`)
   // Of other wrappers, or another observation, they would know nothing of use.
   const same =
     normalisers.length === run.normaliserSizes.length && normalisers.every(({ mean }, i) => mean.length === run.normaliserSizes[i])
+  if (!same && normalisers.length > 0)
+    warn(
+      'init_from',
+      `The normalisation statistics in ${path} do not fit the wrappers of this run, so its weights see differently scaled values.`,
+    )
   await run.learner.adopt({ parameters, target: null, version: 0, steps: 0, normalisers: same ? normalisers : [] })
 }
 

@@ -1,16 +1,13 @@
 /** A task in Python that a person named at this machine, with `--env`: found, described once, and known in this thread from then on. */
-import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { OwnModule } from '../../../ports/learner.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
-import { sha256Hex } from '../../../util/sha256.ts'
+import { fileDigest } from '../../files/digest.ts'
+import { DIGEST_DIGITS } from '../../files/limits.ts'
 import { isBridged, isGymnasiumId } from '../script.ts'
 import { describe } from './description.ts'
 import { GYMNASIUM_VERSION, nameTask, type PythonTask, readTask, versionOf, wordsOf } from './names.ts'
 import { readBridgeOptions } from './options.ts'
-
-/** Hex digits of a file's SHA-256 in its version: 64 bits, as of modules. */
-const VERSION_DIGITS = 16
 
 /** Do these words of `--env` name something in Python? */
 export function isPythonTask(env: string): boolean {
@@ -46,7 +43,7 @@ export function chooseTask(env: string, options: Readonly<Record<string, unknown
 
 function digestOf(env: string, file: string): string {
   try {
-    return sha256Hex(new Uint8Array(readFileSync(file))).slice(0, VERSION_DIGITS)
+    return fileDigest(file).slice(0, DIGEST_DIGITS)
   } catch (error) {
     const message = `The file ${env} cannot serve as an environment: it cannot be read (${messageOf(error)}).`
     throw new GrapevineError('environment_module', 'local', message, { file })

@@ -1,0 +1,14 @@
+/** The files of a custom environment in Python, which the process that describes it reports (python/grapevine_bridge/files.py). */
+import { earlierDigests } from '../../files/digest.ts'
+import { DIGEST_DIGITS } from '../../files/limits.ts'
+import type { FileSource } from '../../files/used.ts'
+import type { Description } from './description.ts'
+import { type PythonTask, versionOf } from './names.ts'
+
+export function pythonSources(task: PythonTask, described: (options: Readonly<Record<string, unknown>>) => Description): FileSource {
+  return {
+    used: ({ maxEpisodeSteps: _, ...options }) => ('file' in task || 'module' in task ? (described(options).files ?? null) : null),
+    earlierVersions: () =>
+      'file' in task ? earlierDigests(task.file).map((digest) => versionOf(task, digest.slice(0, DIGEST_DIGITS))) : [],
+  }
+}

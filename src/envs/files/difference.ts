@@ -1,0 +1,53 @@
+/** How the files and arguments of an environment here differ from those of a run. Names are compared and shown, nothing else. */
+import type { ListedFiles, StatedEnvironment } from '../../ports/files.ts'
+import { SHOWN_NAMES_MAX } from './limits.ts'
+
+export interface FileDifference {
+  readonly changed: readonly string[]
+  /** The run lists them, and the environment here does not. */
+  readonly missing: readonly string[]
+  readonly extra: readonly string[]
+}
+
+/** A file that has another name here and the same content, as one that an argument names may, is no difference. */
+export function fileDifference(run: ListedFiles['digests'], here: ListedFiles['digests']): FileDifference {
+  const [theirs, ours] = [new Map(run), new Map(here)]
+  const changed = run.filter(([name, digest]) => (ours.get(name) ?? digest) !== digest).map(([name]) => name)
+  const extra = here.filter(([name]) => !theirs.has(name))
+  const missing: string[] = []
+  for (const [name, digest] of run.filter(([one]) => !ours.has(one))) {
+    const renamed = extra.findIndex(([, other]) => other === digest)
+    if (renamed === -1) missing.push(name)
+    else extra.splice(renamed, 1)
+  }
+  return { changed, missing, extra: extra.map(([name]) => name) }
+}
+
+/** A clause for each kind of difference; none where the files are the same. */
+export function fileClauses({ changed, missing, extra }: FileDifference): string[] {
+  const clause = (names: readonly string[], one: string, many: string) =>
+    names.length === 0 ? [] : [`${shownNames(names)} ${names.length === 1 ? one : many}`]
+  return [
+    ...clause(changed, "differs from the run's copy", "differ from the run's copies"),
+    ...clause(missing, "is among the run's files but not used here", "are among the run's files but not used here"),
+    ...clause(extra, "is used here but not among the run's files", "are used here but not among the run's files"),
+  ]
+}
+
+/** A clause for each way in which `here` is not what a policy was trained on. Files are compared where both have a list. */
+export function trainingDifferences(trained: StatedEnvironment, here: StatedEnvironment): string[] {
+  const shown = (value: unknown) => (value === undefined ? 'not set' : JSON.stringify(value))
+  const options = [...new Set([...Object.keys(trained.options), ...Object.keys(here.options)])]
+    .filter((name) => shown(trained.options[name]) !== shown(here.options[name]))
+    .map((name) => `option env.${name} is ${shown(here.options[name])} here and was ${shown(trained.options[name])} in training`)
+  if (trained.id !== here.id) return [`the environment is ${here.id} here and was ${trained.id} in training`, ...options]
+  if (trained.files !== undefined && here.files !== undefined)
+    return [...options, ...fileClauses(fileDifference(trained.files.digests, here.files.digests))]
+  if (trained.version === here.version) return options
+  return [...options, `${here.id} has changed: it is version ${here.version} here and was ${trained.version} in training`]
+}
+
+function shownNames(names: readonly string[]): string {
+  const more = names.length - SHOWN_NAMES_MAX
+  return more > 0 ? `${names.slice(0, SHOWN_NAMES_MAX).join(', ')} and ${more} more` : names.join(', ')
+}

@@ -1,0 +1,46 @@
+/** Digests of files that are the same on every system: text is digested without byte-order mark and with LF, binary data as it is. */
+import { createHash } from 'node:crypto'
+import { closeSync, existsSync, openSync, readFileSync, readSync } from 'node:fs'
+import { DIGEST_CHUNK_BYTES } from './limits.ts'
+
+/** UTF-8's byte-order mark, read as Latin-1: in that encoding every byte is one character, whatever the text's own encoding is. */
+const BOM = '\xef\xbb\xbf'
+
+/** SHA-256 in hex. Throws what reading the file throws. */
+export function fileDigest(path: string): string {
+  const hash = createHash('sha256')
+  const buffer = Buffer.allocUnsafe(DIGEST_CHUNK_BYTES)
+  const file = openSync(path, 'r')
+  try {
+    const next = () => buffer.subarray(0, readSync(file, buffer))
+    let chunk = next()
+    const isText = !chunk.includes(0)
+    if (isText && chunk.toString('latin1', 0, BOM.length) === BOM) chunk = chunk.subarray(BOM.length)
+    // A CR at the end of a chunk may belong to an LF in the next.
+    let held = ''
+    for (; chunk.length > 0; chunk = next()) {
+      if (!isText) {
+        hash.update(chunk)
+        continue
+      }
+      const text = (held + chunk.toString('latin1')).replaceAll('\r\n', '\n')
+      held = text.endsWith('\r') ? '\r' : ''
+      hash.update(text.slice(0, text.length - held.length), 'latin1')
+    }
+    return hash.update(held).digest('hex')
+  } finally {
+    closeSync(file)
+  }
+}
+
+/**
+ * Releases digested bytes as they were.
+ * The SHA-256 in hex of this source as it is, with LF, with CRLF, and with each of those and a byte-order mark; none where it is gone.
+ */
+export function earlierDigests(path: string): readonly string[] {
+  if (!existsSync(path)) return []
+  const raw = readFileSync(path, 'latin1')
+  const lf = (raw.startsWith(BOM) ? raw.slice(BOM.length) : raw).replaceAll('\r\n', '\n')
+  const crlf = lf.replaceAll('\n', '\r\n')
+  return [raw, lf, crlf, BOM + lf, BOM + crlf].map((text) => createHash('sha256').update(text, 'latin1').digest('hex'))
+}

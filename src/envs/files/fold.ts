@@ -1,0 +1,52 @@
+/** Makes a list of files short enough for a manifest, and still covers every file: `maps/*` has one digest of all that it stands for. */
+import type { ListedFiles } from '../../ports/files.ts'
+import { sha256Hex } from '../../util/sha256.ts'
+import { DIGEST_DIGITS, LIST_BYTES_MAX, NAME_CHARACTERS_MAX } from './limits.ts'
+
+type Digests = ListedFiles['digests']
+
+/** What CBOR adds to the name and digest of an entry, at most. */
+const ENTRY_BYTES = 5
+
+/** Sorted by name. Deep folders are folded before shallow ones, and other files before `sources`; `named` never is. */
+export function folded(digests: Digests, sources: ReadonlySet<string>, named: string | null): Digests {
+  const sorted = byName(digests)
+  const deepest = sorted.reduce((most, [name]) => Math.max(most, name.split('/').length), 0)
+  let list = sorted
+  for (const keeps of [(name: string) => sources.has(name), (name: string) => name === named]) {
+    for (let depth = deepest - 1; depth >= 0 && bytesOf(list) > LIST_BYTES_MAX; depth--) list = foldedAt(sorted, depth, keeps)
+  }
+  return list.map(([name, digest]) => [printableName(name), digest])
+}
+
+/** One digest of a list. */
+export function listDigest(digests: Digests): string {
+  return textDigest(digests.map((entry) => entry.join(' ')).join('\n'))
+}
+
+/** As a manifest can hold it: without control characters, and cut where it is too long. */
+export function printableName(name: string): string {
+  const plain = name.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, '?')
+  if (plain === name && name.length <= NAME_CHARACTERS_MAX) return name
+  return `${plain.slice(0, NAME_CHARACTERS_MAX - DIGEST_DIGITS - 1).toWellFormed()}~${textDigest(name)}`
+}
+
+function foldedAt(digests: Digests, depth: number, keeps: (name: string) => boolean): Digests {
+  const groups = Map.groupBy(digests, ([name]) => {
+    const parts = name.split('/')
+    return keeps(name) || parts.length <= depth ? name : [...parts.slice(0, depth), '*'].join('/')
+  })
+  return byName([...groups].map(([name, group]) => (group.length === 1 ? group[0]! : [name, listDigest(group)])))
+}
+
+function byName(digests: Digests): Digests {
+  return digests.toSorted(([a], [b]) => (a < b ? -1 : 1))
+}
+
+function bytesOf(digests: Digests): number {
+  return new TextEncoder().encode(digests.flat().join('')).length + ENTRY_BYTES * digests.length
+}
+
+function textDigest(text: string): string {
+  return sha256Hex(new TextEncoder().encode(text)).slice(0, DIGEST_DIGITS)
+}

@@ -1,0 +1,35 @@
+/** Whether a network fits the spaces of an environment. */
+import type { VectorEnvironment } from '../../envs/types.ts'
+import type { NetworkSpec } from '../../ports/learner.ts'
+import { policyOutputs } from './policy-head.ts'
+
+type Spaces = Pick<VectorEnvironment, 'observationSpace' | 'actionSpace'>
+
+/** The network as it would have to be for these spaces. */
+export function fitted(network: NetworkSpec, { observationSpace, actionSpace }: Spaces): NetworkSpec {
+  const { heads, vectors } = policyOutputs(actionSpace, [])
+  const sizes = new Map([...heads, ...vectors].map(({ name, size }) => [name, size])).set('value', 1)
+  if (actionSpace.kind === 'discrete') sizes.set('advantage', actionSpace.n)
+  const resize = <T extends { readonly name: string; readonly size: number }>(part: T): T => ({
+    ...part,
+    size: sizes.get(part.name) ?? part.size,
+  })
+  return { ...network, input: observationSpace.shape, heads: network.heads.map(resize), vectors: network.vectors.map(resize) }
+}
+
+/** Why a policy with this network cannot act in these spaces, as a clause; null: it can. */
+export function spacesFault(network: NetworkSpec, spaces: Spaces): string | null {
+  const needed = fitted(network, spaces)
+  if (String(needed.input) !== String(network.input))
+    return `its network takes observations of shape [${network.input.join(', ')}], and here they have shape [${needed.input.join(', ')}]`
+  const outputs = ({ heads, vectors }: NetworkSpec) => [...heads, ...vectors]
+  const has = (...names: string[]) => outputs(network).some(({ name }) => names.includes(name))
+  const kinds = (discrete: boolean, continuous: boolean) => (discrete && continuous ? 'mixed' : continuous ? 'continuous' : 'discrete')
+  const { actionSpace } = spaces
+  const trained = kinds(has('logits', 'advantage', 'q'), has('mean'))
+  const here = kinds(actionSpace.kind !== 'box', actionSpace.kind !== 'discrete' && actionSpace.low.length > 0)
+  if (trained !== here) return `it has ${trained} actions, and here they are ${here}`
+  const sizes = outputs(needed).map(({ size }) => size)
+  const other = outputs(network).findIndex(({ size }, i) => size !== sizes[i])
+  return other === -1 ? null : `its actions have size ${outputs(network)[other]!.size}, and here they have size ${sizes[other]}`
+}

@@ -1,0 +1,55 @@
+/** Is the environment here the run's? By its files where the manifest lists them, and by its version otherwise. */
+import { flagsOfOptions, optionsHere } from '../../envs/bridge/tasks/arguments.ts'
+import { type FileDifference, fileClauses, fileDifference } from '../../envs/files/difference.ts'
+import { listFiles } from '../../envs/files/listing.ts'
+import { hasVersion } from '../../envs/own/version.ts'
+import type { EnvironmentSpec } from '../../envs/types.ts'
+import type { ListedFiles } from '../../ports/files.ts'
+import type { PeerSettings } from '../../settings/settings.ts'
+import type { Manifest } from '../../wire/manifest.ts'
+
+type Own = Pick<PeerSettings, 'environmentOptions' | 'modules' | 'dataDir' | 'include' | 'exclude'>
+
+/** Why it is not, with the way out; null: it is. `stored`: the manifest lies in this machine's own data folder. Throws what `listFiles` throws. */
+export function environmentFault(manifest: Manifest, here: EnvironmentSpec, settings: Own, stored: boolean): string | null {
+  const { id, version, files } = manifest.environment
+  const module = settings.modules.find((own) => own.version === here.version)
+  const restart =
+    module === undefined || !stored ? '' : `, or begin a new run with what this one learned: ${newRun(manifest, module.file, settings)}`
+  const options = optionsHere(manifest.environment, settings.environmentOptions)
+  const listing = files === undefined ? null : listFiles(here, options, settings, files.excluded)
+  // Of an environment that a program registered only the version is known, unless the run included files.
+  if (files !== undefined && (listing !== null || files.included !== undefined)) {
+    const difference = fileDifference(files.digests, listing?.files.digests ?? [])
+    const clauses = fileClauses(difference)
+    const what = `the files of environment ${id} ${stored ? 'have changed since this run was created' : 'are not the same here'}`
+    if (clauses.length > 0) return `${what}: ${clauses.join(', and ')}; ${advice(difference, files, listing?.files, stored)}${restart}`
+    if (listing?.isWhole === true) return null
+  }
+  if (hasVersion(here, version)) return null
+  const versions = `environment ${id} is version ${version} there and ${here.version} here`
+  if (module === undefined) return versions
+  if (!stored) return `${versions}: ${module.file}, or a file that it imports, is not the one of this run; get theirs`
+  return `${module.file}, or a file that it imports, has changed since this run was founded; put it back${restart}`
+}
+
+function advice({ changed, missing, extra }: FileDifference, run: ListedFiles, here: ListedFiles | undefined, stored: boolean): string {
+  const flags = (flag: string, names: readonly string[]) => names.map((name) => `${flag} ${plainWord(name)}`).join(' ')
+  const unrepeated = (run.included ?? []).filter((name) => here?.included?.includes(name) !== true)
+  if (missing.length > 0 && unrepeated.length > 0) return `the run was created with ${flags('--include', unrepeated)}, so add that here too`
+  const restore = stored ? 'put the earlier files back' : "get the files from the run's creator"
+  if (changed.length > 0) return restore
+  if (extra.length > 0) return `if that changes nothing of the task, add ${flags('--exclude', extra.slice(0, 1))}; otherwise ${restore}`
+  return `if you have that file, add ${flags('--include', missing.slice(0, 1))}; otherwise ${restore}`
+}
+
+/** A name that a peer chose is offered for pasting only where no shell makes anything of it. */
+function plainWord(name: string): string {
+  return /^[\w.][\w./-]*$/.test(name) ? name : 'PATH'
+}
+
+function newRun({ environment, algorithm }: Manifest, file: string, { dataDir }: Own): string {
+  const folder = dataDir ?? 'FOLDER'
+  const algo = ['--algo', algorithm.id, ...flagsOfOptions(environment.options, true)].join(' ')
+  return `\`grapevine start --env ${file} ${algo} --init-from ${folder} --data-dir ${folder}-2\``
+}
