@@ -129,7 +129,7 @@ test('a file of 5 GiB is refused by its size, whatever it is given as', async ()
     assert.match(err, size, command.join(' '))
     assert.notEqual(code, 0)
   }
-  await assert.rejects(readInitialWeights(big, {}), size)
+  await assert.rejects(readInitialWeights(big), size)
   await assert.rejects(readAllowList(big), size)
 })
 
