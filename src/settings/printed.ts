@@ -3,10 +3,12 @@
  * stand, also where a person changed them; the schema of the settings judges them. What nobody gave (defaults that follow other settings, and the
  * section `derived`) is left out and derived again, so that the file grants nothing and flags beside it have their whole effect.
  */
+import { isBridged } from '../envs/bridge/script.ts'
 import { isPythonTask } from '../envs/bridge/tasks/choose.ts'
+import { isRange } from '../envs/singles/varying.ts'
 import { ALGORITHMS } from '../learn/hyperparameters.ts'
 import { isLoopback } from '../wire/address.ts'
-import type { Assigned } from './assignments.ts'
+import { type Assigned, earlyOptions } from './assignments.ts'
 import { scaledFinals, schedulesOf } from './schedules.ts'
 import { defaultEngine, defaultListen } from './settings.ts'
 
@@ -17,7 +19,7 @@ export function settingsIn(values: unknown, assigned: Assigned = {}): unknown {
   if (!isMap(values) || !isMap(values.settings)) return values
   const { manifest, settings, runDigits, resume } = values
   const founding = isMap(manifest) ? foundingOf(withShapeOf(manifest, assigned), settings) : { set: {} }
-  const local = localOf(asGiven(settings, values))
+  const local = localOf(asGiven(settings, values), !isMap(manifest) || isInPython(manifest))
   const set = without(undefined, { ...founding.set, ...scaledIn(values, assigned), ...keptMemory(manifest, assigned), ...local.set })
   return without(undefined, { ...founding, ...local, resume: runDigits ?? resume, set })
 }
@@ -96,14 +98,14 @@ function foundingOf(manifest: Map, settings: Map) {
       ...mapOf(hyperparameters),
       ...{ horizonSteps, wrappers, consensusTarget: periodTarget, outerLearningRate: learningRate, outerMomentum: momentum },
       ...{ rateRule: rule, rateFrom: from, rateCap: cap, shrink },
-      ...environmentSet(mapOf(environment).options),
+      ...environmentSet(mapOf(environment).options, isInPython(manifest)),
       // A model of one's own is built by its module.
       network: mapOf(network).own === undefined ? network : undefined,
     },
   }
 }
 
-function localOf(settings: Map) {
+function localOf(settings: Map, inPython: boolean) {
   const { networkModule, dataDir, listen, announce, mdns, engine, deterministic, threads, actors, allowPython, swarmKey } = settings
   const { allow, strictQuotas, trust, relay, browsers, upnp, nice, metrics, http, until, threshold, evalEvery, initFrom, observe } =
     settings
@@ -139,13 +141,30 @@ function localOf(settings: Map) {
   const checkpointSeconds = typeof checkpointMs === 'number' ? checkpointMs / 1_000 : undefined
   return {
     ...chosen,
-    set: { ...without(null, { minPeriodMs, maxStepsPerSecond, checkpointSeconds }), ...environmentSet(environmentOptions) },
+    set: { ...without(null, { minPeriodMs, maxStepsPerSecond, checkpointSeconds }), ...environmentSet(environmentOptions, inPython) },
   }
 }
 
-/** `--set env.length=1` */
-function environmentSet(options: unknown): Map {
-  return Object.fromEntries(Object.entries(mapOf(options)).map(([name, value]) => [`env.${name}`, value]))
+function isInPython({ environment }: Map): boolean {
+  return isBridged(String(mapOf(environment).id))
+}
+
+/** As `--set env.NAME=VALUE` takes them. `inPython`: text is read as a literal of Python's where it is one. */
+function environmentSet(options: unknown, inPython: boolean): Map {
+  const typed = (value: unknown): unknown => {
+    if (isRange(value))
+      return [value.drawnFrom, value.drawnTo].map((end) => (value.whole || !/^-?\d+$/.test(String(end)) ? end : `${end}.0`)).join('..')
+    const isReadBack = () => earlyOptions([{ 'env.option': value }]).option === value
+    return inPython && !isReadBack() ? literalOf(value) : value
+  }
+  return Object.fromEntries(Object.entries(mapOf(options)).map(([name, value]) => [`env.${name}`, typed(value)]))
+}
+
+/** What `readLiteral` reads as `value`. */
+function literalOf(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(literalOf)}]`
+  if (isMap(value)) return `{${Object.entries(value).map((entry) => entry.map(literalOf).join(':'))}}`
+  return typeof value === 'string' ? `"${value.replace(/["\\]/g, '\\$&')}"` : String(value)
 }
 
 function without(nothing: null | undefined, values: Map): Map {

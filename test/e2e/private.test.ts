@@ -4,6 +4,8 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { folderStorage } from '../../src/node/storage.ts'
+import { saveAddresses } from '../../src/store/addresses.ts'
 import { said } from '../cli/fake.ts'
 import { TestDaemon } from '../support/daemon.ts'
 
@@ -24,6 +26,8 @@ test('without the key, with another one, or not on the list: one sentence, exit 
 
   const founder = TestDaemon.spawn(context, ['start', '--wait-for-peers', '9', '--swarm-key', file('swarm.key'), '--allow', file('allow')])
   const { addresses, peer } = await founder.event('listening', DEADLINE_MS)
+  // Its data folder knows the address from another run, which a refusal must not lead into.
+  await saveAddresses(folderStorage(file('stranger')), 'ab'.repeat(32), addresses)
   const refused = async (flags: readonly string[], sentence: RegExp) => {
     const { code, out, err } = await said(['join', addresses[0]!, '--data-dir', file('stranger'), ...flags])
     assert.deepEqual([code, out], [3, ''], err)

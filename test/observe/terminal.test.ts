@@ -50,6 +50,10 @@ test('the dashboard’s token is shown on a terminal only', () => {
   assert.equal(lines(null)[5], '  its token    in /home/u/.grapevine/default/http-token')
 })
 
+test('the greeting says how many edges a graph has', () => {
+  assert.equal(greeting({ ...facts, addresses: [HERE], graph: '4 peers and 4 edges' })[4], '  graph        4 peers and 4 edges')
+})
+
 test('the line to paste names the address that reaches furthest', () => {
   const lines = greeting({ ...facts, command: 'join', addresses: [HERE, THERE] })
   assert.equal(lines[0], 'Grapevine 0.1.0: joined a run that trains CartPole-v1 with a2c (tfjs wasm)')

@@ -31,7 +31,7 @@ export function readRange(text: string): Range | null {
   return { drawnFrom: Math.min(...ends), drawnTo: Math.max(...ends), ...(whole ? { whole } : {}) }
 }
 
-function isRange(value: unknown): value is Range {
+export function isRange(value: unknown): value is Range {
   return typeof value === 'object' && value !== null && 'drawnFrom' in value && 'drawnTo' in value
 }
 
