@@ -4,6 +4,7 @@ import type { EnvironmentSpec } from '../envs/types.ts'
 import { quoted } from '../node/quoted.ts'
 import type { Trial } from '../node/trial-protocol.ts'
 import { table } from '../observe/status-text.ts'
+import { GrapevineError } from '../util/errors.ts'
 import { type AddCommand, examples } from './command.ts'
 import { BAD_USAGE, DONE } from './exit.ts'
 import { CHECK_STAGE_MS } from './limits.ts'
@@ -15,7 +16,12 @@ export const addEnvs: AddCommand = (program, { io }, finish) => {
     .description('List the environments, or check one of your own.')
     .option('--json', 'one JSON object per line')
     .option('--check <env>', 'say in words what is wrong with an environment, such as one of your own: whatever start --env takes')
-    .option('--set <env.name=value>', 'what --check makes it with', (value: string, before: string[]) => [...before, value], [])
+    .option(
+      '--set <env.name=value>',
+      'what --check creates it with; also environments=N',
+      (value: string, before: string[]) => [...before, value],
+      [],
+    )
     .addHelpText('after', examples('grapevine envs', 'grapevine envs --json', 'grapevine envs --check ./my-env.ts'))
   command.action(async ({ json, check, set }: { json?: boolean; check?: string; set: readonly string[] }) => {
     if (check !== undefined) {
@@ -54,12 +60,19 @@ async function checkTask(
   program: string,
   print: (line: string) => void,
 ): Promise<number> {
-  const [{ tryModule }, { earlyOptions }, { beforeTraining }] = await Promise.all([
+  const [{ tryModule }, { earlyAssignments, earlyOptions }, { beforeTraining }] = await Promise.all([
     import('../node/trial.ts'),
     import('../settings/assignments.ts'),
     import('./own-environment.ts'),
   ])
-  const trial = tryModule(env, true, CHECK_STAGE_MS, earlyOptions([sets])).catch(beforeTraining)
+  const { environments } = earlyAssignments([sets])
+  if (environments !== undefined && !(Number.isInteger(environments) && Number(environments) >= 1))
+    throw new GrapevineError(
+      'usage',
+      'local',
+      `environments (--set) must be an integer of at least 1, not ${JSON.stringify(environments)}.`,
+    )
+  const trial = tryModule(env, true, CHECK_STAGE_MS, earlyOptions([sets]), environments as number | undefined).catch(beforeTraining)
   const { id, problems, seen, advice = [] } = await trial
   const command = [program, 'start --env', quoted(env), ...sets.map((set) => `--set ${quoted(set)}`)].join(' ')
   const code = problems.length === 0 ? DONE : BAD_USAGE

@@ -3,6 +3,7 @@ import { availableParallelism, setPriority } from 'node:os'
 import { needsTyping } from '../envs/bridge/tasks/arguments.ts'
 import { isKnownTask } from '../envs/bridge/tasks/choose.ts'
 import { systemClock } from '../node/clock.ts'
+import { withSurvey } from '../node/own/surveyed.ts'
 import { readNetworkModule } from '../node/own-network.ts'
 import { systemRandom } from '../node/random.ts'
 import { timeTask } from '../node/task-times.ts'
@@ -48,7 +49,7 @@ export async function launch(command: 'start' | 'join', flags: PeerFlags, { io, 
     cores: availableParallelism(),
     randomSeed: systemRandom.uint32(),
   })
-  const settings = await withSharingChosen(await withOwnNetwork(resolved, tryNetwork), timeTask)
+  const settings = await withSharingChosen(await withOwnNetwork(await withSurvey(resolved), tryNetwork), timeTask)
   if (flags.dryRun) {
     const { dryRun } = await import('./dry-run.ts')
     io.out.write(dryRun(settings, { flags: flags.settings, file }, flags.json))

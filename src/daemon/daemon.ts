@@ -17,6 +17,7 @@ import { readInitialWeights } from '../node/initial-weights.ts'
 import { PLAY_REPLICA_MS } from '../node/limits.ts'
 import { systemLog } from '../node/log.ts'
 import { defaultMemoryLimit, watchMemory } from '../node/memory-watchdog.ts'
+import { withSurvey } from '../node/own/surveyed.ts'
 import { type PatientClock, patientClock } from '../node/patient-clock.ts'
 import { playPolicy } from '../node/play-thread.ts'
 import { ProgramLearner } from '../node/program/learner.ts'
@@ -55,6 +56,7 @@ import type { Doorkeeper } from './control/keeping-out.ts'
 import { meet } from './control/meeting.ts'
 import { type Dashboard, openDashboard } from './dashboard.ts'
 import { watchFolder } from './emptied-folder.ts'
+import { warnOfEnvironment } from './environment-warnings.ts'
 import { warnOfEngine, warnOfReplay, watchActors, watchEpisodes, watchReturns } from './learner-warnings.ts'
 import { Life } from './life.ts'
 import { watchLine } from './line-warning.ts'
@@ -170,7 +172,7 @@ class Daemon implements PeerDaemon {
   }
 
   async #start(signal: AbortSignal): Promise<void> {
-    const settings = this.#settings
+    const settings = await withSurvey(this.#settings)
     const owned = await this.#openFolder(signal)
     const { path: folder, verify } = owned
     const storage = folderStorage(folder, undefined, verify)
@@ -196,6 +198,7 @@ class Daemon implements PeerDaemon {
     this.#watchLearner(run)
     warnOfEngine(run, settings.deterministic, this.#emit)
     warnOfReplay(run, this.#emit)
+    warnOfEnvironment(run, settings, this.#warn)
     const incarnation = await nextIncarnation(storage, systemClock.unixSeconds())
     const stored = await loadAddresses(storage, run.id)
     signal.throwIfAborted()

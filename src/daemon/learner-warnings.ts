@@ -52,7 +52,7 @@ export function watchEpisodes({ learner, manifest, environment }: Run, emit: (ev
     if (episodes === 0 && steps < ENDLESS_STEPS) return
     stop()
     if (episodes > 0) return
-    const message = `No episode has ended in ${steps.toLocaleString('en-US')} steps, and nothing limits them, so no return is known; a new run with --set env.maxEpisodeSteps=1000 has some.`
+    const message = `No episode has ended in ${steps.toLocaleString('en-US')} steps of all environments together, so no return is known yet. If episodes are long, nothing is wrong; if they never end, create a run with --set env.maxEpisodeSteps=N.`
     emit({ event: 'warning', code: 'no_episodes', message })
   })
   return stop

@@ -17,6 +17,11 @@ export function hasIndex(value: unknown): boolean {
   return isData(value) && Object.values(value).some(hasIndex)
 }
 
+/** Whether it is one and nothing else, and so becomes a number. */
+export function isIndex(value: unknown): boolean {
+  return typeof value === 'string' && WHOLE.test(value)
+}
+
 /** The options that have one. */
 export function indexedOptions(options: Options): Options {
   return Object.fromEntries(Object.entries(options).filter(([, value]) => hasIndex(value)))

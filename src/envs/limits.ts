@@ -52,3 +52,16 @@ export const LARGE_OBSERVATION = 100
 
 /** Values that a normaliser may keep statistics of, where others are to join: what a frame between peers has room for (MAX_NORMALISER_VALUES). */
 export const NORMALISER_VALUES_MAX = 65_536
+
+/** Steps in which observations are compared with bounds of 0 and 1, within TRIAL_STEPS_MS: enough for a counter or a sum to leave them. */
+export const SURVEY_STEPS = 200
+
+/** Milliseconds of a first look at an environment above which a start does not play it again beside a second instance: `envs --check` always does. */
+export const SURVEY_REPEAT_MS = 4_000
+
+/** Distance from a bound, in widths of the bounds, from which an observation is far outside: rounding, noise and overshoot stay below. */
+export const FAR_OUTSIDE_WIDTHS = 1
+
+/** Steps and milliseconds for which `envs --check` plays one instance on where no episode has ended: a year of hours takes 8,760. */
+export const LONG_EPISODE_STEPS = 100_000
+export const LONG_EPISODE_MS = 3_000

@@ -11,8 +11,8 @@ import { gymEnvironment } from './bridge/gym.ts'
 import { isBridged, isGymnasiumId } from './bridge/script.ts'
 import { BUILTIN } from './builtin.ts'
 import { VECTOR_ROWS_MAX } from './limits.ts'
-import { adaptEnvironment } from './own/adapt.ts'
 import type { OwnEnvironment } from './own/declared.ts'
+import { allInstances, ownInstance, ownVector } from './own/instance.ts'
 import { pettingZooMeant } from './pettingzoo-names.ts'
 import { vectorOfSingles } from './singles/from-singles.ts'
 import { givesMasks } from './singles/masked.ts'
@@ -60,10 +60,13 @@ export function registerEnv(id: string, entry: OwnFactory | EnvironmentEntry, de
     maxEpisodeSteps: null,
     ...given,
     id,
-    make: (options) => adaptEnvironment(given.make({ ...defaults, ...options }), id),
+    make: (options) => ownInstance(id, { ...defaults, ...options }, (own) => given.make(own)),
     ...(makeVector === undefined
       ? {}
-      : { makeVector: (count, options, limit, tell) => makeVector.call(given, count, { ...defaults, ...options }, limit, tell) }),
+      : {
+          makeVector: (count, options, limit, tell) =>
+            ownVector({ ...defaults, ...options }, (own) => makeVector.call(given, count, own, limit, tell)),
+        }),
   })
 }
 
@@ -144,7 +147,9 @@ export function makeVectorEnv(id: string, count: number, options: Options = {}, 
     return withTeam(vector, count)
   }
   const make = (): Environment => makeEnv(id, options)
-  const singles = Array.from({ length: count }, (_, row) => (faults === undefined ? make() : mended(make, id, faults.first + row, faults)))
+  // The instance that tells is closed before the others are created: it may need the same port.
+  if (!comesAlong(id)) masked(spec, options, make)
+  const singles = allInstances(id, count, (row) => (faults === undefined ? make() : mended(make, id, faults.first + row, faults)))
   return vectorOfSingles(singles, () => masked(spec, options, make))
 }
 

@@ -189,6 +189,8 @@ export interface EnvironmentSpec {
   readonly observationNames?: readonly string[] | undefined
   /** Options to make it with beside its own where it shall give pictures; absent: it gives them anyway, or never. */
   readonly drawn?: Readonly<Record<string, unknown>> | undefined
+  /** Wrappers inside it whose running statistics nobody saves; absent: none is known. */
+  readonly unsaved?: readonly { readonly name: string; readonly of: 'observations' | 'rewards' }[] | undefined
   /** Numbers that it takes as options, by name; absent: it has none, or does not tell. */
   readonly options?: Readonly<Record<string, NumberOption>>
   /** What a custom environment is made of; absent: it is built in, or a program registered it. */

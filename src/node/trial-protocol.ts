@@ -1,4 +1,5 @@
 /** What a trial's thread is told and answers. */
+import type { Survey, Surveying } from '../envs/own/survey.ts'
 import type { NetworkSpec, OwnModule } from '../ports/learner.ts'
 import type { PlainError } from './thread-errors.ts'
 
@@ -7,19 +8,29 @@ export const STAGES = ['load', 'import', 'make', 'reset', 'step', 'check', 'buil
 
 export type Stage = (typeof STAGES)[number]
 
+/** The shared words: the index in STAGES, and a count of the environment's calls. */
+export const STAGE = 0
+export const CALLS = 1
+export const TRIAL_WORDS = 2
+
 /** The trial's thread is in this stage from now on. */
 export function enter(stage: Int32Array, name: Stage): void {
-  Atomics.store(stage, 0, STAGES.indexOf(name))
+  Atomics.store(stage, STAGE, STAGES.indexOf(name))
 }
+
+export type SurveyJob = Omit<Surveying, 'nowMs'>
 
 export interface TrialData {
   /** As --env has it: a module, a task in Python, or an id. */
   readonly path: string
   /** What the environment is made with. */
   readonly options: Readonly<Record<string, unknown>>
-  /** Everything that is wrong, rather than whether it can be learned in. */
-  readonly full: boolean
-  /** One word: index in STAGES. */
+  /** `try`: whether it can be learned in; `examine`: everything that is wrong, in so many `instances` at most. */
+  readonly job:
+    | { readonly kind: 'try' }
+    | { readonly kind: 'examine'; readonly instances?: number }
+    | ({ readonly kind: 'survey' } & SurveyJob)
+  /** TRIAL_WORDS words. */
   readonly stage: Int32Array
 }
 
@@ -42,7 +53,7 @@ export interface Trial {
   readonly advice?: readonly string[]
 }
 
-export type TrialReply = Trial | { readonly error: PlainError }
+export type TrialReply = Trial | Survey | { readonly error: PlainError }
 
 export interface NetworkTrialData {
   readonly module: OwnModule

@@ -1,24 +1,33 @@
 /** Entry of a trial's thread: imports what the user named with --env and tries its environment; a shared word says how far it has come. */
 import { parentPort, workerData } from 'node:worker_threads'
+import { closeInstances, watchCalls } from '../envs/bridge/life/instances.ts'
 import { foundingOptions } from '../envs/bridge/tasks/atari.ts'
+import { surveyEnvironment } from '../envs/own/survey.ts'
 import { examine, tryOut } from './own/trying.ts'
 import { loadOwnModule, looksLikeModule } from './own-module.ts'
 import { plainError } from './thread-errors.ts'
-import { enter, type Stage, type TrialData, type TrialReply } from './trial-protocol.ts'
+import { CALLS, enter, type Stage, type TrialData, type TrialReply } from './trial-protocol.ts'
 
-const { path, options, full, stage } = workerData as TrialData
+const { path, options, job, stage } = workerData as TrialData
 
 async function trial(): Promise<TrialReply> {
   try {
     enter(stage, 'import')
     const id = looksLikeModule(path) ? (await loadOwnModule(path, options)).id : path
-    const trying = { path, options: full ? foundingOptions(id, options) : options, enter: (name: Stage) => enter(stage, name) }
-    return (full ? examine : tryOut)(id, trying)
+    const trying = { path, options, enter: (name: Stage) => enter(stage, name) }
+    if (job.kind === 'try') return tryOut(id, trying)
+    if (job.kind === 'examine') return examine(id, { ...trying, options: foundingOptions(id, options) }, job.instances)
+    enter(stage, 'check')
+    return surveyEnvironment(id, options, { ...job, nowMs: () => performance.now() })
   } catch (error) {
     return { error: plainError(error) }
   }
 }
 
-parentPort!.postMessage(await trial())
+watchCalls(() => Atomics.add(stage, CALLS, 1))
+const reply = await trial()
+// The next instance may need the same port.
+closeInstances()
+parentPort!.postMessage(reply)
 // An environment may have left timers behind.
 process.exit()

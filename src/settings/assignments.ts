@@ -1,5 +1,6 @@
 /** What `--set` assigned, by name: numbers within their bounds. A fault that is found is added, and the value is undefined then. */
 import { LOCAL_OPTIONS, readArguments } from '../envs/bridge/tasks/arguments.ts'
+import { hasIndex } from '../envs/indexed.ts'
 import { type Range, readRange } from '../envs/singles/varying.ts'
 import type { HyperValue } from '../ports/learner.ts'
 import type { Faults } from './faults.ts'
@@ -51,13 +52,16 @@ export function earlyAssignments(sets: readonly unknown[]): Assigned {
 }
 
 /**
- * Whether who joins or resumes a run may say this: what is local, and a range of its own. `namesTask`: they named its task in Python, whose arguments
+ * Whether who joins or resumes a run may say this: what is local, a range and an `{index+N}` of its own. `namesTask`: they named its task in Python, whose arguments
  * everybody gives, and which are compared.
  */
 export function isOwnAssignment(name: string, assigned: Assigned, namesTask: boolean): boolean {
   if (OWN_ASSIGNMENTS.includes(name)) return true
   return (
     name.startsWith(ENVIRONMENT_PREFIX) &&
-    (namesTask || rangeIn(assigned[name]) !== null || LOCAL_OPTIONS.includes(name.slice(ENVIRONMENT_PREFIX.length)))
+    (namesTask ||
+      hasIndex(assigned[name]) ||
+      rangeIn(assigned[name]) !== null ||
+      LOCAL_OPTIONS.includes(name.slice(ENVIRONMENT_PREFIX.length)))
   )
 }

@@ -71,7 +71,7 @@ test('episodes that do not end are told of once, where nothing limits them', () 
     other.step(50_000, 0)
   }
   const message =
-    'No episode has ended in 12,000 steps, and nothing limits them, so no return is known; a new run with --set env.maxEpisodeSteps=1000 has some.'
+    'No episode has ended in 12,000 steps of all environments together, so no return is known yet. If episodes are long, nothing is wrong; if they never end, create a run with --set env.maxEpisodeSteps=N.'
   assert.deepEqual(events, [{ event: 'warning', code: 'no_episodes', message }])
 })
 

@@ -60,6 +60,9 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
     get actionNames() {
       return facts().actionNames ?? undefined
     },
+    get unsaved() {
+      return facts().unsaved
+    },
     get drawn() {
       return facts().draws ? { render_mode: DRAWING } : undefined
     },

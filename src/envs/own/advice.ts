@@ -18,7 +18,7 @@ export function adviceOn(sample: Sample, { observationSpace, actionSpace, maxEpi
   const words: string[] = []
   if (lengths.length === 0 && maxEpisodeSteps === null && steps >= CHECK_STEPS)
     words.push(
-      `No episode ended in ${steps} random steps, and nothing limits them: a return is known only at the end of one. Give --set env.maxEpisodeSteps=1000.`,
+      `No episode ended in ${steps.toLocaleString('en-US')} random steps, and a return is known only at the end of one. If episodes end later, or with better actions, nothing is wrong; if they never end, give their length with --set env.maxEpisodeSteps=N.`,
     )
   if (rewards[0] === 0 && rewards[1] === 0)
     words.push(`Every reward of ${steps} random steps was 0: learning begins when chance finds another one; reward steps towards it, too.`)

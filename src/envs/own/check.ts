@@ -1,32 +1,51 @@
 /**
  * Does an environment keep the contract? Plays it with random actions, those that its masks allow, and says in words what is wrong: what
- * `grapevine envs --check` prints. Pure: the same factory gives the same answer.
+ * `grapevine envs --check` prints. No two instances are open at once. Pure: the same factory gives the same answer.
  */
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { CHECK_PROBLEMS_MAX, CHECK_STEPS } from '../limits.ts'
 import { choicesOf, randomActions, whyOutside } from '../spaces.ts'
-import type { Environment, StepResult } from '../types.ts'
+import type { Environment, ResetResult, StepResult } from '../types.ts'
+import { isFar, outsideText, worstOutside } from './bounds.ts'
 
 const SEED = 7
+
+const SAVING = 'saveState() or restoreState()'
+
+const OUTSIDE = 'returned an observation outside observationSpace'
 
 /** Of an environment without masks that fails in a step. */
 export function maskHint(place: string): string {
   return `Where the rules forbid a choice, say so in ${place}, with true for each one that is allowed: then it is never made.`
 }
 
-/** One sentence for each thing that is wrong with what `factory` makes, as far as `steps` show it; empty when nothing is. Never throws. */
-export function checkEnvironment(factory: () => Environment, steps = CHECK_STEPS): string[] {
+/** One sentence for each thing that is wrong with what `factory` makes, as far as `steps` show it; empty when nothing is. Never throws. `seeding`: how
+ * sentences about chance end, where TypeScript's words do not fit. */
+export function checkEnvironment(factory: () => Environment, steps = CHECK_STEPS, seeding?: string): string[] {
   const problems = new Problems()
   const environment = problems.attempt('The factory', factory)
   if (environment === undefined) return problems.found
   if ((environment.saveState === undefined) !== (environment.restoreState === undefined))
     problems.add('saveState() and restoreState() belong together: offer both or neither.')
   const first = play(environment, steps, problems)
-  if (problems.found.length === 0) checkSeeding(factory, environment, first, steps, problems)
-  if (problems.found.length === 0) checkSaving(factory, environment, steps, problems)
+  const isPlayable = problems.found.length === 0
+  if (isPlayable && !same(first, play(environment, steps, problems)))
+    problems.add(
+      seeding === undefined
+        ? 'After reset({ seed }) with the same seed the episodes differ; keep all chance in a stream that reset seeds.'
+        : `After a reset with the same seed the episodes differ; ${seeding}.`,
+    )
+  const saved = problems.found.length === 0 ? problems.attempt(SAVING, () => playFromSaved(environment, steps)) : undefined
   if (environment.render !== undefined) checkPicture(environment, problems)
   problems.attempt('close()', () => environment.close())
+  const other = isPlayable ? problems.attempt('The factory, called again,', factory) : undefined
+  if (other === undefined) return problems.found
+  if (!same(first, play(other, steps, problems)))
+    problems.add(`Two environments with the same seed differ; ${seeding ?? 'share no state between them and use no Math.random'}.`)
+  if (saved !== undefined && problems.found.length === 0 && problems.attempt(SAVING, () => goesOnAsSaved(other, saved)) === false)
+    problems.add('After restoreState() the environment does not go on as the saved one does; save everything that matters.')
+  problems.attempt('close()', () => other.close())
   return problems.found
 }
 
@@ -59,8 +78,8 @@ function play(environment: Environment, steps: number, problems: Problems): numb
   const seen: number[] = []
   let last: Float32Array | undefined
   let mask: unknown
-  const see = (where: string, { observation, info }: Pick<StepResult, 'observation' | 'info'>): void => {
-    checkObservation(where, environment, observation, last, problems)
+  const see = (where: string, { observation, info, team }: ResetResult): void => {
+    checkObservation(where, environment, observation, team?.present, last, problems)
     seen.push(...observation)
     last = observation
     mask = info.actionMask
@@ -94,57 +113,51 @@ function checkObservation(
   where: string,
   { observationSpace, agents = 1 }: Environment,
   observation: Float32Array,
+  present: Uint8Array | undefined,
   last: Float32Array | undefined,
   problems: Problems,
 ): void {
   const width = observation.length / agents
   for (let i = 0; i < agents; i++) {
-    const why = whyOutside(observationSpace, observation.subarray(i * width, (i + 1) * width))
-    if (why !== null) problems.add(`${where} returned an observation outside observationSpace: ${why}.`)
+    // An agent that is not in the game has zeros, whatever the bounds are.
+    if (present?.[i] === 0) continue
+    const row = observation.subarray(i * width, (i + 1) * width)
+    const outside = worstOutside(observationSpace, row)
+    // Slightly outside is a note of the caller's, and no problem.
+    const why = outside === null ? whyOutside(observationSpace, row) : isFar(outside) ? outsideText(outside) : null
+    if (why !== null && !problems.found.some((problem) => problem.includes(OUTSIDE))) problems.add(`${where} ${OUTSIDE}: ${why}.`)
   }
   if (observation === last) problems.add(`${where} returned the very array that it returned before; return a new one each time.`)
 }
 
-/** Two environments of one seed, and one that is seeded again, must show the same. */
-function checkSeeding(
-  factory: () => Environment,
-  environment: Environment,
-  first: readonly number[],
-  steps: number,
-  problems: Problems,
-): void {
-  if (!same(first, play(environment, steps, problems)))
-    problems.add('After reset({ seed }) with the same seed the episodes differ; keep all chance in a stream that reset seeds.')
-  const other = problems.attempt('The factory, called again,', factory)
-  if (other === undefined) return
-  if (!same(first, play(other, steps, problems)))
-    problems.add('Two environments with the same seed differ; share no state between them and use no Math.random.')
-  problems.attempt('close()', () => other.close())
+interface Saved {
+  readonly state: Uint8Array
+  readonly steps: readonly { readonly action: number | Float32Array; readonly observation: Float32Array; readonly reward: number }[]
 }
 
-function checkSaving(factory: () => Environment, environment: Environment, steps: number, problems: Problems): void {
-  if (environment.saveState === undefined) return
-  const other = problems.attempt('The factory, called again,', factory)
-  if (other === undefined) return
-  problems.attempt('saveState() or restoreState()', () => {
-    const random = seededRandom(SEED, 'save')
-    const { info } = environment.reset({ seed: SEED })
-    other.reset({ seed: SEED + 1 })
-    let one = environment.step(randomActions(environment, info.actionMask, random))
-    if (over(one)) return
-    other.restoreState!(environment.saveState!())
-    for (let i = 0; i < steps; i++) {
-      const action = randomActions(environment, one.info.actionMask, random)
-      one = environment.step(action)
-      const two = other.step(action)
-      if (!same(one.observation, two.observation) || one.reward !== two.reward) {
-        problems.add('After restoreState() the environment does not go on as the saved one does; save everything that matters.')
-        return
-      }
-      if (over(one)) return
-    }
+/** A state in the middle of an episode, and what followed; undefined where it offers none. */
+function playFromSaved(environment: Environment, steps: number): Saved | undefined {
+  if (environment.saveState === undefined) return undefined
+  const random = seededRandom(SEED, 'save')
+  const { info } = environment.reset({ seed: SEED })
+  let result = environment.step(randomActions(environment, info.actionMask, random))
+  if (over(result)) return undefined
+  const saved = { state: environment.saveState().slice(), steps: [] as Saved['steps'][number][] }
+  while (saved.steps.length < steps && !over(result)) {
+    const action = randomActions(environment, result.info.actionMask, random)
+    result = environment.step(action)
+    saved.steps.push({ action, observation: result.observation.slice(), reward: result.reward })
+  }
+  return saved
+}
+
+function goesOnAsSaved(environment: Environment, { state, steps }: Saved): boolean {
+  environment.reset({ seed: SEED + 1 })
+  environment.restoreState!(state)
+  return steps.every(({ action, observation, reward }) => {
+    const result = environment.step(action)
+    return same(result.observation, observation) && result.reward === reward
   })
-  problems.attempt('close()', () => other.close())
 }
 
 function checkPicture(environment: Environment, problems: Problems): void {

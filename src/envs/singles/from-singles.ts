@@ -100,7 +100,15 @@ class SinglesVector implements VectorEnvironment {
   }
 
   close(): void {
-    for (const single of this.#singles) single.close()
+    const errors: unknown[] = []
+    for (const single of this.#singles) {
+      try {
+        single.close()
+      } catch (error) {
+        errors.push(error)
+      }
+    }
+    if (errors.length > 0) throw errors[0]
   }
 
   #begin(single: Environment, i: number, observations: Float32Array, options: { readonly seed?: number }): void {

@@ -61,10 +61,11 @@ export function varied(
     })
     return { ...options, ...Object.fromEntries(values) }
   }
-  const first = make(drawn(() => 0))
+  // One after the other: two at once may need the same port.
   const last = make(drawn(() => 1))
-  const same = sizeOf(first.observationSpace) === sizeOf(last.observationSpace) && sameActions(first.actionSpace, last.actionSpace)
   last.close()
+  const first = make(drawn(() => 0))
+  const same = sizeOf(first.observationSpace) === sizeOf(last.observationSpace) && sameActions(first.actionSpace, last.actionSpace)
   if (!same) {
     first.close()
     const names = ranges.map(([name]) => name).join(' or ')

@@ -5,6 +5,8 @@
  */
 import { isAtari } from '../../envs/bridge/tasks/atari.ts'
 import { NORMALISER_VALUES_MAX } from '../../envs/limits.ts'
+import { isFar } from '../../envs/own/bounds.ts'
+import type { Survey } from '../../envs/own/survey.ts'
 import { makeVectorEnv } from '../../envs/registry.ts'
 import type { BoxSpace, VectorEnvironment } from '../../envs/types.ts'
 import { actionBounds } from '../../envs/wrappers/actions.ts'
@@ -41,6 +43,8 @@ export interface Task extends TaskChoices {
   readonly preset?: string
   /** Those of the preset among them. */
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
+  /** What a few steps showed; null: they failed; absent: none were made. */
+  readonly survey?: Survey | null
 }
 
 export interface TaskPlan {
@@ -57,7 +61,7 @@ export function planTask(task: Task): TaskPlan {
   try {
     const hyperparameters = { ...chosen.hyperparameters, ...task.hyperparameters }
     const tuned = hasPreset(algorithm, environment)
-    const suiting = taskWrappers(algorithm, inner)
+    const suiting = taskWrappers(algorithm, inner, isFar(task.survey?.outside))
     const untuned = isAtari(environment, task.environmentOptions) ? withClippedRewards(suiting) : suiting
     const given = tuned ? (chosen.wrappers ?? []) : untuned
     const framed = withFrames(task.wrappers ?? given, task.frameStack)
@@ -105,9 +109,10 @@ const NORMALISING: readonly string[] = ['ppo', 'a2c']
 /** SAC keeps observations as they are and scales them when it learns from them; the temperature adapts to the size of rewards. */
 const SCALING_LATE = 'sac'
 
-function taskWrappers(algorithm: string, spaces: VectorEnvironment): readonly WrapperUse[] {
+/** `unbounded`: observations were seen far outside their bounds. */
+function taskWrappers(algorithm: string, spaces: VectorEnvironment, unbounded: boolean): readonly WrapperUse[] {
   const normalises = (id: string) => NORMALISING.includes(algorithm) || (algorithm === SCALING_LATE && id === 'normaliseObservations')
-  return WRAPPERS.filter(({ id }) => (normalises(id) || !id.startsWith('normalise')) && suits(id, spaces))
+  return WRAPPERS.filter(({ id }) => (normalises(id) || !id.startsWith('normalise')) && suits(id, spaces, unbounded))
 }
 
 /** Normalisers of observations last of all, so that what is kept can be scaled later. */
@@ -122,12 +127,14 @@ function withClippedRewards(wrappers: readonly WrapperUse[]): readonly WrapperUs
 }
 
 /** Whether a wrapper has something to do for these spaces. */
-function suits(id: string, { observationSpace, actionSpace }: VectorEnvironment): boolean {
+function suits(id: string, { observationSpace, actionSpace }: VectorEnvironment, unbounded: boolean): boolean {
   switch (id) {
     case 'scalePictures':
       return brightnesses(observationSpace).length > 0
-    case 'normaliseObservations':
-      return openVectors(observationSpace).length > 0 && normalised(observationSpace) <= NORMALISER_VALUES_MAX
+    case 'normaliseObservations': {
+      const isOpen = openVectors(observationSpace).length > 0 || (unbounded && !hasPicture(observationSpace))
+      return isOpen && normalised(observationSpace) <= NORMALISER_VALUES_MAX
+    }
     case 'frameStack':
       // More channels than a camera has are several frames already.
       return spansOf(observationSpace).some(({ kind, shape }) => kind === 'picture' && shape[2]! <= CAMERA_CHANNELS)

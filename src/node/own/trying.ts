@@ -2,13 +2,17 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path'
 import { isBridged } from '../../envs/bridge/script.ts'
-import { CHECK_STEPS, TRIAL_STEPS, TRIAL_STEPS_MS } from '../../envs/limits.ts'
+import { CHECK_STEPS, LONG_EPISODE_MS, LONG_EPISODE_STEPS, TRIAL_STEPS, TRIAL_STEPS_MS } from '../../envs/limits.ts'
 import { adviceOn } from '../../envs/own/advice.ts'
+import { isFar, outsideText } from '../../envs/own/bounds.ts'
 import { checkEnvironment, maskHint } from '../../envs/own/check.ts'
+import { GLOBAL_RANDOM_TEXT, seedingHint, sharedStateText, unsavedTexts } from '../../envs/own/findings.ts'
 import { whyFormsDiffer } from '../../envs/own/forms.ts'
-import { sampleVector } from '../../envs/own/sample.ts'
+import { type Sample, sampleVector } from '../../envs/own/sample.ts'
+import { forMs, type Survey, surveyEnvironment, watchBounds } from '../../envs/own/survey.ts'
 import { comesAlong, findEnvironment, makeEnv, makeVectorEnv } from '../../envs/registry.ts'
 import { choicesOf } from '../../envs/spaces.ts'
+import { overlay } from '../../envs/wrappers/layer.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import type { Stage, Trial } from '../trial-protocol.ts'
@@ -23,6 +27,8 @@ export interface Trying {
 
 const SEED = 7
 
+const nowMs = () => performance.now()
+
 /** As many as most algorithms step at once, which is what makes steps in other processes cheap. */
 const CHECK_ROWS = 8
 
@@ -36,36 +42,50 @@ export function tryOut(id: string, trying: Trying): Trial {
   }
 }
 
-/** Everything that is wrong, and where nothing is, what else deserves a word. */
-export function examine(id: string, trying: Trying): Trial {
+/** Everything that is wrong, and where nothing is, what else deserves a word. `instances`: how many the run will have. */
+export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Trial {
   const { path, options, enter } = trying
   let seen: ReturnType<typeof stepped>
+  let survey: Survey
   const faults: string[] = []
   try {
-    seen = stepped(id, trying, CHECK_ROWS, CHECK_STEPS, (message) => faults.push(message))
+    seen = stepped(id, trying, Math.min(instances, CHECK_ROWS), CHECK_STEPS, (message) => faults.push(message))
+    enter('check')
+    survey = surveyEnvironment(id, options, { instances, depth: 'repeat', nowMs })
   } catch (error) {
     enter('check')
     // What its author's own function threw says nothing else, nor does what was made anew behind the calls, as in Python.
-    const found = error instanceof GrapevineError && !isBridged(id) ? problemsOf(id, options, TRIAL_STEPS) : []
+    const found =
+      error instanceof GrapevineError && !isBridged(id) && error.data.besideOthers !== true ? problemsOf(id, options, TRIAL_STEPS, 1) : []
     return { id, problems: found.length > 0 ? found : [problemOf(error, path)], masked: false }
   }
-  const { sample, stepMs, masked, actionSpace, observationSpace } = seen
-  enter('check')
+  const { stepMs, masked, actionSpace, observationSpace, outside } = seen
+  // Whatever else was seen may come of that.
+  if (survey.differs === 'state') return { id, problems: [sharedStateText(id), ...faults.slice(0, 1)], masked }
   const steps = Math.min(CHECK_STEPS, Math.ceil(TRIAL_STEPS_MS / stepMs))
   // One in Python is made anew behind the calls that the contract is about: its faults would look like chance.
-  const found = isBridged(id) && faults.length > 0 ? [] : problemsOf(id, options, steps)
+  const found = isBridged(id) && faults.length > 0 ? [] : problemsOf(id, options, steps, instances)
   const [fault] = faults
   const isMove = isBridged(id) && fault?.includes(' raised ') && !masked && choicesOf(actionSpace) > 0
   const problems = found.length > 0 || fault === undefined ? found : [fault, ...(isMove ? [maskHint('info["action_mask"]')] : [])]
   const { maxEpisodeSteps } = { maxEpisodeSteps: findEnvironment(id, options).maxEpisodeSteps, ...options } as {
     maxEpisodeSteps: number | null
   }
+  const isEndless = problems.length === 0 && seen.sample.lengths.length === 0 && maxEpisodeSteps === null
+  const sample = isEndless ? untilAnEnd(id, options) : seen.sample
+  const notes = [
+    ...unsavedTexts(findEnvironment(id, options)),
+    ...(survey.differs === 'global random' ? [GLOBAL_RANDOM_TEXT] : []),
+    ...(outside === null
+      ? []
+      : [`Observations lie ${isFar(outside) ? 'far' : 'slightly'} outside their bounds (${outsideText(outside)}); widen the bounds.`]),
+  ]
   return {
     id,
     problems,
     masked,
     seen: { stepMs, episodes: sample.returns.length, returnMean: mean(sample.returns), lengthMean: mean(sample.lengths) },
-    advice: [...adviceOn(sample, { actionSpace, observationSpace, maxEpisodeSteps, stepMs }), ...uncovered(path)],
+    advice: [...notes, ...adviceOn(sample, { actionSpace, observationSpace, maxEpisodeSteps, stepMs }), ...uncovered(path)],
   }
 }
 
@@ -73,25 +93,54 @@ export function examine(id: string, trying: Trying): Trial {
 function stepped(id: string, { options, enter }: Trying, rows: number, steps: number, tell: (fault: string) => void = () => undefined) {
   enter('make')
   const vector = makeVectorEnv(id, rows, options, { first: 0, tell })
-  enter('reset')
-  const nowMs = () => performance.now()
-  let endMs = Number.POSITIVE_INFINITY
-  const goOn = () => {
-    enter('step')
-    endMs = Math.min(endMs, nowMs() + TRIAL_STEPS_MS)
-    return nowMs() < endMs
+  try {
+    enter('reset')
+    const inTime = forMs(TRIAL_STEPS_MS, nowMs)
+    const goOn = () => {
+      enter('step')
+      return inTime()
+    }
+    const bounds = watchBounds(vector)
+    const sample = sampleVector(bounds.vector, { seed: SEED, random: seededRandom(SEED, 'trial'), steps, nowMs, goOn })
+    const { actionSpace, observationSpace, actionMasks, count } = vector
+    return {
+      sample,
+      actionSpace,
+      observationSpace,
+      outside: bounds.outside(),
+      masked: actionMasks !== undefined,
+      stepMs: sample.stepMs / count,
+    }
+  } finally {
+    vector.close()
   }
-  const sample = sampleVector(vector, { seed: SEED, random: seededRandom(SEED, 'trial'), steps, nowMs, goOn })
-  const { actionSpace, observationSpace, actionMasks, count } = vector
-  vector.close()
-  return { sample, actionSpace, observationSpace, masked: actionMasks !== undefined, stepMs: sample.stepMs / count }
 }
 
-function problemsOf(id: string, options: Readonly<Record<string, unknown>>, steps: number): readonly string[] {
+/** One instance, played for much longer, until its first episode ends. */
+function untilAnEnd(id: string, options: Trying['options']): Sample {
+  const vector = makeVectorEnv(id, 1, options, { first: 0, tell: () => undefined })
+  try {
+    let ended = false
+    const watched = overlay(vector, {
+      step(actions, out) {
+        vector.step(actions, out)
+        ended = out.terminated.every((flag, row) => flag === 1 || out.truncated[row] === 1)
+      },
+    })
+    const inTime = forMs(LONG_EPISODE_MS, nowMs)
+    const random = seededRandom(SEED, 'trial')
+    return sampleVector(watched, { seed: SEED, random, steps: LONG_EPISODE_STEPS, nowMs, goOn: () => !ended && inTime() })
+  } finally {
+    vector.close()
+  }
+}
+
+function problemsOf(id: string, options: Readonly<Record<string, unknown>>, steps: number, instances: number): readonly string[] {
   const { maxEpisodeSteps: _, ...rest } = options
   const spec = findEnvironment(id, options)
-  const problems = checkEnvironment(() => spec.make(rest), steps)
-  if (problems.length > 0 || spec.makeVector === undefined || comesAlong(id)) return problems
+  const problems = checkEnvironment(() => spec.make(rest), steps, isBridged(id) ? seedingHint(id) : undefined)
+  // The two forms are played side by side.
+  if (problems.length > 0 || spec.makeVector === undefined || comesAlong(id) || instances < 2) return problems
   const [vector, single] = [makeVectorEnv(id, 1, options), makeEnv(id, options)]
   const why = whyFormsDiffer(vector, single, SEED, seededRandom(SEED, 'forms'))
   vector.close()

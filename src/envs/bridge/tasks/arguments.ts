@@ -6,6 +6,7 @@
 import { readFileSync, statSync } from 'node:fs'
 import { GrapevineError } from '../../../util/errors.ts'
 import { sha256Hex } from '../../../util/sha256.ts'
+import { indexedOptions, isIndex, sameButOffsets } from '../../indexed.ts'
 import { rangesOf } from '../../singles/varying.ts'
 import { FILE_ARGUMENT_BYTES_MAX } from '../limits.ts'
 import { isBridged } from '../script.ts'
@@ -48,7 +49,7 @@ export function needsTyping(options: Options): boolean {
 export function flagsOfOptions(options: Options, foreign: boolean): string[] {
   const names = Object.entries(shared(options)).filter(([name]) => /^\w+$/.test(name) && (name !== LIMIT || !foreign))
   return names.flatMap(([name, value]) => {
-    const open = foreign && !(isHarmless(value as Argument) && /^\S*$/.test(String(value)))
+    const open = foreign && !isIndex(value) && !(isHarmless(value as Argument) && /^\S*$/.test(String(value)))
     return [
       '--set',
       `env.${name}=${open ? (isDigest(value) ? 'FILE' : 'VALUE') : typeof value === 'string' ? value : JSON.stringify(value)}`,
@@ -65,10 +66,15 @@ interface Stated {
 
 /**
  * The options that the environment of a manifest is made with here, where a person `typed` some and `requireNamed` found them right. Outside of Python
- * these are the manifest's, with the ranges that this peer was given for its own episodes.
+ * these are the manifest's, with the ranges that this peer was given for its own episodes, and its own N of `{index+N}`.
  */
 export function optionsHere({ id, options }: Stated, typed: Options): Options {
-  return isBridged(id) ? { ...shared(options), ...typed } : { ...options, ...rangesOf(typed) }
+  if (isBridged(id)) return { ...shared(options), ...typed }
+  for (const [name, value] of Object.entries(indexedOptions(typed))) {
+    if (!sameButOffsets(value, options[name]))
+      throw differs(id, name, `is ${JSON.stringify(options[name]) ?? 'not set'} in this run; only the N of {index+N} may differ`)
+  }
+  return { ...options, ...rangesOf(typed), ...indexedOptions(typed) }
 }
 
 /**
@@ -89,7 +95,7 @@ export function requireNamed({ id, version, options }: Stated, typed: Options, s
   for (const [name, ours] of Object.entries(manifestOptions(id, typed))) {
     if (!(name in theirs)) throw differs(id, name, 'is not set in this run; leave it out')
     // Earlier versions wrote paths as they were.
-    const same = [ours, typed[name]].some((value) => JSON.stringify(value) === JSON.stringify(theirs[name]))
+    const same = [ours, typed[name]].some((value) => sameButOffsets(value, theirs[name]))
     if (!same) throw differs(id, name, `is ${JSON.stringify(theirs[name])} in this run and ${JSON.stringify(ours)} here`)
   }
   const isTaken = (value: unknown) => (stored ? !isDigest(value) : !own && isHarmless(value as Argument))

@@ -1,0 +1,28 @@
+/** What a person should hear of a custom environment when a run starts: what would otherwise spoil the run without any error. */
+import { isFar } from '../envs/own/bounds.ts'
+import { farOutsideText, seedingHint, sharedStateText, unsavedTexts } from '../envs/own/findings.ts'
+import type { Run } from '../peer/run/run.ts'
+import type { PeerSettings } from '../settings/settings.ts'
+
+export function warnOfEnvironment(
+  { manifest, environment }: Run,
+  settings: PeerSettings,
+  warn: (code: string, message: string) => void,
+): void {
+  if (environment === null || 'program' in manifest) return
+  for (const text of unsavedTexts(environment)) warn('statistics_not_saved', text)
+  const survey = 'found' in settings.run ? settings.run.found.survey : null
+  if (survey === null || survey === undefined) return
+  const { outside, differs } = survey
+  const { id } = environment
+  if (outside !== null && isFar(outside)) {
+    const normalised = outside.normalisable && manifest.wrappers.some((wrapper) => wrapper.id === 'normaliseObservations')
+    warn('outside_bounds', farOutsideText(outside, normalised))
+  }
+  if (differs === 'state' && manifest.algorithm.hyperparameters.environments !== 1) warn('shared_state', sharedStateText(id))
+  if (differs === 'unseeded' && settings.deterministic)
+    warn(
+      'not_reproducible',
+      `${id} gives other steps with the same seed and actions, so --deterministic cannot repeat this run; ${seedingHint(id)}.`,
+    )
+}

@@ -1,0 +1,41 @@
+/** Observations that lie outside the bounds of their space: slightly, which harms nothing, or so far that the bounds say nothing about their scale. */
+import { FAR_OUTSIDE_WIDTHS } from '../limits.ts'
+import type { BoxSpace } from '../types.ts'
+import { normalisedSpans } from '../wrappers/spans.ts'
+
+export interface Outside {
+  readonly element: number
+  readonly value: number
+  readonly low: number
+  readonly high: number
+  /** Distance from the nearer bound, in widths of the bounds. */
+  readonly excess: number
+  /** Whether the wrapper normaliseObservations would work on this element. */
+  readonly normalisable: boolean
+}
+
+/** What lies farthest outside, of `worst` and of one observation. */
+export function worstOutside(space: BoxSpace, observation: Float32Array, worst: Outside | null = null): Outside | null {
+  let [element, most] = [-1, worst?.excess ?? 0]
+  for (let i = 0; i < observation.length; i++) {
+    const [value, low, high] = [observation[i]!, space.low[i]!, space.high[i]!]
+    if (!(value < low || value > high)) continue
+    const bound = value < low ? low : high
+    const width = high > low && Number.isFinite(high - low) ? high - low : Math.max(1, Math.abs(bound))
+    const excess = Math.abs(value - bound) / width
+    if (excess > most) [element, most] = [i, excess]
+  }
+  if (element < 0) return worst
+  const normalisable = normalisedSpans(space).some(({ from, size }) => element >= from && element < from + size)
+  return { element, value: observation[element]!, low: space.low[element]!, high: space.high[element]!, excess: most, normalisable }
+}
+
+export function isFar(outside: Outside | null | undefined): boolean {
+  return (outside?.excess ?? 0) >= FAR_OUTSIDE_WIDTHS
+}
+
+/** "element 0 is 5010, outside 0 to 1", with the digits that a float32 has. */
+export function outsideText({ element, value, low, high }: Outside): string {
+  const shown = (number: number) => Number(number.toPrecision(8))
+  return `element ${element} is ${shown(value)}, outside ${shown(low)} to ${shown(high)}`
+}
