@@ -3,9 +3,10 @@
  * told of. Nobody knows which row it was, so the episodes of all rows end truncated where they were last seen, with reward 0.
  */
 import { GrapevineError } from '../../util/errors.ts'
+import { endAbsentSteps, teamRows } from '../agents/team-rows.ts'
 import { NUMBER_MAX } from '../limits.ts'
 import { refusePromise } from '../own/results.ts'
-import type { ActionMasks, BoxSpace, Space, VectorBuffers, VectorEnvironment } from '../types.ts'
+import type { ActionMasks, BoxSpace, Space, TeamRows, VectorBuffers, VectorEnvironment } from '../types.ts'
 import { Patience } from './patience.ts'
 
 /** What `make` gives, again after each fault, of the environment `id`. Offers saved states, pictures and `restart` where it does. Throws what `make` throws at first. */
@@ -34,6 +35,7 @@ class MendedVector implements VectorEnvironment {
   readonly actionSpace: Space
   /** Its own, because those of `inner` go with it. */
   readonly actionMasks?: ActionMasks
+  readonly team?: TeamRows
   inner: VectorEnvironment
   readonly #make: () => VectorEnvironment
   readonly #tell: (message: string) => void
@@ -51,6 +53,7 @@ class MendedVector implements VectorEnvironment {
       const { observations, finalObservations } = actionMasks
       this.actionMasks = { observations: observations.slice(), finalObservations: finalObservations.slice() }
     }
+    if (first.team !== undefined) this.team = teamRows(first.team.agents, count)
     this.inner = first
     this.#make = make
     this.#tell = tell
@@ -78,6 +81,8 @@ class MendedVector implements VectorEnvironment {
       refusePromise(this.inner.step(actions, out), 'step()')
       for (const reward of out.rewards) requireNumber('reward', reward)
       this.#see(out.observations)
+      this.team?.absent.set(this.inner.team!.absent)
+      this.team?.over.set(this.inner.team!.over)
       this.#patience.stepped(out.terminated.includes(1) || out.truncated.includes(1))
     } catch (error) {
       out.finalObservations.set(this.#seen)
@@ -85,6 +90,11 @@ class MendedVector implements VectorEnvironment {
       out.rewards.fill(0)
       out.terminated.fill(0)
       out.truncated.fill(1)
+      if (this.team !== undefined) {
+        this.team.absent.set(this.team.present.map((flag) => 1 - flag))
+        this.team.over.fill(1)
+        endAbsentSteps(this.team, out)
+      }
       this.#mend(error, out.observations)
     }
   }
@@ -96,6 +106,7 @@ class MendedVector implements VectorEnvironment {
   #see(observations: Float32Array): void {
     for (const value of observations) requireNumber('observation', value)
     this.#seen.set(observations)
+    this.team?.present.set(this.inner.team!.present)
     const { actionMasks } = this.inner
     if (actionMasks === undefined) return
     this.actionMasks?.observations.set(actionMasks.observations)

@@ -33,7 +33,7 @@ export interface RolloutSource {
   /** What the policy was allowed to choose [rows, m]; null: everything, always. */
   readonly masks: Uint8Array | null
   /** 1: the step of an agent that was absent [rows]; null: the rows are no agents. */
-  readonly absent?: Uint8Array | null
+  readonly absent: Uint8Array | null
   /** Values of the observations under the parameters of now [rows] */
   readonly values: Float32Array
   /** Log-probabilities of the actions under the policies that took them [rows]; null: this peer's current one did, and nobody computed them yet. */

@@ -6,7 +6,8 @@ import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { SeededRandom } from '../../util/random.ts'
 import { type EpisodeRecord, Rollout, type RolloutSource } from '../acting/rollout.ts'
 import type { Hyperparameters } from '../hyperparameters.ts'
-import { explainedVariance, standardise } from '../maths/returns.ts'
+import { ofPresent, standardisePresent } from '../maths/absent.ts'
+import { explainedVariance } from '../maths/returns.ts'
 import { weighByImportance } from '../maths/vtrace.ts'
 import type { Arena, EngineNetwork } from '../networks/engine.ts'
 import { createPolicyHead, forbidChoices, requireOutput } from '../networks/policy-head.ts'
@@ -59,15 +60,15 @@ export class ActorCriticWorker {
   /** The gradient of the loss of the rollout that was completed last, by `parameters`; false where the loss is not finite. */
   differentiate(parameters: Arena): boolean {
     const { lambda, normaliseAdvantages } = this.#settings
-    const { observations, actions, masks, memory, rows, logProbs } = this.rollout
+    const { observations, actions, masks, absent, memory, rows, logProbs } = this.rollout
     this.rollout.estimate(lambda, this.#advantages, this.#returns)
 
     this.#network.forward(parameters, observations, rows, memory)
     forbidChoices(this.#network, masks)
     this.loss.score(actions)
     if (logProbs !== null) weighByImportance(this.#advantages, this.loss.logProbs, logProbs)
-    if (normaliseAdvantages) standardise(this.#advantages)
-    const finite = this.loss.differentiate(actions, this.#advantages, this.#returns)
+    if (normaliseAdvantages) standardisePresent(this.#advantages, absent)
+    const finite = this.loss.differentiate(actions, this.#advantages, this.#returns, absent)
     if (finite) this.#network.backward(parameters, observations, rows, this.gradient)
     return finite
   }
@@ -78,7 +79,8 @@ export class ActorCriticWorker {
   }
 
   get explainedVariance(): number {
-    return explainedVariance(this.rollout.values, this.#returns)
+    const { values, absent } = this.rollout
+    return explainedVariance(ofPresent(values, absent), ofPresent(this.#returns, absent))
   }
 
   /** False where its environments began anew. */

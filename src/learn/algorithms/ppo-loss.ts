@@ -46,27 +46,22 @@ export class PpoLoss {
     this.#dLogProbs = new Float32Array(maxRows)
   }
 
-  /** Needs the network's forward pass over the minibatch's observations; leaves the output gradients for its backward pass. */
+  /** Needs the network's forward pass over the minibatch's observations, and one sample of a present agent; leaves the output gradients for its backward pass. */
   evaluate(batch: Samples, coefficients: PpoCoefficients): PpoTerms {
     if (!batch.absent?.includes(1)) return this.#evaluate(this.#network, this.#policy, batch, coefficients)
     this.#present ??= new PresentRows(this.#network, this.#policy, this.#logProbs.length)
     const present = this.#present
-    const { terms } = this
-    if (present.narrow(batch.absent) === 0) {
-      terms.loss = terms.valueLoss = terms.entropy = 0
-      terms.surrogate.loss = terms.surrogate.approximateKl = terms.surrogate.clipFraction = 0
-    } else {
-      const narrowed = {
-        actions: present.of(batch.actions, this.#policy.width),
-        logProbs: present.of(batch.logProbs),
-        values: present.of(batch.values),
-        advantages: present.of(batch.advantages),
-        returns: present.of(batch.returns),
-      }
-      this.#evaluate(present, present.policy, narrowed, coefficients)
+    present.narrow(batch.absent)
+    const narrowed = {
+      actions: present.of(batch.actions, this.#policy.width),
+      logProbs: present.of(batch.logProbs),
+      values: present.of(batch.values),
+      advantages: present.of(batch.advantages),
+      returns: present.of(batch.returns),
     }
+    this.#evaluate(present, present.policy, narrowed, coefficients)
     present.spread()
-    return terms
+    return this.terms
   }
 
   #evaluate(outputs: Outputs, policy: PolicyHead, batch: Scored, coefficients: PpoCoefficients): PpoTerms {

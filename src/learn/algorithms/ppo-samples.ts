@@ -25,7 +25,7 @@ export function samplesOf<Source extends RolloutSource>(
   random: SeededRandom,
   inputs: Float32Array,
 ): PpoSamples<Source> {
-  const { rows, observations, actions, masks, memory, logProbs, values, absent = null } = rollout
+  const { rows, observations, actions, masks, memory, logProbs, values, absent } = rollout
   const samples = {
     ...{ observations, actions, masks, absent, memory, values },
     logProbs: logProbs ?? new Float32Array(rows),

@@ -11,7 +11,8 @@ import { Episodes } from '../acting/episodes.ts'
 import { Rollout, type RolloutSource } from '../acting/rollout.ts'
 import { type Hyperparameters, resolveHyperparameters } from '../hyperparameters.ts'
 import { MAX_PART_LAG } from '../limits.ts'
-import { explainedVariance, standardise } from '../maths/returns.ts'
+import { ofPresent, standardisePresent } from '../maths/absent.ts'
+import { explainedVariance } from '../maths/returns.ts'
 import { linearSchedule } from '../maths/schedules.ts'
 import type { Arena, EngineNetwork, OptimiserState } from '../networks/engine.ts'
 import type { PolicyHead } from '../networks/heads/head.ts'
@@ -129,6 +130,7 @@ export class PPO implements Algorithm {
 
   statistics(): Record<string, number> {
     const { epochs, updates, loss, policyLoss, valueLoss, entropy, clipFraction, gradientNorm, approximateKl, klSamples } = this.#sums
+    const { values, returns, absent = null } = this.#at.samples
     const statistics: Record<string, number> = {
       'train/loss': loss / updates,
       'train/policy_gradient_loss': policyLoss / updates,
@@ -137,7 +139,7 @@ export class PPO implements Algorithm {
       'train/approx_kl': approximateKl / klSamples,
       'train/clip_fraction': clipFraction / updates,
       'train/clip_range': this.#coefficients.clipRange,
-      'train/explained_variance': explainedVariance(this.#at.samples.values, this.#at.samples.returns),
+      'train/explained_variance': explainedVariance(ofPresent(values, absent), ofPresent(returns, absent)),
       'train/gradient_norm': gradientNorm / updates,
       'train/learning_rate': this.#learningRate,
       'train/epochs': epochs,
@@ -189,23 +191,29 @@ export class PPO implements Algorithm {
   /** How far the policy is from those that acted before any update. Counted against `targetKl`, it would stop a replica that lags for good. */
   #klOfActors(): number {
     let sum = 0
-    for (const { observations, actions, masks, logProbs } of this.#at.stretches) {
+    let count = 0
+    for (const { observations, actions, masks, absent, logProbs } of this.#at.stretches) {
       const now = new Float32Array(logProbs.length)
       this.network.forward(this.parameters, observations, now.length)
       forbidChoices(this.network, masks)
       this.#policy.evaluate(actions, now)
-      for (const [i, then] of logProbs.entries()) sum += exp(now[i]! - then) - 1 - (now[i]! - then)
+      for (const [i, then] of logProbs.entries()) {
+        if (absent?.[i] === 1) continue
+        sum += exp(now[i]! - then) - 1 - (now[i]! - then)
+        count++
+      }
     }
-    return sum / this.#at.rollout.rows
+    return sum / Math.max(1, count)
   }
 
-  /** One optimiser step, or none where the loss is not finite; false where the iteration ends: the policy has moved far enough. */
+  /** One optimiser step, or none where the loss is not finite or no agent was present; false where the iteration ends: the policy has moved far enough. */
   #update(batch: Samples): boolean {
     const { network, parameters } = this
     const { maxGradientNorm } = this.#settings
-    const { observations, masks, memory, advantages } = batch
+    const { observations, masks, memory, advantages, absent = null } = batch
+    if (absent?.includes(0) === false) return true
     const rows = advantages.length
-    if (this.#at.normalise) standardise(advantages)
+    if (this.#at.normalise) standardisePresent(advantages, absent)
 
     network.forward(parameters, observations, rows, memory)
     forbidChoices(network, masks)

@@ -38,6 +38,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
   observations: Float32Array
   actions: Actions
   masks: Uint8Array | null
+  absent: Uint8Array | null
   logProbs: Float32Array
   values: Float32Array
   readonly memory = null
@@ -50,7 +51,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
   readonly #experience: Experience
   readonly #parts: Parts
   /** As long as a rollout that has not shrunk. */
-  readonly #room: Pick<SharedRollouts, 'rows' | 'observations' | 'actions' | 'masks' | 'logProbs'>
+  readonly #room: Pick<SharedRollouts, 'rows' | 'observations' | 'actions' | 'masks' | 'absent' | 'logProbs'>
   readonly #whole: Trajectory
   /** Of each part, as views. */
   readonly #trajectories: readonly Trajectory[]
@@ -87,6 +88,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
     this.observations = new Float32Array(rows * observationSize)
     this.actions = discrete ? new Int32Array(rows) : new Float32Array(rows * actionWidth)
     this.masks = maskSize === 0 ? null : new Uint8Array(rows * maskSize)
+    this.absent = shape.agents === undefined ? null : new Uint8Array(rows)
     this.logProbs = new Float32Array(rows)
     this.#whole = {
       ...{ steps: length, environments },
@@ -99,17 +101,25 @@ export class SharedRollouts implements RolloutSource, Sharing {
     this.#trajectories = Array.from({ length: count }, (_, i) => stretch(this.#whole, steps, i))
     this.#ahead = new Float64Array(environments)
     this.values = this.#whole.values
-    this.#room = { rows, observations: this.observations, actions: this.actions, masks: this.masks, logProbs: this.logProbs }
+    this.#room = {
+      rows,
+      observations: this.observations,
+      actions: this.actions,
+      masks: this.masks,
+      absent: this.absent,
+      logProbs: this.logProbs,
+    }
   }
 
   /** Rollouts have so many times fewer parts from now on, one at least: for a peer that averages instead of taking those of others. */
   shrink(times: number): void {
-    const { rows, observations, actions, masks, logProbs } = this.#room
+    const { rows, observations, actions, masks, absent, logProbs } = this.#room
     this.rows = Math.max(1, Math.round(this.#trajectories.length / times)) * this.#experience.rewards.length
     const first = <T extends Actions | Uint8Array>(values: T) => values.subarray(0, (values.length / rows) * this.rows) as T
     this.observations = first(observations)
     this.actions = first(actions)
     this.masks = masks === null ? null : first(masks)
+    this.absent = absent === null ? null : first(absent)
     this.logProbs = first(logProbs)
     this.values = first(this.#whole.values)
   }
@@ -177,7 +187,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
     const { moments } = this.#options.environment
     this.#mergeNormalisers(moments)
     this.#collector.collect(parameters, 0, experience)
-    for (const { rawRewards, out } of experience.steps) this.#options.episodes.record(rawRewards, out.terminated, out.truncated)
+    for (const { rawRewards, out, team } of experience.steps) this.#options.episodes.record(rawRewards, out.terminated, out.truncated, team)
     this.#largestReward = largestReward(experience.rewards, this.#largestReward)
     // Episodes that began anew are no continuation of the part before.
     this.#number += experience.fresh ? 2 : 1
@@ -204,10 +214,12 @@ export class SharedRollouts implements RolloutSource, Sharing {
     const { gamma } = this.#options
     const { rewards, discounts, truncated } = this.#whole
     const terminated = new Uint8Array(discounts.length)
+    this.absent?.fill(0)
     for (const [i, part] of this.#chosen.entries()) {
       place(part.observations, this.observations, i)
       place(part.actions, this.actions, i)
       if (part.masks !== undefined) place(part.masks, this.masks!, i)
+      if (part.absent !== undefined) place(part.absent, this.absent!, i)
       place(part.logProbs, this.logProbs, i)
       place(part.rewards, rewards, i)
       place(part.terminated, terminated, i)
