@@ -20,6 +20,8 @@ parentPort!.on('message', (request: ComputeRequest) => {
     return
   }
   const results = perform(request)
+  // A file or a body is about as large as the arrays that it was made of.
+  garbage.add(arrayBytes(request) + arrayBytes(results))
   const reply: ComputeReply = { id: request.id, results, madeBytes: takeMadeBytes() }
   // A file or a body is handed over, not copied; digests have no memory worth it.
   const large = request.kind === 'sealTensors' || request.kind === 'freeze' ? results.slice(0, 1) : []

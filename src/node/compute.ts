@@ -7,7 +7,7 @@ import type { Replica } from '../ports/learner.ts'
 import type { TensorFile } from '../ports/tensors.ts'
 import type { Compute, FrozenReplica, Pass } from '../ports/workers.ts'
 import { GrapevineError } from '../util/errors.ts'
-import { Garbage, markSeldom } from '../util/garbage.ts'
+import { arrayBytes, Garbage, markSeldom } from '../util/garbage.ts'
 import { takeMadeBytes } from '../util/memory.ts'
 import { parameterDigest } from '../util/sha256.ts'
 import { chunkDigests, freezeReplica } from '../wire/frozen.ts'
@@ -68,7 +68,10 @@ export class ThreadCompute implements Compute {
   }
 
   async #ask(request: ComputeRequest, handedOver: readonly ArrayBuffer[] = []): Promise<readonly Uint8Array[]> {
-    return (await this.#reply(request, handedOver)).results
+    const { results } = await this.#reply(request, handedOver)
+    // A peer without partners makes no passes, and still copies its parameters for beacons, joiners and checkpoints.
+    this.#garbage.add(arrayBytes(results) + takeMadeBytes())
+    return results
   }
 
   #reply(request: ComputeRequest, handedOver: readonly ArrayBuffer[] = []): Promise<ComputeReply> {

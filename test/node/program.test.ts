@@ -79,6 +79,18 @@ test('a program goes on from a checkpoint, and one that outlived its daemon from
   assert.deepEqual([...(await survivor.learner.snapshot()).parameters], [8, 8, 8])
 })
 
+test('no mix takes a variance below zero, however far it has fallen since', async (context) => {
+  const { learner, hears, update, handed } = await startProgram(context, [1, 1, 1], { variances: ['w'] })
+  await learner.run()
+  await hears()
+  await learner.mix(Float32Array.of(-0.5, -0.5, -0.5))
+  update([0.25, 1, 0.25])
+  await hears()
+  assert.deepEqual(handed(), [0, -0.5, -0.5])
+  await learner.mix(Float32Array.of(0.25, -1, 0))
+  assert.deepEqual([...(await learner.snapshot()).parameters], [0.5, 0.5, -0.25])
+})
+
 test('rounds wait for updates, and a pause holds the program', async (context) => {
   const { learner, hears, update } = await startProgram(context, [1, 1, 1])
   await learner.run()

@@ -10,6 +10,7 @@ import { programSlices } from '../../learn/networks/slices.ts'
 import { restoreFields, type StateFields, saveFields } from '../../learn/state.ts'
 import type { Learner, LearnerDescription, LearnerState, Normaliser, Progress, Replica, Slice, Snapshot } from '../../ports/learner.ts'
 import type { ProgramOffer, ProgramSpec } from '../../ports/program.ts'
+import { allocateFloats } from '../../util/memory.ts'
 import { arrange } from './arrangement.ts'
 import type { ProgramLine, ToldMoments } from './link.ts'
 import { faultOfValues, refused } from './offer.ts'
@@ -75,7 +76,7 @@ export class ProgramLearner implements Learner {
     if (unshared.length > 0) link.say({ unshared })
     this.#replica = this.#link.memory.read().slice()
     this.#pending = new Float32Array(this.#replica.length)
-    this.#lent = new Float32Array(this.#replica.length)
+    this.#lent = allocateFloats(this.#replica.length)
     this.#normalisers = offer.spec.normalisers.map((values) => new RunningMoments(values))
     this.#episodes = new Episodes(0, threshold)
     link.onLine((line) => this.#take(line))

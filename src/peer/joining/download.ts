@@ -12,7 +12,17 @@ import { MAX_RESPONSE_BYTES, PROGRESS_BYTES, PROGRESS_MS, RANGE_BYTES } from '..
 import { STATE_PROTOCOL } from '../../wire/protocol.ts'
 import { chunkBytes, decodeStateResponse, encodeStateRequest, type Offer, type StateRequest, type StateResponse } from '../../wire/state.ts'
 import { REQUEST_TIMEOUT_MS } from '../members/limits.ts'
-import { BUSY_RETRY_MS, DOWNLOAD_BASE_MS, DOWNLOAD_BYTES_PER_SECOND, FREEZE_BYTES_PER_SECOND, REPLICA_OVERHEAD_BYTES } from './limits.ts'
+import {
+  BUSY_RETRY_MS,
+  DOWNLOAD_BASE_MS,
+  DOWNLOAD_BYTES_PER_SECOND,
+  FREEZE_BYTES_PER_SECOND,
+  MOST_RANGES_AT_ONCE,
+  QUICK_RANGE_MS,
+  QUICK_RANGES,
+  RANGE_RETRIES,
+  REPLICA_OVERHEAD_BYTES,
+} from './limits.ts'
 
 export interface DownloadPorts {
   readonly network: Network
@@ -74,7 +84,12 @@ export async function downloadBody(ports: DownloadPorts, peer: PeerId, offer: Of
   const giveUp = (what: string) => () => overdue.abort(new GrapevineError('timeout', 'peer', `Peer ${peer} ${what}.`))
   const limitMs = DOWNLOAD_BASE_MS + (1_000 * offer.bodyBytes) / DOWNLOAD_BYTES_PER_SECOND
   const cancel = ports.clock.after(limitMs, giveUp(`took longer than ${Math.round(limitMs / 1_000)} s to send its snapshot`))
-  const progress = new Progress(ports.clock, giveUp('sent its snapshot at less than 64 KiB a second'))
+  // The peer goes on with its own passes over the model meanwhile, and answers nobody during one.
+  const progress = new Progress(
+    ports.clock,
+    PROGRESS_MS + freezeMs(offer.bodyBytes),
+    giveUp('sent its snapshot at less than 64 KiB a second'),
+  )
   try {
     const deadline = AbortSignal.any([signal, overdue.signal])
     const body = new Uint8Array(offer.bodyBytes)
@@ -90,25 +105,29 @@ export async function downloadBody(ports: DownloadPorts, peer: PeerId, offer: Of
         }
       },
     )
-    await ask(ports, peer, { kind: 'done', body: offer.body }, deadline)
+    await ask(ports, peer, { kind: 'done', body: offer.body }, deadline, freezeMs(offer.bodyBytes))
     return body
   } finally {
     cancel()
     progress.end()
+    // Ends the requests that are still under way.
+    overdue.abort()
   }
 }
 
-/** Calls `onStalled` once PROGRESS_MS pass in which less than PROGRESS_BYTES are taken. */
+/** Calls `onStalled` once `ms` pass in which less than PROGRESS_BYTES are taken. */
 class Progress {
   readonly #clock: Clock
+  readonly #ms: number
   readonly #onStalled: () => void
   #missing = PROGRESS_BYTES
   #cancel: () => void
 
-  constructor(clock: Clock, onStalled: () => void) {
+  constructor(clock: Clock, ms: number, onStalled: () => void) {
+    this.#ms = ms
     this.#clock = clock
     this.#onStalled = onStalled
-    this.#cancel = clock.after(PROGRESS_MS, onStalled)
+    this.#cancel = clock.after(ms, onStalled)
   }
 
   took(bytes: number): void {
@@ -116,7 +135,7 @@ class Progress {
     if (this.#missing > 0) return
     this.#missing = PROGRESS_BYTES
     this.#cancel()
-    this.#cancel = this.#clock.after(PROGRESS_MS, this.#onStalled)
+    this.#cancel = this.#clock.after(this.#ms, this.#onStalled)
   }
 
   end(): void {
@@ -124,7 +143,7 @@ class Progress {
   }
 }
 
-/** Asks for one range after the other: the next one only when the last was taken, which is all the back-pressure there is to have. */
+/** The ranges in their order. At first one is asked for at a time, and more while answers come quickly, so that a slow link is never flooded. */
 async function* pullRanges(
   ports: DownloadPorts,
   peer: PeerId,
@@ -132,13 +151,34 @@ async function* pullRanges(
   signal: AbortSignal,
   progress: Progress,
 ): AsyncGenerator<Uint8Array> {
-  for (let offset = 0; offset < offer.bodyBytes; ) {
-    const length = Math.min(RANGE_BYTES, offer.bodyBytes - offset)
-    const answer = await ask(ports, peer, { kind: 'range', body: offer.body, offset, length }, signal)
-    if (answer.kind !== 'range' || answer.bytes.length !== length) throw unexpected(peer, answer)
-    progress.took(length)
-    yield answer.bytes
-    offset += length
+  const asked: { readonly atMs: number; readonly range: Promise<Uint8Array> }[] = []
+  let [offset, atOnce, quick] = [0, 1, 0]
+  while (offset < offer.bodyBytes || asked.length > 0) {
+    for (; offset < offer.bodyBytes && asked.length < atOnce; offset += RANGE_BYTES) {
+      const range = pullRange(ports, peer, offer, offset, signal)
+      // It is awaited in its turn, unless an earlier one fails.
+      range.catch(() => undefined)
+      asked.push({ atMs: ports.clock.now(), range })
+    }
+    const { atMs, range } = asked.shift()!
+    const bytes = await range
+    if (ports.clock.now() - atMs >= QUICK_RANGE_MS) [atOnce, quick] = [Math.ceil(atOnce / 2), 0]
+    else if (++quick % QUICK_RANGES === 0) atOnce = Math.min(MOST_RANGES_AT_ONCE, atOnce + 1)
+    progress.took(bytes.length)
+    yield bytes
+  }
+}
+
+async function pullRange(ports: DownloadPorts, peer: PeerId, offer: Offer, offset: number, signal: AbortSignal): Promise<Uint8Array> {
+  const length = Math.min(RANGE_BYTES, offer.bodyBytes - offset)
+  for (let retries = RANGE_RETRIES; ; retries--) {
+    try {
+      const answer = await ask(ports, peer, { kind: 'range', body: offer.body, offset, length }, signal, freezeMs(offer.bodyBytes))
+      if (answer.kind !== 'range' || answer.bytes.length !== length) throw unexpected(peer, answer)
+      return answer.bytes
+    } catch (error) {
+      if (retries === 0 || !(error instanceof GrapevineError && error.code === 'reset')) throw error
+    }
   }
 }
 

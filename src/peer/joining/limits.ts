@@ -43,6 +43,16 @@ export const FREEZE_BYTES_PER_SECOND = 8_388_608
 export const DOWNLOAD_BASE_MS = 30_000
 export const DOWNLOAD_BYTES_PER_SECOND = 1_048_576
 
+/** Ranges of a download that are asked for at once, at most: 504 KiB keep DOWNLOAD_BYTES_PER_SECOND where a request takes half a second. */
+export const MOST_RANGES_AT_ONCE = 8
+
+/** One more is asked for at once after so many answers in a row that took less than so many milliseconds. A slower one halves the number. */
+export const QUICK_RANGES = 16
+export const QUICK_RANGE_MS = 1_000
+
+/** Times that a download asks again for a range whose request was reset: a peer that stood still for seconds resets those that waited. */
+export const RANGE_RETRIES = 2
+
 /** Memory that one parameter takes in a peer: parameters, gradient, two moments, snapshots, a frozen copy and messages, 4 bytes each. */
 export const BYTES_PER_PARAMETER = 48
 

@@ -28,6 +28,7 @@ import {
   MAX_EPOCH,
   OWN_BEACON_BURST,
   SILENT_AFTER_PERIODS,
+  SKETCH_MS_PER_PARAMETER,
   SKETCH_PERIOD_MS,
   TOTAL_BEACON_RATE,
 } from './limits.ts'
@@ -217,8 +218,17 @@ export class Beacons {
   }
 
   async #refresh(): Promise<void> {
+    const { clock, run, onFailure } = this.#options
+    const periodMs = Math.max(SKETCH_PERIOD_MS, SKETCH_MS_PER_PARAMETER * run.parameterCount)
+    if (this.#leaving || clock.now() - this.#sketchedAtMs < periodMs) return
+    if (periodMs === SKETCH_PERIOD_MS || this.#sketch === null) return this.#summarise()
+    // That of a large model can take so long that others would call this peer silent, so the beacon goes out with the last one.
+    this.#sketchedAtMs = clock.now()
+    this.#summarise().catch(onFailure)
+  }
+
+  async #summarise(): Promise<void> {
     const { clock, snapshots, compute, sketcher } = this.#options
-    if (this.#leaving || clock.now() - this.#sketchedAtMs < SKETCH_PERIOD_MS) return
     const snapshot = await snapshots.recent(SKETCH_PERIOD_MS)
     this.#sketchedAtMs = clock.now()
     this.#digest = await compute.digest(snapshot.parameters)

@@ -52,6 +52,9 @@ export const MAX_EPOCH = 4_294_967_296
 /** Digest and sketch in beacons are refreshed at most this often. */
 export const SKETCH_PERIOD_MS = 2_000
 
+/** Milliseconds between two of them for each parameter, where that is longer: copying, hashing and sketching then take about 3 % of a core. */
+export const SKETCH_MS_PER_PARAMETER = 0.0005
+
 /** An author counts in swarm estimates this long after its last accepted mix. */
 export const RECENT_MIX_MS = 30_000
 
