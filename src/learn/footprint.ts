@@ -59,7 +59,15 @@ interface Misfit {
 
 /** For a new run. Throws `too_much_memory` with the size, the limit and the settings to lower, and what `whyTooLarge` throws. */
 export function requireFits(learner: Sized, holder: Holder, machineBytes?: number): void {
-  const misfit = whyTooLarge(learner, holder, machineBytes)
+  refuse(whyTooLarge(learner, holder, machineBytes))
+}
+
+/** The part of `requireFits` that needs no environment, so that settings can be refused before anything starts. */
+export function requireRolloutFits(algorithm: Sized['algorithm']): void {
+  refuse(whyTooLong({ algorithm }))
+}
+
+function refuse(misfit: Misfit | null): void {
   if (misfit === null) return
   const instead = misfit.isOfPeer ? ', or raise --max-memory if the machine has more' : ''
   throw new GrapevineError('too_much_memory', 'local', `This run ${misfit.reason}; lower ${misfit.smaller} (--set)${instead}.`)
@@ -70,19 +78,23 @@ export function requireFits(learner: Sized, holder: Holder, machineBytes?: numbe
  * that is over its own limit.
  */
 export function whyTooLarge(learner: Sized, holder: Holder, machineBytes?: number): Misfit | null {
-  const { environments, rolloutLength } = sizesOf(learner)
-  const steps = environments * rolloutLength
+  const tooLong = whyTooLong(learner)
+  if (tooLong !== null) return tooLong
   const { inEngine, beside } = footprint(learner, holder)
-  if (steps > MAX_ROLLOUT_STEPS) {
-    const { bytes, smaller } = beside[0]!
-    const size = `${environments} environments x ${rolloutLength} = ${counted(steps)} steps (${byteSize(bytes)})`
-    return { reason: `has rollouts of ${size}, over the limit of ${counted(MAX_ROLLOUT_STEPS)} steps`, smaller, isOfPeer: false }
-  }
   const ofEngine = holder.engine === 'wasm' ? over(inEngine, ENGINE_BYTES, false) : null
   return ofEngine ?? over([...inEngine, ...beside], holder.memoryLimitBytes ?? machineBytes ?? Number.POSITIVE_INFINITY, true)
 }
 
-/** What lies in the engine's memory, and what beside it, the rollouts first. */
+function whyTooLong(learner: Pick<Sized, 'algorithm'>): Misfit | null {
+  const { environments, rolloutLength } = sizesOf(learner)
+  const steps = environments * rolloutLength
+  if (steps <= MAX_ROLLOUT_STEPS) return null
+  const size = `${environments} environments x ${rolloutLength} = ${counted(steps)} steps (at least ${byteSize(steps * (1 + STEP_FLOATS) * FLOAT_BYTES)})`
+  const reason = `has rollouts of ${size}, over the limit of ${counted(MAX_ROLLOUT_STEPS)} steps`
+  return { reason, smaller: 'environments or rolloutLength', isOfPeer: false }
+}
+
+/** What lies in the engine's memory, and what beside it. */
 export function footprint(
   learner: Sized,
   { actors, until }: Holder,
@@ -129,7 +141,7 @@ export function footprint(
   return { inEngine, beside: [rollout, replay] }
 }
 
-function sizesOf({ algorithm: { id, hyperparameters } }: Sized): Sizes & Readonly<Record<string, HyperValue>> {
+function sizesOf({ algorithm: { id, hyperparameters } }: Pick<Sized, 'algorithm'>): Sizes & Readonly<Record<string, HyperValue>> {
   return resolveHyperparameters(requireAlgorithm(id), hyperparameters)
 }
 

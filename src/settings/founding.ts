@@ -7,6 +7,7 @@ import type { RateRule } from '../average/rate.ts'
 import { isBridged, isDriven } from '../envs/bridge/script.ts'
 import { foundingOptions } from '../envs/bridge/tasks/atari.ts'
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
+import { requireRolloutFits } from '../learn/footprint.ts'
 import { type AlgorithmId, hyperparameterFaults, hyperparameterRules } from '../learn/hyperparameters.ts'
 import { hyperparameterMeant } from '../learn/other-names.ts'
 import { hasMemory, planTask, type Task } from '../learn/presets/without-preset.ts'
@@ -134,6 +135,8 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
     ...choices,
     hyperparameters: { ...base?.hyperparameters, ...own, ...scaledFinals(algorithm, base?.hyperparameters ?? {}, own) },
   }
+  if (base !== undefined && hyperparameterFaults(algorithm, own).length === 0)
+    faults.try(() => requireRolloutFits({ id: algorithm, hyperparameters: task.hyperparameters }))
   if (algorithm === 'sac' && (given.engine === 'tfjs' || given.network !== undefined)) {
     faults.add('usage', "sac needs --engine wasm and layers of Grapevine's own; leave --engine and --network out, or use ppo.")
   }

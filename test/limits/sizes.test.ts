@@ -51,7 +51,7 @@ test('an observation is refused where it is declared, or stacked, beyond what a 
 test('start, simulate and compare refuse a rollout of 4096 x 65536 steps', async () => {
   const sizes = ['--set', 'environments=4096', '--set', 'rolloutLength=65536']
   const err =
-    'grapevine: This run has rollouts of 4096 environments x 65536 = 268,435,456 steps (10 GiB), over the limit of 67,108,864 steps; lower environments or rolloutLength (--set).\n'
+    'grapevine: This run has rollouts of 4096 environments x 65536 = 268,435,456 steps (at least 7 GiB), over the limit of 67,108,864 steps; lower environments or rolloutLength (--set).\n'
   const commands = [
     ['start', '--dry-run'],
     ['start', '--algo', 'apex', '--dry-run'],
