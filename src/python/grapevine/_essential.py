@@ -5,7 +5,7 @@ from __future__ import annotations
 import hashlib
 import itertools
 import json
-from collections.abc import Callable, Mapping, Set
+from collections.abc import Callable, Mapping
 
 import numpy as np
 
@@ -50,7 +50,7 @@ def _plain(value: object, whole: Callable[[float], float]) -> object:
         return _plain(list(value) if value.ndim > 0 else value[()], whole)
     if isinstance(value, Mapping):
         return {key: _plain(each, whole) for key, each in value.items()}
-    if isinstance(value, Set):
+    if isinstance(value, set | frozenset):
         return sorted((_plain(each, int) for each in value), key=repr)
     if isinstance(value, list | tuple):
         return [_plain(each, whole) for each in value]

@@ -53,7 +53,7 @@ class Parameters:
             given = dict(module.named_parameters())
         if not isinstance(given, Mapping) or not given:
             raise TypeError("parameters must be a mapping from names to arrays or tensors, or a torch.nn.Module, and not be empty")
-        entries = dict([*_held(given), *_buffers(module, all_buffers), *_held(beside or {})])
+        entries = dict([*_held(dict(given)), *_buffers(module, all_buffers), *_held(beside or {})])
         plain = {plain_name(name): entry for name, entry in entries.items()}
         self.entries = plain if len(plain) == len(entries) else entries
         self.size = sum(math.prod(entry.shape) for entry in self.entries.values())
@@ -128,7 +128,7 @@ def _held(arrays: Mapping[str, Any]) -> Iterator[tuple[str, Entry]]:
         # A state_dict() has the statistics and the batch counter of each BatchNorm.
         is_counter = str(name).endswith("num_batches_tracked") and _arrays.type_of(each) not in _FLOATING
         if 0 not in each.shape and not is_counter:
-            yield name, Entry(lambda each=each: each, _shape(each), False, str(name).endswith("running_var"))
+            yield name, Entry(partial(arrays.__getitem__, name), _shape(each), False, str(name).endswith("running_var"))
 
 
 def _buffers(module: Any, all_buffers: bool) -> Iterator[tuple[str, Entry]]:

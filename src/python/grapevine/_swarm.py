@@ -408,6 +408,9 @@ class Swarm:
             self.peers = event["peers"]
         elif event["event"] == "error":
             self._error = event
+        # Advice on training comes too late for a loop that has ended.
+        elif self._over == CLOSED and not event.get("code", "").startswith("checkpoint"):
+            return
         # Where no folder is named, nobody means to go on with what an earlier loop left in the usual one.
         elif event["event"] == "warning" and (self._named or event["code"] != "run_left"):
             warnings.warn(f"Grapevine: {for_programs(event['message'])}", stacklevel=5)
