@@ -106,12 +106,18 @@ describe('one sentence for each wrong value', () => {
     ['start --network ', '--network must be the file of a module, not "".'],
     ['start --swarm-key ', '--swarm-key must be a file, not "".'],
     [`start --swarm-key ${words}`, `${words} is no swarm key: make one with grapevine keygen, or copy the file of the swarm again.`],
-    [`start --swarm-key ${long}`, `Cannot read the swarm key (--swarm-key) in ${long}: it has 1 MiB (1048577 bytes), over the limit of 1 MiB (1048576 bytes).`],
+    [
+      `start --swarm-key ${long}`,
+      `Cannot read the swarm key (--swarm-key) in ${long}: it has 1 MiB (1048577 bytes), over the limit of 1 MiB (1048576 bytes).`,
+    ],
     [
       `start --allow ${words}`,
       `Line 1 of ${words} (--allow) is no peer id: each line is one, such as 12D3KooW..., as grapevine status prints it.`,
     ],
-    [`start --config ${long}`, `Cannot read the settings in ${long} (--config): it has 1 MiB (1048577 bytes), over the limit of 1 MiB (1048576 bytes).`],
+    [
+      `start --config ${long}`,
+      `Cannot read the settings in ${long} (--config): it has 1 MiB (1048577 bytes), over the limit of 1 MiB (1048576 bytes).`,
+    ],
     [
       `start --init-from ${words}`,
       `Cannot begin with the weights in ${words} (--init-from): This is no safetensors file that can be read: it has 6 bytes.`,
