@@ -1,5 +1,15 @@
+/** The contract holds for every build of the kernels, so for whichever this machine chooses. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { createEngine } from '../../src/learn/networks/engines/create.ts'
+import { createWasmEngine } from '../../src/learn/networks/engines/wasm/wasm.ts'
 import { engineContract } from './engine.ts'
 
-engineContract('wasm', () => createEngine('wasm', { deterministic: false }))
-engineContract('wasm deterministic', () => createEngine('wasm', { deterministic: true }))
+for (const kernels of ['relaxed', 'deterministic', 'wide'] as const) {
+  engineContract(`wasm (${kernels})`, async () => ({ ...createWasmEngine({ deterministic: false, kernels }), name: `wasm (${kernels})` }))
+}
+
+test('the engine says whether it is deterministic', async () => {
+  assert.equal((await createEngine('wasm', { deterministic: false })).name, 'wasm')
+  assert.equal((await createEngine('wasm', { deterministic: true })).name, 'wasm deterministic')
+})

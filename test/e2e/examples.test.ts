@@ -12,7 +12,7 @@ const root = join(import.meta.dirname, '../..')
 const folder = mkdtempSync(join(tmpdir(), 'gv-'))
 after(() => rmSync(folder, { recursive: true, force: true }))
 
-/** The network of one's own has a test of its own (test/cli/own-network.test.ts). */
+/** The network of one's own has a test of its own (test/e2e/cli/own-network.test.ts). */
 const RUN_ELSEWHERE: readonly string[] = ['my-model.ts']
 
 const ran = new Set<string>()

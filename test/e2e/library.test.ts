@@ -50,7 +50,7 @@ test('an environment registered in the program is trained on by two peers of it'
   assert.deepEqual(await founder.finished, { reason: 'stopped' })
 })
 
-/** On a task that Grapevine knows, the learner has a thread of its own, as under the command line (test/cli/own-network.test.ts). */
+/** On a task that Grapevine knows, the learner has a thread of its own, as under the command line (test/e2e/cli/own-network.test.ts). */
 test('a peer of the library trains a network of its own on an environment of the program', async (context) => {
   registerEnv('Corridor/Own-v0', { make, threshold: 0.95, maxEpisodeSteps: 50 })
   const network = join(import.meta.dirname, '../../scripts/examples/my-model.ts')

@@ -2,13 +2,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { OptimiserSpec } from '../../../src/learn/networks/engine.ts'
 import { createWasmEngine } from '../../../src/learn/networks/engines/wasm/wasm.ts'
-import { engineContract } from '../../contract/engine.ts'
-
-engineContract('wasm', async () => createWasmEngine({ deterministic: false }))
-engineContract('wasm deterministic', async () => createWasmEngine({ deterministic: true }))
-for (const kernels of ['relaxed', 'deterministic', 'wide'] as const) {
-  engineContract(`wasm (${kernels})`, async () => ({ ...createWasmEngine({ deterministic: false, kernels }), name: `wasm (${kernels})` }))
-}
 
 const decaying: readonly OptimiserSpec[] = [
   { kind: 'sgd', momentum: 0.9 },

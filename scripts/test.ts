@@ -1,0 +1,41 @@
+/**
+ * `node scripts/test.ts TIER [PART...]` runs the test files of a tier, or those whose path contains one of the PARTs, each once, with Node's runner.
+ * Exits with code 1 when a test fails. With CI=true a skipped test is a failure.
+ */
+import { availableParallelism } from 'node:os'
+import { join } from 'node:path'
+import { run } from 'node:test'
+import { spec, tap } from 'node:test/reporters'
+import { filesOf, ROOT, TIERS } from '../test/support/tiers.ts'
+
+/** For one file on two cores with much else to do; it only ends what hangs. */
+const FILE_TIMEOUT_MS = 600_000
+
+const [name, ...parts] = process.argv.slice(2)
+const tier = TIERS.find((known) => known === name)
+if (tier === undefined) refuse(`There is no tier '${name}'. Name one of ${TIERS.join(', ')}.`)
+const files = filesOf(tier).filter((path) => parts.length === 0 || parts.some((part) => path.includes(part)))
+if (files.length === 0) refuse(`No file of the tier ${tier} has ${parts.join(' or ')} in its path.`)
+
+process.chdir(ROOT)
+const events = run({
+  files,
+  // One more than there are cores, since some files mostly wait. Slow tests have deadlines and get the machine to themselves.
+  concurrency: tier === 'quick' ? availableParallelism() + 1 : 1,
+  timeout: FILE_TIMEOUT_MS,
+  execArgv: ['--require', join(ROOT, 'src/node/strip-cache.cjs')],
+})
+events.on('test:fail', ({ todo }) => {
+  if (!todo) process.exitCode = 1
+})
+events.on('test:pass', ({ skip, name, file }) => {
+  if (!skip || process.env.CI !== 'true') return
+  process.exitCode = 1
+  console.error(`Skipped, which CI=true forbids: ${name} (${file}): ${skip}`)
+})
+events.compose(process.stdout.isTTY ? new spec() : tap).pipe(process.stdout)
+
+function refuse(message: string): never {
+  console.error(message)
+  process.exit(2)
+}

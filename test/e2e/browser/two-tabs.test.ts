@@ -1,0 +1,31 @@
+/** Two browser tabs that met through a daemon have a line of their own, over which they go on when the daemon is gone. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { launchBrowser, skipWithoutBrowser } from '../../support/browser.ts'
+import { TestDaemon } from '../../support/daemon.ts'
+import { mixesOf, statusWhere } from '../../support/tab.ts'
+
+const START_MS = 60_000
+
+test('two tabs and no daemon go on averaging', { skip: skipWithoutBrowser }, async (t) => {
+  const daemon = TestDaemon.spawn(t, ['start', '--browsers', '--set', 'maxStepsPerSecond=500'])
+  const [{ browsers }, browser] = await Promise.all([daemon.event('listening', START_MS), launchBrowser()])
+  t.after(() => browser.close())
+  const pages = [await browser.context.newPage(), await browser.context.newPage()]
+  const open = async (page: (typeof pages)[0]) => {
+    await page.goto(browsers!)
+    await statusWhere(page, () => true)
+    // Paused peers average. Two that learn as fast as they can leave a hidden page no time on a small machine.
+    await page.getByRole('button', { name: 'Pause' }).click()
+  }
+  await Promise.all(pages.map(open))
+  const [first, second] = pages as [(typeof pages)[0], (typeof pages)[0]]
+  const { peer: other } = await statusWhere(second, ({ peers }) => peers.length === 2)
+  const isConnected = ({ id, connected }: { readonly id: string; readonly connected: boolean }) => id === other && connected
+  await statusWhere(first, ({ peers }) => peers.some(isConnected))
+
+  await daemon.kill()
+  const alone = await statusWhere(first, ({ peers }) => peers.some(({ state }) => state === 'silent' || state === 'left'))
+  const later = await statusWhere(first, ({ peers }) => mixesOf(peers) >= mixesOf(alone.peers) + 3)
+  assert.ok(later.peers.some(({ id, state }) => id === other && state === 'alive'))
+})

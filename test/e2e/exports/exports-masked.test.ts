@@ -1,0 +1,93 @@
+/** Exported policies play tic-tac-toe, which throws at a forbidden move, as freshly initialised: what they would like best is often forbidden. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import * as tf from '@tensorflow/tfjs'
+import * as ort from 'onnxruntime-web'
+import { registerEnv } from '../../../src/envs/registry.ts'
+import { layout } from '../../../src/learn/networks/layout.ts'
+import { encodeLayersModel } from '../../../src/learn/policies/exports/layers-model.ts'
+import { encodeOnnx } from '../../../src/learn/policies/exports/onnx.ts'
+import { policyFacts } from '../../../src/learn/policies/policy-facts.ts'
+import { preset, presetNetwork } from '../../../src/learn/presets.ts'
+import { loadPolicy } from '../../../src/policy.ts'
+import type { PolicyFile } from '../../../src/ports/policy.ts'
+import { policyTensors } from '../../../src/store/policy-file.ts'
+import { sealTensors } from '../../../src/wire/sealed-tensors.ts'
+import { someParameters } from '../../support/networks.ts'
+import { id, make } from '../../support/tic-tac-toe.ts'
+
+const GAMES = 20
+
+registerEnv(id, { make })
+
+function player(algorithm: string): PolicyFile {
+  const network = presetNetwork(algorithm, preset(algorithm, id).network, id, {}, [])
+  const facts = policyFacts({
+    environment: { id, options: {} },
+    wrappers: [],
+    algorithm,
+    network,
+    normalisers: [],
+    run: 'ab'.repeat(32),
+    version: 1,
+    steps: 1,
+    returnMean: null,
+  })
+  return { facts, parameters: someParameters(network, 5) }
+}
+
+type Choose = (observation: Float32Array, mask: Uint8Array) => Promise<number>
+
+/** The choices of whole games. */
+async function movesOf(choose: Choose): Promise<number[]> {
+  const game = make()
+  const moves: number[] = []
+  for (let seed = 0; seed < GAMES; seed++) {
+    let { observation, info } = game.reset({ seed })
+    for (let over = false; !over; ) {
+      const move = await choose(observation, info.actionMask as Uint8Array)
+      moves.push(move)
+      const step = game.step(move)
+      observation = step.observation
+      info = step.info
+      over = step.terminated
+    }
+  }
+  return moves
+}
+
+const best = (values: ArrayLike<number>) => Array.from(values).reduce((most, value, i) => (value > values[most]! ? i : most), 0)
+
+for (const [algorithm, onnxOutput, layersOutput] of [
+  ['ppo', 'logits', 'logits'],
+  ['apex', 'q', 'advantage'],
+] as const) {
+  test(`${algorithm}: no exported policy plays a forbidden move, and all play alike`, async (context) => {
+    const policy = player(algorithm)
+    const loaded = await loadPolicy(sealTensors(policyTensors(policy, layout(policy.facts.network).slices)))
+    const moves = await movesOf(async (observation, actionMask) => loaded.act(observation, { deterministic: true, actionMask }) as number)
+
+    ort.env.wasm.numThreads = 1
+    ort.env.logLevel = 'error'
+    const session = await ort.InferenceSession.create(encodeOnnx(policy))
+    context.after(() => session.release())
+    const withOnnx: Choose = async (observation, mask) => {
+      const action_mask = new ort.Tensor('bool', mask, [1, 9])
+      const outputs = await session.run({ observation: new ort.Tensor('float32', observation, [1, 9]), action_mask })
+      return best(outputs[onnxOutput]!.data as Float32Array)
+    }
+    assert.deepEqual(await movesOf(withOnnx), moves)
+
+    await tf.setBackend('cpu')
+    const files = await encodeLayersModel(policy, tf)
+    const { modelTopology, weightsManifest } = JSON.parse(new TextDecoder().decode(files['model.json']))
+    const weightData = files['weights.bin'].slice().buffer
+    const model = await tf.loadLayersModel(tf.io.fromMemory({ modelTopology, weightSpecs: weightsManifest[0].weights, weightData }))
+    context.after(() => model.dispose())
+    const withLayers: Choose = async (observation, mask) => {
+      const outputs = model.predict([tf.tensor(observation, [1, 9]), tf.tensor(Array.from(mask), [1, 9])]) as tf.Tensor[]
+      return best(outputs[model.outputNames.indexOf(layersOutput)]!.dataSync())
+    }
+    assert.deepEqual(await movesOf(withLayers), moves)
+  })
+}

@@ -1,0 +1,39 @@
+/**
+ * The deterministic engine gives the same bits whatever V8 makes of the kernels: baseline or optimised code, with and without AVX and fused
+ * multiply-add, wide or narrow tiles, this Node or a newer one.
+ */
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { newerNodes, withoutNewerNodes } from '../support/newer-nodes.ts'
+
+const script = join(import.meta.dirname, '../support/wasm-digest.ts')
+const run = (node: string, flags: readonly string[]) =>
+  JSON.parse(execFileSync(node, [...flags, script], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] })) as {
+    readonly kernels: string
+    readonly digest: string
+  }
+
+const expected = run(process.execPath, [])
+
+for (const flags of [
+  ['--liftoff-only'],
+  ['--no-enable-avx2'],
+  ['--no-enable-avx'],
+  ['--no-enable-fma3'],
+  ['--no-wasm-loop-unrolling', '--no-wasm-loop-peeling'],
+  ['--turboshaft-wasm'],
+]) {
+  test(`the same bits with ${flags.join(' ')}`, () => {
+    const found = run(process.execPath, flags)
+    assert.equal(found.digest, expected.digest, `${found.kernels} kernels here, ${expected.kernels} without the flags`)
+  })
+}
+
+test('the same bits on newer Nodes', { skip: withoutNewerNodes }, () => {
+  for (const node of newerNodes()) {
+    assert.equal(run(node, []).digest, expected.digest)
+    assert.equal(run(node, ['--liftoff-only']).digest, expected.digest)
+  }
+})

@@ -1,0 +1,52 @@
+/** Every test file is run by exactly one tier, and the quick tier needs nothing but `npm ci`. */
+import assert from 'node:assert/strict'
+import { existsSync, readFileSync } from 'node:fs'
+import { join, posix } from 'node:path'
+import { test } from 'node:test'
+import { filesOf, filesUnder, ROOT, TIERS } from '../support/tiers.ts'
+
+const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8')
+
+test('every file that is named like a test is in exactly one tier', () => {
+  const named = filesUnder('test').filter((path) => /\.(test|spec)\.\w+$/.test(path))
+  assert.ok(named.length > 300, 'the files were found')
+  assert.deepEqual(TIERS.flatMap(filesOf).sort(), named)
+})
+
+test('every test module in Python is run by a test file', () => {
+  const runners = TIERS.flatMap(filesOf).map(read).join('\n')
+  const modules = filesUnder('test').flatMap((path) => /\/(test_\w+)\.py$/.exec(path)?.[1] ?? [])
+  assert.ok(modules.length > 5, 'the modules were found')
+  assert.deepEqual(
+    modules.filter((module) => !runners.includes(`'${module}'`)),
+    [],
+  )
+})
+
+test('npm has a script for each tier, and CI calls it', () => {
+  const { scripts } = JSON.parse(read('package.json'))
+  for (const tier of TIERS) {
+    const script = tier === 'quick' ? 'test' : `test:${tier}`
+    assert.match(scripts[script], new RegExp(`scripts/test\\.ts ${tier}$`))
+    assert.match(read('.ci/run'), new RegExp(`^for tier in .*(?<= )${script}[ ;]`, 'm'))
+  }
+})
+
+/** What a test file imports from `test`, directly or not, and the packages that those files import. */
+function reached(path: string, found = new Set<string>()): Set<string> {
+  for (const [, specifier = ''] of read(path).matchAll(/^(?:import|export|\}) (?!type )(?:.*from )?'([^']+)'$/gm)) {
+    const target = specifier.startsWith('.') ? posix.join(posix.dirname(path), specifier) : specifier
+    if (found.has(target)) continue
+    found.add(target)
+    if (target.startsWith('test/') && existsSync(join(ROOT, target))) reached(target, found)
+  }
+  return found
+}
+
+test('in the quick tier only the smoke test starts daemons, and none starts the command, a browser or Python', () => {
+  const slow = ['test/support/daemon.ts', 'test/cli/spawn.ts', 'test/python/support.ts', 'playwright-core', 'onnxruntime-web', 'axe-core']
+  const uses = filesOf('quick').flatMap((path) =>
+    [...reached(path)].filter((target) => slow.includes(target)).map((target) => [path, target]),
+  )
+  assert.deepEqual(uses, [['test/smoke.test.ts', 'test/support/daemon.ts']], 'such a test belongs in test/e2e')
+})
