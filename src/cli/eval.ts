@@ -8,6 +8,7 @@ import type { Importance } from '../ports/play.ts'
 import type { PolicyFile } from '../ports/policy.ts'
 import { type AddCommand, examples } from './command.ts'
 import { DONE } from './exit.ts'
+import type { Output } from './io.ts'
 import { GIF_FRAME_MS, GIF_PIXELS, MAX_EVAL_EPISODES, MAX_GIF_FRAMES } from './limits.ts'
 import { addSavedArguments, environmentChoice, hinted, reportedPlay, savedPolicy, wholeFlag } from './saved.ts'
 
@@ -48,6 +49,7 @@ export const addEval: AddCommand = (program, { io }, finish) => {
       import('../learn/policies/evaluate-policy.ts'),
       import('../node/own-network.ts'),
     ])
+    await warnOfStatistics(policy, io.err)
     const engine = await createEngine(await registerSavedNetwork(policy.facts.network, network ?? null), { deterministic: true })
     const { returns, lengths, mean, deviation, sampled } = await hinted(() =>
       interruptible(() => evaluatePolicy(policy, engine, { episodes, deterministic, seed })),
@@ -72,6 +74,12 @@ export const addEval: AddCommand = (program, { io }, finish) => {
     io.out.write(json ? `${JSON.stringify(all)}\n` : `${text}\n${parts === null ? '' : ranking(parts)}`)
     finish(DONE)
   })
+}
+
+async function warnOfStatistics({ facts: { environment } }: PolicyFile, err: Pick<Output, 'write'>): Promise<void> {
+  const [{ findEnvironment }, { unsavedTexts }] = await Promise.all([import('../envs/registry.ts'), import('../envs/own/findings.ts')])
+  for (const text of await hinted(() => unsavedTexts(findEnvironment(environment.id, environment.options))))
+    err.write(`grapevine: ${text}\n`)
 }
 
 async function explained(policy: PolicyFile, engine: Engine, options: EvaluationOptions): Promise<readonly Importance[]> {

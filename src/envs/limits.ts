@@ -56,6 +56,9 @@ export const NORMALISER_VALUES_MAX = 65_536
 /** Steps in which observations are compared with bounds of 0 and 1, within TRIAL_STEPS_MS: enough for a counter or a sum to leave them. */
 export const SURVEY_STEPS = 200
 
+/** Steps of a slow environment in that look, within SURVEY_REPEAT_MS: a second instance disturbs the first from its second step on. */
+export const SURVEY_STEPS_MIN = 3
+
 /** Milliseconds of a first look at an environment above which a start does not play it again beside a second instance: `envs --check` always does. */
 export const SURVEY_REPEAT_MS = 4_000
 
@@ -63,5 +66,5 @@ export const SURVEY_REPEAT_MS = 4_000
 export const FAR_OUTSIDE_WIDTHS = 1
 
 /** Steps and milliseconds for which `envs --check` plays one instance on where no episode has ended: a year of hours takes 8,760. */
-export const LONG_EPISODE_STEPS = 100_000
-export const LONG_EPISODE_MS = 3_000
+export const LONG_EPISODE_STEPS = 30_000
+export const LONG_EPISODE_MS = 10_000

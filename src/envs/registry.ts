@@ -12,7 +12,7 @@ import { isBridged, isGymnasiumId } from './bridge/script.ts'
 import { BUILTIN } from './builtin.ts'
 import { VECTOR_ROWS_MAX } from './limits.ts'
 import type { OwnEnvironment } from './own/declared.ts'
-import { allInstances, ownInstance, ownVector } from './own/instance.ts'
+import { allInstances, anotherOr, ownInstance, ownVector } from './own/instance.ts'
 import { pettingZooMeant } from './pettingzoo-names.ts'
 import { vectorOfSingles } from './singles/from-singles.ts'
 import { givesMasks } from './singles/masked.ts'
@@ -147,10 +147,10 @@ export function makeVectorEnv(id: string, count: number, options: Options = {}, 
     return withTeam(vector, count)
   }
   const make = (): Environment => makeEnv(id, options)
-  // The instance that tells is closed before the others are created: it may need the same port.
-  if (!comesAlong(id)) masked(spec, options, make)
+  // Of a module, the instance that tells is closed before the others are created: it may need the same port.
+  if (spec.files !== undefined) masked(spec, options, make)
   const singles = allInstances(id, count, (row) => (faults === undefined ? make() : mended(make, id, faults.first + row, faults)))
-  return vectorOfSingles(singles, () => masked(spec, options, make))
+  return vectorOfSingles(singles, () => masked(spec, options, () => anotherOr(make, singles[0]!)))
 }
 
 /** Of an option that the entry tells of. */

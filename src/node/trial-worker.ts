@@ -24,7 +24,10 @@ async function trial(): Promise<TrialReply> {
   }
 }
 
-watchCalls(() => Atomics.add(stage, CALLS, 1))
+watchCalls((call) => {
+  Atomics.add(stage, CALLS, 1)
+  if (call !== undefined) enter(stage, call)
+})
 const reply = await trial()
 // The next instance may need the same port.
 closeInstances()

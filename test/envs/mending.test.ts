@@ -40,8 +40,7 @@ function brittle(fails: { readonly step?: number[]; readonly reset?: number[]; r
 
 /** A vector of `count` of them, its buffers, and what was told. */
 function vectorOf(make: () => Environment, count: number) {
-  // No instance is created to look for masks, so the calls are numbered from those of the vector.
-  registerEnv('Test/Brittle-v0', { make, masked: false })
+  registerEnv('Test/Brittle-v0', make)
   const told: string[] = []
   const vector = makeVectorEnv('Test/Brittle-v0', count, {}, { first: 3, tell: (message) => told.push(message) })
   const out = {

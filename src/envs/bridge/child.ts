@@ -11,25 +11,24 @@ import { showPrinted } from '../../util/prints.ts'
 import { pixelPicture } from '../picture.ts'
 import { SCRIPT } from './files.ts'
 import { decodeHeader, HEADER_BYTES, type Header, isRowsLength, KIND, newFrame, type RowsLayout, setSequence } from './frames.ts'
-import { spawnOptions } from './interpreter.ts'
-import { CLOSE_TIMEOUT_MS } from './life/limits.ts'
+import { endProcess, spawnOptions } from './interpreter.ts'
 import { newMark, Warden } from './life/warden.ts'
-import {
-  ANSWER_BUFFER_BYTES,
-  CLOSE_BEGIN_MS,
-  INTERRUPT_AFTER_MS,
-  LAST_WORDS_CHARACTERS,
-  LAST_WORDS_MS,
-  PICTURE_BYTES_MAX,
-  TEXT_BYTES_MAX,
-} from './limits.ts'
+import { ANSWER_BUFFER_BYTES, LAST_WORDS_CHARACTERS, LAST_WORDS_MS, PICTURE_BYTES_MAX, TEXT_BYTES_MAX } from './limits.ts'
 import { makePipe } from './pipe.ts'
 import type { Drawn } from './plan.ts'
 import { readInto } from './read-into.ts'
 import { ending, refused, slowStart, startFailure } from './tasks/refusals.ts'
 
 /** The process is lost; `message` continues "it ...". */
-export class ChildFailure extends Error {}
+export class ChildFailure extends Error {
+  /** A sentence that says what to do, or nothing. */
+  readonly advice: string
+
+  constructor(message: string, advice = '') {
+    super(message)
+    this.advice = advice
+  }
+}
 
 /** An episode that was lost, and the environment made anew; `row` counts from the first of the child, `reason` continues "it ...". */
 export interface RowFault {
@@ -172,20 +171,15 @@ export class PythonChild {
       this.#request?.reject(this.#over)
       this.#request = null
     }
-    const killAfter = (ms: number) => setTimeout(() => this.#process.kill('SIGKILL'), ms)
-    // On Windows every signal kills.
-    const interrupt = setTimeout(() => process.platform === 'win32' || this.#process.kill('SIGTERM'), failed ? 0 : INTERRUPT_AFTER_MS)
-    let deadline = killAfter(CLOSE_BEGIN_MS + (failed ? 0 : CLOSE_TIMEOUT_MS))
+    const deadlines = endProcess(this.#process, failed)
     this.#closing = () => {
-      clearTimeout(deadline)
-      deadline = killAfter(CLOSE_BEGIN_MS + CLOSE_TIMEOUT_MS)
+      deadlines.alive()
       this.#steps.alive()
     }
     this.#closeRequests()
     await this.#exited
     this.#closing = null
-    clearTimeout(interrupt)
-    clearTimeout(deadline)
+    deadlines.ended()
     this.#steps.alive()
     await this.#warden.sweep()
   }
@@ -229,7 +223,10 @@ export class PythonChild {
   /** A child that never was ready would not be so the next time either. */
   #late(expects: number, timeoutMs: number): Error {
     if (expects === KIND.ready) return slowStart(this.#id, { python: this.#python, startTimeoutMs: timeoutMs })
-    return new ChildFailure(`gave no answer for ${timeoutMs} ms (env.stepTimeoutMs, which --set raises)`)
+    return new ChildFailure(
+      `gave no answer for ${timeoutMs} ms`,
+      `If a step or reset needs longer, give --set env.stepTimeoutMs=${2 * timeoutMs}.`,
+    )
   }
 
   #onData(chunk: Uint8Array): void {

@@ -1,17 +1,36 @@
-/** How Python is started for the bridge: in a process group of its own, which Ctrl-C in a terminal does not reach, and marked for its warden. */
-import { spawnSync } from 'node:child_process'
+/** How Python is started and ended for the bridge: in a process group of its own, which Ctrl-C in a terminal does not reach, and marked for its warden. */
+import { type ChildProcess, spawnSync } from 'node:child_process'
 import { closeSync, fstatSync, mkdtempSync, openSync, readSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { SCRIPT } from './files.ts'
 import { CLOSE_TIMEOUT_MS } from './life/limits.ts'
+import { countOpen } from './life/threads.ts'
 import { HAS_WARDENS, newMark, Warden } from './life/warden.ts'
-import { TEXT_BYTES_MAX } from './limits.ts'
+import { CLOSE_BEGIN_MS, INTERRUPT_AFTER_MS, TEXT_BYTES_MAX } from './limits.ts'
 
 export function spawnOptions(mark: string) {
   // With a random hash seed the order of a set of strings differs between two runs of one --seed.
   const env = { PYTHONHASHSEED: '0', ...process.env, [mark]: '1', GRAPEVINE_CLOSE_SECONDS: String(CLOSE_TIMEOUT_MS / 1_000) }
   return { env, detached: HAS_WARDENS, windowsHide: true }
+}
+
+/** Interrupts a child whose input ends, and kills it where it is silent for too long. Call `alive` at each sign of life, `ended` when it is gone. */
+export function endProcess(child: ChildProcess, failed: boolean): { alive(): void; ended(): void } {
+  const killAfter = (ms: number) => setTimeout(() => child.kill('SIGKILL'), ms)
+  // On Windows every signal kills.
+  const interrupt = setTimeout(() => process.platform === 'win32' || child.kill('SIGTERM'), failed ? 0 : INTERRUPT_AFTER_MS)
+  let deadline = killAfter(CLOSE_BEGIN_MS + (failed ? 0 : CLOSE_TIMEOUT_MS))
+  return {
+    alive() {
+      clearTimeout(deadline)
+      deadline = killAfter(CLOSE_BEGIN_MS + CLOSE_TIMEOUT_MS)
+    },
+    ended() {
+      clearTimeout(interrupt)
+      clearTimeout(deadline)
+    },
+  }
 }
 
 export interface Described {
@@ -28,6 +47,8 @@ export function runDescribe(python: string, input: string, timeoutMs: number): D
   const [out, err] = [openSync(join(folder, 'out'), 'a+'), openSync(join(folder, 'err'), 'a+')]
   const mark = newMark()
   const warden = new Warden(mark)
+  // Whoever ends this thread waits until Python has closed the instance.
+  countOpen(1)
   try {
     const { error, status, signal, pid } = spawnSync(python, [SCRIPT, '--describe'], {
       ...spawnOptions(mark),
@@ -39,6 +60,7 @@ export function runDescribe(python: string, input: string, timeoutMs: number): D
     warden.sweepNow(pid)
     return { error, status, signal, stdout: endOf(out), stderr: endOf(err) }
   } finally {
+    countOpen(-1)
     closeSync(out)
     closeSync(err)
     rmSync(folder, { recursive: true, force: true })

@@ -236,12 +236,12 @@ export class Lane {
         return
       } catch (error) {
         if (this.#closed || !(error instanceof ChildFailure)) throw error
-        await this.#restart(error.message)
+        await this.#restart(error)
       }
     }
   }
 
-  async #restart(reason: string): Promise<void> {
+  async #restart({ message: reason, advice }: ChildFailure): Promise<void> {
     const { id, options } = this.#plan
     const { first, layout } = this.#lane
     const pid = this.#child?.pid
@@ -257,12 +257,12 @@ export class Lane {
       throw new GrapevineError(
         'environment_failed',
         'local',
-        `${id} is given up because its Python process failed ${this.#failures} times in a row, at last because it ${reason}; see what it does in "${options.python}" by hand.`,
+        `${id} is given up because its Python process failed ${this.#failures} times in a row, at last because it ${reason}; see what it does in "${options.python}" by hand. ${advice}`.trimEnd(),
         { id, reason },
       )
     this.#restarts++
     this.#owner.lost(
-      `Python process ${pid} of ${id} (rows ${first} to ${first + layout.count - 1}) ${reason}; it is started again and new episodes begin there (restart ${this.#restarts}).`,
+      `Python process ${pid} of ${id} (rows ${first} to ${first + layout.count - 1}) ${reason}; it is started again and new episodes begin there (restart ${this.#restarts}). ${advice}`.trimEnd(),
     )
   }
 

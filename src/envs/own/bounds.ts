@@ -1,6 +1,6 @@
 /** Observations that lie outside the bounds of their space: slightly, which harms nothing, or so far that the bounds say nothing about their scale. */
 import { FAR_OUTSIDE_WIDTHS } from '../limits.ts'
-import type { BoxSpace } from '../types.ts'
+import type { BoxSpace, VectorBuffers, VectorEnvironment } from '../types.ts'
 import { normalisedSpans } from '../wrappers/spans.ts'
 
 export interface Outside {
@@ -28,6 +28,29 @@ export function worstOutside(space: BoxSpace, observation: Float32Array, worst: 
   if (element < 0) return worst
   const normalisable = normalisedSpans(space).some(({ from, size }) => element >= from && element < from + size)
   return { element, value: observation[element]!, low: space.low[element]!, high: space.high[element]!, excess: most, normalisable }
+}
+
+/** What lay farthest outside of all that a vector environment gave, final observations included. */
+export class BoundsWatch {
+  outside: Outside | null = null
+  readonly #vector: VectorEnvironment
+
+  constructor(vector: VectorEnvironment) {
+    this.#vector = vector
+  }
+
+  hear(out: VectorBuffers): void {
+    const { observationSpace: space, count, team } = this.#vector
+    const width = space.low.length
+    for (let row = 0; row < count; row++) {
+      const see = (values: Float32Array) => {
+        this.outside = worstOutside(space, values.subarray(row * width, (row + 1) * width), this.outside)
+      }
+      // An agent that is not in the game has zeros.
+      if (team?.present[row] !== 0) see(out.observations)
+      if (team === undefined && (out.terminated[row]! | out.truncated[row]!) !== 0) see(out.finalObservations)
+    }
+  }
 }
 
 export function isFar(outside: Outside | null | undefined): boolean {

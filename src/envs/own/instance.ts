@@ -13,8 +13,8 @@ export function ownInstance(id: string, options: Options, make: (options: Option
   const environment = orClosing([{ close }], () => adaptEnvironment(made, id))
   const [reset, step] = [environment.reset.bind(environment), environment.step.bind(environment)]
   return Object.assign(environment, {
-    reset: (how) => callInstance(() => reset(how)),
-    step: (action) => callInstance(() => step(action)),
+    reset: (how) => callInstance(() => reset(how), 'reset'),
+    step: (action) => callInstance(() => step(action), 'step'),
     close,
   } satisfies Partial<Environment>)
 }
@@ -43,6 +43,16 @@ export function allInstances(id: string, count: number, make: (row: number) => E
     return made
   } catch (error) {
     throw made.length === 0 || error instanceof GrapevineError ? error : besideOthers(id, `threw "${messageOf(error)}"`)
+  }
+}
+
+/** A new instance, or where there can be no second one, `first`, which its borrower cannot close. */
+export function anotherOr(make: () => Environment, first: Environment): Environment {
+  try {
+    return make()
+  } catch {
+    const { observationSpace, actionSpace, agents = 1 } = first
+    return { observationSpace, actionSpace, agents, reset: (how) => first.reset(how), step: (action) => first.step(action), close() {} }
   }
 }
 

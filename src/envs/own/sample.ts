@@ -6,7 +6,7 @@ import type { Random } from '../../ports/random.ts'
 import { RunningEpisodes } from '../agents/running-episodes.ts'
 import { allocateActions, allocateBuffers } from '../buffers.ts'
 import { choicesOf, sampleAction, sizeOf } from '../spaces.ts'
-import type { VectorEnvironment } from '../types.ts'
+import type { VectorBuffers, VectorEnvironment } from '../types.ts'
 
 export interface Sample {
   /** Of all rows together. */
@@ -32,9 +32,13 @@ export interface Sampling {
   readonly nowMs: () => number
   /** Asked before each vector step; the first one is made in any case. */
   readonly goOn: () => boolean
+  /** May change the actions before each step. */
+  readonly choose?: (actions: Int32Array | Float32Array) => void
+  /** Hears what the reset and each step gave. Neither counts as time of a step. */
+  readonly hear?: (out: VectorBuffers) => void
 }
 
-export function sampleVector(vector: VectorEnvironment, { seed, random, steps, nowMs, goOn }: Sampling): Sample {
+export function sampleVector(vector: VectorEnvironment, { seed, random, steps, nowMs, goOn, choose, hear }: Sampling): Sample {
   const { count, observationSpace, actionSpace, actionMasks, team } = vector
   const out = allocateBuffers(vector)
   // What the environment does not write stays this, and is no number.
@@ -57,6 +61,7 @@ export function sampleVector(vector: VectorEnvironment, { seed, random, steps, n
   })
   const tookMs: number[] = []
   const see = (): void => {
+    hear?.(out)
     const { lowest, highest } = found
     for (let i = 0; i < out.observations.length; i++) {
       if (team?.present[Math.floor(i / width)] === 0) continue
@@ -74,6 +79,7 @@ export function sampleVector(vector: VectorEnvironment, { seed, random, steps, n
       if (typeof action === 'number') actions[row] = action
       else actions.set(action, row * action.length)
     }
+    choose?.(actions)
     const beganMs = nowMs()
     vector.step(actions, out)
     tookMs.push(nowMs() - beganMs)

@@ -6,12 +6,11 @@
 import { seededRandom } from '../../util/random.ts'
 import { isBridged } from '../bridge/script.ts'
 import { SEPARATE_RANDOM } from '../bridge/tasks/options.ts'
-import { SURVEY_REPEAT_MS, SURVEY_STEPS, TRIAL_STEPS, TRIAL_STEPS_MS } from '../limits.ts'
+import { SURVEY_REPEAT_MS, SURVEY_STEPS, SURVEY_STEPS_MIN, TRIAL_STEPS, TRIAL_STEPS_MS } from '../limits.ts'
 import { findEnvironment, makeVectorEnv } from '../registry.ts'
 import type { VectorBuffers, VectorEnvironment } from '../types.ts'
-import { overlay } from '../wrappers/layer.ts'
 import { openVectors, spansOf } from '../wrappers/spans.ts'
-import { type Outside, worstOutside } from './bounds.ts'
+import { BoundsWatch, type Outside } from './bounds.ts'
 import { sampleVector } from './sample.ts'
 
 type Options = Readonly<Record<string, unknown>>
@@ -79,27 +78,24 @@ function play(vector: VectorEnvironment, nowMs: () => number, before: Played | n
     const rows = before?.rows ?? vector.count
     const actions: Actions[] = []
     const digests: number[] = []
-    const first = (values: Float32Array) => values.subarray(0, rows * space.low.length)
-    const bounds = watchBounds(vector)
-    const recorded = overlay(bounds.vector, {
-      reset(seed, observations) {
-        bounds.vector.reset(seed, observations)
-        digests.push(digestOf(first(observations)))
-      },
-      step(chosen, out) {
-        if (before !== null) chosen.set(before.actions[actions.length]!)
-        actions.push(chosen.slice())
-        bounds.vector.step(chosen, out)
-        const ends = [out.rewards, out.terminated, out.truncated].map((values) => Float32Array.from(values.subarray(0, rows)))
-        digests.push(digestOf(first(out.observations), ...ends))
-      },
-    })
+    const bounds = new BoundsWatch(vector)
+    const choose = (chosen: Actions) => {
+      if (before !== null) chosen.set(before.actions[actions.length]!)
+      actions.push(chosen.slice())
+    }
+    const hear = (out: VectorBuffers) => {
+      bounds.hear(out)
+      const ends = [out.rewards, out.terminated, out.truncated].map((values) => Float32Array.from(values.subarray(0, rows)))
+      digests.push(digestOf(out.observations.subarray(0, rows * space.low.length), ...ends))
+    }
     // Bounds of 0 and 1 decide against normalising, so they get a longer look.
     const trusted = openVectors(space).length < spansOf(space).filter(({ kind }) => kind === 'vector').length
     const steps = before?.actions.length ?? (trusted ? SURVEY_STEPS : TRIAL_STEPS)
+    const [inTime, inLongerTime] = [forMs(TRIAL_STEPS_MS, nowMs), forMs(SURVEY_REPEAT_MS, nowMs)]
+    const goOn = () => [before !== null, inTime(), inLongerTime() && actions.length < SURVEY_STEPS_MIN].includes(true)
     const random = seededRandom(SEED, 'survey', vector.count)
-    const { stepMs } = sampleVector(recorded, { seed: SEED, random, steps, nowMs, goOn: forMs(TRIAL_STEPS_MS, nowMs) })
-    return { actions, rows, digests, outside: bounds.outside(), stepMs: stepMs / vector.count }
+    const { stepMs } = sampleVector(vector, { seed: SEED, random, steps, nowMs, goOn, choose, hear })
+    return { actions, rows, digests, outside: bounds.outside, stepMs: stepMs / vector.count }
   } finally {
     vector.close()
   }
@@ -112,33 +108,6 @@ export function forMs(ms: number, nowMs: () => number): () => boolean {
     endMs = Math.min(endMs, nowMs() + ms)
     return nowMs() < endMs
   }
-}
-
-/** `inner`, and what of its observations so far, the final ones too, lay farthest outside their bounds. */
-export function watchBounds(inner: VectorEnvironment): { readonly vector: VectorEnvironment; outside(): Outside | null } {
-  const { observationSpace: space, count, team } = inner
-  const width = space.low.length
-  let outside: Outside | null = null
-  const see = (observations: Float32Array, out?: VectorBuffers) => {
-    for (let row = 0; row < count; row++) {
-      const of = (values: Float32Array) => values.subarray(row * width, (row + 1) * width)
-      // An agent that is not in the game has zeros.
-      if (team?.present[row] !== 0) outside = worstOutside(space, of(observations), outside)
-      if (team === undefined && (out?.terminated[row] || out?.truncated[row]))
-        outside = worstOutside(space, of(out.finalObservations), outside)
-    }
-  }
-  const vector = overlay(inner, {
-    reset(seed, observations) {
-      inner.reset(seed, observations)
-      see(observations)
-    },
-    step(actions, out) {
-      inner.step(actions, out)
-      see(out.observations, out)
-    },
-  })
-  return { vector, outside: () => outside }
 }
 
 /** FNV-1a over the words of the numbers. */

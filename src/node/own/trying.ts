@@ -4,15 +4,15 @@ import { basename, dirname, isAbsolute, join, resolve } from 'node:path'
 import { isBridged } from '../../envs/bridge/script.ts'
 import { CHECK_STEPS, LONG_EPISODE_MS, LONG_EPISODE_STEPS, TRIAL_STEPS, TRIAL_STEPS_MS } from '../../envs/limits.ts'
 import { adviceOn } from '../../envs/own/advice.ts'
-import { isFar, outsideText } from '../../envs/own/bounds.ts'
+import { BoundsWatch, isFar, outsideText } from '../../envs/own/bounds.ts'
 import { checkEnvironment, maskHint } from '../../envs/own/check.ts'
 import { GLOBAL_RANDOM_TEXT, seedingHint, sharedStateText, unsavedTexts } from '../../envs/own/findings.ts'
 import { whyFormsDiffer } from '../../envs/own/forms.ts'
 import { type Sample, sampleVector } from '../../envs/own/sample.ts'
-import { forMs, type Survey, surveyEnvironment, watchBounds } from '../../envs/own/survey.ts'
+import { forMs, type Survey, surveyEnvironment } from '../../envs/own/survey.ts'
 import { comesAlong, findEnvironment, makeEnv, makeVectorEnv } from '../../envs/registry.ts'
 import { choicesOf } from '../../envs/spaces.ts'
-import { overlay } from '../../envs/wrappers/layer.ts'
+import type { VectorBuffers } from '../../envs/types.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import type { Stage, Trial } from '../trial-protocol.ts'
@@ -73,8 +73,9 @@ export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Tri
   }
   const isEndless = problems.length === 0 && seen.sample.lengths.length === 0 && maxEpisodeSteps === null
   const sample = isEndless ? untilAnEnd(id, options) : seen.sample
+  const unsaved = unsavedTexts(findEnvironment(id, options))
   const notes = [
-    ...unsavedTexts(findEnvironment(id, options)),
+    ...unsaved,
     ...(survey.differs === 'global random' ? [GLOBAL_RANDOM_TEXT] : []),
     ...(outside === null
       ? []
@@ -82,7 +83,8 @@ export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Tri
   ]
   return {
     id,
-    problems,
+    // Statistics that carry over from episode to episode look like chance without a seed.
+    problems: problems.length === 0 ? problems : [...unsaved, ...problems],
     masked,
     seen: { stepMs, episodes: sample.returns.length, returnMean: mean(sample.returns), lengthMean: mean(sample.lengths) },
     advice: [...notes, ...adviceOn(sample, { actionSpace, observationSpace, maxEpisodeSteps, stepMs }), ...uncovered(path)],
@@ -100,14 +102,21 @@ function stepped(id: string, { options, enter }: Trying, rows: number, steps: nu
       enter('step')
       return inTime()
     }
-    const bounds = watchBounds(vector)
-    const sample = sampleVector(bounds.vector, { seed: SEED, random: seededRandom(SEED, 'trial'), steps, nowMs, goOn })
+    const bounds = new BoundsWatch(vector)
+    const sample = sampleVector(vector, {
+      seed: SEED,
+      random: seededRandom(SEED, 'trial'),
+      steps,
+      nowMs,
+      goOn,
+      hear: (out) => bounds.hear(out),
+    })
     const { actionSpace, observationSpace, actionMasks, count } = vector
     return {
       sample,
       actionSpace,
       observationSpace,
-      outside: bounds.outside(),
+      outside: bounds.outside,
       masked: actionMasks !== undefined,
       stepMs: sample.stepMs / count,
     }
@@ -121,15 +130,12 @@ function untilAnEnd(id: string, options: Trying['options']): Sample {
   const vector = makeVectorEnv(id, 1, options, { first: 0, tell: () => undefined })
   try {
     let ended = false
-    const watched = overlay(vector, {
-      step(actions, out) {
-        vector.step(actions, out)
-        ended = out.terminated.every((flag, row) => flag === 1 || out.truncated[row] === 1)
-      },
-    })
+    const hear = (out: VectorBuffers) => {
+      ended = (vector.team?.over[0] ?? out.terminated[0]! | out.truncated[0]!) !== 0
+    }
     const inTime = forMs(LONG_EPISODE_MS, nowMs)
     const random = seededRandom(SEED, 'trial')
-    return sampleVector(watched, { seed: SEED, random, steps: LONG_EPISODE_STEPS, nowMs, goOn: () => !ended && inTime() })
+    return sampleVector(vector, { seed: SEED, random, steps: LONG_EPISODE_STEPS, nowMs, goOn: () => !ended && inTime(), hear })
   } finally {
     vector.close()
   }

@@ -83,7 +83,7 @@ test('rows are divided among the processes, and a lost one costs the others noth
 for (const [fault, reason] of [
   ['exit', /ended with code 3 \(its last words: SimulatorError: out of cheese\)/],
   ['half', /was killed by SIGKILL/],
-  ['hang', /gave no answer for 2000 ms \(env.stepTimeoutMs, which --set raises\)/],
+  ['hang', /gave no answer for 2000 ms/],
   ['print', /wrote something that is no answer/],
   ['stale', /wrote something that is no answer/],
   ['long', /announced an answer of 4000000000 bytes, which it cannot have/],

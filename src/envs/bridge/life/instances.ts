@@ -14,23 +14,25 @@ import { HAS_WARDENS, newMark, Warden } from './warden.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
+type Call = 'make' | 'reset' | 'step'
+
 const open = new Set<() => void>()
 const mark = newMark()
 let warden: Warden | null = null
-let onCall = (): void => undefined
+let onCall: (call?: Call) => void = () => undefined
 /** Above 0 while a module's own code runs. */
 let depth = 0
 let watching = false
 let exiting = false
 
 /** `listener` hears of each call of an instance in this thread, so that each has a deadline of its own. */
-export function watchCalls(listener: () => void): void {
+export function watchCalls(listener: typeof onCall): void {
   onCall = listener
 }
 
 /** A call of an instance begins or goes on. Does not return in a thread that was asked to leave, unless that is closing already. */
-export function beforeCall(): void {
-  onCall()
+export function beforeCall(call?: Call): void {
+  onCall(call)
   if (!exiting && isLeaving()) process.exit()
 }
 
@@ -53,7 +55,7 @@ export function keepOpen(close: () => void): () => void {
 
 /** What `make` returns for `options` with an index of its own, and what closes it and frees that index. */
 export function openInstance<Made>(options: Options, make: (options: Options) => Made): { readonly made: Made; close(): void } {
-  beforeCall()
+  beforeCall('make')
   const index = hasIndex(options) ? claimIndex() : null
   const release = () => index === null || releaseIndex(index)
   // A constructor may finish, too: what it has begun only `close` can end.
@@ -78,8 +80,8 @@ export function openInstance<Made>(options: Options, make: (options: Options) =>
 }
 
 /** One `reset` or `step` of a module's instance. */
-export function callInstance<T>(call: () => T): T {
-  beforeCall()
+export function callInstance<T>(call: () => T, name?: Call): T {
+  beforeCall(name)
   return ownCode(call)
 }
 
