@@ -36,15 +36,22 @@ interface StandIn {
   readonly number: number
   /** Kinds of requests that it breaks off. */
   readonly refuses?: readonly string[]
+  /** How many of them, in all. */
+  readonly times?: number
   readonly delayMs?: number
 }
 
 /** Answers requests as `donor` would. */
-async function standIn(swarm: VirtualSwarm, donor: VirtualPeer, { number, refuses = [], delayMs = 0 }: StandIn): Promise<string> {
+async function standIn(
+  swarm: VirtualSwarm,
+  donor: VirtualPeer,
+  { number, refuses = [], times = Number.POSITIVE_INFINITY, delayMs = 0 }: StandIn,
+): Promise<string> {
   const network = await bystander(swarm, number)
   await swarm.during(network.dial(donor.network.addresses()[0]!, forever))
+  let refused = 0
   network.serve(STATE_PROTOCOL, MAX_REQUEST_BYTES, async (_peer, body) => {
-    if (refuses.includes(decodeStateRequest(body).kind)) throw new Error('refused')
+    if (refuses.includes(decodeStateRequest(body).kind) && refused++ < times) throw new Error('refused')
     await swarm.clock.sleep(delayMs)
     return ask(network, donor.network.id, body)
   })
@@ -111,6 +118,16 @@ test('a donor that fails is replaced by another of the same run, and of no other
   const joiner = await swarm.add({ join: [half, wrong, right] })
   assert.deepEqual([joiner.of('joined')[0]!.from, joiner.peer.run.id], [examplePeerId(92), founder.peer.run.id])
   for (const peer of [joiner, founder, other]) await peer.leave()
+})
+
+test('the only source peer is asked again after a reset, and where it never answers the address is not blamed', async () => {
+  const swarm = new VirtualSwarm()
+  const founder = await swarm.add()
+  const broken = await standIn(swarm, founder, { number: 90, refuses: ['snapshot'] })
+  await assert.rejects(swarm.add({ join: [broken] }), { code: 'no_donor', message: /join through another peer\.$/ })
+  const joiner = await swarm.add({ join: [await standIn(swarm, founder, { number: 91, refuses: ['snapshot'], times: 2 })] })
+  assert.equal(joiner.of('joined')[0]!.from, examplePeerId(91))
+  for (const peer of [joiner, founder]) await peer.leave()
 })
 
 test('joiners that are gone hold no copies', async () => {

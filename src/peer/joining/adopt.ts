@@ -14,7 +14,7 @@ import type { Offer } from '../../wire/state.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
 import { DonorCheck, FAR_DONOR, farDonor, type SketchedSnapshot } from './donor-check.ts'
 import { downloadBody, downloadManifest, freezeMs, requestOffer } from './download.ts'
-import { BUSY_PATIENCE_MS, BUSY_RETRY_MS, JOIN_TIMEOUT_MS, REPLICA_OVERHEAD_BYTES } from './limits.ts'
+import { BUSY_PATIENCE_MS, BUSY_RETRY_MS, JOIN_TIMEOUT_MS, REPLICA_OVERHEAD_BYTES, RESET_RETRIES } from './limits.ts'
 
 /** Codes of a peer that is there and cannot serve yet. */
 const NOT_YET: readonly string[] = ['busy', 'gone']
@@ -51,7 +51,8 @@ export async function adoptFrom(
       return await work()
     } catch (error) {
       signal.throwIfAborted()
-      if (error instanceof GrapevineError && NOT_YET.includes(error.code)) isPromising = true
+      const code = error instanceof GrapevineError ? error.code : ''
+      if (NOT_YET.includes(code) || (code === 'reset' && resets++ < RESET_RETRIES)) isPromising = true
       failures.push(messageOf(error))
       ports.log.info('trying another peer for the weights of the run', { reason: messageOf(error) })
       return null
@@ -59,6 +60,7 @@ export async function adoptFrom(
   }
   /** Some peer may have weights to give a little later. */
   let isPromising = false
+  let resets = 0
   const check = new DonorCheck(run, ports)
   const asked = new Set<PeerId>()
   const dialled = new Set<string>()

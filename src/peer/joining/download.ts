@@ -20,8 +20,8 @@ import {
   MOST_RANGES_AT_ONCE,
   QUICK_RANGE_MS,
   QUICK_RANGES,
-  RANGE_RETRIES,
   REPLICA_OVERHEAD_BYTES,
+  RESET_RETRIES,
 } from './limits.ts'
 
 export interface DownloadPorts {
@@ -171,7 +171,7 @@ async function* pullRanges(
 
 async function pullRange(ports: DownloadPorts, peer: PeerId, offer: Offer, offset: number, signal: AbortSignal): Promise<Uint8Array> {
   const length = Math.min(RANGE_BYTES, offer.bodyBytes - offset)
-  for (let retries = RANGE_RETRIES; ; retries--) {
+  for (let retries = RESET_RETRIES; ; retries--) {
     try {
       const answer = await ask(ports, peer, { kind: 'range', body: offer.body, offset, length }, signal, freezeMs(offer.bodyBytes))
       if (answer.kind !== 'range' || answer.bytes.length !== length) throw unexpected(peer, answer)

@@ -50,8 +50,8 @@ export const MOST_RANGES_AT_ONCE = 8
 export const QUICK_RANGES = 16
 export const QUICK_RANGE_MS = 1_000
 
-/** Times that a download asks again for a range whose request was reset: a peer that stood still for seconds resets those that waited. */
-export const RANGE_RETRIES = 2
+/** Times that a joiner asks again for a range, or a snapshot, after a reset: while one side stands still for seconds, requests and connections are given up. */
+export const RESET_RETRIES = 2
 
 /** Memory that one parameter takes in a peer: parameters, gradient, two moments, snapshots, a frozen copy and messages, 4 bytes each. */
 export const BYTES_PER_PARAMETER = 48

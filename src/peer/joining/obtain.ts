@@ -158,5 +158,5 @@ function isUnanswered(error: unknown): boolean {
 }
 
 function isUnreachable(error: unknown): boolean {
-  return error instanceof GrapevineError && error.fault === 'network'
+  return error instanceof GrapevineError && error.fault === 'network' && error.code !== 'no_donor'
 }
