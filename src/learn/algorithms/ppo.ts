@@ -114,7 +114,7 @@ export class PPO implements Algorithm {
     if (!complete) return this.#iteration
     rollout.estimate(lambda, advantages, returns)
     if (rollout.logProbs === null) this.#recordLogProbs()
-    if (targetKl !== null) this.#mostKl = KL_TOLERANCE * targetKl + (rollout.logProbs === null ? 0 : this.#klOfActors())
+    if (targetKl !== null) this.#mostKl = KL_TOLERANCE * targetKl + (this.sharing === null ? 0 : this.#klOfActors())
     // Peers that learn from the same rollout make the same updates of it.
     if (this.sharing !== null) minibatches.begin(seededRandom(this.#commonSeed, 'minibatches', steps))
     this.#sums.clear()
