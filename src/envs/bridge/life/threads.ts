@@ -56,7 +56,9 @@ export async function endThread(worker: Worker, graceMs: number): Promise<void> 
   const isClosing = closingWatch(words)
   const beganMs = performance.now()
   const look = () => {
-    if (!isClosing() && performance.now() - beganMs >= graceMs) void worker.terminate()
+    if (isClosing() || performance.now() - beganMs < graceMs) return
+    clearInterval(watch)
+    void worker.terminate()
   }
   const watch = setInterval(look, ENDING_POLL_MS)
   const exited = new Promise((resolve) => worker.once('exit', resolve))
