@@ -4,7 +4,7 @@
  */
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { Sparkline } from '../observe/sparkline.ts'
-import { eventLine, liveLine, paint, partnerCount, plainLine, solvedLine } from '../observe/terminal.ts'
+import { eventLine, type LiveStatus, liveLine, paint, partnerCount, plainLine, solvedLine } from '../observe/terminal.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Io } from './io.ts'
 import { LIVE_PERIOD_MS, PLAIN_PERIOD_MS, SPARKLINE_WIDTH } from './limits.ts'
@@ -54,6 +54,8 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
   const curve = new Sparkline(SPARKLINE_WIDTH)
   let live = ''
   let cancel = () => {}
+  let last: LiveStatus | null = null
+  let shownSteps = 0
 
   /** Writes above the live line. */
   const print = (text: string, output = io.out) => {
@@ -69,7 +71,10 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
         if (status.returnMean !== null) curve.add(status.returnMean)
         live = liveLine(standing, String(curve), io.out.columns - 1)
         io.out.write(CLEAR_LINE + dim(live))
-      } else io.out.write(`${plainLine(standing)}\n`)
+      } else {
+        io.out.write(`${plainLine(standing)}\n`)
+        shownSteps = standing.steps
+      }
     }
     showProgressLater()
   }
@@ -87,6 +92,11 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
     if (live !== '') io.out.write('\n')
     live = ''
   }
+  /** Off a terminal lines are seldom, and a short run would end without its return. */
+  const showEnd = () => {
+    endProgress()
+    if (!io.out.isTerminal && !options.quiet && last !== null && last.steps > shownSteps) print(`${plainLine(last)}\n`)
+  }
 
   return {
     event(event) {
@@ -98,11 +108,14 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
         case 'error':
           print(`${bad(eventLine(event) ?? '')}\n`)
           break
+        case 'stats':
+          last = event
+          break
         case 'listening':
           if (!options.quiet) greet()
           break
         default: {
-          if (event.event === 'stopped') endProgress()
+          if (event.event === 'stopped') showEnd()
           const line = eventLine(event)
           if (line !== null && !options.quiet) print(`${line}\n`)
         }

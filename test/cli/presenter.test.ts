@@ -104,3 +104,19 @@ test('json: each event as it is, logs elsewhere, and dropped lines told of once'
   )
   assert.equal(io.written.err, '{"level":"info"}\n')
 })
+
+test('off a terminal a run ends with its last statistics, unless a line has shown them', async () => {
+  const stats = { event: 'stats', steps: 12_000, updates: 1, stepsPerSecond: null, returnMean: 7.5, episodes: 9, peers: 0 } as const
+  for (const [waitMs, line] of [
+    [0, '12,000 steps, 9 episodes, mean return 7.5, 0 peers\n'],
+    [PLAIN_PERIOD_MS, ''],
+  ] as const) {
+    const { clock, presenter, fresh } = watch(fakeIo())
+    presenter.event(listening)
+    await clock.run(waitMs)
+    fresh()
+    presenter.event({ ...stats, consensusDistance: null, bytesIn: 0, bytesOut: 0 })
+    presenter.event({ event: 'stopped', reason: 'interrupted', steps: 12_000 })
+    assert.equal(fresh(), `${line}stopped after 12,000 steps (interrupted)\n`)
+  }
+})
