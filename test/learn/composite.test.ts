@@ -96,9 +96,10 @@ test('an exported policy heeds masks in each of its choices, keeps numbers in th
   const act = (actionMask: number[]) => policy.act([0.5, 0.5], { actionMask })
   assert.throws(() => act([1, 1, 1]), { code: 'shape', message: "The array 'actionMask' has 3 elements where 5 are needed." })
   assert.deepEqual([...(act([0, 1, 0, 0, 0]) as Float32Array)].slice(0, 2), [1, 0])
+  assert.equal((policy.act([0.5, 0.5], { actionMask: [null, [0, 0, 1]] }) as Float32Array)[1], 2)
   assert.throws(() => policy.act([0.5, 0.5], { actionMask: [[1, 1, 1], null] }), {
-    code: 'action_mask',
-    message: 'The action mask is none for 2 choices of "0"; it needs one flag for each, true where it is allowed.',
+    code: 'shape',
+    message: "The array 'actionMask' has 6 elements where 5 are needed.",
   })
 })
 

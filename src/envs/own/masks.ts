@@ -55,7 +55,7 @@ export function maskLayout(space: DeclaredSpace): MaskLayout {
 }
 
 /** Of several choices with `counts` values each. */
-export function choicesLayout(kind: 'list' | 'row', counts: readonly number[]): MaskLayout {
+function choicesLayout(kind: 'list' | 'row', counts: readonly number[]): MaskLayout {
   return branch(
     kind,
     counts.map((n, i) => [i, leaf('choice', [n])]),

@@ -1,7 +1,6 @@
 /**
  * A trained policy that acts alone, one observation at a time: what normalised, stacked, clipped and rescaled in training does so here, too.
  */
-import { allowedFlags, choicesLayout, type MaskLayout } from '../../envs/own/masks.ts'
 import type { ActionStage, PolicyFacts, PolicyFile } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { tanh } from '../../util/maths.ts'
@@ -75,8 +74,7 @@ class NetworkPolicy implements TrainedPolicy {
   readonly #sampled: Float32Array
   /** How many there are to choose from in each choice of an action. */
   readonly #choices: readonly number[]
-  readonly #layout: MaskLayout
-  #mask: Uint8Array = new Uint8Array(0)
+  readonly #mask: Uint8Array
   readonly #chosen = new Int32Array(1)
   #random: SeededRandom
   /** Of the last action. */
@@ -93,7 +91,7 @@ class NetworkPolicy implements TrainedPolicy {
     const { action } = facts
     this.#sampled = new Float32Array(action.kind === 'discrete' ? 0 : action.size)
     this.#choices = action.kind === 'discrete' ? [action.n] : action.kind === 'composite' ? action.choices : []
-    this.#layout = choicesLayout('row', this.#choices)
+    this.#mask = new Uint8Array(this.#choices.reduce((sum, n) => sum + n, 0))
   }
 
   act(observation: ArrayLike<number>, { deterministic = false, seed, actionMask }: ActOptions = {}): number | Float32Array {
@@ -135,11 +133,17 @@ class NetworkPolicy implements TrainedPolicy {
     this.#forward.memory?.fill(0)
   }
 
-  /** Throws `shape` for a flat list of another length, unless it has one number for each bit; else `action_mask`. */
+  /** Throws `shape` where flags are too many or too few. */
   #readMask(mask: NonNullable<ActOptions['actionMask']>): void {
-    const isBits = mask.length === this.#choices.length && this.#choices.every((n) => n === 2)
-    if (typeof mask[0] !== 'object' && !isBits) requireLength('actionMask', mask, this.#layout.size)
-    this.#mask = allowedFlags(this.#layout, mask)
+    const lists = mask as readonly (ArrayLike<unknown> | null)[]
+    const flat = typeof mask[0] === 'object' ? lists.flatMap((own, k) => Array.from(own ?? Array(this.#choices[k]).fill(1))) : mask
+    requireLength('actionMask', flat, this.#mask.length)
+    for (let i = 0; i < flat.length; i++) this.#mask[i] = flat[i] ? 1 : 0
+    let first = 0
+    for (const n of this.#choices) {
+      if (!this.#mask.subarray(first, first + n).includes(1)) this.#mask[first] = 1
+      first += n
+    }
   }
 
   #choose(n: number, deterministic: boolean, masked: boolean): number {
