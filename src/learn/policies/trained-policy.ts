@@ -107,13 +107,13 @@ class NetworkPolicy implements TrainedPolicy {
       if (value - value !== 0)
         throw new GrapevineError('observation', 'local', `Element ${i} of the observation is ${value}, not a finite number.`)
     }
-    if (actionMask !== undefined) this.#readMask(actionMask)
+    const masked = actionMask !== undefined
+    if (masked) this.#readMask(actionMask)
     let x = this.#observed
     for (const stage of this.#stages) x = stage.apply(x)
     this.#forward.run(x)
     if (seed !== undefined) this.#random = seededRandom(seed, 'policy')
     const { action } = this.facts
-    const masked = actionMask !== undefined
     if (action.kind === 'discrete') {
       const choice = this.#choose(action.n, deterministic, masked)
       this.#taken = [choice]
@@ -138,7 +138,7 @@ class NetworkPolicy implements TrainedPolicy {
     const lists = mask as readonly (ArrayLike<unknown> | null)[]
     const flat = typeof mask[0] === 'object' ? lists.flatMap((own, k) => Array.from(own ?? Array(this.#choices[k]).fill(1))) : mask
     requireLength('actionMask', flat, this.#mask.length)
-    for (let i = 0; i < flat.length; i++) this.#mask[i] = flat[i] ? 1 : 0
+    this.#mask.set(Array.from(flat, (flag) => (flag ? 1 : 0)))
     let first = 0
     for (const n of this.#choices) {
       if (!this.#mask.subarray(first, first + n).includes(1)) this.#mask[first] = 1
