@@ -19,11 +19,21 @@ import { EXCHANGE_PROTOCOL } from '../../../wire/protocol.ts'
 import type { Authors } from '../../members/authors.ts'
 import { REQUEST_TIMEOUT_MS } from '../../members/limits.ts'
 import { reachPeer } from '../../members/reach-peer.ts'
-import { EXCHANGE_BASE_MS, EXCHANGE_BYTES_PER_SECOND, PAIR_BASE_MS, RANGES_AT_ONCE, WAIT_FIRST_MS, WAIT_LAST_MS } from './limits.ts'
+import {
+  EXCHANGE_BASE_MS,
+  EXCHANGE_BYTES_PER_SECOND,
+  FRAME_BYTES_PER_WORK_SECOND,
+  PAIR_BASE_MS,
+  RANGES_AT_ONCE,
+  WAIT_FIRST_MS,
+  WAIT_LAST_MS,
+} from './limits.ts'
 
 export interface AskingPorts {
   readonly network: Network
   readonly clock: Clock
+  /** Of each frame of the run. */
+  readonly frameBytes: number
   /** Aborts when the peer stops. */
   readonly signal: AbortSignal
 }
@@ -93,11 +103,14 @@ function unexpected(peer: PeerId): GrapevineError {
   return new GrapevineError('bad_message', 'peer', `Peer ${peer} answered with something else than it was asked for.`)
 }
 
-function send({ network, signal }: AskingPorts, peer: PeerId, body: Uint8Array, into: readonly Uint8Array[] = []): Promise<Uint8Array> {
+function send(ports: AskingPorts, peer: PeerId, body: Uint8Array, into: readonly Uint8Array[] = []): Promise<Uint8Array> {
+  const { network, signal, frameBytes } = ports
+  const workMs = 1_000 * Math.floor(frameBytes / FRAME_BYTES_PER_WORK_SECOND)
   return network.request(peer, EXCHANGE_PROTOCOL, body, {
     into,
     maxResponseBytes: MAX_EXCHANGE_RESPONSE_BYTES,
-    timeoutMs: REQUEST_TIMEOUT_MS,
+    timeoutMs: REQUEST_TIMEOUT_MS + workMs,
+    workMs,
     signal,
   })
 }

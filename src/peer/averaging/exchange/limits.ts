@@ -4,6 +4,9 @@
 export const EXCHANGE_BASE_MS = 10_000
 export const EXCHANGE_BYTES_PER_SECOND = 1_048_576
 
+/** Each request may take a second longer for so many bytes of a frame: a partner answers nobody while it adds a large model to another. */
+export const FRAME_BYTES_PER_WORK_SECOND = 8_388_608
+
 /** Ranges of a frame asked for at once: the next are on their way while one is taken in. */
 export const RANGES_AT_ONCE = 4
 
