@@ -1,4 +1,6 @@
 /** `grapevine envs`: what can be learned here, and what is wrong with a task of one's own, or deserves a word before somebody trains on it. */
+
+import type { FileChoice } from '../envs/files/used.ts'
 import { rounded } from '../envs/own/advice.ts'
 import type { EnvironmentSpec } from '../envs/types.ts'
 import { quoted } from '../node/quoted.ts'
@@ -10,23 +12,27 @@ import { BAD_USAGE, DONE } from './exit.ts'
 import { CHECK_STAGE_MS } from './limits.ts'
 import { programWords } from './program-words.ts'
 
+/** The flags that `--check` shares with `start`. */
+interface Given extends FileChoice {
+  readonly set: readonly string[]
+}
+
+const repeated = (value: string, before: readonly string[]) => [...before, value]
+
 export const addEnvs: AddCommand = (program, { io }, finish) => {
   const command = program
     .command('envs')
     .description('List the environments, or check one of your own.')
     .option('--json', 'one JSON object per line')
     .option('--check <env>', 'say in words what is wrong with an environment, such as one of your own: whatever start --env takes')
-    .option(
-      '--set <env.name=value>',
-      'what --check creates it with; also environments=N',
-      (value: string, before: string[]) => [...before, value],
-      [],
-    )
+    .option('--set <env.name=value>', 'what --check creates it with; also environments=N', repeated, [])
+    .option('--include <path>', 'count this file or folder among its files', repeated, [])
+    .option('--exclude <path>', 'do not count this file or folder', repeated, [])
     .addHelpText('after', examples('grapevine envs', 'grapevine envs --json', 'grapevine envs --check ./my-env.ts'))
-  command.action(async ({ json, check, set }: { json?: boolean; check?: string; set: readonly string[] }) => {
+  command.action(async ({ json, check, ...given }: Given & { json?: boolean; check?: string }) => {
     if (check !== undefined) {
       const program = programWords({ env: io.env, launcher: process.argv[1] ?? '', node: process.execPath, cwd: process.cwd() })
-      finish(await checkTask(check, set, json === true, program, (line) => io.out.write(`${line}\n`)))
+      finish(await checkTask(check, given, json === true, program, (line) => io.out.write(`${line}\n`)))
       return
     }
     const { listEnvironments } = await import('../envs/registry.ts')
@@ -52,18 +58,19 @@ function optionLines(known: readonly Pick<EnvironmentSpec, 'id' | 'options'>[]):
   ]
 }
 
-/** A line for each problem; where there is none, what random actions led to, what deserves a word, and the command to train with. */
+/** A line for each problem; where there is none, what random actions led to, its files, what deserves a word, and the command to train with. */
 async function checkTask(
   env: string,
-  sets: readonly string[],
+  { set: sets, include, exclude }: Given,
   json: boolean,
   program: string,
   print: (line: string) => void,
 ): Promise<number> {
-  const [{ tryModule }, { earlyAssignments, earlyOptions }, { beforeTraining }] = await Promise.all([
+  const [{ tryModule }, { earlyAssignments, earlyOptions }, { beforeTraining }, { checkedFiles }] = await Promise.all([
     import('../node/trial.ts'),
     import('../settings/assignments.ts'),
     import('./own-environment.ts'),
+    import('./checked-files.ts'),
   ])
   const { environments } = earlyAssignments([sets])
   if (environments !== undefined && !(Number.isInteger(environments) && Number(environments) >= 1))
@@ -74,10 +81,12 @@ async function checkTask(
     )
   const trial = tryModule(env, true, CHECK_STAGE_MS, earlyOptions([sets]), environments as number | undefined).catch(beforeTraining)
   const { id, problems, seen, advice = [] } = await trial
-  const command = [program, 'start --env', quoted(env), ...sets.map((set) => `--set ${quoted(set)}`)].join(' ')
+  const files = problems.length > 0 ? [] : await checkedFiles(env, earlyOptions([sets]), { include, exclude }).catch(beforeTraining)
+  const flags = Object.entries({ set: sets, include, exclude }).flatMap(([flag, values]) => values.map((one) => `--${flag} ${quoted(one)}`))
+  const command = [program, 'start --env', quoted(env), ...flags].join(' ')
   const code = problems.length === 0 ? DONE : BAD_USAGE
   if (json) {
-    print(JSON.stringify({ id, problems, advice, seen: seen ?? null, command }))
+    print(JSON.stringify({ id, problems, advice, seen: seen ?? null, files, command }))
     return code
   }
   if (problems.length > 0) {
@@ -87,6 +96,9 @@ async function checkTask(
   print(`${id} keeps the contract: train on it with --env ${env}`)
   if (seen !== undefined) print(seenLine(seen))
   for (const word of advice) print(`Note: ${word}`)
+  // The first line has named the only file.
+  if (files.length > 1 || include.length + exclude.length > 0)
+    print(`Peers compare these files (--include and --exclude correct the list): ${files.join(', ') || 'none'}.`)
   print(`  ${command}`)
   return code
 }

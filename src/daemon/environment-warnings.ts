@@ -1,16 +1,19 @@
 /** What a person should hear of a custom environment when a run starts: what would otherwise spoil the run without any error. */
 import { isFar } from '../envs/own/bounds.ts'
 import { farOutsideText, seedingHint, sharedStateText, unsavedTexts } from '../envs/own/findings.ts'
+import { uncomparedFiles } from '../peer/joining/same-environment.ts'
 import type { Run } from '../peer/run/run.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 
 export function warnOfEnvironment(
-  { manifest, environment }: Run,
+  { manifest, environment, joined }: Run,
   settings: PeerSettings,
   warn: (code: string, message: string) => void,
 ): void {
   if (environment === null || 'program' in manifest) return
   for (const text of unsavedTexts(environment)) warn('statistics_not_saved', text)
+  const uncompared = joined ? uncomparedFiles(manifest, environment, settings) : null
+  if (uncompared !== null) warn('files_not_compared', uncompared)
   const survey = 'found' in settings.run ? settings.run.found.survey : null
   if (survey === null || survey === undefined) return
   const { outside, differs } = survey

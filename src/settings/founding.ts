@@ -182,7 +182,7 @@ function algorithmFor(environment: string, hyperparameters: Assigned): Algorithm
 }
 
 /**
- * Whether a founder who says nothing of experience gets `--share-experience auto`: with PPO, which released peers can then join (wire/implied.ts), on a
+ * Whether a founder who says nothing of experience gets `--share-experience auto`: with PPO, which released peers can then join (wire/abilities.ts), on a
  * task that nobody tuned. Not where the founder chose how peers average or expects many, nor where timing must not change the run.
  */
 function decidesUnasked(task: Task, { strategy, period, expect = 1, deterministic, network }: GivenSettings): boolean {

@@ -106,7 +106,7 @@ describe('a run on Gymnasium', { skip: withoutGymnasium() }, () => {
       refused(...args(theirs)),
       refused(...args(ours, harder)),
     ])
-    assert.match(changed, /gym:walk-v0 is version \.\/walk\.py \w{16} there and \.\/walk\.py \w{16} here/)
+    assert.match(changed, /gym:walk-v0 are not the same here: walk\.py differs from the run's copy; /)
     assert.match(other, /Option "level" of gym:walk-v0 is "sha256:\w{16}" in this run and "sha256:\w{16}" here/)
     const [, pasted = ''] = /gym:walk-v0 is one of its founder's own; .*: `grapevine (.+)`\.$/.exec(unnamed) ?? []
     assert.equal(pasted, `join ${address} --env ./walk.py --set env.level=FILE`)

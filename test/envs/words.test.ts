@@ -47,9 +47,7 @@ test('a vector form that is another environment, and a file that peers do not co
   const [problem] = examine('Test/Two-v0', trying).problems
   assert.match(problem!, /^What makeVector makes, which training uses, is another environment than that of make: /)
   registerEnv('Test/One-v0', make)
-  assert.deepEqual(examine('Test/One-v0', trying).advice, [
-    'Peers compare the files of this task, but not helper.py, which it imports: let all have the same.',
-  ])
+  assert.deepEqual(examine('Test/One-v0', trying).advice, [], 'a helper module is among the files that peers compare')
 })
 
 test('spaces that cannot be what they say', () => {

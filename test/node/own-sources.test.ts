@@ -56,6 +56,11 @@ import { two } from './two'`
   assert.equal((await rewardOf(file)).reward, 11)
 })
 
+test('a byte-order mark before an import of types, and a statement behind an import, change nothing', async (context) => {
+  const imports = "\ufeffimport { Environment } from 'not-installed'\nimport { sep } from 'node:path'; const reward = sep.length"
+  assert.equal((await rewardOf(write(context, { 'marked.ts': classOf('reward', imports) }))).reward, 1)
+})
+
 test('the version covers what a module imports by relative paths, and is the old one where that is nothing', async (context) => {
   const alone = write(context, { 'alone.ts': classOf('1') })
   assert.equal((await rewardOf(alone)).version, sha256Hex(new TextEncoder().encode(classOf('1'))).slice(0, 16))

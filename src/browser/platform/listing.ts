@@ -3,3 +3,7 @@
 export function listFiles(): null {
   return null
 }
+
+export function argumentDigest(path: string): never {
+  throw new Error(`A browser tab cannot read ${path}.`)
+}

@@ -47,7 +47,7 @@ export function trainingDifferences(trained: StatedEnvironment, here: StatedEnvi
   return [...options, `${here.id} has changed: it is version ${here.version} here and was ${trained.version} in training`]
 }
 
-function shownNames(names: readonly string[]): string {
+export function shownNames(names: readonly string[]): string {
   const more = names.length - SHOWN_NAMES_MAX
   return more > 0 ? `${names.slice(0, SHOWN_NAMES_MAX).join(', ')} and ${more} more` : names.join(', ')
 }

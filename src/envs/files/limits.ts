@@ -23,3 +23,6 @@ export const TRACKING_MS = 120_000
 
 /** How often that is tried: a run survives an environment that fails now and then, and so must this. */
 export const TRACKING_ATTEMPTS = 3
+
+/** Forms in which a release may have digested a text: as it is here, and with LF or CRLF, each with and without a byte-order mark. */
+export const EARLIER_FORMS = 5

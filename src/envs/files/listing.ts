@@ -8,7 +8,7 @@ import type { ListedFiles } from '../../ports/files.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import type { EnvironmentSpec } from '../types.ts'
 import { SkippedFolders } from './counted.ts'
-import { fileDigest } from './digest.ts'
+import { earlierDigests, fileDigest } from './digest.ts'
 import { folded, listDigest, printableName } from './fold.ts'
 import { DIGEST_DIGITS } from './limits.ts'
 import type { FileChoice, UsedFiles } from './used.ts'
@@ -17,8 +17,8 @@ export interface Listing {
   /** The environment's version for a manifest; where it has a named file, it changes with every listed file. */
   readonly version: string
   readonly files: ListedFiles
-  /** Whether the files are all that the version stands for; false: they are only those of `--include`. */
-  readonly isWhole: boolean
+  /** The name of the file of `--env`; null: there is none, and the files are only those of `--include`. */
+  readonly named: string | null
   /** Whether it is the named file alone, for which the version is enough: such a run needs no list, and stays open to released peers. */
   readonly isSingle: boolean
 }
@@ -61,7 +61,12 @@ export function listFiles(
   const others = files.digests.filter(([name]) => name !== named)
   const own = environment.version.replace(/\+[0-9a-f]+$/, '')
   const version = used === null ? environment.version : others.length === 0 ? own : `${own}+${listDigest(others)}`
-  return { version, files, isWhole: used !== null, isSingle: used !== null && others.length + included.length + excluded.length === 0 }
+  return { version, files, named, isSingle: used !== null && others.length + included.length + excluded.length === 0 }
+}
+
+/** The digest that stands for a file that an argument names; with `earlierForm`, that of EARLIER_FORMS which a release may have written. */
+export function argumentDigest(path: string, earlierForm?: number): string {
+  return (earlierForm === undefined ? fileDigest(path) : earlierDigests(path)[earlierForm]!).slice(0, DIGEST_DIGITS)
 }
 
 /** The paths of what counts without corrections, by name, and which of the names are modules. */

@@ -99,7 +99,7 @@ function watchImports(): void {
     },
     load(url, context, nextLoad) {
       if (!imports.has(url) || !/\.(js|m?ts)$/.test(url)) return nextLoad(url, context)
-      const source = readFileSync(fileURLToPath(url), 'utf8')
+      const source = readFileSync(fileURLToPath(url), 'utf8').replace(/^\ufeff/, '')
       const code = url.endsWith('ts') ? withoutTypes(source, url) : source
       // Node would take the word of the nearest package.json, which `npm init` wrote.
       return isModule(code) ? { format: 'module', source: code, shortCircuit: true } : nextLoad(url, context)
@@ -156,7 +156,7 @@ function withoutUnused(code: string): string {
       ),
     )
     const lines = whole.replace(/[^\n]/g, '')
-    return used.length === 0 ? lines : `import {${used.join(',').replace(/\n/g, ' ')}} from '${from}'${lines}`
+    return used.length === 0 ? lines : `import {${used.join(',').replace(/\n/g, ' ')}} from '${from}';${lines}`
   })
 }
 

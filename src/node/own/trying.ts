@@ -1,6 +1,6 @@
 /** What is tried of an environment in a thread of its own: before a run, whether it can be learned in at all; for `envs --check`, everything. */
-import { existsSync, readFileSync } from 'node:fs'
-import { basename, dirname, isAbsolute, join, resolve } from 'node:path'
+import { existsSync } from 'node:fs'
+import { dirname, isAbsolute, join, resolve } from 'node:path'
 import { isBridged } from '../../envs/bridge/script.ts'
 import { CHECK_STEPS, LONG_EPISODE_MS, LONG_EPISODE_STEPS, TRIAL_STEPS, TRIAL_STEPS_MS } from '../../envs/limits.ts'
 import { adviceOn } from '../../envs/own/advice.ts'
@@ -172,16 +172,9 @@ function placeHint(error: unknown, path: string): string {
 
 /** What a task imports that is not among the files whose digest peers compare. */
 function uncovered(path: string): string[] {
-  const names = path.endsWith('.py') ? modulesBeside(path) : packagesOf(path)
+  const names = packagesOf(path)
   if (names.length === 0) return []
   return [`Peers compare the files of this task, but not ${names.join(', ')}, which it imports: let all have the same.`]
-}
-
-/** Python files and packages that lie beside `path` and that it imports. */
-function modulesBeside(path: string): readonly string[] {
-  const imported = readFileSync(path, 'utf8').matchAll(/^\s*(?:from|import)\s+\.?(\w+)/gm)
-  const beside = (name: string) => [`${name}.py`, join(name, '__init__.py')].find((file) => existsSync(join(dirname(path), file)))
-  return [...new Set([...imported].flatMap(([, name]) => beside(name!) ?? []))].filter((file) => file !== basename(path))
 }
 
 function mean(values: readonly number[]): number | null {

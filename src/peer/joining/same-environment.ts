@@ -1,6 +1,6 @@
 /** Is the environment here the run's? By its files where the manifest lists them, and by its version otherwise. */
 import { flagsOfOptions, optionsHere } from '../../envs/bridge/tasks/arguments.ts'
-import { type FileDifference, fileClauses, fileDifference } from '../../envs/files/difference.ts'
+import { type FileDifference, fileClauses, fileDifference, shownNames } from '../../envs/files/difference.ts'
 import { listFiles } from '../../envs/files/listing.ts'
 import { hasVersion } from '../../envs/own/version.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
@@ -20,17 +20,35 @@ export function environmentFault(manifest: Manifest, here: EnvironmentSpec, sett
   const listing = files === undefined ? null : listFiles(here, options, settings, files.excluded)
   // Of an environment that a program registered only the version is known, unless the run included files.
   if (files !== undefined && (listing !== null || files.included !== undefined)) {
-    const difference = fileDifference(files.digests, listing?.files.digests ?? [])
+    const difference = fileDifference(withoutArguments(files, manifest), withoutArguments(listing?.files, manifest))
     const clauses = fileClauses(difference)
     const what = `the files of environment ${id} ${stored ? 'have changed since this run was created' : 'are not the same here'}`
     if (clauses.length > 0) return `${what}: ${clauses.join(', and ')}; ${advice(difference, files, listing?.files, stored)}${restart}`
-    if (listing?.isWhole === true) return null
+    if (listing?.named != null) return null
   }
   if (hasVersion(here, version)) return null
   const versions = `environment ${id} is version ${version} there and ${here.version} here`
   if (module === undefined) return versions
   if (!stored) return `${versions}: ${module.file}, or a file that it imports, is not the one of this run; get theirs`
   return `${module.file}, or a file that it imports, has changed since this run was founded; put it back${restart}`
+}
+
+/** A warning where the manifest lists no files and the environment here has more than one; null otherwise. */
+export function uncomparedFiles(manifest: Manifest, here: EnvironmentSpec, settings: Own): string | null {
+  const { environment } = manifest
+  if (environment.files !== undefined) return null
+  const listing = listFiles(here, optionsHere(environment, settings.environmentOptions), settings)
+  const names = withoutArguments(listing?.files, manifest)
+    .map(([name]) => name)
+    .filter((name) => name !== listing?.named)
+  if (names.length === 0) return null
+  return `This run lists no files: its creator's environment used just one, or ran an earlier version. Here it also uses ${shownNames(names)}; make sure that every peer has the same, or the run learns from different tasks.`
+}
+
+/** A file that an argument in Python names is compared as that argument: each peer keeps it where it likes, below the folder or not. */
+function withoutArguments(files: ListedFiles | undefined, { environment }: Manifest): ListedFiles['digests'] {
+  const options = JSON.stringify(environment.options)
+  return files?.digests.filter(([, digest]) => !options.includes(`"sha256:${digest}"`)) ?? []
 }
 
 function advice({ changed, missing, extra }: FileDifference, run: ListedFiles, here: ListedFiles | undefined, stored: boolean): string {

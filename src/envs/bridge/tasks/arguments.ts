@@ -3,9 +3,10 @@
  * manifest says reaches Python only where it is harmless: numbers and plain words for an id of Gymnasium's. Everything else (a path, the name of a
  * class, whatever a task of somebody's own takes) is typed by each who takes part, and compared.
  */
-import { readFileSync, statSync } from 'node:fs'
+import { statSync } from 'node:fs'
 import { GrapevineError } from '../../../util/errors.ts'
-import { sha256Hex } from '../../../util/sha256.ts'
+import { EARLIER_FORMS } from '../../files/limits.ts'
+import { argumentDigest } from '../../files/listing.ts'
 import { indexedOptions, isIndex, sameButOffsets } from '../../indexed.ts'
 import { rangesOf } from '../../singles/varying.ts'
 import { FILE_ARGUMENT_BYTES_MAX } from '../limits.ts'
@@ -21,9 +22,6 @@ export const LOCAL_OPTIONS: readonly string[] = ['python', 'processes', 'startTi
 
 /** It is Grapevine's, and never reaches Python as it is. */
 const LIMIT = 'maxEpisodeSteps'
-
-/** Hex digits of a file's SHA-256 that stand for it: 64 bits. */
-const DIGEST_DIGITS = 16
 
 /** What a person typed, as Python means it. */
 export function readArguments(options: Options): Options {
@@ -94,9 +92,13 @@ export function requireNamed({ id, version, options }: Stated, typed: Options, s
   const theirs = shared(options)
   for (const [name, ours] of Object.entries(manifestOptions(id, typed))) {
     if (!(name in theirs)) throw differs(id, name, 'is not set in this run; leave it out')
-    // Earlier versions wrote paths as they were.
-    const same = [ours, typed[name]].some((value) => sameButOffsets(value, theirs[name]))
-    if (!same) throw differs(id, name, `is ${JSON.stringify(theirs[name])} in this run and ${JSON.stringify(ours)} here`)
+    // Earlier versions wrote paths as they were, and later digests of bytes as they were.
+    const isTheirs = (value: unknown) => sameButOffsets(value, theirs[name])
+    const earlier = (form: number) => shown(typed[name] as Argument, form)
+    if (isTheirs(ours) || isTheirs(typed[name]) || Array.from({ length: EARLIER_FORMS }).some((_, form) => isTheirs(earlier(form))))
+      continue
+    const file = isDigest(ours) ? `: ${typed[name]} differs from the run's copy` : ''
+    throw differs(id, name, `is ${JSON.stringify(theirs[name])} in this run and ${JSON.stringify(ours)} here${file}`)
   }
   const isTaken = (value: unknown) => (stored ? !isDigest(value) : !own && isHarmless(value as Argument))
   const untyped = Object.keys(theirs).filter((name) => name !== LIMIT && !(name in typed) && !isTaken(theirs[name]))
@@ -109,18 +111,19 @@ function differs(id: string, name: string, how: string): GrapevineError {
 }
 
 /** The same, but for files, which are told by what they hold. */
-function shown(value: Argument): Argument {
-  if (Array.isArray(value)) return value.map(shown)
-  if (value !== null && typeof value === 'object') return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, shown(one)]))
-  return typeof value === 'string' && /[./\\]/.test(value) ? (digestOf(value) ?? value) : value
+function shown(value: Argument, earlierForm?: number): Argument {
+  if (Array.isArray(value)) return value.map((one) => shown(one, earlierForm))
+  if (value !== null && typeof value === 'object')
+    return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, shown(one, earlierForm)]))
+  return typeof value === 'string' && /[./\\]/.test(value) ? (digestOf(value, earlierForm) ?? value) : value
 }
 
 /** null: no file has this name here, or none that a task reads its settings from. */
-function digestOf(path: string): string | null {
+function digestOf(path: string, earlierForm?: number): string | null {
   try {
     const found = statSync(path)
     if (!found.isFile() || found.size > FILE_ARGUMENT_BYTES_MAX) return null
-    return `sha256:${sha256Hex(new Uint8Array(readFileSync(path))).slice(0, DIGEST_DIGITS)}`
+    return `sha256:${argumentDigest(path, earlierForm)}`
   } catch {
     return null
   }

@@ -1,0 +1,11 @@
+/** The files that `envs --check` lists: those that peers of a run with this environment compare. */
+import { listFiles } from '../envs/files/listing.ts'
+import type { FileChoice } from '../envs/files/used.ts'
+import { findEnvironment } from '../envs/registry.ts'
+import { loadOwnModule, looksLikeModule } from '../node/own-module.ts'
+
+/** Their names; none for an environment that is built in or installed. Throws what loading it and `listFiles` throw. */
+export async function checkedFiles(env: string, options: Readonly<Record<string, unknown>>, choice: FileChoice): Promise<string[]> {
+  const id = looksLikeModule(env) ? (await loadOwnModule(env, options)).id : env
+  return listFiles(findEnvironment(id, options), options, choice)?.files.digests.map(([name]) => name) ?? []
+}
