@@ -5,7 +5,6 @@
  */
 import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { gzipSync } from 'node:zlib'
 import { build, type Plugin } from 'esbuild'
 
 const root = join(import.meta.dirname, '..')
@@ -88,10 +87,6 @@ const { metafile } = await build({
   metafile: true,
   logLevel: 'warning',
 })
-const sizes = Object.keys(metafile.outputs).map(
-  (path) => `${path.slice(out.length + 1)} ${(gzipSync(readFileSync(join(root, path))).length / 1_000).toFixed(1)} kB`,
-)
-console.log(`tab: built ${sizes.join(', ')} (compressed)`)
 if (process.argv.includes('--largest')) {
   const inputs = Object.values(metafile.outputs).flatMap((output) => Object.entries(output.inputs))
   const largest = inputs.sort(([, a], [, b]) => b.bytesInOutput - a.bytesInOutput).slice(0, 40)

@@ -1,7 +1,7 @@
 /**
  * `npm run build [-- FOLDER]`, also npm's prepare step: makes FOLDER (default dist) the publishable package: JavaScript, types and data files in lib/,
- * and a package.json with `engines` and without anything that only development needs. `npm pack ./dist` then makes the tarball. Leaves with 1 when a
- * step fails.
+ * and a package.json with `engines` and without anything that only development needs. `npm pack ./dist` then makes the tarball. `--no-types` leaves the
+ * declarations out, for the wheel. Exits with code 1 when a step fails.
  *
  * lib/ takes the place of src/, so that a path relative to a module (../../package.json) means the same in both trees. What this tree's own
  * package.json exports lies in dist, too, so that a git URL or a clone beside a project can be installed: Node runs no TypeScript of packages.
@@ -10,11 +10,16 @@ import { spawnSync } from 'node:child_process'
 import { copyFileSync, cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join, resolve } from 'node:path'
+import { parseArgs } from 'node:util'
 import { bundle } from './build-bundle.ts'
-import { keepPublicTypes } from './build-types.ts'
 
 const root = join(import.meta.dirname, '..')
-const out = resolve(process.argv[2] ?? join(root, 'dist'))
+const { values, positionals } = parseArgs({
+  options: { types: { type: 'boolean', default: true } },
+  allowNegative: true,
+  allowPositionals: true,
+})
+const out = resolve(positionals[0] ?? join(root, 'dist'))
 /** JavaScript needs no type stripping, so any Node 22 will do. */
 const NODE_RANGE = '>=22'
 
@@ -27,10 +32,8 @@ const ENTRIES = [
 rmSync(out, { recursive: true, force: true })
 run(join(root, 'scripts/build-kernels.ts'))
 run(join(root, 'scripts/build-tab.ts'))
-const compiler = dirname(createRequire(import.meta.url).resolve('@typescript/native/package.json'))
-run(join(compiler, 'bin/tsc'), '-p', 'tsconfig.build.json', '--outDir', join(out, 'lib'))
 const modules = ENTRIES.map(([, module]) => module)
-keepPublicTypes(join(out, 'lib'), modules)
+if (values.types) await writeTypes()
 await bundle(join(out, 'lib'), [...modules, 'cli/main'])
 // Data files: everything in src that is neither TypeScript, nor the package for Python, nor the sources of the kernels, nor there to load TypeScript.
 const left = ['src/python', 'src/kernels/assembly', 'src/node/strip-cache.cjs', 'src/node/source-worker.cjs'].map((path) =>
@@ -39,6 +42,14 @@ const left = ['src/python', 'src/kernels/assembly', 'src/node/strip-cache.cjs', 
 cpSync(join(root, 'src'), join(out, 'lib'), { recursive: true, filter: (path) => !path.endsWith('.ts') && !left.includes(path) })
 writePackage()
 for (const name of ['README.md', 'LICENSE']) copyFileSync(join(root, name), join(out, name))
+
+async function writeTypes(): Promise<void> {
+  const compiler = dirname(createRequire(import.meta.url).resolve('@typescript/native/package.json'))
+  run(join(compiler, 'bin/tsc'), '-p', 'tsconfig.build.json', '--outDir', join(out, 'lib'))
+  // Only now: a build without types has no TypeScript installed.
+  const { keepPublicTypes } = await import('./build-types.ts')
+  keepPublicTypes(join(out, 'lib'), modules)
+}
 
 function run(script: string, ...args: string[]): void {
   const { status } = spawnSync(process.execPath, [script, ...args], { cwd: root, stdio: 'inherit' })

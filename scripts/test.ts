@@ -1,12 +1,13 @@
 /**
  * `node scripts/test.ts TIER [PART...]` runs the test files of a tier, or those whose path contains one of the PARTs, each once, with Node's runner.
- * Exits with code 1 when a test fails. With CI=true a skipped test is a failure.
+ * The slow tiers first install their tools. Exits with code 1 when a test fails. With CI=true a skipped test is a failure.
  */
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { run } from 'node:test'
 import { spec, tap } from 'node:test/reporters'
 import { filesOf, ROOT, TIERS } from '../test/support/tiers.ts'
+import { installTools } from '../test/support/tools.ts'
 
 /** For one file on two cores with much else to do; it only ends what hangs. */
 const FILE_TIMEOUT_MS = 600_000
@@ -17,6 +18,7 @@ if (tier === undefined) refuse(`There is no tier '${name}'. Name one of ${TIERS.
 const files = filesOf(tier).filter((path) => parts.length === 0 || parts.some((part) => path.includes(part)))
 if (files.length === 0) refuse(`No file of the tier ${tier} has ${parts.join(' or ')} in its path.`)
 
+if (tier !== 'quick') installTools()
 process.chdir(ROOT)
 const events = run({
   files,

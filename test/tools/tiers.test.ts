@@ -1,9 +1,10 @@
 /** Every test file is run by exactly one tier, and the quick tier needs nothing but `npm ci`. */
 import assert from 'node:assert/strict'
-import { existsSync, readFileSync } from 'node:fs'
-import { join, posix } from 'node:path'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import { filesOf, filesUnder, ROOT, TIERS } from '../support/tiers.ts'
+import { importsOf, TOOLS } from '../support/tools.ts'
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8')
 
@@ -32,21 +33,10 @@ test('npm has a script for each tier, and CI calls it', () => {
   }
 })
 
-/** What a test file imports from `test`, directly or not, and the packages that those files import. */
-function reached(path: string, found = new Set<string>()): Set<string> {
-  for (const [, specifier = ''] of read(path).matchAll(/^(?:import|export|\}) (?!type )(?:.*from )?'([^']+)'$/gm)) {
-    const target = specifier.startsWith('.') ? posix.join(posix.dirname(path), specifier) : specifier
-    if (found.has(target)) continue
-    found.add(target)
-    if (target.startsWith('test/') && existsSync(join(ROOT, target))) reached(target, found)
-  }
-  return found
-}
-
 test('in the quick tier only the smoke test starts daemons, and none starts the command, a browser or Python', () => {
-  const slow = ['test/support/daemon.ts', 'test/cli/spawn.ts', 'test/python/support.ts', 'playwright-core', 'onnxruntime-web', 'axe-core']
+  const slow = ['test/support/daemon.ts', 'test/cli/spawn.ts', 'test/python/support.ts', ...TOOLS]
   const uses = filesOf('quick').flatMap((path) =>
-    [...reached(path)].filter((target) => slow.includes(target)).map((target) => [path, target]),
+    [...importsOf(path, { types: false })].filter((target) => slow.includes(target)).map((target) => [path, target]),
   )
   assert.deepEqual(uses, [['test/smoke.test.ts', 'test/support/daemon.ts']], 'such a test belongs in test/e2e')
 })
