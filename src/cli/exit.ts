@@ -46,6 +46,7 @@ const JOIN_CODES = ['cannot_join', 'self', 'wrong_peer', 'bad_invitation']
 export function exitCodeOf(error: unknown): number {
   if (!(error instanceof GrapevineError)) return FAILURE
   if (error.code === 'out_of_memory') return STOPPED_BY_WATCHDOG
-  if (USAGE_CODES.includes(error.code)) return BAD_USAGE
+  // Too many instances of an environment are mended by asking for fewer.
+  if (USAGE_CODES.includes(error.code) || error.data.besideOthers === true) return BAD_USAGE
   return error.fault !== 'local' || JOIN_CODES.includes(error.code) ? CANNOT_JOIN : FAILURE
 }

@@ -17,7 +17,7 @@ interface Settings {
 }
 
 /**
- * The same settings with the survey in their founding. Throws `environment_module` where the run's instances cannot be created side by side; any
+ * The same settings with the survey in their founding. Throws `environment_failed` where the run's instances cannot be created side by side; any
  * other failure is left to the learner, which survives more.
  */
 export async function withSurvey<S extends Settings>(settings: S): Promise<S> {
@@ -36,8 +36,7 @@ export async function withSurvey<S extends Settings>(settings: S): Promise<S> {
     else survey = await surveyModule(module?.file ?? id, options, how)
   } catch (error) {
     // A run that is continued may have fewer instances than this command would give a new one.
-    if (error instanceof GrapevineError && error.data.besideOthers === true && !settings.continues)
-      throw new GrapevineError('environment_module', 'local', error.message, error.data)
+    if (error instanceof GrapevineError && error.data.besideOthers === true && !settings.continues) throw error
   }
   return { ...settings, run: { found: { ...found, survey } } }
 }
