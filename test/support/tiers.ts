@@ -7,7 +7,7 @@ export const ROOT = join(import.meta.dirname, '../..')
 export const TIERS = ['quick', 'e2e', 'release'] as const
 export type Tier = (typeof TIERS)[number]
 
-export const SLOW_FOLDERS: Readonly<Record<Exclude<Tier, 'quick'>, readonly string[]>> = {
+const SLOW_FOLDERS: Readonly<Record<Exclude<Tier, 'quick'>, readonly string[]>> = {
   e2e: ['test/e2e', 'test/python', 'test/envs/bridge'],
   release: ['test/release'],
 }
