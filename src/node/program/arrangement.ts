@@ -2,8 +2,9 @@
  * How the vector that a program shares with its daemon maps to the vector of its run. The two differ where the program lists its tensors in another
  * order, or has buffers that the run was created without.
  */
+
+import { counterparts } from '../../learn/networks/program-tensors.ts'
 import { programSlices } from '../../learn/networks/slices.ts'
-import { counterparts } from '../../peer/joining/program-tensors.ts'
 import type { Slice } from '../../ports/learner.ts'
 import type { ProgramOffer, ProgramSpec } from '../../ports/program.ts'
 

@@ -3,6 +3,7 @@
  * digest of them; who joins takes over the weights of a peer, as everywhere.
  */
 import { describeDifference } from '../../learn/networks/difference.ts'
+import { counterparts } from '../../learn/networks/program-tensors.ts'
 import { programSlices } from '../../learn/networks/slices.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { ProgramOffer, ProgramSpec } from '../../ports/program.ts'
@@ -13,7 +14,6 @@ import { encodeManifest, type ProgramManifest } from '../../wire/manifest.ts'
 import { resolveAveraging } from '../averaging/strategies/registry.ts'
 import { type PeerPorts, type Run, runOf } from '../run/run.ts'
 import { agreedBy } from './found.ts'
-import { counterparts } from './program-tensors.ts'
 
 /** `self`: the founder, which is the server where no other peer is named. */
 export function planProgramRun(founding: ProgramFounding, random: Random, self: PeerId): ProgramManifest {
