@@ -3,12 +3,13 @@
  * preset knows, simulated with 5 ms a step and 20 ms from peer to peer. Every run goes on to the end of its schedules: peers that share rollouts make
  * as many steps together as one peer alone, peers that only average as many each.
  *
- *   npm run bench -- gain [--peers 2,4,8] [--ways defaults] [--seeds 3] [--seed 2] [--tasks lander,breakout,inverted,lake,pendulum,table] [--jobs 1]
+ *   npm run bench -- gain [--peers 2,4,8] [--ways defaults] [--seeds 3] [--seed 2] [--tasks lander,breakout,inverted,lake,pendulum] [--jobs 1]
  *     [--results gain.jsonl]
  *
  * --ways: `defaults` (no flag, so peers share rollouts), `near` (the same with 1 ms of latency), `trouble` (the defaults where 5 % of all messages are
  * lost, one peer is five times slower, and another is killed and replaced each minute), `apart` (peers only average, as untrusted ones do) and `expect`
  * (the same with --expect 8). Results are kept in --results as they come: the same command resumes.
+ * --tasks also takes table, cartpole and acrobot.
  * inverted and lake need python3 with Gymnasium and MuJoCo. One way takes about an hour of one core.
  */
 import { parseArgs } from 'node:util'

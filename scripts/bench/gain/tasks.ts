@@ -22,12 +22,16 @@ const TASKS: readonly Task[] = [
   { name: 'pendulum', env: './scripts/bench/gain/pendulum.ts', threshold: -250, horizon: 200_000, episodes: 20 },
 ]
 
-/** Says little about speed, and much about the final return. */
-const TABLE: Task = { name: 'table', env: './scripts/bench/gain/table.ts', threshold: 13, horizon: 64_000, episodes: 20 }
+/** Quick enough for many seeds, which a comparison of final returns takes. */
+const SMALL: readonly Task[] = [
+  { name: 'table', env: './scripts/bench/gain/table.ts', threshold: 13, horizon: 64_000, episodes: 20 },
+  { name: 'cartpole', env: './scripts/bench/swarm/untuned.ts', threshold: 475, horizon: 48_000, episodes: 8 },
+  { name: 'acrobot', env: './scripts/bench/swarm/acrobot.ts', threshold: -100, horizon: 80_000, episodes: 8 },
+]
 
-/** Those that --tasks lists; all but `table` where it is not given. */
+/** Those that --tasks lists; all but the small ones where it is not given. */
 export function tasksNamed(list: string | undefined): readonly Task[] {
-  const all = [...TASKS, TABLE]
+  const all = [...TASKS, ...SMALL]
   const names = all.map(({ name }) => name)
   return list?.split(',').map((name) => all[names.indexOf(chosen('tasks', 'task', name, names))]!) ?? TASKS
 }
