@@ -2,10 +2,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { allocateBuffers } from '../../src/envs/buffers.ts'
+import { whyFormsDiffer } from '../../src/envs/own/forms.ts'
 import { requireReward } from '../../src/envs/own/results.ts'
 import { pettingZooMeant } from '../../src/envs/pettingzoo-names.ts'
 import { findEnvironment, makeEnv, makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
+import { seededRandom } from '../../src/util/random.ts'
 import { agentsContract, randomEpisodes } from '../contract/agents.ts'
 import { shifts } from '../support/shifts.ts'
 
@@ -79,6 +81,26 @@ test('a fault cuts the episodes of those who were present', () => {
   vector.reset(0, out.observations)
   vector.step(new Int32Array(2), out)
   assert.deepEqual([...out.truncated, ...vector.team!.absent, ...vector.team!.over], [1, 0, 0, 1, 1, 1])
+})
+
+test('a vector form with agents is compared with the single one agent by agent', () => {
+  const differ = (ofVector: number[][], ofSingle: number[][]) =>
+    whyFormsDiffer(makeVectorEnv(id, 1, { spans: ofVector }), makeEnv(id, { spans: ofSingle }), 1, seededRandom(1))
+  const spans = [
+    [0, 2],
+    [1, 4],
+  ]
+  assert.equal(differ(spans, spans), null)
+  assert.equal(
+    differ(
+      [
+        [0, 3],
+        [1, 4],
+      ],
+      spans,
+    ),
+    'in step 3 after reset({ seed: 1 }) their rewards are 0,1 and 1,1',
+  )
 })
 
 test('a reward of several numbers is called that', () => {
