@@ -83,9 +83,10 @@ export function watchReturns({ learner, manifest }: Pick<Run, 'learner' | 'manif
     const { lengthMean } = learner.progress()
     if (event !== 'stats' || lengthMean === null) return
     const own = status()
+    const atMs = clock.now()
     const all = [{ ...own, id: own.peer }, ...own.peers.filter(({ state, observing }) => state === 'alive' && observing !== true)]
     const readings = all.flatMap(({ id, steps, returnMean }) =>
-      steps === null || steps < randomSteps || returnMean === null ? [] : [[id, { atMs: clock.now(), steps, returnMean }] as const],
+      steps === null || steps < randomSteps || returnMean === null ? [] : [[id, { atMs, steps, returnMean }] as const],
     )
     history = withReadings(history, new Map(readings), episodes * lengthMean)
     for (const { peer, theirs, others } of oddReturns(history)) {

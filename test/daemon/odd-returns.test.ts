@@ -48,6 +48,7 @@ test('the warning comes once and names the peer, and not where peers do not aver
     const warnings: PeerEvent[] = []
     const listeners: ((event: PeerEvent) => void)[] = []
     let tick = 0
+    let calls = 0
     const row = (id: string, returnMean: number) => ({ id, state: 'alive', steps: 1_000 * tick, returnMean })
     const manifest = { ...EXAMPLE_MANIFEST, averaging: { ...EXAMPLE_MANIFEST.averaging, strategy } }
     watchReturns({ manifest, learner: { progress: () => ({ lengthMean: 10 }) } } as unknown as Run, {
@@ -57,7 +58,7 @@ test('the warning comes once and names the peer, and not where peers do not aver
         return () => undefined
       },
       emit: (event) => warnings.push(event),
-      clock: { now: () => tick },
+      clock: { now: () => calls++ },
     })
     for (; tick < 20; tick++) for (const listener of listeners) listener({ event: 'stats' } as PeerEvent)
     return warnings
