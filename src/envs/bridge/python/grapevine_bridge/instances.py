@@ -79,7 +79,7 @@ class Instances:
             try:
                 _set_alarm(seconds, late)
                 getattr(env, "close", lambda: None)()
-            except (Exception, SystemExit) as error:
+            except (Exception, SystemExit) as error:  # noqa: BLE001
                 print(f"close() of the environment {reason_of(error)}", file=sys.stderr)
             finally:
                 _set_alarm(0, late)

@@ -22,7 +22,7 @@ def is_code(filename):
     return not filename.startswith("<frozen ")
 
 
-def reason_of(error):
+def reason_of(error: BaseException) -> str:
     """An exception in one line, with the line of the environment that raised it."""
     if isinstance(error, Trouble):
         return str(error)
