@@ -12,6 +12,8 @@ export interface Case {
 export interface Check {
   readonly what: string
   readonly ok: boolean
+  /** The machine was too unsteady to tell; `ok` is false. */
+  readonly inconclusive?: true
   readonly value?: unknown
 }
 

@@ -11,6 +11,9 @@ const VALUES = 16_384
 const PASSES = 300
 const PAUSE_MS = 95
 
+/** Where the gauge's speed moves by more than this share during a fault, the learner's rate says nothing about the fault. */
+const GAUGE_STEADY = 0.2
+
 /** What the thread has done: pieces, and the milliseconds on a processor that they took. */
 export interface Done {
   readonly pieces: number
@@ -34,6 +37,15 @@ export class Gauge {
 /** Pieces of work in a CPU second between two readings. */
 export function speedBetween(before: Done, after: Done): number {
   return ((after.pieces - before.pieces) / (after.cpuMs - before.cpuMs)) * 1_000
+}
+
+/**
+ * Whether a learner kept `share` of its rate; `ratio` is its rate and `speed` the gauge's, both over those before the fault. A slower gauge lowers
+ * what is asked, by GAUGE_STEADY at most. A run whose gauge moved further, either way, is inconclusive and does not pass.
+ */
+export function judgeRate(ratio: number, speed: number, share: number): { readonly ok: boolean; readonly inconclusive?: true } {
+  if (!(Math.abs(speed - 1) <= GAUGE_STEADY)) return { ok: false, inconclusive: true }
+  return { ok: ratio >= share * Math.min(1, speed) }
 }
 
 async function workOn(shared: Float64Array): Promise<void> {

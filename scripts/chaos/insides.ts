@@ -36,7 +36,7 @@ async function mixAgain(lab: Lab, what: string, victim: TestDaemon, others: read
   lab.check(`${what}: it mixes, and the others mix it, within ${MIX_AGAIN_MS} ms`, Math.max(...took) <= MIX_AGAIN_MS, took)
 }
 
-/** Of its processor time before. The blocked thread waits busily: where the processors are full it takes up to half of what the process gets. */
+/** Of the learner's CPU time before. One that waited for the blocked thread would have next to none. */
 const RAN_SHARE = 0.4
 
 export const INSIDES: readonly Case[] = [

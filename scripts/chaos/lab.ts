@@ -10,7 +10,7 @@ import type { PeerStatus } from '../../src/observe/events.ts'
 import { TestDaemon } from '../../test/support/daemon.ts'
 import { parsePrometheus } from '../../test/support/prometheus.ts'
 import type { Check } from './case.ts'
-import { Gauge, speedBetween } from './gauge.ts'
+import { Gauge, judgeRate, speedBetween } from './gauge.ts'
 
 /** Bytes of a frame of float32 parameters beside them, where there are no normalisers. */
 export const FRAME_OVERHEAD_BYTES = 137
@@ -128,8 +128,8 @@ export class Lab {
   }
 
   /**
-   * Runs `fault` and compares what the learner of `daemon` made of its CPU time before and meanwhile (I2), and its memory (I3). Where the processor
-   * was slower meanwhile, as much less is asked; a faster one proves nothing, because the gauge may run on another.
+   * Runs `fault` and compares what the learner of `daemon` made of its CPU time before and meanwhile (I2), and its memory (I3). `judgeRate`
+   * allows for a processor whose speed changed.
    */
   async during(daemon: TestDaemon, fault: () => Promise<void>, { share = 0.8, baselineMs = 4_000 } = {}): Promise<void> {
     const gauge = new Gauge()
@@ -142,10 +142,10 @@ export class Lab {
     await gauge.stop()
     const ratio = meanwhile.updates / before.updates
     const speed = meanwhile.speed / before.speed
-    const isKept = ratio >= share * Math.min(1, speed)
-    this.check(`I2: at least ${share} of the fault-free updates per CPU second of the learner`, isKept, {
-      ratio: round(ratio),
-      processor: round(speed),
+    this.checks.push({
+      what: `I2: at least ${share} of the fault-free updates per CPU second of the learner`,
+      ...judgeRate(ratio, speed, share),
+      value: { ratio: round(ratio), processor: round(speed) },
     })
     const grown = memoryOf(daemon) - memory
     this.check('I3: memory bounded', grown <= MEMORY_BOUND_BYTES, `${Math.round(grown / 1_048_576)} MiB more`)

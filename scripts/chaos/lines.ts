@@ -21,7 +21,7 @@ const AT_ONCE = 4
 
 /** Each joiner reaches one donor over a line that breaks, and another one over a slow line: all must join, with the very weights of a donor. */
 async function brokenJoins(lab: Lab, lines: readonly Badness[], done: (line: Line) => number): Promise<void> {
-  const [donor, other] = (await lab.swarm(2)) as [TestDaemon, TestDaemon]
+  const [donor, other] = (await lab.swarm(2, ['--verbose'])) as [TestDaemon, TestDaemon]
   const targets = await Promise.all([donor, other].map(async (daemon) => portOf(await addressOf(daemon))))
   const open = async (port: number, badness: Badness) => {
     const line = await Line.open(() => ({ host: '127.0.0.1', port }), badness, lab.seed)
@@ -30,7 +30,7 @@ async function brokenJoins(lab: Lab, lines: readonly Badness[], done: (line: Lin
   }
   const fromOther: boolean[] = []
   const missed: unknown[] = []
-  const digests: { readonly joined: string; readonly served: readonly string[] }[] = []
+  const digests: { readonly peer: string; readonly digest: string; readonly from: TestDaemon }[] = []
   const join = async (badness: Badness) => {
     const [broken, whole] = await Promise.all([open(targets[0]!, badness), open(targets[1]!, OTHER_DONOR)])
     const joiner = lab.spawn(['join', broken.address, whole.address, '--no-http'])
@@ -42,8 +42,7 @@ async function brokenJoins(lab: Lab, lines: readonly Badness[], done: (line: Lin
       const from = joined.from === (await other.event('listening', START_MS)).peer ? other : donor
       fromOther.push(from === other)
       const { peer } = await joiner.event('listening', START_MS)
-      const served = from.all('served').filter((each) => each.peer === peer)
-      digests.push({ joined: joined.digest, served: served.map(({ digest }) => digest) })
+      digests.push({ peer, digest: joined.digest, from })
     }
     await joiner.kill()
     lab.injected += done(broken)
@@ -55,12 +54,16 @@ async function brokenJoins(lab: Lab, lines: readonly Badness[], done: (line: Lin
     }),
   )
   lab.check('all join and mix', missed.length === 0, missed)
-  // A line that broke at the last word leaves the donor without knowing that it served.
-  const told = digests.filter(({ served }) => served.length > 0)
-  const strange = told.filter(({ joined, served }) => !served.includes(joined))
-  lab.check('each with the very weights that its donor served', strange.length === 0 && told.length > digests.length / 2, told.length)
+  const same = digests.filter(({ peer, digest, from }) => offered(from, peer).includes(digest))
+  lab.check('each with the very weights that its source peer offered', same.length === lines.length, `${same.length} of ${lines.length}`)
   lab.check('some begin again with the other donor', fromOther.some(Boolean), fromOther.filter(Boolean).length)
   lab.checkAlive()
+}
+
+/** Digests of the snapshots that a daemon with --verbose offered to `peer`. Its `served` events lack those whose link broke at the last message. */
+function offered(source: TestDaemon, peer: string): string[] {
+  const offers = source.log.filter((line) => line.includes('"msg":"offered a snapshot"')).map((line) => JSON.parse(line))
+  return offers.filter((offer) => offer.peer === peer).map((offer) => offer.digest)
 }
 
 /** Bytes at which the line breaks, from the first to the last of a download: more at the beginning, where each message has its own. */

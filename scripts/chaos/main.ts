@@ -2,7 +2,8 @@
  * `npm run chaos -- --case 20 | --all | --list [--seed S] [--soak 10m]`: runs cases of the fault bench against real daemons, one after the other.
  * One JSON line per case on stdout, a table at the end on stderr. `--case` may come more than once, or name several: 4,33. `--soak` is how long
  * the long cases (28, 32) take: 90s, 10m or 12h. `--reboots` is case 34 (an even seed does without multicast) and `--early-founder` case 35;
- * `--times 5` has these two do what they do so often. Exit code 1 when a case failed: a check that did not hold, or a fault that was never injected.
+ * `--times 5` has these two do what they do so often. Exit code 1 when a case failed: a check that did not hold, or a fault that was never injected;
+ * also when it was inconclusive, because the processor's speed changed meanwhile: run it again on a steadier machine.
  */
 import { parseArgs } from 'node:util'
 import { headOf, Misuse, misuse, refuse } from '../usage.ts'
@@ -61,9 +62,10 @@ async function main(args: string[]): Promise<void> {
     results.push(result)
     console.log(JSON.stringify(result))
   }
-  for (const { case: number, title, passed, injected, seconds } of results) {
+  for (const { case: number, title, passed, checks, injected, seconds } of results) {
+    const verdict = passed ? 'pass' : checks.every(({ ok, inconclusive }) => ok || inconclusive) ? 'inconclusive' : 'FAIL'
     console.error(
-      `${String(number).padStart(2)}  ${passed ? 'pass' : 'FAIL'}  ${String(injected).padStart(6)} injected  ${String(seconds).padStart(4)} s  ${title}`,
+      `${String(number).padStart(2)}  ${verdict.padEnd(12)}  ${String(injected).padStart(6)} injected  ${String(seconds).padStart(4)} s  ${title}`,
     )
   }
   process.exit(results.every(({ passed }) => passed) ? 0 : 1)

@@ -29,8 +29,8 @@ if (isMainThread && faults.length > 0) {
   process.on('SIGUSR2', () => {
     const fault = faults.shift()
     if (fault?.do === 'block') {
-      const untilMs = performance.now() + fault.ms
-      while (performance.now() < untilMs);
+      // Not a busy loop, which would take a core from the learner.
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, fault.ms)
     } else if (fault?.do === 'clock') {
       shiftMs += fault.seconds * 1_000
     }

@@ -94,7 +94,7 @@ export class Donor {
   }
 
   async #freeze(peer: PeerId): Promise<StateResponse> {
-    const { snapshots, compute, clock, order } = this.#options
+    const { snapshots, compute, clock, order, log } = this.#options
     // Others may have come since it asked for the manifest.
     this.#introduce(peer, 'snapshot')
     this.#thaw()
@@ -117,6 +117,7 @@ export class Donor {
         ...order(),
       }
       this.#frozen.set(peer, { offer, body, askedAtMs: clock.now() })
+      log.debug('offered a snapshot', { peer, version, digest: encodeText(parameterDigest, 'base16') })
       return { kind: 'offer', offer }
     } finally {
       this.#freezing.delete(peer)
