@@ -1,69 +1,58 @@
-/** Peers of the released package and of this tree take part in each other's runs. */
+/** Peers of the released packages and of this tree take part in each other's runs. */
 import assert from 'node:assert/strict'
-import { spawnSync } from 'node:child_process'
-import { copyFileSync, existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type TestContext, test } from 'node:test'
+import { test } from 'node:test'
 import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { TestDaemon } from '../support/daemon.ts'
+import { installed, RELEASES } from './released.ts'
 
 const DEADLINE_MS = 60_000
-const root = join(import.meta.dirname, '../..')
-const released = join(root, '../shared/released/grapevine-rl-0.1.0.tgz')
-const skip = existsSync(released) ? false : 'the released package is not beside this tree'
 
-/** Where the package lies unpacked, as how to spawn it. */
-function unpacked(context: TestContext) {
-  const folder = mkdtempSync(join(tmpdir(), 'grapevine-released-'))
-  context.after(() => rmSync(folder, { recursive: true }))
-  assert.equal(spawnSync('tar', ['-xzf', released, '-C', folder]).status, 0)
-  symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'))
-  return { folder, launcher: join(folder, 'package/lib/cli/grapevine.cjs') }
+for (const release of RELEASES) {
+  test(`a peer of ${release} joins a run of this version and the other way round, and both average`, async (context) => {
+    const { launcher } = installed(context, release)
+    const before = { launcher }
+    for (const [theirs, ours] of [
+      [before, {}],
+      [{}, before],
+    ]) {
+      const founder = TestDaemon.spawn(context, ['start', '--env', 'CartPole-v1', '--no-http'], theirs)
+      const { addresses, run } = await founder.event('listening', DEADLINE_MS)
+      const joiner = TestDaemon.spawn(context, ['join', addresses[0]!, '--no-http'], ours)
+      assert.equal((await joiner.event('listening', DEADLINE_MS)).run, run)
+      await Promise.all([founder.event('mix', DEADLINE_MS), joiner.event('mix', DEADLINE_MS)])
+      await Promise.all([founder.terminate(), joiner.terminate()])
+    }
+  })
+
+  test(`a peer of ${release} joins a run that shares the rollouts of a slow environment, and averages with its peers`, async (context) => {
+    const { folder, launcher } = installed(context, release)
+    const task = join(folder, 'slow.ts')
+    copyFileSync(join(import.meta.dirname, 'slow-env.ts'), task)
+    const flags = ['--env', task, '--no-http']
+    const sizes = ['env.ms=1', 'rolloutLength=16', 'epochs=32'].flatMap((each) => ['--set', each])
+    const founder = TestDaemon.spawn(context, ['start', ...flags, ...sizes, '--set', 'layers=8'])
+    const { addresses } = await founder.event('listening', DEADLINE_MS)
+    const [ours, theirs] = [{}, { launcher }].map((how) => TestDaemon.spawn(context, ['join', addresses[0]!, ...flags], how))
+    await founder.status(DEADLINE_MS, ({ counters }) => (counters.experienceIn ?? 0) > 0)
+    await Promise.all([founder, ours!, theirs!].map((daemon) => daemon.event('mix', DEADLINE_MS)))
+    assert.deepEqual([founder.all('refused'), theirs!.all('refused')], [[], []])
+    await Promise.all([founder, ours!, theirs!].map((daemon) => daemon.terminate()))
+  })
+
+  test(`a run of ${release} resumes whose manifest has options of one machine`, {
+    skip: withoutGymnasium(),
+  }, async (context) => {
+    const { folder, launcher } = installed(context, release)
+    const dataDir = join(folder, 'run')
+    const options = ['env.python=python3', 'env.processes=2', 'env.stepTimeoutMs=60000'].flatMap((option) => ['--set', option])
+    const first = ['start', '--env', 'gym:CartPole-v1', '--no-http', ...options, '--until', 'steps=500']
+    const founder = TestDaemon.spawn(context, first, { launcher, dataDir })
+    const { run } = await founder.event('listening', DEADLINE_MS)
+    assert.equal((await founder.ended).code, 0)
+    const resumed = TestDaemon.spawn(context, ['start', '--resume', '--no-http', '--until', 'steps=1000'], { dataDir })
+    assert.equal((await resumed.event('listening', DEADLINE_MS)).run, run)
+    assert.equal((await resumed.ended).code, 0)
+  })
 }
-
-test('a released peer joins a run of this version and the other way round, and both average', { skip }, async (context) => {
-  const { launcher } = unpacked(context)
-  const before = { launcher }
-  for (const [theirs, ours] of [
-    [before, {}],
-    [{}, before],
-  ]) {
-    const founder = TestDaemon.spawn(context, ['start', '--env', 'CartPole-v1', '--no-http'], theirs)
-    const { addresses, run } = await founder.event('listening', DEADLINE_MS)
-    const joiner = TestDaemon.spawn(context, ['join', addresses[0]!, '--no-http'], ours)
-    assert.equal((await joiner.event('listening', DEADLINE_MS)).run, run)
-    await Promise.all([founder.event('mix', DEADLINE_MS), joiner.event('mix', DEADLINE_MS)])
-    await Promise.all([founder.terminate(), joiner.terminate()])
-  }
-})
-
-test('a released peer joins a run whose peers collect a slow task together, and averages with them', { skip }, async (context) => {
-  const { folder, launcher } = unpacked(context)
-  const task = join(folder, 'slow.ts')
-  copyFileSync(join(root, '../shared/cases/tasks/slow.ts'), task)
-  const flags = ['--env', task, '--no-http']
-  const sizes = ['env.ms=1', 'rolloutLength=16', 'epochs=32'].flatMap((each) => ['--set', each])
-  const founder = TestDaemon.spawn(context, ['start', ...flags, ...sizes, '--set', 'layers=8'])
-  const { addresses } = await founder.event('listening', DEADLINE_MS)
-  const [ours, theirs] = [{}, { launcher }].map((how) => TestDaemon.spawn(context, ['join', addresses[0]!, ...flags], how))
-  await founder.status(DEADLINE_MS, ({ counters }) => (counters.experienceIn ?? 0) > 0)
-  await Promise.all([founder, ours!, theirs!].map((daemon) => daemon.event('mix', DEADLINE_MS)))
-  assert.deepEqual([founder.all('refused'), theirs!.all('refused')], [[], []])
-  await Promise.all([founder, ours!, theirs!].map((daemon) => daemon.terminate()))
-})
-
-test('a run of the release opens again whose manifest has options of one machine', {
-  skip: skip || withoutGymnasium(),
-}, async (context) => {
-  const { folder, launcher } = unpacked(context)
-  const dataDir = join(folder, 'run')
-  const options = ['env.python=python3', 'env.processes=2', 'env.stepTimeoutMs=60000'].flatMap((option) => ['--set', option])
-  const first = ['start', '--env', 'gym:CartPole-v1', '--no-http', ...options, '--until', 'steps=500']
-  const founder = TestDaemon.spawn(context, first, { launcher, dataDir })
-  const { run } = await founder.event('listening', DEADLINE_MS)
-  assert.equal((await founder.ended).code, 0)
-  const resumed = TestDaemon.spawn(context, ['start', '--resume', '--no-http', '--until', 'steps=1000'], { dataDir })
-  assert.equal((await resumed.event('listening', DEADLINE_MS)).run, run)
-  assert.equal((await resumed.ended).code, 0)
-})

@@ -1,0 +1,91 @@
+/** What people stored with a release opens and resumes, and the programs that they wrote against it run. The figures are the releases' own. */
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, test } from 'node:test'
+import { promisify } from 'node:util'
+import { withoutGymnasium } from '../envs/bridge/support.ts'
+import { packaged, withoutNumpy } from '../python/support.ts'
+import { SOURCE_NODE } from '../support/source-node.ts'
+import { ROOT } from '../support/tiers.ts'
+import { RELEASES, type Release, unpacked } from './released.ts'
+
+const run = promisify(execFile)
+
+/** By how much a mean return may differ from the release's: other kernels round otherwise. */
+const TOLERANCE = 0.1
+
+interface Stored {
+  readonly release: Release
+  readonly name: string
+  readonly version: number
+  /** Of 20 greedy episodes with seed 5. */
+  readonly mean: number
+  /** Up to which step it is resumed, and the mean that the release reached there, where its run was deterministic. */
+  readonly until: number
+  readonly after?: number
+  readonly env?: string
+  /** The file that the release exported from it. */
+  readonly policy?: string
+}
+
+const STORED: readonly Stored[] = [
+  { release: '3afa0c7', name: 'a2c', version: 500, mean: 255.15, until: 30_000, after: 500 },
+  { release: '3afa0c7', name: 'a3c', version: 498, mean: 95.9, until: 30_000, after: 489.5 },
+  { release: '3afa0c7', name: 'impala', version: 500, mean: 173.6, until: 30_000, after: 500 },
+  { release: '3afa0c7', name: 'ppo', version: 22_726, mean: 230.5, until: 30_000, after: 303.3, policy: 'policy.safetensors' },
+  { release: '3afa0c7', name: 'apex', version: 9_749, mean: 132.6, until: 30_000, after: 500 },
+  { release: '6a90513', name: 'sac', version: 5_501, mean: -141.8, until: 9_000, policy: 'sac.safetensors' },
+  { release: '6a90513', name: 'gru', version: 19_564, mean: 85.9, until: 23_000, policy: 'gru.safetensors' },
+  { release: '6a90513', name: 'python', version: 320, mean: 10, until: 9_000, env: './tasks/doors.py' },
+  { release: '6a90513', name: 'crlf', version: 1_280, mean: 0.97, until: 23_000, env: './tasks/crlf.ts' },
+]
+
+function assertNear(mean: number, expected: number): void {
+  assert.ok(Math.abs(mean - expected) <= TOLERANCE * Math.abs(expected), `a return of ${mean}, at the release ${expected}`)
+}
+
+// No test here has a deadline of its own, so two share the machine.
+describe('of the releases', { concurrency: 2 }, () => {
+  for (const { release, name, version, mean, until, after, env, policy } of STORED) {
+    test(`the run ${name} of ${release} is evaluated and resumed`, {
+      skip: env?.endsWith('.py') === true && withoutGymnasium(),
+    }, async (context) => {
+      const cwd = unpacked(context, release, 'stored')
+      const task = env === undefined ? [] : ['--env', env]
+      const grapevine = (...args: readonly string[]) =>
+        run(process.execPath, [join(ROOT, 'src/cli/grapevine.cjs'), ...args, ...task], { cwd })
+      const evaluate = async (...args: readonly string[]): Promise<{ version: number; mean: number }> =>
+        JSON.parse((await grapevine('eval', ...args, '--episodes', '20', '--deterministic', '--seed', '5', '--json')).stdout)
+
+      const first = await evaluate(name, '--of', 'self')
+      assert.equal(first.version, version)
+      assertNear(first.mean, mean)
+      if (policy !== undefined) assertNear((await evaluate(policy)).mean, mean)
+
+      const exactly = after === undefined ? [] : ['--deterministic', '--actors', '0']
+      await grapevine('start', '--resume', name, '--until', `steps=${until}`, '--no-http', '--quiet', ...exactly)
+      const later = await evaluate(name, '--of', 'self')
+      assert.ok(later.version > version, `version ${later.version}`)
+      if (after !== undefined) assert.ok(later.mean >= (1 - TOLERANCE) * after, `a return of ${later.mean}, at the release ${after}`)
+    })
+  }
+
+  for (const release of RELEASES) {
+    test(`a program that uses the library of ${release} runs`, async (context) => {
+      const cwd = unpacked(context, release, 'stored')
+      writeFileSync(join(cwd, 'package.json'), '{ "type": "module" }')
+      const { stdout } = await run(process.execPath, [...SOURCE_NODE, 'program.ts'], { cwd, env: { ...process.env, TMPDIR: cwd } })
+      assert.match(stdout, /^the program of the release runs$/m)
+    })
+  }
+
+  test("a program that uses the Python package of 6a90513 runs, and loads its loop's checkpoint", {
+    skip: withoutNumpy(),
+  }, async (context) => {
+    const cwd = unpacked(context, '6a90513', 'stored')
+    const { stdout } = await run('python3', ['loop.py'], { cwd, env: { ...packaged(), TMPDIR: cwd } })
+    assert.match(stdout, /^the Python program of the release runs$/m)
+  })
+})
