@@ -25,11 +25,12 @@ test('a tab has the digests and identities that daemons have', () => {
 
 test('what a tab cannot have is said with the way out', async (context) => {
   assert.throws(() => gymEnvironment('gym:CartPole-v1'), {
+    code: 'needs_python',
     message: /stepped in Python, and a browser tab has none; join it with grapevine join/,
   })
-  assert.throws(() => readFileSync('level.txt'), { message: /level\.txt is a file, and a browser tab reads none/ })
+  assert.throws(() => readFileSync('level.txt'), { code: 'no_files', message: /level\.txt is a file, and a browser tab reads none/ })
   assert.throws(createTfjsEngine, { message: /trains a model that TensorFlow\.js runs, and the page has none/ })
-  assert.throws(() => new Helper(), { message: 'A browser tab learns on one thread.' })
+  assert.throws(() => new Helper(), { code: 'no_threads', message: 'A browser tab learns on one thread.' })
   context.mock.method(globalThis, 'fetch', async () => new Response(Uint8Array.of(1, 2, 3)))
   await assert.rejects(fetchKernels(), { message: /This browser has no WebAssembly with SIMD and threads/ })
 })
@@ -40,7 +41,7 @@ test('the way in names the run by more digits than can be guessed, and not by al
 
 test('physics come once a run has asked for them', async () => {
   assert.equal(await lander.fetchPhysics(), false)
-  assert.throws(() => new lander.LanderRows(1, false), { message: 'LunarLander is not loaded yet.' })
+  assert.throws(() => new lander.LanderRows(1, false), { code: 'not_loaded', message: 'LunarLander is not loaded yet.' })
   assert.equal(await lander.fetchPhysics(), true)
   assert.equal(new lander.LanderRows(2, false).count, 2)
 })

@@ -20,7 +20,7 @@ export const OPTIONS = { maxResponseBytes: 1_000_000, timeoutMs: 5_000 }
 export const forever = new AbortController().signal
 
 /** Most bytes of a message where `listen` was called. */
-export const MAX_MESSAGE_BYTES = 100
+const MAX_MESSAGE_BYTES = 100
 
 export interface Heard {
   readonly author: PeerId

@@ -102,16 +102,27 @@ export function gossipContract(on: NetworkFixture): void {
   })
 
   test('a validator that throws costs its message and nothing else', async () => {
-    const [a, b] = (await on.started(2)) as [Network, Network]
-    const heard = on.listen(b, (text) => {
+    const [a, b, c] = (await on.started(3)) as [Network, Network, Network]
+    on.listen(a)
+    const heardByB = on.listen(b, (text) => {
       if (text === 'trap') throw new Error('a bug')
       return true
     })
+    const heardByC = on.listen(c)
     await on.connect(a, b)
+    await on.connect(c, b)
+    await on.knows(b, 2)
     await on.knows(a, 1)
+    await on.knows(c, 1)
     await on.say(a, 'trap')
+    await on.until(() => heardByB.length === 1)
+    // Behind the trap on the link to c, had that been forwarded.
+    await on.say(b, 'fence')
+    await on.until(() => heardByC.some(({ text }) => text === 'fence'))
+    assert.deepEqual(heardByC, [{ author: b.id, text: 'fence' }], 'the message was dropped')
     await on.say(a, 'fine')
-    await on.until(() => heard.some(({ text }) => text === 'fine'))
+    await on.until(() => heardByB.length === 2)
+    assert.deepEqual(heardByB[1], { author: a.id, text: 'fine' }, 'its author is still heard')
   })
 
   test('the bytes of a message are its own: neither side sees later changes of the array', async () => {
