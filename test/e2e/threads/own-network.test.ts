@@ -141,8 +141,9 @@ const native = await import('@tensorflow/tfjs-node').then(
 )
 
 for (const [title, text, message] of REFUSED) {
-  const skip = native && title === 'a layer that cannot be trained here' && 'the native backend trains it'
-  test(`refused: ${title}`, { skip }, async (context) => {
+  // The native backend trains it.
+  if (native && title === 'a layer that cannot be trained here') continue
+  test(`refused: ${title}`, async (context) => {
     await assert.rejects(tryNetwork(await moduleOf(context, text), { like: CARTPOLE, seed: 1 }), (error: Error) => {
       assert.match(error.message, message)
       assert.match(error.message, /^The module \S+net\.mjs cannot serve as a network \(--network\): [^\n]*$/)

@@ -97,10 +97,13 @@ test('the fastest backend that is here is chosen', async () => {
   assert.equal(engine.name, native ? 'tfjs tensorflow' : 'tfjs wasm')
 })
 
-test('a backend that is not here is refused in a sentence', { skip: native && 'tfjs-node is installed' }, async () => {
-  await assert.rejects(createTfjsEngine({ deterministic: false, backend: 'tensorflow' }), {
-    name: 'GrapevineError',
-    code: 'engine_unavailable',
-    message: /^TensorFlow\.js has no usable backend here \(tensorflow: .*tfjs-node.*\); choose --engine wasm/,
+// With tfjs-node every backend is here.
+if (!native) {
+  test('a backend that is not here is refused in a sentence', async () => {
+    await assert.rejects(createTfjsEngine({ deterministic: false, backend: 'tensorflow' }), {
+      name: 'GrapevineError',
+      code: 'engine_unavailable',
+      message: /^TensorFlow\.js has no usable backend here \(tensorflow: .*tfjs-node.*\); choose --engine wasm/,
+    })
   })
-})
+}

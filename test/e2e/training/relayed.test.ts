@@ -1,12 +1,12 @@
 /** Peers of one run that reach each other through a relay only. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { DIRECT_TIMEOUT_MS } from '../../src/peer/joining/limits.ts'
-import { RELAYED_ONLY_AFTER_MS } from '../../src/peer/members/limits.ts'
-import { MAX_BEACON_BYTES } from '../../src/wire/limits.ts'
-import { EXCHANGE_PROTOCOL } from '../../src/wire/protocol.ts'
-import { examplePeerId } from '../support/peer-ids.ts'
-import { type VirtualPeer, VirtualSwarm } from '../support/virtual-swarm.ts'
+import { DIRECT_TIMEOUT_MS } from '../../../src/peer/joining/limits.ts'
+import { RELAYED_ONLY_AFTER_MS } from '../../../src/peer/members/limits.ts'
+import { MAX_BEACON_BYTES } from '../../../src/wire/limits.ts'
+import { EXCHANGE_PROTOCOL } from '../../../src/wire/protocol.ts'
+import { examplePeerId } from '../../support/peer-ids.ts'
+import { type VirtualPeer, VirtualSwarm } from '../../support/virtual-swarm.ts'
 
 const stateOf = (peer: VirtualPeer, other: VirtualPeer) => peer.peer.authors.get(other.network.id)?.state
 const told = (peer: VirtualPeer) => peer.of('warning').filter(({ code }) => code === 'relayed_only')

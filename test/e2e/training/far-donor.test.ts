@@ -1,14 +1,14 @@
 /** Donors whose snapshots are far from where the swarm's beacons say it is. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { FAR_RATIO, LEAST_FAR, MOST_HEAD_START } from '../../src/average/limits.ts'
-import { isFarFrom } from '../../src/average/sketch.ts'
-import { ARRIVAL_CHECK_MS, JOIN_TIMEOUT_MS } from '../../src/peer/joining/limits.ts'
-import { MAX_BEACON_BYTES, MAX_REQUEST_BYTES, MAX_RESPONSE_BYTES, SKETCH_BUCKETS } from '../../src/wire/limits.ts'
-import { beaconTopic, STATE_PROTOCOL } from '../../src/wire/protocol.ts'
-import { decodeStateRequest } from '../../src/wire/state.ts'
-import { examplePeerId } from '../support/peer-ids.ts'
-import { type VirtualPeer, VirtualSwarm } from '../support/virtual-swarm.ts'
+import { FAR_RATIO, LEAST_FAR, MOST_HEAD_START } from '../../../src/average/limits.ts'
+import { isFarFrom } from '../../../src/average/sketch.ts'
+import { ARRIVAL_CHECK_MS, JOIN_TIMEOUT_MS } from '../../../src/peer/joining/limits.ts'
+import { MAX_BEACON_BYTES, MAX_REQUEST_BYTES, MAX_RESPONSE_BYTES, SKETCH_BUCKETS } from '../../../src/wire/limits.ts'
+import { beaconTopic, STATE_PROTOCOL } from '../../../src/wire/protocol.ts'
+import { decodeStateRequest } from '../../../src/wire/state.ts'
+import { examplePeerId } from '../../support/peer-ids.ts'
+import { type VirtualPeer, VirtualSwarm } from '../../support/virtual-swarm.ts'
 
 const forever = new AbortController().signal
 const alone = { strategy: 'none' }

@@ -1,10 +1,10 @@
 /** Peers that nobody can dial, and a relay between them. Whoever listens nowhere is as unreachable as one behind the strictest NAT. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Network } from '../../src/ports/network.ts'
-import type { SwarmOptions } from '../../src/swarm/host.ts'
-import { MAX_CIRCUIT_BYTES, MAX_CIRCUITS_PER_PEER, MAX_RESERVATIONS, RELAYS_WANTED } from '../../src/swarm/limits.ts'
-import { forever, loopbackSwarm, seed, until } from './support.ts'
+import type { Network } from '../../../src/ports/network.ts'
+import type { SwarmOptions } from '../../../src/swarm/host.ts'
+import { MAX_CIRCUIT_BYTES, MAX_CIRCUITS_PER_PEER, MAX_RESERVATIONS, RELAYS_WANTED } from '../../../src/swarm/limits.ts'
+import { forever, loopbackSwarm, seed, until } from '../../swarm/support.ts'
 
 const ECHO = '/grapevine/test/1'
 const TOPIC = '/grapevine/1/test/params'

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
-import { SOURCE_NODE } from '../support/source-node.ts'
+import { SOURCE_NODE } from '../../support/source-node.ts'
 
-const scripts = join(import.meta.dirname, '../../scripts')
+const scripts = join(import.meta.dirname, '../../../scripts')
 
 function run(script: string, ...args: readonly string[]) {
   const { status, stdout, stderr } = spawnSync(process.execPath, [...SOURCE_NODE, join(scripts, script), ...args], { encoding: 'utf8' })
