@@ -37,7 +37,7 @@ async function mixAgain(lab: Lab, what: string, victim: TestDaemon, others: read
 }
 
 /** Of the learner's CPU time before. One that waited for the blocked thread would have next to none. */
-const RAN_SHARE = 0.4
+const RAN_SHARE = 0.5
 
 export const INSIDES: readonly Case[] = [
   {
