@@ -16,7 +16,8 @@ process.exitCode = spawnSync(process.execPath, [compiler, '-p', project], { stdi
 
 /** Writes a project without the files that need the tools, and returns its path. */
 function withoutTools(): string {
-  const needsTools = (path: string) => [...importsOf(path, { types: true })].some((name) => TOOLS.includes(name))
+  const needsTools = (path: string) =>
+    [...importsOf(path, { types: true, through: /^(test|scripts)\// })].some((name) => TOOLS.includes(name))
   const left = ['test', 'scripts'].flatMap(filesUnder).filter((path) => path.endsWith('.ts') && needsTools(path))
   console.log(`The types of ${left.length} files that need the test tools are not checked; npm run test:tools installs the tools.`)
   const path = join(ROOT, 'node_modules/.cache/tsconfig.json')

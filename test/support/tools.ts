@@ -23,13 +23,20 @@ export function installTools(): void {
   execSync('npm run --silent test:tools', { cwd: ROOT, stdio: ['ignore', 2, 2] })
 }
 
-/** The files of test and scripts that `path` imports, directly or not, and the packages that any of them names. `types`: also through `import type`. */
-export function importsOf(path: string, { types }: { readonly types: boolean }, found = new Set<string>()): Set<string> {
+interface Followed {
+  /** Whether `import type` counts. */
+  readonly types: boolean
+  /** The files whose own imports count. */
+  readonly through: RegExp
+}
+
+/** The files and packages that `path` imports, directly or not. */
+export function importsOf(path: string, followed: Followed, found = new Set<string>()): Set<string> {
   for (const [, isType, specifier = ''] of read(path).matchAll(/^(?:import|export) (type )?(?:[\w\s{},*]+ from )?'([^']+)'$/gm)) {
     const target = specifier.startsWith('.') ? posix.join(posix.dirname(path), specifier) : specifier
-    if (found.has(target) || (isType !== undefined && !types)) continue
+    if (found.has(target) || (isType !== undefined && !followed.types)) continue
     found.add(target)
-    if (/^(test|scripts)\//.test(target) && existsSync(join(ROOT, target))) importsOf(target, { types }, found)
+    if (followed.through.test(target) && existsSync(join(ROOT, target))) importsOf(target, followed, found)
   }
   return found
 }

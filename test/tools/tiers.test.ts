@@ -36,7 +36,7 @@ test('npm has a script for each tier, and CI calls it', () => {
 test('in the quick tier only the smoke test starts daemons, and none starts the command, a browser or Python', () => {
   const slow = ['test/support/daemon.ts', 'test/cli/spawn.ts', 'test/python/support.ts', 'test/envs/bridge/support.ts', ...TOOLS]
   const uses = filesOf('quick').flatMap((path) =>
-    [...importsOf(path, { types: false })].filter((target) => slow.includes(target)).map((target) => [path, target]),
+    [...importsOf(path, { types: false, through: /^test\// })].filter((target) => slow.includes(target)).map((target) => [path, target]),
   )
   assert.deepEqual(uses, [['test/smoke.test.ts', 'test/support/daemon.ts']], 'such a test belongs in test/e2e')
 })
