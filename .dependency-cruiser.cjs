@@ -1,22 +1,25 @@
 /** The one-way street of src: which folder may import which. `util` and `ports` are open to everyone; everything not listed is forbidden. */
 const everyone = ['util', 'ports']
+const core = ['average', 'learn', 'engines', 'envs', 'wire']
 const allowed = {
   util: [],
   ports: [],
-  kernels: [],
   wire: [],
   envs: [],
   observe: [],
-  average: ['kernels', 'wire'],
-  learn: ['kernels', 'envs'],
-  store: ['wire'],
-  swarm: ['wire'],
-  node: ['kernels', 'average', 'learn', 'envs', 'wire', 'store'],
-  settings: ['average', 'learn', 'envs', 'wire', 'observe'],
-  peer: ['settings', 'average', 'learn', 'envs', 'wire', 'store', 'observe'],
-  daemon: ['browser', 'peer', 'settings', 'average', 'learn', 'envs', 'wire', 'store', 'observe', 'swarm', 'node', 'kernels'],
-  sim: ['peer', 'settings', 'average', 'learn', 'envs', 'wire', 'observe'],
-  browser: ['sim', 'peer', 'settings', 'average', 'learn', 'envs', 'wire', 'store', 'observe', 'swarm', 'node', 'kernels'],
+  average: ['engines/wasm/kernels', 'wire'],
+  engines: ['learn/networks', 'learn/maths', 'learn/limits.ts'],
+  learn: ['engines', 'envs'],
+  policies: ['learn', 'engines', 'envs', 'wire', 'store', 'platform/node'],
+  store: ['wire', 'platform/node'],
+  swarm: ['wire', 'store/formats'],
+  settings: [...core, 'observe'],
+  peer: [...core, 'settings', 'store', 'observe'],
+  'platform/inline': [...core, 'store'],
+  'platform/node': [...core, 'peer/joining', 'policies', 'store', 'platform/inline'],
+  'platform/browser': [...core, 'peer', 'settings', 'policies', 'store', 'observe', 'swarm', 'platform'],
+  daemon: [...core, 'peer', 'settings', 'policies', 'store', 'observe', 'swarm', 'platform'],
+  sim: [...core, 'peer', 'settings', 'observe', 'platform/inline'],
 }
 /** The rooms of a folder, each with the rooms below it that it may import, and the files beside the rooms that all may import. */
 const rooms = {
@@ -32,14 +35,14 @@ const rooms = {
     beside: ['limits', 'state', 'hyperparameters'],
     maths: [],
     networks: ['maths'],
-    acting: ['networks', 'maths'],
-    replay: ['acting', 'networks', 'maths'],
-    sharing: ['replay', 'acting', 'networks', 'maths'],
-    policies: ['acting', 'networks', 'maths'],
-    algorithms: ['sharing', 'replay', 'acting', 'networks', 'maths'],
+    collect: ['networks', 'maths'],
+    replay: ['collect', 'networks', 'maths'],
+    sharing: ['replay', 'collect', 'networks', 'maths'],
+    evaluate: ['collect', 'networks', 'maths'],
+    algorithms: ['sharing', 'replay', 'collect', 'networks', 'maths'],
   },
 }
-const folder = (names) => `^src/(${names.join('|')})/`
+const folder = (names) => `^src/(${names.join('|')})(/|$)`
 
 module.exports = {
   forbidden: [
@@ -50,7 +53,7 @@ module.exports = {
       name: `${from}-imports-only-${to.join('-') || 'itself'}`,
       severity: 'error',
       from: { path: `^src/${from}/` },
-      to: { path: '^src/', pathNot: [folder([from, ...to, ...(from === 'util' ? [] : everyone)])] },
+      to: { path: '^src/', pathNot: [folder([from, ...to, ...everyone])] },
     })),
     ...Object.entries(rooms).flatMap(([house, { beside, ...below }]) =>
       Object.entries(below).map(([room, others]) => ({
@@ -66,7 +69,7 @@ module.exports = {
     {
       name: 'libp2p-only-in-swarm',
       severity: 'error',
-      from: { path: '^src/', pathNot: '^src/(swarm|browser/platform)/' },
+      from: { path: '^src/', pathNot: '^src/(swarm|platform/browser/substitutes)/' },
       to: { path: 'node_modules/(@?libp2p|@chainsafe|@multiformats)' },
     },
   ],
@@ -74,7 +77,7 @@ module.exports = {
     tsPreCompilationDeps: true,
     tsConfig: { fileName: 'tsconfig.json' },
     doNotFollow: { path: 'node_modules' },
-    exclude: { path: '^src/kernels/assembly' },
+    exclude: { path: '^src/engines/wasm/kernels/assembly' },
     enhancedResolveOptions: { exportsFields: ['exports'], conditionNames: ['import', 'node', 'default', 'types'] },
   },
 }

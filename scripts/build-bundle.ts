@@ -15,7 +15,7 @@ const src = join(root, 'src')
 const require = createRequire(import.meta.url)
 
 /** Where TensorFlow.js is used, and lies in the package. */
-const TFJS_FOLDER = 'learn/networks/engines/tfjs'
+const TFJS_FOLDER = 'engines/tfjs'
 /** Node has SIMD wherever it runs, and the backend no threads in Node: the other builds are never asked for. */
 const TFJS_BINARY = 'tfjs-backend-wasm-simd.wasm'
 const TFJS = `
@@ -42,13 +42,14 @@ const refusal = requireOf(import.meta.url)('./cli/node-version.cjs')(false)
 if (refusal !== null) throw new Error(refusal)
 `
 
+const THREAD_ENTRIES = 'platform/node/entries'
 /** Loaded by its URL, beside the entries of threads: it is one itself. */
-const BY_URL = ['kernels/helper']
+const BY_URL = ['engines/wasm/kernels/helper']
 
 /** Fills `lib` from the modules `entries` (paths in src without their extension) and every thread's. */
 export async function bundle(lib: string, entries: readonly string[]): Promise<void> {
-  const threads = readdirSync(join(src, 'node')).filter((name) => name.endsWith('-worker.ts'))
-  const all = [...entries, ...threads.map((name) => `node/${name.slice(0, -3)}`), ...BY_URL]
+  const threads = readdirSync(join(src, THREAD_ENTRIES)).filter((name) => name.endsWith('-worker.ts'))
+  const all = [...entries, ...threads.map((name) => `${THREAD_ENTRIES}/${name.slice(0, -3)}`), ...BY_URL]
   const { outputFiles, metafile } = await bundled({
     entryPoints: Object.fromEntries(all.map((entry) => [entry, join(src, `${entry}.ts`)])),
     splitting: true,

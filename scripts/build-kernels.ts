@@ -1,15 +1,15 @@
 /**
- * `npm run build:kernels`, also npm's prepare step: compiles src/kernels/assembly into kernels-relaxed.wasm, kernels-deterministic.wasm and
+ * `npm run build:kernels`, also npm's prepare step: compiles src/engines/wasm/kernels/assembly into kernels-relaxed.wasm, kernels-deterministic.wasm and
  * kernels-wide.wasm beside it (what sets them apart: assembly/simd.ts). Does nothing when all were made from these sources by this script. Leaves
  * with 1 and the compiler's words when the sources do not compile.
  */
 import { existsSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { MEMORY_MAXIMUM_PAGES, RESERVED_BYTES } from '../src/kernels/limits.ts'
-import { isFrom, sourcesDigest, withSources } from '../src/kernels/sources.ts'
+import { MEMORY_MAXIMUM_PAGES, RESERVED_BYTES } from '../src/engines/wasm/kernels/limits.ts'
+import { isFrom, sourcesDigest, withSources } from '../src/engines/wasm/kernels/sources.ts'
 
 const root = join(import.meta.dirname, '..')
-const folder = join(root, 'src/kernels')
+const folder = join(root, 'src/engines/wasm/kernels')
 
 const builds = [
   { file: 'kernels-relaxed.wasm', flags: ['--enable', 'relaxed-simd', '--use', 'RELAXED=1', '--use', 'WIDE=0'] },
@@ -41,8 +41,8 @@ async function compile(file: string, own: readonly string[]): Promise<void> {
   // Only now: loading the compiler takes longer than finding that there is nothing to do.
   const asc = await import('assemblyscript/asc')
   // Written beside its place and moved there, so that another process never reads half a file.
-  const draft = `src/kernels/${file}.${process.pid}`
-  const { error, stderr } = await asc.main(['src/kernels/assembly/index.ts', '--baseDir', root, ...flags, ...own, '-o', draft])
+  const draft = `src/engines/wasm/kernels/${file}.${process.pid}`
+  const { error, stderr } = await asc.main(['src/engines/wasm/kernels/assembly/index.ts', '--baseDir', root, ...flags, ...own, '-o', draft])
   if (error !== null) {
     rmSync(join(root, draft), { force: true })
     console.error(`kernels: ${file} does not compile\n${String(stderr)}`)

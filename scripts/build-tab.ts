@@ -1,5 +1,5 @@
 /**
- * `npm run build:tab`, also a step of `npm run build`: bundles the peer that runs in a browser tab (src/browser) into src/browser/built. Which module
+ * `npm run build:tab`, also a step of `npm run build`: bundles the peer that runs in a browser tab (src/platform/browser) into src/platform/browser/built. Which module
  * stands in for one that needs Node is told by "browser" in package.json; what stands in for Node's own modules is named here, and so is what
  * libraries bring and no tab uses. Leaves with 1 where the peer's core imports another one. `--largest` lists what weighs most.
  */
@@ -8,8 +8,8 @@ import { join } from 'node:path'
 import { build, type Plugin } from 'esbuild'
 
 const root = join(import.meta.dirname, '..')
-const out = 'src/browser/built'
-const standIns = join(root, 'src/browser/platform')
+const out = 'src/platform/browser/built'
+const standIns = join(root, 'src/platform/browser/substitutes')
 const standIn = (name: string) => join(standIns, name)
 
 /** A stand-in can load what it stands for, later. */
@@ -34,7 +34,7 @@ const LEFT_OUT: readonly [RegExp, string | ((text: string) => string)][] = [
   ],
   // It dials addresses of machines alone.
   [/libp2p\/dist\/src\/connection-manager\/resolvers\/dnsaddr\.js$/, 'export const dnsaddrResolver = { canResolve: () => false }'],
-  // It knows itself where its WebSockets lead (src/browser/platform/transport.ts).
+  // It knows itself where its WebSockets lead (src/platform/browser/substitutes/swarm/transport.ts).
   [/@multiformats\/multiaddr-to-uri\/dist\/src\/index\.js$/, 'export const multiaddrToUri = undefined'],
   // Help is shown on command lines.
   [/src\/learn\/hyperparameters\.ts$/, (text) => text.replace(/\babout: ('[^']*'|"[^"]*")/g, "about: ''")],
@@ -66,7 +66,7 @@ const leftOut: Plugin = {
 rmSync(join(root, out), { recursive: true, force: true })
 const { metafile } = await build({
   absWorkingDir: root,
-  entryPoints: { peer: 'src/browser/peer.ts', connection: 'src/browser/connection.ts', uplot: 'uplot' },
+  entryPoints: { peer: 'src/platform/browser/peer.ts', connection: 'src/platform/browser/connection.ts', uplot: 'uplot' },
   outdir: out,
   bundle: true,
   splitting: true,

@@ -36,9 +36,12 @@ const modules = ENTRIES.map(([, module]) => module)
 if (values.types) await writeTypes()
 await bundle(join(out, 'lib'), [...modules, 'cli/main'])
 // Data files: everything in src that is neither TypeScript, nor the package for Python, nor the sources of the kernels, nor there to load TypeScript.
-const left = ['src/python', 'src/kernels/assembly', 'src/node/strip-cache.cjs', 'src/node/source-worker.cjs'].map((path) =>
-  join(root, path),
-)
+const left = [
+  'src/python',
+  'src/engines/wasm/kernels/assembly',
+  'src/platform/node/strip-cache.cjs',
+  'src/platform/node/entries/source-worker.cjs',
+].map((path) => join(root, path))
 cpSync(join(root, 'src'), join(out, 'lib'), { recursive: true, filter: (path) => !path.endsWith('.ts') && !left.includes(path) })
 writePackage()
 for (const name of ['README.md', 'LICENSE']) copyFileSync(join(root, name), join(out, name))

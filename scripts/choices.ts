@@ -3,9 +3,9 @@
  * their help, and of each the kinds of values that its schema accepts.
  */
 import { Command } from 'commander'
-import { knownValues } from '../src/cli/completion.ts'
+import { knownValues } from '../src/cli/commands/completion.ts'
+import { addSimulate } from '../src/cli/commands/simulate.ts'
 import { addPeerOptions } from '../src/cli/peer-options.ts'
-import { addSimulate } from '../src/cli/simulate.ts'
 import { settingsSchema } from '../src/settings/flags.ts'
 import { simulationSchema } from '../src/sim/options.ts'
 

@@ -1,7 +1,7 @@
 /** `node scripts/glossary.ts`: prints docs/metrics.md, the glossary of everything that is measured, from the tables that the code uses. */
 import { STATISTICS } from '../src/learn/statistics.ts'
-import { COLUMNS } from '../src/observe/metric-files.ts'
-import { METRICS, type MetricSpec } from '../src/observe/metric-specs.ts'
+import { COLUMNS } from '../src/observe/metrics/metric-files.ts'
+import { METRICS, type MetricSpec } from '../src/observe/metrics/metric-specs.ts'
 
 const cell = (text: string) => text.replaceAll('|', '\\|')
 const row = (...cells: readonly string[]) => `| ${cells.map(cell).join(' | ')} |`

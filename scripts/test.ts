@@ -25,7 +25,7 @@ const events = run({
   // One more than there are cores, since some files mostly wait. Slow tests have deadlines and get the machine to themselves.
   concurrency: tier === 'quick' ? availableParallelism() + 1 : 1,
   timeout: FILE_TIMEOUT_MS,
-  execArgv: ['--require', join(ROOT, 'src/node/strip-cache.cjs')],
+  execArgv: ['--require', join(ROOT, 'src/platform/node/strip-cache.cjs')],
 })
 events.on('test:fail', ({ todo }) => {
   if (!todo) process.exitCode = 1

@@ -12,12 +12,12 @@
  * `shape`, `observation`, `seed`, `action_mask`.
  */
 import { layout } from './learn/networks/layout.ts'
-import { type Policy, policyOf } from './learn/policies/trained-policy.ts'
+import { type Policy, policyOf } from './policies/trained-policy.ts'
+import { sealIn } from './store/formats/seal.ts'
 import { decodePolicy, requireDigest } from './store/policy-file.ts'
 import { GrapevineError, messageOf } from './util/errors.ts'
-import { sealIn } from './wire/seal.ts'
 
-export type { ActOptions, Policy } from './learn/policies/trained-policy.ts'
+export type { ActOptions, Policy } from './policies/trained-policy.ts'
 export type { ActionStage, ObservationStage, PolicyFacts } from './ports/policy.ts'
 export { GrapevineError } from './util/errors.ts'
 

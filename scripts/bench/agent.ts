@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { createPeer } from '../../src/index.ts'
-import { threadCpuMs } from '../../src/node/thread-cpu.ts'
+import { threadCpuMs } from '../../src/platform/node/threads/thread-cpu.ts'
 import { numberOf } from '../usage.ts'
 
 const STEPS_PER_SECOND = 60

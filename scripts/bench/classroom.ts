@@ -12,15 +12,15 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { tabPace, tabSettings } from '../../src/browser/settings.ts'
 import { StepPace } from '../../src/learn/step-pace.ts'
-import { systemClock } from '../../src/node/clock.ts'
-import { systemRandom } from '../../src/node/random.ts'
 import { joinRun } from '../../src/peer/joining/join.ts'
 import { Peer } from '../../src/peer/peer.ts'
 import type { PeerPorts } from '../../src/peer/run/run.ts'
-import { MemoryStorage } from '../../src/sim/storage.ts'
-import { inlineWorkers } from '../../src/sim/workers.ts'
+import { tabPace, tabSettings } from '../../src/platform/browser/settings.ts'
+import { MemoryStorage } from '../../src/platform/inline/storage.ts'
+import { inlineWorkers } from '../../src/platform/inline/workers.ts'
+import { systemClock } from '../../src/platform/node/clock.ts'
+import { systemRandom } from '../../src/platform/node/random.ts'
 import { createSwarm } from '../../src/swarm/host.ts'
 import { decodeInvitation, type Invitation } from '../../src/wire/invitation.ts'
 import { TestDaemon } from '../../test/support/daemon.ts'
@@ -101,7 +101,7 @@ interface Tab {
   readonly close: () => Promise<void>
 }
 
-/** A peer as a browser tab makes one (src/browser/peer.ts), in this process. */
+/** A peer as a browser tab makes one (src/platform/browser/peer.ts), in this process. */
 async function openTab(invitation: Invitation): Promise<Tab> {
   const settings = tabSettings(invitation)
   const [clock, random] = [systemClock, systemRandom]

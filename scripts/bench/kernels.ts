@@ -7,7 +7,7 @@
  */
 import { execFileSync } from 'node:child_process'
 import { parseArgs } from 'node:util'
-import { rankKernels } from '../../src/learn/networks/engines/wasm/builds.ts'
+import { rankKernels } from '../../src/engines/wasm/builds.ts'
 import { numberOf } from '../usage.ts'
 
 interface Start {

@@ -8,11 +8,11 @@
  * The environment has discrete actions. Prints one JSON object: medians and extremes over the rounds of 64 steps of all environments.
  */
 import { parseArgs } from 'node:util'
+import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
 import type { WrappedVector } from '../../src/envs/wrappers/wrap.ts'
-import { Collector, experienceShape } from '../../src/learn/acting/collector.ts'
-import { livingEnvironments, overlappingEnvironments } from '../../src/learn/acting/environments.ts'
-import { Experience } from '../../src/learn/acting/experience.ts'
-import { createWasmEngine } from '../../src/learn/networks/engines/wasm/wasm.ts'
+import { Collector, experienceShape } from '../../src/learn/collect/collector.ts'
+import { livingEnvironments, overlappingEnvironments } from '../../src/learn/collect/environments.ts'
+import { Experience } from '../../src/learn/collect/experience.ts'
 import { initialParameters } from '../../src/learn/networks/initialise.ts'
 import { presetNetwork } from '../../src/learn/presets.ts'
 import type { LayerSpec, LearnerSettings } from '../../src/ports/learner.ts'

@@ -9,8 +9,8 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { askDaemon } from '../../src/node/control.ts'
 import type { PeerStatus } from '../../src/observe/events.ts'
+import { askDaemon } from '../../src/platform/node/control.ts'
 import { launchBrowser } from '../../test/support/browser.ts'
 import { TestDaemon } from '../../test/support/daemon.ts'
 import { numberOf } from '../usage.ts'

@@ -7,7 +7,7 @@
  * update of the fastest block and of the median, and the ratios of both.
  */
 import { parseArgs } from 'node:util'
-import { createWasmEngine } from '../../src/learn/networks/engines/wasm/wasm.ts'
+import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
 import { numberOf } from '../usage.ts'
 import { prepare } from './engine/ours.ts'
 

@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isMainThread, Worker, workerData } from 'node:worker_threads'
-import { threadCpuMs } from '../../src/node/thread-cpu.ts'
+import { threadCpuMs } from '../../src/platform/node/threads/thread-cpu.ts'
 
 /** One piece of work: products over 64 kB, as much as a layer of weights; about 5 ms. */
 const VALUES = 16_384

@@ -5,8 +5,8 @@
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { askDaemon } from '../../src/node/control.ts'
 import type { PeerStatus } from '../../src/observe/events.ts'
+import { askDaemon } from '../../src/platform/node/control.ts'
 import { TestDaemon } from '../../test/support/daemon.ts'
 import { parsePrometheus } from '../../test/support/prometheus.ts'
 import type { Check } from './case.ts'

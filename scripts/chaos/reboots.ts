@@ -1,8 +1,8 @@
 /** Three machines under the commands of the systemd unit, rebooted and cut off from power at random: one swarm with one run after each. */
 import { execFileSync } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { folderStorage } from '../../src/node/storage.ts'
-import { RunRecord } from '../../src/observe/run-record.ts'
+import { RunRecord } from '../../src/observe/reports/run-record.ts'
+import { folderStorage } from '../../src/platform/node/storage.ts'
 import { listCheckpoints, loadCheckpoint } from '../../src/store/checkpoints.ts'
 import { listRecords } from '../../src/store/records.ts'
 import { seededRandom } from '../../src/util/random.ts'

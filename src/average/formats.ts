@@ -2,7 +2,7 @@
  * Formats: how the values of a payload are written. All check nothing and allocate nothing that grows with the model; codecs.ts calls them
  * with lengths that fit. Rounding a second time changes nothing: decoded values survive encoding bit for bit.
  */
-import { arrayMaths } from '../kernels/arrays.ts'
+import { arrayMaths } from '../engines/wasm/kernels/arrays.ts'
 import { LITTLE_ENDIAN } from '../util/bytes.ts'
 import type { FormatName } from '../wire/codec-names.ts'
 import { MAX_HALF, readFloats, readHalves, writeFloats, writeHalves } from '../wire/floats.ts'

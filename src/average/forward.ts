@@ -9,7 +9,7 @@
  * That line is right only where rounds come evenly. A peer that makes all updates of an iteration in a burst, with several rounds in it, is ahead of
  * its mean pace when it sends and behind it when it reads, and bringing its snapshot forward would overshoot.
  */
-import { arrayMaths } from '../kernels/arrays.ts'
+import { arrayMaths } from '../engines/wasm/kernels/arrays.ts'
 import { EVEN_FACTOR, EVEN_ROUNDS } from './limits.ts'
 
 /** Whether these rounds [ms, the latest last], EVEN_ROUNDS or more, came at about the same distance from each other. */

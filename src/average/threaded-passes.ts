@@ -2,7 +2,7 @@
  * The passes that averaging makes over whole models, as named functions, so that large ones can run in a helper thread (Compute.pass):
  * arguments and results are cloneable, and large arrays among the results lie in shared memory.
  */
-import { arrayMaths } from '../kernels/arrays.ts'
+import { arrayMaths } from '../engines/wasm/kernels/arrays.ts'
 import type { Moments } from '../ports/learner.ts'
 import type { Pass } from '../ports/workers.ts'
 import { equalBytes } from '../util/bytes.ts'

@@ -2,7 +2,7 @@
 import { listFiles } from '../envs/files/listing.ts'
 import type { FileChoice } from '../envs/files/used.ts'
 import { findEnvironment } from '../envs/registry.ts'
-import { loadOwnModule, looksLikeModule } from '../node/own-module.ts'
+import { loadOwnModule, looksLikeModule } from '../platform/node/modules/own-module.ts'
 
 /** Their names; none for an environment that is built in or installed. Throws what loading it and `listFiles` throw. */
 export async function checkedFiles(env: string, options: Readonly<Record<string, unknown>>, choice: FileChoice): Promise<string[]> {

@@ -1,6 +1,6 @@
 /** Reads the file of `--config`: YAML, a map of settings. Fails with `config`, saying what and, where it is known, in which line. */
 import { parse, YAMLParseError } from 'yaml'
-import { readTextFile } from '../node/text-file.ts'
+import { readTextFile } from '../platform/node/text-file.ts'
 import type { Assigned } from '../settings/assignments.ts'
 import { scaledIn, settingsIn } from '../settings/printed.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'

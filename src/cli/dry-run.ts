@@ -1,10 +1,10 @@
 /** What `--dry-run` prints: the manifest as far as it is known before the weights are drawn, the settings of this peer, and which of them are derived. */
 import { stringify } from 'yaml'
 import { requireFits } from '../learn/footprint.ts'
-import { defaultMemoryLimit } from '../node/memory-watchdog.ts'
-import { systemRandom } from '../node/random.ts'
 import { planRun } from '../peer/joining/found.ts'
 import { planProgramRun } from '../peer/joining/program-run.ts'
+import { defaultMemoryLimit } from '../platform/node/memory-watchdog.ts'
+import { systemRandom } from '../platform/node/random.ts'
 import { derivedOf, type Sources } from '../settings/derived.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 

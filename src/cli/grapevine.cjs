@@ -43,7 +43,7 @@ function run() {
   const takeOver = commandLine[0] === 'start' || commandLine[0] === 'join' ? leaveOnSignals() : () => {}
   if (fromSource) {
     hideTypeStrippingWarning()
-    require('../node/strip-cache.cjs')
+    require('../platform/node/strip-cache.cjs')
   }
   // Node 8 takes `import()` for a syntax error, so it is parsed only here.
   const load = new Function('specifier', 'return import(specifier)')

@@ -1,15 +1,15 @@
 /** What `start` and `join` share: from flags and file to settings, and from settings to a running daemon, or with --dry-run to their print. */
 import { availableParallelism, setPriority } from 'node:os'
-import { needsTyping } from '../envs/bridge/tasks/arguments.ts'
-import { isKnownTask } from '../envs/bridge/tasks/choose.ts'
-import { systemClock } from '../node/clock.ts'
-import { withSurvey } from '../node/own/surveyed.ts'
-import { readNetworkModule } from '../node/own-network.ts'
-import { systemRandom } from '../node/random.ts'
-import { timeTask } from '../node/task-times.ts'
-import { tryNetwork } from '../node/trial.ts'
+import { needsTyping } from '../envs/python/tasks/arguments.ts'
+import { isKnownTask } from '../envs/python/tasks/choose.ts'
 import { withOwnNetwork } from '../peer/joining/found.ts'
 import { withSharingChosen } from '../peer/joining/sharing-choice.ts'
+import { systemClock } from '../platform/node/clock.ts'
+import { readNetworkModule } from '../platform/node/modules/own-network.ts'
+import { withSurvey } from '../platform/node/modules/surveyed.ts'
+import { systemRandom } from '../platform/node/random.ts'
+import { timeTask } from '../platform/node/threads/task-times.ts'
+import { tryNetwork } from '../platform/node/threads/trial.ts'
 import type { OwnModule } from '../ports/learner.ts'
 import type { ProgramOffer } from '../ports/program.ts'
 import { earlyAssignments, earlyOptions } from '../settings/assignments.ts'
@@ -75,7 +75,7 @@ async function readNetwork(path: unknown): Promise<OwnModule | null> {
 
 async function readProgram(path: unknown): Promise<ProgramOffer | null> {
   if (typeof path !== 'string') return null
-  return (await import('../node/program/offer.ts')).readProgramOffer(path)
+  return (await import('../platform/node/program/offer.ts')).readProgramOffer(path)
 }
 
 function valueIn(inFile: unknown, name: string): unknown {

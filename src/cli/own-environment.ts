@@ -1,8 +1,8 @@
 /** What `--env` names where it is a module of the user's own rather than the id of an environment. */
-import { isAgentFile } from '../envs/bridge/script.ts'
-import { isPythonTask } from '../envs/bridge/tasks/choose.ts'
-import { loadOwnModule, looksLikeModule } from '../node/own-module.ts'
-import { tryModule } from '../node/trial.ts'
+import { isAgentFile } from '../envs/python/script.ts'
+import { isPythonTask } from '../envs/python/tasks/choose.ts'
+import { loadOwnModule, looksLikeModule } from '../platform/node/modules/own-module.ts'
+import { tryModule } from '../platform/node/threads/trial.ts'
 import type { OwnModule } from '../ports/learner.ts'
 import { GrapevineError } from '../util/errors.ts'
 

@@ -1,8 +1,8 @@
 /** `--partner graph:FILE`: the edges in the file take its place, so that settings and manifests hold the graph itself. */
 import { isGraph, nameOfGraph } from '../average/partners/graph.ts'
 import { readGraph, sizeOfGraph } from '../average/partners/graph-text.ts'
-import { systemLog } from '../node/log.ts'
-import { readTextFile } from '../node/text-file.ts'
+import { systemLog } from '../platform/node/log.ts'
+import { readTextFile } from '../platform/node/text-file.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import type { Io } from './io.ts'
 

@@ -4,7 +4,7 @@
  */
 import { type Command, Option } from 'commander'
 import type { Fault } from '../settings/faults.ts'
-import { readAddress } from '../wire/address.ts'
+import { readAddress } from '../util/addresses/address.ts'
 import { looksLikeInvitation } from '../wire/invitation.ts'
 import { unknownFlag } from './unknown-flag.ts'
 

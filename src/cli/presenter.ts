@@ -3,8 +3,8 @@
  * through here, too, so that they do not run into the live line.
  */
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
-import { Sparkline } from '../observe/sparkline.ts'
-import { eventLine, type LiveStatus, liveLine, paint, partnerCount, plainLine, solvedLine } from '../observe/terminal.ts'
+import { Sparkline } from '../observe/terminal/sparkline.ts'
+import { eventLine, type LiveStatus, liveLine, paint, partnerCount, plainLine, solvedLine } from '../observe/terminal/terminal.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Io } from './io.ts'
 import { LIVE_PERIOD_MS, PLAIN_PERIOD_MS, SPARKLINE_WIDTH } from './limits.ts'

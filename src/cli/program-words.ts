@@ -4,7 +4,7 @@
  */
 import { realpathSync } from 'node:fs'
 import { delimiter, join, relative } from 'node:path'
-import { quoted } from '../node/quoted.ts'
+import { quoted } from '../platform/node/quoted.ts'
 
 export interface Started {
   readonly env: Readonly<Record<string, string | undefined>>

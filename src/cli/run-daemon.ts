@@ -4,12 +4,12 @@
  */
 
 import type { DaemonOverrides, PeerDaemon } from '../daemon/daemon.ts'
-import { isBridged } from '../envs/bridge/script.ts'
-import { flagsOfOptions } from '../envs/bridge/tasks/arguments.ts'
-import { systemLog } from '../node/log.ts'
-import { quoted } from '../node/quoted.ts'
+import { isBridged } from '../envs/python/script.ts'
+import { flagsOfOptions } from '../envs/python/tasks/arguments.ts'
 import type { PeerStatus } from '../observe/events.ts'
-import { greeting } from '../observe/terminal.ts'
+import { greeting } from '../observe/terminal/terminal.ts'
+import { systemLog } from '../platform/node/log.ts'
+import { quoted } from '../platform/node/quoted.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { PeerSettings, Until } from '../settings/settings.ts'
 import { GrapevineError } from '../util/errors.ts'

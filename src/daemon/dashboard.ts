@@ -1,7 +1,7 @@
 /** The dashboard of one daemon, and the token that its commands need: it lies beside the key, for this user only, and is gone when the daemon is. */
-import type { Observed } from '../observe/http/source.ts'
+import type { Observed } from '../observe/dashboard/source.ts'
 import type { Storage } from '../ports/storage.ts'
-import type { Closers } from './closers.ts'
+import type { Closers } from './process/closers.ts'
 
 /** Where it is, and what its commands need. */
 export interface Dashboard {
@@ -21,7 +21,7 @@ export async function openDashboard(
 ): Promise<Dashboard> {
   await storage.write(TOKEN_FILE, new TextEncoder().encode(`${token}\n`), { secret: true })
   closers.push(() => storage.remove(TOKEN_FILE))
-  const { serveDashboard } = await import('../observe/http/server.ts')
+  const { serveDashboard } = await import('../observe/dashboard/server.ts')
   const dashboard = await serveDashboard(observed, http, token)
   closers.push(() => dashboard.close())
   return { url: dashboard.url, token }

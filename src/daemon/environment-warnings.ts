@@ -1,6 +1,6 @@
 /** What a person should hear of a custom environment when a run starts: what would otherwise spoil the run without any error. */
-import { isFar } from '../envs/own/bounds.ts'
-import { farOutsideText, seedingHint, sharedStateText, unsavedTexts } from '../envs/own/findings.ts'
+import { isFar } from '../envs/module/bounds.ts'
+import { farOutsideText, seedingHint, sharedStateText, unsavedTexts } from '../envs/module/findings.ts'
 import { uncomparedFiles } from '../peer/joining/same-environment.ts'
 import type { Run } from '../peer/run/run.ts'
 import type { PeerSettings } from '../settings/settings.ts'

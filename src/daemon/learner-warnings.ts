@@ -1,5 +1,5 @@
 /** What a person should hear of the learner's threads, engine and returns. */
-import { usesActors } from '../learn/acting/actors.ts'
+import { usesActors } from '../learn/collect/actors.ts'
 import { EPISODE_WINDOW } from '../learn/limits.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { mean, shortId } from '../observe/format.ts'

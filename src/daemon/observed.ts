@@ -1,10 +1,10 @@
 /** A peer as the dashboard sees it: how it stands, what it may be asked for. Secrets stay behind. */
 import { consensusLevels } from '../average/period.ts'
+import type { Observed } from '../observe/dashboard/source.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
-import type { Observed } from '../observe/http/source.ts'
 import type { PeerPorts } from '../peer/run/run.ts'
 import type { PeerSettings } from '../settings/settings.ts'
-import { isLoopback } from '../wire/address.ts'
+import { isLoopback } from '../util/addresses/address.ts'
 import { invitation } from './control/inviting.ts'
 import { banPeer, type Doorkeeper } from './control/keeping-out.ts'
 

@@ -1,9 +1,9 @@
 /** Tells a person that more peers take part in a run than its way of averaging is for, and how to found its successor. */
 import { MOST_BROADCAST_PEERS, MOST_PEERS_WITHOUT_GROUPS } from '../average/limits.ts'
-import { flagsOfOptions } from '../envs/bridge/tasks/arguments.ts'
-import { quoted } from '../node/quoted.ts'
+import { flagsOfOptions } from '../envs/python/tasks/arguments.ts'
 import type { PeerEvent } from '../observe/events.ts'
 import { BEACON_PERIOD_PER_PEER_MS, SILENT_AFTER_PERIODS } from '../peer/members/limits.ts'
+import { quoted } from '../platform/node/quoted.ts'
 import type { OwnModule } from '../ports/learner.ts'
 import type { RunManifest } from '../wire/manifest.ts'
 

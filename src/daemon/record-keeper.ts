@@ -6,7 +6,7 @@
 
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { MAX_RECORD_GROWTH_BYTES, STANDING_EVERY_STATS } from '../observe/limits.ts'
-import { type Life, type RecordedRun, RunRecord } from '../observe/run-record.ts'
+import { type Life, type RecordedRun, RunRecord } from '../observe/reports/run-record.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Storage } from '../ports/storage.ts'
 import { recordOf } from '../store/records.ts'

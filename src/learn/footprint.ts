@@ -2,7 +2,7 @@
  * Whether a learner fits into memory, worked out from its sizes before anything is allocated. The sums are lower bounds: what is refused here cannot
  * run, and what is close to a limit is left to the engine and the memory watchdog.
  */
-import { MEMORY_MAXIMUM_PAGES } from '../kernels/limits.ts'
+import { MEMORY_MAXIMUM_PAGES } from '../engines/wasm/kernels/limits.ts'
 import type { HyperValue, LearnerSettings } from '../ports/learner.ts'
 import { byteSize } from '../util/byte-size.ts'
 import { GrapevineError } from '../util/errors.ts'

@@ -2,9 +2,10 @@
  * The hyper-parameters of each algorithm: names, types, ranges and defaults. They travel in the manifest as flat values; whatever arrives,
  * from a flag or from a peer, passes `resolveHyperparameters` before anything is built from it.
  */
+
+import type { OptimiserSpec } from '../engines/engine.ts'
 import type { HyperValue, MomentKind } from '../ports/learner.ts'
 import { GrapevineError } from '../util/errors.ts'
-import type { OptimiserSpec } from './networks/engine.ts'
 import { momentKinds } from './networks/optimisers.ts'
 
 export type HyperparameterRule =

@@ -3,6 +3,8 @@
  * Threads and the simulator wrap it; it knows neither time nor messages. All vectors that pass here are canonical.
  */
 
+import { createEngine } from '../engines/create.ts'
+import type { Engine } from '../engines/engine.ts'
 import type { RunningMoments } from '../envs/wrappers/moments.ts'
 import type {
   LearnerDescription,
@@ -16,15 +18,13 @@ import type {
   SharedExperience,
 } from '../ports/learner.ts'
 import { GrapevineError } from '../util/errors.ts'
-import { type ActorThreads, NO_FAULTS } from './acting/actors.ts'
-import { makeEnvironments, type StepWatch, watchedEnvironments } from './acting/environments.ts'
-import { A2C } from './algorithms/a2c.ts'
+import { A2C } from './algorithms/a2c/algorithm.ts'
 import type { Algorithm } from './algorithms/algorithm.ts'
-import { PPO } from './algorithms/ppo.ts'
+import { PPO } from './algorithms/ppo/algorithm.ts'
+import { type ActorThreads, NO_FAULTS } from './collect/actors.ts'
+import { makeEnvironments, type StepWatch, watchedEnvironments } from './collect/environments.ts'
 import { requireAlgorithm } from './hyperparameters.ts'
 import { MAX_BAD_UPDATES } from './limits.ts'
-import type { Engine } from './networks/engine.ts'
-import { createEngine } from './networks/engines/create.ts'
 import { initialParameters } from './networks/initialise.ts'
 import { mixMoments, readMoments } from './networks/moments.ts'
 import { momentKinds } from './networks/optimisers.ts'
@@ -33,11 +33,11 @@ import { arenaField, optimiserFields, type Room, restoreFields, type StateFields
 /** All but the most usual are loaded only when a run asks for them. */
 const ALGORITHM_CLASSES = {
   a2c: async () => A2C,
-  a3c: async () => (await import('./algorithms/a3c.ts')).A3C,
-  apex: async () => (await import('./algorithms/apex.ts')).ApeX,
-  impala: async () => (await import('./algorithms/impala.ts')).Impala,
+  a3c: async () => (await import('./algorithms/a3c/algorithm.ts')).A3C,
+  apex: async () => (await import('./algorithms/apex/algorithm.ts')).ApeX,
+  impala: async () => (await import('./algorithms/impala/algorithm.ts')).Impala,
   ppo: async () => PPO,
-  sac: async () => (await import('./algorithms/sac.ts')).SAC,
+  sac: async () => (await import('./algorithms/sac/algorithm.ts')).SAC,
 } as const
 
 /** Where a snapshot is written: arrays of the caller. */

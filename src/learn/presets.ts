@@ -2,21 +2,21 @@
  * Presets: tuned settings per algorithm and environment, data files with the result that each reached.
  */
 
-import { isDriven } from '../envs/bridge/script.ts'
-import { isGame } from '../envs/bridge/tasks/atari.ts'
+import { isDriven } from '../envs/python/script.ts'
+import { isGame } from '../envs/python/tasks/atari.ts'
 import { makeVectorEnv } from '../envs/registry.ts'
 import type { VectorEnvironment } from '../envs/types.ts'
 import { type WrapperUse, wrapVector } from '../envs/wrappers/wrap.ts'
 import type { HyperValue, NetworkSpec } from '../ports/learner.ts'
 import { GrapevineError } from '../util/errors.ts'
+import a2c from './algorithms/a2c/presets.json' with { type: 'json' }
+import a3c from './algorithms/a3c/presets.json' with { type: 'json' }
+import apex from './algorithms/apex/presets.json' with { type: 'json' }
+import impala from './algorithms/impala/presets.json' with { type: 'json' }
+import ppo from './algorithms/ppo/presets.json' with { type: 'json' }
+import sac from './algorithms/sac/presets.json' with { type: 'json' }
 import { type AlgorithmId, requireAlgorithm } from './hyperparameters.ts'
 import { actorCriticNetwork, duelingNetwork, type NetworkPlan, softActorCriticNetwork } from './networks/networks.ts'
-import a2c from './presets/a2c.json' with { type: 'json' }
-import a3c from './presets/a3c.json' with { type: 'json' }
-import apex from './presets/apex.json' with { type: 'json' }
-import impala from './presets/impala.json' with { type: 'json' }
-import ppo from './presets/ppo.json' with { type: 'json' }
-import sac from './presets/sac.json' with { type: 'json' }
 
 /** What a preset reached, and how to see it again. */
 export interface PresetResult {

@@ -3,13 +3,14 @@
  * out and restoring copies them back, so that what is written is what is read. A restored part goes on bit for bit where the saved one stood.
  * Errors: `state` where a saved state does not fit what is restored (another count of environments, another algorithm).
  */
+
+import type { Arena, EngineNetwork, OptimiserState } from '../engines/engine.ts'
 import { RunningMoments } from '../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../envs/wrappers/wrap.ts'
 import type { LearnerDescription, LearnerState, Replica, Snapshot, StateArray } from '../ports/learner.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { SeededRandom } from '../util/random.ts'
 import { MAX_ENVIRONMENT_SEED } from './limits.ts'
-import type { Arena, EngineNetwork, OptimiserState } from './networks/engine.ts'
 
 export interface StateFields {
   /** Whether a saved state is being restored. */

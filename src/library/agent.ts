@@ -1,8 +1,8 @@
 /** Agents as a program of Node holds them: loops that run by themselves, whose calls wait for nothing but a learner that they have left far behind. */
-import type { DeclaredSpace } from '../envs/own/declared.ts'
-import { type Ending, TellingAgent } from '../node/agents/agent.ts'
-import type { Episodes } from '../node/agents/episodes.ts'
-import type { AgentTask } from '../node/agents/task.ts'
+import type { DeclaredSpace } from '../envs/module/declared.ts'
+import { type Ending, TellingAgent } from '../platform/node/agents/agent.ts'
+import type { Episodes } from '../platform/node/agents/episodes.ts'
+import type { AgentTask } from '../platform/node/agents/task.ts'
 import { GrapevineError } from '../util/errors.ts'
 
 /** An action as the program gets it. */

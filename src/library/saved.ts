@@ -2,9 +2,9 @@
 
 import { stat } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
-import { policyOf } from '../learn/policies/trained-policy.ts'
-import { readTensorFile } from '../node/bounded-file.ts'
-import { loadSavedPolicy, type WhichReplica } from '../node/saved-policy.ts'
+import { readTensorFile } from '../platform/node/bounded-file.ts'
+import { loadSavedPolicy, type WhichReplica } from '../policies/files/saved-policy.ts'
+import { policyOf } from '../policies/trained-policy.ts'
 import { loadPolicy as loadExport, type Policy } from '../policy.ts'
 import { isCheckpoint } from '../store/checkpoint-file.ts'
 

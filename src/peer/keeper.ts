@@ -3,7 +3,7 @@
  * written (a full disk) is told as a warning, does not end the run, and is tried again at the next turn.
  */
 
-import { savedReturnMean } from '../learn/acting/episodes.ts'
+import { savedReturnMean } from '../learn/collect/episodes.ts'
 import { replicaState, savedCounters } from '../learn/state.ts'
 import type { PeerEvent } from '../observe/events.ts'
 import type { PeerSettings } from '../settings/settings.ts'

@@ -1,6 +1,7 @@
 /** What `--set` assigned, by name: numbers within their bounds. A fault that is found is added, and the value is undefined then. */
-import { LOCAL_OPTIONS, readArguments } from '../envs/bridge/tasks/arguments.ts'
+
 import { hasIndex } from '../envs/indexed.ts'
+import { LOCAL_OPTIONS, readArguments } from '../envs/python/tasks/arguments.ts'
 import { type Range, readRange } from '../envs/singles/varying.ts'
 import type { HyperValue } from '../ports/learner.ts'
 import type { Faults } from './faults.ts'

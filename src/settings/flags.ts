@@ -5,12 +5,12 @@
  */
 import { z } from 'zod'
 import { ROBUST_RULES } from '../average/combine.ts'
-import { isBridged, isGymnasiumId } from '../envs/bridge/script.ts'
+import { isBridged, isGymnasiumId } from '../envs/python/script.ts'
 import { environmentMeant, listEnvironments } from '../envs/registry.ts'
 import { ALGORITHMS } from '../learn/hyperparameters.ts'
 import { MAX_ACTORS, MAX_ENGINE_THREADS } from '../learn/limits.ts'
+import { peerIdBytes } from '../util/addresses/peer-id.ts'
 import { nearest } from '../util/nearest.ts'
-import { peerIdBytes } from '../wire/peer-id.ts'
 import { MAX_EXPECTED_PEERS, MAX_PERIOD_UPDATES, MAX_WAIT_FOR_PEERS } from './limits.ts'
 import {
   addresses,

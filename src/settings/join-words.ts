@@ -1,7 +1,7 @@
 /** What follows `join`: addresses, an invitation, or several of them, which must then be of one run. Every fault is a sentence of its own. */
 import { toString as encodeText } from 'uint8arrays/to-string'
+import { multiaddrOf, readAddress } from '../util/addresses/address.ts'
 import { GrapevineError } from '../util/errors.ts'
-import { multiaddrOf, readAddress } from '../wire/address.ts'
 import { decodeInvitation, type Invitation, looksLikeInvitation } from '../wire/invitation.ts'
 import { MAX_ADDRESSES_GIVEN } from './limits.ts'
 

@@ -3,11 +3,11 @@
  * stand, also where a person changed them; the schema of the settings judges them. What nobody gave (defaults that follow other settings, and the
  * section `derived`) is left out and derived again, so that the file grants nothing and flags beside it have their whole effect.
  */
-import { isBridged } from '../envs/bridge/script.ts'
-import { isPythonTask } from '../envs/bridge/tasks/choose.ts'
+import { isBridged } from '../envs/python/script.ts'
+import { isPythonTask } from '../envs/python/tasks/choose.ts'
 import { isRange } from '../envs/singles/varying.ts'
 import { ALGORITHMS } from '../learn/hyperparameters.ts'
-import { isLoopback } from '../wire/address.ts'
+import { isLoopback } from '../util/addresses/address.ts'
 import { type Assigned, earlyOptions } from './assignments.ts'
 import { scaledFinals, schedulesOf } from './schedules.ts'
 import { defaultEngine, defaultListen } from './settings.ts'

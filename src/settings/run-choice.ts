@@ -1,6 +1,6 @@
 /** Which run a daemon takes part in: a new one, the one that lies in the data folder, or that of others, which decides what its founder chose. */
 
-import { isPythonTask } from '../envs/bridge/tasks/choose.ts'
+import { isPythonTask } from '../envs/python/tasks/choose.ts'
 import type { OwnModule } from '../ports/learner.ts'
 import type { ProgramOffer } from '../ports/program.ts'
 import { type Assigned, isOwnAssignment, OWN_ASSIGNMENTS } from './assignments.ts'

@@ -4,13 +4,13 @@
  * They come from flags and from a file, both read by one schema under the same names; a flag wins over the file, the file over the preset.
  * All faults are reported at once, each as a sentence that names the flag or field and what it may be.
  */
-import { isAgentFile } from '../envs/bridge/script.ts'
-import { isPythonTask } from '../envs/bridge/tasks/choose.ts'
+import { isAgentFile } from '../envs/python/script.ts'
+import { isPythonTask } from '../envs/python/tasks/choose.ts'
 import { sharesAll } from '../learn/sharing/sharing.ts'
-import type { MetricFile } from '../observe/metric-files.ts'
+import type { MetricFile } from '../observe/metrics/metric-files.ts'
 import type { OwnModule } from '../ports/learner.ts'
 import type { ProgramOffer } from '../ports/program.ts'
-import { isLoopback } from '../wire/address.ts'
+import { isLoopback } from '../util/addresses/address.ts'
 import { type Assigned, environmentOptions, wholeAssignment } from './assignments.ts'
 import { type Fault, Faults } from './faults.ts'
 import { actorCount, engineThreads, type GivenSettings } from './flags.ts'

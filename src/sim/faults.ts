@@ -3,7 +3,7 @@
  * report, with the peers that it hit.
  */
 import type { VirtualClock } from './clock.ts'
-import type { Cut, FaultyWires, WireState } from './faulty-wires.ts'
+import type { Cut, FaultyWires, WireState } from './network/faulty-wires.ts'
 import type { SimulatedNode } from './node.ts'
 import type { ScenarioStep } from './scenario.ts'
 

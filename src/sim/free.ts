@@ -4,9 +4,9 @@
  */
 import { seededRandom } from '../util/random.ts'
 import { Faults } from './faults.ts'
-import { FaultyWires } from './faulty-wires.ts'
 import { FIRST_CONNECTIONS, FIRST_DIALS_MS, START_GAP_MS } from './limits.ts'
-import { memoryNetwork } from './network.ts'
+import { FaultyWires } from './network/faulty-wires.ts'
+import { memoryNetwork } from './network/network.ts'
 import type { SimulatedNode } from './node.ts'
 import { populate, type Swarm, type SwarmContext } from './swarm.ts'
 

@@ -10,7 +10,7 @@ import type { PeerId } from '../ports/network.ts'
 import { type SeededRandom, seededRandom } from '../util/random.ts'
 import type { VirtualClock } from './clock.ts'
 import { STEP_LIMIT_MS } from './limits.ts'
-import { LockstepHub } from './lockstep-network.ts'
+import { LockstepHub } from './network/lockstep-network.ts'
 import type { SimulatedNode } from './node.ts'
 import { populate, type Swarm, type SwarmContext } from './swarm.ts'
 

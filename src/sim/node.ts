@@ -2,26 +2,26 @@
  * One simulated machine: its clock, its pace, its place on the network, and the real peer that runs on it, which may crash and come back.
  */
 import type { PacedCore } from '../learn/calls.ts'
-import type { Pace } from '../learn/inline-learner.ts'
 import { StepPace } from '../learn/step-pace.ts'
 import type { PeerEvent } from '../observe/events.ts'
 import type { LedgerEntry } from '../peer/averaging/exchange/ledger.ts'
 import { joinRun } from '../peer/joining/join.ts'
 import { Peer, type PeerOptions } from '../peer/peer.ts'
 import { learnerSettings, type PeerPorts, type Run } from '../peer/run/run.ts'
+import type { Pace } from '../platform/inline/learner.ts'
+import { MemoryStorage } from '../platform/inline/storage.ts'
+import { inlineWorkers } from '../platform/inline/workers.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Learner, LearnerSettings } from '../ports/learner.ts'
 import type { Network, PeerId } from '../ports/network.ts'
 import type { PeerSettings } from '../settings/settings.ts'
+import { peerIdText } from '../util/addresses/peer-id.ts'
 import { messageOf } from '../util/errors.ts'
 import { seededRandom } from '../util/random.ts'
-import { peerIdText } from '../wire/peer-id.ts'
 import type { Attack, Knowledge } from './hostile/attack.ts'
 import { hostileLearner, hostileNetwork } from './hostile/kinds.ts'
 import { FIRST_CONNECTIONS, REJOIN_ADDRESSES, REJOIN_MS } from './limits.ts'
 import { NodeClock } from './node-clock.ts'
-import { MemoryStorage } from './storage.ts'
-import { inlineWorkers } from './workers.ts'
 
 /** What all nodes of a simulation share. */
 export interface NodeContext {

@@ -3,10 +3,10 @@
  * the same settings are the same bit for bit, on any machine.
  */
 
+import { createEngine } from '../engines/create.ts'
 import type { PacedCore } from '../learn/calls.ts'
 import { createLearner } from '../learn/learner.ts'
 import { sampleGaussian } from '../learn/maths/distributions.ts'
-import { createEngine } from '../learn/networks/engines/create.ts'
 import { preset, presetNetwork } from '../learn/presets.ts'
 import type { PeerEvent } from '../observe/events.ts'
 import { foundRun } from '../peer/joining/found.ts'

@@ -3,8 +3,8 @@
  * only reads, so a simulation that is watched is the same bit for bit.
  */
 import { consensusLevels } from '../average/period.ts'
+import type { Link, Observed } from '../observe/dashboard/source.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
-import type { Link, Observed } from '../observe/http/source.ts'
 import { learnerSettings } from '../peer/run/run.ts'
 import { peerStatus } from '../peer/status.ts'
 import type { LearnerSettings, Replica } from '../ports/learner.ts'

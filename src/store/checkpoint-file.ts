@@ -8,8 +8,8 @@ import * as z from 'zod/mini'
 import type { LearnerState } from '../ports/learner.ts'
 import type { TensorFile } from '../ports/tensors.ts'
 import { GrapevineError } from '../util/errors.ts'
-import { decodeSafetensors } from '../wire/safetensors.ts'
-import { openSealed, vectors } from '../wire/sealed-tensors.ts'
+import { decodeSafetensors } from './formats/safetensors.ts'
+import { openSealed, vectors } from './formats/sealed-tensors.ts'
 
 /** Changes when older programs cannot read what newer ones write. */
 const KIND = 'grapevine checkpoint'

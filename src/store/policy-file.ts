@@ -6,7 +6,7 @@ import type { Slice } from '../ports/learner.ts'
 import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
 import type { TensorFile } from '../ports/tensors.ts'
 import { GrapevineError } from '../util/errors.ts'
-import { decodeSafetensors } from '../wire/safetensors.ts'
+import { decodeSafetensors } from './formats/safetensors.ts'
 import { malformedField } from './policy-check.ts'
 
 const FORMAT = 'grapevine policy 1'

@@ -19,8 +19,8 @@ import type {
   Validator,
 } from '../ports/network.ts'
 import type { Random } from '../ports/random.ts'
+import { byReach } from '../util/addresses/address-reach.ts'
 import { messageOf } from '../util/errors.ts'
-import { byReach } from '../wire/address-reach.ts'
 import { AGENT_VERSION } from '../wire/protocol.ts'
 import { Gossip, notRunning } from './gossip/gossip.ts'
 import { keyFromSeed, peerIdOfKey } from './identity.ts'

@@ -6,9 +6,9 @@
  * /p2p/<id>) and the rest of each address, every one behind a byte with its length.
  */
 import { fromString } from 'uint8arrays/from-string'
+import { byReach } from '../util/addresses/address-reach.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { SHA256_BYTES } from '../util/sha256.ts'
-import { byReach } from './address-reach.ts'
 import { Reader, Writer } from './binary.ts'
 import { readHalves, writeHalves } from './floats.ts'
 import { MAX_ADDRESS_CHARACTERS, MAX_BEACON_ADDRESSES, MAX_BEACON_BYTES, SKETCH_BUCKETS } from './limits.ts'

@@ -7,6 +7,7 @@
  */
 import type { Normaliser } from '../ports/learner.ts'
 import type { PeerId } from '../ports/network.ts'
+import { PEER_ID_BYTES, peerIdBytes, peerIdText } from '../util/addresses/peer-id.ts'
 import { equalBytes } from '../util/bytes.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { SHA256_BYTES, sha256 } from '../util/sha256.ts'
@@ -14,7 +15,6 @@ import { Reader, Writer } from './binary.ts'
 import { type CodecName, codecName, codecNumber } from './codec-names.ts'
 import { MAX_PARAMETERS, MAX_PAYLOAD_BYTES_EACH } from './limits.ts'
 import { normaliserBytes, readNormalisers, writeNormalisers } from './normaliser.ts'
-import { PEER_ID_BYTES, peerIdBytes, peerIdText } from './peer-id.ts'
 import { PROTOCOL_VERSION } from './protocol.ts'
 
 /** Leading bytes of the run id in a frame. */

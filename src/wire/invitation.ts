@@ -5,10 +5,11 @@
  */
 import { fromString } from 'uint8arrays/from-string'
 import { toString as asText } from 'uint8arrays/to-string'
+import { multiaddrOf, readAddress } from '../util/addresses/address.ts'
+import { PEER_ID_BYTES, peerIdBytes, peerIdText } from '../util/addresses/peer-id.ts'
 import { joined } from '../util/bytes.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { sha256 } from '../util/sha256.ts'
-import { multiaddrOf, readAddress } from './address.ts'
 import { Reader, Writer } from './binary.ts'
 import {
   INVITATION_CHECK_BYTES,
@@ -17,7 +18,6 @@ import {
   MAX_INVITATION_CHARACTERS,
   SWARM_KEY_BYTES,
 } from './limits.ts'
-import { PEER_ID_BYTES, peerIdBytes, peerIdText } from './peer-id.ts'
 
 export interface Invitation {
   /** Run id, hex. */

@@ -4,9 +4,9 @@
  * Layout, little-endian: magic GVMI, major, minor (6 bytes); incarnation that the peer was last heard in (8); its id (38).
  */
 import type { PeerId } from '../ports/network.ts'
+import { PEER_ID_BYTES, peerIdBytes, peerIdText } from '../util/addresses/peer-id.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { Reader, Writer } from './binary.ts'
-import { PEER_ID_BYTES, peerIdBytes, peerIdText } from './peer-id.ts'
 import { PROTOCOL_VERSION } from './protocol.ts'
 
 export interface Missing {

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
 import { readConfigFile } from '../../src/cli/config-file.ts'
 import { run } from '../../src/cli/main.ts'
-import { readTextFile } from '../../src/node/text-file.ts'
+import { readTextFile } from '../../src/platform/node/text-file.ts'
 import { readScenario } from '../../src/sim/scenario.ts'
 import { fakeIo } from './fake.ts'
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { createTfjsEngine } from '../../src/learn/networks/engines/tfjs/tfjs.ts'
+import { createTfjsEngine } from '../../src/engines/tfjs/tfjs.ts'
 import { engineContract } from './engine.ts'
 
 engineContract('tfjs cpu', () => createTfjsEngine({ deterministic: false, backend: 'cpu' }))

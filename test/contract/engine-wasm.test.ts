@@ -1,8 +1,8 @@
 /** The contract holds for every build of the kernels, so for whichever this machine chooses. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { createEngine } from '../../src/learn/networks/engines/create.ts'
-import { createWasmEngine } from '../../src/learn/networks/engines/wasm/wasm.ts'
+import { createEngine } from '../../src/engines/create.ts'
+import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
 import { engineContract } from './engine.ts'
 
 for (const kernels of ['relaxed', 'deterministic', 'wide'] as const) {

@@ -1,7 +1,7 @@
-/** What every engine promises (src/learn/networks/engine.ts), against a float64 reference and finite differences. */
+/** What every engine promises (src/engines/engine.ts), against a float64 reference and finite differences. */
 import assert from 'node:assert/strict'
 import { before, describe, test } from 'node:test'
-import type { Engine, EngineNetwork, OptimiserSpec } from '../../src/learn/networks/engine.ts'
+import type { Engine, EngineNetwork, OptimiserSpec } from '../../src/engines/engine.ts'
 import { layout } from '../../src/learn/networks/layout.ts'
 import type { NetworkSpec } from '../../src/ports/learner.ts'
 import { atari, networks, someParameters, someValues } from '../support/networks.ts'

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { allocateActions, allocateBuffers } from '../../src/envs/buffers.ts'
-import { checkEnvironment } from '../../src/envs/own/check.ts'
+import { checkEnvironment } from '../../src/envs/module/check.ts'
 import { findEnvironment, makeEnv, makeVectorEnv } from '../../src/envs/registry.ts'
 import { sampleAction, sizeOf, whyOutside } from '../../src/envs/spaces.ts'
 import type { VectorBuffers, VectorEnvironment } from '../../src/envs/types.ts'

@@ -7,8 +7,8 @@ import { test } from 'node:test'
 import { createPeer } from '../../src/daemon/daemon.ts'
 import { ALGORITHMS } from '../../src/learn/hyperparameters.ts'
 import type { PeerEvent } from '../../src/observe/events.ts'
+import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
-import { MemoryStorage } from '../../src/sim/storage.ts'
 import { type VirtualPeer, VirtualSwarm } from '../support/virtual-swarm.ts'
 
 const quiet = { debug() {}, info() {}, warn() {}, error() {} }

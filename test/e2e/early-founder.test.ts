@@ -7,7 +7,7 @@ import { test } from 'node:test'
 const root = join(import.meta.dirname, '../..')
 
 test('four join at once and the founder is killed as soon as two have joined: one swarm is left', () => {
-  const options = ['--require', './src/node/strip-cache.cjs', 'scripts/chaos/main.ts', '--early-founder', '--times', '1']
+  const options = ['--require', './src/platform/node/strip-cache.cjs', 'scripts/chaos/main.ts', '--early-founder', '--times', '1']
   const { status, stdout, stderr } = spawnSync(process.execPath, options, { cwd: root, encoding: 'utf8' })
   assert.equal(status, 0, `${stdout}\n${stderr}`)
 })

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import type { PeerEvent } from '../../src/observe/events.ts'
-import { MetricFiles } from '../../src/observe/metric-files.ts'
-import { crc32c, fileHeader, scalars } from '../../src/observe/tensorboard.ts'
+import { MetricFiles } from '../../src/observe/metrics/metric-files.ts'
+import { crc32c, fileHeader, scalars } from '../../src/observe/metrics/tensorboard.ts'
 
 const stats: PeerEvent = {
   event: 'stats',

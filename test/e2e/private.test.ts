@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { folderStorage } from '../../src/node/storage.ts'
+import { folderStorage } from '../../src/platform/node/storage.ts'
 import { saveAddresses } from '../../src/store/addresses.ts'
 import { said } from '../cli/fake.ts'
 import { TestDaemon } from '../support/daemon.ts'

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
-import { folderStorage } from '../../src/node/storage.ts'
+import { folderStorage } from '../../src/platform/node/storage.ts'
 import { loadCheckpoint } from '../../src/store/checkpoints.ts'
 import { imports } from '../envs/bridge/support.ts'
 

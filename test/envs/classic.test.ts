@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { AcrobotRows } from '../../src/envs/classic/acrobot.ts'
-import { CartPoleRows } from '../../src/envs/classic/cartpole.ts'
-import type { ClassicRows } from '../../src/envs/classic/classic-rows.ts'
-import { MountainCarContinuousRows, MountainCarRows } from '../../src/envs/classic/mountain-car.ts'
-import { PendulumRows } from '../../src/envs/classic/pendulum.ts'
+import { AcrobotRows } from '../../src/envs/builtin/classic/acrobot.ts'
+import { CartPoleRows } from '../../src/envs/builtin/classic/cartpole.ts'
+import type { ClassicRows } from '../../src/envs/builtin/classic/classic-rows.ts'
+import { MountainCarContinuousRows, MountainCarRows } from '../../src/envs/builtin/classic/mountain-car.ts'
+import { PendulumRows } from '../../src/envs/builtin/classic/pendulum.ts'
 import { makeEnv, makeVectorEnv } from '../../src/envs/registry.ts'
 
 interface Trajectory {

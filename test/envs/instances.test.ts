@@ -1,13 +1,13 @@
 /** Instances of custom environments in this thread: their indices, their closing, and what a survey finds. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { optionsHere } from '../../src/envs/bridge/tasks/arguments.ts'
-import { readLiteral } from '../../src/envs/bridge/tasks/literals.ts'
 import { withIndex } from '../../src/envs/indexed.ts'
-import { surveyEnvironment } from '../../src/envs/own/survey.ts'
+import { surveyEnvironment } from '../../src/envs/module/survey.ts'
+import { optionsHere } from '../../src/envs/python/tasks/arguments.ts'
+import { readLiteral } from '../../src/envs/python/tasks/literals.ts'
 import { makeEnv, makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
 import { planTask } from '../../src/learn/presets/without-preset.ts'
-import { examine } from '../../src/node/own/trying.ts'
+import { examine } from '../../src/platform/node/modules/trying.ts'
 
 /** Shows what `see` gives of the episode's step, within bounds of 0 and 1. */
 function walk(see: (step: number) => number, length = 10, close?: () => void) {

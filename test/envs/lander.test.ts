@@ -3,9 +3,9 @@ import { test } from 'node:test'
 import { RevoluteJoint } from 'planck'
 import { landLander, landLanderContinuously } from '../../scripts/bench/environments/heuristics.ts'
 import { allocateBuffers } from '../../src/envs/buffers.ts'
-import { LanderWorld } from '../../src/envs/lander/lander-world.ts'
-import { LegJoint } from '../../src/envs/lander/leg-joint.ts'
-import { Pcg64Rows } from '../../src/envs/pcg64.ts'
+import { LanderWorld } from '../../src/envs/builtin/lander/lander-world.ts'
+import { LegJoint } from '../../src/envs/builtin/lander/leg-joint.ts'
+import { Pcg64Rows } from '../../src/envs/builtin/pcg64.ts'
 import { makeEnv, makeVectorEnv } from '../../src/envs/registry.ts'
 
 /** All states of a few landings under the heuristic. */

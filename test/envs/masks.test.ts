@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { allocateBuffers } from '../../src/envs/buffers.ts'
-import { actionForm } from '../../src/envs/own/acting.ts'
-import type { DeclaredSpace, OwnEnvironment } from '../../src/envs/own/declared.ts'
+import { actionForm } from '../../src/envs/module/acting.ts'
+import type { DeclaredSpace, OwnEnvironment } from '../../src/envs/module/declared.ts'
 import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
 
 interface Vector {

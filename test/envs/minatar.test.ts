@@ -2,12 +2,12 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { AsterixRows } from '../../src/envs/minatar/asterix.ts'
-import { BreakoutRows } from '../../src/envs/minatar/breakout.ts'
-import { FreewayRows } from '../../src/envs/minatar/freeway.ts'
-import { ALL_ACTIONS, type GridRows, type GridSettings, type Streams } from '../../src/envs/minatar/grid-rows.ts'
-import { SeaquestRows } from '../../src/envs/minatar/seaquest.ts'
-import { SpaceInvadersRows } from '../../src/envs/minatar/space-invaders.ts'
+import { AsterixRows } from '../../src/envs/builtin/minatar/asterix.ts'
+import { BreakoutRows } from '../../src/envs/builtin/minatar/breakout.ts'
+import { FreewayRows } from '../../src/envs/builtin/minatar/freeway.ts'
+import { ALL_ACTIONS, type GridRows, type GridSettings, type Streams } from '../../src/envs/builtin/minatar/grid-rows.ts'
+import { SeaquestRows } from '../../src/envs/builtin/minatar/seaquest.ts'
+import { SpaceInvadersRows } from '../../src/envs/builtin/minatar/space-invaders.ts'
 
 type Row = readonly (number | boolean | string)[]
 interface Scripted {

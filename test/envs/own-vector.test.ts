@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { allocateBuffers } from '../../src/envs/buffers.ts'
-import { whyFormsDiffer } from '../../src/envs/own/forms.ts'
+import { whyFormsDiffer } from '../../src/envs/module/forms.ts'
 import { makeEnv, makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
 import type { ActionMasks, BoxSpace, Environment, VectorEnvironment } from '../../src/envs/types.ts'
 import { seededRandom } from '../../src/util/random.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { optionsHere } from '../../src/envs/bridge/tasks/arguments.ts'
 import { allocateBuffers } from '../../src/envs/buffers.ts'
+import { optionsHere } from '../../src/envs/python/tasks/arguments.ts'
 import { makeEnv, makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
 import { readRange } from '../../src/envs/singles/varying.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Episodes, savedReturnMean } from '../../src/learn/acting/episodes.ts'
+import { Episodes, savedReturnMean } from '../../src/learn/collect/episodes.ts'
 
 const none = Uint8Array.of(0, 0)
 

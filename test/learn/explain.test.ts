@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { createEngine } from '../../src/engines/create.ts'
 import { registerEnv } from '../../src/envs/registry.ts'
 import type { BoxSpace, Environment } from '../../src/envs/types.ts'
 import { MAX_EXPLAINED_PARTS } from '../../src/learn/limits.ts'
-import { createEngine } from '../../src/learn/networks/engines/create.ts'
 import { actorCriticNetwork } from '../../src/learn/networks/networks.ts'
-import { Explainer, partsOf } from '../../src/learn/policies/explain.ts'
+import { Explainer, partsOf } from '../../src/policies/explain.ts'
 
 const STEPS = 200
 const PLANE = boxOf([2])

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Experience, type ExperienceShape } from '../../src/learn/acting/experience.ts'
+import { Experience, type ExperienceShape } from '../../src/learn/collect/experience.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { FOREIGN_TRANSITIONS, MAX_AUTHOR_SHARE, MAX_FOREIGN_AUTHORS, MAX_FOREIGN_SHARE } from '../../src/learn/limits.ts'
 import { duelingNetwork } from '../../src/learn/networks/networks.ts'

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { Engine } from '../../src/engines/engine.ts'
 import { registerEnv } from '../../src/envs/registry.ts'
 import { boxSpace } from '../../src/envs/spaces.ts'
-import type { Engine } from '../../src/learn/networks/engine.ts'
 import { initialParameters } from '../../src/learn/networks/initialise.ts'
-import { playPictures } from '../../src/learn/policies/play.ts'
+import { playPictures } from '../../src/policies/play.ts'
 import { facts, NETWORKS } from '../support/exported.ts'
 
 test('an environment that draws nothing has no animation', () => {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { createEngine } from '../../src/engines/create.ts'
 import { makeVectorEnv } from '../../src/envs/registry.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
-import { createEngine } from '../../src/learn/networks/engines/create.ts'
 import { initialParameters } from '../../src/learn/networks/initialise.ts'
 import { actorCriticNetwork, duelingNetwork, softActorCriticNetwork } from '../../src/learn/networks/networks.ts'
-import { Player } from '../../src/learn/policies/player.ts'
+import { Player } from '../../src/policies/player.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { assertClose } from './helpers.ts'
 

@@ -30,7 +30,7 @@ const ENVIRONMENTS = [...listEnvironments().map(({ id }) => id)]
 
 for (const algorithm of ALGORITHMS) {
   test(`every preset of ${algorithm} has valid hyper-parameters, also for tasks that need Python`, async () => {
-    const { default: file } = await import(`../../src/learn/presets/${algorithm}.json`, { with: { type: 'json' } })
+    const { default: file } = await import(`../../src/learn/algorithms/${algorithm}/presets.json`, { with: { type: 'json' } })
     for (const [entry, { hyperparameters, wrappers = [] }] of Object.entries(file as Record<string, Preset>)) {
       assert.deepEqual(hyperparameterFaults(algorithm, hyperparameters), [], entry)
       const discounted = wrappers.find(({ id }) => id === 'normaliseRewards')

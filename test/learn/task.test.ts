@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { NORMALISER_VALUES_MAX } from '../../src/envs/limits.ts'
-import type { DeclaredSpace } from '../../src/envs/own/declared.ts'
+import type { DeclaredSpace } from '../../src/envs/module/declared.ts'
 import { registerEnv } from '../../src/envs/registry.ts'
 import { boxSpace } from '../../src/envs/spaces.ts'
 import type { Environment, Space } from '../../src/envs/types.ts'

@@ -1,8 +1,8 @@
 /** Truncation is not termination, in what actor-critic learners make of their environments' values; Ape-X and PPO: in tests of their own. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { createEngine } from '../../src/engines/create.ts'
 import { createLearner } from '../../src/learn/learner.ts'
-import { createEngine } from '../../src/learn/networks/engines/create.ts'
 import { assertClose } from './helpers.ts'
 import { algorithmSettings, parametersOf, toySettings, update } from './toy.ts'
 

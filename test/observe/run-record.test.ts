@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { PeerEvent } from '../../src/observe/events.ts'
 import { MAX_POINTS, MAX_RECORD_BYTES, MAX_RECORDED_EVENTS } from '../../src/observe/limits.ts'
-import { type Life, type RecordedRun, RunRecord } from '../../src/observe/run-record.ts'
+import { type Life, type RecordedRun, RunRecord } from '../../src/observe/reports/run-record.ts'
 import { Spaced } from '../../src/observe/spaced.ts'
 import { status } from '../cli/fake.ts'
 

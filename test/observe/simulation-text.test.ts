@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { simulationLine, simulationTable } from '../../src/observe/simulation-text.ts'
+import { simulationLine, simulationTable } from '../../src/observe/terminal/simulation-text.ts'
 
 const LEARNT = {
   virtualSeconds: [0, 60, 120],

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Sparkline, sparkline } from '../../src/observe/sparkline.ts'
+import { Sparkline, sparkline } from '../../src/observe/terminal/sparkline.ts'
 
 test('eight levels from the lowest to the highest value', () => {
   assert.equal(sparkline([0, 1, 2, 3, 4, 5, 6, 7]), '▁▂▃▄▅▆▇█')

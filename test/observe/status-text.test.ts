@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { PeerStatus } from '../../src/observe/events.ts'
 import { forecastText } from '../../src/observe/forecast.ts'
-import { statusText, table } from '../../src/observe/status-text.ts'
+import { statusText, table } from '../../src/observe/terminal/status-text.ts'
 
 const status: PeerStatus = {
   peer: '12D3KooWself',

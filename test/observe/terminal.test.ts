@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { PeerEvent } from '../../src/observe/events.ts'
-import { eventLine, greeting, liveLine, paint, plainLine, solvedLine } from '../../src/observe/terminal.ts'
+import { eventLine, greeting, liveLine, paint, plainLine, solvedLine } from '../../src/observe/terminal/terminal.ts'
 
 const ID = '12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA'
 const HERE = `/ip4/127.0.0.1/tcp/4001/p2p/${ID}`

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { nameTask } from '../../src/envs/bridge/tasks/names.ts'
+import { nameTask } from '../../src/envs/python/tasks/names.ts'
 import { checkCompatible } from '../../src/peer/joining/compatible.ts'
 import { planRun } from '../../src/peer/joining/found.ts'
 import { type PeerSettings, resolveSettings } from '../../src/settings/settings.ts'

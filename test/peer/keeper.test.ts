@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { PeerEvent } from '../../src/observe/events.ts'
 import { Keeper, type KeeperOptions } from '../../src/peer/keeper.ts'
+import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
-import { MemoryStorage } from '../../src/sim/storage.ts'
 
 /** Of a learner that answers when `saved` settles, and is lost when `failed` rejects. */
 function keeperOf(saved: Promise<never>, failed = new Promise<never>(() => undefined)) {

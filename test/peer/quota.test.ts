@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MAX_AUTHORS_PER_ADDRESS, MAX_AUTHORS_PER_SUBNET, QUOTA_MEMORY_MS } from '../../src/peer/averaging/gate/limits.ts'
 import { MixQuota } from '../../src/peer/averaging/gate/quota.ts'
-import { networkOf } from '../../src/wire/address-range.ts'
+import { networkOf } from '../../src/util/addresses/address-range.ts'
 
 /** Authors are named by where they are: `host#number`; those without a host are not connected. */
 function quota({ strict = false, anyPublic = true } = {}) {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { warnOfEngine } from '../../src/daemon/learner-warnings.ts'
-import { outOfMemory } from '../../src/daemon/reasons-to-leave.ts'
+import { outOfMemory } from '../../src/daemon/process/reasons-to-leave.ts'
 import type { PeerEvent } from '../../src/observe/events.ts'
 import { farApart } from '../../src/peer/averaging/consensus.ts'
 import type { Author } from '../../src/peer/members/authors.ts'

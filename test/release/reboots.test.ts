@@ -9,7 +9,7 @@ const root = join(import.meta.dirname, '../..')
 const skip = Machines.areThere() ? false : 'needs network namespaces: root on Linux'
 
 test('three random reboots and power cuts leave one swarm with one run', { skip }, () => {
-  const options = ['--require', './src/node/strip-cache.cjs', 'scripts/chaos/main.ts', '--reboots', '--times', '3']
+  const options = ['--require', './src/platform/node/strip-cache.cjs', 'scripts/chaos/main.ts', '--reboots', '--times', '3']
   const { status, stdout, stderr } = spawnSync(process.execPath, options, { cwd: root, encoding: 'utf8' })
   assert.equal(status, 0, `${stdout}\n${stderr}`)
 })

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { meanOf, sumOfSquares } from '../../src/average/distance.ts'
-import { FaultyWires } from '../../src/sim/faulty-wires.ts'
+import { FaultyWires } from '../../src/sim/network/faulty-wires.ts'
 import { resolveSimulation } from '../../src/sim/options.ts'
 import { runSimulation } from '../../src/sim/simulate.ts'
 import { seededRandom } from '../../src/util/random.ts'

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { VirtualClock } from '../../src/sim/clock.ts'
-import { FaultyWires, type FaultyWiresOptions } from '../../src/sim/faulty-wires.ts'
-import { memoryNetwork } from '../../src/sim/network.ts'
+import { FaultyWires, type FaultyWiresOptions } from '../../src/sim/network/faulty-wires.ts'
+import { memoryNetwork } from '../../src/sim/network/network.ts'
 import { NodeClock } from '../../src/sim/node-clock.ts'
 import { seededRandom } from '../../src/util/random.ts'
 

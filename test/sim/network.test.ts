@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { VirtualClock } from '../../src/sim/clock.ts'
-import { FaultyWires } from '../../src/sim/faulty-wires.ts'
-import { type MemoryHubOptions, memoryNetwork } from '../../src/sim/network.ts'
+import { FaultyWires } from '../../src/sim/network/faulty-wires.ts'
+import { type MemoryHubOptions, memoryNetwork } from '../../src/sim/network/network.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { networkContract } from '../contract/network.ts'
 

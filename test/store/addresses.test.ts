@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { MemoryStorage } from '../../src/sim/storage.ts'
+import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import { loadAddresses, saveAddresses } from '../../src/store/addresses.ts'
 import { MAX_STORED_ADDRESSES, MAX_STORED_RUNS } from '../../src/store/limits.ts'
 

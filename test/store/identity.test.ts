@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { MemoryStorage } from '../../src/sim/storage.ts'
+import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import { loadIdentity } from '../../src/store/identity.ts'
 import { seededRandom } from '../../src/util/random.ts'
 

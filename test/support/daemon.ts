@@ -11,8 +11,8 @@ import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import type { TestContext } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { askDaemon } from '../../src/node/control.ts'
 import type { PeerEvent, PeerStatus } from '../../src/observe/events.ts'
+import { askDaemon } from '../../src/platform/node/control.ts'
 
 const LAUNCHER = join(import.meta.dirname, '../../src/cli/grapevine.cjs')
 /** A daemon whose test process was killed outright ends by itself after this time. */

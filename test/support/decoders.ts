@@ -2,6 +2,8 @@
  * Every decoder of bytes that others send, with a valid message or two each: what the fuzz test and the fuzz benchmark run over. A new format
  * belongs here.
  */
+
+import { decodeSwarmKey, encodeSwarmKey } from '../../src/store/formats/swarm-key.ts'
 import { FrameGuard } from '../../src/swarm/streams/frame-guard.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { sha256 } from '../../src/util/sha256.ts'
@@ -20,7 +22,6 @@ import { decodeManifest, encodeManifest } from '../../src/wire/manifest.ts'
 import { decodeMissing, encodeMissing } from '../../src/wire/missing.ts'
 import { decodeReplica } from '../../src/wire/replica.ts'
 import { bodyDigest, decodeStateRequest, decodeStateResponse, encodeStateRequest, encodeStateResponse } from '../../src/wire/state.ts'
-import { decodeSwarmKey, encodeSwarmKey } from '../../src/wire/swarm-key.ts'
 import { BYTE_TRANSITIONS, CONTINUOUS_ROLLOUT, exampleOffer, ROLLOUT, TRANSITIONS } from './experience.ts'
 import { EXAMPLE_MANIFEST } from './manifest.ts'
 import { examplePeerId } from './peer-ids.ts'

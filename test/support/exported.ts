@@ -1,6 +1,7 @@
 /** Networks whose exports are compared with the engine that trains: through ONNX Runtime, TensorFlow.js, and Python. */
-import type { EngineNetwork } from '../../src/learn/networks/engine.ts'
-import { createEngine } from '../../src/learn/networks/engines/create.ts'
+
+import { createEngine } from '../../src/engines/create.ts'
+import type { EngineNetwork } from '../../src/engines/engine.ts'
 import type { NetworkSpec } from '../../src/ports/learner.ts'
 import type { ObservationStage, PolicyFacts } from '../../src/ports/policy.ts'
 import { someParameters, someValues } from './networks.ts'

@@ -1,7 +1,8 @@
 /** A swarm that is not there, for tests of the dashboard: one peer that learns, and others that it mixes with. */
-import { encodePng } from '../../src/node/png.ts'
+
+import type { CommandName, Observed } from '../../src/observe/dashboard/source.ts'
 import type { PeerEvent, PeerStatus } from '../../src/observe/events.ts'
-import type { CommandName, Observed } from '../../src/observe/http/source.ts'
+import { encodePng } from '../../src/platform/node/threads/png.ts'
 import { examplePeerId } from './peer-ids.ts'
 
 export interface FakeObserved extends Observed {

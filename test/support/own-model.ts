@@ -1,7 +1,7 @@
 /** A model of the architecture of a network spec, built with TensorFlow.js's own layers, as a user would write it. */
 import type { SymbolicTensor } from '@tensorflow/tfjs'
-import { judge, type NetworkContext, type OwnModel, registerOwnModel } from '../../src/learn/networks/engines/own-models.ts'
-import { loadBackend } from '../../src/learn/networks/engines/tfjs/backend.ts'
+import { judge, type NetworkContext, type OwnModel, registerOwnModel } from '../../src/engines/own-models.ts'
+import { loadBackend } from '../../src/engines/tfjs/backend.ts'
 import { layout } from '../../src/learn/networks/layout.ts'
 import type { LayerSpec, NetworkSpec } from '../../src/ports/learner.ts'
 

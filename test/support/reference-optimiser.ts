@@ -1,5 +1,5 @@
 /** The optimisers in float64 from their formulas, written apart from src, for trajectories to be compared with. */
-import type { OptimiserSpec } from '../../src/learn/networks/engine.ts'
+import type { OptimiserSpec } from '../../src/engines/engine.ts'
 
 export class ReferenceOptimiser {
   readonly #spec: OptimiserSpec

@@ -3,7 +3,7 @@
  * by the first argument. Run by other tests in other versions of Node and with other flags.
  */
 import { createHash } from 'node:crypto'
-import { createWasmEngine } from '../../src/learn/networks/engines/wasm/wasm.ts'
+import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
 import { networks, someParameters, someValues } from './networks.ts'
 
 const STEPS = 5

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { systemClock } from '../../src/node/clock.ts'
+import { systemClock } from '../../src/platform/node/clock.ts'
 import type { Clock } from '../../src/ports/clock.ts'
 import { HALF_OPEN_MS, REPAIR_INTERVAL_MS } from '../../src/swarm/links/limits.ts'
 import { gossipsBothWays, RepairPlan } from '../../src/swarm/links/repair.ts'

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { glossary } from '../../scripts/glossary.ts'
-import { METRICS, type MetricSpec } from '../../src/observe/metric-specs.ts'
+import { METRICS, type MetricSpec } from '../../src/observe/metrics/metric-specs.ts'
 
 const root = join(import.meta.dirname, '../..')
 const read = (path: string) => readFileSync(join(root, path), 'utf8')

@@ -46,7 +46,7 @@ const ALLOWED: readonly string[] = [
 ]
 
 const PURE = ['src/peer', 'src/settings', 'src/average', 'src/wire', 'src/learn', 'src/envs']
-const EXEMPT = ['src/node', 'src/envs/bridge']
+const EXEMPT = ['src/platform/node', 'src/envs/python']
 
 const folder = mkdtempSync(join(tmpdir(), 'grapevine-ports-rule-'))
 after(() => rmSync(folder, { recursive: true }))

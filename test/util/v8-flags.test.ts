@@ -14,7 +14,7 @@ function onV8(version: string) {
     const flags = []
     v8.setFlagsFromString = (flag) => flags.push(flag)
     syncBuiltinESMExports()
-    const { createWasmEngine } = await import(${source('learn/networks/engines/wasm/wasm.ts')})
+    const { createWasmEngine } = await import(${source('engines/wasm/wasm.ts')})
     const { Garbage, markSeldom } = await import(${source('util/garbage.ts')})
     createWasmEngine({ deterministic: true })
     markSeldom()

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { byReach } from '../../src/wire/address-reach.ts'
+import { byReach } from '../../src/util/addresses/address-reach.ts'
 
 const RELAYED = '/ip4/203.0.113.9/tcp/4001/p2p/R/p2p-circuit'
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { multiaddr } from '@multiformats/multiaddr'
 import fc from 'fast-check'
-import { type AddressUse, isRelayed, multiaddrOf, peerOf, readAddress, withPeer } from '../../src/wire/address.ts'
+import { type AddressUse, isRelayed, multiaddrOf, peerOf, readAddress, withPeer } from '../../src/util/addresses/address.ts'
 
 const ID = '12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA'
 const RELAY = '12D3KooWPjceQrSwdWXPyLLeABRXmuqt69Rg3sBYbU1Nft9HyQ6X'

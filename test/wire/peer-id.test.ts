@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey, peerIdFromString } from '@libp2p/peer-id'
-import { PEER_ID_BYTES, peerIdBytes, peerIdText } from '../../src/wire/peer-id.ts'
+import { PEER_ID_BYTES, peerIdBytes, peerIdText } from '../../src/util/addresses/peer-id.ts'
 import { examplePeerId } from '../support/peer-ids.ts'
 
 test('Ed25519 peer ids become the 38 bytes that libp2p gives them, and back', async () => {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
+import { decodeSafetensors, encodeSafetensors } from '../../src/store/formats/safetensors.ts'
+import { openSealed, sealTensors, vectors } from '../../src/store/formats/sealed-tensors.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
-import { decodeSafetensors, encodeSafetensors } from '../../src/wire/safetensors.ts'
-import { openSealed, sealTensors, vectors } from '../../src/wire/sealed-tensors.ts'
 import { refusal } from '../support/refusal.ts'
 
 /** A file as the format's page describes it: length, header, bytes. */

@@ -1,6 +1,7 @@
 /** The tasks on an engine of ours, exactly as A2C uses it: forward, its loss, backward, clipped Adam step. */
+
+import type { Engine, EngineNetwork } from '../../../src/engines/engine.ts'
 import { ActorCriticLoss } from '../../../src/learn/algorithms/actor-critic-loss.ts'
-import type { Engine, EngineNetwork } from '../../../src/learn/networks/engine.ts'
 import { initialParameters } from '../../../src/learn/networks/initialise.ts'
 import { createPolicyHead } from '../../../src/learn/networks/policy-head.ts'
 import { seededRandom } from '../../../src/util/random.ts'

@@ -1,7 +1,7 @@
 /** Do returns have the originals' distribution? Random and hand-written policies, compared with means that were measured there. */
 import { allocateActions, allocateBuffers } from '../../../src/envs/buffers.ts'
+import { coverLandmark } from '../../../src/envs/builtin/spread/heuristic.ts'
 import { makeVectorEnv } from '../../../src/envs/registry.ts'
-import { coverLandmark } from '../../../src/envs/spread/heuristic.ts'
 import type { Space } from '../../../src/envs/types.ts'
 import { type SeededRandom, seededRandom } from '../../../src/util/random.ts'
 import { landLander } from './heuristics.ts'

@@ -1,9 +1,10 @@
 /** One swarm of one arm and seed, simulated in lock step until most of its peers solve the task, or its steps are over. */
+
+import { createEngine } from '../../../src/engines/create.ts'
 import { findEnvironment, makeVectorEnv, registerEnv } from '../../../src/envs/registry.ts'
 import type { EnvironmentSpec, VectorBuffers } from '../../../src/envs/types.ts'
 import { wrapVector } from '../../../src/envs/wrappers/wrap.ts'
-import { Evaluator } from '../../../src/learn/acting/evaluate.ts'
-import { createEngine } from '../../../src/learn/networks/engines/create.ts'
+import { Evaluator } from '../../../src/learn/evaluate/evaluate.ts'
 import { preset, presetNetwork } from '../../../src/learn/presets.ts'
 import type { SimulatedNode } from '../../../src/sim/node.ts'
 import { resolveSimulation, type SimulateFlags } from '../../../src/sim/options.ts'

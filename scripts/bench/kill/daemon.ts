@@ -7,7 +7,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { folderStorage } from '../../../src/node/storage.ts'
+import { folderStorage } from '../../../src/platform/node/storage.ts'
 import { loadCheckpoint } from '../../../src/store/checkpoints.ts'
 import { seededRandom } from '../../../src/util/random.ts'
 import { TestDaemon } from '../../../test/support/daemon.ts'

@@ -1,9 +1,9 @@
 /** Writes checkpoints of a small learner as fast as it can, each 1 MiB and a bit, and says when the first of its life is there. */
-import { folderStorage } from '../../../src/node/storage.ts'
+import { folderStorage } from '../../../src/platform/node/storage.ts'
 import { type CheckpointFacts, checkpointFile } from '../../../src/store/checkpoint-file.ts'
 import { CheckpointWriter } from '../../../src/store/checkpoints.ts'
+import { sealTensors } from '../../../src/store/formats/sealed-tensors.ts'
 import { nextIncarnation } from '../../../src/store/incarnation.ts'
-import { sealTensors } from '../../../src/wire/sealed-tensors.ts'
 
 const PARAMETERS = 300_000
 

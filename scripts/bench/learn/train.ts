@@ -2,11 +2,12 @@
  * Trains one seed and measures it: the curve of the last 100 training episodes, evaluations on the way, one long evaluation at the end, and
  * when the threshold was reached by two metrics. CPU seconds are the process's, evaluations left out.
  */
+
+import { createEngine } from '../../../src/engines/create.ts'
 import { makeVectorEnv } from '../../../src/envs/registry.ts'
 import { wrapVector } from '../../../src/envs/wrappers/wrap.ts'
-import { Evaluator } from '../../../src/learn/acting/evaluate.ts'
+import { Evaluator } from '../../../src/learn/evaluate/evaluate.ts'
 import { createLearner, type LearnerCore } from '../../../src/learn/learner.ts'
-import { createEngine } from '../../../src/learn/networks/engines/create.ts'
 import type { LearnerSettings } from '../../../src/ports/learner.ts'
 import { SUSTAINED_EPISODES, Sustained } from '../../../src/sim/compare/sustained.ts'
 

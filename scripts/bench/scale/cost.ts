@@ -3,7 +3,7 @@
  * minute at least. Then one peer is killed, and the time counts until the others have noticed.
  */
 import { CALM_BEACON_PERIOD_PER_PEER_MS } from '../../../src/peer/members/limits.ts'
-import type { MemoryPeer } from '../../../src/sim/memory-peer.ts'
+import type { MemoryPeer } from '../../../src/sim/network/memory-peer.ts'
 import type { SimulatedNode } from '../../../src/sim/node.ts'
 import { resolveSimulation } from '../../../src/sim/options.ts'
 import { runSimulation } from '../../../src/sim/simulate.ts'

@@ -5,7 +5,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { deserialize, serialize } from 'node:v8'
-import type { ActingReplica } from '../../../src/learn/acting/evaluate.ts'
+import type { ActingReplica } from '../../../src/learn/evaluate/evaluate.ts'
 
 export interface RecordedReplica extends ActingReplica {
   /** Milliseconds since 1970. */
@@ -22,7 +22,7 @@ const fileOf = (dataDir: string, index: number) => join(dataDir, `replica-${inde
 if (import.meta.main) {
   // Whoever only reads what was kept needs no daemon.
   const { main } = await import('../../../src/cli/main.ts')
-  const { ThreadEvaluator } = await import('../../../src/node/evaluator-thread.ts')
+  const { ThreadEvaluator } = await import('../../../src/platform/node/threads/evaluator-thread.ts')
   const words = process.argv.slice(2)
   const dataDir = words[words.indexOf('--data-dir') + 1]!
   let made = 0

@@ -1,9 +1,9 @@
 /** Stable-Baselines3 in a child process (sb3.py): trains there, while its weights are evaluated here, in our engine and environments. */
 import { join } from 'node:path'
+import { createWasmEngine } from '../../../src/engines/wasm/wasm.ts'
 import { makeVectorEnv } from '../../../src/envs/registry.ts'
 import { wrapVector } from '../../../src/envs/wrappers/wrap.ts'
-import { Evaluator } from '../../../src/learn/acting/evaluate.ts'
-import { createWasmEngine } from '../../../src/learn/networks/engines/wasm/wasm.ts'
+import { Evaluator } from '../../../src/learn/evaluate/evaluate.ts'
 import type { NetworkSpec } from '../../../src/ports/learner.ts'
 import { SUSTAINED_EPISODES, Sustained } from '../../../src/sim/compare/sustained.ts'
 import { type PythonProgram, startPython } from '../python/program.ts'

@@ -3,7 +3,7 @@
  * that was cut short by a crash stays in it and counts for nothing.
  */
 import { appendFileSync, readFileSync, statSync } from 'node:fs'
-import { tooLarge } from '../../node/bounded-file.ts'
+import { tooLarge } from '../../platform/node/bounded-file.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { MAX_RESULTS_BYTES } from '../limits.ts'
 

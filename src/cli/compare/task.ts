@@ -1,5 +1,5 @@
 /** Runs of a comparison in this process: their task is registered here first, where it is one of the user's own. */
-import { loadOwnModule, looksLikeModule } from '../../node/own-module.ts'
+import { loadOwnModule, looksLikeModule } from '../../platform/node/modules/own-module.ts'
 import { earlyOptions } from '../../settings/assignments.ts'
 import { type Cell, type CellPlan, type CellResult, planCell, runCell } from '../../sim/compare/cell.ts'
 

@@ -6,9 +6,9 @@
  *   -> {"command":"end","reward":1}                            and with "truncated":true time was up, with "observation" what is seen at the end
  *   <- {"ok":true,"result":null}
  */
-import { TellingAgent } from '../../node/agents/agent.ts'
-import { declaredAgent } from '../../node/agents/task.ts'
-import type { Caller, ControlHandlers } from '../../node/control.ts'
+import { TellingAgent } from '../../platform/node/agents/agent.ts'
+import { declaredAgent } from '../../platform/node/agents/task.ts'
+import type { Caller, ControlHandlers } from '../../platform/node/control.ts'
 import type { OwnModule } from '../../ports/learner.ts'
 import { GrapevineError } from '../../util/errors.ts'
 

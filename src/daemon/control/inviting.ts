@@ -1,6 +1,7 @@
 /** The word with which others join a running peer: the addresses under which it can be reached, then one each of two others, should it be gone. */
+
+import { isLoopback, peerOf, readAddress } from '../../util/addresses/address.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { isLoopback, peerOf, readAddress } from '../../wire/address.ts'
 import { encodeInvitation } from '../../wire/invitation.ts'
 import { MAX_INVITATION_ADDRESSES } from '../../wire/limits.ts'
 import type { Doorkeeper } from './keeping-out.ts'

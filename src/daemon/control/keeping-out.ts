@@ -1,10 +1,10 @@
 /** What the commands about peers do to a running peer: list them, keep one out, let it in again. */
 
-import type { PeerRow } from '../../observe/peers-text.ts'
+import type { PeerRow } from '../../observe/terminal/peers-text.ts'
 import type { Peer } from '../../peer/peer.ts'
 import type { Network, PeerId } from '../../ports/network.ts'
+import { peerIdBytes } from '../../util/addresses/peer-id.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { peerIdBytes } from '../../wire/peer-id.ts'
 import { MAX_BAN_SECONDS, MAX_BAN_WHY, MIN_PEER_SUFFIX } from '../limits.ts'
 import type { Bans } from './bans.ts'
 

@@ -5,7 +5,7 @@
 import { GrapevineError } from '../../util/errors.ts'
 import { endAbsentSteps, teamRows } from '../agents/team-rows.ts'
 import { NUMBER_MAX } from '../limits.ts'
-import { refusePromise } from '../own/results.ts'
+import { refusePromise } from '../module/results.ts'
 import type { ActionMasks, BoxSpace, Space, TeamRows, VectorBuffers, VectorEnvironment } from '../types.ts'
 import { Patience } from './patience.ts'
 

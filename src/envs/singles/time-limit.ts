@@ -1,7 +1,8 @@
 /** Truncates the episodes of one environment after a number of steps, as Gymnasium's TimeLimit: the flag may coincide with `terminated`. */
+
+import { episodeOver } from '../builtin/rows.ts'
 import { checkStateLength } from '../memory.ts'
 import type { Picture } from '../picture.ts'
-import { episodeOver } from '../rows.ts'
 import type { BoxSpace, Environment, ResetOptions, Space, StepResult } from '../types.ts'
 
 const COUNTER_BYTES = 4

@@ -1,7 +1,7 @@
 /** Wrappers of actions: clipped or rescaled to the bounds of a box, or repeated by chance. */
 import { GrapevineError } from '../../util/errors.ts'
+import { Pcg64Rows } from '../builtin/pcg64.ts'
 import { readOptions, refuseOptions } from '../options.ts'
-import { Pcg64Rows } from '../pcg64.ts'
 import { boxSpace, sizeOf } from '../spaces.ts'
 import type { BoxSpace, Space, VectorEnvironment } from '../types.ts'
 import { forEnded, type Layer, overlay } from './layer.ts'

@@ -8,8 +8,8 @@
  * Advantages and targets are constants to it.
  */
 
+import type { EngineNetwork } from '../../engines/engine.ts'
 import { policyGradientLoss, valueLoss } from '../maths/losses.ts'
-import type { EngineNetwork } from '../networks/engine.ts'
 import { type Actions, type Outputs, type PolicyHead, prefix } from '../networks/heads/head.ts'
 import { PresentRows } from './present-rows.ts'
 

@@ -2,14 +2,15 @@
  * What A2C does once and A3C's workers do each on their own: a rollout from a vector of environments, n-step returns or generalised advantages,
  * and the gradient of the actor-critic loss. Who applies it to which parameters is not its business.
  */
+
+import type { Arena, EngineNetwork } from '../../engines/engine.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { SeededRandom } from '../../util/random.ts'
-import { type EpisodeRecord, Rollout, type RolloutSource } from '../acting/rollout.ts'
+import { type EpisodeRecord, Rollout, type RolloutSource } from '../collect/rollout.ts'
 import type { Hyperparameters } from '../hyperparameters.ts'
 import { ofPresent, standardisePresent } from '../maths/absent.ts'
 import { explainedVariance } from '../maths/returns.ts'
 import { weighByImportance } from '../maths/vtrace.ts'
-import type { Arena, EngineNetwork } from '../networks/engine.ts'
 import { createPolicyHead, forbidChoices, requireOutput } from '../networks/policy-head.ts'
 import type { StateFields } from '../state.ts'
 import { ActorCriticLoss } from './actor-critic-loss.ts'

@@ -5,11 +5,12 @@
  *   const iteration = algorithm.iterate(stepsBehindSchedules, rateFactor)
  *   version += iteration.updates
  */
+
+import type { Arena, Engine, EngineNetwork, OptimiserState } from '../../engines/engine.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { LearnerSettings, Progress } from '../../ports/learner.ts'
-import type { ActorThreads } from '../acting/actors.ts'
-import type { Episodes } from '../acting/episodes.ts'
-import type { Arena, Engine, EngineNetwork, OptimiserState } from '../networks/engine.ts'
+import type { ActorThreads } from '../collect/actors.ts'
+import type { Episodes } from '../collect/episodes.ts'
 import type { Sharing } from '../sharing/sharing.ts'
 import type { StateFields } from '../state.ts'
 

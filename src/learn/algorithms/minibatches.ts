@@ -5,7 +5,7 @@
  * reads them, so a pass over others overwrites them, too.
  */
 import type { SeededRandom } from '../../util/random.ts'
-import type { RolloutMemory } from '../acting/rollout.ts'
+import type { RolloutMemory } from '../collect/rollout.ts'
 import type { Actions } from '../networks/heads/head.ts'
 import { randomField, type StateFields } from '../state.ts'
 

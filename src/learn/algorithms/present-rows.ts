@@ -2,7 +2,7 @@
  * The last forward pass of an actor-critic network, narrowed to the rows of agents that were present. A loss is computed on it as on a network whose
  * batch has those rows alone; `spread` then leaves its gradients where the network's backward pass reads them, with zeros for absent agents.
  */
-import type { EngineNetwork } from '../networks/engine.ts'
+import type { EngineNetwork } from '../../engines/engine.ts'
 import type { Actions, Outputs, PolicyHead } from '../networks/heads/head.ts'
 
 export class PresentRows implements Outputs {

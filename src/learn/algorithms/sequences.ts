@@ -2,8 +2,9 @@
  * Rollouts of actors whose network has a memory, as their learner reads them: they come with what was remembered when they began, and the rest is
  * remembered anew under the parameters of now.
  */
-import type { Experience } from '../acting/experience.ts'
-import type { Arena, EngineNetwork, Memory } from '../networks/engine.ts'
+
+import type { Arena, EngineNetwork, Memory } from '../../engines/engine.ts'
+import type { Experience } from '../collect/experience.ts'
 
 export class Sequences {
   readonly #network: EngineNetwork

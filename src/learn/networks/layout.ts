@@ -9,9 +9,10 @@
  * A model of one's own has its weights in their own order, then free vectors; `torso` and `heads` are empty, for its layers are its own business.
  * A spec that makes no network throws GrapevineError `bad_network`; nothing large is allocated before the sizes are known to be bearable.
  */
+
+import type { NetworkOutput } from '../../engines/engine.ts'
 import type { NetworkSpec, OwnModelSpec, Slice } from '../../ports/learner.ts'
 import { MAX_NETWORK_PARTS } from '../limits.ts'
-import type { NetworkOutput } from './engine.ts'
 import { dense, type Layer, type MemoryCell, memoryCell, resolve } from './layers.ts'
 import { bad, bearable, finite, named, positive, product, SliceList } from './slices.ts'
 

@@ -5,7 +5,7 @@
  *   network.forward(parameters, observations, rows, remembered)
  *   remembered?.forget(terminated, truncated)                   // after the step
  */
-import type { EngineNetwork, Memory } from './engine.ts'
+import type { EngineNetwork, Memory } from '../../engines/engine.ts'
 
 export class Remembered implements Memory {
   /** [rows, units]; each pass leaves those of the next step. */

@@ -2,9 +2,10 @@
  * The optimiser's moments as they travel: read for a snapshot, averaged in a mix. Averages are of what the optimiser keeps; Adam's count of steps,
  * by which it corrects them, is averaged in the same sense.
  */
+
+import type { EngineNetwork, OptimiserState } from '../../engines/engine.ts'
 import type { MomentMix } from '../../ports/learner.ts'
 import { log, pow } from '../../util/maths.ts'
-import type { EngineNetwork, OptimiserState } from './engine.ts'
 import { momentKinds } from './optimisers.ts'
 
 /** One moment after the other into `into` [k n], canonical. */

@@ -1,11 +1,12 @@
 /**
  * From a plan (which layers) to a network spec for one algorithm and the spaces of one environment: input shape, heads, free vectors.
  */
+
+import type { Critics, EngineNetwork } from '../../engines/engine.ts'
 import type { BoxSpace, Space } from '../../envs/types.ts'
 import { actionBounds } from '../../envs/wrappers/actions.ts'
 import type { LayerSpec, NetworkSpec } from '../../ports/learner.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import type { Critics, EngineNetwork } from './engine.ts'
 import { layout } from './layout.ts'
 import { networkInput } from './pictures.ts'
 import { POLICY_GAIN, policyOutputs, requireOutput } from './policy-head.ts'

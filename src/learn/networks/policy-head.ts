@@ -2,11 +2,12 @@
  * The policy part of a network as algorithms use it: one class per kind of action space, and which outputs each needs: `logits` of its choices,
  * `mean` and the vector `logStd` of its numbers.
  */
+
+import type { EngineNetwork } from '../../engines/engine.ts'
 import type { Space } from '../../envs/types.ts'
 import type { HeadSpec, VectorSpec } from '../../ports/learner.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { forbid } from '../maths/masks.ts'
-import type { EngineNetwork } from './engine.ts'
 import { CategoricalHead } from './heads/categorical.ts'
 import { CompositeHead } from './heads/composite.ts'
 import { GaussianHead } from './heads/gaussian.ts'

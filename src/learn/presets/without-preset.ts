@@ -3,10 +3,11 @@
  * goes what its founder chose. The environment is made once, to see its spaces. The layers of a task without a preset are those of the entry `*` in the
  * file of its algorithm.
  */
-import { isAtari } from '../../envs/bridge/tasks/atari.ts'
+
 import { NORMALISER_VALUES_MAX } from '../../envs/limits.ts'
-import { isFar } from '../../envs/own/bounds.ts'
-import type { Survey } from '../../envs/own/survey.ts'
+import { isFar } from '../../envs/module/bounds.ts'
+import type { Survey } from '../../envs/module/survey.ts'
+import { isAtari } from '../../envs/python/tasks/atari.ts'
 import { makeVectorEnv } from '../../envs/registry.ts'
 import type { BoxSpace, VectorEnvironment } from '../../envs/types.ts'
 import { actionBounds } from '../../envs/wrappers/actions.ts'

@@ -4,12 +4,13 @@
  *
  *   while (intake.collect(parameters)) { ...one update...; intake.updates++ }
  */
+
+import type { Arena } from '../../engines/engine.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { SeededRandom } from '../../util/random.ts'
-import type { Episodes } from '../acting/episodes.ts'
-import type { ExperienceSource } from '../acting/experience.ts'
+import type { Episodes } from '../collect/episodes.ts'
+import type { ExperienceSource } from '../collect/experience.ts'
 import { MAX_UPDATES_DUE } from '../limits.ts'
-import type { Arena } from '../networks/engine.ts'
 import { randomField, type StateFields } from '../state.ts'
 import type { PrioritisedReplay } from './replay.ts'
 import { ReplayFeed } from './replay-feed.ts'

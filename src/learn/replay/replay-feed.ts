@@ -2,8 +2,8 @@
  * From rollouts of actors to the replay memory: their n-step transitions with the first priorities that the actors' own Q values give, or, where they
  * have none and priorities are all equal, with any. Steps of absent agents are left out. Counts steps and episodes on the way. Nothing is allocated.
  */
-import type { Episodes } from '../acting/episodes.ts'
-import type { Experience } from '../acting/experience.ts'
+import type { Episodes } from '../collect/episodes.ts'
+import type { Experience } from '../collect/experience.ts'
 import type { StateFields } from '../state.ts'
 import { NStepTransitions } from './n-step.ts'
 import type { PrioritisedReplay } from './replay.ts'

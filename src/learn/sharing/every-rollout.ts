@@ -4,7 +4,7 @@
  */
 import type { RolloutFormat, SharedExperience } from '../../ports/learner.ts'
 import { seededRandom } from '../../util/random.ts'
-import { Experience } from '../acting/experience.ts'
+import { Experience } from '../collect/experience.ts'
 import { PARTS_OF_ROLLOUT } from '../limits.ts'
 import type { ForeignRolloutsOptions, OthersRollouts } from './foreign-rollouts.ts'
 import type { Part } from './parts.ts'

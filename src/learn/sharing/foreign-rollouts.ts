@@ -4,7 +4,7 @@
  */
 import type { Space } from '../../envs/types.ts'
 import type { RolloutFormat, SharedExperience, SharedRollout } from '../../ports/learner.ts'
-import { Experience, type ExperienceShape } from '../acting/experience.ts'
+import { Experience, type ExperienceShape } from '../collect/experience.ts'
 import { MAX_AUTHOR_SHARE, MAX_FOREIGN_SHARE } from '../limits.ts'
 import { arePlausible, fill, forgetOldest, formatOf, largestReward, type Sharing, sharedRollout } from './sharing.ts'
 

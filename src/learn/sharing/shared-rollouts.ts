@@ -6,15 +6,16 @@
  * algorithm corrects for them. PPO's clip then also keeps each replica near the others' policies: with its own log-probabilities in their place,
  * replicas drift apart between rounds and end worse than one peer alone.
  */
+
+import type { Arena } from '../../engines/engine.ts'
 import type { RunningMoments } from '../../envs/wrappers/moments.ts'
 import type { LearnerSettings, Normaliser, RolloutFormat, SharedExperience } from '../../ports/learner.ts'
 import { seededRandom } from '../../util/random.ts'
-import { Collector, type CollectorOptions, experienceShape } from '../acting/collector.ts'
-import { Experience } from '../acting/experience.ts'
-import type { EpisodeRecord, RolloutSource } from '../acting/rollout.ts'
+import { Collector, type CollectorOptions, experienceShape } from '../collect/collector.ts'
+import { Experience } from '../collect/experience.ts'
+import type { EpisodeRecord, RolloutSource } from '../collect/rollout.ts'
 import { PART_ROWS, PARTS_OF_ROLLOUT } from '../limits.ts'
 import { discountsOf, generalisedAdvantages, type Trajectory } from '../maths/returns.ts'
-import type { Arena } from '../networks/engine.ts'
 import type { Actions } from '../networks/heads/head.ts'
 import type { StateFields } from '../state.ts'
 import { goesOn, type Part, Parts } from './parts.ts'

@@ -7,7 +7,7 @@ import type { Space } from '../../envs/types.ts'
 import type { RunningMoments } from '../../envs/wrappers/moments.ts'
 import type { ExperienceFormat, HyperValue, RolloutFormat, SharedExperience, SharedRollout } from '../../ports/learner.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import type { Experience, ExperienceShape } from '../acting/experience.ts'
+import type { Experience, ExperienceShape } from '../collect/experience.ts'
 import { MAX_AUTHOR_SHARE, MAX_FOREIGN_AUTHORS, MAX_FOREIGN_SHARE, MAX_REWARD_RATIO } from '../limits.ts'
 
 export interface Sharing {

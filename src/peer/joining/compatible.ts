@@ -3,8 +3,8 @@
  * (GrapevineError `cannot_join`, fault local, with `field`).
  */
 import { ROBUST_RULES } from '../../average/combine.ts'
-import { isBridged } from '../../envs/bridge/script.ts'
-import { optionsHere, requireNamed } from '../../envs/bridge/tasks/arguments.ts'
+import { isBridged } from '../../envs/python/script.ts'
+import { optionsHere, requireNamed } from '../../envs/python/tasks/arguments.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
 import type { EnvironmentSpec, VectorEnvironment } from '../../envs/types.ts'
 import { wrapFor } from '../../envs/wrappers/channels-first.ts'

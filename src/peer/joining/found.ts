@@ -4,10 +4,10 @@
  */
 import { toString as encodeText } from 'uint8arrays/to-string'
 import { isPlainAveraging } from '../../average/outer.ts'
-import { manifestOptions } from '../../envs/bridge/tasks/arguments.ts'
 import { trainingDifferences } from '../../envs/files/difference.ts'
 import { listFiles } from '../../envs/files/listing.ts'
 import type { FileChoice } from '../../envs/files/used.ts'
+import { manifestOptions } from '../../envs/python/tasks/arguments.ts'
 import { findEnvironment } from '../../envs/registry.ts'
 import { requireFits } from '../../learn/footprint.ts'
 import { momentsOf, requireAlgorithm, resolveHyperparameters } from '../../learn/hyperparameters.ts'

@@ -1,8 +1,9 @@
 /** Is the environment here the run's? By its files where the manifest lists them, and by its version otherwise. */
-import { flagsOfOptions, optionsHere } from '../../envs/bridge/tasks/arguments.ts'
+
 import { type FileDifference, fileClauses, fileDifference, shownNames } from '../../envs/files/difference.ts'
 import { listFiles } from '../../envs/files/listing.ts'
-import { hasVersion } from '../../envs/own/version.ts'
+import { hasVersion } from '../../envs/module/version.ts'
+import { flagsOfOptions, optionsHere } from '../../envs/python/tasks/arguments.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
 import type { ListedFiles } from '../../ports/files.ts'
 import type { PeerSettings } from '../../settings/settings.ts'

@@ -8,7 +8,7 @@ import { sharingFault } from '../../learn/sharing/sharing.ts'
 import { forecastText, timesSooner } from '../../observe/forecast.ts'
 import type { Founding } from '../../settings/founding.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
-import { isLoopback } from '../../wire/address.ts'
+import { isLoopback } from '../../util/addresses/address.ts'
 import { MAX_EXPERIENCE_BYTES } from '../../wire/limits.ts'
 import { LEAST_TIMES_SOONER, LEAST_UNASKED_STEP_MS, MAX_SHARED_BYTES_PER_SECOND } from './limits.ts'
 

@@ -1,9 +1,9 @@
 /** Connecting to one peer, whichever of its addresses leads there. */
 import type { PeerId } from '../../ports/network.ts'
+import { toDial } from '../../util/addresses/address-reach.ts'
 import { withDeadline } from '../../util/deadline.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { firstThatWorks } from '../../util/staggered.ts'
-import { toDial } from '../../wire/address-reach.ts'
 import type { PeerContext } from './context.ts'
 import { DIAL_HEAD_START_MS, DIAL_TIMEOUT_MS } from './limits.ts'
 

@@ -4,8 +4,8 @@
  * connected through a relay only is dialled directly all the same. Learning never waits for this.
  */
 import type { PeerId } from '../../ports/network.ts'
+import { isRelayed, peerOf } from '../../util/addresses/address.ts'
 import { messageOf } from '../../util/errors.ts'
-import { isRelayed, peerOf } from '../../wire/address.ts'
 import type { PeerContext } from './context.ts'
 import { LOST_LATELY_MS, REDIAL_FIRST_MS, REDIAL_LAST_MS, REDIALS_AT_ONCE, RELAYED_TURN_MS, TARGET_CONNECTIONS } from './limits.ts'
 import { reachPeer } from './reach-peer.ts'

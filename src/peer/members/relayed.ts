@@ -3,7 +3,7 @@
  * connection has room for that, and for nothing larger. A peer that reaches others only through relays learns alone: its user is told so once it has
  * lasted RELAYED_ONLY_AFTER_MS, and again each time it begins anew.
  */
-import { RELAYED_ONLY } from '../../observe/status-text.ts'
+import { RELAYED_ONLY } from '../../observe/terminal/status-text.ts'
 import type { Network, PeerId } from '../../ports/network.ts'
 import { MAX_BEACON_BYTES } from '../../wire/limits.ts'
 import { beaconTopic, relayedBeaconProtocol } from '../../wire/protocol.ts'

@@ -2,7 +2,7 @@
  * A run as one peer holds it: the manifest that all agree on, and the learner built from it.
  */
 import { fromString as decodeText } from 'uint8arrays/from-string'
-import { optionsHere } from '../../envs/bridge/tasks/arguments.ts'
+import { optionsHere } from '../../envs/python/tasks/arguments.ts'
 import { findEnvironment } from '../../envs/registry.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
 import type { Clock } from '../../ports/clock.ts'

@@ -1,4 +1,4 @@
-"""The daemon that a program starts for itself, and the line to it: src/node/program/link.ts says what both sides say."""
+"""The daemon that a program starts for itself, and the line to it: src/platform/node/program/link.ts says what both sides say."""
 
 from __future__ import annotations
 

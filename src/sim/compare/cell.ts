@@ -2,10 +2,11 @@
  * One run of a comparison: simulates one swarm until it holds the threshold, or its steps are over, and evaluates its peers one after the other
  * meanwhile, within rounds as well.
  */
+
+import { createEngine } from '../../engines/create.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
 import { wrapVector } from '../../envs/wrappers/wrap.ts'
-import { type ActingReplica, Evaluator } from '../../learn/acting/evaluate.ts'
-import { createEngine } from '../../learn/networks/engines/create.ts'
+import { type ActingReplica, Evaluator } from '../../learn/evaluate/evaluate.ts'
 import { planTask } from '../../learn/presets/without-preset.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { SimulatedNode } from '../node.ts'

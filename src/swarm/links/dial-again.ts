@@ -3,8 +3,8 @@
  * busy machine. It is dialled DIAL_ATTEMPTS times; then the outcome is `timeout`. Every other outcome is that of `dial`.
  */
 import type { NetworkErrorCode, PeerId } from '../../ports/network.ts'
+import { readAddress } from '../../util/addresses/address.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { readAddress } from '../../wire/address.ts'
 import { DIAL_ATTEMPTS } from '../limits.ts'
 import { type Dialer, dial } from './dial.ts'
 import { languageAt } from './probe.ts'

@@ -5,11 +5,11 @@
  */
 import type { PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
+import { isRelayed, peerOf, readAddress } from '../../util/addresses/address.ts'
+import { byReach } from '../../util/addresses/address-reach.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { KeyedGcra } from '../../util/gcra.ts'
 import { firstThatWorks } from '../../util/staggered.ts'
-import { isRelayed, peerOf, readAddress } from '../../wire/address.ts'
-import { byReach } from '../../wire/address-reach.ts'
 import { MAX_ADDRESS_CHARACTERS } from '../../wire/limits.ts'
 import { HEAD_START_MS, MAX_CONNECTIONS } from '../limits.ts'
 import { Operation } from '../operation.ts'

@@ -11,8 +11,8 @@ import type { Connection, DialTransportOptions, MultiaddrConnection, Transport, 
 import { type TCPComponents, tcp } from '@libp2p/tcp'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { NetworkCounters } from '../../ports/network.ts'
+import { networkOf } from '../../util/addresses/address-range.ts'
 import { messageOf } from '../../util/errors.ts'
-import { networkOf } from '../../wire/address-range.ts'
 import { LISTEN_BACKLOG, SOCKET_SILENCE_MS } from '../limits.ts'
 import { sharePort, type WebDoor } from './shared-port.ts'
 

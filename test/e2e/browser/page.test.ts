@@ -7,7 +7,7 @@ import { after, before, describe, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import axe from 'axe-core'
 import type { Page } from 'playwright-core'
-import { type Dashboard, serveDashboard } from '../../../src/observe/http/server.ts'
+import { type Dashboard, serveDashboard } from '../../../src/observe/dashboard/server.ts'
 import { type Browser, launchBrowser, skipWithoutBrowser } from '../../support/browser.ts'
 import { type FakeObserved, fakeObserved } from '../../support/observed.ts'
 

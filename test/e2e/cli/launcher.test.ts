@@ -18,8 +18,8 @@ function tree(name: 'src' | 'lib', main: string, text: string): string {
   for (const file of ['grapevine.cjs', 'node-version.cjs'])
     copyFileSync(join(import.meta.dirname, '../../../src/cli', file), join(cli, file))
   if (name === 'src') {
-    mkdirSync(join(folder, 'src/node'), { recursive: true })
-    copyFileSync(join(import.meta.dirname, '../../../src/node/strip-cache.cjs'), join(folder, 'src/node/strip-cache.cjs'))
+    mkdirSync(join(folder, 'src/platform/node'), { recursive: true })
+    copyFileSync(join(import.meta.dirname, '../../../src/platform/node/strip-cache.cjs'), join(folder, 'src/platform/node/strip-cache.cjs'))
   }
   writeFileSync(join(cli, main), text)
   return join(cli, 'grapevine.cjs')

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { afterEach, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { systemClock } from '../../../src/node/clock.ts'
+import { systemClock } from '../../../src/platform/node/clock.ts'
 import type { Clock } from '../../../src/ports/clock.ts'
 import type { Network } from '../../../src/ports/network.ts'
 import type { SwarmOptions } from '../../../src/swarm/host.ts'

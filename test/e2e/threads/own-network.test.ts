@@ -4,12 +4,12 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { exitCodeOf } from '../../../src/cli/exit.ts'
-import { findOwnModel } from '../../../src/learn/networks/engines/own-models.ts'
+import { findOwnModel } from '../../../src/engines/own-models.ts'
 import { preset, presetNetwork } from '../../../src/learn/presets.ts'
-import { buildOwnNetwork, readNetworkModule } from '../../../src/node/own-network.ts'
-import { tryNetwork } from '../../../src/node/trial.ts'
+import { buildOwnNetwork, readNetworkModule } from '../../../src/platform/node/modules/own-network.ts'
+import { tryNetwork } from '../../../src/platform/node/threads/trial.ts'
 import { sha256Hex } from '../../../src/util/sha256.ts'
-import { temporaryFolder } from '../../node/folder.ts'
+import { temporaryFolder } from '../../platform/node/folder.ts'
 
 const EXAMPLE = join(import.meta.dirname, '../../../scripts/examples/my-model.ts')
 const like = (algorithm: string, environment: string) => presetNetwork(algorithm, preset(algorithm, environment).network, environment, {})

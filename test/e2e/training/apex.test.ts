@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { createEngine } from '../../../src/engines/create.ts'
 import { makeVectorEnv, registerEnv } from '../../../src/envs/registry.ts'
 import type { BoxSpace, Space } from '../../../src/envs/types.ts'
 import { wrapVector } from '../../../src/envs/wrappers/wrap.ts'
-import { Evaluator } from '../../../src/learn/acting/evaluate.ts'
+import apex from '../../../src/learn/algorithms/apex/presets.json' with { type: 'json' }
+import { Evaluator } from '../../../src/learn/evaluate/evaluate.ts'
 import { hyperparameterFaults } from '../../../src/learn/hyperparameters.ts'
 import { createLearner, type LearnerCore } from '../../../src/learn/learner.ts'
-import { createEngine } from '../../../src/learn/networks/engines/create.ts'
 import { duelingNetwork } from '../../../src/learn/networks/networks.ts'
-import apex from '../../../src/learn/presets/apex.json' with { type: 'json' }
 import { preset, presetNetwork } from '../../../src/learn/presets.ts'
 import type { HyperValue, LearnerSettings } from '../../../src/ports/learner.ts'
 import { assertClose } from '../../learn/helpers.ts'

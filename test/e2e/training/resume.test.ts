@@ -1,8 +1,8 @@
 /** A peer that ended in whatever way goes on from its data folder: where it stood alone, or with what its swarm has learned since. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { MemoryStorage } from '../../../src/platform/inline/storage.ts'
 import { resolveSettings } from '../../../src/settings/settings.ts'
-import { MemoryStorage } from '../../../src/sim/storage.ts'
 import { listCheckpoints } from '../../../src/store/checkpoints.ts'
 import { GrapevineError } from '../../../src/util/errors.ts'
 import { decodeBeacon } from '../../../src/wire/beacon.ts'

@@ -1,7 +1,7 @@
 /** Peers that collect rollouts together, each at its own pace, on virtual time. */
 import assert from 'node:assert/strict'
 import { suite, test } from 'node:test'
-import { FaultyWires } from '../../../src/sim/faulty-wires.ts'
+import { FaultyWires } from '../../../src/sim/network/faulty-wires.ts'
 import { resolveSimulation } from '../../../src/sim/options.ts'
 import { runSimulation } from '../../../src/sim/simulate.ts'
 import type { Between } from '../../../src/sim/swarm.ts'

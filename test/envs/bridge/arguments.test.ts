@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { manifestOptions, needsTyping, optionsHere, readArguments, requireNamed } from '../../../src/envs/bridge/tasks/arguments.ts'
-import { readLiteral } from '../../../src/envs/bridge/tasks/literals.ts'
-import { nameTask, readTask, taskOf, wordsOfVersion } from '../../../src/envs/bridge/tasks/names.ts'
+import { manifestOptions, needsTyping, optionsHere, readArguments, requireNamed } from '../../../src/envs/python/tasks/arguments.ts'
+import { readLiteral } from '../../../src/envs/python/tasks/literals.ts'
+import { nameTask, readTask, taskOf, wordsOfVersion } from '../../../src/envs/python/tasks/names.ts'
 import { folder } from './support.ts'
 
 test('literals as Python spells them; everything else is text', () => {

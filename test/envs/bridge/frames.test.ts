@@ -11,8 +11,8 @@ import {
   resetFrame,
   rowsLayout,
   setSequence,
-} from '../../../src/envs/bridge/frames.ts'
-import type { Form } from '../../../src/envs/bridge/tasks/description.ts'
+} from '../../../src/envs/python/frames.ts'
+import type { Form } from '../../../src/envs/python/tasks/description.ts'
 
 const form = (type: 'u8' | 'f32', shape: number[], mask: Form['mask'] = null): Form => ({
   observation: { type, shape: null, parts: [{ name: 'observation', kind: 'vector', shape, low: 0, high: 1 }] },

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
-import { chooseTask } from '../../../src/envs/bridge/tasks/choose.ts'
+import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
 import { makeVectorEnv } from '../../../src/envs/registry.ts'
-import { examine } from '../../../src/node/own/trying.ts'
+import { examine } from '../../../src/platform/node/modules/trying.ts'
 import { folder, withoutGymnasium } from './support.ts'
 
 const WALK = `import gymnasium

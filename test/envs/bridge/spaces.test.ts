@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, type TestContext, test } from 'node:test'
-import { chooseTask } from '../../../src/envs/bridge/tasks/choose.ts'
+import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
 import { findEnvironment, makeEnv, makeVectorEnv } from '../../../src/envs/registry.ts'
 import { buffers, folder, withoutGymnasium } from './support.ts'
 

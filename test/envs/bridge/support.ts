@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import type { Description } from '../../../src/envs/bridge/tasks/description.ts'
+import type { Description } from '../../../src/envs/python/tasks/description.ts'
 import type { VectorBuffers } from '../../../src/envs/types.ts'
 
 /** A folder that goes with its test. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Experience, experienceBytes } from '../../../src/learn/acting/experience.ts'
-import { ExperienceRing, ringBytes, SHARED_WORDS } from '../../../src/learn/acting/threads/experience-ring.ts'
+import { Experience, experienceBytes } from '../../../src/learn/collect/experience.ts'
+import { ExperienceRing, ringBytes, SHARED_WORDS } from '../../../src/learn/collect/threads/experience-ring.ts'
 import { ROLLOUTS_AHEAD } from '../../../src/learn/limits.ts'
 
 const SHAPE = { steps: 3, environments: 2, observationSize: 5, actionWidth: 2, discrete: false }

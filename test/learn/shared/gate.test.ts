@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Gate, gateBuffer } from '../../../src/learn/acting/threads/gate.ts'
-import { ReportedEpisodes, reportBuffer, WorkerReport } from '../../../src/learn/acting/threads/worker-report.ts'
+import { Gate, gateBuffer } from '../../../src/learn/collect/threads/gate.ts'
+import { ReportedEpisodes, reportBuffer, WorkerReport } from '../../../src/learn/collect/threads/worker-report.ts'
 import { EPISODES_AHEAD } from '../../../src/learn/limits.ts'
 
 test('a gate lets threads in while it is open, and closes once they are out', () => {

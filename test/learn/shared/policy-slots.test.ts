@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { PolicySlots, policySlotBuffer, policySlotCount } from '../../../src/learn/acting/threads/policy-slots.ts'
+import { PolicySlots, policySlotBuffer, policySlotCount } from '../../../src/learn/collect/threads/policy-slots.ts'
 
 const arenaOf = (value: number) => ({ data: Float32Array.of(value, value) })
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type Door, judge, type Knock } from '../../../src/observe/http/guard.ts'
+import { type Door, judge, type Knock } from '../../../src/observe/dashboard/guard.ts'
 
 const door: Door = { open: false, token: 'secret' }
 const openDoor: Door = { ...door, open: true }

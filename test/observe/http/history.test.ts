@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Curves, Journal, MixMeans, type Point, Returns } from '../../../src/observe/http/history.ts'
+import { Curves, Journal, MixMeans, type Point, Returns } from '../../../src/observe/dashboard/history.ts'
 import { MAX_EVENTS_KEPT, MAX_RETURN_CURVES } from '../../../src/observe/limits.ts'
 import { fakeObserved } from '../../support/observed.ts'
 

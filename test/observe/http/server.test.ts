@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { request } from 'node:http'
 import { type TestContext, test } from 'node:test'
-import { type Dashboard, serveDashboard } from '../../../src/observe/http/server.ts'
+import { type Dashboard, serveDashboard } from '../../../src/observe/dashboard/server.ts'
 import { MAX_STREAMS } from '../../../src/observe/limits.ts'
-import { METRICS } from '../../../src/observe/metric-specs.ts'
+import { METRICS } from '../../../src/observe/metrics/metric-specs.ts'
 import { type FakeObserved, fakeObserved } from '../../support/observed.ts'
 import { parsePrometheus } from '../../support/prometheus.ts'
 

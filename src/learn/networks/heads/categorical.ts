@@ -1,5 +1,5 @@
 /** One of several choices, from the output `logits`. */
-import * as kernels from '../../../kernels/categorical.ts'
+import * as kernels from '../../../engines/wasm/kernels/categorical.ts'
 import type { Random } from '../../../ports/random.ts'
 import * as plain from '../../maths/distributions.ts'
 import { likeliestCategorical, sampleCategorical } from '../../maths/distributions.ts'

@@ -3,8 +3,8 @@
  * mixed.
  */
 import type { Network, PeerId } from '../../../ports/network.ts'
+import { networkOf } from '../../../util/addresses/address-range.ts'
 import { Gcra, KeyedGcra } from '../../../util/gcra.ts'
-import { networkOf } from '../../../wire/address-range.ts'
 import { MAX_AUTHORS } from '../../members/limits.ts'
 import {
   FLOOD_BYTE_RATE,

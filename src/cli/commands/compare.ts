@@ -1,0 +1,91 @@
+/** `grapevine compare`: swarms that differ in their settings, simulated side by side, with a table and curves. */
+import { Option } from 'commander'
+import { type AddCommand, examples, givenFlags } from '../command.ts'
+import { DONE } from '../exit.ts'
+import { addHelpAll } from '../peer-options.ts'
+
+/** `a,b`: there may be several values, with commas between them. */
+const FLAGS: readonly [string, string][] = [
+  ['--env <id>', 'what to learn, as of `start`: ./my-env.ts'],
+  ['--peers <a,b>', 'how many peers (1,2,4)'],
+  ['--algo <a,b>', 'how to learn, as of `start`'],
+  ['--preset <a,b>', 'which tuned settings (default)'],
+  ['--strategy <a,b>', 'how peers average, as of `start` (auto)'],
+  ['--partner <a,b>', 'with whom: all, random, matching, ring, graph:FILE'],
+  ['--share-experience <a,b>', "others' experience: none, up to 0.2, all"],
+  ['--codec <a,b>', 'how parameters travel, as of `start` (f32)'],
+  ['--period <a,b>', 'updates between averaging rounds'],
+  ['--robust <a,b>', 'against liars: clip, median, trimmed, none (clip)'],
+  ['--moments <a,b>', "optimiser's moments at a mix: local, averaged, reset"],
+  ['--outer <a,b>', 'momentum over mixes: nesterov, none (none)'],
+  ['--set <key=value>', 'a hyper-parameter of all runs; repeatable'],
+  ['--vary <key=a,b>', 'a hyper-parameter with several values; repeatable'],
+  ['--seeds <n>', 'runs of each, with seeds of their own (3)'],
+  ['--seed <n>', 'the first seed (1)'],
+  ['--until <goal>', 'steps=N of each peer (100k), or solved,steps=N'],
+  ['--threshold <return>', 'mean return that counts as solved'],
+  ['--eval-every <steps>', 'evaluate so often, in steps of all peers together'],
+  ['--episodes <n>', 'episodes of an evaluation (20)'],
+  ['--loss <p>', 'probability that a message or exchange fails (0)'],
+  ['--latency <t>', 'time from peer to peer: 20ms, or 10ms-50ms'],
+  ['--bandwidth <rate>', "of each peer's link: 10Mbit/s"],
+  ['--slow <n:k>', 'so many peers are k times slower'],
+  ['--hostile <n:kind>', 'so many peers attack, such as 1:sign-flip'],
+  ['--scenario <file>', 'YAML: what goes wrong, and when'],
+  ['--mode <name>', 'lockstep or free (free where time matters)'],
+  ['--update-time <t>', 'virtual time of one update (1ms)'],
+  ['--results <file>', 'where results are kept and found again (compare.jsonl)'],
+  ['--csv <file>', 'write every evaluation as a table'],
+  ['--svg <file>', 'draw the learning curves'],
+  ['--jobs <n>', 'runs at a time (one for each core)'],
+  ['--json', 'results as JSON lines on stdout'],
+]
+
+/** What `--help` shows. */
+const COMMON = [
+  ...['--env', '--peers', '--algo', '--strategy', '--partner', '--share-experience'],
+  ...['--set', '--vary', '--seeds', '--until', '--csv', '--svg', '--help-all'],
+]
+
+const REPEATABLE = ['--set', '--vary']
+
+export const addCompare: AddCommand = (program, { io }, finish) => {
+  const command = program.command('compare').description('Compare settings of simulated swarms in a table and curves.')
+  for (const [flags, description] of FLAGS) {
+    const option = new Option(flags, description)
+    if (REPEATABLE.includes(option.long ?? '')) {
+      option.argParser((value: string, before: readonly string[] | undefined) => [...(before ?? []), value])
+    }
+    command.addOption(option)
+  }
+  // One run, in this process: what the command starts for each.
+  command.addOption(new Option('--cell <json>').hideHelp())
+  addHelpAll(command, COMMON)
+  command.addHelpText(
+    'after',
+    examples(
+      'grapevine compare --env ./my-env.ts --until steps=50k --svg curves.svg',
+      'grapevine compare --strategy broadcast,pairwise --peers 1,4 --seeds 5',
+    ),
+  )
+  command.action(async () => {
+    const { cell, ...given } = givenFlags(command)
+    if (typeof cell === 'string') {
+      const { runHere } = await import('../compare/task.ts')
+      io.out.write(`${JSON.stringify(await runHere(JSON.parse(cell)))}\n`)
+      finish(DONE)
+      return
+    }
+    const { compare } = await import('../compare/run.ts')
+    finish(await compare(given, typed(given), { io }))
+  })
+}
+
+/** The command again, to be pasted. */
+function typed(given: Readonly<Record<string, unknown>>): string {
+  const quoted = (text: string) => (/^[\w./:=,@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`)
+  const flags = Object.entries(given).flatMap(([name, value]) =>
+    (Array.isArray(value) ? value : [value]).map((one) => (one === true ? `--${name}` : `--${name} ${quoted(String(one))}`)),
+  )
+  return ['grapevine compare', ...flags].join(' ')
+}

@@ -1,0 +1,113 @@
+/** `grapevine envs`: what can be learned here, and what is wrong with a task of one's own, or deserves a word before somebody trains on it. */
+
+import type { FileChoice } from '../../envs/files/used.ts'
+import { rounded } from '../../envs/module/advice.ts'
+import type { EnvironmentSpec } from '../../envs/types.ts'
+import { table } from '../../observe/terminal/status-text.ts'
+import { quoted } from '../../platform/node/quoted.ts'
+import type { Trial } from '../../platform/node/threads/trial-protocol.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { type AddCommand, examples } from '../command.ts'
+import { BAD_USAGE, DONE } from '../exit.ts'
+import { CHECK_STAGE_MS } from '../limits.ts'
+import { programWords } from '../program-words.ts'
+
+/** The flags that `--check` shares with `start`. */
+interface Given extends FileChoice {
+  readonly set: readonly string[]
+}
+
+const repeated = (value: string, before: readonly string[]) => [...before, value]
+
+export const addEnvs: AddCommand = (program, { io }, finish) => {
+  const command = program
+    .command('envs')
+    .description('List the environments, or check one of your own.')
+    .option('--json', 'one JSON object per line')
+    .option('--check <env>', 'say in words what is wrong with an environment, such as one of your own: whatever start --env takes')
+    .option('--set <env.name=value>', 'what --check creates it with; also environments=N', repeated, [])
+    .option('--include <path>', 'count this file or folder among its files', repeated, [])
+    .option('--exclude <path>', 'do not count this file or folder', repeated, [])
+    .addHelpText('after', examples('grapevine envs', 'grapevine envs --json', 'grapevine envs --check ./my-env.ts'))
+  command.action(async ({ json, check, ...given }: Given & { json?: boolean; check?: string }) => {
+    if (check !== undefined) {
+      const program = programWords({ env: io.env, launcher: process.argv[1] ?? '', node: process.execPath, cwd: process.cwd() })
+      finish(await checkTask(check, given, json === true, program, (line) => io.out.write(`${line}\n`)))
+      return
+    }
+    const { listEnvironments } = await import('../../envs/registry.ts')
+    const known = listEnvironments().map(({ id, description, threshold, options = {} }) => ({ id, description, threshold, options }))
+    const rows = known.map(({ id, description, threshold }) => [id, threshold === null ? '-' : String(threshold), description])
+    const lines = json
+      ? known.map((entry) => JSON.stringify(entry))
+      : [...table([['ID', 'SOLVED AT', 'DESCRIPTION'], ...rows], [false, true, false]), '', ...optionLines(known)]
+    io.out.write(`${lines.join('\n')}\n`)
+    finish(DONE)
+  })
+}
+
+/** What `--set` changes in an environment. */
+function optionLines(known: readonly Pick<EnvironmentSpec, 'id' | 'options'>[]): readonly string[] {
+  const rows = known.flatMap(({ id, options = {} }) =>
+    Object.entries(options).map(([name, { initial, meaning }]) => [id, `env.${name}=${initial}`, meaning]),
+  )
+  return [
+    'Options, with start --set env.NAME=VALUE (of all: env.maxEpisodeSteps, where an',
+    'episode is cut):',
+    ...table(rows, [false, false, false]),
+  ]
+}
+
+/** A line for each problem; where there is none, what random actions led to, its files, what deserves a word, and the command to train with. */
+async function checkTask(
+  env: string,
+  { set: sets, include, exclude }: Given,
+  json: boolean,
+  program: string,
+  print: (line: string) => void,
+): Promise<number> {
+  const [{ tryModule }, { earlyAssignments, earlyOptions }, { beforeTraining }, { checkedFiles }] = await Promise.all([
+    import('../../platform/node/threads/trial.ts'),
+    import('../../settings/assignments.ts'),
+    import('../own-environment.ts'),
+    import('../checked-files.ts'),
+  ])
+  const { environments } = earlyAssignments([sets])
+  if (environments !== undefined && !(Number.isInteger(environments) && Number(environments) >= 1))
+    throw new GrapevineError(
+      'usage',
+      'local',
+      `environments (--set) must be an integer of at least 1, not ${JSON.stringify(environments)}.`,
+    )
+  const trial = tryModule(env, true, CHECK_STAGE_MS, earlyOptions([sets]), environments as number | undefined).catch(beforeTraining)
+  const { id, problems, seen, advice = [] } = await trial
+  const files = problems.length > 0 ? [] : await checkedFiles(env, earlyOptions([sets]), { include, exclude }).catch(beforeTraining)
+  const flags = Object.entries({ set: sets, include, exclude }).flatMap(([flag, values]) => values.map((one) => `--${flag} ${quoted(one)}`))
+  const command = [program, 'start --env', quoted(env), ...flags].join(' ')
+  const code = problems.length === 0 ? DONE : BAD_USAGE
+  if (json) {
+    print(JSON.stringify({ id, problems, advice, seen: seen ?? null, files, command }))
+    return code
+  }
+  if (problems.length > 0) {
+    for (const problem of problems) print(problem)
+    return code
+  }
+  print(`${id} keeps the contract: train on it with --env ${env}`)
+  if (seen !== undefined) print(seenLine(seen))
+  for (const word of advice) print(`Note: ${word}`)
+  // The first line has named the only file.
+  if (files.length > 1 || include.length + exclude.length > 0)
+    print(`Peers compare these files (--include and --exclude correct the list): ${files.join(', ') || 'none'}.`)
+  print(`  ${command}`)
+  return code
+}
+
+function seenLine({ stepMs, episodes, returnMean, lengthMean }: NonNullable<Trial['seen']>): string {
+  const took = stepMs < 1 ? `${rounded(stepMs * 1_000)} µs` : `${rounded(stepMs)} ms`
+  const played =
+    returnMean === null || lengthMean === null
+      ? 'no episode ended'
+      : `random actions reached a mean return of ${rounded(returnMean)} in ${episodes} episodes of ${rounded(lengthMean)} steps`
+  return `A step takes ${took}; ${played}.`
+}

@@ -1,0 +1,113 @@
+/** `grapevine eval PATH`: plays whole episodes with a trained policy. */
+import { basename, dirname, resolve } from 'node:path'
+import type { Engine } from '../../engines/engine.ts'
+import type { EvaluationOptions } from '../../learn/evaluate/evaluate.ts'
+import { harmless, mean as shownMean } from '../../observe/format.ts'
+import { interruptible } from '../../platform/node/interrupts.ts'
+import type { Importance } from '../../ports/play.ts'
+import type { PolicyFile } from '../../ports/policy.ts'
+import { type AddCommand, examples } from '../command.ts'
+import { DONE } from '../exit.ts'
+import type { Output } from '../io.ts'
+import { GIF_FRAME_MS, GIF_PIXELS, MAX_EVAL_EPISODES, MAX_GIF_FRAMES } from '../limits.ts'
+import { addSavedArguments, environmentChoice, hinted, reportedPlay, savedPolicy, wholeFlag } from '../saved.ts'
+
+interface Flags {
+  readonly of: string
+  readonly episodes: string
+  readonly seed: string
+  readonly deterministic?: boolean
+  readonly gif?: string
+  readonly env?: string
+  readonly set?: readonly string[]
+  readonly network?: string
+  readonly explain?: boolean
+  readonly json?: boolean
+}
+
+export const addEval: AddCommand = (program, { io }, finish) => {
+  const command = addSavedArguments(program.command('eval'))
+    .description('Play whole episodes with a trained policy and tell the returns.')
+    .option('--episodes <n>', 'how many (100)', '100')
+    .option('--seed <n>', 'of environments and actions (1)', '1')
+    .option('--deterministic', 'the most probable actions instead of samples')
+    .option('--gif <file>', 'an animation of the first episode')
+    .option('--explain', 'rank the parts of an observation by the return that is lost without each')
+    .option('--json', 'one JSON object')
+    .addHelpText(
+      'after',
+      examples('grapevine eval ~/.grapevine/default --deterministic', 'grapevine eval policy.safetensors --gif play.gif'),
+    )
+  command.action(async (path: string, { of, env, set, gif, explain, network, json, ...flags }: Flags) => {
+    const episodes = wholeFlag('--episodes', flags.episodes, 1, MAX_EVAL_EPISODES)
+    const seed = wholeFlag('--seed', flags.seed, 0, 4_294_967_295)
+    const deterministic = flags.deterministic === true
+    const choice = await environmentChoice(env, set, io.err)
+    const { played: policy, differences } = await reportedPlay(await savedPolicy(path, of, choice, io.err), choice, io.err)
+    const [{ createEngine }, { evaluatePolicy }, { registerSavedNetwork }] = await Promise.all([
+      import('../../engines/create.ts'),
+      import('../../policies/evaluate-policy.ts'),
+      import('../../platform/node/modules/own-network.ts'),
+    ])
+    await warnOfStatistics(policy, io.err)
+    const engine = await createEngine(await registerSavedNetwork(policy.facts.network, network ?? null), { deterministic: true })
+    const { returns, lengths, mean, deviation, sampled } = await hinted(() =>
+      interruptible(() => evaluatePolicy(policy, engine, { episodes, deterministic, seed })),
+    )
+    const parts = explain === true ? await explained(policy, engine, { episodes, deterministic, seed }) : null
+    if (gif !== undefined) await writeGif(policy, engine, { deterministic, seed }, gif)
+    const { environment, algorithm, version } = policy.facts
+    const actions = sampled ? 'sampled' : 'likeliest'
+    const how = { episodes, deterministic, actions, seed }
+    const report = {
+      environment: environment.id,
+      algorithm,
+      version,
+      from: policy.from,
+      ...how,
+      mean,
+      deviation,
+      ...(differences.length === 0 ? {} : { differences }),
+    }
+    const text = `${harmless(environment.id)}, version ${version}, from ${policy.from}: mean return ${shownMean(mean)} ± ${shownMean(deviation)} over ${episodes} episodes with ${sampled ? 'sampled actions' : 'the likeliest actions'}`
+    const all = { ...report, returns: [...returns], lengths: [...lengths], ...(parts === null ? {} : { parts }) }
+    io.out.write(json ? `${JSON.stringify(all)}\n` : `${text}\n${parts === null ? '' : ranking(parts)}`)
+    finish(DONE)
+  })
+}
+
+async function warnOfStatistics({ facts: { environment } }: PolicyFile, err: Pick<Output, 'write'>): Promise<void> {
+  const [{ findEnvironment }, { unsavedTexts }] = await Promise.all([
+    import('../../envs/registry.ts'),
+    import('../../envs/module/findings.ts'),
+  ])
+  for (const text of await hinted(() => unsavedTexts(findEnvironment(environment.id, environment.options))))
+    err.write(`grapevine: ${text}\n`)
+}
+
+async function explained(policy: PolicyFile, engine: Engine, options: EvaluationOptions): Promise<readonly Importance[]> {
+  const { explainPolicy } = await import('../../policies/evaluate-policy.ts')
+  return interruptible(() => explainPolicy(policy, engine, options))
+}
+
+function ranking(parts: readonly Importance[]): string {
+  const width = Math.max(...parts.map(({ part }) => part.length))
+  const lines = parts.map(({ part, mean, lost }) => `  ${harmless(part).padEnd(width)}  ${shownMean(lost)} (${shownMean(mean)} is left)`)
+  return `Return lost when a part of the observation is shuffled:\n${lines.join('\n')}\n`
+}
+
+async function writeGif(
+  policy: PolicyFile,
+  engine: Engine,
+  how: { readonly deterministic: boolean; readonly seed: number },
+  file: string,
+): Promise<void> {
+  const [{ playPictures }, { encodeGif }, { folderStorage }] = await Promise.all([
+    import('../../policies/play.ts'),
+    import('../../observe/reports/gif.ts'),
+    import('../../platform/node/storage.ts'),
+  ])
+  const pictures = playPictures(policy, engine, { ...how, width: GIF_PIXELS, height: GIF_PIXELS, maxFrames: MAX_GIF_FRAMES })
+  const bytes = interruptible(() => encodeGif(pictures, GIF_PIXELS, GIF_PIXELS, GIF_FRAME_MS))
+  await folderStorage(dirname(resolve(file)), dirname(resolve(file))).write(basename(file), bytes)
+}

@@ -1,0 +1,80 @@
+/** `grapevine export PATH`: writes a trained policy for other programs. */
+
+import { harmless, mean } from '../../observe/format.ts'
+import type { WhichReplica } from '../../policies/files/saved-policy.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { type AddCommand, examples } from '../command.ts'
+import { DONE } from '../exit.ts'
+import { addSavedArguments, environmentChoice, reportedPlay, savedPolicy } from '../saved.ts'
+
+interface Flags {
+  readonly of: string
+  readonly format: string
+  readonly out?: string
+  readonly env?: string
+  readonly set?: readonly string[]
+  readonly network?: string
+  readonly json?: boolean
+}
+
+export const addExport: AddCommand = (program, { io }, finish) => {
+  const command = addSavedArguments(program.command('export'))
+    .description('Write a trained policy as a file that other programs read.')
+    .option('--format <name>', 'safetensors, onnx or tfjs (safetensors)', 'safetensors')
+    .option('--out <file>', 'where to; a folder for tfjs')
+    .option('--json', 'one JSON object')
+    .addHelpText(
+      'after',
+      examples('grapevine export ~/.grapevine/default --out policy.safetensors', 'grapevine export ./run --format onnx --out policy.onnx'),
+    )
+  command.action(async (path: string, { of, env, set, format, out, network, json }: Flags) => {
+    const { EXPORT_FORMATS, exportPolicy } = await import('../../policies/files/export-policy.ts')
+    const chosen = EXPORT_FORMATS.find((name) => name === format)
+    if (chosen === undefined) throw new GrapevineError('usage', 'local', `--format must be ${EXPORT_FORMATS.join(', ')}, not "${format}".`)
+    if (out === undefined) throw new GrapevineError('usage', 'local', 'export needs --out: the file to write (for tfjs, the folder).')
+    const choice = await environmentChoice(env, set, io.err)
+    const policy = await savedPolicy(path, of, choice, io.err).catch(async (error: unknown) => {
+      if (!(error instanceof GrapevineError && error.code === 'program_learns') || chosen !== 'safetensors') throw error
+      // Such a run has no policy that can be run here, and parameters all the same.
+      const { exportParameters } = await import('../../platform/node/program/export.ts')
+      const { task, ...rest } = await exportParameters(path, of as WhichReplica, out)
+      const told = { out, format, from: rest.from, environment: task, version: rest.version, returnMean: rest.returnMean, evaluation: null }
+      io.out.write(
+        json
+          ? `${JSON.stringify(told)}\n`
+          : `wrote ${harmless(out)}: the parameters of ${harmless(task)}, version ${rest.version}, from ${rest.from}\n`,
+      )
+      return null
+    })
+    if (policy === null) return finish(DONE)
+    const { facts } = policy
+    const undescribed = facts.network.own !== undefined && facts.graph === undefined
+    const needed = network !== undefined || of === 'mean' || chosen === 'tfjs' || (chosen === 'onnx' && undescribed)
+    const engine = needed
+      ? await (await import('../../platform/node/modules/own-network.ts')).registerSavedNetwork(facts.network, network ?? null)
+      : null
+    // An export holds all that another format needs, so it is converted without its environment.
+    const here = policy.checkpoint !== null || of === 'mean' ? await reportedPlay(policy, choice, io.err) : null
+    const { evaluation, lacking } = await exportPolicy(policy, chosen, out, { engine, played: of === 'mean' ? here!.played : null })
+    const differences = here?.differences ?? []
+    if (lacking !== null) io.err.write(`grapevine: ${lacking}\n`)
+    const { environment, version, returnMean } = facts
+    const report = {
+      out,
+      format,
+      from: policy.from,
+      environment: environment.id,
+      version,
+      returnMean,
+      evaluation,
+      ...(differences.length === 0 ? {} : { differences }),
+    }
+    const tested = evaluation === null ? '' : `; mean return ${mean(evaluation.mean)} over ${evaluation.episodes} episodes`
+    io.out.write(
+      json
+        ? `${JSON.stringify(report)}\n`
+        : `wrote ${harmless(out)}: ${harmless(environment.id)}, version ${version}, from ${policy.from}${tested}\n`,
+    )
+    finish(DONE)
+  })
+}

@@ -1,0 +1,20 @@
+/** `grapevine meet`: introduces a running daemon to another peer of its run. */
+import { askDaemon } from '../../platform/node/control.ts'
+import { findDaemon } from '../../store/data-folder.ts'
+import { type AddCommand, examples } from '../command.ts'
+import { DONE } from '../exit.ts'
+
+export const addMeet: AddCommand = (program, { io }, finish) => {
+  const command = program
+    .command('meet')
+    .description('Connect a running daemon to another peer of its run.')
+    .argument('<address>', 'an address that grapevine status shows there')
+    .option('--data-dir <folder>', 'its data folder (the one default folder in use)')
+    .option('--json', 'one JSON object')
+    .addHelpText('after', examples('grapevine meet 192.168.1.20:4001'))
+  command.action(async (address: string, { dataDir, json }: { dataDir?: string; json?: boolean }) => {
+    const result = (await askDaemon(await findDaemon(dataDir ?? null), 'meet', { address })) as { peer: string }
+    io.out.write(json ? `${JSON.stringify(result)}\n` : `connected to peer ${result.peer}\n`)
+    finish(DONE)
+  })
+}

@@ -1,0 +1,50 @@
+/** Why a daemon ends by itself: it has done what it was started for, or it cannot go on although its learner is well. */
+import type { Peer } from '../../peer/peer.ts'
+import type { Clock } from '../../ports/clock.ts'
+import type { Until } from '../../settings/settings.ts'
+import { GrapevineError } from '../../util/errors.ts'
+
+const GIB = 1_073_741_824
+
+export function outOfMemory(usedBytes: number, limitBytes: number): GrapevineError {
+  const gib = (bytes: number) => `${(bytes / GIB).toFixed(2)} GiB`
+  const message = `This peer has ${gib(usedBytes)} of memory, more than the ${gib(limitBytes)} it may have (--max-memory), and leaves; start it again.`
+  return new GrapevineError('out_of_memory', 'local', message, { usedBytes, limitBytes })
+}
+
+/** Of two peers with one identity others hear the one that began later, so the earlier one leaves. */
+export function identityInUse(): GrapevineError {
+  const message =
+    'Another peer began later with the identity of this one, from a copy of its data folder: others hear only that one, and this one leaves; give each a folder of its own (--data-dir).'
+  return new GrapevineError('identity_in_use', 'local', message)
+}
+
+/** Then what the learner knows is worth a last checkpoint. */
+export function learnerIsWell(error: unknown): boolean {
+  return error instanceof GrapevineError && ['out_of_memory', 'identity_in_use'].includes(error.code)
+}
+
+/** Another daemon has taken the data folder over. */
+export function isFolderLost(error: unknown): boolean {
+  return error instanceof GrapevineError && error.code === 'data_dir_lost'
+}
+
+/** Calls `stop` at the first that comes: the task is solved, some minutes are over, some steps of its own are made. The returned function ends the watch. */
+export function watchUntil(until: Until, clock: Clock, peer: Peer, stop: (reason: string) => void): () => void {
+  const { learner } = peer.run
+  const { steps, minutes }: { readonly kind: string; readonly steps?: number; readonly minutes?: number } = until
+  const ends: (() => void)[] = []
+  if (until.kind === 'solved') ends.push(learner.onProgress((progress) => progress.solved !== null && stop('solved')))
+  if (minutes !== undefined) ends.push(clock.after(minutes * 60_000, () => stop(`reached ${minutes} minutes`)))
+  if (steps !== undefined) {
+    // In the middle of the last rollout its update is still to come: the learner holds after it.
+    const reached = () => learner.progress().holding && learner.progress().steps >= steps
+    // The evaluation of the last step belongs to it.
+    const leave = () => void peer.evaluated().then(() => stop(`reached ${steps} steps`))
+    ends.push(learner.onProgress(() => reached() && leave()))
+    if (reached()) leave()
+  }
+  return () => {
+    for (const end of ends) end()
+  }
+}

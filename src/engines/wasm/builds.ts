@@ -1,0 +1,138 @@
+/**
+ * Which build of the kernels a machine gets. The wide build is compiled by an experimental pass of V8, so it is used only where it gives the
+ * same bits as the deterministic build on a network that touches every kernel; and any build only where it is the fastest on layers as large as those
+ * in which training spends its time. On small ones the builds differ by less than a busy machine does from itself.
+ */
+
+import type { NetworkSpec } from '../../ports/learner.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { seededRandom } from '../../util/random.ts'
+import { type KernelBuild, type Kernels, loadKernels } from './kernels/load.ts'
+import { createMemory, Heap } from './kernels/memory.ts'
+import { kernelRanking, setKernelRanking } from './kernels/ranking.ts'
+import { fastestOfEach } from './kernels/timing.ts'
+import { KernelNetwork } from './network.ts'
+
+/** Rows of the probe: full tiles and a rest. */
+const PROBE_ROWS = 21
+
+/** Rows of the layers that are timed: one pass takes 0.2 ms, so that most runs end before another process gets the core. */
+const TIMED_ROWS = 16
+/** Passes of each build that are timed, in turn: together they take 15 ms. */
+const TIMED_RUNS = 20
+/**
+ * What the relaxed build must gain, because its bits are not those of other machines. On x86 with AVX2 the wide build takes 0.75 of its time, without
+ * AVX2 1.7; the deterministic one 1.3 with fused multiply-add and 1.0 without. So no measurement lies near the limit, and the choice is steady.
+ */
+const RELAXED_HANDICAP = 1.1
+
+const timed: NetworkSpec = {
+  input: [64],
+  torso: [
+    { kind: 'dense', units: 256, activation: 'tanh' },
+    { kind: 'dense', units: 256, activation: 'tanh' },
+  ],
+  heads: [{ name: 'a', layers: [], size: 8, gain: 1 }],
+  vectors: [],
+}
+
+const probe: NetworkSpec = {
+  input: [9, 8, 3],
+  torso: [
+    { kind: 'conv', filters: 16, kernel: 3, stride: 1, activation: 'relu' },
+    { kind: 'conv', filters: 24, kernel: 3, stride: 2, activation: 'silu' },
+    { kind: 'layerNorm' },
+    { kind: 'dense', units: 72, activation: 'tanh' },
+  ],
+  heads: [
+    { name: 'a', layers: [{ kind: 'dense', units: 24, activation: 'relu' }], size: 5, gain: 1 },
+    { name: 'b', layers: [], size: 19, gain: 1 },
+    { name: 'c', layers: [{ kind: 'dense', units: 9, activation: 'silu' }], size: 1, gain: 1 },
+  ],
+  vectors: [],
+}
+
+/** `relaxed`: results may differ in the last bit from those of other machines, because that was allowed and the machine has the means. */
+export function chooseKernels(
+  memory: WebAssembly.Memory,
+  options: { readonly deterministic: boolean; readonly kernels?: KernelBuild },
+): { readonly kernels: Kernels; readonly relaxed: boolean } {
+  const ranking = rankKernels()
+  const allowed = options.deterministic ? ranking.filter((build) => build !== 'relaxed') : ranking
+  const build = options.kernels ?? allowed[0]
+  const kernels = build === undefined ? null : loadKernels(memory, build)
+  if (kernels === null) {
+    throw new GrapevineError('no_simd', 'local', 'This machine runs no WebAssembly SIMD; use Node 22 or newer on a 64-bit processor.')
+  }
+  return { kernels, relaxed: !options.deterministic && ranking.includes('relaxed') }
+}
+
+/** Measures the builds, unless some thread of this process has. */
+export function rankKernels(): readonly KernelBuild[] {
+  return kernelRanking() ?? setKernelRanking(rank())
+}
+
+function rank(): readonly KernelBuild[] {
+  const builds = (['relaxed', 'deterministic', 'wide'] as const)
+    .map((build) => loadKernels(createMemory(), build))
+    .filter((found) => found !== null)
+  const reference = builds.find(({ build }) => build === 'deterministic')
+  const bits = reference === undefined ? null : everyBit(reference)
+  const right = builds.filter((kernels) => kernels.build !== 'wide' || (bits !== null && equal(everyBit(kernels), bits)))
+  const milliseconds = fastestOfEach(TIMED_RUNS, right.map(largePass))
+  return fastestFirst(right.map(({ build }, i) => ({ build, milliseconds: milliseconds[i]! })))
+}
+
+/** Not only by what was measured: see RELAXED_HANDICAP. */
+export function fastestFirst(timings: readonly { readonly build: KernelBuild; readonly milliseconds: number }[]): readonly KernelBuild[] {
+  return timings
+    .map(({ build, milliseconds }) => ({ build, cost: milliseconds * (build === 'relaxed' ? RELAXED_HANDICAP : 1) }))
+    .sort((a, b) => a.cost - b.cost)
+    .map(({ build }) => build)
+}
+
+/** A forward and a backward pass of `timed`. */
+function largePass(kernels: Kernels): () => void {
+  const network = new KernelNetwork(timed, TIMED_ROWS, kernels, new Heap(kernels.memory))
+  const parameters = network.allocate()
+  const gradient = network.allocate()
+  // Any numbers do that are neither 0 nor so small that a processor is slow with them.
+  parameters.data.fill(0.01)
+  const observations = new Float32Array(TIMED_ROWS * timed.input[0]!).fill(0.5)
+  return () => {
+    network.forward(parameters, observations, TIMED_ROWS)
+    network.outputGradient('a').set(network.output('a'))
+    network.backward(parameters, observations, TIMED_ROWS, gradient)
+  }
+}
+
+/** All that a pass of `probe` in both directions and optimiser steps compute. */
+function everyBit(kernels: Kernels): readonly Uint32Array[] {
+  const network = new KernelNetwork(probe, PROBE_ROWS, kernels, new Heap(kernels.memory))
+  const random = seededRandom('probe')
+  const numbers = (length: number) => Float32Array.from({ length }, () => 2 * random.uniform() - 1)
+  const parameters = network.allocate()
+  const gradient = network.allocate()
+  const values = numbers(network.parameterCount)
+  // ReLUs that no row switches on are left out of the way back, by kernels of their own.
+  const silent = network.slices.find(({ name }) => name === 'a/dense1/bias')!
+  values.fill(-100, silent.offset, silent.offset + silent.length / 2)
+  network.write(parameters, values)
+  const observations = numbers(PROBE_ROWS * probe.input.reduce((product, length) => product * length, 1))
+  network.forward(parameters, observations, PROBE_ROWS)
+  for (const { name } of network.outputs) network.outputGradient(name).set(network.output(name))
+  network.backward(parameters, observations, PROBE_ROWS, gradient)
+  const seen = [...network.outputs.map(({ name }) => new Float32Array(network.output(name))), new Float32Array(gradient.data)]
+  const adam = network.createOptimiser({ kind: 'adam', beta1: 0.9, beta2: 0.99, epsilon: 1e-5 })
+  const rmsprop = network.createOptimiser({ kind: 'rmsprop', decay: 0.9, epsilon: 1e-5, epsilonInside: false })
+  const sgd = network.createOptimiser({ kind: 'sgd', momentum: 0.9 })
+  for (const optimiser of [adam, rmsprop, sgd, adam]) network.step(optimiser, parameters, gradient, 1e-3, 1)
+  const target = network.allocate()
+  network.follow(target, parameters, 0.3)
+  seen.push(...[parameters, target, ...adam.moments, ...rmsprop.moments, ...sgd.moments].map(({ data }) => new Float32Array(data)))
+  return seen.map((values) => new Uint32Array(values.buffer))
+}
+
+function equal(a: readonly Uint32Array[], b: readonly Uint32Array[]): boolean {
+  return a.every((words, part) => words.every((word, i) => word === b[part]![i]))
+}

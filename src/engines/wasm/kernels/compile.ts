@@ -1,0 +1,21 @@
+/**
+ * Compiles kernels with V8's optimising compiler at once, instead of after they have run for a while. The first call is then as fast as the last, and
+ * a measurement right after loading shows the code that will run. All kernels together take two hundredths of a second.
+ *
+ * With `wide`, V8 also turns neighbouring 128-bit operations into 256-bit ones (on x86 with AVX2, from Node 22 on; elsewhere nothing happens). That
+ * pass of V8 is experimental. The flag is therefore up only while this one module is compiled, and the results of such a module are compared with
+ * those of an ordinary one before it is used (engines/wasm/builds.ts).
+ *
+ * On a V8 whose flags were not tried the kernels are compiled as any module is, and optimised once they have run for a moment.
+ */
+import { triedV8, withFlags } from '../../../util/v8-flags.ts'
+
+/** From this version on V8 aborts where it inlines without what its baseline compiler records. */
+const V8_THAT_NEEDS_FEEDBACK = 14
+
+const EAGER = [...((triedV8 ?? 0) >= V8_THAT_NEEDS_FEEDBACK ? ['--no-wasm-inlining'] : []), '--no-liftoff', '--no-wasm-lazy-compilation']
+const WIDE = '--experimental-wasm-revectorize'
+
+export function compileEagerly(bytes: Uint8Array<ArrayBuffer>, wide: boolean): WebAssembly.Module {
+  return withFlags(wide ? [...EAGER, WIDE] : EAGER, () => new WebAssembly.Module(bytes))
+}

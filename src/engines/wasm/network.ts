@@ -1,0 +1,160 @@
+/** A network on the kernels: its arenas lie in their shared memory, and so does all that its passes (passes.ts) need. */
+
+import { requireLength } from '../../learn/maths/shapes.ts'
+import { layout } from '../../learn/networks/layout.ts'
+import type { NetworkSpec, Slice } from '../../ports/learner.ts'
+import type { Arena, Critics, EngineNetwork, Memory, NetworkOutput, OptimiserSpec, OptimiserState } from '../engine.ts'
+import type { Helper } from './kernels/helper.ts'
+import type { Kernels } from './kernels/load.ts'
+import type { Heap } from './kernels/memory.ts'
+import { COEFFICIENTS, takeStep } from './optimisers.ts'
+import { addPacked, Packing, pack, unpack } from './packing.ts'
+import { KernelPasses, SPLIT_FROM, shape } from './passes.ts'
+import { RecurrentPasses } from './recurrent.ts'
+
+export interface WasmNetwork extends EngineNetwork {
+  /** Address of an arena of this network, valid in every thread on the same memory until the network that allocated it is disposed of. */
+  address(arena: Arena): number
+  attach(address: number): Arena
+}
+
+class WasmArena implements Arena {
+  readonly data: Float32Array
+  readonly address: number
+
+  constructor(data: Float32Array, address: number) {
+    this.data = data
+    this.address = address
+  }
+}
+
+export class KernelNetwork implements WasmNetwork {
+  readonly spec: NetworkSpec
+  readonly maxBatch: number
+  readonly slices: readonly Slice[]
+  readonly parameterCount: number
+  readonly outputs: readonly NetworkOutput[]
+  readonly critics: Critics | null
+  readonly #kernels: Kernels['exports']
+  readonly #heap: Heap
+  readonly #packing = new Packing()
+  readonly #acting: KernelPasses | RecurrentPasses
+  /** What kernels of whole arenas read. */
+  readonly #coefficients: Float32Array
+  readonly #owned: number[] = []
+
+  /** `helper` gives a second thread that takes half of a large batch. */
+  constructor(spec: NetworkSpec, maxBatch: number, kernels: Kernels, heap: Heap, helper: (() => Helper) | null = null) {
+    if (!Number.isSafeInteger(maxBatch) || maxBatch < 1) {
+      throw shape(`A network needs room for a whole number of rows, at least 1, and was asked to take ${maxBatch}.`)
+    }
+    const made = layout(spec)
+    this.spec = spec
+    this.maxBatch = maxBatch
+    this.slices = made.slices
+    this.parameterCount = made.parameterCount
+    this.outputs = made.outputs
+    this.#kernels = kernels.exports
+    this.#heap = heap
+    this.#coefficients = heap.floats(this.#allocate(COEFFICIENTS * 4), COEFFICIENTS)
+    const options = {
+      ...{ maxBatch, kernels: kernels.exports, heap, packing: this.#packing, coefficients: this.#coefficients },
+      allocate: (bytes: number) => this.#allocate(bytes),
+      helper: maxBatch >= SPLIT_FROM && helper !== null ? helper() : null,
+      address: (arena: Arena) => this.address(arena),
+    }
+    this.#acting = made.memory === null ? new KernelPasses(made, options, false) : new RecurrentPasses(made, made.memory, options)
+    this.critics = made.critics === null ? null : new KernelPasses(made.critics, options, true)
+  }
+
+  allocate(): Arena {
+    return this.attach(this.#allocate(this.#packing.size * 4))
+  }
+
+  address(arena: Arena): number {
+    if (!(arena instanceof WasmArena) || arena.data.length !== this.#packing.size) {
+      throw shape('This arena is of another engine or network; use one that this network allocated or attached.')
+    }
+    return arena.address
+  }
+
+  attach(address: number): Arena {
+    return new WasmArena(this.#heap.floats(address, this.#packing.size), address)
+  }
+
+  read(arena: Arena, canonical: Float32Array): void {
+    this.#checkCanonical(arena, canonical)
+    unpack(this.#packing.blocks, arena.data, canonical)
+  }
+
+  write(arena: Arena, canonical: Float32Array): void {
+    this.#checkCanonical(arena, canonical)
+    pack(this.#packing.blocks, arena.data, canonical)
+  }
+
+  add(arena: Arena, canonical: Float32Array): void {
+    this.#checkCanonical(arena, canonical)
+    addPacked(this.#packing.blocks, arena.data, canonical)
+  }
+
+  get inputs(): Float32Array {
+    return this.#acting.inputs
+  }
+
+  forward(parameters: Arena, observations: Float32Array, batch: number, memory: Memory | null = null): void {
+    this.#acting.forward(parameters, observations, batch, memory)
+  }
+
+  output(name: string): Float32Array {
+    return this.#acting.output(name)
+  }
+
+  outputGradient(name: string): Float32Array {
+    return this.#acting.outputGradient(name)
+  }
+
+  backward(parameters: Arena, observations: Float32Array, batch: number, gradient: Arena): void {
+    this.#acting.backward(parameters, observations, batch, gradient)
+  }
+
+  follow(target: Arena, parameters: Arena, share: number): void {
+    this.#coefficients[0] = share
+    this.#kernels.follow(this.address(target), this.address(parameters), this.#packing.size, this.#coefficients.byteOffset)
+  }
+
+  createOptimiser(spec: OptimiserSpec): OptimiserState {
+    const count = spec.kind === 'adam' || spec.kind === 'adamw' ? 2 : 1
+    return { spec, moments: Array.from({ length: count }, () => this.allocate()), count: 0 }
+  }
+
+  step(optimiser: OptimiserState, parameters: Arena, gradient: Arena, learningRate: number, maxNorm: number | null): number {
+    const p = this.address(parameters)
+    const g = this.address(gradient)
+    const size = this.#packing.size
+    const { spec, moments } = optimiser
+    const norm = Math.sqrt(this.#kernels.dot(g, g, size))
+    if (!Number.isFinite(norm)) return norm
+    const scale = maxNorm !== null && norm > maxNorm ? maxNorm / norm : 1
+    optimiser.count++
+    const first = this.address(moments[0]!)
+    const second = moments[1] === undefined ? 0 : this.address(moments[1])
+    takeStep(this.#kernels, this.#coefficients, spec, optimiser.count, p, g, first, second, size, learningRate, scale)
+    return norm
+  }
+
+  dispose(): void {
+    for (const address of this.#owned) this.#heap.free(address)
+    this.#owned.length = 0
+  }
+
+  #allocate(bytes: number): number {
+    const address = this.#heap.allocate(bytes)
+    this.#owned.push(address)
+    return address
+  }
+
+  #checkCanonical(arena: Arena, canonical: Float32Array): void {
+    this.address(arena)
+    requireLength('canonical', canonical, this.parameterCount)
+  }
+}

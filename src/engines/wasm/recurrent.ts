@@ -1,0 +1,162 @@
+/**
+ * Passes of a network with memory: the torso and what its output gives to the gates for all rows at once, then step by step what the states give to
+ * them, then the heads for all rows again. The way back is the same in reverse [Werbos 1990, 10.1109/5.58337].
+ */
+import { GATES, gruGradient, gruStep, type Tanh } from '../../learn/maths/gru.ts'
+import { requireLength } from '../../learn/maths/shapes.ts'
+import type { DenseLayer, MemoryCell } from '../../learn/networks/layers.ts'
+import type { NetworkLayout } from '../../learn/networks/layout.ts'
+import type { Arena, Memory } from '../engine.ts'
+import { KernelPasses, type PassOptions, shape } from './passes.ts'
+import { ACTIVATIONS, STEP_WORDS, writeSteps } from './steps.ts'
+
+/** What the passes below the heads give. */
+const TO_GATES = 'gates'
+
+export class RecurrentPasses {
+  readonly #units: number
+  readonly #inputs: KernelPasses
+  readonly #states: KernelPasses
+  readonly #heads: KernelPasses
+  /** Of all rows: [maxBatch, 4 N], and dL/ds [maxBatch, 3 N]. */
+  readonly #gates: Float32Array
+  readonly #dStates: Float32Array
+  readonly #tanh: Tanh
+  /** Places of the states before each step, by the number of sequences. */
+  readonly #steps = new Map<number, { readonly before: readonly Float32Array[]; readonly after: readonly Float32Array[] }>()
+  /** Of the last forward pass. */
+  #sequences = 0
+  #begins: Uint8Array | null = null
+
+  constructor(layout: NetworkLayout, cell: MemoryCell, options: PassOptions) {
+    const { units } = cell
+    const { maxBatch } = options
+    this.#units = units
+    this.#inputs = new KernelPasses(toGates(layout, cell.input), options, false)
+    const remembered = { ...layout, inputSize: units, parts: [partOf(units)], torso: [] }
+    this.#states = new KernelPasses(toGates(remembered, cell.state), options, true)
+    this.#heads = new KernelPasses(remembered, options, true)
+    this.#gates = new Float32Array(maxBatch * GATES * units)
+    this.#dStates = new Float32Array(maxBatch * 3 * units)
+    this.#tanh = tanhOnKernels(maxBatch * 2 * units, options)
+  }
+
+  get inputs(): Float32Array {
+    return this.#inputs.inputs
+  }
+
+  forward(parameters: Arena, observations: Float32Array, batch: number, memory: Memory | null = null): void {
+    if (memory === null) throw shape('This network has a memory, and the pass was not told what it remembers.')
+    const { states, begins = null, after = null, every = null } = memory
+    const units = this.#units
+    const sequences = states.length / units
+    if (!Number.isSafeInteger(batch / sequences)) throw shape(`${batch} rows are no whole steps of ${sequences} sequences.`)
+    if (begins !== null) requireLength('begins', begins, batch)
+    this.#inputs.forward(parameters, observations, batch)
+    this.#sequences = sequences
+    this.#begins = begins
+    const x = this.#inputs.output(TO_GATES)
+    const places = this.#placesOf(sequences)
+    let last = states
+    for (let first = 0, t = 0; first < batch; first += sequences, t++) {
+      const before = places.before[t]!
+      before.set(last)
+      if (begins !== null) forget(before, units, begins, first)
+      this.#states.forward(parameters, before, sequences)
+      last = places.after[t]!
+      gruStep(units, first, x, this.#states.output(TO_GATES), before, last, this.#gates, this.#tanh)
+    }
+    after?.set(last)
+    every?.set(this.#heads.inputs.subarray(0, batch * units))
+    this.#heads.forward(parameters, this.#heads.inputs.subarray(0, batch * units), batch)
+  }
+
+  output(name: string): Float32Array {
+    return this.#heads.output(name)
+  }
+
+  outputGradient(name: string): Float32Array {
+    return this.#heads.outputGradient(name)
+  }
+
+  backward(parameters: Arena, observations: Float32Array, batch: number, gradient: Arena): void {
+    const units = this.#units
+    const sequences = this.#sequences
+    const places = this.#placesOf(sequences)
+    this.#heads.backward(parameters, this.#heads.inputs.subarray(0, batch * units), batch, gradient)
+    const fromHeads = this.#heads.actionGradient(parameters, batch)
+    const dInputs = this.#inputs.outputGradient(TO_GATES)
+    const dStates = this.#dStates
+    // For its number of rows: what a linear layer is differentiated by does not depend on what it read.
+    this.#states.forward(parameters, places.before[0]!, sequences)
+    const dStep = this.#states.outputGradient(TO_GATES)
+    const d = new Float32Array(sequences * units)
+    for (let first = batch - sequences, t = batch / sequences - 1; t >= 0; first -= sequences, t--) {
+      for (let i = 0; i < d.length; i++) d[i]! += fromHeads[first * units + i]!
+      gruGradient(units, first, this.#gates, places.before[t]!, d, dInputs, dStates)
+      for (let i = 0; i < dStep.length; i++) dStep[i] = dStates[first * 3 * units + i]!
+      const through = this.#states.actionGradient(parameters, sequences)
+      for (let i = 0; i < d.length; i++) d[i]! += through[i]!
+      if (this.#begins !== null) forget(d, units, this.#begins, first)
+    }
+    const before = this.#states.inputs.subarray(0, batch * units)
+    this.#states.forward(parameters, before, batch)
+    this.#states.outputGradient(TO_GATES).set(dStates.subarray(0, batch * 3 * units))
+    this.#states.backward(parameters, before, batch, gradient)
+    this.#inputs.backward(parameters, observations, batch, gradient)
+  }
+
+  /** Where the passes read states without copying them. */
+  #placesOf(sequences: number) {
+    const known = this.#steps.get(sequences)
+    if (known !== undefined) return known
+    const size = sequences * this.#units
+    const views = (all: Float32Array) =>
+      Array.from({ length: Math.floor(all.length / size) }, (_, t) => all.subarray(t * size, (t + 1) * size))
+    const made = { before: views(this.#states.inputs), after: views(this.#heads.inputs) }
+    this.#steps.set(sequences, made)
+    return made
+  }
+}
+
+/** Floats that the kernels take at a time. */
+const LANES = 8
+
+function tanhOnKernels(size: number, { allocate, heap, kernels }: PassOptions): Tanh {
+  const floats = Math.ceil(size / LANES) * LANES
+  const source = allocate(floats * 4)
+  const step = allocate(STEP_WORDS * 4)
+  const stride = LANES * 4
+  writeSteps(
+    [{ kind: 'activate', source, sourceStride: stride, target: source, targetStride: stride, columns: LANES, mode: ACTIVATIONS.tanh }],
+    new Uint32Array(heap.memory.buffer, step, STEP_WORDS),
+  )
+  return {
+    values: heap.floats(source, floats),
+    of(count) {
+      const rows = Math.ceil(count / LANES)
+      kernels.run(step, 0, 1, rows, 0, 0, 0, 0, rows)
+    },
+  }
+}
+
+/** Zeroes the states [rows, units] whose episodes begin, by the flags from `first` on. */
+function forget(states: Float32Array, units: number, begins: Uint8Array, first: number): void {
+  const rows = states.length / units
+  for (let row = 0; row < rows; row++) if (begins[first + row] === 1) states.fill(0, row * units, (row + 1) * units)
+}
+
+function partOf(units: number): NetworkLayout['parts'][number] {
+  return { name: 'memory', offset: 0, size: units, shape: [units], layers: [], outputSize: units }
+}
+
+/** The same up to the torso, and then `layer`. */
+function toGates(layout: NetworkLayout, layer: DenseLayer): NetworkLayout {
+  const size = layer.units
+  return {
+    ...layout,
+    heads: [{ name: TO_GATES, size, gain: 1, layers: [{ ...layer, name: TO_GATES }] }],
+    vectors: [],
+    outputs: [{ name: TO_GATES, size, kind: 'head' }],
+  }
+}

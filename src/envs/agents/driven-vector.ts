@@ -1,0 +1,114 @@
+/**
+ * The environment of agents as their learner sees it: one row, in which what agents told is seen again, one episode after another. The agents have acted
+ * already, so `taken` says what they did. A step waits until there is one more, however long that takes.
+ */
+
+import { GrapevineError } from '../../util/errors.ts'
+import { seededRandom } from '../../util/random.ts'
+import { choicesOf, sampleAction } from '../spaces.ts'
+import type { ActionMasks, BoxSpace, Space, VectorBuffers, VectorEnvironment } from '../types.ts'
+import { Channel, type Line, stepsOf, TAKEN, TOLD, type Told } from './channel.ts'
+
+export class DrivenVector implements VectorEnvironment {
+  readonly count: number
+  readonly observationSpace: BoxSpace
+  readonly actionSpace: Space
+  readonly actionMasks?: ActionMasks
+  readonly #line: Line | null
+  #inbox: Inbox | null = null
+  /** What is seen now; null: the beginning of an episode that no agent acts in. */
+  #now: Told | null = null
+  #beginning: Float32Array = new Float32Array(0)
+
+  /** `line`: null where nothing is learned, so that only the spaces count. Throws `usage` for several rows. */
+  constructor(rows: number, observationSpace: BoxSpace, actionSpace: Space, masked: boolean, line: Line | null) {
+    if (rows !== 1 && line !== null) {
+      const message = 'Agents are one environment for their learner, however many there are; leave environments (--set) out.'
+      throw new GrapevineError('usage', 'local', message)
+    }
+    this.count = rows
+    this.observationSpace = observationSpace
+    this.actionSpace = actionSpace
+    this.#line = line
+    const allowed = () => new Uint8Array(choicesOf(actionSpace)).fill(1)
+    if (masked) this.actionMasks = { observations: allowed(), finalObservations: allowed() }
+  }
+
+  /** Learners begin episodes while they are built, which must not wait for the program, because that waits for them. Such an episode is cut off at once. */
+  reset(_seed: number | null, observations: Float32Array): void {
+    if (this.#line === null) throw notPlayable()
+    this.#inbox ??= new Inbox(this.#line)
+    this.#now = null
+    this.#beginning = sampleAction(this.observationSpace, seededRandom(0, 'agent')) as Float32Array
+    observations.set(this.#beginning)
+    this.actionMasks?.observations.fill(1)
+  }
+
+  taken(actions: Int32Array | Float32Array): void {
+    if (this.#now !== null) actions.set(this.#now.action)
+  }
+
+  step(_actions: Int32Array | Float32Array, out: VectorBuffers): void {
+    const inbox = this.#inbox!
+    const cut = { observation: this.#beginning, mask: null, reward: 0, over: 'truncated', action: [] } as const
+    let now: Told = this.#now === null ? cut : inbox.next()
+    const { reward, over, observation, mask } = now
+    out.rewards[0] = reward
+    out.terminated[0] = over === 'terminated' ? 1 : 0
+    out.truncated[0] = over === 'truncated' ? 1 : 0
+    if (over !== null) {
+      out.finalObservations.set(observation)
+      allow(this.actionMasks?.finalObservations, mask)
+      now = inbox.next()
+    }
+    this.#now = now
+    out.observations.set(now.observation)
+    allow(this.actionMasks?.observations, now.mask)
+  }
+
+  close(): void {
+    this.#inbox?.close()
+  }
+}
+
+function allow(into: Uint8Array | undefined, mask: Uint8Array | null): void {
+  if (mask === null) into?.fill(1)
+  else into?.set(mask)
+}
+
+/** For whoever would play in an environment that a program steps. */
+export function notPlayable(): GrapevineError {
+  const message = 'This environment is stepped by the program itself, so no episodes can be played in it here.'
+  return new GrapevineError('driven', 'local', message)
+}
+
+/** What was told and not taken yet. */
+class Inbox {
+  readonly #channel: Channel<readonly Told[]>
+  readonly #words: Int32Array
+  readonly #waiting: Told[] = []
+
+  constructor(line: Line) {
+    this.#words = line.words
+    this.#channel = new Channel(stepsOf(line), (told) => this.#waiting.push(...told))
+  }
+
+  /** Waits for it. */
+  next(): Told {
+    for (;;) {
+      const told = Atomics.load(this.#words, TOLD)
+      this.#channel.look()
+      const next = this.#waiting.shift()
+      if (next === undefined) Atomics.wait(this.#words, TOLD, told)
+      else {
+        Atomics.add(this.#words, TAKEN, 1)
+        Atomics.notify(this.#words, TAKEN)
+        return next
+      }
+    }
+  }
+
+  close(): void {
+    this.#channel.close()
+  }
+}

@@ -1,0 +1,167 @@
+/**
+ * Several agents in one environment, which one policy plays: each is a row. An agent takes part in a step if it was given an observation, and was not
+ * flagged terminated or truncated, in the step before; so agents may enter, leave and come back. The episode is over when each has left or is flagged.
+ */
+import { GrapevineError } from '../../util/errors.ts'
+import type { ActionForm } from '../module/acting.ts'
+import type { OwnEnvironment } from '../module/declared.ts'
+import type { ObservationForm } from '../module/observing.ts'
+import { maskIn, type Result, readBeginning, readResult, requireReward } from '../module/results.ts'
+import { isList } from '../module/values.ts'
+import type { AgentSteps, BoxSpace, Environment, ResetOptions, ResetResult, Space, StepResult } from '../types.ts'
+import { blankObservation } from './team-rows.ts'
+
+type Info = Readonly<Record<string, unknown>>
+
+/** Where an agent stands in the episode. */
+const PRESENT = 0
+const WAITING = 1
+const LEFT = 2
+
+/** Opens a saved state in which agents are absent; any other is the environment's own bytes alone. */
+const SAVED_MARK = new TextEncoder().encode('grapevine agents')
+
+export class Team implements Environment {
+  readonly observationSpace: BoxSpace
+  readonly actionSpace: Space
+  readonly agents: number
+  readonly #own: OwnEnvironment
+  readonly #seen: ObservationForm
+  readonly #acted: ActionForm
+  readonly #standing: Uint8Array
+  readonly #blank: Float32Array
+  /** Rows of the last observation, which stay for an agent that gets none. */
+  #last: Float32Array
+
+  constructor(own: OwnEnvironment, seen: ObservationForm, acted: ActionForm, agents: number) {
+    this.#own = own
+    this.#seen = seen
+    this.#acted = acted
+    this.observationSpace = seen.space
+    this.actionSpace = acted.space
+    this.agents = agents
+    this.#standing = new Uint8Array(agents)
+    this.#blank = blankObservation(seen.space, agents)
+    this.#last = this.#blank
+  }
+
+  reset(options: ResetOptions = {}): ResetResult {
+    const { observation, info } = readBeginning(this.#own.reset(options))
+    const observations = this.#each('observation', observation, false)
+    for (const [i, seen] of observations.entries()) this.#standing[i] = isGiven(seen) ? PRESENT : WAITING
+    this.#last = this.#blank
+    const present = this.#present()
+    return { observation: this.#rows(observations), info: this.#masked(info, observations, present), team: { present } }
+  }
+
+  /** `actions`: a row for each agent, numbers of a discrete space as well. */
+  step(actions: number | Float32Array): StepResult {
+    const rows = actions as Float32Array
+    const width = rows.length / this.agents
+    const discrete = this.actionSpace.kind === 'discrete'
+    const each = Array.from({ length: this.agents }, (_, i) =>
+      this.#acted.native(discrete ? rows[i]! : rows.slice(i * width, (i + 1) * width)),
+    )
+    const result = readResult(this.#own.step(each as never))
+    const observations = this.#each('observation', result.observation, false)
+    const team = this.#advance(result, observations)
+    const over = this.#standing.every((standing) => standing === LEFT)
+    const cut = over && team.truncated.some((flag, i) => flag === 1 && team.terminated[i] === 0)
+    return {
+      observation: this.#rows(observations),
+      reward: team.rewards.reduce((sum, value) => sum + value, 0),
+      terminated: over && !cut,
+      truncated: cut,
+      info: { ...this.#masked(result.info, observations, team.present), rewards: team.rewards },
+      team,
+    }
+  }
+
+  /** `own`: the saved state of the environment itself. */
+  save(own: Uint8Array): Uint8Array {
+    if (this.#standing.every((standing) => standing === PRESENT)) return own
+    const bytes = new Uint8Array(SAVED_MARK.length + this.agents + own.length)
+    bytes.set([...SAVED_MARK, ...this.#standing])
+    bytes.set(own, SAVED_MARK.length + this.agents)
+    return bytes
+  }
+
+  /** Takes from `bytes` who is absent, and returns what is left for the environment. */
+  restore(bytes: Uint8Array): Uint8Array {
+    this.#standing.fill(PRESENT)
+    if (SAVED_MARK.some((byte, i) => bytes[i] !== byte)) return bytes
+    this.#standing.set(bytes.subarray(SAVED_MARK.length, SAVED_MARK.length + this.agents))
+    return bytes.subarray(SAVED_MARK.length + this.agents)
+  }
+
+  close(): void {
+    this.#own.close?.()
+  }
+
+  /** An agent that loses its observation without a flag has terminated. One that enters may get a reward of its own, but no share in one for all. */
+  #advance(result: Result, observations: readonly unknown[]): AgentSteps {
+    const ended = this.#each('terminated', result.terminated)
+    const late = this.#each('truncated', result.truncated)
+    const given = this.#each('reward', result.reward)
+    const absent = this.#present().map((flag) => 1 - flag)
+    const rewards = new Float32Array(this.agents)
+    const terminated = new Uint8Array(this.agents)
+    const truncated = new Uint8Array(this.agents)
+    for (let i = 0; i < this.agents; i++) {
+      const acted = absent[i] === 0
+      const flagged = Boolean(ended[i] || late[i])
+      const stays = !flagged && isGiven(observations[i])
+      if (acted || (stays && isList(result.reward))) rewards[i] = requireReward(given[i] ?? 0)
+      if (acted && !stays) {
+        terminated[i] = ended[i] || !late[i] ? 1 : 0
+        truncated[i] = late[i] ? 1 : 0
+      }
+      if (stays) this.#standing[i] = PRESENT
+      else if (acted || flagged) this.#standing[i] = LEFT
+    }
+    return { rewards, terminated, truncated, absent, present: this.#present() }
+  }
+
+  #present(): Uint8Array {
+    return this.#standing.map((standing) => (standing === PRESENT ? 1 : 0))
+  }
+
+  #rows(observations: readonly unknown[]): Float32Array {
+    const rows = this.#last.slice()
+    for (const [i, seen] of observations.entries()) if (isGiven(seen)) rows.set(this.#seen.row(seen), (i * rows.length) / this.agents)
+    this.#last = rows
+    return rows
+  }
+
+  /** `info` with the masks of all agents in a row, where there are any; an agent without one is allowed everything. */
+  #masked(info: Info, observations: readonly unknown[], present: Uint8Array): Info {
+    const masks = this.#masks(info, observations)
+    if (masks === null) return info
+    const { size } = this.#acted.layout
+    const actionMask = new Uint8Array(this.agents * size)
+    for (const [i, mask] of masks.entries()) actionMask.set(this.#acted.mask(mask, present[i] === 0), i * size)
+    return { ...info, actionMask }
+  }
+
+  #masks(info: Info, observations: readonly unknown[]): readonly unknown[] | null {
+    const each = (what: string, masks: unknown) => this.#each(what, masks ?? null, !isGiven(masks))
+    if (maskIn(info) !== undefined) return each('info.actionMask', maskIn(info))
+    const observed = observations.map(maskIn)
+    if (observed.some((mask) => mask !== undefined)) return observed
+    return typeof this.#own.actionMasks === 'function' ? each('actionMasks()', this.#own.actionMasks()) : null
+  }
+
+  /** `value` as a list with one for each agent; `shared`: one alone is meant for all. */
+  #each(what: string, value: unknown, shared = true): readonly unknown[] {
+    if (isList(value) && value.length === this.agents) return Array.from(value)
+    const isObject = typeof value === 'object' && value !== null
+    if (shared && !isObject) return Array(this.agents).fill(value)
+    const given = isList(value) ? `a list of ${value.length}` : isObject ? 'an object' : String(value)
+    const message = `The environment has ${this.agents} agents and must return ${what} as a list with one for each, not ${given}.`
+    throw new GrapevineError('environment', 'local', message)
+  }
+}
+
+function isGiven(value: unknown): boolean {
+  return value !== undefined && value !== null
+}

@@ -1,0 +1,86 @@
+/**
+ * An environment as somebody wrote it, in the form that everything here steps: spaces and observations become flat rows, actions what its `step`
+ * expects. Whatever does not fit, and every number that nobody can learn from, throws a GrapevineError whose sentence says what to mend.
+ */
+import { GrapevineError } from '../../util/errors.ts'
+import { Team } from '../agents/team.ts'
+import type { BoxSpace, Environment, ResetOptions, Space, StepResult } from '../types.ts'
+import { type ActionForm, actionForm } from './acting.ts'
+import type { OwnEnvironment } from './declared.ts'
+import { type ObservationForm, observationForm } from './observing.ts'
+import { type Beginning, maskIn, readBeginning, readResult, requireReward } from './results.ts'
+
+type Info = Readonly<Record<string, unknown>>
+
+/** `made`: whatever its author's function gave. Throws `environment` where that is none, and `space`. */
+export function adaptEnvironment(made: unknown, id: string): Environment {
+  const own = requireEnvironment(made, id)
+  const { agents = 1, saveState, restoreState, render } = own
+  const [seen, acted] = [observationForm(own.observationSpace), actionForm(own.actionSpace)]
+  const team = agents === 1 ? null : new Team(own, seen, acted, agents)
+  return Object.assign(
+    team ?? new Adapted(own, seen, acted),
+    saveState === undefined ? {} : { saveState: () => (team === null ? saveState.call(own) : team.save(saveState.call(own))) },
+    restoreState === undefined ? {} : { restoreState: (bytes: Uint8Array) => restoreState.call(own, team?.restore(bytes) ?? bytes) },
+    render === undefined ? {} : { render: () => render.call(own) },
+  )
+}
+
+function requireEnvironment(made: unknown, id: string): OwnEnvironment {
+  const refused = (why: string) => new GrapevineError('environment', 'local', `What was made as "${id}" is no environment: ${why}.`, { id })
+  if (made instanceof Promise) {
+    made.catch(() => undefined)
+    throw refused('it is a promise; wait for what it needs at the top of the module, where await works, and let make return at once')
+  }
+  if (typeof made !== 'object' || made === null) throw refused(`it is ${typeof made === 'function' ? 'a function' : String(made)}`)
+  const own = made as OwnEnvironment
+  const missing = (['reset', 'step'] as const).find((name) => typeof own[name] !== 'function')
+  if (missing !== undefined) throw refused(`it has no method ${missing}()`)
+  const { agents = 1 } = own
+  if (!Number.isInteger(agents) || agents < 1) throw refused(`its "agents" must be an integer of at least 1, not ${String(agents)}`)
+  return own
+}
+
+class Adapted implements Environment {
+  readonly observationSpace: BoxSpace
+  readonly actionSpace: Space
+  readonly #own: OwnEnvironment
+  readonly #seen: ObservationForm
+  readonly #acted: ActionForm
+
+  constructor(own: OwnEnvironment, seen: ObservationForm, acted: ActionForm) {
+    this.#own = own
+    this.#seen = seen
+    this.#acted = acted
+    this.observationSpace = seen.space
+    this.actionSpace = acted.space
+  }
+
+  reset(options: ResetOptions = {}): ReturnType<Environment['reset']> {
+    const begun = readBeginning(this.#own.reset(options))
+    return { observation: this.#seen.row(begun.observation), info: this.#masked(begun, false) }
+  }
+
+  step(action: number | Float32Array): StepResult {
+    const result = readResult(this.#own.step(this.#acted.native(action) as never))
+    const [terminated, truncated] = [Boolean(result.terminated), Boolean(result.truncated)]
+    return {
+      observation: this.#seen.row(result.observation),
+      reward: requireReward(result.reward),
+      terminated,
+      truncated,
+      info: this.#masked(result, terminated || truncated),
+    }
+  }
+
+  close(): void {
+    this.#own.close?.()
+  }
+
+  #masked({ observation, info }: Beginning, over: boolean): Info {
+    let mask = maskIn(info)
+    if (mask === undefined) mask = maskIn(observation)
+    if (mask === undefined && typeof this.#own.actionMasks === 'function') mask = this.#own.actionMasks() ?? null
+    return mask === undefined ? info : { ...info, actionMask: this.#acted.mask(mask, over) }
+  }
+}

@@ -1,0 +1,35 @@
+/** What a survey and Python's description found, in sentences with the way out: the same at the start of a run and in `envs --check`. */
+import { isBridged } from '../python/script.ts'
+import type { EnvironmentSpec } from '../types.ts'
+import { type Outside, outsideText } from './bounds.ts'
+
+export function sharedStateText(id: string): string {
+  const apart = isBridged(id) ? ', or give each of 8 its own process with --set env.processes=8, in eval too' : ''
+  return `Instances of ${id} share state: with the same seed and actions, one gives other steps while a second one runs, so training learns from mixed-up episodes. Use one instance with --set environments=1${apart}, or keep all state in the instance.`
+}
+
+export const GLOBAL_RANDOM_TEXT =
+  'It draws from the global random or numpy.random. Every seeded reset seeds them, so a run repeats, but its instances share one stream; draw from self.np_random to give each its own.'
+
+/** How a sentence ends that says that the same seed gave other episodes. */
+export function seedingHint(id: string): string {
+  return isBridged(id)
+    ? 'draw from self.np_random, which super().reset(seed=seed) seeds, and keep no state between episodes or instances'
+    : 'draw from a generator that reset({ seed }) seeds, not from Math.random'
+}
+
+export function farOutsideText(outside: Outside, normalised: boolean): string {
+  const then = normalised
+    ? 'They are normalised, whatever the bounds say; correct the bounds of the observation space.'
+    : 'They are not normalised, so the policy may learn nothing; correct the bounds of the observation space, and scale large values in the environment.'
+  return `Observations lie far outside their bounds (${outsideText(outside)}). ${then}`
+}
+
+/** One for each wrapper inside the environment that keeps running statistics. */
+export function unsavedTexts({ unsaved = [] }: EnvironmentSpec): string[] {
+  return unsaved.map(({ name, of }) =>
+    of === 'rewards'
+      ? `${name} keeps running statistics of rewards inside the environment, which are not saved or shared, and the reported returns are its scaled ones. Remove it: PPO and A2C normalise rewards themselves (wrapper normaliseRewards) and report the true returns.`
+      : `${name} keeps running statistics of observations inside the environment, which are not saved or shared: evaluation, a resumed run, other peers and an exported policy see differently scaled observations. Remove it: PPO, A2C and SAC normalise observations themselves (wrapper normaliseObservations) and save the statistics with the policy.`,
+  )
+}

@@ -1,0 +1,72 @@
+/** The instances of a registered environment: each gets its `{index}`, is closed once, and is closed too where it cannot be used. */
+import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { besideOthers } from '../indexed.ts'
+import { callInstance, openInstance } from '../python/life/instances.ts'
+import type { Environment, VectorEnvironment } from '../types.ts'
+import { adaptEnvironment } from './adapt.ts'
+
+type Options = Readonly<Record<string, unknown>>
+
+/** Throws what `make` and `adaptEnvironment` throw. */
+export function ownInstance(id: string, options: Options, make: (options: Options) => unknown): Environment {
+  const { made, close } = openInstance(options, make)
+  const environment = orClosing([{ close }], () => adaptEnvironment(made, id))
+  const [reset, step] = [environment.reset.bind(environment), environment.step.bind(environment)]
+  return Object.assign(environment, {
+    reset: (how) => callInstance(() => reset(how), 'reset'),
+    step: (action) => callInstance(() => step(action), 'step'),
+    close,
+  } satisfies Partial<Environment>)
+}
+
+/** A vector form of the author's own is one instance. The object is theirs, so it is read through and never changed. */
+export function ownVector(options: Options, make: (options: Options) => VectorEnvironment): VectorEnvironment {
+  const { made, close } = openInstance(options, make)
+  if (typeof made !== 'object' || made === null) return made
+  const methods = new Map<PropertyKey, unknown>([['close', close]])
+  return new Proxy(Object.create(made) as VectorEnvironment, {
+    get(added, name) {
+      if (Object.hasOwn(added, name)) return Reflect.get(added, name)
+      const member: unknown = methods.get(name) ?? Reflect.get(made, name)
+      if (typeof member !== 'function' || methods.has(name)) return member
+      methods.set(name, (...values: unknown[]) => callInstance(() => member.apply(made, values)))
+      return methods.get(name)
+    },
+  })
+}
+
+/** `count` instances, or none: where one cannot be created, those before it are closed. */
+export function allInstances(id: string, count: number, make: (row: number) => Environment): Environment[] {
+  const made: Environment[] = []
+  try {
+    while (made.length < count) made.push(orClosing(made, () => make(made.length)))
+    return made
+  } catch (error) {
+    throw made.length === 0 || error instanceof GrapevineError ? error : besideOthers(id, `threw "${messageOf(error)}"`)
+  }
+}
+
+/** A new instance, or where there can be no second one, `first`, which its borrower cannot close. */
+export function anotherOr(make: () => Environment, first: Environment): Environment {
+  try {
+    return make()
+  } catch {
+    const { observationSpace, actionSpace, agents = 1 } = first
+    return { observationSpace, actionSpace, agents, reset: (how) => first.reset(how), step: (action) => first.step(action), close() {} }
+  }
+}
+
+function orClosing<T>(open: readonly { close(): void }[], work: () => T): T {
+  try {
+    return work()
+  } catch (error) {
+    for (const one of open) {
+      try {
+        one.close()
+      } catch {
+        // The first fault is the one to tell.
+      }
+    }
+    throw error
+  }
+}

@@ -1,0 +1,119 @@
+/**
+ * What would make a run learn nothing, or something else, without any error: observations far outside their bounds, instances that disturb each
+ * other, chance that no seed reaches. An instance plays a few random steps alone, and the same steps again beside a second one. No more instances
+ * are open at once than the run has.
+ */
+import { seededRandom } from '../../util/random.ts'
+import { SURVEY_REPEAT_MS, SURVEY_STEPS, SURVEY_STEPS_MIN, TRIAL_STEPS, TRIAL_STEPS_MS } from '../limits.ts'
+import { isBridged } from '../python/script.ts'
+import { SEPARATE_RANDOM } from '../python/tasks/options.ts'
+import { findEnvironment, makeVectorEnv } from '../registry.ts'
+import type { VectorBuffers, VectorEnvironment } from '../types.ts'
+import { openVectors, spansOf } from '../wrappers/spans.ts'
+import { BoundsWatch, type Outside } from './bounds.ts'
+import { sampleVector } from './sample.ts'
+
+type Options = Readonly<Record<string, unknown>>
+type Actions = Int32Array | Float32Array
+
+export interface Survey {
+  /** What lay farthest outside its bounds; null: nothing did. */
+  readonly outside: Outside | null
+  /**
+   * Why the same seed and actions gave other steps. `state`: instances disturb each other; `global random`: they share only Python's global
+   * generators; `unseeded`: an instance differs from itself. null: they did not, or it was not tried.
+   */
+  readonly differs: 'state' | 'global random' | 'unseeded' | null
+  /** Milliseconds of one step. */
+  readonly stepMs: number
+}
+
+export interface Surveying {
+  /** How many the run has. */
+  readonly instances: number
+  /** `brief`: an environment that is slow to start is played once; `repeat`: also a single instance is played twice. */
+  readonly depth: 'brief' | 'repeat'
+  nowMs(): number
+}
+
+const SEED = 7
+
+/** Throws what the environment throws; with `besideOthers` in its data where only a second instance fails. */
+export function surveyEnvironment(id: string, options: Options, { instances, depth, nowMs }: Surveying): Survey {
+  const beganMs = nowMs()
+  const alone = play(makeVectorEnv(id, 1, options, QUIET), nowMs, null)
+  const found = { outside: alone.outside, stepMs: alone.stepMs }
+  const repeats = (count: number, more: Options = {}) => {
+    const { digests } = play(makeVectorEnv(id, count, { ...options, ...more }, QUIET), nowMs, alone)
+    return digests.every((digest, step) => digest === alone.digests[step])
+  }
+  // The rows of a module's own vector form may well draw from one stream.
+  const hasCompany = instances > 1 && (isBridged(id) || findEnvironment(id, options).makeVector === undefined)
+  if (depth === 'brief' && (!hasCompany || nowMs() - beganMs > SURVEY_REPEAT_MS)) return { ...found, differs: null }
+  if (!hasCompany) return { ...found, differs: repeats(1) ? null : 'unseeded' }
+  // The two share a process if any two of the run do.
+  const placed = isBridged(id) ? { processes: Number(options.processes ?? 1) >= instances ? 2 : 1 } : {}
+  if (repeats(2, placed)) return { ...found, differs: null }
+  if (!repeats(1)) return { ...found, differs: 'unseeded' }
+  return { ...found, differs: isBridged(id) && repeats(2, { ...placed, [SEPARATE_RANDOM]: true }) ? 'global random' : 'state' }
+}
+
+/** A fault that a run survives is not the survey's to tell. */
+const QUIET = { first: 0, tell: () => undefined }
+
+/** Of the first instance of a vector. */
+interface Played {
+  readonly actions: readonly Actions[]
+  readonly rows: number
+  /** Of what the reset and each step gave. */
+  readonly digests: readonly number[]
+  readonly outside: Outside | null
+  readonly stepMs: number
+}
+
+/** Closes `vector`. Its first instance takes the actions of `before`, where that is given. */
+function play(vector: VectorEnvironment, nowMs: () => number, before: Played | null): Played {
+  try {
+    const { observationSpace: space } = vector
+    const rows = before?.rows ?? vector.count
+    const actions: Actions[] = []
+    const digests: number[] = []
+    const bounds = new BoundsWatch(vector)
+    const choose = (chosen: Actions) => {
+      if (before !== null) chosen.set(before.actions[actions.length]!)
+      actions.push(chosen.slice())
+    }
+    const hear = (out: VectorBuffers) => {
+      bounds.hear(out)
+      const ends = [out.rewards, out.terminated, out.truncated].map((values) => Float32Array.from(values.subarray(0, rows)))
+      digests.push(digestOf(out.observations.subarray(0, rows * space.low.length), ...ends))
+    }
+    // Bounds of 0 and 1 decide against normalising, so they get a longer look.
+    const trusted = openVectors(space).length < spansOf(space).filter(({ kind }) => kind === 'vector').length
+    const steps = before?.actions.length ?? (trusted ? SURVEY_STEPS : TRIAL_STEPS)
+    const [inTime, inLongerTime] = [forMs(TRIAL_STEPS_MS, nowMs), forMs(SURVEY_REPEAT_MS, nowMs)]
+    const goOn = () => [before !== null, inTime(), inLongerTime() && actions.length < SURVEY_STEPS_MIN].includes(true)
+    const random = seededRandom(SEED, 'survey', vector.count)
+    const { stepMs } = sampleVector(vector, { seed: SEED, random, steps, nowMs, goOn, choose, hear })
+    return { actions, rows, digests, outside: bounds.outside, stepMs: stepMs / vector.count }
+  } finally {
+    vector.close()
+  }
+}
+
+/** True until `ms` after it was first asked. */
+export function forMs(ms: number, nowMs: () => number): () => boolean {
+  let endMs = Number.POSITIVE_INFINITY
+  return () => {
+    endMs = Math.min(endMs, nowMs() + ms)
+    return nowMs() < endMs
+  }
+}
+
+/** FNV-1a over the words of the numbers. */
+function digestOf(...arrays: readonly Float32Array[]): number {
+  let digest = 0x811c9dc5
+  for (const { buffer, byteOffset, length } of arrays)
+    for (const word of new Int32Array(buffer, byteOffset, length)) digest = Math.imul(digest ^ word, 0x01000193) ^ (digest >>> 15)
+  return digest
+}

@@ -1,0 +1,94 @@
+/** The scalar form of a bridged environment, without time limit. `info` has the action mask, where there is one; what else Python tells beside the step stays there. */
+import { blankObservation } from '../agents/team-rows.ts'
+import { episodeOver } from '../builtin/rows.ts'
+import type { Picture } from '../picture.ts'
+import { asRow, checkActions, sizeOf } from '../spaces.ts'
+import type { AgentSteps, BoxSpace, Environment, ResetOptions, ResetResult, Space, StepResult } from '../types.ts'
+import { Bridge } from './bridge.ts'
+import type { BridgePlan } from './plan.ts'
+import { actionSpaceOf, observationSpaceOf } from './tasks/description.ts'
+import { DRAWING } from './tasks/options.ts'
+
+const NO_INFO = Object.freeze({})
+
+export class BridgeSingle implements Environment {
+  readonly observationSpace: BoxSpace
+  readonly actionSpace: Space
+  readonly agents: number
+  /** Where it was made for pictures. */
+  readonly render?: () => Picture
+  readonly #bridge: Bridge
+  readonly #width: number
+  readonly #discrete = new Int32Array(1)
+  #phase: 'fresh' | 'running' | 'over' = 'fresh'
+
+  /** `plan` is one of a single environment without autoreset. */
+  constructor(plan: BridgePlan) {
+    this.observationSpace = observationSpaceOf(plan.description)
+    this.actionSpace = actionSpaceOf(plan.description)
+    this.agents = plan.description.agents
+    this.#bridge = new Bridge(plan)
+    this.#width = sizeOf(this.observationSpace)
+    if (plan.options.arguments.render_mode === DRAWING) this.render = () => this.#bridge.render(0)
+  }
+
+  reset({ seed, options }: ResetOptions = {}): ResetResult {
+    this.#bridge.reset(seed ?? (this.#phase === 'fresh' ? 0 : null), null, options === undefined ? '' : JSON.stringify(options))
+    this.#phase = 'running'
+    if (this.agents === 1) return this.#seen()
+    const present = this.#bridge.answer(0).present.slice()
+    return { ...this.#seen((agent) => present[agent] === 0), team: { present } }
+  }
+
+  step(action: number | Float32Array): StepResult {
+    if (this.#phase !== 'running') throw episodeOver(this.#phase === 'fresh')
+    if (this.agents > 1) return this.#stepAgents(action)
+    const actions = asRow(this.actionSpace, action, this.#discrete)
+    checkActions(this.actionSpace, actions, 1)
+    this.#bridge.actions.set(actions)
+    this.#bridge.step()
+    const answer = this.#bridge.answer(0)
+    const terminated = answer.terminated[0] === 1
+    const truncated = answer.truncated[0] === 1
+    if (terminated || truncated) this.#phase = 'over'
+    return { ...this.#seen(), reward: answer.rewards[0]!, terminated, truncated }
+  }
+
+  close(): void {
+    this.#bridge.close()
+  }
+
+  /** `action`: a row for each agent, numbers of a discrete space as well. */
+  #stepAgents(action: number | Float32Array): StepResult {
+    const rows = typeof action === 'number' ? Float32Array.of(action) : action
+    const actions = this.actionSpace.kind === 'discrete' ? Int32Array.from(rows) : rows
+    checkActions(this.actionSpace, actions, this.agents)
+    const absent = this.#bridge.answer(0).present.map((flag) => 1 - flag)
+    this.#bridge.actions.set(actions)
+    this.#bridge.step()
+    const answer = this.#bridge.answer(0)
+    const ofActing = (flags: Uint8Array) => flags.map((flag, agent) => (absent[agent] === 1 ? 0 : flag))
+    const team: AgentSteps = {
+      rewards: Float32Array.from(answer.rewards),
+      terminated: ofActing(answer.terminated),
+      truncated: ofActing(answer.truncated),
+      absent,
+      present: answer.present.slice(),
+    }
+    const over = answer.over[0] === 1
+    const cut = over && team.truncated.some((flag, agent) => flag === 1 && team.terminated[agent] === 0)
+    if (over) this.#phase = 'over'
+    const { observation, info } = this.#seen((agent) => absent[agent] === 1 && team.present[agent] === 0)
+    const reward = answer.rewards.reduce((sum, value) => sum + value, 0)
+    return { observation, reward, terminated: over && !cut, truncated: cut, info: { ...info, rewards: team.rewards }, team }
+  }
+
+  #seen(seesNothing: (agent: number) => boolean = () => false): Pick<StepResult, 'observation' | 'info'> {
+    const { observations, masks } = this.#bridge.answer(0)
+    const observation = new Float32Array(observations)
+    for (let agent = 0; agent < this.agents; agent++) {
+      if (seesNothing(agent)) observation.set(blankObservation(this.observationSpace), agent * this.#width)
+    }
+    return { observation, info: masks.length === 0 ? NO_INFO : { actionMask: masks.slice() } }
+  }
+}

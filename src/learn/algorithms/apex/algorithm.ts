@@ -1,0 +1,247 @@
+/**
+ * Ape-X DQN [Horgan et al. 2018, arXiv 1803.00933]: n-step double dueling Q-learning from prioritised replay, with a ladder of explorers that
+ * give their transitions the first priorities from their own Q values. Needs the outputs `value` and `advantage` and discrete actions.
+ * Returns are reported of the third of the environments that explores least. An update whose loss or gradient is not finite is skipped and
+ * named; a transition whose reward is not is left out and named as "reward".
+ */
+
+import type { Arena, EngineNetwork, OptimiserState } from '../../../engines/engine.ts'
+import type { WrappedVector } from '../../../envs/wrappers/wrap.ts'
+import type { Progress, TransitionFormat } from '../../../ports/learner.ts'
+import { type SeededRandom, seededRandom } from '../../../util/random.ts'
+import { requireNoMoments, requireShared } from '../../collect/actors.ts'
+import { experienceShape } from '../../collect/collector.ts'
+import { Episodes } from '../../collect/episodes.ts'
+import type { ExperienceSource } from '../../collect/experience.ts'
+import { InlineQActors } from '../../collect/inline-q-actors.ts'
+import { QCollector } from '../../collect/q-collector.ts'
+import { ThreadedActors } from '../../collect/threaded-actors.ts'
+import { type Hyperparameters, optimiserSpec, resolveHyperparameters } from '../../hyperparameters.ts'
+import { THREAD_ROLLOUT_STEPS } from '../../limits.ts'
+import { ladder, lowestThird } from '../../maths/epsilon.ts'
+import { forbid, maskSize } from '../../maths/masks.ts'
+import { doubleQTargets, duelingGradient, duelingValues, qLearningLoss } from '../../maths/q-losses.ts'
+import { linearSchedule } from '../../maths/schedules.ts'
+import { requireDiscrete } from '../../networks/networks.ts'
+import { requireOutput } from '../../networks/policy-head.ts'
+import { Intake, requireCapacity, unfinished } from '../../replay/intake.ts'
+import { PrioritisedReplay, type ReplayBatch, replayBatch } from '../../replay/replay.ts'
+import type { ForeignReplayOptions } from '../../sharing/foreign-replay.ts'
+import { replaySharing } from '../../sharing/shared-replay.ts'
+import { requireSharedScale, requireSharing } from '../../sharing/sharing.ts'
+import type { StateFields } from '../../state.ts'
+import type { Algorithm, AlgorithmContext, Iteration } from '../algorithm.ts'
+
+export class ApeX implements Algorithm {
+  readonly network: EngineNetwork
+  readonly parameters: Arena
+  readonly target: Arena
+  readonly optimiser: OptimiserState
+  readonly episodes: Episodes
+  readonly #settings: Hyperparameters<'apex'>
+  readonly #horizonSteps: number
+  readonly #gradient: Arena
+  readonly #replay: PrioritisedReplay
+  readonly sharing: ReturnType<typeof replaySharing> | null
+  readonly #draws: SeededRandom
+  readonly #source: ExperienceSource
+  readonly #intake: Intake
+  /** Mean over the environments. */
+  readonly #epsilon: number
+  readonly #batch: ReplayBatch
+  readonly #q: Float32Array
+  readonly #nextQ: Float32Array
+  readonly #targetQ: Float32Array
+  readonly #dQ: Float32Array
+  readonly #targets: Float32Array
+  readonly #tdErrors: Float32Array
+  readonly #iteration: Iteration = { updates: 0, bad: null }
+  readonly #last = { loss: 0, gradientNorm: 0, learningRate: 0 }
+
+  constructor({ settings, engine, threads, makeEnvironments }: AlgorithmContext) {
+    const own = resolveHyperparameters('apex', settings.algorithm.hyperparameters)
+    const environment = makeEnvironments(own.environments)
+    const { actionSpace, observationSpace, count } = environment
+    const actions = requireDiscrete(actionSpace)
+    const observationSize = observationSpace.low.length
+    const flags = maskSize(environment)
+    const rows = own.batchSize
+    const all = (threads?.count ?? 1) * count
+    const epsilons = ladder(all, settings.actorSeed, own, environment.team?.agents)
+    const steps = threads === null ? own.rolloutLength : Math.max(own.rolloutLength, THREAD_ROLLOUT_STEPS)
+    const shape = { ...experienceShape(environment, steps), qValues: true }
+    this.#settings = own
+    this.#horizonSteps = settings.algorithm.horizonSteps
+    this.#replay = new PrioritisedReplay({
+      capacity: requireCapacity('apex', own.replayCapacity, all, own.nStep),
+      observationSize,
+      bytes: own.byteObservations,
+      maskSize: flags,
+      alpha: own.priorityExponent,
+    })
+    if (threads === null) {
+      this.network = engine.build(settings.network, Math.max(rows, count))
+      const random = seededRandom(settings.actorSeed, 'actions')
+      const collector = new QCollector({ environments: [environment], network: this.network, epsilons, random, seed: settings.actorSeed })
+      this.#source = new InlineQActors(collector, shape)
+    } else {
+      // It has told what there is to know of it: threads make their own.
+      environment.close()
+      requireNoMoments(environment.moments)
+      const shared = requireShared(engine)
+      const network = shared.build(settings.network, rows)
+      this.network = network
+      this.#source = new ThreadedActors('apex', threads, settings, shared.memory, network, shape)
+    }
+    requireOutput(this.network, 'value', 1)
+    requireOutput(this.network, 'advantage', actions)
+    this.parameters = this.network.allocate()
+    this.target = this.network.allocate()
+    this.#gradient = this.network.allocate()
+    this.optimiser = this.network.createOptimiser(optimiserSpec(own))
+    this.#epsilon = mean(epsilons)
+    this.episodes = new Episodes(all, settings.threshold, lowestThird(epsilons))
+    const draws = seededRandom(settings.actorSeed, 'replay')
+    this.#draws = draws
+    this.#intake = new Intake({ ...own, source: this.#source, replay: this.#replay, episodes: this.episodes, draws, rows: all })
+    const batch = replayBatch(rows, observationSize, flags)
+    this.#batch = batch
+    this.sharing = foreignReplay(settings.experienceShare ?? 0, own, environment, {
+      own: this.#replay,
+      batch,
+      open: unfinished(all, own.nStep),
+    })
+    this.#q = new Float32Array(rows * actions)
+    this.#nextQ = new Float32Array(rows * actions)
+    this.#targetQ = new Float32Array(rows * actions)
+    this.#dQ = new Float32Array(rows * actions)
+    this.#targets = new Float32Array(rows)
+    this.#tdErrors = new Float32Array(rows)
+  }
+
+  get actors(): Progress['actors'] {
+    return this.#source.faults
+  }
+
+  /** Takes rollouts until an update is due (before `learningStarts`: one), and takes that one; neither where no rollout came for a while. */
+  iterate(steps: number, rateFactor: number): Iteration {
+    this.#iteration.updates = 0
+    const others = this.sharing?.heard() ?? 0
+    this.#intake.pay(others)
+    this.#iteration.othersSteps = others
+    const isDue = this.#intake.collect(this.parameters)
+    this.#iteration.bad = this.#intake.hadBadReward() ? 'reward' : null
+    if (isDue) this.#update(steps, rateFactor)
+    return this.#iteration
+  }
+
+  statistics(): Record<string, number> {
+    const last = this.#last
+    const slots = this.sharing?.ownSlots ?? this.#batch.slots
+    const statistics: Record<string, number> = {
+      'train/loss': last.loss,
+      'losses/q_values': mean(this.#q),
+      'train/td_error': meanSize(this.#tdErrors),
+      'train/gradient_norm': last.gradientNorm,
+      'train/learning_rate': last.learningRate,
+      'rollout/exploration_rate': this.#epsilon,
+      'replay/size': this.#replay.size,
+      'replay/sample_age': this.#intake.updates === 0 ? 0 : this.#replay.meanAge(slots),
+    }
+    this.#source.describe(statistics)
+    this.sharing?.describe(statistics)
+    return statistics
+  }
+
+  state(fields: StateFields, replay: boolean): void {
+    this.#intake.state(fields, replay)
+  }
+
+  dispose(): void {
+    this.#source.stop()
+    this.network.dispose()
+  }
+
+  #update(steps: number, rateFactor: number): void {
+    const { network, parameters } = this
+    const { batchSize: rows, importanceExponent, huberThreshold, maxGradientNorm, targetPeriod } = this.#settings
+    const { observations, actions, rewards, discounts, nextObservations, nextMasks = null, weights } = this.#batch
+    const last = this.#last
+
+    if (this.sharing === null) this.#replay.sample(this.#draws, importanceExponent, this.#batch)
+    else this.sharing.sample(this.#draws, importanceExponent)
+    network.forward(this.target, nextObservations, rows)
+    duelingValues(network.output('value'), network.output('advantage'), this.#targetQ)
+    network.forward(parameters, nextObservations, rows)
+    duelingValues(network.output('value'), network.output('advantage'), this.#nextQ)
+    if (nextMasks !== null) forbid(this.#nextQ, nextMasks)
+    doubleQTargets(rewards, discounts, this.#nextQ, this.#targetQ, this.#targets)
+
+    network.forward(parameters, observations, rows)
+    duelingValues(network.output('value'), network.output('advantage'), this.#q)
+    last.loss = qLearningLoss(this.#q, actions, this.#targets, weights, huberThreshold, this.#tdErrors, this.#dQ)
+    last.learningRate =
+      rateFactor * linearSchedule(this.#settings.learningRate, this.#settings.finalLearningRate, this.#horizonSteps, steps)
+    if (!Number.isFinite(last.loss)) {
+      this.#skip('loss')
+      return
+    }
+    duelingGradient(this.#dQ, network.outputGradient('value'), network.outputGradient('advantage'))
+    network.backward(parameters, observations, rows, this.#gradient)
+    last.gradientNorm = network.step(this.optimiser, parameters, this.#gradient, last.learningRate, maxGradientNorm)
+    if (!Number.isFinite(last.gradientNorm)) {
+      this.#skip('gradient')
+      return
+    }
+    this.#prioritise()
+    this.#iteration.updates = 1
+    if (++this.#intake.updates % targetPeriod === 0) this.target.data.set(parameters.data)
+  }
+
+  /** Names what was not finite. Transitions whose errors have no finite square are hardly drawn again, so that one absurd reward ends no run. */
+  #skip(term: string): void {
+    this.#iteration.bad = term
+    const errors = this.#tdErrors
+    for (let i = 0; i < errors.length; i++) if (!Number.isFinite(Math.fround(errors[i]! * errors[i]!))) errors[i] = 0
+    this.#prioritise()
+  }
+
+  /** By the errors of the batch. */
+  #prioritise(): void {
+    if (this.sharing === null) this.#replay.update(this.#batch.slots, this.#tdErrors)
+    else this.sharing.update(this.#tdErrors)
+  }
+}
+
+/** Null: nothing is shared. */
+function foreignReplay(
+  share: number,
+  own: Hyperparameters<'apex'>,
+  { actionMasks, actionSpace, observationSpace, moments }: WrappedVector,
+  parts: Pick<ForeignReplayOptions, 'own' | 'batch' | 'open'>,
+): ApeX['sharing'] {
+  if (share === 0) return null
+  requireSharing('apex', own, share)
+  requireSharedScale(moments)
+  const { byteObservations: bytes, priorityExponent: alpha } = own
+  const format: TransitionFormat = {
+    kind: 'transitions',
+    observationSize: observationSpace.low.length,
+    bytes,
+    actions: requireDiscrete(actionSpace),
+    ...(actionMasks === undefined ? {} : { masked: true }),
+  }
+  return replaySharing({ ...parts, format, alpha, share })
+}
+
+function mean(values: Float32Array | Float64Array): number {
+  let sum = 0
+  for (let i = 0; i < values.length; i++) sum += values[i]!
+  return sum / values.length
+}
+
+function meanSize(values: Float32Array): number {
+  let sum = 0
+  for (let i = 0; i < values.length; i++) sum += Math.abs(values[i]!)
+  return sum / values.length
+}

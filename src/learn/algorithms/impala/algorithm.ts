@@ -1,0 +1,281 @@
+/**
+ * IMPALA [Espeholt et al. 2018, arXiv 1802.01561]: actors collect rollouts with policies that are some updates old, and V-trace corrects for that
+ * lag; every rollout is one optimiser step on policy loss + value loss - entropy bonus. The paper sums its losses over the rollout, these are
+ * means: a sum is a mean at a rate larger by the number of samples. Needs the outputs `logits` (or `mean` and `logStd`) and `value`.
+ * A rollout more than `maxPolicyLag` updates old is dropped and counted. An update whose loss or gradient is not finite is skipped and named.
+ */
+
+import type { Arena, EngineNetwork, OptimiserState } from '../../../engines/engine.ts'
+import type { WrappedVector } from '../../../envs/wrappers/wrap.ts'
+import type { LearnerSettings, Progress } from '../../../ports/learner.ts'
+import { exp } from '../../../util/maths.ts'
+import { seededRandom } from '../../../util/random.ts'
+import { requireNoMoments, requireShared } from '../../collect/actors.ts'
+import { Collector, experienceShape } from '../../collect/collector.ts'
+import { Episodes } from '../../collect/episodes.ts'
+import type { Experience, ExperienceShape, ExperienceSource } from '../../collect/experience.ts'
+import { InlineActors } from '../../collect/inline-actors.ts'
+import { LagWindow } from '../../collect/policy-lag.ts'
+import { ThreadedActors } from '../../collect/threaded-actors.ts'
+import { type Hyperparameters, optimiserSpec, resolveHyperparameters } from '../../hyperparameters.ts'
+import { ofPresent, standardisePresent } from '../../maths/absent.ts'
+import { discountsOf, explainedVariance, type Trajectory } from '../../maths/returns.ts'
+import { linearSchedule } from '../../maths/schedules.ts'
+import { vtrace } from '../../maths/vtrace.ts'
+import { createPolicyHead, forbidChoices, requireOutput } from '../../networks/policy-head.ts'
+import { EveryRollout } from '../../sharing/every-rollout.ts'
+import { ForeignRollouts, type OthersRollouts } from '../../sharing/foreign-rollouts.ts'
+import { requireSharedScale, requireSharing, sharesAll } from '../../sharing/sharing.ts'
+import type { StateFields } from '../../state.ts'
+import { ActorCriticLoss } from '../actor-critic-loss.ts'
+import type { Algorithm, AlgorithmContext, Iteration } from '../algorithm.ts'
+import { Sequences } from '../sequences.ts'
+
+export class Impala implements Algorithm {
+  readonly network: EngineNetwork
+  readonly parameters: Arena
+  readonly target = null
+  readonly optimiser: OptimiserState
+  readonly episodes: Episodes
+  readonly sharing: OthersRollouts | null
+  /** Whether each update counts for the schedules, whoever collected its rollout. */
+  readonly #together: boolean
+  readonly #settings: Hyperparameters<'impala'>
+  readonly #horizonSteps: number
+  readonly #gradient: Arena
+  readonly #source: ExperienceSource
+  /** The rollout at hand as V-trace reads it: its rewards and ends copied, its values under the parameters of now. */
+  readonly #trajectory: Trajectory
+  /** Null: the network has no memory. */
+  readonly #sequences: Sequences | null
+  readonly #loss: ActorCriticLoss
+  /** Of the same rollout; null: its rows are no agents. */
+  readonly #absent: Uint8Array | null
+  readonly #logRhos: Float32Array
+  readonly #targets: Float32Array
+  readonly #advantages: Float32Array
+  readonly #lags = new LagWindow()
+  readonly #iteration: Iteration = { updates: 0, bad: null }
+  readonly #last = { gradientNorm: 0, learningRate: 0, approximateKl: 0 }
+  #version = 0
+  #dropped = 0
+
+  constructor({ settings, engine, threads, makeEnvironments }: AlgorithmContext) {
+    const own = resolveHyperparameters('impala', settings.algorithm.hyperparameters)
+    const environment = makeEnvironments(own.environments)
+    const shape = experienceShape(environment, own.rolloutLength, settings.network)
+    const rows = shape.steps * shape.environments
+    this.#settings = own
+    this.sharing = othersRollouts(settings, own, environment, shape)
+    this.#together = sharesAll(settings.experienceShare)
+    this.#horizonSteps = settings.algorithm.horizonSteps
+    if (threads === null) {
+      this.network = engine.build(settings.network, rows)
+      this.#source = inlineActors(own, settings, environment, this.network)
+    } else {
+      // It has told what there is to know of it: threads make their own.
+      environment.close()
+      requireNoMoments(environment.moments)
+      const shared = requireShared(engine)
+      const network = shared.build(settings.network, rows)
+      this.network = network
+      this.#source = new ThreadedActors('impala', threads, settings, shared.memory, network, shape)
+    }
+    this.parameters = this.network.allocate()
+    this.#gradient = this.network.allocate()
+    this.optimiser = this.network.createOptimiser(optimiserSpec(own))
+    requireOutput(this.network, 'value', 1)
+    this.#sequences = Sequences.of(this.network, rows)
+    this.#loss = new ActorCriticLoss(this.network, createPolicyHead(this.network, environment.actionSpace, rows), rows, own)
+    this.episodes = new Episodes((threads?.count ?? 1) * shape.environments, settings.threshold)
+    this.#trajectory = {
+      steps: shape.steps,
+      environments: shape.environments,
+      rewards: new Float32Array(rows),
+      discounts: new Float32Array(rows),
+      truncated: new Uint8Array(rows),
+      values: new Float32Array(rows),
+      nextValues: new Float32Array(rows),
+    }
+    this.#absent = shape.agents === undefined ? null : new Uint8Array(rows)
+    this.#logRhos = new Float32Array(rows)
+    this.#targets = new Float32Array(rows)
+    this.#advantages = new Float32Array(rows)
+  }
+
+  get actors(): Progress['actors'] {
+    return this.#source.faults
+  }
+
+  /** Takes one rollout and one update from it, and from other peers' where it is their turn; none where no rollout came for a while. */
+  iterate(steps: number, rateFactor: number): Iteration {
+    this.#iteration.updates = 0
+    this.#iteration.bad = null
+    this.#iteration.othersSteps = 0
+    this.#source.publish(this.parameters, this.#version)
+    const experience = this.#source.take()
+    if (experience !== null) this.#learn(experience, steps, rateFactor)
+    if (experience !== null || this.#together) this.#learnFromOthers(steps, rateFactor)
+    return this.#iteration
+  }
+
+  #learn(experience: Experience, steps: number, rateFactor: number): void {
+    this.#record(experience)
+    const lag = this.#version - experience.version
+    if (lag > this.#settings.maxPolicyLag) {
+      this.#dropped++
+    } else {
+      this.#lags.add(lag)
+      this.sharing?.saw(experience)
+      this.#update(experience, steps, rateFactor)
+    }
+    this.#source.release(experience)
+  }
+
+  #learnFromOthers(steps: number, rateFactor: number): void {
+    for (let foreign = this.sharing?.next() ?? null; foreign !== null; foreign = this.sharing!.next()) {
+      this.#update(foreign, steps, rateFactor)
+      if (this.#together) this.#iteration.othersSteps! += foreign.rewards.length
+    }
+  }
+
+  statistics(): Record<string, number> {
+    const last = this.#last
+    const statistics: Record<string, number> = {
+      'train/gradient_norm': last.gradientNorm,
+      'train/learning_rate': last.learningRate,
+      'train/explained_variance': explainedVariance(
+        ofPresent(this.#trajectory.values, this.#absent),
+        ofPresent(this.#targets, this.#absent),
+      ),
+      'train/approx_kl': last.approximateKl,
+      'train/policy_lag': this.#lags.mean,
+      'train/policy_lag_max': this.#lags.max,
+      'train/dropped_rollouts': this.#dropped,
+    }
+    this.#loss.describe(statistics)
+    this.#source.describe(statistics)
+    this.sharing?.describe(statistics)
+    return statistics
+  }
+
+  state(fields: StateFields): void {
+    fields.numbers(
+      'counters',
+      () => [this.#version, this.#dropped],
+      ([version, dropped]) => {
+        this.#version = version!
+        this.#dropped = dropped!
+      },
+    )
+    this.#lags.state(fields)
+    if (this.#source.state(fields)) this.episodes.runningState(fields)
+  }
+
+  dispose(): void {
+    this.#source.stop()
+    this.network.dispose()
+  }
+
+  #record({ firstRow, fresh, shape, steps }: Experience): void {
+    if (fresh) this.episodes.forget(firstRow, shape.environments)
+    for (const { rawRewards, out, team } of steps) this.episodes.recordFrom(firstRow, rawRewards, out.terminated, out.truncated, team)
+  }
+
+  #update(experience: Experience, steps: number, rateFactor: number): void {
+    const { network, parameters } = this
+    const { normaliseAdvantages, maxGradientNorm } = this.#settings
+    const { observations, actions, masks } = experience
+    const rows = this.#logRhos.length
+    const last = this.#last
+
+    this.#valueEnds(experience)
+    network.forward(parameters, observations, rows, this.#sequences?.whole(experience))
+    forbidChoices(network, masks)
+    this.#loss.score(actions)
+    this.#complete(experience)
+    vtrace(this.#trajectory, this.#logRhos, this.#settings, this.#targets, this.#advantages)
+    if (normaliseAdvantages) standardisePresent(this.#advantages, this.#absent)
+    const finite = this.#loss.differentiate(actions, this.#advantages, this.#targets, this.#absent)
+    last.learningRate =
+      rateFactor * linearSchedule(this.#settings.learningRate, this.#settings.finalLearningRate, this.#horizonSteps, steps)
+    if (finite) {
+      network.backward(parameters, observations, rows, this.#gradient)
+      last.gradientNorm = network.step(this.optimiser, parameters, this.#gradient, last.learningRate, maxGradientNorm)
+    }
+    if (finite && Number.isFinite(last.gradientNorm)) {
+      this.#iteration.updates++
+      this.#version++
+      this.sharing?.updated()
+    } else {
+      this.#iteration.bad = this.#loss.badTerms()
+    }
+  }
+
+  /** Values under the parameters of now of what follows the last step, and of the final observations of truncated episodes. */
+  #valueEnds(experience: Experience): void {
+    const { lastObservations, finalObservations, truncated, shape } = experience
+    const { network, parameters } = this
+    const { nextValues } = this.#trajectory
+    const count = shape.environments
+    const remembered = this.#sequences?.ends(parameters, experience)
+    network.forward(parameters, lastObservations, count, remembered?.last)
+    nextValues.set(network.output('value'), nextValues.length - count)
+    let finals = 0
+    for (let i = 0; i < truncated.length; i++) finals += truncated[i]!
+    if (finals === 0) return
+    network.forward(parameters, finalObservations.subarray(0, finals * shape.observationSize), finals, remembered?.finals)
+    const values = network.output('value')
+    for (let i = 0, final = 0; i < truncated.length; i++) if (truncated[i] === 1) nextValues[i] = values[final++]!
+  }
+
+  /** The rest of the trajectory, and the log ratios of the policy of now to the one that acted, from the last forward pass. */
+  #complete({ rewards, terminated, truncated, absent, logProbs, shape }: Experience): void {
+    const trajectory = this.#trajectory
+    const { values, nextValues } = trajectory
+    const rows = values.length
+    const count = shape.environments
+    trajectory.rewards.set(rewards)
+    trajectory.truncated.set(truncated)
+    if (absent !== null) this.#absent?.set(absent)
+    discountsOf(terminated, this.#settings.gamma, trajectory.discounts)
+    values.set(this.network.output('value'))
+    for (let i = 0; i + count < rows; i++) if (truncated[i] !== 1) nextValues[i] = values[i + count]!
+    let divergence = 0
+    let present = 0
+    for (let i = 0; i < rows; i++) {
+      const logRho = this.#loss.logProbs[i]! - logProbs[i]!
+      this.#logRhos[i] = logRho
+      if (absent?.[i] === 1) continue
+      present++
+      divergence += exp(logRho) - 1 - logRho
+    }
+    // The low-variance estimate of KL(policy that acted, policy of now). [Schulman, "Approximating KL divergence"]
+    this.#last.approximateKl = divergence / Math.max(1, present)
+  }
+}
+
+/** Null: nothing is shared. */
+function othersRollouts(
+  { experienceShare: share = 0, actorSeed }: LearnerSettings,
+  own: Hyperparameters<'impala'>,
+  { actionSpace, moments }: WrappedVector,
+  shape: ExperienceShape,
+): OthersRollouts | null {
+  if (share === 0) return null
+  requireSharing('impala', own, share)
+  requireSharedScale(moments)
+  if (sharesAll(share)) return new EveryRollout({ shape, actionSpace, maxLag: own.maxPolicyLag }, actorSeed)
+  return new ForeignRollouts({ shape, actionSpace, share, maxLag: own.maxPolicyLag })
+}
+
+function inlineActors(
+  { inlineLag, rolloutLength }: Hyperparameters<'impala'>,
+  settings: LearnerSettings,
+  environment: WrappedVector,
+  network: EngineNetwork,
+): ExperienceSource {
+  const random = seededRandom(settings.actorSeed, 'actions')
+  const collector = new Collector({ environments: [environment], network, random, seed: settings.actorSeed })
+  return new InlineActors(collector, experienceShape(environment, rolloutLength, settings.network), inlineLag, network)
+}

@@ -1,0 +1,290 @@
+/**
+ * Proximal policy optimisation [Schulman et al. 2017, arXiv 1707.06347]: one rollout from a vector of environments, generalised advantages,
+ * then several epochs of shuffled minibatches, each one optimiser step (Adam) on the clipped surrogate, the value loss and an entropy bonus.
+ * Needs the outputs `logits` (or `mean` and `logStd`) and `value`. One iteration is a whole rollout with all its updates, so parameters from
+ * elsewhere are mixed in only between the last epoch and the next rollout. An update whose loss or gradient is not finite is skipped and
+ * named; the other samples of its rollout are learned from.
+ */
+
+import type { Arena, EngineNetwork, OptimiserState } from '../../../engines/engine.ts'
+import { exp } from '../../../util/maths.ts'
+import { seededRandom } from '../../../util/random.ts'
+import { Episodes } from '../../collect/episodes.ts'
+import { Rollout, type RolloutSource } from '../../collect/rollout.ts'
+import { type Hyperparameters, resolveHyperparameters } from '../../hyperparameters.ts'
+import { MAX_PART_LAG } from '../../limits.ts'
+import { ofPresent, standardisePresent } from '../../maths/absent.ts'
+import { explainedVariance } from '../../maths/returns.ts'
+import { linearSchedule } from '../../maths/schedules.ts'
+import type { PolicyHead } from '../../networks/heads/head.ts'
+import { createPolicyHead, forbidChoices, requireOutput } from '../../networks/policy-head.ts'
+import { SharedRollouts } from '../../sharing/shared-rollouts.ts'
+import type { StateFields } from '../../state.ts'
+import type { Algorithm, AlgorithmContext, Iteration } from '../algorithm.ts'
+import type { Samples } from '../minibatches.ts'
+import { type PpoCoefficients, PpoLoss, type PpoTerms } from './loss.ts'
+import { type PpoSamples, samplesOf } from './samples.ts'
+
+/** Where the updates on a rollout end early, over `targetKl`: the policy may overshoot a little. [Stable-Baselines3] */
+const KL_TOLERANCE = 1.5
+
+export class PPO implements Algorithm {
+  readonly network: EngineNetwork
+  readonly parameters: Arena
+  readonly target = null
+  readonly optimiser: OptimiserState
+  readonly episodes: Episodes
+  readonly sharing: SharedRollouts | null
+  readonly #settings: Hyperparameters<'ppo'>
+  readonly #horizonSteps: number
+  /** Seed of what all peers of a run draw alike. */
+  readonly #commonSeed: number
+  readonly #gradient: Arena
+  readonly #policy: PolicyHead
+  /** Makes rollouts, and batches, so many times smaller than the settings say; those of the rollout before go on. */
+  readonly #make: (shrink: number, before: PpoSamples<RolloutSource> | null) => PpoSamples<RolloutSource>
+  #at: PpoSamples<RolloutSource>
+  /** By how much those of now are smaller, and those of the next rollout. */
+  #shrink = { now: 1, next: 1 }
+  readonly #loss: PpoLoss
+  readonly #coefficients: PpoCoefficients
+  readonly #iteration: Iteration = { updates: 0, bad: null }
+  readonly #sums = new Sums()
+  #learningRate = 0
+  /** Approximate KL of a minibatch at which the updates on this rollout end. */
+  #mostKl = Number.POSITIVE_INFINITY
+
+  constructor({ settings, engine, makeEnvironments }: AlgorithmContext) {
+    const own = resolveHyperparameters('ppo', settings.algorithm.hyperparameters)
+    const environment = makeEnvironments(own.environments)
+    const { count, actionSpace } = environment
+    const batchSize = Math.min(own.batchSize, count * own.rolloutLength)
+    // With a memory a minibatch has whole environments.
+    const batchRows = settings.network.memory === undefined ? batchSize : Math.max(batchSize, own.rolloutLength, count)
+    this.#settings = own
+    this.#horizonSteps = settings.algorithm.horizonSteps
+    this.#commonSeed = settings.weightsSeed
+    this.network = engine.build(settings.network, Math.max(batchRows, count))
+    this.parameters = this.network.allocate()
+    this.#gradient = this.network.allocate()
+    this.optimiser = this.network.createOptimiser({
+      kind: 'adam',
+      beta1: 0.9,
+      beta2: own.optimiserDecay,
+      epsilon: own.optimiserEpsilon,
+    })
+    requireOutput(this.network, 'value', 1)
+    this.#policy = createPolicyHead(this.network, actionSpace, batchRows)
+    this.episodes = new Episodes(count, settings.threshold)
+    const acting = {
+      environment,
+      network: this.network,
+      episodes: this.episodes,
+      random: seededRandom(settings.actorSeed, 'actions'),
+      length: own.rolloutLength,
+      gamma: own.gamma,
+      seed: settings.actorSeed,
+    }
+    this.sharing = SharedRollouts.of(settings, { ...acting, maxRows: Math.max(batchSize, count), maxLag: MAX_PART_LAG.ppo })
+    const random = seededRandom(settings.actorSeed, 'minibatches')
+    this.#make = (shrink, before) => {
+      const smaller = (size: number) => Math.max(1, Math.round(size / shrink))
+      const last = before?.rollout instanceof Rollout ? before.rollout : null
+      this.sharing?.shrink(shrink)
+      const rollout = this.sharing ?? new Rollout({ ...acting, policy: this.#policy, length: smaller(own.rolloutLength) }, last)
+      return samplesOf(rollout, Math.min(smaller(batchSize), rollout.rows), own.normaliseAdvantages, random, this.network.inputs)
+    }
+    this.#at = this.#make(1, null)
+    this.#loss = new PpoLoss(this.network, this.#policy, batchRows)
+    const { clipRange, valueClipRange, valueCoefficient, entropyCoefficient } = own
+    this.#coefficients = { clipRange, valueClipRange, valueCoefficient, entropyCoefficient }
+  }
+
+  iterate(steps: number, rateFactor: number): Iteration {
+    const { learningRate, finalLearningRate, clipRange, finalClipRange, lambda, epochs, targetKl } = this.#settings
+    this.#resize(this.#shrink.next)
+    const { rollout, samples, minibatches } = this.#at
+    const { advantages, returns } = samples
+    this.#iteration.updates = 0
+    this.#iteration.bad = null
+    this.#learningRate = rateFactor * linearSchedule(learningRate, finalLearningRate, this.#horizonSteps, steps)
+    this.#coefficients.clipRange = linearSchedule(clipRange, finalClipRange, this.#horizonSteps, steps)
+
+    const complete = rollout.collect(this.parameters, steps)
+    this.#iteration.othersSteps = rollout.othersSteps
+    if (!complete) return this.#iteration
+    rollout.estimate(lambda, advantages, returns)
+    if (rollout.logProbs === null) this.#recordLogProbs()
+    if (targetKl !== null) this.#mostKl = KL_TOLERANCE * targetKl + (this.sharing === null ? 0 : this.#klOfActors())
+    // Peers that learn from the same rollout make the same updates of it.
+    if (this.sharing !== null) minibatches.begin(seededRandom(this.#commonSeed, 'minibatches', steps))
+    this.#sums.clear()
+    for (let epoch = 0; epoch < epochs; epoch++) {
+      this.#sums.beginEpoch()
+      minibatches.shuffle()
+      for (let i = 0; i < minibatches.count; i++) {
+        if (!this.#update(minibatches.take(i))) return this.#iteration
+      }
+    }
+    return this.#iteration
+  }
+
+  statistics(): Record<string, number> {
+    const { epochs, updates, loss, policyLoss, valueLoss, entropy, clipFraction, gradientNorm, approximateKl, klSamples } = this.#sums
+    const { values, returns, absent = null } = this.#at.samples
+    const statistics: Record<string, number> = {
+      'train/loss': loss / updates,
+      'train/policy_gradient_loss': policyLoss / updates,
+      'train/value_loss': valueLoss / updates,
+      'train/entropy_loss': -entropy / updates,
+      'train/approx_kl': approximateKl / klSamples,
+      'train/clip_fraction': clipFraction / updates,
+      'train/clip_range': this.#coefficients.clipRange,
+      'train/explained_variance': explainedVariance(ofPresent(values, absent), ofPresent(returns, absent)),
+      'train/gradient_norm': gradientNorm / updates,
+      'train/learning_rate': this.#learningRate,
+      'train/epochs': epochs,
+    }
+    this.#policy.describe(statistics)
+    this.sharing?.describe(statistics)
+    return statistics
+  }
+
+  shrink(times: number): void {
+    this.#shrink.next = times
+  }
+
+  state(fields: StateFields): void {
+    if (fields.restoring ? fields.has('shrink') : this.#shrink.now !== 1) {
+      fields.numbers(
+        'shrink',
+        () => [this.#shrink.now],
+        ([times]) => {
+          this.#resize(times!)
+          this.#shrink.next = times!
+        },
+      )
+    }
+    this.#at.minibatches.state(fields.under('minibatches'))
+    if (this.#at.rollout.state(fields)) this.episodes.runningState(fields)
+  }
+
+  dispose(): void {
+    this.#at.rollout.dispose()
+    this.network.dispose()
+  }
+
+  #resize(shrink: number): void {
+    if (shrink === this.#shrink.now) return
+    this.#at = this.#make(shrink, this.#at)
+    this.#shrink.now = shrink
+  }
+
+  /** Scores the actions of the rollout under the parameters that took them. */
+  #recordLogProbs(): void {
+    for (const { observations, actions, masks, logProbs } of this.#at.stretches) {
+      this.network.forward(this.parameters, observations, logProbs.length)
+      forbidChoices(this.network, masks)
+      this.#policy.evaluate(actions, logProbs)
+    }
+  }
+
+  /** How far the policy is from those that acted before any update. Counted against `targetKl`, it would stop a replica that lags for good. */
+  #klOfActors(): number {
+    let sum = 0
+    let count = 0
+    for (const { observations, actions, masks, absent, logProbs } of this.#at.stretches) {
+      const now = new Float32Array(logProbs.length)
+      this.network.forward(this.parameters, observations, now.length)
+      forbidChoices(this.network, masks)
+      this.#policy.evaluate(actions, now)
+      for (const [i, then] of logProbs.entries()) {
+        if (absent?.[i] === 1) continue
+        sum += exp(now[i]! - then) - 1 - (now[i]! - then)
+        count++
+      }
+    }
+    return sum / Math.max(1, count)
+  }
+
+  /** One optimiser step, or none where the loss is not finite or no agent was present; false where the iteration ends: the policy has moved far enough. */
+  #update(batch: Samples): boolean {
+    const { network, parameters } = this
+    const { maxGradientNorm } = this.#settings
+    const { observations, masks, memory, advantages, absent = null } = batch
+    if (absent?.includes(0) === false) return true
+    const rows = advantages.length
+    if (this.#at.normalise) standardisePresent(advantages, absent)
+
+    network.forward(parameters, observations, rows, memory)
+    forbidChoices(network, masks)
+    const terms = this.#loss.evaluate(batch, this.#coefficients)
+    if (!Number.isFinite(terms.loss)) {
+      this.#iteration.bad = badTerms(terms)
+      return true
+    }
+    this.#sums.addKl(terms.surrogate.approximateKl)
+    if (terms.surrogate.approximateKl > this.#mostKl) return false
+    network.backward(parameters, observations, rows, this.#gradient)
+    const norm = network.step(this.optimiser, parameters, this.#gradient, this.#learningRate, maxGradientNorm)
+    if (!Number.isFinite(norm)) {
+      this.#iteration.bad = 'gradient'
+      return true
+    }
+    this.#sums.addUpdate(terms, norm)
+    this.#iteration.updates++
+    return true
+  }
+}
+
+/** Sums over the updates of one iteration; the approximate KL over those of its last epoch, as Stable-Baselines3 reports it. */
+class Sums {
+  epochs = 0
+  updates = 0
+  loss = 0
+  policyLoss = 0
+  valueLoss = 0
+  entropy = 0
+  clipFraction = 0
+  gradientNorm = 0
+  approximateKl = 0
+  klSamples = 0
+
+  clear(): void {
+    this.epochs = 0
+    this.updates = 0
+    this.loss = 0
+    this.policyLoss = 0
+    this.valueLoss = 0
+    this.entropy = 0
+    this.clipFraction = 0
+    this.gradientNorm = 0
+  }
+
+  beginEpoch(): void {
+    this.epochs++
+    this.approximateKl = 0
+    this.klSamples = 0
+  }
+
+  addKl(approximateKl: number): void {
+    this.approximateKl += approximateKl
+    this.klSamples++
+  }
+
+  addUpdate({ loss, surrogate, valueLoss, entropy }: PpoTerms, gradientNorm: number): void {
+    this.updates++
+    this.loss += loss
+    this.policyLoss += surrogate.loss
+    this.valueLoss += valueLoss
+    this.entropy += entropy
+    this.clipFraction += surrogate.clipFraction
+    this.gradientNorm += gradientNorm
+  }
+}
+
+function badTerms({ surrogate, valueLoss, entropy }: PpoTerms): string {
+  const terms = { 'policy loss': surrogate.loss, 'value loss': valueLoss, entropy }
+  const bad = Object.entries(terms).filter(([, value]) => !Number.isFinite(value))
+  return bad.length === 0 ? 'loss' : bad.map(([name]) => name).join(' and ')
+}

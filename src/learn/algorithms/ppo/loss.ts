@@ -1,0 +1,88 @@
+/**
+ * The whole loss of PPO on one minibatch: clipped surrogate + value coefficient * value loss - entropy coefficient * entropy, averaged over
+ * the samples of agents that were present, with its derivative by the network's outputs left where `backward` reads them. [Schulman et al. 2017, arXiv 1707.06347]
+ */
+
+import type { EngineNetwork } from '../../../engines/engine.ts'
+import { clippedSurrogateLoss, clippedValueLoss, type SurrogateStatistics, valueLoss } from '../../maths/losses.ts'
+import type { Outputs, PolicyHead } from '../../networks/heads/head.ts'
+import type { Samples } from '../minibatches.ts'
+import { PresentRows } from '../present-rows.ts'
+
+export interface PpoCoefficients {
+  /** Epsilon of the clipped surrogate. */
+  clipRange: number
+  /** How far a value may move from the old one before its loss stops pulling; null: no clipping. */
+  readonly valueClipRange: number | null
+  readonly valueCoefficient: number
+  readonly entropyCoefficient: number
+}
+
+/** What `PpoLoss.evaluate` found: means over the minibatch; one object, reused. */
+export interface PpoTerms {
+  loss: number
+  /** Policy loss, approximate KL and clip fraction. */
+  readonly surrogate: SurrogateStatistics
+  valueLoss: number
+  /** In nats. */
+  entropy: number
+}
+
+type Scored = Pick<Samples, 'actions' | 'logProbs' | 'values' | 'advantages' | 'returns'>
+
+export class PpoLoss {
+  readonly terms: PpoTerms = { loss: 0, surrogate: { loss: 0, approximateKl: 0, clipFraction: 0 }, valueLoss: 0, entropy: 0 }
+  readonly #network: EngineNetwork
+  readonly #policy: PolicyHead
+  readonly #logProbs: Float32Array
+  readonly #dLogProbs: Float32Array
+  #present: PresentRows | null = null
+
+  /** `maxRows` is the largest minibatch. */
+  constructor(network: EngineNetwork, policy: PolicyHead, maxRows: number) {
+    this.#network = network
+    this.#policy = policy
+    this.#logProbs = new Float32Array(maxRows)
+    this.#dLogProbs = new Float32Array(maxRows)
+  }
+
+  /** Needs the network's forward pass over the minibatch's observations, and one sample of a present agent; leaves the output gradients for its backward pass. */
+  evaluate(batch: Samples, coefficients: PpoCoefficients): PpoTerms {
+    if (!batch.absent?.includes(1)) return this.#evaluate(this.#network, this.#policy, batch, coefficients)
+    this.#present ??= new PresentRows(this.#network, this.#policy, this.#logProbs.length)
+    const present = this.#present
+    present.narrow(batch.absent)
+    const narrowed = {
+      actions: present.of(batch.actions, this.#policy.width),
+      logProbs: present.of(batch.logProbs),
+      values: present.of(batch.values),
+      advantages: present.of(batch.advantages),
+      returns: present.of(batch.returns),
+    }
+    this.#evaluate(present, present.policy, narrowed, coefficients)
+    present.spread()
+    return this.terms
+  }
+
+  #evaluate(outputs: Outputs, policy: PolicyHead, batch: Scored, coefficients: PpoCoefficients): PpoTerms {
+    const { clipRange, valueClipRange, valueCoefficient, entropyCoefficient } = coefficients
+    const { actions, logProbs: oldLogProbs, values: oldValues, advantages, returns } = batch
+    const rows = oldLogProbs.length
+    const whole = rows === this.#logProbs.length
+    const logProbs = whole ? this.#logProbs : this.#logProbs.subarray(0, rows)
+    const dLogProbs = whole ? this.#dLogProbs : this.#dLogProbs.subarray(0, rows)
+    const values = outputs.output('value')
+    const dValues = outputs.outputGradient('value')
+    const { terms } = this
+
+    terms.entropy = policy.evaluate(actions, logProbs)
+    clippedSurrogateLoss(logProbs, oldLogProbs, advantages, clipRange, dLogProbs, terms.surrogate)
+    terms.valueLoss =
+      valueClipRange === null
+        ? valueLoss(values, returns, valueCoefficient, dValues)
+        : clippedValueLoss(values, oldValues, returns, valueClipRange, valueCoefficient, dValues)
+    terms.loss = terms.surrogate.loss + valueCoefficient * terms.valueLoss - entropyCoefficient * terms.entropy
+    policy.backward(actions, dLogProbs, -entropyCoefficient / rows)
+    return terms
+  }
+}

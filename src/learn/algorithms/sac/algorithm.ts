@@ -1,0 +1,238 @@
+/**
+ * Soft actor-critic [Haarnoja et al. 2018, arXiv 1812.05905] with twin critics and a temperature that is learned: an actor whose actions tanh squashes
+ * into their bounds, learning from a uniform replay memory. Needs the outputs `mean` and `logStd` [a], and critics with `q1`, `q2` and `logTemperature`.
+ * Actor, critics and temperature take each step together, all from the parameters before it, so that one optimiser and one replica hold them all. An
+ * update whose loss or gradient is not finite is skipped and named; a transition whose reward is not is left out and named as "reward".
+ */
+
+import type { Arena, Critics, EngineNetwork, OptimiserState } from '../../../engines/engine.ts'
+import type { Scaling } from '../../../envs/wrappers/layer.ts'
+import type { WrappedVector } from '../../../envs/wrappers/wrap.ts'
+import type { LearnerSettings, TransitionFormat } from '../../../ports/learner.ts'
+import { GrapevineError } from '../../../util/errors.ts'
+import { exp } from '../../../util/maths.ts'
+import { type SeededRandom, seededRandom } from '../../../util/random.ts'
+import { experienceShape } from '../../collect/collector.ts'
+import { Episodes } from '../../collect/episodes.ts'
+import { InlineQActors } from '../../collect/inline-q-actors.ts'
+import { SquashedCollector } from '../../collect/squashed-collector.ts'
+import { type Hyperparameters, resolveHyperparameters } from '../../hyperparameters.ts'
+import { actorLoss, criticLoss, softTargets, temperatureGradient } from '../../maths/sac-losses.ts'
+import { linearSchedule } from '../../maths/schedules.ts'
+import { drawNoise, squashedGradient, squashedSample } from '../../maths/squashed.ts'
+import { requireBounds, requireCritics } from '../../networks/networks.ts'
+import { Intake, requireCapacity, unfinished } from '../../replay/intake.ts'
+import { PrioritisedReplay, type ReplayBatch, replayBatch } from '../../replay/replay.ts'
+import { replaySharing } from '../../sharing/shared-replay.ts'
+import { requireSharing } from '../../sharing/sharing.ts'
+import type { StateFields } from '../../state.ts'
+import type { Algorithm, AlgorithmContext, Iteration } from '../algorithm.ts'
+
+export class SAC implements Algorithm {
+  readonly network: EngineNetwork
+  readonly parameters: Arena
+  readonly target: Arena
+  readonly optimiser: OptimiserState
+  readonly episodes: Episodes
+  readonly sharing: ReturnType<typeof replaySharing> | null
+  readonly #settings: Hyperparameters<'sac'>
+  readonly #horizonSteps: number
+  readonly #targetEntropy: number
+  /** The memory holds observations as they are; null: so they are learned from. */
+  readonly #scaling: Scaling | null
+  readonly #critics: Critics
+  readonly #gradient: Arena
+  readonly #replay: PrioritisedReplay
+  readonly #source: InlineQActors
+  readonly #intake: Intake
+  readonly #draws: SeededRandom
+  readonly #batch: ReplayBatch<Float32Array>
+  /** Observations and actions as the critics read them [n, d + a]. */
+  readonly #inputs: Float32Array
+  /** Of a batch: what the policy draws and does, [n, a], and how likely that was [n]. */
+  readonly #noise: Float32Array
+  readonly #acted: Float32Array
+  readonly #logProbs: Float32Array
+  readonly #targets: Float32Array
+  readonly #iteration: Iteration = { updates: 0, bad: null }
+  readonly #last = { actorLoss: 0, criticLoss: 0, temperature: 0, logProb: 0, gradientNorm: 0, learningRate: 0 }
+
+  constructor({ settings, engine, makeEnvironments }: AlgorithmContext) {
+    const own = resolveHyperparameters('sac', settings.algorithm.hyperparameters)
+    const environment = makeEnvironments(own.environments)
+    this.#scaling = scalingOf(environment, settings.wrappers)
+    const { actionSpace, observationSpace, count } = environment
+    const width = requireBounds(actionSpace).low.length
+    const observationSize = observationSpace.low.length
+    const rows = own.batchSize
+    this.#settings = own
+    this.#horizonSteps = settings.algorithm.horizonSteps
+    this.#targetEntropy = own.targetEntropy ?? -width
+    this.#replay = new PrioritisedReplay({
+      ...{
+        capacity: requireCapacity('sac', own.replayCapacity, count, 1),
+        observationSize,
+        bytes: own.byteObservations,
+        actionWidth: width,
+      },
+      // Priorities are all equal.
+      alpha: 0,
+    })
+    this.network = engine.build(settings.network, Math.max(rows, count))
+    this.#critics = requireCritics(this.network, observationSize, width)
+    this.parameters = this.network.allocate()
+    this.target = this.network.allocate()
+    this.#gradient = this.network.allocate()
+    this.optimiser = this.network.createOptimiser({ kind: 'adam', beta1: 0.9, beta2: own.optimiserDecay, epsilon: own.optimiserEpsilon })
+    this.episodes = new Episodes(count, settings.threshold)
+    const collector = new SquashedCollector(environment, this.network, seededRandom(settings.actorSeed, 'actions'), settings.actorSeed)
+    this.#source = new InlineQActors(collector, experienceShape(environment, own.rolloutLength))
+    this.#draws = seededRandom(settings.actorSeed, 'replay')
+    const { episodes } = this
+    this.#intake = new Intake({ ...own, source: this.#source, replay: this.#replay, episodes, draws: this.#draws, rows: count, nStep: 1 })
+    this.#batch = { ...replayBatch(rows, observationSize), actions: new Float32Array(rows * width) }
+    this.#inputs = this.#critics.inputs.subarray(0, rows * (observationSize + width))
+    this.sharing = this.#foreignReplay(settings.experienceShare ?? 0, count, { observationSize, actions: null, actionWidth: width })
+    this.#noise = new Float32Array(rows * width)
+    this.#acted = new Float32Array(rows * width)
+    this.#logProbs = new Float32Array(rows)
+    this.#targets = new Float32Array(rows)
+  }
+
+  /** Takes rollouts until an update is due (before `learningStarts`: one), and takes that one. */
+  iterate(steps: number, rateFactor: number): Iteration {
+    this.#iteration.updates = 0
+    const others = this.sharing?.heard() ?? 0
+    this.#intake.pay(others)
+    this.#iteration.othersSteps = others
+    const isDue = this.#intake.collect(this.parameters)
+    this.#iteration.bad = this.#intake.hadBadReward() ? 'reward' : null
+    if (isDue) this.#update(steps, rateFactor)
+    return this.#iteration
+  }
+
+  statistics(): Record<string, number> {
+    const last = this.#last
+    const slots = this.sharing?.ownSlots ?? this.#batch.slots
+    const statistics: Record<string, number> = {
+      'train/actor_loss': last.actorLoss,
+      'train/critic_loss': last.criticLoss,
+      'train/ent_coef': last.temperature,
+      'train/entropy_loss': last.logProb,
+      'train/gradient_norm': last.gradientNorm,
+      'train/learning_rate': last.learningRate,
+      'replay/size': this.#replay.size,
+      'replay/sample_age': this.#intake.updates === 0 ? 0 : this.#replay.meanAge(slots),
+    }
+    this.sharing?.describe(statistics)
+    return statistics
+  }
+
+  state(fields: StateFields, replay: boolean): void {
+    this.#intake.state(fields, replay)
+  }
+
+  dispose(): void {
+    this.#source.stop()
+    this.network.dispose()
+  }
+
+  /** Null: nothing is shared. `rows`: environments. */
+  #foreignReplay(
+    share: number,
+    rows: number,
+    actions: Pick<TransitionFormat, 'observationSize' | 'actions' | 'actionWidth'>,
+  ): SAC['sharing'] {
+    if (share === 0) return null
+    requireSharing('sac', this.#settings, share)
+    return replaySharing({
+      ...{ own: this.#replay, batch: this.#batch, alpha: 0, share, open: unfinished(rows, 1) },
+      format: { kind: 'transitions', bytes: this.#settings.byteObservations, ...actions },
+    })
+  }
+
+  #update(steps: number, rateFactor: number): void {
+    const { network, parameters, target } = this
+    const { batchSize: rows, learningRate, finalLearningRate, maxGradientNorm, targetShare } = this.#settings
+    const { observations, actions, rewards, discounts, nextObservations } = this.#batch
+    const critics = this.#critics
+    const last = this.#last
+    if (this.sharing === null) this.#replay.sample(this.#draws, 0, this.#batch)
+    else this.sharing.sample(this.#draws, 0)
+    this.#scaling?.apply(observations)
+    this.#scaling?.apply(nextObservations)
+
+    this.#act(observations)
+    this.#judge(parameters, observations, this.#acted)
+    const temperature = exp(critics.output('logTemperature')[0]!)
+    const [q1, q2] = [critics.output('q1'), critics.output('q2')]
+    const [dQ1, dQ2] = [critics.outputGradient('q1'), critics.outputGradient('q2')]
+    last.actorLoss = actorLoss(q1, q2, this.#logProbs, temperature, dQ1, dQ2)
+    const dActions = critics.actionGradient(parameters, rows)
+    const [mean, logStd] = [network.output('mean'), network.output('logStd')]
+    const [dMean, dLogStd] = [network.outputGradient('mean'), network.outputGradient('logStd')]
+    squashedGradient(mean, logStd, this.#noise, dActions, temperature / rows, dMean, dLogStd)
+    network.backward(parameters, observations, rows, this.#gradient)
+    const temperatureSlope = temperatureGradient(this.#logProbs, this.#targetEntropy)
+
+    this.#act(nextObservations)
+    this.#judge(target, nextObservations, this.#acted)
+    softTargets(rewards, discounts, q1, q2, this.#logProbs, temperature, this.#targets)
+
+    this.#judge(parameters, observations, actions)
+    last.criticLoss = criticLoss(q1, this.#targets, dQ1) + criticLoss(q2, this.#targets, dQ2)
+    critics.outputGradient('logTemperature')[0] = temperatureSlope
+    critics.backward(parameters, this.#inputs, rows, this.#gradient)
+
+    last.temperature = temperature
+    last.logProb = -temperatureSlope - this.#targetEntropy
+    last.learningRate = rateFactor * linearSchedule(learningRate, finalLearningRate, this.#horizonSteps, steps)
+    if (!Number.isFinite(last.actorLoss + last.criticLoss)) {
+      this.#iteration.bad = 'loss'
+      return
+    }
+    last.gradientNorm = network.step(this.optimiser, parameters, this.#gradient, last.learningRate, maxGradientNorm)
+    if (!Number.isFinite(last.gradientNorm)) {
+      this.#iteration.bad = 'gradient'
+      return
+    }
+    network.follow(target, parameters, targetShare)
+    this.#iteration.updates = 1
+    this.#intake.updates++
+  }
+
+  /** An action of the policy for each of `observations`. */
+  #act(observations: Float32Array): void {
+    const { network } = this
+    network.forward(this.parameters, observations, this.#logProbs.length)
+    drawNoise(this.#draws, this.#noise)
+    squashedSample(network.output('mean'), network.output('logStd'), this.#noise, this.#acted, this.#logProbs)
+  }
+
+  /** What the critics of `arena` say of `actions`. */
+  #judge(arena: Arena, observations: Float32Array, actions: Float32Array): void {
+    const rows = this.#logProbs.length
+    const d = observations.length / rows
+    const a = actions.length / rows
+    const inputs = this.#inputs
+    for (let row = 0, to = 0; row < rows; row++) {
+      for (let k = row * d; k < (row + 1) * d; k++) inputs[to++] = observations[k]!
+      for (let k = row * a; k < (row + 1) * a; k++) inputs[to++] = actions[k]!
+    }
+    this.#critics.forward(arena, inputs, rows)
+  }
+}
+
+/** What normalised by the moments of one day would mean something else the next, so observations are kept raw. Throws `wrapper` where they cannot be. */
+function scalingOf({ scaling }: WrappedVector, wrappers: LearnerSettings['wrappers']): Scaling | null {
+  if (scaling !== null) {
+    scaling.deferred = true
+    return scaling
+  }
+  if (!wrappers.some(({ id }) => id === 'normaliseObservations')) return null
+  throw new GrapevineError(
+    'wrapper',
+    'local',
+    'sac keeps observations and scales them when it learns, so no wrapper may change them after normaliseObservations; put that one last.',
+  )
+}

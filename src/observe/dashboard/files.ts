@@ -1,0 +1,47 @@
+/**
+ * The files of the page, read once when the server starts: its own, and those of the plotting library. Nothing else is ever served.
+ */
+import { readFile } from 'node:fs/promises'
+import { fileURLToPath } from 'node:url'
+import { plotsFile } from '../plots-file.ts'
+
+export interface PageFile {
+  readonly type: string
+  readonly bytes: Buffer
+}
+
+const OWN = [
+  'index.html',
+  'style.css',
+  'main.js',
+  'connection.js',
+  'dialogs.js',
+  'curves.js',
+  'plot.js',
+  'returns.js',
+  'swarm.js',
+  'policy.js',
+  'events.js',
+  'format.js',
+  'icon.svg',
+]
+const PLOTS = { 'uplot.js': 'uPlot.esm.js', 'uplot.css': 'uPlot.min.css' } as const
+const TYPES: Readonly<Record<string, string>> = {
+  html: 'text/html; charset=utf-8',
+  css: 'text/css; charset=utf-8',
+  js: 'text/javascript; charset=utf-8',
+  svg: 'image/svg+xml',
+}
+
+/** By path: `/` is the page itself. */
+export async function readPage(): Promise<ReadonlyMap<string, PageFile>> {
+  const own = OWN.map((name): [string, URL] => [name, new URL(`./page/${name}`, import.meta.url)])
+  const plots = Object.entries(PLOTS).map(([name, file]): [string, URL] => [name, plotsFile(file)])
+  const files = await Promise.all(
+    [...own, ...plots].map(async ([name, url]): Promise<[string, PageFile]> => {
+      const type = TYPES[name.split('.').at(-1) ?? ''] ?? 'application/octet-stream'
+      return [name === 'index.html' ? '/' : `/${name}`, { type, bytes: await readFile(fileURLToPath(url)) }]
+    }),
+  )
+  return new Map(files)
+}

@@ -1,0 +1,105 @@
+/** A simulation as a person reads it in a terminal: the line that tells how far it is, and the table at the end. */
+import { compact, count, distance, duration, mean, plural } from '../format.ts'
+
+/** What is told of a simulation: one point after each round, the start first. */
+export interface SimulationCurves {
+  readonly virtualSeconds: readonly number[]
+  readonly consensusDistance: readonly number[]
+  readonly returnMean: readonly (number | null)[]
+  readonly bytes: readonly number[]
+  readonly steps: readonly number[]
+}
+
+export interface SimulationProgress {
+  readonly round: number
+  readonly rounds: number
+  readonly curves: SimulationCurves
+  readonly elapsedMs: number
+  readonly columns: number
+  /** With a bar, for a terminal. */
+  readonly bar: boolean
+}
+
+const BAR_WIDTH = 20
+
+export function simulationLine({ round, rounds, curves, elapsedMs, columns, bar }: SimulationProgress): string {
+  const filled = Math.round((BAR_WIDTH * round) / rounds)
+  const leftSeconds = round === 0 ? null : ((elapsedMs / round) * (rounds - round)) / 1_000
+  const parts = [
+    ...(bar ? [`${'█'.repeat(filled)}${'░'.repeat(BAR_WIDTH - filled)}`] : []),
+    `round ${count(round)} of ${count(rounds)}`,
+    ...returnPart(curves),
+    `distance ${distance(last(curves.consensusDistance))}`,
+    ...(leftSeconds === null ? [] : [`${duration(leftSeconds)} left`]),
+  ]
+  const line = parts.join('  ')
+  return bar ? line.slice(0, Math.max(0, columns - 1)) : line
+}
+
+export interface SimulationOutcome {
+  readonly nodes: number
+  readonly rounds: number
+  readonly seed: number
+  readonly meanDrift: number | null
+  readonly returns: readonly (number | null)[]
+  readonly digest: string
+}
+
+/** What the honest peers made of the attackers among them. */
+export interface AttackersNoticed {
+  readonly kind: string
+  readonly count: number
+  /** Snapshots that honest peers refused. */
+  readonly refused: number
+  /** Honest peers that muted somebody. */
+  readonly mutedBy: number
+}
+
+/** `attackers`: null where there were none. */
+export function simulationTable(
+  summary: SimulationOutcome,
+  curves: SimulationCurves,
+  elapsedMs: number,
+  attackers: AttackersNoticed | null = null,
+): string[] {
+  const seconds = last(curves.virtualSeconds)
+  const returns = summary.returns.filter((value) => value !== null)
+  const rows: [string, string][] = [
+    ['swarm', `${plural(summary.nodes, 'peer')}, ${plural(summary.rounds, 'round')}, seed ${summary.seed}`],
+    ...(attackers === null ? [] : [['attackers', attackersOf(attackers, summary.nodes)] satisfies [string, string]]),
+    ['time', `${duration(seconds)} of virtual time in ${duration(elapsedMs / 1_000)}`],
+    ...(last(curves.steps) === 0 ? [] : [['steps', `${count(last(curves.steps))} in all`] satisfies [string, string]]),
+    ...(returns.length === 0
+      ? []
+      : [
+          [
+            'mean return',
+            `${mean(last(curves.returnMean))} (peers ${mean(Math.min(...returns))} to ${mean(Math.max(...returns))})`,
+          ] satisfies [string, string],
+        ]),
+    ['distance', distancesOf(curves)],
+    ...(summary.meanDrift === null ? [] : [['mean drift', distance(summary.meanDrift)] satisfies [string, string]]),
+    ['sent', `${compact(last(curves.bytes))} bytes`],
+    ['digest', summary.digest],
+  ]
+  return rows.map(([name, value]) => `${name.padEnd(12)} ${value}`)
+}
+
+function attackersOf({ kind, count: attackers, refused, mutedBy }: AttackersNoticed, nodes: number): string {
+  return `${count(attackers)} (${kind}): ${plural(refused, 'snapshot')} refused, muted by ${count(mutedBy)} of ${plural(nodes - attackers, 'honest peer')}`
+}
+
+function distancesOf({ steps, consensusDistance }: SimulationCurves): string {
+  if (last(steps) === 0 && consensusDistance.every((value) => value === 0))
+    return '0: none learns and all began equal; see --init independent'
+  return `${distance(consensusDistance[0]!)} at the start, ${distance(last(consensusDistance))} at the end`
+}
+
+function returnPart(curves: SimulationCurves): string[] {
+  const value = last(curves.returnMean)
+  return value === null ? [] : [`return ${mean(value)}`]
+}
+
+function last<T>(values: readonly T[]): T {
+  return values.at(-1)!
+}

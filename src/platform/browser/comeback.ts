@@ -1,0 +1,29 @@
+/** Going on with the run of a tab that was loaded anew, or closed and opened again: as a daemon does with the run of its data folder. */
+import { type ResumedRun, resumeRun } from '../../peer/joining/resume.ts'
+import type { PeerPorts } from '../../peer/run/run.ts'
+import type { PeerSettings } from '../../settings/settings.ts'
+import { saveAddresses } from '../../store/addresses.ts'
+import { listCheckpoints } from '../../store/checkpoints.ts'
+import { digitsOf } from '../../store/numbered-files.ts'
+import { GrapevineError, messageOf } from '../../util/errors.ts'
+import type { Invitation } from '../../wire/invitation.ts'
+
+/** null: this browser keeps nothing of the run, or nothing that is whole, which `warn` is told. Fails otherwise as `resumeRun` does. */
+export async function comeBack(
+  { run, addresses }: Invitation,
+  settings: PeerSettings,
+  ports: PeerPorts,
+  signal: AbortSignal,
+  warn: (code: string, message: string) => void,
+): Promise<ResumedRun | null> {
+  const runDigits = digitsOf(run)
+  if (!(await listCheckpoints(ports.storage)).some((checkpoint) => checkpoint.run === runDigits)) return null
+  await saveAddresses(ports.storage, run, addresses)
+  try {
+    return await resumeRun({ ...settings, run: { resume: true, runDigits } }, ports, 'this browser', signal, warn)
+  } catch (error) {
+    if (!(error instanceof GrapevineError && error.code === 'bad_checkpoint')) throw error
+    warn('bad_checkpoint', `What this browser kept of the run is damaged, so the tab joins it anew. ${messageOf(error)}`)
+    return null
+  }
+}

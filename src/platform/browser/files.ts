@@ -1,0 +1,48 @@
+/**
+ * The files of the page that makes a tab a peer: those of the dashboard, with a peer in the tab in the place of the daemon that they ask. That peer comes
+ * first, and what shows it only once it takes part.
+ */
+import { readdir, readFile } from 'node:fs/promises'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { gzip } from 'node:zlib'
+import { type PageFile, readPage } from '../../observe/dashboard/files.ts'
+import { GrapevineError } from '../../util/errors.ts'
+
+export interface TabFile extends PageFile {
+  readonly compressed: Buffer
+}
+
+/** Made by scripts/build-tab.ts. */
+const BUILT = './built/'
+const KERNELS = ['kernels-relaxed.wasm', 'kernels-deterministic.wasm']
+const compress = promisify(gzip)
+
+/** By path. Throws GrapevineError `page_missing`. */
+export async function readTabPage(): Promise<ReadonlyMap<string, TabFile>> {
+  const { '/': index, ...shown } = Object.fromEntries(await readPage())
+  const page = index!.bytes.toString().replace('/main.js', '/connection.js')
+  const built = (await builtNames()).map((name) => read(`${BUILT}${name}`, 'text/javascript; charset=utf-8'))
+  const kernels = KERNELS.map((name) => read(`../../engines/wasm/kernels/${name}`, 'application/wasm'))
+  const own = Object.fromEntries(await Promise.all([...built, ...kernels]))
+  const files = Object.entries({ ...shown, ...own, '/join': { ...index!, bytes: Buffer.from(page) } })
+  return new Map(
+    await Promise.all(
+      files.map(async ([path, file]) => [path, { ...file, compressed: await compress(file.bytes, { level: 9 }) }] as [string, TabFile]),
+    ),
+  )
+}
+
+async function builtNames(): Promise<readonly string[]> {
+  const names: readonly string[] = await readdir(new URL(BUILT, import.meta.url)).catch(() => [])
+  return names.includes('peer.js') ? names : ['peer.js']
+}
+
+async function read(file: string, type: string): Promise<[string, PageFile]> {
+  try {
+    return [`/${file.split('/').at(-1)}`, { type, bytes: await readFile(fileURLToPath(new URL(file, import.meta.url))) }]
+  } catch (error) {
+    const message = 'The page for browsers was not built; run npm run build, or start without --browsers.'
+    throw new GrapevineError('page_missing', 'local', message, { cause: String(error) })
+  }
+}

@@ -1,0 +1,83 @@
+/** Lines to other tabs, for the peer in its worker, which has the page make them (page-lines.ts). */
+import type { Lines } from '../../swarm/links/meetings.ts'
+import type { FromPeer, LineMade, LineWords } from './messages.ts'
+
+interface Making {
+  readonly words: PromiseWithResolvers<string>
+  readonly line: PromiseWithResolvers<LineSocket>
+}
+
+export interface TabLines extends Lines {
+  heard(message: LineWords | LineMade): void
+}
+
+export function tabLines(tell: (message: FromPeer) => void): TabLines {
+  const all = new Map<number, Making>()
+  let last = 0
+  const make = async (theirs: string | null) => {
+    const line = ++last
+    const making = { words: Promise.withResolvers<string>(), line: Promise.withResolvers<LineSocket>() }
+    // Whoever waits for the words hears of it there.
+    making.line.promise.catch(() => {})
+    all.set(line, making)
+    tell({ line, words: theirs })
+    return { line, words: await making.words.promise, made: making.line.promise }
+  }
+  return {
+    offer: async () => {
+      const { line, words, made } = await make(null)
+      const answered = (answer: string) => {
+        tell({ line, words: answer })
+        return made
+      }
+      return { words, answered }
+    },
+    answer: async (theirs) => {
+      const { words, made } = await make(theirs)
+      return { words, line: made }
+    },
+    heard: (message) => {
+      const making = all.get(message.line)
+      if ('words' in message) return making?.words.resolve(message.words ?? '')
+      all.delete(message.line)
+      if ('port' in message) return making?.line.resolve(new LineSocket(message.port))
+      const failure = new Error(message.failed)
+      making?.words.reject(failure)
+      making?.line.reject(failure)
+    },
+  }
+}
+
+/** A line with the face of a WebSocket, as libp2p takes it. The page says how many bytes have left, and null when the line has ended. */
+class LineSocket extends EventTarget {
+  readonly binaryType = 'arraybuffer'
+  bufferedAmount = 0
+  readonly #port: MessagePort
+
+  constructor(port: MessagePort) {
+    super()
+    this.#port = port
+    port.onmessage = ({ data }: MessageEvent<ArrayBuffer | number | null>) => {
+      if (data === null) this.#end()
+      else if (typeof data === 'number') this.bufferedAmount -= data
+      else this.dispatchEvent(new MessageEvent('message', { data }))
+    }
+  }
+
+  send(data: Uint8Array): void {
+    this.bufferedAmount += data.byteLength
+    // Of a view, all that lies around it would travel as well.
+    const { buffer } = data.slice()
+    this.#port.postMessage(buffer, [buffer])
+  }
+
+  close(): void {
+    this.#port.postMessage(null)
+    this.#end()
+  }
+
+  #end(): void {
+    this.#port.close()
+    this.dispatchEvent(Object.assign(new Event('close'), { code: 1000, reason: '', wasClean: true }))
+  }
+}

@@ -1,0 +1,230 @@
+/**
+ * Entry of the tab's worker: a whole peer, which goes on when the page is hidden. It comes over WebSockets to the daemons that its invitation names and
+ * to those that they name, and learns on this thread. The page asks it what a dashboard asks a daemon.
+ */
+import { consensusLevels } from '../../average/period.ts'
+import { createLearner } from '../../learn/learner.ts'
+import { layout } from '../../learn/networks/layout.ts'
+import { Recorder } from '../../observe/dashboard/recorder.ts'
+import type { Observed } from '../../observe/dashboard/source.ts'
+import type { PeerEvent, PeerStatus } from '../../observe/events.ts'
+import { joinRun } from '../../peer/joining/join.ts'
+import { Keeper } from '../../peer/keeper.ts'
+import { Peer } from '../../peer/peer.ts'
+import { learnerSettings, type PeerPorts } from '../../peer/run/run.ts'
+import { peerStatus } from '../../peer/status.ts'
+import { policyFacts } from '../../policies/policy-facts.ts'
+import type { LearnerSettings } from '../../ports/learner.ts'
+import type { Log } from '../../ports/log.ts'
+import { sealTensors } from '../../store/formats/sealed-tensors.ts'
+import { loadIdentity } from '../../store/identity.ts'
+import { nextIncarnation } from '../../store/incarnation.ts'
+import { policyTensors } from '../../store/policy-file.ts'
+import { createSwarm } from '../../swarm/host.ts'
+import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { decodeInvitation } from '../../wire/invitation.ts'
+import { requireOwn } from '../../wire/manifest.ts'
+import { MemoryStorage } from '../inline/storage.ts'
+import { inlineWorkers } from '../inline/workers.ts'
+import { STALL_TICK_MS } from '../node/limits.ts'
+import { patientClock } from '../node/patient-clock.ts'
+import { tabClock } from './clock.ts'
+import { comeBack } from './comeback.ts'
+import { tabLines } from './lines.ts'
+import type { Beginning, FromPeer, LineMade, LineWords, ToPeer } from './messages.ts'
+import { playInTab } from './play.ts'
+import { tabRandom } from './random.ts'
+import { tabPace, tabSettings } from './settings.ts'
+import { openStorage } from './storage.ts'
+import { fetchExchanges } from './substitutes/exchanges.ts'
+import { fetchKernels } from './substitutes/kernels.ts'
+import { fetchPhysics } from './substitutes/lander.ts'
+import { joinedRun } from './substitutes/swarm/transport.ts'
+import { TimeShare } from './time-share.ts'
+
+/** The folder that the checkpoints of a tab lie in, as in a data folder. */
+const CHECKPOINTS = 'checkpoints'
+
+function everyTick(tick: () => void): () => void {
+  const timer = setInterval(tick, STALL_TICK_MS)
+  return () => clearInterval(timer)
+}
+
+const tell = (message: FromPeer) => postMessage(message)
+const lines = tabLines(tell)
+let answers: ((message: Exclude<ToPeer, { begin: Beginning } | LineWords | LineMade>) => void) | null = null
+
+addEventListener('message', ({ data }: MessageEvent<ToPeer>) => {
+  if ('begin' in data) void begin(data.begin).catch((error: unknown) => tell({ ended: messageOf(error) }))
+  else if ('line' in data) lines.heard(data)
+  else answers?.(data)
+})
+
+async function begin({ invitation, place, share }: Beginning): Promise<void> {
+  const invited = decodeInvitation(invitation)
+  await fetchKernels()
+  joinedRun(invited.run)
+  const clock = patientClock(tabClock, everyTick)
+  const listeners = new Set<(event: PeerEvent) => void>()
+  const early: PeerEvent[] = []
+  const emit = (event: PeerEvent) => {
+    if (listeners.size === 0) early.push(event)
+    for (const listener of listeners) listener(event)
+  }
+  const warn = (code: string, message: string) => emit({ event: 'warning', code, message })
+  const storage = await openStorage(`peer-${place}`).catch((error: unknown) => {
+    warn('nothing_kept', `After a reload this tab will be another peer and begin anew. ${messageOf(error)}`)
+    return new MemoryStorage()
+  })
+  const network = createSwarm({
+    identitySeed: await loadIdentity(storage, tabRandom),
+    listen: [],
+    announce: [],
+    mdns: false,
+    swarmKey: invited.swarmKey,
+    lines,
+    clock,
+    random: tabRandom,
+    log: console as Log,
+  })
+  const { signal } = new AbortController()
+  const settings = tabSettings(invited)
+  const timeShare = new TimeShare(share)
+  // After each update the network has its turn.
+  const pace = { updateMs: 0, sliceUpdates: 1, steps: timeShare }
+  const makeCore = async (ofRun: LearnerSettings) => {
+    const core = await createLearner(ofRun)
+    const update = core.update.bind(core)
+    core.update = () => {
+      const beganMs = clock.now()
+      update()
+      timeShare.worked(clock.now() - beganMs)
+    }
+    return core
+  }
+  const ports: PeerPorts = {
+    network,
+    clock,
+    random: tabRandom,
+    log: console as Log,
+    storage,
+    workers: inlineWorkers(clock, pace, makeCore),
+  }
+  await network.start(signal)
+  const obtain = async () => {
+    const kept = (await storage.list(CHECKPOINTS)).length > 0
+    const back = kept ? await comeBack(invited, settings, ports, signal, warn) : null
+    if (back !== null) return { run: back.run, adopted: back.caughtUp }
+    const { run, ...adopted } = await joinRun(invited.addresses, settings, ports, signal, warn)
+    return { run, adopted }
+  }
+  const { run, adopted } = await obtain().catch(async (error: unknown) => {
+    if (await fetchPhysics()) return obtain()
+    throw error
+  })
+  if (run.manifest.averaging.strategy !== 'broadcast') await fetchExchanges()
+  const incarnation = await nextIncarnation(storage, clock.unixSeconds())
+  const peer = new Peer(run, ports, {
+    incarnation,
+    ...tabPace,
+    knownAddresses: invited.addresses,
+    waitForPeers: 0,
+    trust: settings.trust,
+    adopted,
+    onUsurped: () => leave('While this tab slept, another one took its place; reload the page to take part as one more peer.'),
+    emit,
+  })
+  const startedAtMs = clock.now()
+  let keeper: Keeper | null = null
+  const leave = (reason: string) => {
+    void Promise.all([keeper?.end(true), peer.stop()]).then(() => network.stop())
+    tell({ ended: reason })
+  }
+  run.learner.failed.catch((error: unknown) => leave(messageOf(error)))
+  const manifest = requireOwn(run.manifest)
+  const status = (): PeerStatus => peerStatus(peer, ports, clock.now() - startedAtMs)
+  const observed: Observed = {
+    status,
+    statistics: () => run.learner.progress().statistics,
+    learnerCpuMs: () => null,
+    facts: {
+      manifest,
+      settings: { minPeriodMs: settings.minPeriodMs, checkpointSeconds: settings.checkpointMs / 1_000 },
+      consensus: consensusLevels(manifest.algorithm.id),
+    },
+    invitation: () => null,
+    links: null,
+    on: (listener) => {
+      listeners.add(listener)
+      return () => listeners.delete(listener)
+    },
+    commands: {
+      pause: () => peer.pause(),
+      resume: () => peer.resume(),
+      stop: () => leave('You have left the swarm; reload the page to come back.'),
+    },
+    watch: null,
+  }
+  /** The policy as `grapevine export` writes it. */
+  const policy = async (): Promise<Uint8Array> => {
+    const { parameters, normalisers, version, steps } = await run.learner.snapshot()
+    const { environment, wrappers, algorithm, network: shape } = manifest
+    const { returnMean } = run.learner.progress()
+    const replica = { environment, wrappers, algorithm: algorithm.id, network: shape, normalisers, run: run.id, version, steps, returnMean }
+    return sealTensors(policyTensors({ facts: policyFacts(replica), parameters }, layout(shape).slices))
+  }
+  const page = { size: 0, send: (name: string, data: unknown) => tell({ stream: 'peer', name, data }) }
+  const recorder = new Recorder(observed, page)
+  const reads: Readonly<Record<string, () => unknown>> = {
+    '/api/status': () => recorder.standing(),
+    '/api/curves': () => recorder.curves.points,
+    '/api/returns': () => recorder.returns.points(),
+    '/api/events': () => recorder.journal.latest(),
+    '/api/run': () => observed.facts,
+    '/api/invitation': () => ({ invitation: null, commands: [...Object.keys(observed.commands), 'export'], plays: true }),
+  }
+  const commands: Readonly<Record<string, (peer: string) => unknown>> = { ...observed.commands, export: policy }
+  let stopPlay: (() => void) | null = null
+  answers = (message) => {
+    if ('share' in message) {
+      timeShare.share = message.share
+      return
+    }
+    if ('keep' in message) {
+      void keeper?.checkpoint()
+      return
+    }
+    if ('follow' in message) {
+      if (message.follow === 'peer') {
+        page.size = Number(message.on)
+        return
+      }
+      stopPlay?.()
+      const play = learnerSettings(manifest, settings, network.id, true)
+      const show = (name: string, data: unknown) => tell({ stream: 'policy', name, data })
+      stopPlay = message.on ? playInTab(play, () => peer.recentSnapshot(1_000), clock, show) : null
+      return
+    }
+    const [number, work] =
+      'ask' in message ? [message.ask, reads[message.path]] : [message.command, () => commands[message.name]?.(message.peer)]
+    void answer(number, async () => {
+      if (work === undefined) throw new GrapevineError('not_found', 'local', 'There is nothing here.')
+      return work()
+    })
+  }
+  await peer.start()
+  tell({ joined: true })
+  for (const event of early) emit(event)
+  if (adopted !== null) emit({ event: 'joined', run: run.id, from: adopted.from, version: adopted.version, digest: adopted.digest })
+  const addresses = () => peer.addressBook()
+  keeper = new Keeper({ run, ports, settings, incarnation, addresses, pathOf: () => 'kept in this browser', emit })
+  keeper.start()
+}
+
+async function answer(number: number, work: () => Promise<unknown>): Promise<void> {
+  try {
+    tell({ answer: number, value: await work() })
+  } catch (error) {
+    tell({ answer: number, error: messageOf(error) })
+  }
+}

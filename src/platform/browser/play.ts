@@ -1,0 +1,39 @@
+/** The policy plays for the page, on the peer's own thread, between its updates. */
+
+import { createEngine } from '../../engines/create.ts'
+import { findEnvironment } from '../../envs/registry.ts'
+import { makeEnvironments } from '../../learn/collect/environments.ts'
+import { Player } from '../../policies/player.ts'
+import type { Clock } from '../../ports/clock.ts'
+import type { LearnerSettings, Replica } from '../../ports/learner.ts'
+import { messageOf } from '../../util/errors.ts'
+import { seededRandom } from '../../util/random.ts'
+import { PLAY_REPLICA_MS, PLAY_STEP_MS } from '../node/limits.ts'
+
+/** `replica`: how the policy stands now. `show` is told of `frame`s, and of `failed` where it cannot play. The returned function ends it. */
+export function playInTab(
+  settings: LearnerSettings,
+  replica: () => Promise<Replica>,
+  clock: Clock,
+  show: (name: 'frame' | 'failed', data: unknown) => void,
+): () => void {
+  const ending = new AbortController()
+  const play = async () => {
+    const engine = await createEngine('wasm', { deterministic: false })
+    const { actionNames } = findEnvironment(settings.environment.id, settings.environment.options)
+    const names = actionNames === undefined ? {} : { actionNames }
+    const player = new Player(makeEnvironments(settings, 1), settings.network, engine, seededRandom(settings.actorSeed, 'play'))
+    for (let loadedAtMs = Number.NEGATIVE_INFINITY; !ending.signal.aborted; await clock.sleep(PLAY_STEP_MS, ending.signal)) {
+      if (clock.now() - loadedAtMs >= PLAY_REPLICA_MS) {
+        const { version, ...rest } = await replica()
+        player.load(rest, version)
+        loadedAtMs = clock.now()
+      }
+      show('frame', { ...player.step(), ...names })
+    }
+  }
+  play().catch((error: unknown) => {
+    if (!ending.signal.aborted) show('failed', { message: messageOf(error) })
+  })
+  return () => ending.abort()
+}

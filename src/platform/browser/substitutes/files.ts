@@ -1,0 +1,13 @@
+/** A page reads no files of its machine; what asks for one says which task needs it. */
+import { GrapevineError } from '../../../util/errors.ts'
+
+function none(path: unknown): never {
+  throw new GrapevineError('no_files', 'local', `${path} is a file, and a browser tab reads none; join this run with grapevine join.`)
+}
+
+export const readFileSync = none
+export const statSync = none
+export const existsSync = () => false
+export const resolve = none
+export const isAbsolute = (path: string) => path.startsWith('/')
+export const basename = (path: string) => path.split('/').at(-1) ?? path

@@ -1,0 +1,31 @@
+/** The compiled kernels, fetched from the daemon that served the page, before anything learns. */
+
+import type { KernelBuild, KernelExports, Kernels } from '../../../engines/wasm/kernels/load.ts'
+import { GrapevineError } from '../../../util/errors.ts'
+
+/** The wide build is made by flags of V8 that pages cannot set. */
+const BUILDS = ['relaxed', 'deterministic'] as const
+const modules = new Map<KernelBuild, WebAssembly.Module>()
+
+/** Throws `no_simd` where the browser runs none of them. */
+export async function fetchKernels(): Promise<void> {
+  const load = async (build: KernelBuild) => {
+    const bytes = await (await fetch(`/kernels-${build}.wasm`)).arrayBuffer()
+    if (WebAssembly.validate(bytes)) modules.set(build, await WebAssembly.compile(bytes))
+  }
+  await Promise.all(BUILDS.map(load))
+  if (modules.size === 0) {
+    const what =
+      'This browser has no WebAssembly with SIMD and threads, which learning needs; open the link in a current Chrome, Edge, Firefox or Safari.'
+    throw new GrapevineError('no_simd', 'local', what)
+  }
+}
+
+export function loadKernels(memory: WebAssembly.Memory, build: KernelBuild): Kernels | null {
+  const module = modules.get(build)
+  return module === undefined ? null : { build, memory, module, exports: instantiate(module, memory) }
+}
+
+export function instantiate(module: WebAssembly.Module, memory: WebAssembly.Memory): KernelExports {
+  return new WebAssembly.Instance(module, { env: { memory } }).exports as unknown as KernelExports
+}

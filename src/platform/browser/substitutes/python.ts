@@ -1,0 +1,8 @@
+/** Environments in Python, for which a tab has no interpreter. */
+import type { EnvironmentSpec } from '../../../envs/types.ts'
+import { GrapevineError } from '../../../util/errors.ts'
+
+export function gymEnvironment(id: string): EnvironmentSpec {
+  const what = `This run trains ${id}, which is stepped in Python, and a browser tab has none; join it with grapevine join on a machine that has Python.`
+  throw new GrapevineError('needs_python', 'local', what, { id })
+}

@@ -1,0 +1,123 @@
+/**
+ * WebSockets for libp2p, to the port at which daemons take each other's TCP connections, and lines to other tabs (lines.ts), which both sides dial. A tab is
+ * never dialled.
+ */
+import type { Connection, Transport } from '@libp2p/interface'
+import { webSockets } from '@libp2p/websockets'
+import type { Multiaddr } from '@multiformats/multiaddr'
+import type { NetworkCounters } from '../../../../ports/network.ts'
+import { messageOf } from '../../../../util/errors.ts'
+import { tabPath } from '../../path.ts'
+
+export class TransportDialError extends Error {
+  readonly heard: number | null
+
+  constructor(cause: unknown, heard: number | null) {
+    super(messageOf(cause), { cause })
+    this.name = 'TransportDialError'
+    this.heard = heard
+  }
+}
+
+let path = '/'
+
+/** Daemons take WebSockets of those who know their run. */
+export function joinedRun(run: string): void {
+  path = tabPath(run)
+}
+
+type Dial = Transport['dial']
+type Upgrade = Parameters<Dial>[1]['upgrader']['upgradeOutbound']
+
+/** What libp2p's WebSockets have and their interface does not name. */
+interface Inner extends Transport {
+  _connect(address: Multiaddr, options: { readonly signal?: AbortSignal; readonly line?: object }): Promise<WebSocket>
+}
+
+/** An address of a daemon: /ip4/192.0.2.1/tcp/4001, perhaps with its identity. */
+const DIALLED = /^\/(ip4|ip6|dns|dns4|dns6)\/([^/]+)\/tcp\/(\d+)(\/p2p\/[^/]+)?$/
+
+/** What a line is dialled by. */
+const LINE = /^\/webrtc\//
+
+export class CountedTcp {
+  #in = 0
+  #out = 0
+
+  counters(): NetworkCounters {
+    return { bytesIn: this.#in, bytesOut: this.#out }
+  }
+
+  transport(components: Parameters<ReturnType<typeof webSockets>>[0]): Transport {
+    const inner = webSockets()(components) as unknown as Inner
+    const outer: Inner = Object.create(inner)
+    outer.dialFilter = (addresses) => addresses.filter((address) => DIALLED.test(address.toString()) || LINE.test(address.toString()))
+    outer.listenFilter = () => []
+    outer._connect = async (address, { signal, line }) => {
+      if (line !== undefined) return this.#count(line as WebSocket)
+      const [, kind, host, port] = DIALLED.exec(address.toString())!
+      const socket = new WebSocket(`ws://${kind === 'ip6' ? `[${host}]` : host}:${port}${path}`)
+      socket.binaryType = 'arraybuffer'
+      await opened(socket, signal)
+      return this.#count(socket)
+    }
+    outer.dial = async (address, options) => {
+      const upgrader = Object.create(options.upgrader)
+      let counts: Counts | null = null
+      upgrader.upgradeOutbound = (...[connection, more]: Parameters<Upgrade>) => {
+        counts = (connection as unknown as { readonly websocket: Counted }).websocket.counts
+        // Under the name that TCP connections have it, for whoever watches for silence.
+        Object.assign(connection, { socket: counts })
+        // Of two that dialled, the multiplexer must know which one answers, as the handshake does.
+        if (more?.initiator === false) Object.assign(connection, { direction: 'inbound' })
+        return options.upgrader.upgradeOutbound(connection, more)
+      }
+      try {
+        return (await Reflect.apply(inner.dial, outer, [address, { ...options, upgrader }])) as Connection
+      } catch (error) {
+        throw new TransportDialError(error, (counts as Counts | null)?.bytesRead ?? null)
+      }
+    }
+    return outer
+  }
+
+  #count(socket: WebSocket): WebSocket {
+    const counts: Counts = { bytesRead: 0, bytesWritten: 0 }
+    socket.addEventListener('message', ({ data }: MessageEvent<ArrayBuffer>) => {
+      counts.bytesRead += data.byteLength
+      this.#in += data.byteLength
+    })
+    // Codes that stand for an end that nobody announced cannot be sent.
+    const close = socket.close.bind(socket)
+    socket.close = () => close()
+    const send = socket.send.bind(socket)
+    socket.send = (data) => {
+      const { byteLength } = data as Uint8Array
+      counts.bytesWritten += byteLength
+      this.#out += byteLength
+      send(data)
+    }
+    return Object.assign(socket, { counts })
+  }
+}
+
+interface Counts {
+  bytesRead: number
+  bytesWritten: number
+}
+
+interface Counted extends WebSocket {
+  readonly counts: Counts
+}
+
+function opened(socket: WebSocket, signal: AbortSignal | undefined): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const fail = () => {
+      socket.close()
+      reject(signal?.aborted === true ? signal.reason : new Error('no WebSocket is taken there'))
+    }
+    socket.addEventListener('open', () => resolve(), { once: true })
+    socket.addEventListener('error', fail, { once: true })
+    signal?.addEventListener('abort', fail, { once: true })
+  })
+}

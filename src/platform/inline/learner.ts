@@ -1,0 +1,171 @@
+/**
+ * The Learner port in the caller's own thread, paced by an injected clock: every update takes `updateMs` of its time, whatever it takes the
+ * machine. The simulator runs peers this way on virtual time, so a slow peer is one with a larger `updateMs`.
+ */
+
+import {
+  type Answers,
+  answer,
+  answersOf,
+  type CallAnswer,
+  type CallArguments,
+  CalledByName,
+  type CallName,
+  type PacedCore,
+} from '../../learn/calls.ts'
+import { PROGRESS_INTERVAL_MS } from '../../learn/limits.ts'
+import type { StepPace } from '../../learn/step-pace.ts'
+import type { Clock } from '../../ports/clock.ts'
+import type { Learner, LearnerDescription, Progress } from '../../ports/learner.ts'
+import { GrapevineError } from '../../util/errors.ts'
+
+export interface Pace {
+  /** Milliseconds of the clock per update. */
+  readonly updateMs: number
+  /** Updates taken at one tick of the clock, after as many times `updateMs`; a slice ends early at an update somebody waits for. */
+  readonly sliceUpdates: number
+  /** Holds a slice back until the steps before it may have been made; absent: nothing does. */
+  readonly steps?: Pick<StepPace, 'waitMs'>
+}
+
+export class InlineLearner extends CalledByName implements Learner {
+  readonly failed: Promise<never>
+  readonly #core: PacedCore
+  readonly #answers: Answers
+  readonly #clock: Clock
+  readonly #pace: Pace
+  readonly #fail: (error: unknown) => void
+  readonly #listeners = new Set<(progress: Progress) => void>()
+  readonly #waiters = new Set<{ readonly updates: number; readonly settle: () => void }>()
+  #running = false
+  #stopped = false
+  #cancel: () => void = () => undefined
+  #sliceStartMs = 0
+  #reportedAtMs = Number.NEGATIVE_INFINITY
+  #solvedReported = false
+
+  constructor(core: PacedCore, clock: Clock, pace: Pace) {
+    super()
+    const failure = Promise.withResolvers<never>()
+    this.failed = failure.promise
+    this.#fail = failure.reject
+    // Whoever does not watch `failed` still sees the learner hold.
+    this.failed.catch(() => undefined)
+    this.#core = core
+    this.#clock = clock
+    this.#pace = pace
+    const pacer = { holding: () => !this.#running, run: () => this.#begin(), hold: () => this.#halt() }
+    this.#answers = answersOf(core, pacer, (length) => new Float32Array(length))
+  }
+
+  describe(): LearnerDescription {
+    return this.#core.description
+  }
+
+  reach(updates: number, signal?: AbortSignal): Promise<Progress> {
+    this.#requireAlive()
+    signal?.throwIfAborted()
+    if (!this.#running || this.#core.updates >= updates) return Promise.resolve(this.progress())
+    return new Promise((resolve, reject) => {
+      const abort = () => {
+        this.#waiters.delete(waiter)
+        reject(signal?.reason)
+      }
+      const settle = () => {
+        signal?.removeEventListener('abort', abort)
+        this.#waiters.delete(waiter)
+        resolve(this.progress())
+      }
+      const waiter = { updates, settle }
+      this.#waiters.add(waiter)
+      this.#cancel()
+      this.#schedule(this.#sliceStartMs)
+      signal?.addEventListener('abort', abort, { once: true })
+    })
+  }
+
+  progress(): Progress {
+    return this.#core.progress(!this.#running, null)
+  }
+
+  onProgress(listener: (progress: Progress) => void): () => void {
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
+  }
+
+  async stop(): Promise<void> {
+    if (this.#stopped) return
+    this.#halt()
+    this.#stopped = true
+    this.#listeners.clear()
+    this.#core.dispose()
+  }
+
+  protected override async call<Name extends CallName>(name: Name, args: CallArguments<Name>): Promise<CallAnswer<Name>> {
+    this.#requireAlive()
+    return answer(this.#answers, name, args)
+  }
+
+  #begin(): void {
+    if (this.#running || this.#core.exhausted) return
+    this.#running = true
+    // Whoever restored a solved learner knows it.
+    this.#solvedReported = this.#core.solved !== null
+    this.#next()
+  }
+
+  #next(): void {
+    const nowMs = this.#clock.now()
+    this.#schedule(nowMs + (this.#pace.steps?.waitMs(nowMs, this.#core.steps) ?? 0))
+  }
+
+  /** Plans the slice that begins at `startMs`: as long as allowed, but to the first update that somebody waits for, or as many as have had their time. */
+  #schedule(startMs: number): void {
+    const { updateMs, sliceUpdates } = this.#pace
+    let updates = sliceUpdates
+    const due = updateMs === 0 ? 0 : Math.floor((this.#clock.now() - startMs) / updateMs)
+    for (const waiter of this.#waiters) updates = Math.min(updates, Math.max(1, due, waiter.updates - this.#core.updates))
+    this.#sliceStartMs = startMs
+    this.#cancel = this.#clock.after(Math.max(0, startMs + updates * updateMs - this.#clock.now()), () => this.#slice(updates))
+  }
+
+  #slice(updates: number): void {
+    try {
+      for (let i = 0; i < updates && !this.#core.exhausted; i++) this.#core.update()
+    } catch (error) {
+      this.#halt()
+      this.#fail(error)
+      return
+    }
+    if (this.#core.exhausted) {
+      this.#halt()
+      return
+    }
+    for (const waiter of [...this.#waiters]) if (this.#core.updates >= waiter.updates) waiter.settle()
+    this.#report(false)
+    if (this.#running) this.#next()
+  }
+
+  #halt(): void {
+    this.#cancel()
+    if (!this.#running) return
+    this.#running = false
+    for (const waiter of [...this.#waiters]) waiter.settle()
+    this.#report(true)
+  }
+
+  #report(atOnce: boolean): void {
+    const nowMs = this.#clock.now()
+    const solvedNow = this.#core.solved !== null && !this.#solvedReported
+    if (!atOnce && !solvedNow && nowMs - this.#reportedAtMs < PROGRESS_INTERVAL_MS) return
+    this.#reportedAtMs = nowMs
+    this.#solvedReported = this.#core.solved !== null
+    if (this.#listeners.size === 0) return
+    const progress = this.progress()
+    for (const listener of [...this.#listeners]) listener(progress)
+  }
+
+  #requireAlive(): void {
+    if (this.#stopped) throw new GrapevineError('stopped', 'local', 'The learner was stopped and takes no more calls.')
+  }
+}

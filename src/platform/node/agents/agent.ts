@@ -1,0 +1,109 @@
+/**
+ * An agent of a loop that runs by itself: it acts at once, by the newest policy that its learner told, and tells the learner what it saw, did and earned.
+ * Before there is a policy it acts at random; what it does then, and while it is too far ahead of the learner, is not learned from.
+ */
+
+import type { ToldPolicy } from '../../../envs/agents/channel.ts'
+import { statedFlags } from '../../../envs/module/masks.ts'
+import { sampleAction } from '../../../envs/spaces.ts'
+import { policyOf, type TrainedPolicy } from '../../../policies/trained-policy.ts'
+import { GrapevineError } from '../../../util/errors.ts'
+import { type SeededRandom, seededRandom } from '../../../util/random.ts'
+import type { Episode, Episodes } from './episodes.ts'
+import type { AgentTask } from './task.ts'
+
+export interface Moment {
+  /** What the last action earned, beside what `reward` was told. */
+  readonly reward?: unknown
+  /** A flag for each choice, true where it is allowed; absent: all are. */
+  readonly mask?: unknown
+}
+
+/** How an episode ends. */
+export interface Ending {
+  /** Not because of the task, but because time was up. */
+  readonly truncated?: boolean
+  /** What is seen at the end (that of the last `act`). */
+  readonly observation?: unknown
+}
+
+export class TellingAgent {
+  readonly #task: AgentTask
+  readonly #episodes: Episodes
+  readonly #number: number
+  #random: SeededRandom
+  #episode: Episode | null = null
+  #told: ToldPolicy | null = null
+  #policy: TrainedPolicy | null = null
+
+  constructor(task: AgentTask) {
+    this.#task = task
+    this.#episodes = task.episodes
+    this.#number = task.episodes.join()
+    this.#random = seededRandom(this.#number, 'agent')
+  }
+
+  /** Throws `observation`, `action_mask` and `reward` for what does not fit, and goes on as if it had not been asked. */
+  act(observed: unknown, { reward = 0, mask: allowed }: Moment = {}): unknown {
+    const { acted, masked } = this.#task
+    const observation = this.#see(observed)
+    if (allowed !== undefined && !masked)
+      throw new GrapevineError('action_mask', 'local', 'This agent was made without masks; write masked: true beside its spaces.')
+    const mask = masked ? acted.mask(allowed, false) : null
+    if (mask !== null && mask.length > 0 && !statedFlags(acted.layout, allowed).includes(1)) {
+      const message = `The action mask allows none of the ${mask.length} choices; it needs one flag for each, true where it is allowed.`
+      throw new GrapevineError('action_mask', 'local', message)
+    }
+    this.reward(reward)
+    const options = mask === null ? {} : { actionMask: mask }
+    const policy = this.#newest()
+    if (policy === null || this.#episodes.isAhead) {
+      if (this.#episode !== null) this.#episodes.cutOff(this.#episode)
+      this.#episode = null
+      return acted.native(policy?.act(observation, options) ?? this.#anything(mask))
+    }
+    const explores = this.#random.uniform() < this.#told!.epsilon
+    const done = explores ? this.#anything(mask) : policy.act(observation, options)
+    if (this.#episode === null || this.#episode.over) this.#episode = this.#episodes.begin()
+    // Algorithms that explore so have one choice to make.
+    this.#episodes.tell(this.#episode, { observation, mask, over: null, action: explores ? [done as number] : policy.sampled })
+    return acted.native(done)
+  }
+
+  /** Adds to what the last action earned. */
+  reward(amount: unknown): void {
+    if (!Number.isFinite(amount)) throw new GrapevineError('reward', 'local', `A reward is a finite number, not ${String(amount)}.`)
+    if (this.#episode !== null) this.#episode.reward += amount as number
+  }
+
+  /** Throws as `act` does. */
+  end({ truncated = false, observation, reward = 0 }: Ending & Pick<Moment, 'reward'> = {}): void {
+    const last = observation === undefined ? {} : { observation: this.#see(observation), mask: null }
+    this.reward(reward)
+    const episode = this.#episode
+    this.#episode = null
+    this.#policy?.reset()
+    if (episode === null || episode.over) return
+    this.#episodes.tell(episode, { ...episode.last!, ...last, over: truncated ? 'truncated' : 'terminated' })
+  }
+
+  /** A row of its own. */
+  #see(observed: unknown): Float32Array {
+    const row = this.#task.seen.row(observed)
+    return row === observed ? row.slice() : row
+  }
+
+  #newest(): TrainedPolicy | null {
+    const told = this.#episodes.policy
+    if (told === null || told === this.#told) return this.#policy
+    if (this.#told === null) this.#random = seededRandom(told.seed, 'agent', this.#number)
+    this.#told = told
+    const pass = this.#episodes.quickPass.of(told)
+    this.#policy = policyOf(told, { pass, random: this.#random, after: this.#policy })
+    return this.#policy
+  }
+
+  #anything(mask: Uint8Array | null): number | Float32Array {
+    return sampleAction(this.#task.acted.space, this.#random, mask ?? undefined)
+  }
+}

@@ -1,0 +1,51 @@
+/** What a learner's thread does for agents: it tells them the policy as it stands, in the form in which it acts alone, and whether it learns. */
+
+import { findOwnModel } from '../../../engines/own-models.ts'
+import { Channel, policiesOf, RESTING, type ToldPolicy } from '../../../envs/agents/channel.ts'
+import { isAgentFile } from '../../../envs/python/script.ts'
+import { resolveHyperparameters } from '../../../learn/hyperparameters.ts'
+import type { LearnerCore } from '../../../learn/learner.ts'
+import { ladder } from '../../../learn/maths/epsilon.ts'
+import { actingPart, layout } from '../../../learn/networks/layout.ts'
+import { policyFacts } from '../../../policies/policy-facts.ts'
+import type { LearnerSettings } from '../../../ports/learner.ts'
+import { TELLING_SHARE } from './limits.ts'
+import { lineOf } from './task.ts'
+
+export interface LearningSide {
+  /** Before each update; tells the policy as often as that takes little time. */
+  tell(): void
+  /** While the learner rests, nobody waits for it. */
+  rest(resting: boolean): void
+}
+
+/** Null where the task is no agent's. Throws `network_layer` for a model of one's own that cannot act alone. */
+export async function learningSide(settings: LearnerSettings, core: LearnerCore): Promise<LearningSide | null> {
+  const { modules, environment, wrappers, algorithm, network, actorSeed } = settings
+  const module = modules.find(({ file }) => isAgentFile(file))
+  if (module === undefined) return null
+  const line = lineOf(module.file)
+  const channel = new Channel<ToldPolicy>(policiesOf(line))
+  const epsilon = algorithm.id === 'apex' ? ladder(1, actorSeed, resolveHyperparameters('apex', algorithm.hyperparameters))[0]! : 0
+  const graph = network.own === undefined ? {} : { graph: (await describing())(findOwnModel(network)) }
+  const all = new Float32Array(core.description.parameterCount)
+  const acting = layout(actingPart(network)).parameterCount
+  let nextMs = Number.NEGATIVE_INFINITY
+  const tell = () => {
+    const startMs = performance.now()
+    if (startMs < nextMs) return
+    core.snapshot({ parameters: all, target: null })
+    const { version, scheduleSteps: steps } = core
+    const replica = { normalisers: core.normalisers().all, run: '', version, steps, returnMean: null }
+    const facts = policyFacts({ environment, wrappers, algorithm: algorithm.id, network, ...replica })
+    channel.send({ facts: { ...facts, ...graph }, parameters: all.slice(0, acting), epsilon, seed: actorSeed })
+    const endMs = performance.now()
+    nextMs = endMs + (endMs - startMs) / TELLING_SHARE
+  }
+  return { tell, rest: (resting) => void Atomics.store(line.words, RESTING, resting ? 1 : 0) }
+}
+
+/** Loaded where it is needed: it brings TensorFlow.js. */
+async function describing() {
+  return (await import('../../../policies/exports/own-graph.ts')).describeOwnModel
+}

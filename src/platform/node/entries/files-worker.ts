@@ -1,0 +1,49 @@
+/** Entry of the thread that finds a module's files: imports it, creates and resets one instance, and reports what was imported and read. */
+import { realpathSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { workerData } from 'node:worker_threads'
+import { TRACKING_ATTEMPTS } from '../../../envs/files/limits.ts'
+import type { UsedFiles } from '../../../envs/files/used.ts'
+import { registerModule } from '../../../envs/module/module.ts'
+import { asProgram } from '../../../envs/python/life/instances.ts'
+import { makeVectorEnv } from '../../../envs/registry.ts'
+import { seededRandom } from '../../../util/random.ts'
+import { watchOpened } from '../modules/opened.ts'
+import { importOwn, isGrapevines, modulesOf } from '../modules/sources.ts'
+import type { FilesJob } from '../modules/used-files.ts'
+
+const { file, options, port, ended } = workerData as FilesJob
+
+process.on('exit', () => {
+  Atomics.store(ended, 0, 1)
+  Atomics.notify(ended, 0)
+})
+
+// An environment that draws its first level must open the same one on every peer.
+const random = seededRandom(0, 'files')
+Math.random = () => random.uint32() / 2 ** 32
+
+const opened = watchOpened()
+// Said to have no masks, so that no episode is played to find out.
+const id = registerModule(file, (await asProgram(file, () => importOwn(file))).exported, '1', false)
+for (let attempt = 0; attempt < TRACKING_ATTEMPTS; attempt++) if (begins(attempt)) break
+const named = realpathSync(file)
+const read = opened().filter((path) => !isGrapevines(path))
+port.postMessage({ named, folder: dirname(named), modules: modulesOf(file).map((path) => ({ path })), opened: read } satisfies UsedFiles)
+// An environment may have left timers behind.
+process.exit()
+
+function begins(seed: number): boolean {
+  try {
+    const environment = makeVectorEnv(id, 1, options)
+    try {
+      environment.reset(seed, new Float32Array(environment.count * environment.observationSpace.low.length))
+    } finally {
+      environment.close()
+    }
+    return true
+  } catch {
+    // The instances that train report the error. The files seen so far may name its cause.
+    return false
+  }
+}

@@ -1,0 +1,54 @@
+/**
+ * What the main thread and the learner thread say to each other. Messages travel over a message port; a shared Int32 mailbox counts them, so that
+ * the learner sees with one atomic load per update whether there is any, and sleeps on it while it holds. Snapshots lie in shared memory.
+ */
+import type { MessagePort } from 'node:worker_threads'
+import type { KernelBuild } from '../../../engines/wasm/kernels/load.ts'
+import type { LearnerCalls, LearnerDescription, LearnerSettings, Progress } from '../../../ports/learner.ts'
+import type { PlainError } from '../threads/thread-errors.ts'
+import type { SharedState } from './shared-state.ts'
+
+/** Words of the mailbox: messages posted so far, modulo 2^32; beginnings and ends of environment steps so far, so odd while one is being made. */
+export const MESSAGES = 0
+export const STEPPING = 1
+export const MAILBOX_WORDS = 2
+
+export interface LearnerThreadData {
+  readonly port: MessagePort
+  readonly mailbox: Int32Array
+}
+
+/** What the thread is called for: whatever the port has answered between updates, and the wait for a number of updates. */
+export interface ThreadCalls extends LearnerCalls {
+  reach(updates: number): Promise<Progress>
+}
+
+export type ThreadCallName = keyof ThreadCalls
+export type ArgumentsOf<Name extends ThreadCallName> = Parameters<ThreadCalls[Name]>
+export type AnswerOf<Name extends ThreadCallName> = Awaited<ReturnType<ThreadCalls[Name]>>
+
+export type ThreadCall = { readonly [Name in ThreadCallName]: { readonly name: Name; readonly args: ArgumentsOf<Name> } }[ThreadCallName]
+
+export type LearnerMessage =
+  /** The first one. Answered by `ready` or `failed`. `before`: what happened to the environments in threads that this one replaces. */
+  | { readonly kind: 'build'; readonly settings: LearnerSettings; readonly before: NonNullable<Progress['actors']> }
+  /** Answered by `answer` or `refused` with the same id. */
+  | { readonly kind: 'call'; readonly id: number; readonly call: ThreadCall }
+  | { readonly kind: 'stop' }
+
+export type LearnerReply =
+  /** First message: the learner is built and holds. */
+  | {
+      readonly kind: 'ready'
+      readonly description: LearnerDescription
+      /** Builds by speed; null where no kernels are used. */
+      readonly kernels: readonly KernelBuild[] | null
+      readonly progress: Progress
+    }
+  /** Where the learner leaves its state at update boundaries from now on. */
+  | { readonly kind: 'shared'; readonly shared: SharedState }
+  | { readonly kind: 'answer'; readonly id: number; readonly value: unknown; readonly progress: Progress }
+  | { readonly kind: 'refused'; readonly id: number; readonly error: PlainError }
+  | { readonly kind: 'progress'; readonly progress: Progress }
+  /** The last message: the learner failed for good. */
+  | { readonly kind: 'failed'; readonly error: PlainError }

@@ -1,0 +1,85 @@
+/**
+ * Environments of one's own: a module file, or a task in Python, that the user named on their own command line, never one that a peer named. Its
+ * version is a digest of its files, so that only peers with the very same ones learn together.
+ */
+import { realpathSync } from 'node:fs'
+import { dirname, relative, resolve } from 'node:path'
+import { earlierDigests, fileDigest } from '../../../envs/files/digest.ts'
+import { registerModule } from '../../../envs/module/module.ts'
+import { moduleVersion } from '../../../envs/module/version.ts'
+import { asProgram } from '../../../envs/python/life/instances.ts'
+import { isAgentFile } from '../../../envs/python/script.ts'
+import { chooseTask, isPythonTask } from '../../../envs/python/tasks/choose.ts'
+import { nameTask } from '../../../envs/python/tasks/names.ts'
+import type { OwnModule } from '../../../ports/learner.ts'
+import { GrapevineError, messageOf } from '../../../util/errors.ts'
+import { readAgentFile, registerAgent } from '../agents/task.ts'
+import { keepPrintsApart } from './prints.ts'
+import { importOwn, placeOf } from './sources.ts'
+import { usedFilesOf } from './used-files.ts'
+
+/** A path, or what Python knows, rather than the id of an environment: it begins like one or ends like a module. */
+export function looksLikeModule(text: string): boolean {
+  return /^(\.{0,2}\/|[A-Za-z]:\\)/.test(text) || /\.(ts|mts|js|mjs|json)$/.test(text) || isPythonTask(text)
+}
+
+/**
+ * Reads, imports and registers the module; returns the id of its environment. Throws `environment_module` with the reason. `options`: for a task in
+ * Python, which may not be made without them; it throws what `chooseTask` throws. `masked`: whether it gives action masks, where that is known.
+ */
+export async function loadOwnModule(
+  path: string,
+  options: Readonly<Record<string, unknown>> = {},
+  masked?: boolean,
+): Promise<{ readonly id: string; readonly module: OwnModule }> {
+  if (isPythonTask(path)) return chooseTask(path, options)
+  if (isAgentFile(path)) return readAgentFile(path)
+  const file = resolve(path)
+  const own = digestOf(path, file)
+  const { exported, files } = await imported(file)
+  const others = files.slice(1)
+  const nameOf = (other: string) => relative(dirname(realpathSync(file)), other).replaceAll('\\', '/')
+  const version = moduleVersion(
+    own,
+    others.map((other) => `${nameOf(other)} ${digestOf(path, other)}`),
+  )
+  const sources = { used: usedFilesOf(file), earlierVersions: () => earlierVersions(file, others) }
+  const module = { file, version, ...(masked === undefined ? {} : { masked }) }
+  return { id: registerModule(file, exported, version, masked, sources), module }
+}
+
+/** Imports and registers a module that was read before, in this thread. */
+export async function registerOwnModule({ file, version, masked }: OwnModule): Promise<string> {
+  if (isPythonTask(file)) return nameTask({ file, version })
+  if (isAgentFile(file)) return registerAgent({ file, version, ...(masked === undefined ? {} : { masked }) })
+  return registerModule(file, (await imported(file)).exported, version, masked)
+}
+
+async function imported(file: string): ReturnType<typeof importOwn> {
+  keepPrintsApart()
+  return asProgram(file, () => importOwn(file)).catch((error: unknown) => {
+    throw amiss(file, `importing it threw "${messageOf(error)}"${placeOf(error)}.`)
+  })
+}
+
+function digestOf(path: string, file: string): string {
+  try {
+    return fileDigest(file)
+  } catch (error) {
+    throw amiss(path, `it cannot be read (${messageOf(error)}).`)
+  }
+}
+
+/** As releases computed them: of bytes as they were, and of names with the slashes of the creator's system. */
+function earlierVersions(file: string, others: readonly string[]): readonly string[] {
+  const own = earlierDigests(file)
+  const imported = others.map((other) => ({ name: relative(dirname(file), other), digests: earlierDigests(other) }))
+  const lists = ['/', '\\'].flatMap((slash) =>
+    own.map((_, form) => imported.map(({ name, digests }) => `${name.replace(/[/\\]/g, slash)} ${digests[form]}`)),
+  )
+  return own.flatMap((digest) => lists.map((list) => moduleVersion(digest, list)))
+}
+
+function amiss(file: string, what: string): GrapevineError {
+  return new GrapevineError('environment_module', 'local', `The module ${file} cannot serve as an environment: ${what}`, { file })
+}

@@ -1,0 +1,182 @@
+/** What is tried of an environment in a thread of its own: before a run, whether it can be learned in at all; for `envs --check`, everything. */
+import { existsSync } from 'node:fs'
+import { dirname, isAbsolute, join, resolve } from 'node:path'
+import { CHECK_STEPS, LONG_EPISODE_MS, LONG_EPISODE_STEPS, TRIAL_STEPS, TRIAL_STEPS_MS } from '../../../envs/limits.ts'
+import { adviceOn } from '../../../envs/module/advice.ts'
+import { BoundsWatch, isFar, outsideText } from '../../../envs/module/bounds.ts'
+import { checkEnvironment, maskHint } from '../../../envs/module/check.ts'
+import { GLOBAL_RANDOM_TEXT, seedingHint, sharedStateText, unsavedTexts } from '../../../envs/module/findings.ts'
+import { whyFormsDiffer } from '../../../envs/module/forms.ts'
+import { type Sample, sampleVector } from '../../../envs/module/sample.ts'
+import { forMs, type Survey, surveyEnvironment } from '../../../envs/module/survey.ts'
+import { isBridged } from '../../../envs/python/script.ts'
+import { comesAlong, findEnvironment, makeEnv, makeVectorEnv } from '../../../envs/registry.ts'
+import { choicesOf } from '../../../envs/spaces.ts'
+import type { VectorBuffers } from '../../../envs/types.ts'
+import { GrapevineError, messageOf } from '../../../util/errors.ts'
+import { seededRandom } from '../../../util/random.ts'
+import type { Stage, Trial } from '../threads/trial-protocol.ts'
+import { packagesOf } from './sources.ts'
+
+export interface Trying {
+  /** What --env was. */
+  readonly path: string
+  readonly options: Readonly<Record<string, unknown>>
+  enter(stage: Stage): void
+}
+
+const SEED = 7
+
+const nowMs = () => performance.now()
+
+/** As many as most algorithms step at once, which is what makes steps in other processes cheap. */
+const CHECK_ROWS = 8
+
+/** As a run would begin: a fault that a run survives is none here. */
+export function tryOut(id: string, trying: Trying): Trial {
+  try {
+    const { masked, stepMs } = stepped(id, trying, 1, TRIAL_STEPS)
+    return { id, problems: [], masked, stepMs }
+  } catch (error) {
+    return { id, problems: [problemOf(error, trying.path)], masked: false }
+  }
+}
+
+/** Everything that is wrong, and where nothing is, what else deserves a word. `instances`: how many the run will have. */
+export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Trial {
+  const { path, options, enter } = trying
+  let seen: ReturnType<typeof stepped>
+  let survey: Survey
+  const faults: string[] = []
+  try {
+    seen = stepped(id, trying, Math.min(instances, CHECK_ROWS), CHECK_STEPS, (message) => faults.push(message))
+    enter('check')
+    survey = surveyEnvironment(id, options, { instances, depth: 'repeat', nowMs })
+  } catch (error) {
+    enter('check')
+    // What its author's own function threw says nothing else, nor does what was made anew behind the calls, as in Python.
+    const found =
+      error instanceof GrapevineError && !isBridged(id) && error.data.besideOthers !== true ? problemsOf(id, options, TRIAL_STEPS, 1) : []
+    return { id, problems: found.length > 0 ? found : [problemOf(error, path)], masked: false }
+  }
+  const { stepMs, masked, actionSpace, observationSpace, outside } = seen
+  // Whatever else was seen may come of that.
+  if (survey.differs === 'state') return { id, problems: [sharedStateText(id), ...faults.slice(0, 1)], masked }
+  const steps = Math.min(CHECK_STEPS, Math.ceil(TRIAL_STEPS_MS / stepMs))
+  // One in Python is made anew behind the calls that the contract is about: its faults would look like chance.
+  const found = isBridged(id) && faults.length > 0 ? [] : problemsOf(id, options, steps, instances)
+  const [fault] = faults
+  const isMove = isBridged(id) && fault?.includes(' raised ') && !masked && choicesOf(actionSpace) > 0
+  const problems = found.length > 0 || fault === undefined ? found : [fault, ...(isMove ? [maskHint('info["action_mask"]')] : [])]
+  const { maxEpisodeSteps } = { maxEpisodeSteps: findEnvironment(id, options).maxEpisodeSteps, ...options } as {
+    maxEpisodeSteps: number | null
+  }
+  const isEndless = problems.length === 0 && seen.sample.lengths.length === 0 && maxEpisodeSteps === null
+  const sample = isEndless ? untilAnEnd(id, options) : seen.sample
+  const unsaved = unsavedTexts(findEnvironment(id, options))
+  const notes = [
+    ...unsaved,
+    ...(survey.differs === 'global random' ? [GLOBAL_RANDOM_TEXT] : []),
+    ...(outside === null
+      ? []
+      : [`Observations lie ${isFar(outside) ? 'far' : 'slightly'} outside their bounds (${outsideText(outside)}); widen the bounds.`]),
+  ]
+  return {
+    id,
+    // Statistics that carry over from episode to episode look like chance without a seed.
+    problems: problems.length === 0 ? problems : [...unsaved, ...problems],
+    masked,
+    seen: { stepMs, episodes: sample.returns.length, returnMean: mean(sample.returns), lengthMean: mean(sample.lengths) },
+    advice: [...notes, ...adviceOn(sample, { actionSpace, observationSpace, maxEpisodeSteps, stepMs }), ...uncovered(path)],
+  }
+}
+
+/** Some random steps in the form that training uses. */
+function stepped(id: string, { options, enter }: Trying, rows: number, steps: number, tell: (fault: string) => void = () => undefined) {
+  enter('make')
+  const vector = makeVectorEnv(id, rows, options, { first: 0, tell })
+  try {
+    enter('reset')
+    const inTime = forMs(TRIAL_STEPS_MS, nowMs)
+    const goOn = () => {
+      enter('step')
+      return inTime()
+    }
+    const bounds = new BoundsWatch(vector)
+    const sample = sampleVector(vector, {
+      seed: SEED,
+      random: seededRandom(SEED, 'trial'),
+      steps,
+      nowMs,
+      goOn,
+      hear: (out) => bounds.hear(out),
+    })
+    const { actionSpace, observationSpace, actionMasks, count } = vector
+    return {
+      sample,
+      actionSpace,
+      observationSpace,
+      outside: bounds.outside,
+      masked: actionMasks !== undefined,
+      stepMs: sample.stepMs / count,
+    }
+  } finally {
+    vector.close()
+  }
+}
+
+/** One instance, played for much longer, until its first episode ends. */
+function untilAnEnd(id: string, options: Trying['options']): Sample {
+  const vector = makeVectorEnv(id, 1, options, { first: 0, tell: () => undefined })
+  try {
+    let ended = false
+    const hear = (out: VectorBuffers) => {
+      ended = (vector.team?.over[0] ?? out.terminated[0]! | out.truncated[0]!) !== 0
+    }
+    const inTime = forMs(LONG_EPISODE_MS, nowMs)
+    const random = seededRandom(SEED, 'trial')
+    return sampleVector(vector, { seed: SEED, random, steps: LONG_EPISODE_STEPS, nowMs, goOn: () => !ended && inTime(), hear })
+  } finally {
+    vector.close()
+  }
+}
+
+function problemsOf(id: string, options: Readonly<Record<string, unknown>>, steps: number, instances: number): readonly string[] {
+  const { maxEpisodeSteps: _, ...rest } = options
+  const spec = findEnvironment(id, options)
+  const problems = checkEnvironment(() => spec.make(rest), steps, isBridged(id) ? seedingHint(id) : undefined)
+  // The two forms are played side by side.
+  if (problems.length > 0 || spec.makeVector === undefined || comesAlong(id) || instances < 2) return problems
+  const [vector, single] = [makeVectorEnv(id, 1, options), makeEnv(id, options)]
+  const why = whyFormsDiffer(vector, single, SEED, seededRandom(SEED, 'forms'))
+  vector.close()
+  single.close()
+  return why === null ? [] : [`What makeVector makes, which training uses, is another environment than that of make: ${why}.`]
+}
+
+function problemOf(error: unknown, path: string): string {
+  if (!(error instanceof GrapevineError)) return `making it threw "${messageOf(error)}"${placeHint(error, path)}.`
+  const { reason, thrown } = error.data
+  if (error.code !== 'environment_failed' || typeof reason !== 'string') return error.message
+  return thrown === true ? `it throws "${reason}" again and again.` : `${reason}.`
+}
+
+/** A file that was looked for where the command was typed, and lies beside the module. */
+function placeHint(error: unknown, path: string): string {
+  const { code, path: missing } = error as NodeJS.ErrnoException
+  if (code !== 'ENOENT' || missing === undefined || isAbsolute(missing)) return ''
+  const folder = dirname(resolve(path))
+  if (!existsSync(join(folder, missing))) return ''
+  return `, for a relative path begins where the command is typed; read new URL('${missing}', import.meta.url), which lies beside the module, or start from ${folder}`
+}
+
+/** What a task imports that is not among the files whose digest peers compare. */
+function uncovered(path: string): string[] {
+  const names = packagesOf(path)
+  if (names.length === 0) return []
+  return [`Peers compare the files of this task, but not ${names.join(', ')}, which it imports: let all have the same.`]
+}
+
+function mean(values: readonly number[]): number | null {
+  return values.length === 0 ? null : values.reduce((sum, value) => sum + value, 0) / values.length
+}

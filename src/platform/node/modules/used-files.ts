@@ -1,0 +1,46 @@
+/**
+ * The files of a module's environment. They are found in a new thread, where no module is loaded and nothing is cached yet, while the caller waits:
+ * a joiner learns the options from the manifest, and different options may open different files.
+ */
+import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
+import { TRACKING_MS } from '../../../envs/files/limits.ts'
+import type { FileSource, UsedFiles } from '../../../envs/files/used.ts'
+import { GrapevineError } from '../../../util/errors.ts'
+import { startWorker } from '../entries/start-worker.ts'
+
+export interface FilesJob {
+  readonly file: string
+  readonly options: Readonly<Record<string, unknown>>
+  /** Takes one UsedFiles. */
+  readonly port: MessagePort
+  /** One word, which becomes 1 when the thread ends. */
+  readonly ended: Int32Array
+}
+
+/** `used` of the module `file`; it throws `environment_module` where the thread gives no answer. */
+export function usedFilesOf(file: string): FileSource['used'] {
+  const known = new Map<string, UsedFiles>()
+  return (options) => {
+    const key = JSON.stringify(options)
+    const used = known.get(key) ?? track(file, options)
+    known.set(key, used)
+    return used
+  }
+}
+
+function track(file: string, options: FilesJob['options']): UsedFiles {
+  const { port1, port2 } = new MessageChannel()
+  const job: FilesJob = { file, options, port: port2, ended: new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)) }
+  // What this instance prints is dropped: the user sees it from the others.
+  const worker = startWorker('files-worker', { workerData: job, transferList: [port2], name: 'files', stdout: true, stderr: true })
+  // A crash shows as a missing answer.
+  worker.on('error', () => undefined)
+  const waited = Atomics.wait(job.ended, 0, 0, TRACKING_MS)
+  const used: UsedFiles | undefined = receiveMessageOnPort(port1)?.message
+  port1.close()
+  void worker.terminate()
+  if (used !== undefined) return used
+  const how = waited === 'timed-out' ? `took more than ${TRACKING_MS / 1_000} s` : 'ended its thread'
+  const message = `The module ${file} cannot serve as an environment: creating and resetting it ${how}; grapevine envs --check tells more.`
+  throw new GrapevineError('environment_module', 'local', message, { file })
+}

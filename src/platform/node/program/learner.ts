@@ -1,0 +1,314 @@
+/**
+ * The Learner port for a program of the user's. At its update boundaries the program leaves its parameters in the shared memory and is answered at once:
+ * from then on its replica is what it left plus what it was handed. In between, the replica is that of the last boundary plus the mixes since, so that
+ * neither side ever waits for the other.
+ */
+import { z } from 'zod'
+import { RunningMoments } from '../../../envs/wrappers/moments.ts'
+import { Episodes } from '../../../learn/collect/episodes.ts'
+import { programSlices } from '../../../learn/networks/slices.ts'
+import { restoreFields, type StateFields, saveFields } from '../../../learn/state.ts'
+import type { Learner, LearnerDescription, LearnerState, Normaliser, Progress, Replica, Slice, Snapshot } from '../../../ports/learner.ts'
+import type { ProgramOffer, ProgramSpec } from '../../../ports/program.ts'
+import { allocateFloats } from '../../../util/memory.ts'
+import { arrange } from './arrangement.ts'
+import type { ProgramLine, ToldMoments } from './link.ts'
+import { faultOfValues, refused } from './offer.ts'
+
+/** Of a line that is not understood. */
+const SHOWN_CHARACTERS = 100
+
+const count = z.int().nonnegative()
+const boundary = z.object({
+  updates: count,
+  steps: count,
+  returns: z.array(z.number()),
+  save: z.boolean().optional(),
+  normalisers: z.array(z.object({ count, mean: z.array(z.number()), m2: z.array(z.number().nonnegative()) })),
+})
+
+interface Waiter {
+  readonly updates: number
+  readonly settle: () => void
+}
+
+export class ProgramLearner implements Learner {
+  readonly failed: Promise<never>
+  readonly #fail: (error: unknown) => void
+  readonly #link: ProgramLine
+  readonly #offer: ProgramOffer
+  readonly #slices: readonly Slice[]
+  readonly #variances: readonly Slice[]
+  /** As of the last boundary, and mixes since. */
+  readonly #replica: Float32Array
+  /** Mixes that were not handed over yet. */
+  readonly #pending: Float32Array
+  /** What the last snapshot lent. */
+  readonly #lent: Float32Array
+  readonly #normalisers: readonly RunningMoments[]
+  readonly #episodes: Episodes
+  readonly #listeners = new Set<(progress: Progress) => void>()
+  #waiters: readonly Waiter[] = []
+  #mixes = 0
+  #rateFactor = 1
+  #shrink = 1
+  #updates = 0
+  #adopted = { version: 0, steps: 0 }
+  #isNewsOfOthers = false
+  /** The program's parameters are not those of the replica. */
+  #isTaken = false
+  #isRestored = false
+  #begun = false
+  #holding = true
+
+  /** `threshold`: mean return that counts as solved; null: none does. `run`: what its run agrees on, which fits the offer. */
+  constructor(link: ProgramLine, offer: ProgramOffer, threshold: number | null, run: ProgramSpec = offer.spec) {
+    const failure = Promise.withResolvers<never>()
+    this.failed = failure.promise
+    this.failed.catch(() => undefined)
+    this.#fail = failure.reject
+    this.#link = link
+    this.#offer = offer
+    this.#slices = programSlices(run)
+    const { stretches, unshared, variances } = arrange(offer, run)
+    this.#variances = variances
+    link.memory.arrange(stretches)
+    if (unshared.length > 0) link.say({ unshared })
+    this.#replica = this.#link.memory.read().slice()
+    this.#pending = new Float32Array(this.#replica.length)
+    this.#lent = allocateFloats(this.#replica.length)
+    this.#normalisers = offer.spec.normalisers.map((values) => new RunningMoments(values))
+    this.#episodes = new Episodes(0, threshold)
+    link.onLine((line) => this.#take(line))
+  }
+
+  describe(): LearnerDescription {
+    return { slices: this.#slices, parameterCount: this.#replica.length, engine: this.#offer.engine }
+  }
+
+  async run(): Promise<void> {
+    if (this.#begun && this.#holding) this.#link.say({ hold: false })
+    this.#holding = false
+    if (this.#begun) return
+    this.#begun = true
+    if (this.#isTaken) {
+      this.#link.memory.hand(this.#replica)
+      this.#pending.fill(0)
+      this.#mixes = 0
+    }
+    this.#link.say({
+      begin: {
+        steps: this.#episodes.steps,
+        updates: this.#updates,
+        taken: this.#isTaken,
+        ...(this.#isRestored ? { own: this.#normalisers.map((moments) => told(moments.own())) } : {}),
+        ...this.#news(),
+      },
+    })
+  }
+
+  async hold(): Promise<void> {
+    if (this.#begun && !this.#holding) this.#link.say({ hold: true })
+    this.#holding = true
+    this.#settle(Number.POSITIVE_INFINITY)
+    this.#tell()
+  }
+
+  reach(updates: number, signal?: AbortSignal): Promise<Progress> {
+    signal?.throwIfAborted()
+    if (this.#holding || this.#updates >= updates) return Promise.resolve(this.progress())
+    return new Promise((resolve, reject) => {
+      const leave = () => {
+        this.#waiters = this.#waiters.filter((other) => other !== waiter)
+        signal?.removeEventListener('abort', abort)
+      }
+      const abort = () => {
+        leave()
+        reject(signal?.reason)
+      }
+      const waiter = {
+        updates,
+        settle: () => {
+          leave()
+          resolve(this.progress())
+        },
+      }
+      this.#waiters = [...this.#waiters, waiter]
+      signal?.addEventListener('abort', abort, { once: true })
+    })
+  }
+
+  progress(): Progress {
+    const { steps, finished, returnMean, solved } = this.#episodes
+    return {
+      ...{ steps, updates: this.#updates, episodes: finished, returnMean, lengthMean: null, solved },
+      ...{ holding: this.#holding, statistics: {}, actors: null, cpuMs: null },
+    }
+  }
+
+  onProgress(listener: (progress: Progress) => void): () => void {
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
+  }
+
+  async snapshot(): Promise<Snapshot> {
+    this.#lent.set(this.#replica)
+    return {
+      parameters: this.#lent,
+      target: null,
+      version: this.#adopted.version + this.#updates,
+      steps: this.#adopted.steps + this.#episodes.steps,
+      normalisers: this.#normalisers.map((moments) => moments.all()),
+      ownNormalisers: this.#normalisers.map((moments) => moments.own()),
+    }
+  }
+
+  async mix(delta: Float32Array): Promise<void> {
+    const [pending, replica] = [this.#pending, this.#replica]
+    for (let i = 0; i < delta.length; i++) {
+      pending[i]! += delta[i]!
+      replica[i]! += delta[i]!
+    }
+    keepPositive(this.#variances, replica, pending)
+    this.#mixes++
+  }
+
+  async mergeNormalisers(others: readonly (readonly Normaliser[])[]): Promise<void> {
+    for (const [i, moments] of this.#normalisers.entries()) moments.setOthers(others.map((peer) => peer[i]!))
+    this.#isNewsOfOthers = this.#normalisers.length > 0
+  }
+
+  async setShrink(times: number): Promise<void> {
+    this.#shrink = times
+  }
+
+  async setRateFactor(factor: number): Promise<void> {
+    this.#rateFactor = factor
+  }
+
+  async offerExperience(): Promise<null> {
+    return null
+  }
+
+  async takeExperience(): Promise<boolean> {
+    return false
+  }
+
+  async adopt({ parameters, version, steps, normalisers }: Replica): Promise<void> {
+    if (normalisers.length > 0) await this.mergeNormalisers([normalisers])
+    this.#adopted = { version: version - this.#updates, steps: steps - this.#episodes.steps }
+    if (this.#offer.goesOn) return
+    this.#replica.set(parameters)
+    this.#isTaken = true
+  }
+
+  async saveState(): Promise<LearnerState> {
+    return saveFields((fields) => this.#state(fields))
+  }
+
+  async restoreState(state: LearnerState): Promise<void> {
+    const parameters = this.#replica.slice()
+    restoreFields(state, (fields) => this.#state(fields))
+    if (this.#offer.goesOn) this.#replica.set(parameters)
+    else this.#isTaken = true
+    this.#isRestored = !this.#offer.goesOn
+    this.#isNewsOfOthers = this.#normalisers.length > 0
+  }
+
+  async stop(): Promise<void> {
+    this.#settle(Number.POSITIVE_INFINITY)
+    this.#listeners.clear()
+  }
+
+  #state(fields: StateFields): void {
+    fields.array('parameters', this.#replica)
+    // As those of learners of ours, of which a report reads some.
+    fields.numbers(
+      'counters',
+      () => [this.#updates, 0, 0, this.#adopted.version, this.#adopted.steps],
+      ([updates, , , version, steps]) => {
+        this.#updates = updates!
+        this.#adopted = { version: version!, steps: steps! }
+      },
+    )
+    this.#episodes.state(fields.under('episodes'))
+    for (const [i, { memory }] of this.#normalisers.entries())
+      for (const [part, array] of memory.entries()) fields.array(`normaliser/${i}/${part}`, array)
+  }
+
+  /** What cannot be true ends this learner, and with it its daemon: the program hears why. */
+  #take(line: string): void {
+    try {
+      this.#boundary(line)
+    } catch (error) {
+      this.#fail(error)
+    }
+  }
+
+  #boundary(line: string): void {
+    const said = boundary.safeParse(parsedJson(line))
+    if (!said.success) throw refused(`The program said what this daemon does not understand: ${line.slice(0, SHOWN_CHARACTERS)}`)
+    const values = this.#link.memory.read()
+    const fault = faultOfValues(values, this.#slices)
+    if (fault !== null) throw refused(fault)
+    const { updates, steps, returns, normalisers, save } = said.data
+    for (const [i, { count: samples, mean, m2 }] of normalisers.entries())
+      this.#normalisers[i]?.setOwn({ count: samples, mean: Float64Array.from(mean), m2: Float64Array.from(m2) })
+    const [pending, replica] = [this.#pending, this.#replica]
+    for (let i = 0; i < values.length; i++) replica[i] = values[i]! + pending[i]!
+    keepPositive(this.#variances, replica, pending)
+    this.#updates += updates
+    this.#episodes.steps += steps
+    for (const each of returns) this.#episodes.recordFinished(each, 0)
+    this.#answer()
+    this.#settle(this.#updates)
+    this.#tell()
+    if (save === true) void Promise.resolve(this.#link.save?.()).then(() => this.#link.say({ saved: true }))
+  }
+
+  #answer(): void {
+    if (this.#mixes > 0) {
+      this.#link.memory.hand(this.#pending)
+      this.#pending.fill(0)
+    }
+    this.#link.say({ answer: { mixes: this.#mixes, rate: this.#rateFactor, shrink: this.#shrink, ...this.#news() } })
+    this.#mixes = 0
+  }
+
+  #news(): { readonly others?: readonly ToldMoments[] } {
+    if (!this.#isNewsOfOthers) return {}
+    this.#isNewsOfOthers = false
+    return { others: this.#normalisers.map((moments) => told(moments.others())) }
+  }
+
+  #settle(updates: number): void {
+    for (const waiter of this.#waiters.filter((each) => each.updates <= updates)) waiter.settle()
+  }
+
+  #tell(): void {
+    for (const listener of [...this.#listeners]) listener(this.progress())
+  }
+}
+
+/** A variance may have fallen since the snapshot that a mix was computed from. Where the mixes would take it below zero, they are dropped. */
+function keepPositive(variances: readonly Slice[], replica: Float32Array, pending: Float32Array): void {
+  for (const { offset, length } of variances)
+    for (let i = offset; i < offset + length; i++) {
+      const own = replica[i]! - pending[i]!
+      if (replica[i]! >= 0 || own < 0) continue
+      replica[i] = own
+      pending[i] = 0
+    }
+}
+
+function told({ count: samples, mean, m2 }: Normaliser): ToldMoments {
+  return { count: samples, mean: [...mean], m2: [...m2] }
+}
+
+function parsedJson(line: string): unknown {
+  try {
+    return JSON.parse(line)
+  } catch {
+    return null
+  }
+}

@@ -1,0 +1,49 @@
+/** The file `memory` in a program's folder, which the program and its daemon share: two vectors [n] of float32, one written by each side. */
+import { closeSync, fstatSync, openSync, readSync, writeSync } from 'node:fs'
+import { join } from 'node:path'
+import { programSlices } from '../../../learn/networks/slices.ts'
+import type { ProgramOffer } from '../../../ports/program.ts'
+import { GrapevineError } from '../../../util/errors.ts'
+import type { Stretch } from './arrangement.ts'
+
+export interface ProgramMemory {
+  /** The program's parameters; the array is overwritten by the next call. */
+  read(): Float32Array
+  /** Writes what the program is to take: [n]. */
+  hand(values: Float32Array): void
+  /** From now on `read` and `hand` deal in the vector of the run, which these make up. */
+  arrange(stretches: readonly Stretch[]): void
+  close(): void
+}
+
+/** Throws `program` where it has another size. */
+export function openMemory({ folder, spec }: Pick<ProgramOffer, 'folder' | 'spec'>): ProgramMemory {
+  const count = lengthOf(programSlices(spec))
+  let values = new Float32Array(count)
+  let stretches: readonly Stretch[] = [{ inProgram: 0, inRun: 0, length: count }]
+  const file = openSync(join(folder, 'memory'), 'r+')
+  const { size } = fstatSync(file)
+  if (size !== 2 * values.byteLength) {
+    closeSync(file)
+    const message = `The memory that the program shares has ${size} bytes, and its parameters need ${2 * values.byteLength}.`
+    throw new GrapevineError('program', 'local', message)
+  }
+  return {
+    read() {
+      for (const { inProgram, inRun, length } of stretches) readSync(file, values, 4 * inRun, 4 * length, 4 * inProgram)
+      return values
+    },
+    hand(given) {
+      for (const { inProgram, inRun, length } of stretches) writeSync(file, given, 4 * inRun, 4 * length, 4 * (count + inProgram))
+    },
+    arrange(given) {
+      stretches = given
+      values = new Float32Array(values.buffer, 0, lengthOf(given))
+    },
+    close: () => closeSync(file),
+  }
+}
+
+function lengthOf(parts: readonly { readonly length: number }[]): number {
+  return parts.reduce((sum, { length }) => sum + length, 0)
+}

@@ -1,0 +1,74 @@
+/** How long the steps of a task take on this machine, and the updates of its learner: tried for a moment before a run is founded. */
+
+import { createEngine } from '../../../engines/create.ts'
+import { type Holder, requireFits } from '../../../learn/footprint.ts'
+import { requireAlgorithm, resolveHyperparameters } from '../../../learn/hyperparameters.ts'
+import { planTask, type Task } from '../../../learn/presets/without-preset.ts'
+import { stepsOfPart } from '../../../learn/sharing/shared-rollouts.ts'
+import type { NetworkSpec, OwnModule } from '../../../ports/learner.ts'
+import { TIMED_UPDATES } from '../limits.ts'
+import { defaultMemoryLimit } from '../memory-watchdog.ts'
+import { stepMsOf } from './trial.ts'
+
+/** Beside its observation, a step has an action, its log-probability, a reward, and how it ended. */
+const STEP_BYTES = 16
+
+/** A part is at most so many times as large as its steps: it also has the observations that follow, masks, and what normalisers know. */
+const PART_ROOM = 3
+
+interface Sizes {
+  readonly environments: number
+  readonly rolloutLength: number
+  readonly batchSize?: number
+  readonly epochs?: number
+  readonly updatesPerStep?: number
+}
+
+/** For an algorithm whose peers can collect rollouts together. null: the task failed while it was tried. Throws where it does not fit into memory. */
+export async function timeTask(
+  task: Task,
+  settings: Holder & { readonly modules: readonly OwnModule[] },
+): Promise<{ readonly stepMs: number; readonly collecting: number; readonly bytesPerSecond: number; readonly partBytes: number } | null> {
+  const { hyperparameters, network } = planTask(task)
+  requireFits({ algorithm: { id: task.algorithm, hyperparameters }, network }, settings, defaultMemoryLimit())
+  const stepMs = await stepMsOf(settings.modules[0]?.file ?? task.environment, task.environmentOptions)
+  if (stepMs === null) return null
+  const own: Sizes = resolveHyperparameters(requireAlgorithm(task.algorithm), hyperparameters)
+  const rows = own.environments * own.rolloutLength
+  const { batchSize = rows, epochs = 1, updatesPerStep } = own
+  // A replay memory has batches of any size.
+  const batch = updatesPerStep === undefined ? Math.min(batchSize, rows) : batchSize
+  const updates = updatesPerStep === undefined ? epochs * Math.ceil(rows / batch) : rows * updatesPerStep
+  const updatesMs = updates * (await timeUpdate(network, batch))
+  const rolloutMs = rows * stepMs
+  const stepBytes = Float32Array.BYTES_PER_ELEMENT * sizeOf(network.input) + STEP_BYTES
+  return {
+    stepMs,
+    collecting: rolloutMs / (rolloutMs + updatesMs),
+    bytesPerSecond: (1_000 * rows * stepBytes) / (rolloutMs + updatesMs),
+    partBytes:
+      updatesPerStep === undefined ? PART_ROOM * stepsOfPart(own.rolloutLength, own.environments) * own.environments * stepBytes : 0,
+  }
+}
+
+/** Milliseconds of one optimiser step on `batch` samples. */
+async function timeUpdate(spec: NetworkSpec, batch: number): Promise<number> {
+  const network = (await createEngine('wasm', { deterministic: false })).build(spec, batch)
+  const [parameters, gradient] = [network.allocate(), network.allocate()]
+  const optimiser = network.createOptimiser({ kind: 'adam', beta1: 0.9, beta2: 0.999, epsilon: 1e-5 })
+  const observations = new Float32Array(batch * sizeOf(spec.input))
+  let least = Number.POSITIVE_INFINITY
+  for (let i = 0; i < TIMED_UPDATES; i++) {
+    const startedAtMs = performance.now()
+    network.forward(parameters, observations, batch)
+    network.backward(parameters, observations, batch, gradient)
+    network.step(optimiser, parameters, gradient, 1e-3, null)
+    least = Math.min(least, performance.now() - startedAtMs)
+  }
+  network.dispose()
+  return least
+}
+
+function sizeOf(shape: readonly number[]): number {
+  return shape.reduce((product, side) => product * side, 1)
+}

@@ -1,0 +1,29 @@
+/** Errors between threads: structured cloning would lose their class and code. */
+import { type Fault, GrapevineError, messageOf } from '../../../util/errors.ts'
+
+export interface PlainError {
+  readonly code: string | null
+  readonly fault: Fault
+  readonly message: string
+  readonly data: Readonly<Record<string, unknown>>
+}
+
+export function plainError(error: unknown): PlainError {
+  if (error instanceof GrapevineError) return { code: error.code, fault: error.fault, message: error.message, data: error.data }
+  return { code: null, fault: 'local', message: messageOf(error), data: {} }
+}
+
+/** The error again; one without a code becomes `learner_crashed`. */
+export function restoredError(error: PlainError): GrapevineError {
+  if (error.code === null) return crashed(error.message)
+  return new GrapevineError(error.code, error.fault, error.message, error.data)
+}
+
+export function crashed(reason: string): GrapevineError<'learner_crashed'> {
+  return new GrapevineError(
+    'learner_crashed',
+    'local',
+    `The learner thread crashed (${reason}); this is a fault of the program, its environment or too little memory, and training cannot go on.`,
+    { reason },
+  )
+}

@@ -1,0 +1,67 @@
+/** Whole episodes of a trained policy in its environment, outside of training. */
+
+import type { Engine } from '../engines/engine.ts'
+import { makeVectorEnv } from '../envs/registry.ts'
+import { wrapFor } from '../envs/wrappers/channels-first.ts'
+import { instancesWithin } from '../learn/collect/instances.ts'
+import { type ActingReplica, type Evaluation, type EvaluationOptions, Evaluator } from '../learn/evaluate/evaluate.ts'
+import { MAX_EVALUATION_ROWS } from '../learn/limits.ts'
+import type { Importance } from '../ports/play.ts'
+import type { PolicyFile } from '../ports/policy.ts'
+import { Explainer } from './explain.ts'
+
+interface PolicyEvaluation extends Evaluation {
+  /** Whether actions were drawn, rather than the likeliest taken, or those worth most. */
+  readonly sampled: boolean
+}
+
+/** Throws GrapevineErrors of the registry, and `network_mismatch` where the environment is another than it was trained in. */
+export function evaluatePolicy(policy: PolicyFile, engine: Engine, options: EvaluationOptions): PolicyEvaluation {
+  const { environment, wrappers, network } = policy.facts
+  const rows = instancesWithin(Math.min(options.episodes, MAX_EVALUATION_ROWS), policy.facts)
+  const evaluator = new Evaluator(
+    wrapFor(network.input, makeVectorEnv(environment.id, rows, environment.options), wrappers),
+    network,
+    engine,
+  )
+  try {
+    const evaluation = evaluator.evaluate(replicaOf(policy), options)
+    return { ...evaluation, sampled: evaluator.samples && !options.deterministic }
+  } finally {
+    evaluator.dispose()
+  }
+}
+
+/** What it looks at, the most important first (see explain.ts). Throws as `evaluatePolicy` does. */
+export function explainPolicy(policy: PolicyFile, engine: Engine, options: EvaluationOptions): readonly Importance[] {
+  const explainer = new Explainer(policy.facts, engine, instancesWithin(options.episodes, policy.facts))
+  try {
+    const explaining = explainer.explain(replicaOf(policy), options)
+    for (;;) {
+      const { done, value } = explaining.next()
+      if (done === true) return value
+    }
+  } finally {
+    explainer.dispose()
+  }
+}
+
+function replicaOf({ facts: { observe, wrappers }, parameters }: PolicyFile): ActingReplica {
+  const normalisers = observe.flatMap((stage) => (stage.kind === 'normalise' ? [momentsOf(stage.mean, stage.variance)] : []))
+  return { parameters, normalisers: placed(normalisers, wrappers) }
+}
+
+/** One sample of each is enough: mean and variance are all that is used. */
+function momentsOf(mean: readonly number[], variance: readonly number[]) {
+  return { count: 1, mean: Float64Array.from(mean), m2: Float64Array.from(variance) }
+}
+
+type Placed = ReturnType<typeof momentsOf>
+
+/** Normalisers of rewards have moments, too, which change nothing that a policy sees or its raw returns. */
+function placed(normalisers: Placed[], wrappers: PolicyFile['facts']['wrappers']): Placed[] {
+  const left = [...normalisers]
+  return wrappers
+    .filter(({ id }) => id.startsWith('normalise'))
+    .map(({ id }) => (id === 'normaliseObservations' ? left.shift()! : momentsOf([0], [1])))
+}

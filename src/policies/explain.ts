@@ -1,0 +1,94 @@
+/**
+ * What a policy looks at: the return that is lost when a part of its observations is shuffled, one part after another. (Permutation importance,
+ * Breiman 2001, https://doi.org/10.1023/A:1010933404324.) A shuffled part has, at each step, the values of another step of an undisturbed evaluation.
+ */
+
+import type { Engine } from '../engines/engine.ts'
+import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
+import type { BoxSpace, VectorEnvironment } from '../envs/types.ts'
+import { wrapFor } from '../envs/wrappers/channels-first.ts'
+import { changingObservations, overlay } from '../envs/wrappers/layer.ts'
+import { spansOf } from '../envs/wrappers/spans.ts'
+import { type ActingReplica, type EvaluationOptions, Evaluator } from '../learn/evaluate/evaluate.ts'
+import { MAX_EVALUATION_ROWS, MAX_EXPLAINED_PARTS, MAX_REMEMBERED_BYTES, MAX_REMEMBERED_ROWS } from '../learn/limits.ts'
+import type { LearnerSettings } from '../ports/learner.ts'
+import type { Importance } from '../ports/play.ts'
+import { seededRandom } from '../util/random.ts'
+
+/** What a policy is, and where it acts. */
+export type Played = Pick<LearnerSettings, 'environment' | 'wrappers' | 'network'>
+
+interface Part {
+  readonly name: string
+  /** Where its values lie in a row. */
+  readonly columns: readonly number[]
+}
+
+/** Parts of an observation; of one that is of a piece its values, of a picture its channels. With more than MAX_EXPLAINED_PARTS neighbours go together. */
+export function partsOf(space: BoxSpace, names: readonly string[] = []): readonly Part[] {
+  const spans = spansOf(space)
+  const range = (from: number, size: number, step = 1) => Array.from({ length: Math.ceil(size / step) }, (_, i) => from + i * step)
+  if (spans.length > 1) return spans.map(({ from, size }, i) => ({ name: space.parts![i]!.name, columns: range(from, size) }))
+  const { low, shape } = space
+  const last = shape.at(-1) ?? 1
+  const together = Math.ceil(last / MAX_EXPLAINED_PARTS)
+  return range(0, last, together).map((from) => {
+    const members = range(from, Math.min(together, last - from))
+    const called = (i: number) => names[i] ?? `${shape.length > 1 ? 'channel' : 'value'} ${i}`
+    const name = members.length === 1 ? called(from) : `${called(from)} to ${called(members.at(-1)!)}`
+    return { name, columns: members.flatMap((member) => range(member, low.length - member, last)) }
+  })
+}
+
+export class Explainer {
+  readonly #parts: readonly Part[]
+  readonly #evaluator: Evaluator
+  /** What is shuffled; null: nothing, and what is seen is remembered. */
+  #hidden: Part | null = null
+
+  /** Throws GrapevineErrors of the registry and the wrappers, and `network_mismatch`. */
+  constructor({ environment, wrappers, network }: Played, engine: Engine, episodes: number) {
+    const { id, options } = environment
+    const inner = makeVectorEnv(id, Math.min(episodes, MAX_EVALUATION_ROWS), options)
+    this.#parts = partsOf(inner.observationSpace, findEnvironment(id, options).observationNames)
+    this.#evaluator = new Evaluator(wrapFor(network.input, this.#over(inner), wrappers), network, engine)
+  }
+
+  /** Plays `episodes` once as they are and once for each part, with a pause after each step. The part that matters most comes first. */
+  *explain(replica: ActingReplica, options: EvaluationOptions): Generator<undefined, readonly Importance[]> {
+    this.#hidden = null
+    const whole = yield* this.#evaluator.play(replica, options)
+    const parts: Importance[] = []
+    for (const part of this.#parts) {
+      this.#hidden = part
+      const { mean } = yield* this.#evaluator.play(replica, options)
+      parts.push({ part: part.name, mean, lost: whole.mean - mean })
+    }
+    return parts.sort((a, b) => b.lost - a.lost)
+  }
+
+  dispose(): void {
+    this.#evaluator.dispose()
+  }
+
+  #over(inner: VectorEnvironment): VectorEnvironment {
+    const width = inner.observationSpace.low.length
+    const room = Math.max(1, Math.min(MAX_REMEMBERED_ROWS, Math.floor(MAX_REMEMBERED_BYTES / (width * Float32Array.BYTES_PER_ELEMENT))))
+    const remembered = new Float32Array(room * width)
+    const random = seededRandom('explain')
+    let seen = 0
+    const pass = (observations: Float32Array, row: number) => {
+      const at = row * width
+      if (this.#hidden === null) {
+        // Every row that was seen has the same chance to be among those that stay.
+        const place = seen < room ? seen : Math.floor(random.uniform() * (seen + 1))
+        seen++
+        if (place < room) remembered.set(observations.subarray(at, at + width), place * width)
+      } else {
+        const from = Math.floor(random.uniform() * Math.min(seen, room)) * width
+        for (const column of this.#hidden.columns) observations[at + column] = remembered[from + column]!
+      }
+    }
+    return overlay(inner, changingObservations(inner, pass))
+  }
+}

@@ -1,0 +1,66 @@
+/** What moves and scales the input of a policy's network, in the network's own shape: for formats whose files hold nothing but a graph. */
+import type { ObservationStage, PolicyFacts } from '../../ports/policy.ts'
+
+/** (x - mean) scale, clipped to +-clip; an infinite one is none. */
+export interface InputNormalisation {
+  readonly mean: readonly number[]
+  readonly scale: readonly number[]
+  readonly clip: readonly number[]
+}
+
+/** In the order they are applied. Those before a stacking hold for each of the frames. */
+export function inputNormalisations({ observe, observationShape }: PolicyFacts): InputNormalisation[] {
+  let width = observationShape.reduce((product, size) => product * size, 1)
+  let found: InputNormalisation[] = []
+  for (const stage of observe) {
+    if (stage.kind === 'stack') {
+      const each = (values: readonly number[]) => repeated(values, stage)
+      found = found.map(({ mean, scale, clip }) => ({ mean: each(mean), scale: each(scale), clip: each(clip) }))
+      width = each(new Array<number>(width).fill(0)).length
+    } else found.push(stage.kind === 'scale' ? scaling(stage, width) : normalisation(stage, width))
+  }
+  return found
+}
+
+type StageOf<K extends ObservationStage['kind']> = Extract<ObservationStage, { kind: K }>
+
+/** Leaves every value as it is. */
+function nothing(width: number) {
+  const all = (value: number) => new Array<number>(width).fill(value)
+  return { mean: all(0), scale: all(1), clip: all(Number.POSITIVE_INFINITY) }
+}
+
+function normalisation({ mean, variance, clip, epsilon, runs }: StageOf<'normalise'>, width: number): InputNormalisation {
+  const made = nothing(runs === undefined ? mean.length : width)
+  let k = 0
+  for (const { from, size } of runs ?? [{ from: 0, size: mean.length }]) {
+    for (let i = from; i < from + size; i++, k++) {
+      made.mean[i] = mean[k]!
+      made.scale[i] = 1 / Math.sqrt(variance[k]! + epsilon)
+      made.clip[i] = clip
+    }
+  }
+  return made
+}
+
+function scaling({ pictures }: StageOf<'scale'>, width: number): InputNormalisation {
+  const made = nothing(width)
+  for (const { from, size, low, high } of pictures) {
+    made.mean.fill(low, from, from + size)
+    made.scale.fill(1 / (high - low), from, from + size)
+  }
+  return made
+}
+
+/** Each run of `depth` values `frames` times. */
+function repeated(values: readonly number[], stage: StageOf<'stack'>): number[] {
+  const runs = 'runs' in stage ? stage.runs : [{ cells: values.length / stage.depth, depth: stage.depth, frames: stage.frames }]
+  const all: number[] = []
+  let from = 0
+  for (const { cells, depth, frames } of runs) {
+    for (let cell = 0; cell < cells; cell++, from += depth) {
+      for (let frame = 0; frame < frames; frame++) for (let i = 0; i < depth; i++) all.push(values[from + i]!)
+    }
+  }
+  return all
+}

@@ -1,0 +1,58 @@
+/**
+ * What `--init-from` names: the tensors of a safetensors file of any program, or of a data folder or checkpoint of ours, by the names of its network's
+ * slices, and what its normalisers know, without which its network would see other numbers. The environment they were trained in is not needed.
+ */
+
+import { stat } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import { layout } from '../../learn/networks/layout.ts'
+import { readTensorFile } from '../../platform/node/bounded-file.ts'
+import { folderStorage } from '../../platform/node/storage.ts'
+import type { Normaliser } from '../../ports/learner.ts'
+import type { PolicyFacts } from '../../ports/policy.ts'
+import type { InitialWeights } from '../../ports/tensors.ts'
+import type { Checkpoint } from '../../store/checkpoint-file.ts'
+import { decodeSafetensors } from '../../store/formats/safetensors.ts'
+import { decodePolicy, isPolicy } from '../../store/policy-file.ts'
+import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { decodeManifest, requireOwn } from '../../wire/manifest.ts'
+import { checkpointAt, chosenCheckpoint, normalisersOf, requireWhole } from './saved-policy.ts'
+
+/** Fails with `init_from`. */
+export async function readInitialWeights(path: string): Promise<InitialWeights> {
+  try {
+    if ((await stat(path)).isDirectory())
+      return ofCheckpoint((await chosenCheckpoint(folderStorage(resolve(path)), path, 'best')).checkpoint)
+    const bytes = await readTensorFile(path)
+    const file = decodeSafetensors(bytes)
+    if (file.metadata.format?.startsWith('grapevine checkpoint')) return ofCheckpoint(checkpointAt(path, bytes))
+    if (file.metadata.format?.startsWith('grapevine policy')) requireWhole(bytes)
+    if (!isPolicy(file)) return { tensors: file.tensors, normalisers: [] }
+    const { facts } = decodePolicy(bytes, (network) => layout(network).slices)
+    return { tensors: file.tensors, normalisers: exportedNormalisers(facts), environment: facts.environment }
+  } catch (error) {
+    const reason = messageOf(error).replace(/\.$/, '')
+    throw new GrapevineError('init_from', 'local', `Cannot begin with the weights in ${path} (--init-from): ${reason}.`, { path })
+  }
+}
+
+function ofCheckpoint({ manifestBytes, state }: Checkpoint): InitialWeights {
+  const { network, environment } = requireOwn(decodeManifest(manifestBytes))
+  const parameters = state.parameters as Float32Array
+  const { slices } = layout(network)
+  const tensors = slices.map(({ name, shape, offset, length }) => [name, { shape, data: parameters.slice(offset, offset + length) }])
+  return { tensors: Object.fromEntries(tensors), normalisers: normalisersOf(state), environment }
+}
+
+/** An export has the statistics of observations, which count for its steps; those of rewards begin again. */
+function exportedNormalisers({ observe, wrappers, steps }: PolicyFacts): Normaliser[] {
+  const stages = observe.filter((stage) => stage.kind === 'normalise')
+  if (stages.length === 0 || !(steps > 0)) return []
+  return wrappers
+    .filter(({ id }) => id.startsWith('normalise'))
+    .map(({ id }) => {
+      const stage = id === 'normaliseObservations' ? stages.shift() : undefined
+      if (stage === undefined) return { count: 0, mean: new Float64Array(1), m2: new Float64Array(1) }
+      return { count: steps, mean: Float64Array.from(stage.mean), m2: Float64Array.from(stage.variance, (variance) => variance * steps) }
+    })
+}

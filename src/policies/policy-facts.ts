@@ -1,0 +1,117 @@
+/** From a run's environment, wrappers and network to what a policy of it needs to act alone: the same pipeline as in training, as plain values. */
+import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
+import type { BoxSpace, Space } from '../envs/types.ts'
+import { actionBounds } from '../envs/wrappers/actions.ts'
+import { wrapFor } from '../envs/wrappers/channels-first.ts'
+import type { Moments } from '../envs/wrappers/moments.ts'
+import { brightnesses } from '../envs/wrappers/pictures.ts'
+import { normalisedSpans } from '../envs/wrappers/spans.ts'
+import { stackedRuns } from '../envs/wrappers/time.ts'
+import type { WrapperUse } from '../envs/wrappers/wrap.ts'
+import { LOG_STD_BOUNDS } from '../learn/maths/squashed.ts'
+import { actingPart } from '../learn/networks/layout.ts'
+import type { NetworkSpec, Normaliser } from '../ports/learner.ts'
+import type { ActionStage, ObservationStage, PolicyFacts } from '../ports/policy.ts'
+
+export interface TrainedReplica {
+  readonly environment: { readonly id: string; readonly options: Readonly<Record<string, unknown>> }
+  /** Innermost first. */
+  readonly wrappers: readonly WrapperUse[]
+  readonly algorithm: string
+  readonly network: NetworkSpec
+  /** Of the normalising wrappers, innermost first. */
+  readonly normalisers: readonly Normaliser[]
+  readonly instances?: number
+  readonly run: string
+  readonly version: number
+  readonly steps: number
+  readonly returnMean: number | null
+}
+
+/** Throws GrapevineErrors of the registry and the wrappers. */
+export function policyFacts(replica: TrainedReplica): PolicyFacts {
+  const { environment, wrappers, normalisers } = replica
+  const { id, options } = environment
+  const { input } = replica.network
+  const spaces = wrappers.map((_, i) => spacesWith(id, options, wrappers.slice(0, i), input))
+  const whole = spacesWith(id, options, wrappers, input)
+  const observe: ObservationStage[] = []
+  const act: ActionStage[] = []
+  let moments = 0
+  for (const [i, wrapper] of wrappers.entries()) {
+    const inner = spaces[i]!
+    if (wrapper.id === 'normaliseObservations') observe.push(normalisation(wrapper, inner.observationSpace, normalisers[moments]))
+    if (wrapper.id === 'scalePictures') observe.push({ kind: 'scale', pictures: brightnesses(inner.observationSpace) })
+    if (wrapper.id === 'frameStack') observe.push(stacking(wrapper, inner.observationSpace))
+    if (wrapper.id.startsWith('normalise')) moments++
+    if (wrapper.id === 'clipAction') act.unshift(clipping(inner.actionSpace))
+    if (wrapper.id === 'rescaleAction') act.unshift(rescaling(wrapper, inner.actionSpace))
+  }
+  const { actionSpace } = whole
+  const inner = spaces[0] ?? whole
+  return {
+    environment: { id, version: findEnvironment(id, options).version, options },
+    wrappers,
+    algorithm: replica.algorithm,
+    network: actingPart(replica.network),
+    observationShape: inner.observationSpace.shape,
+    observe,
+    action: actionFacts(actionSpace, act, replica.network.critics !== undefined),
+    ...(whole.masked ? { masked: true } : {}),
+    ...(replica.instances === undefined ? {} : { instances: replica.instances }),
+    run: replica.run,
+    version: replica.version,
+    steps: replica.steps,
+    returnMean: replica.returnMean,
+  }
+}
+
+function spacesWith(id: string, options: Readonly<Record<string, unknown>>, wrappers: readonly WrapperUse[], input: readonly number[]) {
+  const environment = wrapFor(input, makeVectorEnv(id, 1, options), wrappers)
+  const { observationSpace, actionSpace, actionMasks } = environment
+  environment.close()
+  return { observationSpace, actionSpace, masked: actionMasks !== undefined }
+}
+
+function normalisation({ options }: WrapperUse, space: BoxSpace, moments: Moments | undefined): ObservationStage {
+  const { clip = 10, epsilon = 1e-8 } = options as { clip?: number; epsilon?: number }
+  const { count = 0, mean = [], m2 = [] } = moments ?? {}
+  // Before any sample: 0 and 1, as RunningMoments reads.
+  const variance = [...m2].map((value) => (count === 0 ? 1 : value / count))
+  const spans = normalisedSpans(space).map(({ from, size }) => ({ from, size }))
+  const runs = spans.length === 1 && spans[0]!.size === space.low.length ? {} : { runs: spans }
+  return { kind: 'normalise', ...runs, clip, epsilon, mean: [...mean], variance }
+}
+
+function stacking({ options }: WrapperUse, space: BoxSpace): ObservationStage {
+  const { frames = 4 } = options as { frames?: number }
+  const runs = stackedRuns(space, frames)
+  return runs.length === 1 ? { kind: 'stack', frames, depth: runs[0]!.depth } : { kind: 'stack', runs }
+}
+
+function actionFacts(space: Space, stages: readonly ActionStage[], isSquashed: boolean): PolicyFacts['action'] {
+  if (space.kind === 'discrete') return { kind: 'discrete', n: space.n }
+  const first = isSquashed
+    ? [{ kind: 'squash', logStd: LOG_STD_BOUNDS } as const, rescaling({ id: '', options: {} }, space)]
+    : [clipping(space)]
+  const numbers = { size: space.low.length, stages: [...first, ...stages] }
+  return space.kind === 'box' ? { kind: 'box', ...numbers } : { kind: 'composite', choices: space.choices, ...numbers }
+}
+
+function clipping(space: Space): ActionStage {
+  const { low, high } = boundsOf(space)
+  const bounds = (values: Float32Array) => [...values].map((value) => (Number.isFinite(value) ? value : null))
+  return { kind: 'clip', low: bounds(low), high: bounds(high) }
+}
+
+function rescaling({ options }: WrapperUse, space: Space): ActionStage {
+  const { low: from = -1, high: to = 1 } = options as { low?: number; high?: number }
+  // Numbers without bounds are not moved.
+  const bounds = actionBounds(space).map((pair) => pair ?? [from, to])
+  return { kind: 'rescale', from: [from, to], low: bounds.map(([low]) => low), high: bounds.map(([, high]) => high) }
+}
+
+/** Of the numbers of an action. */
+function boundsOf(space: Space): Pick<BoxSpace, 'low' | 'high'> {
+  return space.kind === 'discrete' ? { low: new Float32Array(0), high: new Float32Array(0) } : space
+}

@@ -1,0 +1,363 @@
+/**
+ * One peer of the network in memory. The hub's wires decide whether and when a message arrives; nothing else takes time on the injected clock. Gossip
+ * goes over the connections between subscribers, hop by hop: to all of them, or as FLOOD_NEIGHBOURS says. Each hop validates before it forwards, and
+ * stops listening to a neighbour that sent it a few bad messages. Of more than KEPT_CONNECTIONS one ends for each that is made.
+ *
+ * Counted bytes are those of messages, requests and answers, without framing.
+ */
+import type { Clock } from '../../ports/clock.ts'
+import type {
+  Network,
+  NetworkCounters,
+  NetworkErrorCode,
+  PeerChange,
+  PeerId,
+  RemotePeer,
+  RequestHandler,
+  RequestOptions,
+  ServeOptions,
+  Validator,
+} from '../../ports/network.ts'
+import { joined } from '../../util/bytes.ts'
+import { type Fault, GrapevineError } from '../../util/errors.ts'
+import { MAX_BEACON_BYTES } from '../../wire/limits.ts'
+import { BEACON_BEAT_MS, FLOOD_NEIGHBOURS, FORWARD_HOLD_MS, KEEP_ALIVE_MS, KEPT_CONNECTIONS, MESH_DEGREE } from '../limits.ts'
+import { Pending } from './pending.ts'
+import { Rejections } from './rejections.ts'
+import type { StreamFate, Wires } from './wires.ts'
+
+/** Does what reached a peer: at once, or when a peer that is held up goes on. */
+export type Admit = (act: () => void) => void
+
+/** What surrounds a peer. */
+export interface Hub {
+  readonly clock: Clock
+  readonly wires: Wires
+  /** Whether these reach each other through a relay only. */
+  isRelayed(a: PeerId, b: PeerId): boolean
+  /** The peer in this place. */
+  at(slot: number): MemoryPeer | undefined
+}
+
+/** For how long a message counts as seen, in milliseconds. Gossipsub: 2 minutes. */
+const SEEN_MS = 120_000
+
+interface Message {
+  /** When each peer first saw it. The message keeps that, so nothing is left when its last copy has arrived. */
+  readonly seenAtMs: Map<MemoryPeer, number>
+  readonly author: PeerId
+  readonly topic: string
+  readonly bytes: Uint8Array
+}
+
+interface Topic {
+  readonly maxBytes: number
+  readonly validator: Validator
+}
+
+interface Link {
+  readonly peer: MemoryPeer
+  readonly rejections: Rejections
+  /** When it was made, or a request last went over it. */
+  usedAtMs: number
+}
+
+export class MemoryPeer implements Network {
+  readonly id: PeerId
+  readonly slot: number
+  readonly #hub: Hub
+  readonly #admit: Admit
+  readonly #links = new Map<PeerId, Link>()
+  readonly #topics = new Map<string, Topic>()
+  readonly #handlers = new Map<string, ServeOptions & { readonly maxRequestBytes: number; readonly handler: RequestHandler }>()
+  readonly #listeners = new Set<(change: PeerChange) => void>()
+  readonly #pending: Pending
+  #state: 'new' | 'running' | 'stopped' = 'new'
+  /** Sent: copies of gossip, requests and answers. */
+  messagesOut = 0
+  #turn = 0
+  #bytesIn = 0
+  #bytesOut = 0
+
+  constructor(hub: Hub, id: PeerId, slot: number, admit: Admit) {
+    this.#hub = hub
+    this.id = id
+    this.slot = slot
+    this.#admit = admit
+    this.#pending = new Pending(hub.clock)
+  }
+
+  get running(): boolean {
+    return this.#state !== 'stopped'
+  }
+
+  neighbours(): MemoryPeer[] {
+    return [...this.#links.values()].map(({ peer }) => peer)
+  }
+
+  /** The connection to `peer` is found to be dead. */
+  lose(peer: MemoryPeer): void {
+    this.#admit(() => this.#disconnect(peer))
+  }
+
+  addresses(): readonly string[] {
+    return this.#state === 'running' ? [`/memory/${this.slot}/p2p/${this.id}`] : []
+  }
+
+  async start(signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted()
+    if (this.#state === 'stopped') throw failure('closed', 'The network was stopped.')
+    this.#state = 'running'
+  }
+
+  async stop(): Promise<void> {
+    if (this.#state === 'stopped') return
+    this.#state = 'stopped'
+    this.#pending.failAll(failure('closed', 'The network is stopping.'))
+    for (const peer of [...this.#links.keys()]) await this.hangUp(peer)
+  }
+
+  async publish(topic: string, bytes: Uint8Array): Promise<number> {
+    const maxBytes = this.#topics.get(topic)?.maxBytes ?? Number.POSITIVE_INFINITY
+    if (bytes.length > maxBytes)
+      throw failure(
+        'too_large',
+        `A message of ${bytes.length} bytes was not published: ${topic} carries at most ${maxBytes} bytes.`,
+        'local',
+      )
+    this.#mustRun()
+    const message: Message = { seenAtMs: new Map(), author: this.id, topic, bytes: bytes.slice() }
+    this.#isFirst(message, this.#hub.clock.now())
+    const subscribers = this.neighbours().filter((peer) => this.#mayGet(peer, message))
+    for (const peer of subscribers) this.#hand(message, peer)
+    return subscribers.length
+  }
+
+  subscribe(topic: string, maxBytes: number, validator: Validator): void {
+    this.#topics.set(topic, { maxBytes, validator })
+  }
+
+  unsubscribe(topic: string): void {
+    this.#topics.delete(topic)
+  }
+
+  subscribers(topic: string): readonly PeerId[] {
+    return [...this.#links.values()].filter(({ peer }) => peer.#topics.has(topic) && !this.#isRelayed(peer)).map(({ peer }) => peer.id)
+  }
+
+  async request(peer: PeerId, protocol: string, body: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
+    options.signal?.throwIfAborted()
+    this.#mustRun()
+    const link = this.#links.get(peer)
+    if (link === undefined) throw failure('refused', `There is no connection to peer ${peer}.`)
+    if (this.#isRelayed(link.peer) && options.overRelay !== true)
+      throw failure('relayed', `Peer ${peer} is reached through a relay only, and ${protocol} never travels through one.`)
+    link.usedAtMs = this.#hub.clock.now()
+    const operation = this.#pending.begin<Uint8Array>({ timeoutMs: options.timeoutMs, signal: options.signal, peer })
+    const broken = () => operation.fail(failure('reset', `Peer ${peer} broke off a request on ${protocol}.`))
+    this.#count(body)
+    const sent = body.slice()
+    const back = (bytes: number, act: () => void) => link.peer.#send(this, bytes, act, broken)
+    const receive = (answer: Uint8Array) => {
+      if (this.#links.get(peer) !== link) return
+      if (answer.length > options.maxResponseBytes) {
+        const limit = `The answer has ${answer.length} bytes where at most ${options.maxResponseBytes} are allowed.`
+        operation.fail(failure('too_large', limit, 'peer'))
+        return
+      }
+      this.#bytesIn += answer.length
+      operation.succeed(answer)
+    }
+    const arrive = () =>
+      link.peer.#answer(this.id, protocol, sent).then(
+        (answer) => back(answer.length, () => receive(answer)),
+        () => back(0, broken),
+      )
+    this.#send(link.peer, body.length, arrive, broken)
+    return operation.promise
+  }
+
+  serve(protocol: string, maxRequestBytes: number, handler: RequestHandler, options: ServeOptions = {}): void {
+    this.#handlers.set(protocol, { ...options, maxRequestBytes, handler })
+  }
+
+  async dial(address: string, signal: AbortSignal): Promise<PeerId> {
+    signal.throwIfAborted()
+    this.#mustRun()
+    const match = /^\/memory\/(\d{1,6})(?:\/p2p\/([^/\s]+))?$/.exec(address)
+    if (match === null) throw failure('malformed', `"${address}" is not an address of this network: write it like /memory/3.`, 'local')
+    const [, slot, expected] = match
+    const target = this.#hub.at(Number(slot))
+    if (target === this || expected === this.id) throw failure('self', `${address} is this very peer.`, 'local')
+    const operation = this.#pending.begin<PeerId>({ timeoutMs: null, signal, peer: null })
+    const refused = () => operation.fail(failure('refused', `${address} refused the connection: nobody listens there.`))
+    if (target === undefined) {
+      this.#hub.clock.after(0, refused)
+      return operation.promise
+    }
+    const greeted = () => {
+      if (this.#state === 'running' && target.#links.get(this.id)?.peer === this) {
+        this.#connect(target)
+        operation.succeed(target.id)
+      } else operation.fail(new GrapevineError('refused', 'network', `${address} closed the connection at once.`, { inHandshake: true }))
+    }
+    const otherwise = () => operation.fail(failure('wrong_peer', `${address} is answered by peer ${target.id}.`))
+    const arrive = () => {
+      const right = expected === undefined || expected === target.id
+      const reachable = target.#state === 'running'
+      if (reachable && right) target.#connect(this)
+      target.#send(this, 0, !reachable ? refused : right ? greeted : otherwise, refused)
+    }
+    this.#send(target, 0, arrive, refused)
+    return operation.promise
+  }
+
+  async hangUp(peer: PeerId): Promise<void> {
+    const link = this.#links.get(peer)
+    if (link === undefined) return
+    this.#disconnect(link.peer)
+    const notice = () => link.peer.#disconnect(this)
+    const fate = this.#hub.wires.stream(this.slot, link.peer.slot, 0)
+    // A goodbye that is lost is noticed by the keep-alive.
+    this.#hub.clock.after(typeof fate === 'number' ? fate : KEEP_ALIVE_MS, () => link.peer.#admit(notice))
+  }
+
+  peers(): readonly RemotePeer[] {
+    return [...this.#links.values()].map(({ peer }) => ({
+      id: peer.id,
+      addresses: [`/memory/${peer.slot}/p2p/${peer.id}`],
+      ...(this.#isRelayed(peer) ? { relayed: true as const } : {}),
+    }))
+  }
+
+  onPeer(listener: (change: PeerChange) => void): () => void {
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
+  }
+
+  counters(): NetworkCounters {
+    return { bytesIn: this.#bytesIn, bytesOut: this.#bytesOut }
+  }
+
+  #mustRun(): void {
+    if (this.#state !== 'running') throw failure('closed', 'The network is not running: it was not started, or it is stopping.')
+  }
+
+  async #answer(from: PeerId, protocol: string, body: Uint8Array): Promise<Uint8Array> {
+    const served = this.#handlers.get(protocol)
+    const link = this.#links.get(from)
+    if (this.#state !== 'running' || link === undefined || served === undefined) throw new Error('not served')
+    link.usedAtMs = this.#hub.clock.now()
+    if (body.length > served.maxRequestBytes) throw new Error('request too large')
+    if (this.#hub.isRelayed(this.id, from) && served.overRelay !== true) throw new Error('not over a relay')
+    this.#bytesIn += body.length
+    const answer = joined(await served.handler(from, body))
+    if (this.#state !== 'running' || !this.#links.has(from)) throw new Error('gone')
+    this.#count(answer)
+    return answer
+  }
+
+  /** One way over a stream: `arrive` happens at `to`, or `broken` here. */
+  #send(to: MemoryPeer, bytes: number, arrive: () => void, broken: () => void): void {
+    const fate: StreamFate = this.#hub.wires.stream(this.slot, to.slot, bytes)
+    if (typeof fate === 'number') this.#hub.clock.after(fate, () => to.#admit(arrive))
+    else if (fate === 'reset') this.#hub.clock.after(0, () => this.#admit(broken))
+  }
+
+  #count(sent: Uint8Array): void {
+    this.#bytesOut += sent.length
+    this.messagesOut++
+  }
+
+  #mayGet(neighbour: MemoryPeer, { author, topic }: Message): boolean {
+    return neighbour.id !== author && neighbour.#topics.has(topic) && !this.#isRelayed(neighbour)
+  }
+
+  #isFirst({ seenAtMs }: Message, nowMs: number): boolean {
+    if (nowMs - (seenAtMs.get(this) ?? Number.NEGATIVE_INFINITY) < SEEN_MS) return false
+    seenAtMs.set(this, nowMs)
+    return true
+  }
+
+  /** Passes on what came from a neighbour. */
+  #forward(message: Message, from: PeerId): void {
+    if (this.#links.size <= FLOOD_NEIGHBOURS) {
+      for (const peer of this.neighbours()) if (peer.id !== from && this.#mayGet(peer, message)) this.#hand(message, peer)
+      return
+    }
+    this.#hub.clock.after(this.#holdMs(message), () => {
+      if (this.#state !== 'running') return
+      const without = this.neighbours().filter((peer) => !message.seenAtMs.has(peer) && this.#mayGet(peer, message))
+      // Others each time, so that nobody is always left out.
+      const first = this.#turn++
+      for (let i = 0; i < Math.min(MESH_DEGREE, without.length); i++) this.#hand(message, without[(first + i) % without.length]!)
+    })
+  }
+
+  #holdMs({ bytes }: Message): number {
+    if (bytes.length > MAX_BEACON_BYTES) return FORWARD_HOLD_MS
+    // A step that shares no factor with the beat spreads the peers over it.
+    return 2 * BEACON_BEAT_MS - ((this.#hub.clock.now() + 617 * this.slot) % BEACON_BEAT_MS)
+  }
+
+  #hand(message: Message, peer: MemoryPeer): void {
+    this.#count(message.bytes)
+    for (const [copy, afterMs] of this.#hub.wires.gossip(this.slot, peer.slot, message.bytes.length).entries()) {
+      // Half of a flood goes to peers that have the message, and would cost a timer each.
+      if (copy === 0 && message.seenAtMs.has(peer)) peer.#bytesIn += message.bytes.length
+      else this.#hub.clock.after(afterMs, () => peer.#admit(() => peer.#receive(message, this.id, copy > 0)))
+    }
+  }
+
+  /** `again`: a copy that comes when it is forgotten that the first was seen. */
+  #receive(message: Message, from: PeerId, again: boolean): void {
+    const nowMs = this.#hub.clock.now()
+    const link = this.#links.get(from)
+    const topic = this.#topics.get(message.topic)
+    if (this.#state !== 'running' || link === undefined || link.rejections.tooMany(nowMs)) return
+    this.#bytesIn += message.bytes.length
+    if (topic === undefined || (!this.#isFirst(message, nowMs) && !again)) return
+    const verdict = message.bytes.length > topic.maxBytes ? 'reject' : judge(topic.validator, message)
+    if (verdict === 'reject') link.rejections.add(nowMs)
+    if (verdict === 'accept') this.#forward(message, from)
+  }
+
+  #isRelayed(peer: MemoryPeer): boolean {
+    return this.#hub.isRelayed(this.id, peer.id)
+  }
+
+  #connect(peer: MemoryPeer): void {
+    if (this.#links.has(peer.id)) return
+    this.#links.set(peer.id, { peer, rejections: new Rejections(), usedAtMs: this.#hub.clock.now() })
+    this.#announce({ id: peer.id, state: 'connected' })
+    if (this.#links.size <= KEPT_CONNECTIONS) return
+    const { peer: silent } = [...this.#links.values()].reduce((a, b) => (a.usedAtMs <= b.usedAtMs ? a : b))
+    void this.hangUp(silent.id)
+  }
+
+  #disconnect(peer: MemoryPeer): void {
+    const { id } = peer
+    // It may have come back meanwhile, over a new connection.
+    if (this.#links.get(id)?.peer !== peer) return
+    this.#links.delete(id)
+    this.#pending.failOf(id, failure('reset', `The connection to peer ${id} ended.`))
+    this.#announce({ id, state: 'disconnected' })
+  }
+
+  #announce(change: PeerChange): void {
+    for (const listener of [...this.#listeners]) listener(change)
+  }
+}
+
+/** Validators must not throw; one that does costs its message and nothing else. */
+function judge(validator: Validator, message: Message): ReturnType<Validator> {
+  try {
+    return validator(message.author, message.bytes)
+  } catch {
+    return 'ignore'
+  }
+}
+
+function failure(code: NetworkErrorCode, message: string, fault: Fault = 'network'): GrapevineError<NetworkErrorCode> {
+  return new GrapevineError(code, fault, message)
+}

@@ -1,0 +1,120 @@
+/** Critics of actions on the kernels: the passes of a network on its own, in the arenas of another, and the way back to the actions. */
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
+import { layout } from '../../src/learn/networks/layout.ts'
+import type { CriticSpec, LayerSpec, NetworkSpec } from '../../src/ports/learner.ts'
+import { someValues } from '../support/networks.ts'
+import { referencePass } from '../support/reference-network.ts'
+
+const relu = (units: number): LayerSpec => ({ kind: 'dense', units, activation: 'relu' })
+
+const actor = {
+  input: [5],
+  torso: [relu(20)],
+  heads: [
+    { name: 'mean', layers: [], size: 3, gain: 0.01 },
+    { name: 'logStd', layers: [], size: 3, gain: 0.01 },
+  ],
+  vectors: [],
+} as const satisfies NetworkSpec
+
+const heads = (layers: readonly LayerSpec[]) => ['q1', 'q2'].map((name) => ({ name, layers, size: 1, gain: 1 }))
+const action = { name: 'action', shape: [3], layers: [] }
+const vectors = [{ name: 'logTemperature', size: 1, initial: 0 }]
+const critics: Readonly<Record<string, CriticSpec>> = {
+  'of vectors': {
+    input: [8],
+    parts: [{ name: 'observation', shape: [5], layers: [] }, action],
+    torso: [],
+    heads: heads([relu(24), relu(17)]),
+    vectors,
+  },
+  'with layer norms': {
+    ...{ input: [8], parts: [{ name: 'observation', shape: [5], layers: [] }, action], torso: [], vectors },
+    heads: heads([{ kind: 'dense', units: 24, activation: 'tanh' }, { kind: 'layerNorm' }]),
+  },
+  'of pictures': {
+    ...{ input: [75 + 3], torso: [], heads: heads([relu(9)]), vectors },
+    parts: [
+      { name: 'observation', shape: [5, 5, 3], layers: [{ kind: 'conv', filters: 4, kernel: 3, stride: 1, activation: 'silu' }] },
+      action,
+    ],
+  },
+}
+
+describe('critics', () => {
+  for (const [title, spec] of Object.entries(critics)) {
+    for (const rows of [1, 300]) {
+      test(`${title}, ${rows} rows: outputs, gradients and the gradient at the actions`, () => {
+        const network = createWasmEngine({ deterministic: true }).build({ ...actor, critics: spec }, 300)
+        const { critics: passes } = network
+        const { parameterCount: ownCount } = layout(actor)
+        const parameters = someValues(network.parameterCount, -0.5, 0.5, 1)
+        const own = parameters.slice(ownCount)
+        const arena = network.allocate()
+        network.write(arena, parameters)
+        const width = spec.input[0]!
+        const inputs = passes!.inputs.subarray(0, rows * width)
+        inputs.set(someValues(rows * width, -1, 1, 2))
+        const d = new Map([
+          ['q1', someValues(rows, -0.5, 1, 3)],
+          ['q2', someValues(rows, -0.5, 1, 4)],
+          ['logTemperature', Float32Array.of(0.7)],
+        ])
+        const reference = referencePass(spec, own, inputs, rows)
+
+        passes!.forward(arena, inputs, rows)
+        for (const [name, gradient] of d) {
+          close(passes!.output(name), reference.outputs.get(name)!, 1e-5)
+          passes!.outputGradient(name).set(gradient)
+        }
+        const gradient = network.allocate()
+        network.write(gradient, new Float32Array(network.parameterCount).fill(9))
+        passes!.backward(arena, inputs, rows, gradient)
+        const read = new Float32Array(network.parameterCount)
+        network.read(gradient, read)
+        assert.ok(
+          read.subarray(0, ownCount).every((value) => value === 9),
+          "the actor's gradient stays as it is",
+        )
+        close(read.subarray(ownCount), reference.backward(d), 1e-5)
+
+        const byActions = passes!.actionGradient(arena, rows).slice()
+        assert.equal(byActions.length, rows * 3)
+        const loss = (moved: Float64Array) => {
+          const { outputs } = referencePass(spec, own, moved, rows)
+          return ['q1', 'q2'].reduce((sum, name) => sum + outputs.get(name)!.reduce((all, q, row) => all + q * d.get(name)![row]!, 0), 0)
+        }
+        const h = 1e-5
+        const differences = [0, 1, 2].map((k) => {
+          const at = (distance: number) => loss(Float64Array.from(inputs, (value, i) => (i === width - 3 + k ? value + distance : value)))
+          return (at(h) - at(-h)) / (2 * h)
+        })
+        close(byActions.subarray(0, 3), differences, 1e-4)
+        network.read(gradient, read)
+        assert.ok(read.subarray(0, ownCount).every((value) => value === 9))
+        network.dispose()
+      })
+    }
+  }
+
+  test('the target follows in the place of the whole arena', () => {
+    const network = createWasmEngine({ deterministic: true }).build({ ...actor, critics: critics['of vectors']! }, 1)
+    const [target, parameters] = [network.allocate(), network.allocate()]
+    network.write(target, new Float32Array(network.parameterCount).fill(1))
+    network.write(parameters, new Float32Array(network.parameterCount).fill(3))
+    network.follow(target, parameters, 0.25)
+    const read = new Float32Array(network.parameterCount)
+    network.read(target, read)
+    assert.ok(read.every((value) => value === 1.5))
+  })
+})
+
+function close(actual: ArrayLike<number>, expected: ArrayLike<number>, tolerance: number): void {
+  assert.equal(actual.length, expected.length)
+  const scale = Math.max(...Array.from(expected, Math.abs))
+  for (let i = 0; i < expected.length; i++) {
+    assert.ok(Math.abs(actual[i]! - expected[i]!) <= tolerance * scale, `element ${i} is ${actual[i]}, not ${expected[i]}`)
+  }
+}
