@@ -14,8 +14,8 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { planHere, runHere } from '../../src/cli/compare/task.ts'
+import { namedSource } from '../../src/envs/source.ts'
 import { PROGRESS_INTERVAL_MS } from '../../src/learn/limits.ts'
-import { looksLikeModule } from '../../src/platform/node/modules/own-module.ts'
 import type { Cell } from '../../src/sim/compare/cell.ts'
 import { Sustained } from '../../src/sim/compare/sustained.ts'
 import { TestDaemon } from '../../test/support/daemon.ts'
@@ -130,7 +130,7 @@ export async function real(cell: Cell, stepsPerSecond: number | null, judged = c
   const chosen = Object.entries(flags).flatMap(([name, value]) =>
     name.startsWith('set.') ? ['--set', `${name.slice(4)}=${value}`] : [`--${name}`, value],
   )
-  const task = looksLikeModule(env) ? ['--env', env] : []
+  const task = namedSource(env) !== null ? ['--env', env] : []
   const run = ['--algo', algo, '--env', env, '--seed', `${seed}`, '--eval-every', `${evalEvery}`, ...chosen]
   try {
     const founder = TestDaemon.spawn(context, ['start', ...run, ...own], { stepsPerSecond, launcher: RECORDER })

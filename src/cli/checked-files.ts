@@ -2,10 +2,11 @@
 import { listFiles } from '../envs/files/listing.ts'
 import type { FileChoice } from '../envs/files/used.ts'
 import { findEnvironment } from '../envs/registry.ts'
-import { loadOwnModule, looksLikeModule } from '../platform/node/modules/own-module.ts'
+import { namedSource } from '../envs/source.ts'
+import { loadOwnModule } from '../platform/node/modules/own-module.ts'
 
 /** Their names; none for an environment that is built in or installed. Throws what loading it and `listFiles` throw. */
 export async function checkedFiles(env: string, options: Readonly<Record<string, unknown>>, choice: FileChoice): Promise<string[]> {
-  const id = looksLikeModule(env) ? (await loadOwnModule(env, options)).id : env
+  const id = namedSource(env) !== null ? (await loadOwnModule(env, options)).id : env
   return listFiles(findEnvironment(id, options), options, choice)?.files.digests.map(([name]) => name) ?? []
 }

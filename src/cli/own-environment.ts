@@ -1,7 +1,7 @@
 /** What `--env` names where it is a module of the user's own rather than the id of an environment. */
-import { isAgentFile } from '../envs/python/script.ts'
-import { isPythonTask } from '../envs/python/tasks/choose.ts'
-import { loadOwnModule, looksLikeModule } from '../platform/node/modules/own-module.ts'
+
+import { namedSource } from '../envs/source.ts'
+import { loadOwnModule } from '../platform/node/modules/own-module.ts'
 import { tryModule } from '../platform/node/threads/trial.ts'
 import type { OwnModule } from '../ports/learner.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -14,9 +14,11 @@ export async function ownEnvironment(
   env: unknown,
   options: Readonly<Record<string, unknown>> = {},
 ): Promise<{ readonly id: string; readonly module: OwnModule } | null> {
-  if (typeof env !== 'string' || !looksLikeModule(env)) return null
-  if (isAgentFile(env)) return loadOwnModule(env)
-  if (isPythonTask(env)) return loadOwnModule(env, options).catch(beforeTraining)
+  if (typeof env !== 'string') return null
+  const source = namedSource(env)
+  if (source === null) return null
+  if (source.kind === 'program') return loadOwnModule(env)
+  if (source.inPython) return loadOwnModule(env, options).catch(beforeTraining)
   const { problems, masked } = await tryModule(env, false, undefined, options)
   const [problem] = problems
   if (problem === undefined) return loadOwnModule(env, options, masked)

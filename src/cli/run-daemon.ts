@@ -4,8 +4,8 @@
  */
 
 import type { DaemonOverrides, PeerDaemon } from '../daemon/daemon.ts'
-import { isBridged } from '../envs/python/script.ts'
 import { flagsOfOptions } from '../envs/python/tasks/arguments.ts'
+import { sourceOf } from '../envs/source.ts'
 import type { PeerStatus } from '../observe/events.ts'
 import { greeting } from '../observe/terminal/terminal.ts'
 import { systemLog } from '../platform/node/log.ts'
@@ -117,8 +117,9 @@ function statusOf(daemon: PeerDaemon): PeerStatus | null {
 /** What a joiner needs beside the address: the module that the environment comes from, with its arguments, or leave to start Python. */
 function joinFlags({ modules, networkModule, environmentOptions }: PeerSettings, environment: string): readonly string[] {
   const network = networkModule === null ? [] : ['--network', quoted(networkModule.file)]
-  if (modules.length === 0) return [...network, ...(isBridged(environment) ? ['--allow-python'] : [])]
-  const options = isBridged(environment) ? flagsOfOptions(environmentOptions, false) : []
+  const { joinFlag, inPython } = sourceOf(environment)
+  if (modules.length === 0) return joinFlag === '--allow-python' ? [...network, joinFlag] : network
+  const options = inPython ? flagsOfOptions(environmentOptions, false) : []
   return [...modules.flatMap(({ file }) => ['--env', quoted(file)]), ...options.map(quoted), ...network]
 }
 

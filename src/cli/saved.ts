@@ -1,5 +1,6 @@
 /** What the commands for saved policies share: their path, and which replica of a data folder is meant. */
 import { type Command, Option } from 'commander'
+import { namedSource } from '../envs/source.ts'
 import { harmless } from '../observe/format.ts'
 import type { EnvironmentChoice } from '../policies/files/played-environment.ts'
 import { REPLICAS, type SavedPolicy, type WhichReplica } from '../policies/files/saved-policy.ts'
@@ -33,8 +34,8 @@ export async function environmentChoice(
   }
   const options = environmentOptions(assigned, false)
   if (env === undefined) return { options }
-  const { loadOwnModule, looksLikeModule } = await import('../platform/node/modules/own-module.ts')
-  return { id: looksLikeModule(env) ? (await loadOwnModule(env, earlyOptions([set]))).id : env, options }
+  const { loadOwnModule } = await import('../platform/node/modules/own-module.ts')
+  return { id: namedSource(env) !== null ? (await loadOwnModule(env, earlyOptions([set]))).id : env, options }
 }
 
 /**

@@ -7,7 +7,7 @@
  */
 
 import { join } from 'node:path'
-import { isDriven } from '../envs/python/script.ts'
+import { sourceOf } from '../envs/source.ts'
 import { newToken } from '../observe/dashboard/guard.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { MetricFiles } from '../observe/metrics/metric-files.ts'
@@ -397,7 +397,7 @@ class Daemon implements PeerDaemon {
       stop: () => void this.stop('asked to stop'),
       checkpoint: () => keeper.checkpoint(),
       watch:
-        settings === null || isDriven(settings.environment.id)
+        settings === null || sourceOf(settings.environment.id).kind === 'program'
           ? null
           : (show, failed) => playPolicy(settings, () => peer.recentSnapshot(PLAY_REPLICA_MS), { show, failed }),
     })

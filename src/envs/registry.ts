@@ -13,13 +13,13 @@ import type { OwnEnvironment } from './module/declared.ts'
 import { allInstances, anotherOr, ownInstance, ownVector } from './module/instance.ts'
 import { pettingZooMeant } from './pettingzoo-names.ts'
 import { gymEnvironment } from './python/gym.ts'
-import { isBridged, isGymnasiumId } from './python/script.ts'
 import { vectorOfSingles } from './singles/from-singles.ts'
 import { givesMasks } from './singles/masked.ts'
 import { mendedVector } from './singles/mended-vector.ts'
 import { type FaultTeller, mended } from './singles/mending.ts'
 import { limitTime } from './singles/time-limit.ts'
 import { hasRanges, varied } from './singles/varying.ts'
+import { gymnasiumId, markCustom, sourceOf } from './source.ts'
 import type { Environment, EnvironmentSpec, VectorEnvironment } from './types.ts'
 
 type Options = Readonly<Record<string, unknown>>
@@ -53,6 +53,7 @@ export function registerEnv(id: string, entry: OwnFactory | EnvironmentEntry, de
     throw new GrapevineError('environment', 'local', message, { id })
   }
   const { makeVector } = given
+  markCustom(id)
   entries.set(id, {
     version: '1',
     description: 'registered by the user',
@@ -79,7 +80,7 @@ export function findEnvironment(id: string, options: Options = {}): EnvironmentS
   if (typeof id !== 'string') {
     throw new GrapevineError('unknown_environment', 'local', `An environment is named by its id, such as "CartPole-v1", not ${shown(id)}.`)
   }
-  if (isBridged(id)) return gymEnvironment(id, options)
+  if (sourceOf(id).inPython) return gymEnvironment(id, options)
   const like = nearest(id, [...entries.keys()])
   const message = `Environment "${id}" is not registered here; ${environmentMeant(id, like)}`
   throw new GrapevineError('unknown_environment', 'local', message, { id, nearest: like })
@@ -90,15 +91,10 @@ export function environmentMeant(id: string, like: readonly string[]): string {
   const zoo = pettingZooMeant(id, like.length === 0)
   if (zoo !== null) return zoo
   const bridged = `gym:${id}`
-  const isGymnasiums = isGymnasiumId(bridged) && (like.length === 0 || id.startsWith('ALE/'))
+  const isGymnasiums = gymnasiumId(bridged) !== null && (like.length === 0 || id.startsWith('ALE/'))
   if (like.length > 0 && !isGymnasiums) return `did you mean ${like.join(' or ')}?`
   const listed = '`grapevine envs` lists those that are'
   return isGymnasiums ? `${listed}, and if it is Gymnasium's, in Python, write ${bridged}` : listed
-}
-
-/** Whether every thread of this program knows the environment: it is built in, or Python's. One that was registered, or replaced, is neither. */
-export function comesAlong(id: string): boolean {
-  return isBridged(id) || BUILTIN.some((spec) => spec.id === id && spec === entries.get(id))
 }
 
 /** All entries, sorted by id. */
@@ -141,7 +137,7 @@ export function makeVectorEnv(id: string, count: number, options: Options = {}, 
   if (spec.makeVector !== undefined && !hasRanges(rest)) {
     if (faults === undefined) return withTeam(spec.makeVector(count, rest, limit), count)
     const tell = (message: string) => faults.tell(message)
-    const vector = comesAlong(id)
+    const vector = sourceOf(id).bundled
       ? spec.makeVector(count, rest, limit, tell)
       : mendedVector(() => spec.makeVector!(count, rest, limit, tell), id, tell)
     return withTeam(vector, count)

@@ -2,9 +2,9 @@
  * Presets: tuned settings per algorithm and environment, data files with the result that each reached.
  */
 
-import { isDriven } from '../envs/python/script.ts'
 import { isGame } from '../envs/python/tasks/atari.ts'
 import { makeVectorEnv } from '../envs/registry.ts'
+import { sourceOf } from '../envs/source.ts'
 import type { VectorEnvironment } from '../envs/types.ts'
 import { type WrapperUse, wrapVector } from '../envs/wrappers/wrap.ts'
 import type { HyperValue, NetworkSpec } from '../ports/learner.ts'
@@ -111,7 +111,7 @@ export function preset(algorithm: string, environment: string, name = DEFAULT_PR
   const presets = FILES[requireAlgorithm(algorithm)]
   const entry = name === DEFAULT_PRESET ? nativeId(environment) : `${nativeId(environment)} ${name}`
   if (Object.hasOwn(presets, entry)) return presets[entry]!
-  if (name === DEFAULT_PRESET) return isDriven(environment) ? inOneRow(presets['*']) : presets['*']
+  if (name === DEFAULT_PRESET) return sourceOf(environment).kind === 'program' ? inOneRow(presets['*']) : presets['*']
   const choices = presetNames(algorithm, environment)
   throw new GrapevineError(
     'unknown_preset',

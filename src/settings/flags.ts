@@ -5,8 +5,8 @@
  */
 import { z } from 'zod'
 import { ROBUST_RULES } from '../average/combine.ts'
-import { isBridged, isGymnasiumId } from '../envs/python/script.ts'
 import { environmentMeant, listEnvironments } from '../envs/registry.ts'
+import { gymnasiumId, sourceOf } from '../envs/source.ts'
 import { ALGORITHMS } from '../learn/hyperparameters.ts'
 import { MAX_ACTORS, MAX_ENGINE_THREADS } from '../learn/limits.ts'
 import { peerIdBytes } from '../util/addresses/peer-id.ts'
@@ -55,8 +55,8 @@ function withoutVersion(name: string, ids: readonly string[]): string | undefine
 const foundingShape = {
   env: field((value) => {
     // What Gymnasium knows is asked in Python, when the environment is made.
-    if (typeof value === 'string' && isBridged(value)) {
-      if (isGymnasiumId(value)) return { value }
+    if (typeof value === 'string' && sourceOf(value).inPython) {
+      if (gymnasiumId(value) !== null) return { value }
       return { fault: `must be written as gym:CartPole-v1 or gym:ALE/Pong-v5, not ${shown(value)}`, code: 'unknown_environment' }
     }
     const ids = listEnvironments().map((spec) => spec.id)

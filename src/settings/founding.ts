@@ -4,9 +4,9 @@ import { BROADCAST_PEERS, OTHER_CONSENSUS_LEVELS } from '../average/limits.ts'
 import { NO_OUTER_STEP, type OuterSettings } from '../average/outer.ts'
 import { consensusLevels } from '../average/period.ts'
 import type { RateRule } from '../average/rate.ts'
-import { isBridged, isDriven } from '../envs/python/script.ts'
 import { foundingOptions } from '../envs/python/tasks/atari.ts'
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
+import { sourceOf } from '../envs/source.ts'
 import { requireRolloutFits } from '../learn/footprint.ts'
 import { type AlgorithmId, hyperparameterFaults, hyperparameterRules } from '../learn/hyperparameters.ts'
 import { hyperparameterMeant } from '../learn/other-names.ts'
@@ -108,7 +108,7 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
     Object.entries(assigned).filter(([name]) => !EXTRA_ASSIGNMENTS.includes(name) && !name.startsWith(ENVIRONMENT_PREFIX)),
   )
   const algorithm = given.algo ?? algorithmFor(environment, own)
-  const options = foundingOptions(environment, environmentOptions(assigned, isBridged(environment)))
+  const options = foundingOptions(environment, environmentOptions(assigned, sourceOf(environment).inPython))
   if (!faults.has('env')) checkOptions(environment, options, faults)
   // Without knowing the algorithm nothing can be said of its hyper-parameters.
   if (!faults.has('algo')) checkHyperparameters(algorithm, own, faults)
@@ -141,7 +141,7 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
     faults.add('usage', "sac needs --engine wasm and layers of Grapevine's own; leave --engine and --network out, or use ppo.")
   }
   // Whether choices, and the algorithm, suit the task shows when it is made, which is tried here where that starts nothing.
-  if ((Object.keys(choices).length > 0 || OF_SOME_ACTIONS.includes(algorithm)) && base !== undefined && !isBridged(environment))
+  if ((Object.keys(choices).length > 0 || OF_SOME_ACTIONS.includes(algorithm)) && base !== undefined && !sourceOf(environment).inPython)
     faults.try(() => planTask(task))
   // A task that nobody tuned has no horizon of its own.
   const until = given.until?.kind === 'steps' && base !== undefined && !hasPreset(algorithm, environment) ? given.until.steps : undefined
@@ -186,7 +186,8 @@ function algorithmFor(environment: string, hyperparameters: Assigned): Algorithm
  * task that nobody tuned. Not where the founder chose how peers average or expects many, nor where timing must not change the run.
  */
 function decidesUnasked(task: Task, { strategy, period, expect = 1, deterministic, network }: GivenSettings): boolean {
-  const isUntuned = task.algorithm === 'ppo' && !hasPreset(task.algorithm, task.environment) && !isDriven(task.environment)
+  const isUntuned =
+    task.algorithm === 'ppo' && !hasPreset(task.algorithm, task.environment) && sourceOf(task.environment).kind !== 'program'
   const isChosen = strategy !== undefined || period !== undefined || expect > BROADCAST_PEERS
   return isUntuned && !isChosen && deterministic !== true && network === undefined && !hasMemory(task)
 }
@@ -275,7 +276,7 @@ function shrinkOf(algorithm: AlgorithmId, assigned: Assigned, preset: number, fa
 
 /** By making one, where that starts nothing. */
 function checkOptions(environment: string, options: Readonly<Record<string, unknown>>, faults: Faults): void {
-  if (Object.keys(options).length === 0 || isBridged(environment)) return
+  if (Object.keys(options).length === 0 || sourceOf(environment).inPython) return
   faults.try(() => makeVectorEnv(environment, 1, options).close())
 }
 

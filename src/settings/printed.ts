@@ -3,9 +3,8 @@
  * stand, also where a person changed them; the schema of the settings judges them. What nobody gave (defaults that follow other settings, and the
  * section `derived`) is left out and derived again, so that the file grants nothing and flags beside it have their whole effect.
  */
-import { isBridged } from '../envs/python/script.ts'
-import { isPythonTask } from '../envs/python/tasks/choose.ts'
 import { isRange } from '../envs/singles/varying.ts'
+import { namedSource, sourceOf } from '../envs/source.ts'
 import { ALGORITHMS } from '../learn/hyperparameters.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { type Assigned, earlyOptions } from './assignments.ts'
@@ -47,7 +46,7 @@ export function scaledIn(values: unknown, assigned: Assigned): Assigned {
 function asGiven(settings: Map, { derived: listed, join }: Map): Map {
   const { listen, mdns, engine, networkModule, modules, trust, actors, threads } = settings
   const derived = listed === undefined ? { trust: isTrustExplained(settings, join) } : mapOf(listed)
-  const namesPython = listOf(modules).some((module) => isPythonTask(String(mapOf(module).file)))
+  const namesPython = listOf(modules).some((module) => namedSource(String(mapOf(module).file))?.inPython)
   return {
     ...settings,
     ...(trust === true && derived.trust === true ? { trust: null } : {}),
@@ -146,7 +145,7 @@ function localOf(settings: Map, inPython: boolean) {
 }
 
 function isInPython({ environment }: Map): boolean {
-  return isBridged(String(mapOf(environment).id))
+  return sourceOf(String(mapOf(environment).id)).inPython
 }
 
 /** As `--set env.NAME=VALUE` takes them. `inPython`: text is read as a literal of Python's where it is one. */

@@ -1,6 +1,6 @@
 /** Which run a daemon takes part in: a new one, the one that lies in the data folder, or that of others, which decides what its founder chose. */
 
-import { isPythonTask } from '../envs/python/tasks/choose.ts'
+import { namedSource } from '../envs/source.ts'
 import type { OwnModule } from '../ports/learner.ts'
 import type { ProgramOffer } from '../ports/program.ts'
 import { type Assigned, isOwnAssignment, OWN_ASSIGNMENTS } from './assignments.ts'
@@ -35,7 +35,7 @@ export function chooseRun(
   if (resumes && given.continue === true) {
     faults.add('usage', '--continue goes on with the run of the data folder by itself; leave --resume out.')
   }
-  const namesTask = (sources.modules ?? []).some(({ file }) => isPythonTask(file))
+  const namesTask = (sources.modules ?? []).some(({ file }) => namedSource(file)?.inPython)
   if (sources.command === 'join') {
     if (resumes) faults.add('usage', '--resume goes with start: grapevine start --resume finds the swarm by itself.')
     return join(target, assigned, namesTask, faults)

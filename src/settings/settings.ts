@@ -4,8 +4,8 @@
  * They come from flags and from a file, both read by one schema under the same names; a flag wins over the file, the file over the preset.
  * All faults are reported at once, each as a sentence that names the flag or field and what it may be.
  */
-import { isAgentFile } from '../envs/python/script.ts'
-import { isPythonTask } from '../envs/python/tasks/choose.ts'
+
+import { namedSource } from '../envs/source.ts'
 import { sharesAll } from '../learn/sharing/sharing.ts'
 import type { MetricFile } from '../observe/metrics/metric-files.ts'
 import type { OwnModule } from '../ports/learner.ts'
@@ -164,7 +164,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const checkpointSeconds = wholeAssignment('checkpointSeconds', assigned, 1, MAX_CHECKPOINT_SECONDS, faults) ?? DEFAULT_CHECKPOINT_SECONDS
   const maxStepsPerSecond = wholeAssignment('maxStepsPerSecond', assigned, 1, MAX_STEPS_PER_SECOND, faults) ?? null
   // Threads that act are of no use to an observer, and cannot run a model of one's own.
-  const isAgents = (sources.modules ?? []).some(({ file: module }) => isAgentFile(module))
+  const isAgents = (sources.modules ?? []).some(({ file: module }) => namedSource(module)?.kind === 'program')
   const cores = given.observe === true || given.network !== undefined || isAgents ? 1 : (sources.cores ?? 1)
   const actors = actorCount(given, cores)
   if (actors === 'not deterministic') faults.add('usage', '--deterministic needs --actors 0: threads differ in their order each time.')
@@ -220,7 +220,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
     threads: engineThreads(given, actors === 'not deterministic' ? 0 : actors, cores),
     actors: actors === 'not deterministic' ? 0 : actors,
     // Who names the task has allowed it.
-    allowPython: given['allow-python'] === true || (sources.modules ?? []).some(({ file }) => isPythonTask(file)),
+    allowPython: given['allow-python'] === true || (sources.modules ?? []).some(({ file }) => namedSource(file)?.inPython),
     // A file that was named wins over the key of an invitation.
     swarmKey: given['swarm-key'] === undefined ? target.swarmKey : { file: given['swarm-key'] },
     allow: given.allow ?? null,

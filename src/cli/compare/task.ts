@@ -1,5 +1,7 @@
 /** Runs of a comparison in this process: their task is registered here first, where it is one of the user's own. */
-import { loadOwnModule, looksLikeModule } from '../../platform/node/modules/own-module.ts'
+
+import { namedSource } from '../../envs/source.ts'
+import { loadOwnModule } from '../../platform/node/modules/own-module.ts'
 import { earlyOptions } from '../../settings/assignments.ts'
 import { type Cell, type CellPlan, type CellResult, planCell, runCell } from '../../sim/compare/cell.ts'
 
@@ -13,7 +15,7 @@ export async function runHere(cell: Cell): Promise<CellResult> {
 }
 
 async function environmentOf({ env, flags }: Cell): Promise<string> {
-  if (!looksLikeModule(env)) return env
+  if (namedSource(env) === null) return env
   const set = Object.entries(flags).flatMap(([name, value]) => (name.startsWith('set.') ? `${name.slice(4)}=${value}` : []))
   return (await loadOwnModule(env, earlyOptions([set]))).id
 }

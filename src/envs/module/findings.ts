@@ -1,10 +1,11 @@
 /** What a survey and Python's description found, in sentences with the way out: the same at the start of a run and in `envs --check`. */
-import { isBridged } from '../python/script.ts'
+
+import { sourceOf } from '../source.ts'
 import type { EnvironmentSpec } from '../types.ts'
 import { type Outside, outsideText } from './bounds.ts'
 
 export function sharedStateText(id: string): string {
-  const apart = isBridged(id) ? ', or give each of 8 its own process with --set env.processes=8, in eval too' : ''
+  const apart = sourceOf(id).inPython ? ', or give each of 8 its own process with --set env.processes=8, in eval too' : ''
   return `Instances of ${id} share state: with the same seed and actions, one gives other steps while a second one runs, so training learns from mixed-up episodes. Use one instance with --set environments=1${apart}, or keep all state in the instance.`
 }
 
@@ -13,7 +14,7 @@ export const GLOBAL_RANDOM_TEXT =
 
 /** How a sentence ends that says that the same seed gave other episodes. */
 export function seedingHint(id: string): string {
-  return isBridged(id)
+  return sourceOf(id).inPython
     ? 'draw from self.np_random, which super().reset(seed=seed) seeds, and keep no state between episodes or instances'
     : 'draw from a generator that reset({ seed }) seeds, not from Math.random'
 }

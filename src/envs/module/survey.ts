@@ -5,9 +5,9 @@
  */
 import { seededRandom } from '../../util/random.ts'
 import { SURVEY_REPEAT_MS, SURVEY_STEPS, SURVEY_STEPS_MIN, TRIAL_STEPS, TRIAL_STEPS_MS } from '../limits.ts'
-import { isBridged } from '../python/script.ts'
 import { SEPARATE_RANDOM } from '../python/tasks/options.ts'
 import { findEnvironment, makeVectorEnv } from '../registry.ts'
+import { sourceOf } from '../source.ts'
 import type { VectorBuffers, VectorEnvironment } from '../types.ts'
 import { openVectors, spansOf } from '../wrappers/spans.ts'
 import { BoundsWatch, type Outside } from './bounds.ts'
@@ -48,14 +48,14 @@ export function surveyEnvironment(id: string, options: Options, { instances, dep
     return digests.every((digest, step) => digest === alone.digests[step])
   }
   // The rows of a module's own vector form may well draw from one stream.
-  const hasCompany = instances > 1 && (isBridged(id) || findEnvironment(id, options).makeVector === undefined)
+  const hasCompany = instances > 1 && (sourceOf(id).inPython || findEnvironment(id, options).makeVector === undefined)
   if (depth === 'brief' && (!hasCompany || nowMs() - beganMs > SURVEY_REPEAT_MS)) return { ...found, differs: null }
   if (!hasCompany) return { ...found, differs: repeats(1) ? null : 'unseeded' }
   // The two share a process if any two of the run do.
-  const placed = isBridged(id) ? { processes: Number(options.processes ?? 1) >= instances ? 2 : 1 } : {}
+  const placed = sourceOf(id).inPython ? { processes: Number(options.processes ?? 1) >= instances ? 2 : 1 } : {}
   if (repeats(2, placed)) return { ...found, differs: null }
   if (!repeats(1)) return { ...found, differs: 'unseeded' }
-  return { ...found, differs: isBridged(id) && repeats(2, { ...placed, [SEPARATE_RANDOM]: true }) ? 'global random' : 'state' }
+  return { ...found, differs: sourceOf(id).inPython && repeats(2, { ...placed, [SEPARATE_RANDOM]: true }) ? 'global random' : 'state' }
 }
 
 /** A fault that a run survives is not the survey's to tell. */

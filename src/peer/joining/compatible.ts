@@ -3,9 +3,9 @@
  * (GrapevineError `cannot_join`, fault local, with `field`).
  */
 import { ROBUST_RULES } from '../../average/combine.ts'
-import { isBridged } from '../../envs/python/script.ts'
 import { optionsHere, requireNamed } from '../../envs/python/tasks/arguments.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
+import { sourceOf } from '../../envs/source.ts'
 import type { EnvironmentSpec, VectorEnvironment } from '../../envs/types.ts'
 import { wrapFor } from '../../envs/wrappers/channels-first.ts'
 import { wrapperIds } from '../../envs/wrappers/wrap.ts'
@@ -100,7 +100,7 @@ function checkEnvironment(manifest: Manifest, settings: Own, stored: boolean): E
     const command = 'found' in settings.run ? '' : `: \`${commandOf(settings.run)} --env MODULE\``
     throw cannotJoin('environment', `environment ${id} is not registered here (one of your own needs --env MODULE)${command}`)
   }
-  if (isBridged(id)) checkBridged(manifest, settings, stored)
+  if (sourceOf(id).inPython) checkBridged(manifest, settings, stored)
   const fault = environmentFault(manifest, environment, settings, stored)
   if (fault !== null) throw cannotJoin('environment', fault)
   return environment

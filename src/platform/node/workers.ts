@@ -3,7 +3,8 @@
  * An environment that this program registered as a function exists in this thread only: its learner runs here, one update at a time between
  * what else the thread has to do. Learners' code is loaded here only then: most daemons start without it.
  */
-import { comesAlong, findEnvironment } from '../../envs/registry.ts'
+import { findEnvironment } from '../../envs/registry.ts'
+import { sourceOf } from '../../envs/source.ts'
 import { StepPace } from '../../learn/step-pace.ts'
 import type { ReplicaEvaluator } from '../../ports/evaluator.ts'
 import type { Learner, LearnerSettings } from '../../ports/learner.ts'
@@ -68,7 +69,7 @@ export function threadWorkers({
 }
 
 function livesHereOnly({ environment: { id, options }, modules }: LearnerSettings): boolean {
-  if (comesAlong(id)) return false
+  if (sourceOf(id).bundled) return false
   const { version } = findEnvironment(id, options)
   return !modules.some((module) => module.version === version)
 }

@@ -6,9 +6,9 @@
 import { trainingDifferences } from '../../envs/files/difference.ts'
 import { listFiles } from '../../envs/files/listing.ts'
 import { hasVersion } from '../../envs/module/version.ts'
-import { isBridged } from '../../envs/python/script.ts'
 import { manifestOptions, optionsHere, readArguments, requireNamed } from '../../envs/python/tasks/arguments.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
+import { sourceOf } from '../../envs/source.ts'
 import { wrapFor } from '../../envs/wrappers/channels-first.ts'
 import { spacesFault } from '../../learn/networks/fit.ts'
 import type { StatedEnvironment } from '../../ports/files.ts'
@@ -34,7 +34,7 @@ type Trained = Pick<PolicyFacts, 'environment' | 'wrappers' | 'network'>
 export function playedEnvironment(trained: Trained, choice: EnvironmentChoice, stored: boolean): { id: string; options: Options } {
   const { environment, wrappers, network } = trained
   const { id = environment.id, options: given = {} } = choice
-  const typed = isBridged(id) ? readArguments(given) : given
+  const typed = sourceOf(id).inPython ? readArguments(given) : given
   const untyped = Object.fromEntries(Object.entries(environment.options).filter(([name]) => !Object.hasOwn(typed, name)))
   const kept = { ...environment, options: untyped }
   if (id === environment.id) requireNamed(kept, {}, stored)

@@ -9,8 +9,8 @@ import { EARLIER_FORMS } from '../../files/limits.ts'
 import { argumentDigest } from '../../files/listing.ts'
 import { indexedOptions, isIndex, sameButOffsets } from '../../indexed.ts'
 import { rangesOf } from '../../singles/varying.ts'
+import { sourceOf } from '../../source.ts'
 import { FILE_ARGUMENT_BYTES_MAX } from '../limits.ts'
-import { isBridged } from '../script.ts'
 import { readLiteral } from './literals.ts'
 import { GYMNASIUM_VERSION, isOwnTask, taskOf, wordsOfVersion } from './names.ts'
 import type { Argument } from './options.ts'
@@ -30,7 +30,7 @@ export function readArguments(options: Options): Options {
 
 /** What the manifest of a run says of the options that its founder typed: nothing that is this machine's own, and digests in the place of files. */
 export function manifestOptions(id: string, options: Options): Options {
-  if (!isBridged(id)) return options
+  if (!sourceOf(id).inPython) return options
   return Object.fromEntries(Object.entries(shared(options)).map(([name, value]) => [name, shown(value as Argument)]))
 }
 
@@ -67,7 +67,7 @@ interface Stated {
  * these are the manifest's, with the ranges that this peer was given for its own episodes, and its own N of `{index+N}`.
  */
 export function optionsHere({ id, options }: Stated, typed: Options): Options {
-  if (isBridged(id)) return { ...shared(options), ...typed }
+  if (sourceOf(id).inPython) return { ...shared(options), ...typed }
   for (const [name, value] of Object.entries(indexedOptions(typed))) {
     if (!sameButOffsets(value, options[name]))
       throw differs(id, name, `is ${JSON.stringify(options[name]) ?? 'not set'} in this run; only the N of {index+N} may differ`)
@@ -80,7 +80,7 @@ export function optionsHere({ id, options }: Stated, typed: Options): Options {
  * where something is left to type, with the `flags` that do. `stored`: the manifest lies in this machine's own data folder.
  */
 export function requireNamed({ id, version, options }: Stated, typed: Options, stored: boolean): void {
-  if (!isBridged(id)) return
+  if (!sourceOf(id).inPython) return
   const own = isOwnTask(id, version)
   const unnamed = (why: string): GrapevineError => {
     const flags = ['--env', own ? wordsOfVersion(version) : id, ...flagsOfOptions(options, true)]

@@ -4,24 +4,19 @@ import type { OwnModule } from '../../../ports/learner.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
 import { fileDigest } from '../../files/digest.ts'
 import { DIGEST_DIGITS } from '../../files/limits.ts'
-import { isBridged, isGymnasiumId } from '../script.ts'
+import { gymnasiumId, namedSource } from '../../source.ts'
 import { describe } from './description.ts'
 import { GYMNASIUM_VERSION, nameTask, type PythonTask, readTask, versionOf, wordsOf } from './names.ts'
 import { readBridgeOptions } from './options.ts'
 
-/** Do these words of `--env` name something in Python? */
-export function isPythonTask(env: string): boolean {
-  return isBridged(env) || env.endsWith('.py')
-}
-
 /** Whether any Python with Gymnasium and the known packages has it, so that others need not name it as well. */
 export function isKnownTask({ file, version }: OwnModule): boolean {
-  return version === GYMNASIUM_VERSION && isGymnasiumId(file)
+  return version === GYMNASIUM_VERSION && gymnasiumId(file) !== null
 }
 
 /** Its id, and the module that tells other threads of it. Throws what `describe` throws, and `unknown_environment` for words that can name nothing. */
 export function chooseTask(env: string, options: Readonly<Record<string, unknown>>): { readonly id: string; readonly module: OwnModule } {
-  const words = env.endsWith('.py') ? resolve(env) : env
+  const words = namedSource(env)?.kind === 'python-file' ? resolve(env) : env
   const task = readTask(words)
   if (task === null)
     throw new GrapevineError(
@@ -35,7 +30,7 @@ export function chooseTask(env: string, options: Readonly<Record<string, unknown
   const { id, release } = describe(task, readBridgeOptions(env, rest), env)
   const found: PythonTask = 'file' in task || id === null ? task : { ...task, id }
   const foundWords = wordsOf(found)
-  const isKnown = !('file' in found || 'module' in found) && isGymnasiumId(foundWords)
+  const isKnown = !('file' in found || 'module' in found) && gymnasiumId(foundWords) !== null
   const version = isKnown ? GYMNASIUM_VERSION : versionOf(found, digest ?? release ?? 'unknown')
   const module = { file: 'file' in found ? found.file : foundWords, version }
   return { id: nameTask(module), module }

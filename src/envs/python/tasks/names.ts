@@ -5,7 +5,7 @@
  */
 import { basename, isAbsolute } from 'node:path'
 import type { OwnModule } from '../../../ports/learner.ts'
-import { gymnasiumId, isBridged, isGymnasiumId } from '../script.ts'
+import { gymnasiumId, markCustom, sourceOf } from '../../source.ts'
 
 /** What Python is told to make environments of. */
 export type PythonTask = { readonly id: string } | { readonly module: string; readonly id: string } | { readonly file: string }
@@ -34,17 +34,19 @@ export function nameTask({ file, version }: OwnModule): string {
   const task = readTask(file)!
   const id = manifestId(task)
   named.set(id, { task, version })
+  markCustom(id, 'file' in task)
   return id
 }
 
 /** The task of an id, and its version; null where the id is none that a manifest may have. */
 export function taskOf(id: string): { readonly task: PythonTask; readonly version: string } | null {
-  return named.get(id) ?? (isGymnasiumId(id) ? { task: { id: gymnasiumId(id) }, version: GYMNASIUM_VERSION } : null)
+  const known = gymnasiumId(id)
+  return named.get(id) ?? (known === null ? null : { task: { id: known }, version: GYMNASIUM_VERSION })
 }
 
 /** Whether the task of an id, of this version, has to be named by each who takes part. */
 export function isOwnTask(id: string, version: string): boolean {
-  return isBridged(id) && version !== GYMNASIUM_VERSION
+  return sourceOf(id).inPython && version !== GYMNASIUM_VERSION
 }
 
 /** The version of somebody's own task: how it is named, and what tells it from another state of itself. */

@@ -3,7 +3,7 @@ import { GrapevineError } from '../../../util/errors.ts'
 import { nearest } from '../../../util/nearest.ts'
 import { ONE_INSTANCE_HINT } from '../../indexed.ts'
 import { pettingZooMeant, TURNS_REMEDY } from '../../pettingzoo-names.ts'
-import { isGymnasiumId } from '../script.ts'
+import { gymnasiumId, namedSource } from '../../source.ts'
 
 /** The command could not be started. */
 export function startFailure(id: string, python: string, error: Error): GrapevineError {
@@ -50,7 +50,10 @@ export function refused(words: string, python: string, refusal: unknown): Grapev
   const fail = (code: string, message: string, data: Readonly<Record<string, unknown>> = {}) =>
     new GrapevineError(code, 'local', message, { id: words, python, ...data })
   const install = (what: unknown) => `install it with: ${python} -m pip install ${what}`
-  const zoo = NOT_FOUND.includes(String(said.code)) && words.startsWith('gym:') ? pettingZooMeant(words, said.module === undefined) : null
+  const zoo =
+    NOT_FOUND.includes(String(said.code)) && namedSource(words)?.kind === 'python-id'
+      ? pettingZooMeant(words, said.module === undefined)
+      : null
   if (zoo !== null) return fail('unknown_environment', `Gymnasium does not register ${words}: ${zoo}`)
   switch (said.code) {
     case 'package':
@@ -171,7 +174,7 @@ function sizeOver({ size, limit }: Readonly<Record<string, unknown>>): string {
 function unknown(words: string, python: string, known: readonly string[]): GrapevineError {
   const like = nearest(words, known)
   const meant = like.length === 0 ? '' : `did you mean ${like.join(' or ')}? `
-  const own = isGymnasiumId(words) ? 'A package that registers it is named as well: gym:MODULE:ID.' : ''
+  const own = gymnasiumId(words) !== null ? 'A package that registers it is named as well: gym:MODULE:ID.' : ''
   const hint = `${meant}${own}`.trim() || 'check its spelling.'
   return new GrapevineError(
     'unknown_environment',

@@ -2,7 +2,7 @@
 
 import { findOwnModel } from '../../../engines/own-models.ts'
 import { Channel, policiesOf, RESTING, type ToldPolicy } from '../../../envs/agents/channel.ts'
-import { isAgentFile } from '../../../envs/python/script.ts'
+import { namedSource } from '../../../envs/source.ts'
 import { resolveHyperparameters } from '../../../learn/hyperparameters.ts'
 import type { LearnerCore } from '../../../learn/learner.ts'
 import { ladder } from '../../../learn/maths/epsilon.ts'
@@ -22,7 +22,7 @@ export interface LearningSide {
 /** Null where the task is no agent's. Throws `network_layer` for a model of one's own that cannot act alone. */
 export async function learningSide(settings: LearnerSettings, core: LearnerCore): Promise<LearningSide | null> {
   const { modules, environment, wrappers, algorithm, network, actorSeed } = settings
-  const module = modules.find(({ file }) => isAgentFile(file))
+  const module = modules.find(({ file }) => namedSource(file)?.kind === 'program')
   if (module === undefined) return null
   const line = lineOf(module.file)
   const channel = new Channel<ToldPolicy>(policiesOf(line))

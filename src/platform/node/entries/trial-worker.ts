@@ -3,7 +3,8 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { surveyEnvironment } from '../../../envs/module/survey.ts'
 import { closeInstances, watchCalls } from '../../../envs/python/life/instances.ts'
 import { foundingOptions } from '../../../envs/python/tasks/atari.ts'
-import { loadOwnModule, looksLikeModule } from '../modules/own-module.ts'
+import { namedSource } from '../../../envs/source.ts'
+import { loadOwnModule } from '../modules/own-module.ts'
 import { examine, tryOut } from '../modules/trying.ts'
 import { plainError } from '../threads/thread-errors.ts'
 import { CALLS, enter, type Stage, type TrialData, type TrialReply } from '../threads/trial-protocol.ts'
@@ -13,7 +14,7 @@ const { path, options, job, stage } = workerData as TrialData
 async function trial(): Promise<TrialReply> {
   try {
     enter(stage, 'import')
-    const id = looksLikeModule(path) ? (await loadOwnModule(path, options)).id : path
+    const id = namedSource(path) !== null ? (await loadOwnModule(path, options)).id : path
     const trying = { path, options, enter: (name: Stage) => enter(stage, name) }
     if (job.kind === 'try') return tryOut(id, trying)
     if (job.kind === 'examine') return examine(id, { ...trying, options: foundingOptions(id, options) }, job.instances)

@@ -6,7 +6,7 @@
 
 import type { Worker } from 'node:worker_threads'
 import { endThread } from '../../../envs/python/life/threads.ts'
-import { stepPatienceMs } from '../../../envs/python/script.ts'
+import { stepPatienceMs } from '../../../envs/source.ts'
 import type { ActorJob, ActorThreads, RunningActors } from '../../../learn/collect/actors.ts'
 import { messageOf } from '../../../util/errors.ts'
 import { startWorker } from '../entries/start-worker.ts'

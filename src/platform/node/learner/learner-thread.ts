@@ -9,7 +9,7 @@
  */
 
 import { ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../../../envs/limits.ts'
-import { stepPatienceMs } from '../../../envs/python/script.ts'
+import { stepPatienceMs } from '../../../envs/source.ts'
 import { type CallAnswer, type CallArguments, CalledByName, type CallName } from '../../../learn/calls.ts'
 import { begunAnew } from '../../../learn/state.ts'
 import type { Learner, LearnerDescription, LearnerSettings, Progress } from '../../../ports/learner.ts'

@@ -8,20 +8,15 @@ import { earlierDigests, fileDigest } from '../../../envs/files/digest.ts'
 import { registerModule } from '../../../envs/module/module.ts'
 import { moduleVersion } from '../../../envs/module/version.ts'
 import { asProgram } from '../../../envs/python/life/instances.ts'
-import { isAgentFile } from '../../../envs/python/script.ts'
-import { chooseTask, isPythonTask } from '../../../envs/python/tasks/choose.ts'
+import { chooseTask } from '../../../envs/python/tasks/choose.ts'
 import { nameTask } from '../../../envs/python/tasks/names.ts'
+import { namedSource } from '../../../envs/source.ts'
 import type { OwnModule } from '../../../ports/learner.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
 import { readAgentFile, registerAgent } from '../agents/task.ts'
 import { keepPrintsApart } from './prints.ts'
 import { importOwn, placeOf } from './sources.ts'
 import { usedFilesOf } from './used-files.ts'
-
-/** A path, or what Python knows, rather than the id of an environment: it begins like one or ends like a module. */
-export function looksLikeModule(text: string): boolean {
-  return /^(\.{0,2}\/|[A-Za-z]:\\)/.test(text) || /\.(ts|mts|js|mjs|json)$/.test(text) || isPythonTask(text)
-}
 
 /**
  * Reads, imports and registers the module; returns the id of its environment. Throws `environment_module` with the reason. `options`: for a task in
@@ -32,8 +27,8 @@ export async function loadOwnModule(
   options: Readonly<Record<string, unknown>> = {},
   masked?: boolean,
 ): Promise<{ readonly id: string; readonly module: OwnModule }> {
-  if (isPythonTask(path)) return chooseTask(path, options)
-  if (isAgentFile(path)) return readAgentFile(path)
+  if (namedSource(path)?.inPython) return chooseTask(path, options)
+  if (namedSource(path)?.kind === 'program') return readAgentFile(path)
   const file = resolve(path)
   const own = digestOf(path, file)
   const { exported, files } = await imported(file)
@@ -50,8 +45,8 @@ export async function loadOwnModule(
 
 /** Imports and registers a module that was read before, in this thread. */
 export async function registerOwnModule({ file, version, masked }: OwnModule): Promise<string> {
-  if (isPythonTask(file)) return nameTask({ file, version })
-  if (isAgentFile(file)) return registerAgent({ file, version, ...(masked === undefined ? {} : { masked }) })
+  if (namedSource(file)?.inPython) return nameTask({ file, version })
+  if (namedSource(file)?.kind === 'program') return registerAgent({ file, version, ...(masked === undefined ? {} : { masked }) })
   return registerModule(file, (await imported(file)).exported, version, masked)
 }
 

@@ -1,8 +1,7 @@
 /** A custom environment is surveyed before a run is created, so that the run's wrappers suit it and its creator hears what is wrong. */
 
 import { type Survey, surveyEnvironment } from '../../../envs/module/survey.ts'
-import { isBridged, isDriven } from '../../../envs/python/script.ts'
-import { comesAlong } from '../../../envs/registry.ts'
+import { sourceOf } from '../../../envs/source.ts'
 import { requireAlgorithm, resolveHyperparameters } from '../../../learn/hyperparameters.ts'
 import type { Task } from '../../../learn/presets/without-preset.ts'
 import { hasPreset } from '../../../learn/presets.ts'
@@ -26,14 +25,14 @@ export async function withSurvey<S extends Settings>(settings: S): Promise<S> {
   if (found === undefined || found.survey !== undefined) return settings
   const { environment: id, environmentOptions: options, algorithm } = found
   const [module] = settings.modules
-  const isBuiltIn = comesAlong(id) && !isBridged(id)
-  if (isBuiltIn || isDriven(id) || (module === undefined && comesAlong(id) && hasPreset(algorithm, id))) return settings
+  const { kind, bundled } = sourceOf(id)
+  if (kind === 'builtin' || kind === 'program' || (module === undefined && bundled && hasPreset(algorithm, id))) return settings
   const { environments: instances } = resolveHyperparameters(requireAlgorithm(algorithm), found.hyperparameters)
   const how = { instances, depth: settings.deterministic ? 'repeat' : 'brief' } as const
   let survey: Survey | null = null
   try {
     // What a program registered exists in this thread only.
-    if (module === undefined && !comesAlong(id)) survey = surveyEnvironment(id, options, { ...how, nowMs: () => performance.now() })
+    if (module === undefined && !bundled) survey = surveyEnvironment(id, options, { ...how, nowMs: () => performance.now() })
     else survey = await surveyModule(module?.file ?? id, options, how)
   } catch (error) {
     // A run that is continued may have fewer instances than this command would give a new one.

@@ -9,8 +9,8 @@ import { GLOBAL_RANDOM_TEXT, seedingHint, sharedStateText, unsavedTexts } from '
 import { whyFormsDiffer } from '../../../envs/module/forms.ts'
 import { type Sample, sampleVector } from '../../../envs/module/sample.ts'
 import { forMs, type Survey, surveyEnvironment } from '../../../envs/module/survey.ts'
-import { isBridged } from '../../../envs/python/script.ts'
-import { comesAlong, findEnvironment, makeEnv, makeVectorEnv } from '../../../envs/registry.ts'
+import { findEnvironment, makeEnv, makeVectorEnv } from '../../../envs/registry.ts'
+import { sourceOf } from '../../../envs/source.ts'
 import { choicesOf } from '../../../envs/spaces.ts'
 import type { VectorBuffers } from '../../../envs/types.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
@@ -56,7 +56,9 @@ export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Tri
     enter('check')
     // What its author's own function threw says nothing else, nor does what was made anew behind the calls, as in Python.
     const found =
-      error instanceof GrapevineError && !isBridged(id) && error.data.besideOthers !== true ? problemsOf(id, options, TRIAL_STEPS, 1) : []
+      error instanceof GrapevineError && !sourceOf(id).inPython && error.data.besideOthers !== true
+        ? problemsOf(id, options, TRIAL_STEPS, 1)
+        : []
     return { id, problems: found.length > 0 ? found : [problemOf(error, path)], masked: false }
   }
   const { stepMs, masked, actionSpace, observationSpace, outside } = seen
@@ -64,9 +66,9 @@ export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Tri
   if (survey.differs === 'state') return { id, problems: [sharedStateText(id), ...faults.slice(0, 1)], masked }
   const steps = Math.min(CHECK_STEPS, Math.ceil(TRIAL_STEPS_MS / stepMs))
   // One in Python is made anew behind the calls that the contract is about: its faults would look like chance.
-  const found = isBridged(id) && faults.length > 0 ? [] : problemsOf(id, options, steps, instances)
+  const found = sourceOf(id).inPython && faults.length > 0 ? [] : problemsOf(id, options, steps, instances)
   const [fault] = faults
-  const isMove = isBridged(id) && fault?.includes(' raised ') && !masked && choicesOf(actionSpace) > 0
+  const isMove = sourceOf(id).inPython && fault?.includes(' raised ') && !masked && choicesOf(actionSpace) > 0
   const problems = found.length > 0 || fault === undefined ? found : [fault, ...(isMove ? [maskHint('info["action_mask"]')] : [])]
   const { maxEpisodeSteps } = { maxEpisodeSteps: findEnvironment(id, options).maxEpisodeSteps, ...options } as {
     maxEpisodeSteps: number | null
@@ -144,9 +146,9 @@ function untilAnEnd(id: string, options: Trying['options']): Sample {
 function problemsOf(id: string, options: Readonly<Record<string, unknown>>, steps: number, instances: number): readonly string[] {
   const { maxEpisodeSteps: _, ...rest } = options
   const spec = findEnvironment(id, options)
-  const problems = checkEnvironment(() => spec.make(rest), steps, isBridged(id) ? seedingHint(id) : undefined)
+  const problems = checkEnvironment(() => spec.make(rest), steps, sourceOf(id).inPython ? seedingHint(id) : undefined)
   // The two forms are played side by side.
-  if (problems.length > 0 || spec.makeVector === undefined || comesAlong(id) || instances < 2) return problems
+  if (problems.length > 0 || spec.makeVector === undefined || sourceOf(id).bundled || instances < 2) return problems
   const [vector, single] = [makeVectorEnv(id, 1, options), makeEnv(id, options)]
   const why = whyFormsDiffer(vector, single, SEED, seededRandom(SEED, 'forms'))
   vector.close()

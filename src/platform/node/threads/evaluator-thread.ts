@@ -5,7 +5,7 @@
 
 import type { Worker } from 'node:worker_threads'
 import { endThread } from '../../../envs/python/life/threads.ts'
-import { stepPatienceMs } from '../../../envs/python/script.ts'
+import { stepPatienceMs } from '../../../envs/source.ts'
 import type { EvaluationReturns, ReplicaEvaluator } from '../../../ports/evaluator.ts'
 import type { LearnerSettings, Replica } from '../../../ports/learner.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'

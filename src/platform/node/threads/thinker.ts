@@ -5,7 +5,7 @@
  */
 
 import type { Engine } from '../../../engines/engine.ts'
-import { isBridged } from '../../../envs/python/script.ts'
+import { sourceOf } from '../../../envs/source.ts'
 import { instancesWithin, trainedInstances } from '../../../learn/collect/instances.ts'
 import type { ActingReplica } from '../../../learn/evaluate/evaluate.ts'
 import { Explainer } from '../../../policies/explain.ts'
@@ -31,7 +31,7 @@ export class Thinker {
     this.#engine = engine
     const { id } = settings.environment
     this.#rows = instancesWithin(EXPLAIN_EPISODES + 1, trainedInstances(id, settings.algorithm)) - 1
-    this.#againAtMs = isBridged(id) || this.#rows === 0 ? Number.POSITIVE_INFINITY : 0
+    this.#againAtMs = sourceOf(id).inPython || this.#rows === 0 ? Number.POSITIVE_INFINITY : 0
   }
 
   /** Goes on for EXPLAIN_SLICE_MS. `stepMs`: what a step of the player took. */

@@ -1,0 +1,70 @@
+/**
+ * Where an environment comes from, and what follows from that. `sourceOf` reads an id, as a manifest has it; `namedSource` reads the value of
+ * `--env`, which only a user of this machine gives. No other code tells the kinds apart by prefix or extension. The files of a custom
+ * environment depend on its arguments, so its registry entry lists them (`EnvironmentSpec.files`).
+ */
+import { BUILTIN } from './builtin/catalogue.ts'
+
+export interface EnvSource {
+  /** `module`: a JavaScript or TypeScript file, or `registerEnv`. `program`: a program steps it, so nothing else can play or evaluate in it. */
+  readonly kind: 'builtin' | 'module' | 'python-file' | 'python-id' | 'program'
+  /** It runs in Python child processes, and its arguments are Python values. */
+  readonly inPython: boolean
+  /** Grapevine's own code steps it: its vector needs no guard, and a thread can create it without importing a user's module. */
+  readonly bundled: boolean
+  /** The flag without which a joiner cannot run it. A Python id that is not Gymnasium's own also needs `--env` (python/tasks/arguments.ts). */
+  readonly joinFlag: '--allow-python' | '--env' | null
+}
+
+const BUILT_IN: EnvSource = { kind: 'builtin', inPython: false, bundled: true, joinFlag: null }
+const MODULE: EnvSource = { kind: 'module', inPython: false, bundled: false, joinFlag: '--env' }
+const PYTHON_FILE: EnvSource = { kind: 'python-file', inPython: true, bundled: true, joinFlag: '--env' }
+const PYTHON_ID: EnvSource = { kind: 'python-id', inPython: true, bundled: true, joinFlag: '--allow-python' }
+const PROGRAM: EnvSource = { kind: 'program', inPython: false, bundled: false, joinFlag: '--env' }
+
+const PYTHON_PREFIX = 'gym:'
+const PROGRAM_PREFIX = 'program:'
+
+/** Ids that stand for a user's code in this thread. */
+const custom = new Set<string>()
+
+/** Records whether `id` stands for a user's code in this thread: a registered factory, which may replace a built-in one, or a Python file. */
+export function markCustom(id: string, isCustom = true): void {
+  if (isCustom) custom.add(id)
+  else custom.delete(id)
+}
+
+/** An id that is unknown here counts as a module's, since only a module could supply it. */
+export function sourceOf(id: string): EnvSource {
+  if (id.startsWith(PYTHON_PREFIX)) return custom.has(id) ? PYTHON_FILE : PYTHON_ID
+  if (id.startsWith(PROGRAM_PREFIX)) return PROGRAM
+  return !custom.has(id) && BUILTIN.some((spec) => spec.id === id) ? BUILT_IN : MODULE
+}
+
+/** What the value of `--env`, or `OwnModule.file`, asks to load; null: nothing, it is the id of a registered environment. */
+export function namedSource(env: string): EnvSource | null {
+  if (env.endsWith('.py')) return PYTHON_FILE
+  if (env.startsWith(PYTHON_PREFIX)) return PYTHON_ID
+  // The spaces of a program's agent.
+  if (env.endsWith('.json')) return PROGRAM
+  return /^(\.{0,2}\/|[A-Za-z]:\\)|\.m?[jt]s$/.test(env) ? MODULE : null
+}
+
+/**
+ * How long one step may take before its thread counts as hung. Python processes have a deadline of their own, after which the bridge replaces
+ * them, and a program steps when it likes.
+ */
+export function stepPatienceMs(id: string, usualMs: number): number {
+  const source = sourceOf(id)
+  return source.inPython || source === PROGRAM ? Number.POSITIVE_INFINITY : usualMs
+}
+
+/** The id of an environment that a program steps. */
+export function programId(name: string): string {
+  return PROGRAM_PREFIX + name
+}
+
+/** The id as Gymnasium registers it; null unless it has the only form that manifests allow: no module, no path, and a version. */
+export function gymnasiumId(id: string): string | null {
+  return /^gym:([A-Za-z0-9/_-]+-v\d+)$/.exec(id)?.[1] ?? null
+}
