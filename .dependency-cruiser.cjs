@@ -69,7 +69,7 @@ module.exports = {
     {
       name: 'libp2p-only-in-swarm',
       severity: 'error',
-      from: { path: '^src/', pathNot: '^src/(swarm|platform/browser/substitutes)/' },
+      from: { path: '^src/', pathNot: '^src/(swarm/|platform/browser/substitutes/|util/addresses/ip\\.ts)' },
       to: { path: 'node_modules/(@?libp2p|@chainsafe|@multiformats)' },
     },
   ],

@@ -7,6 +7,7 @@
  */
 import type { PeerId } from '../../ports/network.ts'
 import { nearest } from '../nearest.ts'
+import { ipBytes } from './ip.ts'
 import { peerIdBytes } from './peer-id.ts'
 
 /** `listen`: an address of this machine, where port 0 means any free one; `dial`: an address of another peer. */
@@ -101,9 +102,9 @@ function readHostAndPort(text: string, use: AddressUse): AddressVerdict {
   const parts = /^(?:\[(?<six>[^\]]*)\]|(?<host>[^:]*)):(?<port>[^:]*)$/.exec(text)?.groups
   if (parts === undefined) {
     const [, six = '', last] = /^(.*):(\d{4,5})$/.exec(text) ?? []
-    if (last !== undefined && isIp6(six))
+    if (last !== undefined && isHost('ip6', six))
       return { fault: `an IPv6 address before a port stands in brackets; did you mean [${six}]:${last}?` }
-    if (isIp6(text)) return { fault: `it names no port; write [${text}]:PORT` }
+    if (isHost('ip6', text)) return { fault: `it names no port; write [${text}]:PORT` }
     const host = isHost('ip4', text) || isHost('dns', text)
     return { fault: host ? `it names no port; write ${text}:PORT` : `write HOST:PORT or /ip4/HOST/tcp/PORT` }
   }
@@ -123,9 +124,7 @@ function misspelt(text: string, word: string, choices: readonly string[]): Addre
 }
 
 function isHost(kind: string, host: string): boolean {
-  // Some programs read a leading zero as octal.
-  if (kind === 'ip4') return /^\d{1,3}(\.\d{1,3}){3}$/.test(host) && host.split('.').every((part) => isDecimal(part, 255))
-  if (kind === 'ip6') return isIp6(host)
+  if (kind === 'ip4' || kind === 'ip6') return ipBytes(kind, host) !== null
   // Labels of at most 63 characters, 253 in all (RFC 1035); the last is not a number, or it were an unfinished IPv4 address.
   const labels = host.replace(/\.$/, '').split('.')
   return host.length <= 253 && labels.every(isLabel) && !/^\d+$/.test(labels.at(-1) ?? '')
@@ -133,20 +132,6 @@ function isHost(kind: string, host: string): boolean {
 
 function isLabel(label: string): boolean {
   return /^[A-Za-z0-9_-]{1,63}$/.test(label) && !label.startsWith('-') && !label.endsWith('-')
-}
-
-/** Eight groups of up to four hex digits, one run of zero groups written `::`, the last two perhaps as IPv4 (RFC 4291, section 2.2). */
-function isIp6(host: string): boolean {
-  const sides = host.split('::')
-  if (sides.length > 2 || host === '') return false
-  const groups = sides.flatMap((side) => (side === '' ? [] : side.split(':')))
-  const last = groups.at(-1) ?? ''
-  const mixed = last.includes('.')
-  if (mixed && !isHost('ip4', last)) return false
-  const hex = mixed ? groups.slice(0, -1) : groups
-  if (!hex.every((group) => /^[0-9A-Fa-f]{1,4}$/.test(group))) return false
-  const count = hex.length + (mixed ? 2 : 0)
-  return sides.length === 2 ? count <= 7 : count === 8
 }
 
 function isPort(text: string, use: AddressUse): boolean {
