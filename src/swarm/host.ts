@@ -24,6 +24,7 @@ import { messageOf } from '../util/errors.ts'
 import { AGENT_VERSION } from '../wire/protocol.ts'
 import { Gossip, notRunning } from './gossip/gossip.ts'
 import { keyFromSeed, peerIdOfKey } from './identity.ts'
+import { type Dials, dialsOf } from './libp2p-internals.ts'
 import { Admission, closeConnection } from './links/admission.ts'
 import { bridgeHosts } from './links/bridges.ts'
 import { dialAgain } from './links/dial-again.ts'
@@ -39,7 +40,7 @@ import { Refusals } from './refusals.ts'
 import { RequestRates } from './streams/request-rates.ts'
 import { type RequestContext, request, type Served, serve } from './streams/requests.ts'
 import type { WebDoor } from './streams/shared-port.ts'
-import { CountedTcp, type Dials } from './streams/transport.ts'
+import { CountedTcp } from './streams/transport.ts'
 
 export interface SwarmOptions {
   /** 32 bytes, the secret of this peer: a process that has them has its identity. */
@@ -227,7 +228,7 @@ class Swarm implements Network {
       onComponents: (components) => {
         this.#discovery.attach(components)
         this.#traversal.attach(components)
-        this.#dials = components.transportManager as unknown as Dials
+        this.#dials = dialsOf(components)
       },
       relay: relay === true,
       upnp: upnp === true,

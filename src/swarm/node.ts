@@ -11,22 +11,13 @@ import { createLibp2p } from 'libp2p'
 import type { Clock } from '../ports/clock.ts'
 import { encodeSwarmKey } from '../store/formats/swarm-key.ts'
 import { GrapevineError } from '../util/errors.ts'
+import { gossipingOf, type Leftovers, leftoversOf } from './libp2p-internals.ts'
 import * as limits from './limits.ts'
 import { type Relaying, relayServices, relayTransports } from './links/relaying.ts'
 import { leanNoise } from './streams/encryption.ts'
 import { guarded } from './streams/frame-guard.ts'
 
 export type Node = Libp2p<{ identify: Identify; ping: Ping; gossip: GossipSub; leftovers: Leftovers; relay?: CircuitRelayService }>
-
-/** Where libp2p keeps a timer that it forgets when it stops: the next update of its stored addresses, a second after a listener closed. */
-interface Leftovers {
-  readonly addressManager: { readonly _updatePeerStoreAddresses: { stop(): void } }
-}
-
-/** And gossipsub: its next heartbeat. */
-interface Heartbeat {
-  readonly status: { readonly heartbeatTimeout?: NodeJS.Timeout }
-}
 
 /** We dialled a peer that we do not admit. */
 export class UnwelcomeError extends Error {
@@ -138,7 +129,7 @@ export async function createNode(parts: NodeParts): Promise<Node> {
       ...(await relayServices(parts)),
       leftovers: (components: Components): Leftovers => {
         parts.onComponents(components)
-        return { addressManager: components.addressManager } as unknown as Leftovers
+        return leftoversOf(components)
       },
     },
   })
@@ -157,7 +148,7 @@ function watchedYamux({ clock, refused }: NodeParts, init: YamuxMuxerInit): Retu
 
 /** Stops the node, and then the timers that it leaves behind and that would hold the process for up to a second. */
 export async function stopNode(node: Node): Promise<void> {
-  const { status } = node.services.gossip as GossipSub & Heartbeat
+  const { status } = gossipingOf(node.services.gossip)
   await node.stop()
   clearTimeout(status.heartbeatTimeout)
   node.services.leftovers.addressManager._updatePeerStoreAddresses.stop()

@@ -9,35 +9,19 @@
  * A peer waits a little before it forwards a message, because nearly all its neighbours have heard the author themselves and say so (IDONTWANT). They
  * say so at once for a large message, and for small ones together (holding.ts), because each such word costs a neighbour as much as a small message.
  */
-import {
-  type GossipSub,
-  type GossipSubComponents,
-  gossipsub,
-  type Message,
-  type PublishResult,
-  TopicValidatorResult,
-} from '@chainsafe/libp2p-gossipsub'
-import type { TopicScoreParams } from '@chainsafe/libp2p-gossipsub/score'
-import type { PublishOpts } from '@chainsafe/libp2p-gossipsub/types'
+import { type GossipSub, type GossipSubComponents, gossipsub, type Message, TopicValidatorResult } from '@chainsafe/libp2p-gossipsub'
 import type { Clock } from '../../ports/clock.ts'
 import type { Log } from '../../ports/log.ts'
 import type { Load, NetworkErrorCode, PeerId, Validator, Verdict } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { type Gossiping, gossipingOf } from '../libp2p-internals.ts'
 import * as limits from '../limits.ts'
 import { slept } from '../operation.ts'
 import { Holding } from './holding.ts'
 import { Lanes } from './lanes.ts'
-import { lineOf, pace, type Sending } from './pacing.ts'
+import { lineOf, pace } from './pacing.ts'
 import { SETTINGS, TOPIC_SCORE } from './settings.ts'
-
-/** What gossipsub's class has and its interface does not name: options of one publication, and parameters of topics that are learned later. */
-interface GossipInternals extends Sending {
-  readonly mesh: ReadonlyMap<string, ReadonlySet<string>>
-  readonly msgIdFn: (message: Message) => Uint8Array | Promise<Uint8Array>
-  publish(topic: string, bytes: Uint8Array, options: PublishOpts): Promise<PublishResult>
-  readonly score: { readonly params: { readonly topics: Record<string, TopicScoreParams> } }
-}
 
 interface Topic {
   readonly maxBytes: number
@@ -59,7 +43,7 @@ export class Gossip {
   readonly #stopping: AbortSignal
   readonly #admits: (peer: PeerId) => boolean
   readonly #topics = new Map<string, Topic>()
-  #service: (Omit<GossipSub, 'publish'> & GossipInternals) | null = null
+  #service: Gossiping | null = null
   #running = false
   /** Settles with the last large message that is held back. */
   #held: Promise<void> = Promise.resolve()
@@ -100,7 +84,7 @@ export class Gossip {
       },
     })
     const service = create(components)
-    this.#service = service as GossipSub & GossipInternals
+    this.#service = gossipingOf(service)
     pace(this.#service, this.#lanes, (name) => this.#isCrowded(name))
     return service
   }

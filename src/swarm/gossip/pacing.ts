@@ -1,44 +1,13 @@
 /** Holds gossipsub to the lanes of its neighbours (lanes.ts), by what its streams tell of how far they got. */
 import type { PeerId } from '../../ports/network.ts'
+import type { Frame, Sending, SendingStream } from '../libp2p-internals.ts'
 import { HISTORY_GOSSIP_HEARTBEATS, STREAM_WINDOW_BYTES } from '../limits.ts'
 import type { Lanes, Line } from './lanes.ts'
 
-/** What gossipsub's class has and its interface does not name. */
-export interface Sending {
-  readonly heartbeatTicks: number
-  readonly streamsOutbound: ReadonlyMap<PeerId, { readonly rawStream: Stream }>
-  sendRpc(neighbour: PeerId, frame: Frame): boolean
-  sendRpcInBatch(neighbours: Set<PeerId>, frame: Frame): void
-  readonly topics: ReadonlyMap<string, ReadonlySet<PeerId>>
-  selectPeersToForward(topic: string, from?: PeerId, except?: ReadonlySet<PeerId>): Set<PeerId>
-  forwardMessage(id: string, message: { readonly data?: Uint8Array }, from: PeerId | undefined, except?: ReadonlySet<PeerId>): void
-  doEmitGossip(topic: string, neighbours: ReadonlySet<PeerId>, ids: Uint8Array[]): void
-}
-
-/** A frame of gossipsub, as far as it is written or read here. */
-export interface Frame {
-  readonly subscriptions: readonly []
-  readonly messages: readonly { readonly data?: Uint8Array }[]
-  readonly control?: Readonly<Record<'ihave' | 'iwant' | 'graft' | 'prune', readonly []>> & {
-    readonly idontwant: readonly { readonly messageIDs: readonly Uint8Array[] }[]
-  }
-}
-
-/** What yamux's streams have and libp2p's interface does not name. */
-interface Stream {
-  readonly writeBufferLength: number
-  /** Bytes that the other side has room for: all that it gave, less what was sent and it has not taken in. */
-  readonly sendWindowCapacity: number
-  /** Milliseconds; negative before the first ping. */
-  getRTT(): number
-  /** The other side has room for more. */
-  handleWindowUpdate(frame: unknown): void
-}
-
 /** Of each stream, the receive window of its other side, and the shortest round trip that was ever seen: that of an empty line. */
-const known = new WeakMap<Stream, { readonly windowBytes: number; readonly roundTripMs: number }>()
+const known = new WeakMap<SendingStream, { readonly windowBytes: number; readonly roundTripMs: number }>()
 
-export function lineOf(stream: Stream | undefined): Line | null {
+export function lineOf(stream: SendingStream | undefined): Line | null {
   if (stream === undefined) return null
   const { sendWindowCapacity, writeBufferLength } = stream
   let { windowBytes, roundTripMs } = known.get(stream) ?? { windowBytes: STREAM_WINDOW_BYTES, roundTripMs: Number.POSITIVE_INFINITY }
@@ -53,7 +22,7 @@ export function lineOf(stream: Stream | undefined): Line | null {
 /** Each message of a topic that `isCrowded` is announced in one heartbeat only. */
 export function pace(service: Sending, lanes: Lanes, isCrowded: (topic: string) => boolean): void {
   const { sendRpc, sendRpcInBatch, selectPeersToForward, forwardMessage, doEmitGossip } = service
-  const watched = new WeakSet<Stream>()
+  const watched = new WeakSet<SendingStream>()
   const watch = (neighbour: PeerId) => {
     const stream = service.streamsOutbound.get(neighbour)?.rawStream
     if (stream === undefined || watched.has(stream)) return

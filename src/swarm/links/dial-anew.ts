@@ -4,9 +4,9 @@ import { multiaddr } from '@multiformats/multiaddr'
 import type { Clock } from '../../ports/clock.ts'
 import { isLoopback, isRelayed, readAddress } from '../../util/addresses/address.ts'
 import { firstThatWorks } from '../../util/staggered.ts'
+import type { Dials } from '../libp2p-internals.ts'
 import { HEAD_START_MS, MAX_UPGRADE_ADDRESSES } from '../limits.ts'
 import { Operation } from '../operation.ts'
-import type { Dials } from '../streams/transport.ts'
 import { KNOCK_MS } from './limits.ts'
 
 export interface AnewOptions {

@@ -2,8 +2,8 @@
 import { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 import { type DCUtRServiceComponents, dcutr } from '@libp2p/dcutr'
 import type { Multiaddr } from '@multiformats/multiaddr'
+import { dialsOf } from '../libp2p-internals.ts'
 import * as limits from '../limits.ts'
-import type { Dials } from '../streams/transport.ts'
 
 export interface Relaying {
   /** Keep places for peers behind NAT, and pass their control messages on. */
@@ -46,7 +46,7 @@ function punching(components: DCUtRServiceComponents, observed: Relaying['observ
     options?.signal?.addEventListener('abort', giveUp, { once: true })
     const { signal } = dialling
     try {
-      return await Promise.any(dialled.map((address) => (transportManager as unknown as Dials).dial(address, { ...options, signal })))
+      return await Promise.any(dialled.map((address) => dialsOf(components).dial(address, { ...options, signal })))
     } finally {
       options?.signal?.removeEventListener('abort', giveUp)
     }

@@ -1,12 +1,11 @@
 /** What connections need while they stand, over libp2p: gossip in both directions, an answer now and then, and an end where there are too many. */
-import type { Socket } from 'node:net'
 import type { Connection } from '@libp2p/interface'
 import type { PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
 import type { Gossip } from '../gossip/gossip.ts'
+import { type Dials, linkOf } from '../libp2p-internals.ts'
 import type { Node } from '../node.ts'
 import type { RequestContext } from '../streams/requests.ts'
-import type { Dials } from '../streams/transport.ts'
 import { closeConnection, isDirect } from './admission.ts'
 import { dialAnew } from './dial-anew.ts'
 import type { Introductions } from './introductions.ts'
@@ -24,23 +23,16 @@ export interface UpkeepContext extends RequestContext {
   readonly dial: (address: string, signal: AbortSignal) => Promise<PeerId>
 }
 
-/** What libp2p's direct connections have and their interface does not name. */
-interface Inner {
-  readonly maConn: { readonly socket: Socket }
-  readonly muxer: { ping(): Promise<number> }
-}
-
 /** Until the network stops. */
 export function keepUp(context: UpkeepContext): void {
   const { node, clock, random, log, admission, gossip, dials, dial, stopping } = context
   const addresses = (peer: PeerId) => admission.peers().find(({ id }) => id === peer)?.addresses ?? []
-  const innerOf = (connection: Connection) => connection as unknown as Inner
   const silence = {
     clock,
     log,
     connections: () => node.getConnections().filter((connection) => connection.status === 'open' && isDirect(connection)),
-    heard: (connection: Connection) => innerOf(connection).maConn.socket.bytesRead,
-    ping: (connection: Connection) => innerOf(connection).muxer.ping(),
+    heard: (connection: Connection) => linkOf(connection).maConn.socket.bytesRead,
+    ping: (connection: Connection) => linkOf(connection).muxer.ping(),
     anew: (connection: Connection, onSocket: () => void, signal: AbortSignal) =>
       dialAnew(connection, { clock, dials, addresses: addresses(connection.remotePeer.toString()), onSocket, signal }),
     end: (connection: Connection, reason: Error) => connection.abort(reason),

@@ -2,9 +2,10 @@
  * Noise for libp2p, which leaves less behind: libp2p's own copies each message together before it decrypts it, for another implementation of the
  * cipher than the one in use, and throws an exception after each that it has read to the end. What is left, ciphertext and plaintext, is collected soon (util/garbage.ts).
  */
-import type { MessageStream, StreamMessageEvent } from '@libp2p/interface'
+import type { MessageStream } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
 import { Garbage } from '../../util/garbage.ts'
+import { type Bytes, cipherOf } from '../libp2p-internals.ts'
 import { ENCRYPTION_GARBAGE_BYTES } from '../limits.ts'
 
 const garbage = new Garbage(ENCRYPTION_GARBAGE_BYTES)
@@ -12,15 +13,6 @@ const garbage = new Garbage(ENCRYPTION_GARBAGE_BYTES)
 const TAG_BYTES = 16
 
 type Create = ReturnType<typeof noise>
-type Bytes = StreamMessageEvent['data']
-
-/** What is used here of libp2p's encrypted connections; nothing public leads to it. Messages come one at a time. */
-interface Decrypting {
-  readonly handshake: { decrypt(message: Bytes): Bytes }
-  readonly decoder: { lengthDecoder: (bytes: Bytes) => number }
-  encrypt(bytes: Bytes): Bytes
-  decrypt(message: Bytes): Bytes
-}
 
 export function leanNoise(): Create {
   const create = noise()
@@ -34,7 +26,7 @@ export function leanNoise(): Create {
 }
 
 function lean<T extends { readonly connection: MessageStream }>(secured: T): T {
-  const connection = secured.connection as unknown as Decrypting
+  const connection = cipherOf(secured.connection)
   const encrypt = connection.encrypt.bind(connection)
   connection.encrypt = (bytes) => {
     garbage.add(bytes.byteLength)

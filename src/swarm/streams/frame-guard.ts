@@ -3,12 +3,13 @@
  * checks anything, and nothing bounds how often streams are opened or pings asked for. The guard reads the headers as they pass. A frame that no
  * honest peer sends, or too many of a kind, ends the connection. [yamux specification]
  */
-import type { StreamMuxer, StreamMuxerFactory } from '@libp2p/interface'
+import type { StreamMuxerFactory } from '@libp2p/interface'
 import type { Clock } from '../../ports/clock.ts'
 import { messageOf } from '../../util/errors.ts'
 import { Gcra } from '../../util/gcra.ts'
+import { yamuxOf } from '../libp2p-internals.ts'
 import { MAX_STREAM_WINDOW_BYTES, PING_RATE, STREAM_RATE } from '../limits.ts'
-import { sparing, type Windowed } from './window-updates.ts'
+import { sparing } from './window-updates.ts'
 
 const HEADER_BYTES = 12
 const DATA = 0
@@ -63,17 +64,11 @@ export class FrameGuard {
   }
 }
 
-/** yamux's muxers take bytes through `onData`; what it throws ends the connection. */
-interface TakesBytes {
-  onData(bytes: Uint8Array | Iterable<Uint8Array>): void
-  _newStream(...details: readonly unknown[]): Windowed
-}
-
 /** `factory`, each of whose muxers sees only what a guard let pass; `refused` is told why one did not. */
 export function guarded(factory: StreamMuxerFactory, clock: Clock, refused: (reason: string) => void): StreamMuxerFactory {
   const outer: StreamMuxerFactory = Object.create(factory)
   outer.createStreamMuxer = (connection) => {
-    const muxer = factory.createStreamMuxer(connection) as StreamMuxer & TakesBytes
+    const muxer = yamuxOf(factory.createStreamMuxer(connection))
     const guard = new FrameGuard(clock)
     const take = muxer.onData.bind(muxer)
     muxer.onData = (bytes) => {

@@ -2,8 +2,9 @@
  * One port for daemons and browsers, told apart by what they say first: libp2p's greeting (or the random bytes of a private swarm), or `GET `. A
  * browser speaks HTTP, and libp2p again within a WebSocket that it opens there.
  */
-import type { Server, Socket } from 'node:net'
+import type { Socket } from 'node:net'
 import type { Listener } from '@libp2p/interface'
+import { serverOf } from '../libp2p-internals.ts'
 import { HANDSHAKE_TIMEOUT_MS } from '../limits.ts'
 
 /** Is given each connection that speaks HTTP; `accept` takes one that libp2p comes over, the inside of a WebSocket. */
@@ -11,13 +12,8 @@ export type WebDoor = (socket: Socket, accept: (inside: Socket) => void) => void
 
 const HTTP = [...'GET '].map((letter) => letter.charCodeAt(0))
 
-/** What libp2p's TCP listener has and its interface does not name. */
-interface Inner {
-  readonly server: Server
-}
-
 export function sharePort(listener: Listener, door: WebDoor): void {
-  const { server } = listener as unknown as Inner
+  const server = serverOf(listener)
   const [libp2p] = server.listeners('connection') as ((socket: Socket) => void)[]
   if (libp2p === undefined) throw new Error('a listener of libp2p without connections')
   server.removeListener('connection', libp2p)

@@ -13,23 +13,9 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 import type { NetworkCounters } from '../../ports/network.ts'
 import { networkOf } from '../../util/addresses/address-range.ts'
 import { messageOf } from '../../util/errors.ts'
+import { makeInbound, type SocketConnection, socketConnectionOf } from '../libp2p-internals.ts'
 import { LISTEN_BACKLOG, SOCKET_SILENCE_MS } from '../limits.ts'
 import { sharePort, type WebDoor } from './shared-port.ts'
-
-/**
- * What libp2p's manager of transports has and its interface does not name; `onSocket` is for ours, and `line` for that of browsers, where one of both sides
- * that dial is no `initiator` of the handshake.
- */
-export interface Dials {
-  dial(address: Multiaddr, options: DialOptions): Promise<Connection>
-}
-
-export interface DialOptions {
-  readonly signal: AbortSignal
-  readonly onSocket?: () => void
-  readonly line?: object
-  readonly initiator?: boolean
-}
 
 /** A dial that failed. `heard`: bytes that came from the other side; null when there was no connection at all. */
 export class TransportDialError extends Error {
@@ -40,12 +26,6 @@ export class TransportDialError extends Error {
     this.name = 'TransportDialError'
     this.heard = heard
   }
-}
-
-/** What is used here of libp2p's TCP connections; nothing public leads to the socket. */
-interface SocketConnection {
-  readonly socket: Socket
-  sendData(pieces: Iterable<Uint8Array> & { readonly byteLength: number }): { readonly sentBytes: number; readonly canSendMore: boolean }
 }
 
 type SocketBytes = Pick<Socket, 'bytesRead' | 'bytesWritten'>
@@ -128,7 +108,7 @@ export class CountedTcp {
   }
 
   #count(connection: MultiaddrConnection): SocketBytes {
-    const { socket } = gathering(connection as unknown as SocketConnection)
+    const { socket } = gathering(socketConnectionOf(connection))
     this.#open.add(socket)
     connection.addEventListener('close', () => {
       if (!this.#open.delete(socket)) return
@@ -167,7 +147,7 @@ function watched(upgrader: Upgrader, look: (connection: MultiaddrConnection) => 
   outer.upgradeOutbound = (connection: MultiaddrConnection, options: Parameters<Upgrader['upgradeOutbound']>[1]) => {
     look(connection)
     // Both sides of a punched hole have dialled; the multiplexer must know which of them answers, as the handshake does.
-    if (options.initiator === false) (connection as { direction: MultiaddrConnection['direction'] }).direction = 'inbound'
+    if (options.initiator === false) makeInbound(connection)
     return upgrader.upgradeOutbound(connection, options)
   }
   outer.upgradeInbound = (connection: MultiaddrConnection, options: Parameters<Upgrader['upgradeInbound']>[1]) => {

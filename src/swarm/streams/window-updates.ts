@@ -3,22 +3,10 @@
  * until more than SMALL_MESSAGE_BYTES were taken in, which is as exactly as senders look (gossip/lanes.ts).
  */
 import { asError } from '../../util/errors.ts'
+import { ESTABLISHED, type YamuxStream } from '../libp2p-internals.ts'
 import { SMALL_MESSAGE_BYTES } from '../limits.ts'
 
-/** What yamux's streams have and libp2p's interface does not name. */
-export interface Windowed {
-  readonly state: number
-  /** Bytes that the other side may send in all, and of them those that are left. */
-  readonly recvWindow: number
-  readonly recvWindowCapacity: number
-  sendWindowUpdate(): void
-  abort(error: Error): void
-}
-
-/** yamux's state of a stream that both sides know. Before it, updates carry the flags that open the stream. */
-const ESTABLISHED = 3
-
-export function sparing<Stream extends Windowed>(stream: Stream): Stream {
+export function sparing(stream: YamuxStream): YamuxStream {
   const send = stream.sendWindowUpdate.bind(stream)
   stream.sendWindowUpdate = () => {
     if (stream.state === ESTABLISHED && stream.recvWindow - stream.recvWindowCapacity <= SMALL_MESSAGE_BYTES) return

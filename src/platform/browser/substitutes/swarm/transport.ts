@@ -4,8 +4,8 @@
  */
 import type { Connection, Transport } from '@libp2p/interface'
 import { webSockets } from '@libp2p/websockets'
-import type { Multiaddr } from '@multiformats/multiaddr'
 import type { NetworkCounters } from '../../../../ports/network.ts'
+import { connectingOf, makeInbound, webSocketOf } from '../../../../swarm/libp2p-internals.ts'
 import { messageOf } from '../../../../util/errors.ts'
 import { tabPath } from '../../path.ts'
 
@@ -29,11 +29,6 @@ export function joinedRun(run: string): void {
 type Dial = Transport['dial']
 type Upgrade = Parameters<Dial>[1]['upgrader']['upgradeOutbound']
 
-/** What libp2p's WebSockets have and their interface does not name. */
-interface Inner extends Transport {
-  _connect(address: Multiaddr, options: { readonly signal?: AbortSignal; readonly line?: object }): Promise<WebSocket>
-}
-
 /** An address of a daemon: /ip4/192.0.2.1/tcp/4001, perhaps with its identity. */
 const DIALLED = /^\/(ip4|ip6|dns|dns4|dns6)\/([^/]+)\/tcp\/(\d+)(\/p2p\/[^/]+)?$/
 
@@ -49,8 +44,8 @@ export class CountedTcp {
   }
 
   transport(components: Parameters<ReturnType<typeof webSockets>>[0]): Transport {
-    const inner = webSockets()(components) as unknown as Inner
-    const outer: Inner = Object.create(inner)
+    const inner = connectingOf(webSockets()(components))
+    const outer: typeof inner = Object.create(inner)
     outer.dialFilter = (addresses) => addresses.filter((address) => DIALLED.test(address.toString()) || LINE.test(address.toString()))
     outer.listenFilter = () => []
     outer._connect = async (address, { signal, line }) => {
@@ -65,11 +60,11 @@ export class CountedTcp {
       const upgrader = Object.create(options.upgrader)
       let counts: Counts | null = null
       upgrader.upgradeOutbound = (...[connection, more]: Parameters<Upgrade>) => {
-        counts = (connection as unknown as { readonly websocket: Counted }).websocket.counts
+        counts = (webSocketOf(connection) as Counted).counts
         // Under the name that TCP connections have it, for whoever watches for silence.
         Object.assign(connection, { socket: counts })
         // Of two that dialled, the multiplexer must know which one answers, as the handshake does.
-        if (more?.initiator === false) Object.assign(connection, { direction: 'inbound' })
+        if (more?.initiator === false) makeInbound(connection)
         return options.upgrader.upgradeOutbound(connection, more)
       }
       try {
