@@ -37,7 +37,7 @@ def build_wheel(wheel_directory, config_settings=None, metadata_directory=None):
     about = f"{name}-{version}.dist-info"
     wheel = f"{name}-{version}-py3-none-any.whl"
     with tempfile.TemporaryDirectory() as folder:
-        files = {f"grapevine/{path.name}": path.read_bytes() for path in (HERE / "grapevine").iterdir() if path.is_file()}
+        files = {path.relative_to(HERE).as_posix(): path.read_bytes() for path in (HERE / "grapevine").rglob("*") if path.suffix in (".py", ".typed")}
         daemon = bundled(Path(folder))
         for path in [daemon / "package.json", *(daemon / "lib").rglob("*")]:
             # Types are of no use there.

@@ -5,8 +5,8 @@ import unittest
 
 import grapevine
 import numpy as np
-from grapevine import _cbor
-from grapevine._essential import digests
+from grapevine._loop import cbor as _cbor
+from grapevine._loop.essential import digests
 from grapevine._parameters import Parameters
 from peers import WithPeers
 

@@ -11,7 +11,8 @@ from concurrent.futures import ThreadPoolExecutor
 import grapevine
 import numpy as np
 import torch
-from grapevine import _idle, sb3
+from grapevine import sb3
+from grapevine._loop import idle as _idle
 from peers import MIXING_SECONDS, WithPeers
 from stable_baselines3 import DQN, PPO, SAC
 from stable_baselines3.common.callbacks import BaseCallback

@@ -1,24 +1,19 @@
 /** A folder holds as many files as a reader can keep in mind. */
 import assert from 'node:assert/strict'
-import { readdirSync } from 'node:fs'
-import { join } from 'node:path'
+import { globSync, statSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 
-const MOST_FILES = 16
+const MOST_FILES = 20
+const BUILT = /\.wasm$|[\\/](built|__pycache__)[\\/]/
 
-test('no folder of peer, learn, daemon, settings and swarm holds more than 16 files directly', () => {
-  const source = join(import.meta.dirname, '../../src')
-  const folders = ['peer', 'learn', 'daemon', 'settings', 'swarm'].flatMap((name) => {
-    const inside = readdirSync(join(source, name), { recursive: true, withFileTypes: true }).filter((entry) => entry.isDirectory())
-    return [join(source, name), ...inside.map((entry) => join(entry.parentPath, entry.name))]
-  })
-  assert.ok(folders.length > 15, 'the folders were found')
-  const files = folders.map((path) => ({
-    path,
-    count: readdirSync(path, { withFileTypes: true }).filter((entry) => entry.isFile()).length,
-  }))
+test('no folder under src holds more than 20 files directly', () => {
+  const root = join(import.meta.dirname, '../..')
+  const files = globSync('src/**/*', { cwd: root }).filter((path) => !BUILT.test(path) && statSync(join(root, path)).isFile())
+  const folders = [...Map.groupBy(files, dirname)].map(([folder, inside]) => ({ folder, count: inside.length }))
+  assert.ok(folders.length > 50, 'the folders were found')
   assert.deepEqual(
-    files.filter(({ count }) => count > MOST_FILES),
+    folders.filter(({ count }) => count > MOST_FILES),
     [],
   )
 })

@@ -11,7 +11,8 @@ from typing import Any
 
 import numpy as np
 
-from . import _arrays, _cbor
+from ._loop import arrays as _arrays
+from ._loop import cbor as _cbor
 from ._parameters import Parameters, listed, log, plain_name
 from ._tensors import read
 

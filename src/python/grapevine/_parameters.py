@@ -13,7 +13,7 @@ from typing import Any
 
 import numpy as np
 
-from . import _arrays
+from ._loop import arrays as _arrays
 
 #: Buffers with values of this size are masks (-inf, or the lowest number of their type). Their squares would overflow float32.
 LARGEST_BUFFER_VALUE = 1e18

@@ -9,12 +9,12 @@ import warnings
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from . import _idle
-from ._essential import digests
+from ._loop import idle as _idle
+from ._loop.essential import digests
 from ._line import LEAVING_SECONDS, Line, engine
 from ._moments import SharedMoments, take
 from ._parameters import Parameters, listed, log
-from ._refused import Refused, for_programs
+from ._loop.refused import Refused, for_programs
 
 __all__ = ["Refused", "SharedMoments", "Swarm", "join", "start"]
 

@@ -25,8 +25,9 @@ from stable_baselines3.common.callbacks import BaseCallback
 from stable_baselines3.common.running_mean_std import RunningMeanStd
 from stable_baselines3.common.vec_env import VecEnv, VecNormalize, unwrap_vec_normalize
 
-from . import _idle, _swarm
-from ._essential import digests
+from . import _swarm
+from ._loop import idle as _idle
+from ._loop.essential import digests
 from ._parameters import Parameters, log
 
 # The callback whose `learn` runs in each thread. One that was interrupted, as a notebook's cell is, is told by nobody: the next one ends it.

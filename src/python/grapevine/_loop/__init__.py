@@ -1,0 +1,1 @@
+"""What a training loop and its checkpoints need beside the connection to the daemon."""
