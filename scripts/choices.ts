@@ -26,8 +26,8 @@ const SHAPES: Readonly<Record<string, string>> = {
 }
 /** Where a program does otherwise than a person. */
 const HELP: Readonly<Record<string, string>> = {
-  env: 'what to learn: one of `listEnvironments()`, or what `registerEnv` registered',
-  partner: "with whom: all, random, matching, exponential, ring, groups, or along a graph: 'graph:0-1 1-2'",
+  env: 'environment: one of `listEnvironments()`, or what `registerEnv` registered',
+  partner: "partners: all, random, matching, exponential, ring, groups, or along a graph: 'graph:0-1 1-2'",
 }
 
 /** Others may be registered, or follow a pattern. */

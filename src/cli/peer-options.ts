@@ -9,65 +9,65 @@ import { looksLikeInvitation } from '../wire/invitation.ts'
 import { unknownFlag } from './unknown-flag.ts'
 
 const FOUNDING: readonly [string, string][] = [
-  ['--env <id>', 'what to learn: one of `grapevine envs`, or ./my-env.ts'],
-  ['--algo <id>', 'how to learn (a2c, or ppo for a task without a preset)'],
-  ['--preset <name>', 'tuned settings to start from (default)'],
+  ['--env <id>', 'environment: see `grapevine envs`, or ./my-env.ts'],
+  ['--algo <id>', 'algorithm (a2c; ppo where there is no preset)'],
+  ['--preset <name>', 'preset of tuned hyperparameters (default)'],
   ['--seed <n>', 'seed of the weights and of the run (random)'],
-  ['--strategy <name>', 'how: auto, broadcast, pairwise, push-sum, server, none'],
-  ['--expect <peers>', 'how many peers will take part; averaging suits as many'],
-  ['--partner <rule>', 'with whom: all, random, matching, exponential, ring, groups, graph:FILE'],
+  ['--strategy <name>', 'averaging: auto, broadcast, pairwise, push-sum, server, none'],
+  ['--expect <peers>', 'expected number of peers; averaging is tuned for it'],
+  ['--partner <rule>', 'partners: all, random, matching, exponential, ring, groups, graph:FILE'],
   ['--server <peer>', 'with --strategy server: which peer it is (this one)'],
-  ['--codec <name>', 'how parameters travel: f32, f16, int8, subset:0.1 (f32)'],
+  ['--codec <name>', 'parameter encoding: f32, f16, int8, subset:0.1 (f32)'],
   ['--period <updates>', 'updates between averaging rounds, or auto'],
-  ['--moments <policy>', "optimiser's moments at a mix: local, averaged, reset (local)"],
-  ['--outer <step>', 'momentum over mixes: nesterov, none (none)'],
-  ['--robust <rule>', 'against liars: clip, median, trimmed, none (clip)'],
-  ['--share-experience <x>', "learn from others' experience: up to 0.2, all, auto, none"],
-  ['--init-from <file>', 'begin with the weights of an export or checkpoint'],
-  ['--name <text>', 'what to call the run'],
-  ['--resume [folder|run]', 'go on with the last run of a data folder, or a named one'],
+  ['--moments <policy>', 'optimiser moments after averaging: local, averaged, reset (local)'],
+  ['--outer <step>', 'outer momentum: nesterov, none (none)'],
+  ['--robust <rule>', 'robust aggregation: clip, median, trimmed, none (clip)'],
+  ['--share-experience <x>', "use other peers' experience: up to 0.2, all, auto, none"],
+  ['--init-from <file>', 'initial weights from an export or checkpoint'],
+  ['--name <text>', 'name of the run'],
+  ['--resume [folder|run]', 'resume the last run of a data folder, or a named run'],
 ]
 
-const JOINING: readonly [string, string][] = [['--env <module>', "the run's environment, where it is one of your own"]]
+const JOINING: readonly [string, string][] = [['--env <module>', "the run's environment, if it is a custom one"]]
 
 const LOCAL: readonly [string, string][] = [
-  ['--set <key=value>', 'a hyper-parameter, or env.OPTION; repeatable'],
+  ['--set <key=value>', 'a hyperparameter, or env.OPTION; repeatable'],
   ['--include <path>', "also compare this file or folder with other peers'; repeatable"],
   ['--exclude <path>', 'do not compare this file or folder; repeatable'],
-  ['--config <file>', 'YAML with these settings; flags win over it'],
+  ['--config <file>', 'YAML file of these settings; flags override it'],
   ['--data-dir <folder>', 'where to keep key and state (~/.grapevine/default)'],
   ['--listen <addr>', 'address to listen on; repeatable (127.0.0.1:0)'],
-  ['--announce <addr>', 'address to tell others instead; repeatable'],
+  ['--announce <addr>', 'address to advertise instead; repeatable'],
   ['--lan', 'listen on all interfaces and find peers by mDNS'],
   ['--browsers', 'let browsers take part: prints a link to open'],
   ['--no-mdns', 'with --lan: do not look for peers'],
   ['--metrics <files>', 'write metrics/ into the data folder: tensorboard,csv'],
-  ['--nice <n>', 'stand behind other programs for the processor: 0 to 19'],
+  ['--nice <n>', 'lower the CPU priority (niceness 0 to 19)'],
   ['--http <addr:port>', 'where the dashboard listens (127.0.0.1, a free port)'],
   ['--no-http', 'no dashboard'],
-  ['--engine <name>', 'what computes: wasm, tfjs (wasm)'],
-  ['--network <module>', 'a tf.LayersModel of your own: ./my-model.ts (tfjs)'],
-  ['--actors <n>', 'threads that act beside the learner: a number or auto (0)'],
+  ['--engine <name>', 'compute engine: wasm, tfjs (wasm)'],
+  ['--network <module>', 'a custom tf.LayersModel: ./my-model.ts (tfjs)'],
+  ['--actors <n>', 'actor threads beside the learner: a number or auto (0)'],
   ['--threads <n>', 'threads for batches of 1024 or more: 1, 2 or auto (1)'],
-  ['--deterministic', 'alone, the same seed gives the same curve'],
-  ['--allow-python', "join runs whose environment is Python's (gym:...)"],
+  ['--deterministic', 'make a single peer reproducible from its seed'],
+  ['--allow-python', 'allow joining runs with a Python environment (gym:...)'],
   ['--swarm-key <file>', 'take part in a private swarm, with its key (keygen)'],
-  ['--allow <file>', 'let in these peers only: their ids, one per line'],
+  ['--allow <file>', 'allow only these peers: their ids, one per line'],
   ['--relay', 'let peers behind NAT meet through this one (control only)'],
   ['--upnp', 'ask the router to open the port'],
-  ['--trust', 'the peers of this run are known, though anybody could join'],
-  ['--strict-quotas', 'mix few peers of one address, private ones too'],
-  ['--continue', 'go on with the run in the data folder, if there is one'],
+  ['--trust', "trust this run's peers, although anybody could join"],
+  ['--strict-quotas', 'apply per-address peer quotas to private addresses too'],
+  ['--continue', 'resume the run in the data folder, if there is one'],
   ['--observe', 'follow the run without learning or averaging'],
-  ['--checkpoint-replay', 'checkpoints hold the replay memory as well'],
-  ['--max-memory <size>', 'leave when this peer needs more: 512MiB, 2GiB'],
+  ['--checkpoint-replay', 'include the replay buffer in checkpoints'],
+  ['--max-memory <size>', 'exit if this peer uses more memory: 512MiB, 2GiB'],
   ['--until <goal>', 'stop at: solved, steps=N, minutes=M (never)'],
   ['--threshold <return>', 'mean return that counts as solved'],
-  ['--eval-every <steps>', 'evaluate beside training, every so many steps'],
-  ['--quiet', 'only what matters: solved, warnings, errors'],
-  ['--verbose', 'tell more in the log (stderr)'],
+  ['--eval-every <steps>', 'evaluate during training, every so many steps'],
+  ['--quiet', 'print only solved, warnings and errors'],
+  ['--verbose', 'log more detail (stderr)'],
   ['--json', 'events as JSON lines on stdout'],
-  ['--dry-run', 'print what would run, and leave'],
+  ['--dry-run', 'print the resolved settings and exit'],
 ]
 
 /** What `--help` shows. */
@@ -160,7 +160,7 @@ function readWords(command: Command): Pick<PeerFlags, 'words' | 'faults'> {
     afterFlag = isFlag && !word.includes('=')
   }
   if (takesWords && words.length === 0) {
-    const message = `${command.name()} needs an address: paste the line that another peer printed, or write HOST:PORT.`
+    const message = `${command.name()} needs an address: paste the command that another peer printed, or write HOST:PORT.`
     faults.push({ code: 'usage', message })
   }
   return { words, faults }

@@ -5,41 +5,41 @@
 
 /** The flags of `grapevine start` and `join`. */
 export interface PeerFlags {
-  /** What to learn: one of `listEnvironments()`, or what `registerEnv` registered. */
+  /** Environment: one of `listEnvironments()`, or what `registerEnv` registered. */
   readonly env?: string
-  /** How to learn (a2c, or ppo for a task without a preset). */
+  /** Algorithm (a2c; ppo where there is no preset). */
   readonly algo?: 'a2c' | 'a3c' | 'apex' | 'impala' | 'ppo' | 'sac'
-  /** Tuned settings to start from (default). */
+  /** Preset of tuned hyperparameters (default). */
   readonly preset?: string
   /** Seed of the weights and of the run (random). */
   readonly seed?: number
-  /** How: auto, broadcast, pairwise, push-sum, server, none. */
+  /** Averaging: auto, broadcast, pairwise, push-sum, server, none. */
   readonly strategy?: 'auto' | 'broadcast' | 'pairwise' | 'push-sum' | 'server' | 'none' | (string & {})
-  /** How many peers will take part; averaging suits as many. */
+  /** Expected number of peers; averaging is tuned for it. */
   readonly expect?: number
-  /** With whom: all, random, matching, exponential, ring, groups, or along a graph: 'graph:0-1 1-2'. */
+  /** Partners: all, random, matching, exponential, ring, groups, or along a graph: 'graph:0-1 1-2'. */
   readonly partner?: 'all' | 'random' | 'matching' | 'exponential' | 'ring' | 'groups' | (string & {})
   /** With --strategy server: which peer it is (this one). */
   readonly server?: string
-  /** How parameters travel: f32, f16, int8, subset:0.1 (f32). */
+  /** Parameter encoding: f32, f16, int8, subset:0.1 (f32). */
   readonly codec?: 'f32' | 'f16' | 'int8' | (string & {})
   /** Updates between averaging rounds, or auto. */
   readonly period?: 'auto' | number
-  /** Optimiser's moments at a mix: local, averaged, reset (local). */
+  /** Optimiser moments after averaging: local, averaged, reset (local). */
   readonly moments?: 'local' | 'averaged' | 'reset'
-  /** Momentum over mixes: nesterov, none (none). */
+  /** Outer momentum: nesterov, none (none). */
   readonly outer?: 'none' | 'nesterov'
-  /** Against liars: clip, median, trimmed, none (clip). */
+  /** Robust aggregation: clip, median, trimmed, none (clip). */
   readonly robust?: 'clip' | 'none' | 'median' | 'trimmed'
-  /** Learn from others' experience: up to 0.2, all, auto, none. */
+  /** Use other peers' experience: up to 0.2, all, auto, none. */
   readonly shareExperience?: string | number | 'auto'
-  /** Begin with the weights of an export or checkpoint. */
+  /** Initial weights from an export or checkpoint. */
   readonly initFrom?: string
-  /** What to call the run. */
+  /** Name of the run. */
   readonly name?: string
-  /** Go on with the last run of a data folder, or a named one. */
+  /** Resume the last run of a data folder, or a named run. */
   readonly resume?: string | boolean
-  /** A hyper-parameter, or env.OPTION; repeatable. */
+  /** A hyperparameter, or env.OPTION; repeatable. */
   readonly set?: Readonly<Record<string, unknown>> | readonly string[]
   /** Also compare this file or folder with other peers'; repeatable. */
   readonly include?: string | readonly string[]
@@ -49,7 +49,7 @@ export interface PeerFlags {
   readonly dataDir?: string
   /** Address to listen on; repeatable (127.0.0.1:0). */
   readonly listen?: string | readonly string[]
-  /** Address to tell others instead; repeatable. */
+  /** Address to advertise instead; repeatable. */
   readonly announce?: string | readonly string[]
   /** Listen on all interfaces and find peers by mDNS. */
   readonly lan?: boolean
@@ -59,49 +59,49 @@ export interface PeerFlags {
   readonly noMdns?: boolean
   /** Write metrics/ into the data folder: tensorboard,csv. */
   readonly metrics?: 'tensorboard' | 'csv' | (string & {})
-  /** Stand behind other programs for the processor: 0 to 19. */
+  /** Lower the CPU priority (niceness 0 to 19). */
   readonly nice?: number
   /** Where the dashboard listens (127.0.0.1, a free port). */
   readonly http?: string | number | false
   /** No dashboard. */
   readonly noHttp?: boolean
-  /** What computes: wasm, tfjs (wasm). */
+  /** Compute engine: wasm, tfjs (wasm). */
   readonly engine?: 'wasm' | 'tfjs'
-  /** A tf.LayersModel of your own: ./my-model.ts (tfjs). */
+  /** A custom tf.LayersModel: ./my-model.ts (tfjs). */
   readonly network?: string
-  /** Threads that act beside the learner: a number or auto (0). */
+  /** Actor threads beside the learner: a number or auto (0). */
   readonly actors?: number | 'auto'
   /** Threads for batches of 1024 or more: 1, 2 or auto (1). */
   readonly threads?: number | 'auto'
-  /** Alone, the same seed gives the same curve. */
+  /** Make a single peer reproducible from its seed. */
   readonly deterministic?: boolean
-  /** Join runs whose environment is Python's (gym:...). */
+  /** Allow joining runs with a Python environment (gym:...). */
   readonly allowPython?: boolean
   /** Take part in a private swarm, with its key (keygen). */
   readonly swarmKey?: string
-  /** Let in these peers only: their ids, one per line. */
+  /** Allow only these peers: their ids, one per line. */
   readonly allow?: string
   /** Let peers behind NAT meet through this one (control only). */
   readonly relay?: boolean
   /** Ask the router to open the port. */
   readonly upnp?: boolean
-  /** The peers of this run are known, though anybody could join. */
+  /** Trust this run's peers, although anybody could join. */
   readonly trust?: boolean
-  /** Mix few peers of one address, private ones too. */
+  /** Apply per-address peer quotas to private addresses too. */
   readonly strictQuotas?: boolean
-  /** Go on with the run in the data folder, if there is one. */
+  /** Resume the run in the data folder, if there is one. */
   readonly continue?: boolean
   /** Follow the run without learning or averaging. */
   readonly observe?: boolean
-  /** Checkpoints hold the replay memory as well. */
+  /** Include the replay buffer in checkpoints. */
   readonly checkpointReplay?: boolean
-  /** Leave when this peer needs more: 512MiB, 2GiB. */
+  /** Exit if this peer uses more memory: 512MiB, 2GiB. */
   readonly maxMemory?: string
   /** Stop at: solved, steps=N, minutes=M (never). */
   readonly until?: 'solved' | (string & {})
   /** Mean return that counts as solved. */
   readonly threshold?: number
-  /** Evaluate beside training, every so many steps. */
+  /** Evaluate during training, every so many steps. */
   readonly evalEvery?: number
 }
 
@@ -115,31 +115,31 @@ export interface SimulationFlags {
   readonly untilReturn?: number
   /** Lockstep or free (free where time matters). */
   readonly mode?: 'lockstep' | 'free'
-  /** What to learn: one of `listEnvironments()`, or what `registerEnv` registered. */
+  /** Environment: one of `listEnvironments()`, or what `registerEnv` registered. */
   readonly env?: string
-  /** How to learn (a2c). */
+  /** Algorithm (a2c). */
   readonly algo?: 'a2c' | 'a3c' | 'apex' | 'impala' | 'ppo' | 'sac'
-  /** Which tuned settings (default). */
+  /** Preset of tuned hyperparameters (default). */
   readonly preset?: string
-  /** A hyper-parameter, or minPeriodMs; repeatable. */
+  /** A hyperparameter, or minPeriodMs; repeatable. */
   readonly set?: Readonly<Record<string, unknown>> | readonly string[]
-  /** How peers average, as of `start` (auto). */
+  /** Averaging strategy, as for `start` (auto). */
   readonly strategy?: 'auto' | 'broadcast' | 'pairwise' | 'push-sum' | 'server' | 'none' | (string & {})
-  /** Average as a run does that was founded for so many. */
+  /** Average as a run created for this many peers. */
   readonly expect?: number
-  /** With whom: all, random, matching, exponential, ring, groups, or along a graph: 'graph:0-1 1-2'. */
+  /** Partners: all, random, matching, exponential, ring, groups, or along a graph: 'graph:0-1 1-2'. */
   readonly partner?: 'all' | 'random' | 'matching' | 'exponential' | 'ring' | 'groups' | (string & {})
-  /** How parameters travel, as of `start` (f32). */
+  /** Parameter encoding, as for `start` (f32). */
   readonly codec?: 'f32' | 'f16' | 'int8' | (string & {})
   /** Updates between averaging rounds. */
   readonly period?: 'auto' | number
-  /** Against liars: clip, median, trimmed, none (clip). */
+  /** Robust aggregation: clip, median, trimmed, none (clip). */
   readonly robust?: 'clip' | 'none' | 'median' | 'trimmed'
-  /** Optimiser's moments at a mix: local, averaged, reset (local). */
+  /** Optimiser moments after averaging: local, averaged, reset (local). */
   readonly moments?: 'local' | 'averaged' | 'reset'
-  /** Momentum over mixes: nesterov, none (none). */
+  /** Outer momentum: nesterov, none (none). */
   readonly outer?: 'none' | 'nesterov'
-  /** Learn from others' experience: up to 0.2, all, none. */
+  /** Use other peers' experience: up to 0.2, all, none. */
   readonly shareExperience?: string | number | 'auto'
   /** Off: averaging only (on). */
   readonly learning?: 'on' | 'off' | boolean
@@ -151,20 +151,20 @@ export interface SimulationFlags {
   readonly updateTime?: string
   /** Probability that a message or exchange fails (0). */
   readonly loss?: number
-  /** Push-sum in lock step: rounds on the way, 2 or 1-4. */
+  /** Push-sum in lock step: delay in rounds, 2 or 1-4. */
   readonly delay?: string | number
-  /** Time from peer to peer: 20ms, or 10ms-50ms. */
+  /** Latency between peers: 20ms, or 10ms-50ms. */
   readonly latency?: string
-  /** Of each peer's link: 10Mbit/s. */
+  /** Bandwidth of each peer's link: 10Mbit/s. */
   readonly bandwidth?: string
-  /** So many peers are k times slower. */
+  /** Make this many peers k times slower. */
   readonly slow?: string
-  /** So many peers attack, such as 1:sign-flip. */
+  /** Make this many peers attack, such as 1:sign-flip. */
   readonly hostile?: string
-  /** YAML: what goes wrong, and when. */
+  /** YAML file of faults and their times. */
   readonly scenario?: readonly Readonly<Record<string, unknown>>[]
-  /** Of everything that is drawn (1). */
+  /** Seed of all random draws (1). */
   readonly seed?: number
-  /** What to call the run. */
+  /** Name of the run. */
   readonly name?: string
 }

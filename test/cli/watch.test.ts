@@ -48,7 +48,7 @@ test('ends well when the daemon does, and tells other faults', async () => {
   const gone = keepAsking(failing('no_daemon'), () => undefined, io, clock)
   await clock.run(2_000, () => io.written.err !== '')
   await gone
-  assert.equal(io.written.err, 'The daemon has left.\n')
+  assert.equal(io.written.err, 'The daemon has exited.\n')
   const fault = keepAsking(failing('timeout'), () => undefined, io, clock)
   const rejected = assert.rejects(fault, { code: 'timeout' })
   await clock.run(2_000, () => false)

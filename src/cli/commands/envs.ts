@@ -22,12 +22,12 @@ const repeated = (value: string, before: readonly string[]) => [...before, value
 export const addEnvs: AddCommand = (program, { io }, finish) => {
   const command = program
     .command('envs')
-    .description('List the environments, or check one of your own.')
-    .option('--json', 'one JSON object per line')
-    .option('--check <env>', 'say in words what is wrong with an environment, such as one of your own: whatever start --env takes')
-    .option('--set <env.name=value>', 'what --check creates it with; also environments=N', repeated, [])
-    .option('--include <path>', 'count this file or folder among its files', repeated, [])
-    .option('--exclude <path>', 'do not count this file or folder', repeated, [])
+    .description('List the built-in environments, or check a custom one.')
+    .option('--json', 'print one JSON object per line')
+    .option('--check <env>', 'check an environment and report its problems; takes the same values as start --env')
+    .option('--set <env.name=value>', 'an environment option for --check; also environments=N', repeated, [])
+    .option('--include <path>', "add this file or folder to the environment's files", repeated, [])
+    .option('--exclude <path>', 'remove this file or folder from that list', repeated, [])
     .addHelpText('after', examples('grapevine envs', 'grapevine envs --json', 'grapevine envs --check ./my-env.ts'))
   command.action(async ({ json, check, ...given }: Given & { json?: boolean; check?: string }) => {
     if (check !== undefined) {
@@ -93,7 +93,7 @@ async function checkTask(
     for (const problem of problems) print(problem)
     return code
   }
-  print(`${id} keeps the contract: train on it with --env ${env}`)
+  print(`${id} passes the checks: train on it with --env ${env}`)
   if (seen !== undefined) print(seenLine(seen))
   for (const word of advice) print(`Note: ${word}`)
   // The first line has named the only file.

@@ -27,13 +27,13 @@ interface Flags {
 
 export const addEval: AddCommand = (program, { io }, finish) => {
   const command = addSavedArguments(program.command('eval'))
-    .description('Play whole episodes with a trained policy and tell the returns.')
-    .option('--episodes <n>', 'how many (100)', '100')
-    .option('--seed <n>', 'of environments and actions (1)', '1')
-    .option('--deterministic', 'the most probable actions instead of samples')
-    .option('--gif <file>', 'an animation of the first episode')
-    .option('--explain', 'rank the parts of an observation by the return that is lost without each')
-    .option('--json', 'one JSON object')
+    .description('Evaluate a trained policy and report its episode returns.')
+    .option('--episodes <n>', 'number of episodes (100)', '100')
+    .option('--seed <n>', 'seed of environments and actions (1)', '1')
+    .option('--deterministic', 'use greedy actions instead of sampling')
+    .option('--gif <file>', 'write an animation of the first episode')
+    .option('--explain', 'rank observation features by the return lost when each is shuffled')
+    .option('--json', 'print one JSON object')
     .addHelpText(
       'after',
       examples('grapevine eval ~/.grapevine/default --deterministic', 'grapevine eval policy.safetensors --gif play.gif'),
@@ -69,7 +69,7 @@ export const addEval: AddCommand = (program, { io }, finish) => {
       deviation,
       ...(differences.length === 0 ? {} : { differences }),
     }
-    const text = `${harmless(environment.id)}, version ${version}, from ${policy.from}: mean return ${shownMean(mean)} ± ${shownMean(deviation)} over ${episodes} episodes with ${sampled ? 'sampled actions' : 'the likeliest actions'}`
+    const text = `${harmless(environment.id)}, version ${version}, from ${policy.from}: mean return ${shownMean(mean)} ± ${shownMean(deviation)} over ${episodes} episodes with ${sampled ? 'sampled actions' : 'greedy actions'}`
     const all = { ...report, returns: [...returns], lengths: [...lengths], ...(parts === null ? {} : { parts }) }
     io.out.write(json ? `${JSON.stringify(all)}\n` : `${text}\n${parts === null ? '' : ranking(parts)}`)
     finish(DONE)

@@ -19,10 +19,10 @@ interface Flags {
 
 export const addExport: AddCommand = (program, { io }, finish) => {
   const command = addSavedArguments(program.command('export'))
-    .description('Write a trained policy as a file that other programs read.')
+    .description('Export a trained policy as safetensors, ONNX or TensorFlow.js.')
     .option('--format <name>', 'safetensors, onnx or tfjs (safetensors)', 'safetensors')
-    .option('--out <file>', 'where to; a folder for tfjs')
-    .option('--json', 'one JSON object')
+    .option('--out <file>', 'output file; a folder for tfjs')
+    .option('--json', 'print one JSON object')
     .addHelpText(
       'after',
       examples('grapevine export ~/.grapevine/default --out policy.safetensors', 'grapevine export ./run --format onnx --out policy.onnx'),

@@ -12,10 +12,10 @@ import { DONE } from '../exit.ts'
 export const addInvite: AddCommand = (program, { io }, finish) => {
   const command = program
     .command('invite')
-    .description('Print one word with which others join this run.')
-    .option('--data-dir <folder>', 'its data folder (the one default folder in use)')
-    .option('--with-key', 'with the key of a private swarm in it: whoever reads it may enter')
-    .option('--json', 'one JSON object')
+    .description('Print an invite token for this run.')
+    .option('--data-dir <folder>', "the peer's data folder (the default folder in use)")
+    .option('--with-key', 'include the swarm key: anyone who reads the token can join')
+    .option('--json', 'print one JSON object')
     .addHelpText('after', examples('grapevine invite', 'grapevine invite --with-key', 'grapevine join grapevine:AQAB...'))
   command.action(async ({ dataDir, withKey, json }: { dataDir?: string; withKey?: boolean; json?: boolean }) => {
     const folder = await findDaemon(dataDir ?? null)

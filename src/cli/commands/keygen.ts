@@ -11,9 +11,9 @@ import { DONE } from '../exit.ts'
 export const addKeygen: AddCommand = (program, { io }, finish) => {
   const command = program
     .command('keygen')
-    .description('Make the key of a private swarm, for --swarm-key.')
+    .description('Generate the key of a private swarm, for --swarm-key.')
     .argument('[file]', 'where to write it, readable by you only', 'swarm.key')
-    .option('--json', 'one JSON object')
+    .option('--json', 'print one JSON object')
     .addHelpText('after', examples('grapevine keygen', 'grapevine start --lan --swarm-key swarm.key'))
   command.action(async (file: string, { json }: { json?: boolean }) => {
     const words = Uint32Array.from({ length: SWARM_KEY_BYTES / 4 }, () => systemRandom.uint32())

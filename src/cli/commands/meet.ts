@@ -8,9 +8,9 @@ export const addMeet: AddCommand = (program, { io }, finish) => {
   const command = program
     .command('meet')
     .description('Connect a running daemon to another peer of its run.')
-    .argument('<address>', 'an address that grapevine status shows there')
-    .option('--data-dir <folder>', 'its data folder (the one default folder in use)')
-    .option('--json', 'one JSON object')
+    .argument('<address>', 'an address from grapevine status on the other peer')
+    .option('--data-dir <folder>', "the peer's data folder (the default folder in use)")
+    .option('--json', 'print one JSON object')
     .addHelpText('after', examples('grapevine meet 192.168.1.20:4001'))
   command.action(async (address: string, { dataDir, json }: { dataDir?: string; json?: boolean }) => {
     const result = (await askDaemon(await findDaemon(dataDir ?? null), 'meet', { address })) as { peer: string }

@@ -5,10 +5,10 @@ import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
 
 export const addPause: AddCommand = (program, context, finish) =>
-  addSwitch(program, context, finish, 'pause', 'Let a running daemon stop learning; it goes on averaging.', 'paused')
+  addSwitch(program, context, finish, 'pause', "Pause a daemon's training; it keeps averaging.", 'paused')
 
 export const addResume: AddCommand = (program, context, finish) =>
-  addSwitch(program, context, finish, 'resume', 'Let a paused daemon learn again.', 'resumed')
+  addSwitch(program, context, finish, 'resume', 'Resume the training of a paused daemon.', 'resumed')
 
 function addSwitch(
   program: Parameters<AddCommand>[0],
@@ -21,8 +21,8 @@ function addSwitch(
   const command = program
     .command(name)
     .description(description)
-    .option('--data-dir <folder>', 'its data folder (the one default folder in use)')
-    .option('--json', 'one JSON object')
+    .option('--data-dir <folder>', "the peer's data folder (the default folder in use)")
+    .option('--json', 'print one JSON object')
     .addHelpText('after', examples(`grapevine ${name}`, `grapevine ${name} --data-dir ./peer-2`))
   command.action(async ({ dataDir, json }: { dataDir?: string; json?: boolean }) => {
     const folder = await findDaemon(dataDir ?? null)

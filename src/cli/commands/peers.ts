@@ -22,13 +22,13 @@ const UNIT_SECONDS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3_600, 
 export const addPeers: AddCommand = (program, { io }, finish) => {
   const command = program
     .command('peers')
-    .description('List the peers that a daemon knows; keep one out or let it in.')
-    .option('--data-dir <folder>', 'its data folder (the one default folder in use)')
-    .option('--ban <peer>', 'hang up on this peer and keep it out: its id, or the last 6 characters or more')
+    .description('List the peers that a daemon knows; ban or unban one.')
+    .option('--data-dir <folder>', "the peer's data folder (the default folder in use)")
+    .option('--ban <peer>', 'disconnect and ban this peer: its id, or the last 6 characters or more')
     .option('--for <time>', 'with --ban: for how long, such as 30m, 1h, 7d (until --unban)')
-    .option('--why <text>', 'with --ban: the cause, to be read by people')
-    .option('--unban <peer>', 'let this peer in again')
-    .option('--json', 'one JSON object')
+    .option('--why <text>', 'with --ban: the reason, shown in the list of bans')
+    .option('--unban <peer>', 'lift the ban on this peer')
+    .option('--json', 'print one JSON object')
     .addHelpText('after', examples('grapevine peers', "grapevine peers --ban 12D3KooW... --for 1h --why 'sends noise'"))
   command.action(async (flags: Flags) => {
     checkFlags(flags)

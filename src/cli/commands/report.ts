@@ -14,10 +14,10 @@ const MARK_BYTES = 1_024
 export const addReport: AddCommand = (program, { io, version }, finish) => {
   const command = program
     .command('report')
-    .description('Write a page about a run, with curves and tables, to be mailed.')
+    .description('Write a self-contained HTML report of a run.')
     .argument('<path>', 'a data folder, a checkpoint, or what export wrote')
-    .option('--out <file>', `where to (${DEFAULT_OUT}); an older report is replaced`)
-    .option('--json', 'one JSON object')
+    .option('--out <file>', `output file (${DEFAULT_OUT}); an older report is replaced`)
+    .option('--json', 'print one JSON object')
     .addHelpText('after', examples('grapevine report ~/.grapevine/default', 'grapevine report ./run --out cartpole.html'))
   command.action(async (path: string, { out = DEFAULT_OUT, json }: { out?: string; json?: boolean }) => {
     const { REPORT_GENERATOR, reportPage } = await import('../../observe/reports/report-page.ts')

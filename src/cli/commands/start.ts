@@ -3,7 +3,7 @@ import { type AddCommand, examples } from '../command.ts'
 import { addPeerOptions, peerFlags } from '../peer-options.ts'
 
 export const addStart: AddCommand = (program, context, finish) => {
-  const command = program.command('start').description('Found a new run and train; others can join it.')
+  const command = program.command('start').description('Create a run and train; other peers can join it.')
   addPeerOptions(command, true)
   command.addHelpText(
     'after',

@@ -17,10 +17,10 @@ import { WATCH_PERIOD_MS } from '../limits.ts'
 export const addStatus: AddCommand = (program, { io }, finish) => {
   const command = program
     .command('status')
-    .description('Show how a running daemon stands.')
-    .option('--data-dir <folder>', 'its data folder (the one default folder in use)')
-    .option('--watch', 'show it again every second, until Ctrl-C')
-    .option('--json', 'one JSON object')
+    .description('Show the status of a running daemon.')
+    .option('--data-dir <folder>', "the peer's data folder (the default folder in use)")
+    .option('--watch', 'refresh every second, until Ctrl-C')
+    .option('--json', 'print one JSON object')
     .addHelpText('after', examples('grapevine status', 'grapevine status --watch', 'grapevine status --data-dir ./peer-2 --json'))
   command.action(async ({ dataDir, watch: again, json }: { dataDir?: string; watch?: boolean; json?: boolean }) => {
     const folder = await findDaemon(dataDir ?? null)
@@ -61,7 +61,7 @@ export async function keepAsking(ask: () => Promise<PeerStatus>, show: (status: 
   } catch (error) {
     const gone = error instanceof GrapevineError && ['no_daemon', 'control', 'not_ready', 'not_running'].includes(error.code)
     if (!gone) throw error
-    io.err.write('The daemon has left.\n')
+    io.err.write('The daemon has exited.\n')
   } finally {
     release()
   }

@@ -7,9 +7,9 @@ import { DONE } from '../exit.ts'
 export const addStop: AddCommand = (program, { io }, finish) => {
   const command = program
     .command('stop')
-    .description('Stop a running daemon and wait until it is gone.')
-    .option('--data-dir <folder>', 'its data folder (the one default folder in use)')
-    .option('--json', 'one JSON object')
+    .description('Stop a running daemon and wait until it has exited.')
+    .option('--data-dir <folder>', "the peer's data folder (the default folder in use)")
+    .option('--json', 'print one JSON object')
     .addHelpText('after', examples('grapevine stop', 'grapevine stop --data-dir ./peer-2'))
   command.action(async ({ dataDir, json }: { dataDir?: string; json?: boolean }) => {
     const folder = await findDaemon(dataDir ?? null)

@@ -75,14 +75,14 @@ export async function compare(given: Given, command: string, { io }: Pick<Contex
     release()
   }
   const results = cells.flatMap((cell) => done.get(nameOf(cell)) ?? [])
-  if (results.length < cells.length) say(`${plural(cells.length - results.length, 'run')} to go; the same command goes on with them.`)
+  if (results.length < cells.length) say(`${plural(cells.length - results.length, 'run')} to go; the same command resumes them.`)
   const code = failures === 0 ? DONE : FAILURE
   if (results.length === 0) return code
   const solved = given.threshold === undefined ? threshold : Number(given.threshold)
   const held = goalOf(results, solved)
   const title = commonTitle(results)
   say(
-    `\n${title}\nThousand environment steps of each peer until it held a mean return of ${mean(held)}${held === solved ? '' : REACHED}: medians\n`,
+    `\n${title}\nThousand environment steps per peer to reach and sustain a mean return of ${mean(held)}${held === solved ? '' : REACHED}: medians\n`,
   )
   say(comparisonTable(results.map((result) => heldAt(result, held))))
   say(`\n${command}`)
@@ -121,7 +121,7 @@ function impossible(peer: PeerSettings): GrapevineError | null {
 }
 
 function told({ cell: { nodes, seed }, sustained, steps, finalReturn }: CellResult): string {
-  const end = sustained === null ? `return ${mean(finalReturn)} after ${compact(steps)}` : `held after ${compact(sustained)}`
+  const end = sustained === null ? `return ${mean(finalReturn)} after ${compact(steps)}` : `sustained after ${compact(sustained)}`
   return `${plural(nodes, 'peer')}, seed ${seed}: ${end} steps of each`
 }
 

@@ -40,7 +40,7 @@ test('a signal ends the runs under way, which the same command makes later', asy
   while (io.listening() === 0) await sleep(10)
   io.leave('SIGINT')
   assert.equal(await ended, 0)
-  assert.match(io.written.out, /^3 runs, 0 of them in .*left\.jsonl already\n3 runs to go; the same command goes on with them\.\n$/)
+  assert.match(io.written.out, /^3 runs, 0 of them in .*left\.jsonl already\n3 runs to go; the same command resumes them\.\n$/)
   assert.equal(io.listening(), 0)
 })
 
@@ -59,7 +59,7 @@ if (process.argv.join().includes('"seed":1')) process.exit(3)
   const { code, out, err } = await compared('--env', task, '--peers', '1', '--seeds', '2', '--until', 'steps=200', '--episodes', '1')
   assert.equal(code, 1)
   assert.equal(err, 'grapevine: The run with 1 peer and seed 1 failed: it ended with 3.\n')
-  assert.match(out, /1 run to go; the same command goes on with them\.\n/)
+  assert.match(out, /1 run to go; the same command resumes them\.\n/)
 })
 
 describe('one sentence for each wrong value, before anything is written', () => {

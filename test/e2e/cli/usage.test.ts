@@ -28,7 +28,7 @@ describe('bad usage exits with 2 and says what was probably meant', () => {
     [['join', '127.0.0.1:4001', '--algo', 'a2c'], ['--algo is decided by the run that you join; leave it out.']],
     [['start', '--env'], ['--env <id> needs a value; see grapevine start --help.']],
     [['start', 'CartPole-v1'], ['start takes no more arguments, so "CartPole-v1" is too many; see grapevine start --help.']],
-    [['join'], ['join needs an address: paste the line that another peer printed, or write HOST:PORT.']],
+    [['join'], ['join needs an address: paste the command that another peer printed, or write HOST:PORT.']],
     [['start', '--env', 'CartPole-v2'], ['--env names no environment known here: "CartPole-v2"; did you mean CartPole-v1?']],
     [['join', '/ip4/127.0.0.1/tpc/4001'], ['"/ip4/127.0.0.1/tpc/4001" is no address to join: did you mean /ip4/127.0.0.1/tcp/4001?']],
     [
@@ -153,7 +153,7 @@ describe('what needs no daemon', { concurrency: 2 }, () => {
   test('a default is printed once', async () => {
     const io = fakeIo({ terminal: true })
     assert.equal(await run(['eval', '--help'], io), 0)
-    assert.match(io.written.out, /--episodes <n> +how many \(100\)\n/)
+    assert.match(io.written.out, /--episodes <n> +number of episodes \(100\)\n/)
     assert.doesNotMatch(io.written.out, /default: /)
   })
 
