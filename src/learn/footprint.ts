@@ -2,7 +2,8 @@
  * Whether a learner fits into memory, worked out from its sizes before anything is allocated. The sums are lower bounds: what is refused here cannot
  * run, and what is close to a limit is left to the engine and the memory watchdog.
  */
-import { MEMORY_MAXIMUM_PAGES } from '../engines/wasm/kernels/limits.ts'
+
+import { ENGINES } from '../engines/capabilities.ts'
 import type { HyperValue, LearnerSettings } from '../ports/learner.ts'
 import { byteSize } from '../util/byte-size.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -16,9 +17,6 @@ const FLOAT_BYTES = Float32Array.BYTES_PER_ELEMENT
 
 /** Of one step of a rollout beside its observation: action, reward, log-probability, value, advantage and return. */
 const STEP_FLOATS = 6
-
-/** What the engine `wasm` can address. */
-const ENGINE_BYTES = MEMORY_MAXIMUM_PAGES * 65_536
 
 type Sized = Pick<LearnerSettings, 'network'> & { readonly algorithm: Pick<LearnerSettings['algorithm'], 'id' | 'hyperparameters'> }
 
@@ -81,7 +79,7 @@ export function whyTooLarge(learner: Sized, holder: Holder, machineBytes?: numbe
   const tooLong = whyTooLong(learner)
   if (tooLong !== null) return tooLong
   const { inEngine, beside } = footprint(learner, holder)
-  const ofEngine = holder.engine === 'wasm' ? over(inEngine, ENGINE_BYTES, false) : null
+  const ofEngine = over(inEngine, ENGINES[holder.engine].addressableBytes, false)
   return ofEngine ?? over([...inEngine, ...beside], holder.memoryLimitBytes ?? machineBytes ?? Number.POSITIVE_INFINITY, true)
 }
 

@@ -80,6 +80,9 @@ export interface OwnModule {
   readonly masked?: boolean
 }
 
+/** What each can do is in engines/capabilities.ts. */
+export type EngineName = 'wasm' | 'tfjs'
+
 export interface LearnerSettings {
   /** Modules that the learner's thread registers before it builds anything. */
   readonly modules: readonly OwnModule[]
@@ -94,7 +97,7 @@ export interface LearnerSettings {
   readonly weightsSeed: number
   /** Seed of this peer's environments and action sampling: different for each peer. */
   readonly actorSeed: number
-  readonly engine: 'wasm' | 'tfjs'
+  readonly engine: EngineName
   readonly deterministic: boolean
   readonly threads: number
   /** Threads that act beside the learner's own; 0: environments are stepped inside it. Some algorithms have no use for them. */

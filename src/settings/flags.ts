@@ -5,6 +5,7 @@
  */
 import { z } from 'zod'
 import { ROBUST_RULES } from '../average/combine.ts'
+import { ENGINE_NAMES } from '../engines/capabilities.ts'
 import { environmentMeant, listEnvironments } from '../envs/registry.ts'
 import { gymnasiumId, sourceOf } from '../envs/source.ts'
 import { ALGORITHMS } from '../learn/hyperparameters.ts'
@@ -36,8 +37,6 @@ const OUTER_STEPS = ['none', 'nesterov'] as const
 
 /** What a mix does to the optimiser's moments. */
 const MOMENTS = ['local', 'averaged', 'reset'] as const
-
-const ENGINES = ['wasm', 'tfjs'] as const
 
 /** Below 0 needs a right that few have. */
 const MAX_NICENESS = 19
@@ -106,7 +105,7 @@ const localShape = {
   nice: field((value) => wholeNumber(value, 0, MAX_NICENESS)),
   http: field(readHttp),
   'no-http': field(yesOrNo),
-  engine: field((value) => oneOf('engine', value, ENGINES)),
+  engine: field((value) => oneOf('engine', value, ENGINE_NAMES)),
   // Read and judged elsewhere: it is code.
   network: field((value) =>
     typeof value === 'string' && value !== '' ? { value } : { fault: `must be the file of a module, not ${shown(value)}` },

@@ -4,6 +4,7 @@ import { BROADCAST_PEERS, OTHER_CONSENSUS_LEVELS } from '../average/limits.ts'
 import { NO_OUTER_STEP, type OuterSettings } from '../average/outer.ts'
 import { consensusLevels } from '../average/period.ts'
 import type { RateRule } from '../average/rate.ts'
+import { DEFAULT_ENGINE, ENGINES } from '../engines/capabilities.ts'
 import { foundingOptions } from '../envs/python/tasks/atari.ts'
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
@@ -137,7 +138,7 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
   }
   if (base !== undefined && hyperparameterFaults(algorithm, own).length === 0)
     faults.try(() => requireRolloutFits({ id: algorithm, hyperparameters: task.hyperparameters }))
-  if (algorithm === 'sac' && (given.engine === 'tfjs' || given.network !== undefined)) {
+  if (algorithm === 'sac' && (!ENGINES[given.engine ?? DEFAULT_ENGINE].critics || given.network !== undefined)) {
     faults.add('usage', "sac needs --engine wasm and layers of Grapevine's own; leave --engine and --network out, or use ppo.")
   }
   // Whether choices, and the algorithm, suit the task shows when it is made, which is tried here where that starts nothing.

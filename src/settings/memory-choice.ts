@@ -1,4 +1,6 @@
 /** What a network with a memory (`--set memory`) cannot go with. */
+
+import { DEFAULT_ENGINE, ENGINES } from '../engines/capabilities.ts'
 import { hasMemory, type TaskChoices } from '../learn/presets/without-preset.ts'
 import type { GivenSettings } from './flags.ts'
 
@@ -15,7 +17,7 @@ export function memoryFaults(algorithm: string, choices: TaskChoices, given: Giv
       : [
           `A memory (--set memory) is for ${WITH_MEMORY.slice(0, -1).join(', ')} and ${WITH_MEMORY.at(-1)}, and ${algorithm} cannot learn with one; choose one of those (--algo), or leave it out.`,
         ]),
-    ...(given.engine === 'tfjs' || given.network !== undefined
+    ...(!ENGINES[given.engine ?? DEFAULT_ENGINE].recurrent || given.network !== undefined
       ? ["A memory (--set memory) needs --engine wasm and layers of Grapevine's own; leave --engine and --network out, or the memory."]
       : []),
     ...(typeof share !== 'number'

@@ -5,10 +5,11 @@
  * All faults are reported at once, each as a sentence that names the flag or field and what it may be.
  */
 
+import { DEFAULT_ENGINE, ENGINES, engineWith } from '../engines/capabilities.ts'
 import { namedSource } from '../envs/source.ts'
 import { sharesAll } from '../learn/sharing/sharing.ts'
 import type { MetricFile } from '../observe/metrics/metric-files.ts'
-import type { OwnModule } from '../ports/learner.ts'
+import type { EngineName, OwnModule } from '../ports/learner.ts'
 import type { ProgramOffer } from '../ports/program.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { type Assigned, environmentOptions, wholeAssignment } from './assignments.ts'
@@ -56,7 +57,7 @@ export interface PeerSettings {
   readonly mdns: boolean
   /** Browsers may take part, by the page that is served at the swarm's port. */
   readonly browsers: boolean
-  readonly engine: 'wasm' | 'tfjs'
+  readonly engine: EngineName
   readonly deterministic: boolean
   /** Threads of the engine over which large batches are split. */
   readonly threads: number
@@ -127,9 +128,8 @@ export interface SettingsSources {
   readonly randomSeed: number
 }
 
-const DEFAULT_ENGINE = 'wasm'
 /** What can differentiate a model of one's own. */
-const OWN_MODEL_ENGINE = 'tfjs'
+const OWN_MODEL_ENGINE = engineWith('customModels')
 
 /** This machine only, and never in the way of another daemon. */
 const DEFAULT_HTTP = { host: '127.0.0.1', port: 0 }
@@ -169,8 +169,9 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const actors = actorCount(given, cores)
   if (actors === 'not deterministic') faults.add('usage', '--deterministic needs --actors 0: threads differ in their order each time.')
   const engine = given.engine ?? defaultEngine(given.network !== undefined)
-  if (engine === 'tfjs' && given.threads === 2) faults.add('usage', '--threads 2 needs --engine wasm: tfjs has threads of its own.')
-  if (given.network !== undefined && engine !== OWN_MODEL_ENGINE)
+  if (!ENGINES[engine].threads && given.threads === 2)
+    faults.add('usage', `--threads 2 needs --engine ${engineWith('threads')}: ${engine} has threads of its own.`)
+  if (given.network !== undefined && !ENGINES[engine].customModels)
     faults.add(
       'usage',
       `--network needs --engine ${OWN_MODEL_ENGINE}, which is its default: a model of your own runs on TensorFlow.js alone.`,

@@ -1,5 +1,6 @@
 /** `grapevine completion SHELL`: a script that completes commands and flags in bash, zsh or fish, made from the commands themselves. */
 import { type Command, Option } from 'commander'
+import { ENGINE_NAMES } from '../../engines/capabilities.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { nearest } from '../../util/nearest.ts'
 import { type AddCommand, examples } from '../command.ts'
@@ -39,7 +40,7 @@ export async function knownValues(program: Command): Promise<Values> {
     '--init': ['shared', 'independent'],
     '--env': listEnvironments().map(({ id }) => id),
     '--algo': ALGORITHMS,
-    '--engine': ['wasm', 'tfjs'],
+    '--engine': ENGINE_NAMES,
     '--until': ['solved', 'steps=', 'minutes='],
   }
 }

@@ -3,6 +3,7 @@
  * (GrapevineError `cannot_join`, fault local, with `field`).
  */
 import { ROBUST_RULES } from '../../average/combine.ts'
+import { ENGINES, engineWith } from '../../engines/capabilities.ts'
 import { optionsHere, requireNamed } from '../../envs/python/tasks/arguments.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
 import { sourceOf } from '../../envs/source.ts'
@@ -157,7 +158,8 @@ function checkOwnModel({ own }: NetworkSpec, { networkModule, engine }: Pick<Pee
       'network',
       `its network is a model of ${theirs} there, and the file of --network differs here (digest ${short(networkModule.version)})`,
     )
-  if (engine !== 'tfjs') throw cannotJoin('network', `its network is a model of ${theirs}, which needs --engine tfjs`)
+  if (!ENGINES[engine].customModels)
+    throw cannotJoin('network', `its network is a model of ${theirs}, which needs --engine ${engineWith('customModels')}`)
 }
 
 function checkNetwork(manifest: Manifest, settings: Own, stored: boolean): void {

@@ -4,6 +4,7 @@ import { createEngine } from '../../engines/create.ts'
 import { findOwnModel } from '../../engines/own-models.ts'
 import { layout } from '../../learn/networks/layout.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
+import type { EngineName } from '../../ports/learner.ts'
 import type { PolicyFacts, PolicyFile } from '../../ports/policy.ts'
 import { sealTensors } from '../../store/formats/sealed-tensors.ts'
 import { policyTensors } from '../../store/policy-file.ts'
@@ -19,7 +20,7 @@ const MEAN_SEED = 1
 
 export interface ExportOptions {
   /** That runs the policy, for which a model of one's own is registered where the network is one; null: no such model was given. */
-  readonly engine: 'wasm' | 'tfjs' | null
+  readonly engine: EngineName | null
   /** The same policy, as it plays some episodes first; null: none. */
   readonly played: PolicyFile | null
 }
@@ -81,7 +82,7 @@ async function encoded(policy: PolicyFile, format: Exclude<ExportFormat, 'tfjs'>
   return (await import('../exports/onnx.ts')).encodeOnnx(policy)
 }
 
-async function meanReturn(policy: PolicyFile, name: 'wasm' | 'tfjs'): Promise<{ readonly mean: number; readonly episodes: number }> {
+async function meanReturn(policy: PolicyFile, name: EngineName): Promise<{ readonly mean: number; readonly episodes: number }> {
   const engine = await createEngine(name, { deterministic: true })
   const { mean } = evaluatePolicy(policy, engine, { episodes: MEAN_EPISODES, deterministic: true, seed: MEAN_SEED })
   return { mean, episodes: MEAN_EPISODES }

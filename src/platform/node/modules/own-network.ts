@@ -9,11 +9,12 @@
 import { readFileSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { DEFAULT_ENGINE, engineWith } from '../../../engines/capabilities.ts'
 import { judge, networkModuleError, outputsNeeded, registerOwnModel } from '../../../engines/own-models.ts'
 import { loadBackend } from '../../../engines/tfjs/backend.ts'
 import { describeDifference } from '../../../learn/networks/difference.ts'
 import { layout } from '../../../learn/networks/layout.ts'
-import type { LearnerSettings, NetworkSpec, OwnModule } from '../../../ports/learner.ts'
+import type { EngineName, LearnerSettings, NetworkSpec, OwnModule } from '../../../ports/learner.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { sha256Hex } from '../../../util/sha256.ts'
@@ -45,10 +46,10 @@ export async function registerOwn(settings: Pick<LearnerSettings, 'modules' | 'n
  * What a saved policy's network needs here, given the module of --network: the engine that runs it. Throws `network_module` where the module is
  * missing or another one.
  */
-export async function registerSavedNetwork(network: NetworkSpec, path: string | null): Promise<'wasm' | 'tfjs'> {
+export async function registerSavedNetwork(network: NetworkSpec, path: string | null): Promise<EngineName> {
   const { own } = network
   if (own === undefined) {
-    if (path === null) return 'wasm'
+    if (path === null) return DEFAULT_ENGINE
     throw networkModuleError(path, "the network of this policy is made of Grapevine's own layers; leave --network out.")
   }
   if (path === null) {
@@ -58,7 +59,7 @@ export async function registerSavedNetwork(network: NetworkSpec, path: string | 
   const module = readNetworkModule(path)
   if (module.version !== own.digest) throw networkModuleError(path, `it is not the file that this policy was trained with (${own.id}).`)
   await registerOwn({ modules: [], networkModule: module, network, weightsSeed: 0 })
-  return 'tfjs'
+  return engineWith('customModels')
 }
 
 type BuildModel = (context: unknown) => unknown

@@ -1,0 +1,37 @@
+/**
+ * What each engine can do beyond the contract of engine.ts. Settings are checked against this before any engine is loaded, and code outside this
+ * folder asks here instead of comparing names.
+ */
+import type { EngineName } from '../ports/learner.ts'
+import { MEMORY_MAXIMUM_PAGES, PAGE_BYTES } from './wasm/kernels/limits.ts'
+
+interface Features {
+  /** Recurrent layers (GRU). */
+  readonly recurrent: boolean
+  /** Networks that take an observation and an action (`EngineNetwork.critics`). */
+  readonly critics: boolean
+  /** Models of a user's module (`--network`). */
+  readonly customModels: boolean
+  /** Splits large batches over `EngineOptions.threads`. */
+  readonly threads: boolean
+}
+
+export interface EngineCapabilities extends Features {
+  /** The most that it can allocate. */
+  readonly addressableBytes: number
+}
+
+/** In order of preference. */
+export const ENGINES: Readonly<Record<EngineName, EngineCapabilities>> = {
+  wasm: { recurrent: true, critics: true, customModels: false, threads: true, addressableBytes: MEMORY_MAXIMUM_PAGES * PAGE_BYTES },
+  tfjs: { recurrent: false, critics: false, customModels: true, threads: false, addressableBytes: Number.POSITIVE_INFINITY },
+}
+
+export const ENGINE_NAMES = Object.keys(ENGINES) as readonly EngineName[]
+
+export const DEFAULT_ENGINE: EngineName = 'wasm'
+
+/** The preferred engine among those with `feature`. */
+export function engineWith(feature: keyof Features): EngineName {
+  return ENGINE_NAMES.find((name) => ENGINES[name][feature])!
+}
