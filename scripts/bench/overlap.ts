@@ -13,6 +13,7 @@ import type { WrappedVector } from '../../src/envs/wrappers/wrap.ts'
 import { Collector, experienceShape } from '../../src/learn/collect/collector.ts'
 import { livingEnvironments, overlappingEnvironments } from '../../src/learn/collect/environments.ts'
 import { Experience } from '../../src/learn/collect/experience.ts'
+import { samplingPolicy } from '../../src/learn/collect/sampling-policy.ts'
 import { initialParameters } from '../../src/learn/networks/initialise.ts'
 import { presetNetwork } from '../../src/learn/presets.ts'
 import type { LayerSpec, LearnerSettings } from '../../src/ports/learner.ts'
@@ -65,7 +66,7 @@ function prepare({ network: spec }: LearnerSettings, environments: readonly Wrap
   const network = createWasmEngine({ deterministic: true }).build(spec, rows)
   const parameters = network.allocate()
   network.write(parameters, initialParameters(spec, 1))
-  const collector = new Collector({ environments, network, random: seededRandom(1), seed: 1 })
+  const collector = new Collector({ environments, network, random: seededRandom(1), seed: 1 }, samplingPolicy)
   const rollout = new Experience({ ...experienceShape(environments[0]!, STEPS), environments: rows })
   return {
     collect() {

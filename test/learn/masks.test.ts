@@ -10,8 +10,9 @@ import { makeVectorEnv } from '../../src/envs/registry.ts'
 import type { VectorEnvironment } from '../../src/envs/types.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import { Collector, experienceShape } from '../../src/learn/collect/collector.ts'
+import { epsilonGreedyPolicy } from '../../src/learn/collect/epsilon-greedy-policy.ts'
 import { Experience } from '../../src/learn/collect/experience.ts'
-import { QCollector } from '../../src/learn/collect/q-collector.ts'
+import { samplingPolicy } from '../../src/learn/collect/sampling-policy.ts'
 import { createLearner, type LearnerCore } from '../../src/learn/learner.ts'
 import { forbid } from '../../src/learn/maths/masks.ts'
 import { doubleQTargets } from '../../src/learn/maths/q-losses.ts'
@@ -183,7 +184,9 @@ test('rollouts carry the masks of what was seen, and of final observations; expl
   const parameters = network.allocate()
   network.write(parameters, someParameters(spec, 5))
   const epsilons = Float64Array.of(1, 1, 0, 0)
-  const collector = new QCollector({ environments: [environment], network, epsilons, random: seededRandom(1), seed: 0 })
+  const collector = new Collector({ environments: [environment], network, random: seededRandom(1), seed: 0 }, (options) =>
+    epsilonGreedyPolicy(options, epsilons),
+  )
   const experience = new Experience({ ...experienceShape(environment, 600), qValues: true })
   collector.collect(parameters, 0, experience)
 
@@ -229,7 +232,11 @@ test('an actor of IMPALA scores its actions among those that were allowed', asyn
   // All logits are 0.
   const parameters = network.allocate()
   const experience = new Experience(experienceShape(environment, 50))
-  new Collector({ environments: [environment], network, random: seededRandom(2), seed: 0 }).collect(parameters, 0, experience)
+  new Collector({ environments: [environment], network, random: seededRandom(2), seed: 0 }, samplingPolicy).collect(
+    parameters,
+    0,
+    experience,
+  )
   const { masks, logProbs } = experience
   const allowed = Array.from(logProbs, (_, row) => masks!.subarray(3 * row, 3 * row + 3).reduce((sum, flag) => sum + flag, 0))
   assert.deepEqual([...new Set(allowed)].sort(), [1, 2])

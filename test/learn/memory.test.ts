@@ -8,6 +8,7 @@ import { Sequences } from '../../src/learn/algorithms/sequences.ts'
 import { Collector, experienceShape } from '../../src/learn/collect/collector.ts'
 import { Experience } from '../../src/learn/collect/experience.ts'
 import { Rollout } from '../../src/learn/collect/rollout.ts'
+import { samplingPolicy } from '../../src/learn/collect/sampling-policy.ts'
 import { Evaluator } from '../../src/learn/evaluate/evaluate.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { ForwardPass } from '../../src/learn/networks/forward.ts'
@@ -146,7 +147,7 @@ test('what follows a truncated episode is valued by what was seen in it', async 
 
   const acting = environment()
   const experience = new Experience(experienceShape(acting, 8, spec))
-  new Collector({ environments: [acting], network: built, random, seed: 0 }).collect(parameters, 0, experience)
+  new Collector({ environments: [acting], network: built, random, seed: 0 }, samplingPolicy).collect(parameters, 0, experience)
   const { last, finals } = Sequences.of(built, 24)!.ends(parameters, experience)
   built.forward(parameters, experience.finalObservations.subarray(0, 12), 6, finals)
   for (const value of built.output('value')) assert.ok(Math.abs(value - expected) < 1e-6, `${value} and not ${expected}`)

@@ -25,8 +25,6 @@ function stubNetwork() {
 
 /** Acts with the environment's row number. */
 const policy = {
-  width: 1,
-  allocate: (rows: number) => new Int32Array(rows),
   sample: (_: unknown, actions: Int32Array) => {
     for (let i = 0; i < actions.length; i++) actions[i] = i
   },

@@ -27,6 +27,8 @@ export interface ExperienceShape {
   readonly memory?: number
   /** Whether actors that choose by Q values leave those here. */
   readonly qValues?: boolean
+  /** Whether the policy records state values as it acts. It then values final observations at once, so only those of one step are kept. */
+  readonly values?: boolean
 }
 
 /** Where step t of a rollout is written: what the policy saw and did, and what came of it. Final observations are overwritten by the next step. */
@@ -38,6 +40,8 @@ export interface ExperienceStep {
   readonly rawRewards: Float32Array
   readonly bestQ: Float32Array
   readonly actionQ: Float32Array
+  readonly values: Float32Array
+  readonly nextValues: Float32Array
   readonly out: VectorBuffers
   readonly team: TeamStep | undefined
 }
@@ -75,6 +79,9 @@ export class Experience {
   readonly finalQ: Float32Array
   /** What could have been chosen there [T * B, m]; null where `masks` are, and without `qValues`. */
   readonly finalMasks: Uint8Array | null
+  /** Value of each observation, and of what followed it [T * B]; empty without `values`. */
+  readonly values: Float32Array
+  readonly nextValues: Float32Array
   /** What the actor's network remembered at the start [B, units]; empty without a memory. */
   readonly memory: Float32Array
   readonly steps: readonly ExperienceStep[]
@@ -108,7 +115,9 @@ export class Experience {
     this.logProbs = floats(rows)
     this.rewards = floats(rows)
     this.rawRewards = floats(rows)
-    this.finalObservations = floats(rows * width)
+    this.finalObservations = floats((shape.values ? count : rows) * width)
+    this.values = floats(shape.values ? rows : 0)
+    this.nextValues = floats(shape.values ? rows : 0)
     // Of each observation acted in, of each action taken, and of final observations.
     const bestQ = floats(qValues ? rows : 0)
     const actionQ = floats(qValues ? rows : 0)
@@ -143,6 +152,8 @@ export class Experience {
         rawRewards: perStep(this.rawRewards),
         bestQ: perStep(bestQ),
         actionQ: perStep(actionQ),
+        values: perStep(this.values),
+        nextValues: perStep(this.nextValues),
         team: agents === undefined ? undefined : { agents, absent: perStep(this.absent!), over: perStep(this.#over!) },
         out: {
           observations: observations.subarray((from + environments) * width, (from + environments + count) * width),
@@ -180,8 +191,9 @@ export class Experience {
 export function experienceBytes(shape: ExperienceShape): number {
   const { steps, environments, observationSize, actionWidth, maskSize = 0, memory = 0, qValues = false } = shape
   const rows = steps * environments
-  const floats =
-    HEAD_FLOATS + (2 * rows + environments) * observationSize + rows * (actionWidth + (qValues ? 6 : 3)) + environments * memory
+  const observations = rows + environments + (shape.values ? environments : rows)
+  const perRow = actionWidth + 3 + (qValues ? 3 : 0) + (shape.values ? 2 : 0)
+  const floats = HEAD_FLOATS + observations * observationSize + rows * perRow + environments * memory
   const flags = rows * ((shape.agents === undefined ? 2 : 4) + maskSize * (qValues ? 2 : 1))
   return Math.ceil((floats * Float32Array.BYTES_PER_ELEMENT + flags) / 8) * 8
 }

@@ -1,6 +1,6 @@
 /**
- * Actors in the learner's own thread: rollouts are collected when they are asked for, with the policy of `lag` updates ago, so that the lag of
- * real actors is there to be corrected and the same seeds give the same curve.
+ * Actors in the learner's own thread: a rollout is collected when it is asked for. They act on the live parameters, or on those of `lag` updates
+ * ago, which reproduces the policy lag of actor threads deterministically.
  */
 
 import type { Arena, EngineNetwork } from '../../engines/engine.ts'
@@ -12,26 +12,31 @@ export class InlineActors implements ExperienceSource {
   readonly faults = null
   readonly #collector: Collector
   readonly #experience: Experience
-  readonly #network: EngineNetwork
+  /** Of the copies in `#policies`; null: that holds the live parameters. */
+  readonly #network: EngineNetwork | null
   /** The last `lag` + 1 policies; the one after `version` updates at `version` modulo their number. */
-  readonly #policies: readonly Arena[]
+  readonly #policies: Arena[]
   #first: number | null = null
   #version = 0
 
-  constructor(collector: Collector, shape: ExperienceShape, lag: number, network: EngineNetwork) {
+  constructor(collector: Collector, shape: ExperienceShape, lagging?: { readonly lag: number; readonly network: EngineNetwork }) {
     this.#collector = collector
     this.#experience = new Experience(shape)
-    this.#network = network
-    this.#policies = Array.from({ length: lag + 1 }, () => network.allocate())
+    this.#network = lagging?.network ?? null
+    this.#policies = lagging === undefined ? [] : Array.from({ length: lagging.lag + 1 }, () => lagging.network.allocate())
   }
 
   publish(parameters: Arena, version: number): void {
-    this.#first ??= version
     this.#version = version
-    this.#policy(version).data.set(parameters.data)
+    if (this.#network === null) this.#policies[0] = parameters
+    else {
+      this.#first ??= version
+      this.#policy(version).data.set(parameters.data)
+    }
   }
 
-  take(): Experience {
+  take(): Experience | null {
+    if (this.#policies.length === 0) return null
     const version = Math.max(this.#first ?? 0, this.#version - this.#policies.length + 1)
     this.#collector.collect(this.#policy(version), version, this.#experience)
     return this.#experience
@@ -43,16 +48,18 @@ export class InlineActors implements ExperienceSource {
 
   state(fields: StateFields): boolean {
     // Saved by a learner whose actors were threads.
-    if (fields.restoring && !fields.has('policy/0')) return false
-    for (const [i, policy] of this.#policies.entries()) arenaField(fields, `policy/${i}`, this.#network, policy)
-    fields.numbers(
-      'published',
-      () => [this.#first ?? -1, this.#version],
-      ([first, version]) => {
-        this.#first = first === -1 ? null : first!
-        this.#version = version!
-      },
-    )
+    if (fields.restoring && !fields.has('random')) return false
+    if (this.#network !== null) {
+      for (const [i, policy] of this.#policies.entries()) arenaField(fields, `policy/${i}`, this.#network, policy)
+      fields.numbers(
+        'published',
+        () => [this.#first ?? -1, this.#version],
+        ([first, version]) => {
+          this.#first = first === -1 ? null : first!
+          this.#version = version!
+        },
+      )
+    }
     return this.#collector.state(fields)
   }
 

@@ -1,23 +1,17 @@
 /**
- * Collects rollouts: T steps of B environments under one set of parameters, written straight into arrays that are used again for the next.
- * Row t * B + b. Episodes run on across rollouts; the final observation of a truncated episode is valued at once, while its parameters hold.
+ * On-policy rollouts: T steps of B environments under one set of parameters, with the values that advantages need; row t * B + b. The arrays are
+ * reused by the next rollout. The final observation of a truncated episode is valued at once, while its recurrent state is still there.
  */
 
 import type { Arena, EngineNetwork, Memory } from '../../engines/engine.ts'
-import type { TeamStep, VectorBuffers } from '../../envs/types.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { SeededRandom } from '../../util/random.ts'
-import { maskSize } from '../maths/masks.ts'
 import { discountsOf, generalisedAdvantages, type Trajectory } from '../maths/returns.ts'
 import type { Actions, PolicyHead } from '../networks/heads/head.ts'
-import { Remembered } from '../networks/memory.ts'
-import { forbidChoices } from '../networks/policy-head.ts'
-import { environmentFields, randomField, type StateFields } from '../state.ts'
-
-/** Who counts steps and episodes: one call per step of all environments. */
-export interface EpisodeRecord {
-  record(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array, team?: TeamStep): void
-}
+import type { StateFields } from '../state.ts'
+import { Collector, type CollectorOptions, type EpisodeRecord, experienceShape, type RolloutPolicy } from './collector.ts'
+import { Experience } from './experience.ts'
+import { samplingPolicy } from './sampling-policy.ts'
 
 /** What the network remembered when a rollout of so many steps began, and where in it episodes begin. */
 export interface RolloutMemory extends Required<Pick<Memory, 'states' | 'begins'>> {
@@ -69,121 +63,65 @@ export interface RolloutOptions {
 
 export class Rollout implements RolloutSource {
   readonly trajectory: Trajectory
-  /** Observations in which the policy acted [T * B, d] */
+  readonly rows: number
   readonly observations: Float32Array
-  /** Actions as sampled [T * B, a] */
   readonly actions: Actions
-  /** What the policy was allowed to choose [T * B, m]; null: everything, always. */
   readonly masks: Uint8Array | null
   readonly absent: Uint8Array | null
-  readonly rows: number
-  /** Null without a memory: then they can be computed for any rows together. */
+  readonly values: Float32Array
+  /** Null without a recurrent layer: then they can be computed later, for any rows together. */
   readonly logProbs: Float32Array | null
   readonly memory: RolloutMemory | null
   readonly othersSteps = 0
   readonly #options: RolloutOptions
-  readonly #terminated: Uint8Array
-  readonly #finalObservations: Float32Array
-  /** Per step: where the policy reads, writes its actions, and the environments write. */
-  readonly #steps: readonly {
-    readonly observations: Float32Array
-    readonly actions: Actions
-    readonly masks: Uint8Array | null
-    readonly logProbs: Float32Array | null
-    readonly out: VectorBuffers
-  }[]
-  readonly #remembered: Remembered | null
-  readonly #first: Float32Array
-  readonly #last: Float32Array
+  readonly #collector: Collector
+  readonly #experience: Experience
 
-  /** `before`: one whose environments go on in this one; without it they begin. */
+  /** `before`: a rollout of another length whose episodes continue in this one; without it the environments are reset. */
   constructor(options: RolloutOptions, before: Rollout | null = null) {
-    const { environment, policy, length } = options
-    const count = environment.count
-    const width = environment.observationSpace.low.length
-    const rows = length * count
-    this.rows = rows
+    const { environment, network, policy, length } = options
+    const experience = new Experience({ ...experienceShape(environment, length, network.spec), values: true })
+    const { rewards, truncated, values, nextValues } = experience
+    const rows = rewards.length
+    const recurrent = network.spec.memory !== undefined
     this.#options = options
-    const rewards = new Float32Array(rows)
-    const truncated = new Uint8Array(rows)
+    this.#experience = experience
+    this.#collector =
+      before === null
+        ? new Collector({ ...options, environments: [environment] }, (acting) => valuingPolicy(acting, policy, recurrent))
+        : before.#collector
     this.trajectory = {
       steps: length,
-      environments: count,
+      environments: environment.count,
       rewards,
       discounts: new Float32Array(rows),
       truncated,
-      values: new Float32Array(rows),
-      nextValues: new Float32Array(rows),
+      values,
+      nextValues,
     }
-    const all = new Float32Array((rows + count) * width)
-    this.observations = all.subarray(0, rows * width)
-    this.actions = policy.allocate(rows)
-    const flags = count * maskSize(environment)
-    this.masks = flags === 0 ? null : new Uint8Array(length * flags)
-    this.absent = environment.team === undefined ? null : new Uint8Array(rows)
-    this.#remembered = Remembered.of(options.network, count)
-    this.memory =
-      this.#remembered === null ? null : { steps: length, states: this.#remembered.states.slice(), begins: new Uint8Array(rows) }
-    this.logProbs = this.memory === null ? null : new Float32Array(rows)
-    this.#terminated = new Uint8Array(rows)
-    this.#finalObservations = new Float32Array(count * width)
-    const observationsAt = (t: number) => all.subarray(t * count * width, (t + 1) * count * width)
-    this.#steps = Array.from({ length }, (_, t) => ({
-      observations: observationsAt(t),
-      actions: this.actions.subarray(t * count * policy.width, (t + 1) * count * policy.width),
-      masks: this.masks?.subarray(t * flags, (t + 1) * flags) ?? null,
-      logProbs: this.logProbs?.subarray(t * count, (t + 1) * count) ?? null,
-      out: {
-        observations: observationsAt(t + 1),
-        rewards: rewards.subarray(t * count, (t + 1) * count),
-        terminated: this.#terminated.subarray(t * count, (t + 1) * count),
-        truncated: truncated.subarray(t * count, (t + 1) * count),
-        finalObservations: this.#finalObservations,
-      },
-    }))
-    this.#first = observationsAt(0)
-    this.#last = observationsAt(length)
-    // Where the next rollout begins: `collect` moves the last observations to the front.
-    if (before === null) environment.reset(options.seed, this.#last)
-    else {
-      this.#last.set(before.#last)
-      this.#remembered?.states.set(before.#remembered!.states)
-    }
-  }
-
-  get values(): Float32Array {
-    return this.trajectory.values
+    this.rows = rows
+    this.observations = experience.observations
+    this.actions = experience.actions
+    this.masks = experience.masks
+    this.absent = experience.absent
+    this.values = values
+    this.logProbs = recurrent ? experience.logProbs : null
+    this.memory = recurrent ? { steps: length, states: experience.memory, begins: new Uint8Array(rows) } : null
   }
 
   /** Steps the environments T times; afterwards every array of this rollout and its trajectory is complete. */
   collect(parameters: Arena): true {
-    const { environment, network, policy, episodes, random, gamma } = this.#options
-    const { environments: count, discounts, truncated, values, nextValues } = this.trajectory
-    const remembered = this.#remembered
-    this.#first.set(this.#last)
-    if (remembered !== null) this.memory!.states.set(remembered.states)
-    for (let t = 0; t < this.#steps.length; t++) {
-      const { observations, actions, masks, logProbs, out } = this.#steps[t]!
-      network.forward(parameters, observations, count, remembered)
-      values.set(network.output('value'), t * count)
-      masks?.set(environment.actionMasks!.observations)
-      forbidChoices(network, masks)
-      policy.sample(random, actions)
-      if (logProbs !== null) policy.evaluate(actions, logProbs)
-      environment.taken?.(actions)
-      environment.step(policy.executable(actions), out)
-      episodes.record(environment.rawRewards ?? out.rewards, out.terminated, out.truncated, environment.team)
-      this.absent?.set(environment.team!.absent, t * count)
-      this.#valueFinalObservations(parameters, t * count, out.truncated)
-      if (remembered !== null) this.#forget(remembered, t)
-    }
-    discountsOf(this.#terminated, gamma, discounts)
-    network.forward(parameters, this.#last, count, remembered?.ahead())
-    const bootstrap = network.output('value')
+    const { network, gamma } = this.#options
+    const { environments: count, discounts } = this.trajectory
+    const { lastObservations, terminated, truncated, values, nextValues } = this.#experience
     const beforeLast = this.rows - count
+    this.#collector.collect(parameters, 0, this.#experience)
+    discountsOf(terminated, gamma, discounts)
+    if (this.memory !== null) for (let i = 0; i < beforeLast; i++) this.memory.begins[i + count] = terminated[i]! | truncated[i]!
+    network.forward(parameters, lastObservations, count, this.#collector.remembered?.ahead())
+    const last = network.output('value')
     for (let i = 0; i < this.rows; i++) {
-      if (truncated[i] === 1) continue
-      nextValues[i] = i < beforeLast ? values[i + count]! : bootstrap[i - beforeLast]!
+      if (truncated[i] !== 1) nextValues[i] = i < beforeLast ? values[i + count]! : last[i - beforeLast]!
     }
     return true
   }
@@ -192,47 +130,30 @@ export class Rollout implements RolloutSource {
     generalisedAdvantages(this.trajectory, lambda, advantages, returns)
   }
 
-  /** Where episodes ended in step `t`, others begin with the next. */
-  #forget(remembered: Remembered, t: number): void {
-    const { terminated, truncated } = this.#steps[t]!.out
-    remembered.forget(terminated, truncated)
-    if (t + 1 === this.#steps.length) return
-    const next = (t + 1) * terminated.length
-    for (let b = 0; b < terminated.length; b++) this.memory!.begins[next + b] = terminated[b]! | truncated[b]!
-  }
-
-  /** Values the final observations of the episodes that were truncated in the step beginning at row `offset` into `nextValues`. */
-  #valueFinalObservations(parameters: Arena, offset: number, truncated: Uint8Array): void {
-    const { network } = this.#options
-    const finals = this.#finalObservations
-    const width = finals.length / truncated.length
-    let count = 0
-    for (let b = 0; b < truncated.length; b++) {
-      if (truncated[b] !== 1) continue
-      // Packs the rows in place: row b never moves backwards past one still to be read.
-      if (count !== b) finals.copyWithin(count * width, b * width, (b + 1) * width)
-      count++
-    }
-    if (count === 0) return
-    network.forward(parameters, finals.subarray(0, count * width), count, this.#remembered?.ahead(truncated))
-    const valued = network.output('value')
-    let row = 0
-    for (let b = 0; b < truncated.length; b++) {
-      if (truncated[b] === 1) this.trajectory.nextValues[offset + b] = valued[row++]!
-    }
-  }
-
-  /** Where the next rollout begins; false where its environments began anew. */
   state(fields: StateFields): boolean {
-    const { environment, random } = this.#options
-    randomField(fields, 'random', random)
-    const goesOn = environmentFields(fields, environment, this.#last, random)
-    if (goesOn && this.#remembered !== null) fields.array('memory', this.#remembered.states)
-    else if (fields.restoring) this.#remembered?.clear()
-    return goesOn
+    return this.#collector.state(fields)
   }
 
   dispose(): void {
-    this.#options.environment.close()
+    this.#collector.close()
+  }
+}
+
+/** Samples actions, and records the critic's values of observations and of final observations. */
+function valuingPolicy(options: CollectorOptions, head: PolicyHead, scores: boolean): RolloutPolicy {
+  const { network } = options
+  const { act, executable } = samplingPolicy(options, head, scores)
+  return {
+    act(step, turn) {
+      act(step, turn)
+      step.values.set(network.output('value'))
+    },
+    executable,
+    bootstrap({ out: { truncated }, nextValues }, { into, parameters, remembered }, from, to) {
+      const size = into.shape.observationSize
+      network.forward(parameters, into.finalObservations.subarray(from * size, to * size), to - from, remembered?.ahead(truncated))
+      const finals = network.output('value')
+      for (let row = 0, i = 0; row < truncated.length; row++) if (truncated[row] === 1) nextValues[row] = finals[i++]!
+    },
   }
 }

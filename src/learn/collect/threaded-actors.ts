@@ -13,10 +13,11 @@ import { resolveHyperparameters } from '../hyperparameters.ts'
 import { MAX_ENVIRONMENT_SEED, THREAD_ROLLOUT_STEPS } from '../limits.ts'
 import { ladder } from '../maths/epsilon.ts'
 import { type ActorJob, type ActorLife, type ActorThreads, NO_FAULTS, type RunningActors } from './actors.ts'
-import { Collector, experienceShape } from './collector.ts'
+import { Collector, type CollectorOptions, experienceShape, type RolloutPolicy, rowsOf } from './collector.ts'
 import { overlappingEnvironments } from './environments.ts'
+import { epsilonGreedyPolicy } from './epsilon-greedy-policy.ts'
 import type { Experience, ExperienceShape, ExperienceSource } from './experience.ts'
-import { QCollector } from './q-collector.ts'
+import { samplingPolicy } from './sampling-policy.ts'
 import { ARRIVALS, ExperienceRing, ringBytes, SHARED_WORDS } from './threads/experience-ring.ts'
 import { PolicySlots, policySlotBuffer, policySlotCount } from './threads/policy-slots.ts'
 import { waitWhile } from './threads/waiting.ts'
@@ -136,7 +137,8 @@ export function actOn({ kind, settings, addresses, buffers }: ActorJob, engine: 
       const ring = new ExperienceRing(shape, life.index * shape.environments, rings[life.index]!, new Int32Array(arrivals!))
       const key = ['actor', life.index, life.restarts, begun++] as const
       const random = seededRandom(settings.actorSeed, ...key)
-      const collector = plan.collector({ environments, network, random, seed: random.below(MAX_ENVIRONMENT_SEED) }, life.index)
+      const seed = random.below(MAX_ENVIRONMENT_SEED)
+      const collector = new Collector({ environments, network, random, seed }, (options) => plan.policy(options, life.index))
       while (!life.stopped) step(collector, ring, slots, life)
     } finally {
       for (const environment of environments) environment.close()
@@ -147,13 +149,11 @@ export function actOn({ kind, settings, addresses, buffers }: ActorJob, engine: 
 /** Buffers of a job before its rings. */
 const RINGS = 2
 
-type CollectorOptions = ConstructorParameters<typeof Collector>[0]
-
 /** What the actors of one algorithm are made of. */
 interface ActorPlan {
   readonly environments: number
   shape(environment: WrappedVector): ExperienceShape
-  collector(options: CollectorOptions, index: number): Pick<Collector, 'collect'>
+  policy(options: CollectorOptions, index: number): RolloutPolicy
 }
 
 function policyActor({ algorithm, network }: LearnerSettings): ActorPlan {
@@ -161,7 +161,7 @@ function policyActor({ algorithm, network }: LearnerSettings): ActorPlan {
   return {
     environments,
     shape: (environment) => experienceShape(environment, rolloutLength, network),
-    collector: (options) => new Collector(options),
+    policy: (options) => samplingPolicy(options),
   }
 }
 
@@ -172,18 +172,18 @@ function qActor({ algorithm, actorSeed }: LearnerSettings, actors: number): Acto
   return {
     environments,
     shape: (environment) => ({ ...experienceShape(environment, Math.max(rolloutLength, THREAD_ROLLOUT_STEPS)), qValues: true }),
-    collector(options, index) {
-      const count = options.environments.reduce((sum, part) => sum + part.count, 0)
+    policy(options, index) {
+      const count = rowsOf(options.environments)
       const epsilons = ladder(actors * count, actorSeed, own, options.environments[0]!.team?.agents).subarray(
         index * count,
         (index + 1) * count,
       )
-      return new QCollector({ ...options, epsilons })
+      return epsilonGreedyPolicy(options, epsilons)
     },
   }
 }
 
-function step(collector: Pick<Collector, 'collect'>, ring: ExperienceRing, slots: PolicySlots, life: ActorLife): void {
+function step(collector: Collector, ring: ExperienceRing, slots: PolicySlots, life: ActorLife): void {
   life.rest(true)
   const experience = ring.next()
   if (experience === null) return

@@ -30,18 +30,12 @@ export class Remembered implements Memory {
     this.states.fill(0)
   }
 
-  /** Episodes begin in the rows that ended; the flags are those of the rows from `first` on. */
-  forget(terminated: Uint8Array, truncated: Uint8Array, first = 0): void {
+  /** Episodes begin in the rows that ended. */
+  forget(terminated: Uint8Array, truncated: Uint8Array): void {
     const units = this.#units
     for (let i = 0; i < terminated.length; i++) {
-      if (terminated[i] === 1 || truncated[i] === 1) this.states.fill(0, (first + i) * units, (first + i + 1) * units)
+      if (terminated[i] === 1 || truncated[i] === 1) this.states.fill(0, i * units, (i + 1) * units)
     }
-  }
-
-  /** That of `count` rows, from number `first` on. */
-  part(first: number, count: number): Memory {
-    const states = this.states.subarray(first * this.#units, (first + count) * this.#units)
-    return { states, after: states }
   }
 
   /** For a look at what follows, which changes nothing here: the states of the rows with a flag, one after the other; of all without flags. */

@@ -11,9 +11,10 @@ import type { Arena } from '../../engines/engine.ts'
 import type { RunningMoments } from '../../envs/wrappers/moments.ts'
 import type { LearnerSettings, Normaliser, RolloutFormat, SharedExperience } from '../../ports/learner.ts'
 import { seededRandom } from '../../util/random.ts'
-import { Collector, type CollectorOptions, experienceShape } from '../collect/collector.ts'
+import { Collector, type CollectorOptions, type EpisodeRecord, experienceShape } from '../collect/collector.ts'
 import { Experience } from '../collect/experience.ts'
-import type { EpisodeRecord, RolloutSource } from '../collect/rollout.ts'
+import type { RolloutSource } from '../collect/rollout.ts'
+import { samplingPolicy } from '../collect/sampling-policy.ts'
 import { PART_ROWS, PARTS_OF_ROLLOUT } from '../limits.ts'
 import { discountsOf, generalisedAdvantages, type Trajectory } from '../maths/returns.ts'
 import type { Actions } from '../networks/heads/head.ts'
@@ -80,7 +81,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
     const { environments, observationSize, actionWidth, discrete, maskSize = 0 } = shape
     const rows = length * environments
     this.#options = options
-    this.#collector = new Collector({ ...options, environments: [environment] })
+    this.#collector = new Collector({ ...options, environments: [environment] }, samplingPolicy)
     this.#id = seededRandom(actorSeed, 'collector').uint32()
     this.#experience = new Experience(shape)
     this.#parts = new Parts({ count, rows, maxLag })
@@ -188,7 +189,6 @@ export class SharedRollouts implements RolloutSource, Sharing {
     const { moments } = this.#options.environment
     this.#mergeNormalisers(moments)
     this.#collector.collect(parameters, 0, experience)
-    for (const { rawRewards, out, team } of experience.steps) this.#options.episodes.record(rawRewards, out.terminated, out.truncated, team)
     this.#largestReward = largestReward(experience.rewards, this.#largestReward)
     // Episodes that began anew are no continuation of the part before.
     this.#number += experience.fresh ? 2 : 1

@@ -10,11 +10,11 @@ import type { WrappedVector } from '../../../envs/wrappers/wrap.ts'
 import type { Progress, TransitionFormat } from '../../../ports/learner.ts'
 import { type SeededRandom, seededRandom } from '../../../util/random.ts'
 import { requireNoMoments, requireShared } from '../../collect/actors.ts'
-import { experienceShape } from '../../collect/collector.ts'
+import { Collector, experienceShape } from '../../collect/collector.ts'
 import { Episodes } from '../../collect/episodes.ts'
+import { epsilonGreedyPolicy } from '../../collect/epsilon-greedy-policy.ts'
 import type { ExperienceSource } from '../../collect/experience.ts'
-import { InlineQActors } from '../../collect/inline-q-actors.ts'
-import { QCollector } from '../../collect/q-collector.ts'
+import { InlineActors } from '../../collect/inline-actors.ts'
 import { ThreadedActors } from '../../collect/threaded-actors.ts'
 import { type Hyperparameters, optimiserSpec, resolveHyperparameters } from '../../hyperparameters.ts'
 import { THREAD_ROLLOUT_STEPS } from '../../limits.ts'
@@ -82,8 +82,9 @@ export class ApeX implements Algorithm {
     if (threads === null) {
       this.network = engine.build(settings.network, Math.max(rows, count))
       const random = seededRandom(settings.actorSeed, 'actions')
-      const collector = new QCollector({ environments: [environment], network: this.network, epsilons, random, seed: settings.actorSeed })
-      this.#source = new InlineQActors(collector, shape)
+      const acting = { environments: [environment], network: this.network, random, seed: settings.actorSeed }
+      const collector = new Collector(acting, (options) => epsilonGreedyPolicy(options, epsilons))
+      this.#source = new InlineActors(collector, shape)
     } else {
       // It has told what there is to know of it: threads make their own.
       environment.close()

@@ -16,6 +16,7 @@ import { Episodes } from '../../collect/episodes.ts'
 import type { Experience, ExperienceShape, ExperienceSource } from '../../collect/experience.ts'
 import { InlineActors } from '../../collect/inline-actors.ts'
 import { LagWindow } from '../../collect/policy-lag.ts'
+import { samplingPolicy } from '../../collect/sampling-policy.ts'
 import { ThreadedActors } from '../../collect/threaded-actors.ts'
 import { type Hyperparameters, optimiserSpec, resolveHyperparameters } from '../../hyperparameters.ts'
 import { ofPresent, standardisePresent } from '../../maths/absent.ts'
@@ -276,6 +277,6 @@ function inlineActors(
   network: EngineNetwork,
 ): ExperienceSource {
   const random = seededRandom(settings.actorSeed, 'actions')
-  const collector = new Collector({ environments: [environment], network, random, seed: settings.actorSeed })
-  return new InlineActors(collector, experienceShape(environment, rolloutLength, settings.network), inlineLag, network)
+  const collector = new Collector({ environments: [environment], network, random, seed: settings.actorSeed }, samplingPolicy)
+  return new InlineActors(collector, experienceShape(environment, rolloutLength, settings.network), { lag: inlineLag, network })
 }

@@ -12,10 +12,10 @@ import type { LearnerSettings, TransitionFormat } from '../../../ports/learner.t
 import { GrapevineError } from '../../../util/errors.ts'
 import { exp } from '../../../util/maths.ts'
 import { type SeededRandom, seededRandom } from '../../../util/random.ts'
-import { experienceShape } from '../../collect/collector.ts'
+import { Collector, experienceShape } from '../../collect/collector.ts'
 import { Episodes } from '../../collect/episodes.ts'
-import { InlineQActors } from '../../collect/inline-q-actors.ts'
-import { SquashedCollector } from '../../collect/squashed-collector.ts'
+import { InlineActors } from '../../collect/inline-actors.ts'
+import { squashedPolicy } from '../../collect/squashed-policy.ts'
 import { type Hyperparameters, resolveHyperparameters } from '../../hyperparameters.ts'
 import { actorLoss, criticLoss, softTargets, temperatureGradient } from '../../maths/sac-losses.ts'
 import { linearSchedule } from '../../maths/schedules.ts'
@@ -43,7 +43,7 @@ export class SAC implements Algorithm {
   readonly #critics: Critics
   readonly #gradient: Arena
   readonly #replay: PrioritisedReplay
-  readonly #source: InlineQActors
+  readonly #source: InlineActors
   readonly #intake: Intake
   readonly #draws: SeededRandom
   readonly #batch: ReplayBatch<Float32Array>
@@ -85,8 +85,12 @@ export class SAC implements Algorithm {
     this.#gradient = this.network.allocate()
     this.optimiser = this.network.createOptimiser({ kind: 'adam', beta1: 0.9, beta2: own.optimiserDecay, epsilon: own.optimiserEpsilon })
     this.episodes = new Episodes(count, settings.threshold)
-    const collector = new SquashedCollector(environment, this.network, seededRandom(settings.actorSeed, 'actions'), settings.actorSeed)
-    this.#source = new InlineQActors(collector, experienceShape(environment, own.rolloutLength))
+    const random = seededRandom(settings.actorSeed, 'actions')
+    const collector = new Collector(
+      { environments: [environment], network: this.network, random, seed: settings.actorSeed },
+      squashedPolicy,
+    )
+    this.#source = new InlineActors(collector, experienceShape(environment, own.rolloutLength))
     this.#draws = seededRandom(settings.actorSeed, 'replay')
     const { episodes } = this
     this.#intake = new Intake({ ...own, source: this.#source, replay: this.#replay, episodes, draws: this.#draws, rows: count, nStep: 1 })

@@ -8,7 +8,7 @@
 import { RunningEpisodes } from '../../../envs/agents/running-episodes.ts'
 import type { TeamStep } from '../../../envs/types.ts'
 import { EPISODES_AHEAD } from '../../limits.ts'
-import type { EpisodeRecord } from '../rollout.ts'
+import type { EpisodeRecord } from '../collector.ts'
 import { waitWhile } from './waiting.ts'
 
 /** Environment steps, updates, and bad updates of the thread; which terms the last bad one had; the statistics of its last update. */

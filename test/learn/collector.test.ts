@@ -4,15 +4,16 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { EngineNetwork } from '../../src/engines/engine.ts'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
 import { registerEnv } from '../../src/envs/registry.ts'
 import type { VectorEnvironment } from '../../src/envs/types.ts'
 import { type WrapperUse, wrapVector } from '../../src/envs/wrappers/wrap.ts'
-import { Collector, experienceShape } from '../../src/learn/collect/collector.ts'
+import { Collector, experienceShape, type RolloutPolicy, rowsOf } from '../../src/learn/collect/collector.ts'
 import { overlappingEnvironments } from '../../src/learn/collect/environments.ts'
+import { epsilonGreedyPolicy } from '../../src/learn/collect/epsilon-greedy-policy.ts'
 import { Experience } from '../../src/learn/collect/experience.ts'
-import { QCollector } from '../../src/learn/collect/q-collector.ts'
-import { type Acting, VectorsInTurn } from '../../src/learn/collect/vectors-in-turn.ts'
+import { samplingPolicy } from '../../src/learn/collect/sampling-policy.ts'
 import type { NetworkSpec } from '../../src/ports/learner.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { someParameters } from '../support/networks.ts'
@@ -79,10 +80,10 @@ class World {
 }
 
 /** Acts at random; takes 10 ms for each row. */
-function actor(world: World): Acting {
+function actor(world: World): RolloutPolicy {
   const random = seededRandom(1)
   return {
-    act({ actions }, first) {
+    act({ actions }, { first }) {
       world.events.push(`act ${first}`)
       world.nowMs += 10 * actions.length
       for (let row = 0; row < actions.length; row++) actions[row] = random.below(2)
@@ -93,9 +94,10 @@ function actor(world: World): Acting {
 
 function collected(world: World, sizes: readonly number[], overlapping: boolean, uses: readonly WrapperUse[] = []) {
   const environments = sizes.map((count, i) => wrapVector(world.vector('ab'[i]!, count, overlapping), uses))
-  const parts = new VectorsInTurn(environments, 1000)
-  const into = new Experience({ ...experienceShape(environments[0]!, STEPS), environments: parts.count })
-  parts.collect(into, 1, actor(world))
+  const network = { spec: {} } as EngineNetwork
+  const collector = new Collector({ environments, network, random: seededRandom(0), seed: 1000 }, () => actor(world))
+  const into = new Experience({ ...experienceShape(environments[0]!, STEPS), environments: rowsOf(environments) })
+  collector.collect({ data: new Float32Array(0) }, 1, into)
   return into
 }
 
@@ -149,6 +151,7 @@ const qSpec: NetworkSpec = { input: [2], torso: [hidden], heads: [head('value', 
 
 for (const [kind, spec] of [
   ['policy', policySpec],
+  ['recurrent policy', { ...policySpec, memory: 8 }],
   ['Q values', qSpec],
 ] as const) {
   test(`actors by ${kind}: two halves collect what one vector does`, () => {
@@ -161,8 +164,8 @@ for (const [kind, spec] of [
       const random = seededRandom(3)
       const epsilons = Float64Array.from({ length: 8 }, (_, row) => row / 10)
       const options = { environments, network, random, seed: 1000 }
-      const collector = spec === qSpec ? new QCollector({ ...options, epsilons }) : new Collector(options)
-      const into = new Experience({ ...experienceShape(environments[0]!, STEPS), environments: 8, qValues: spec === qSpec })
+      const collector = new Collector(options, spec === qSpec ? (acting) => epsilonGreedyPolicy(acting, epsilons) : samplingPolicy)
+      const into = new Experience({ ...experienceShape(environments[0]!, STEPS, spec), environments: 8, qValues: spec === qSpec })
       collector.collect(parameters, 1, into)
       assert.equal(into.fresh, true)
       collector.collect(parameters, 2, into)
@@ -206,6 +209,7 @@ function same(found: Experience, expected: Experience): void {
     'rawRewards',
     'terminated',
     'truncated',
+    'memory',
   ] as const)
     assert.deepEqual(found[name], expected[name], name)
   assert.deepEqual(found.finalObservations, expected.finalObservations)

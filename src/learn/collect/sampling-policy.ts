@@ -1,0 +1,23 @@
+/** The rollout policy of actor-critic algorithms: samples from the policy head, among the actions that the masks allow. */
+
+import type { PolicyHead } from '../networks/heads/head.ts'
+import { createPolicyHead, forbidChoices } from '../networks/policy-head.ts'
+import { type CollectorOptions, type RolloutPolicy, rowsOf } from './collector.ts'
+
+/** `scores`: whether it records the log-probabilities of its actions. */
+export function samplingPolicy(
+  { environments, network, random }: CollectorOptions,
+  head: PolicyHead = createPolicyHead(network, environments[0]!.actionSpace, rowsOf(environments)),
+  scores = true,
+): RolloutPolicy {
+  return {
+    act({ observations, actions, masks, logProbs }, { environment, parameters, remembered }) {
+      network.forward(parameters, observations, environment.count, remembered)
+      forbidChoices(network, masks)
+      head.sample(random, actions)
+      environment.taken?.(actions)
+      if (scores) head.evaluate(actions, logProbs)
+    },
+    executable: (actions) => head.executable(actions),
+  }
+}
