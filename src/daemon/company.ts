@@ -14,7 +14,7 @@ interface CompanyOptions {
 }
 
 const WAY_OUT =
-  'It goes on trying to reach them. Are they running, and connected to the network? If their addresses have changed, give it one that grapevine status shows there: grapevine meet ADDRESS'
+  'It keeps trying to reach them. Are they running, and connected to the network? If their addresses have changed, give it one that grapevine status shows there: grapevine meet ADDRESS'
 
 /** Warns once for each time that this peer is alone for ALONE_MS; the returned function ends the watch. */
 export function watchCompany({ alive, known, clock, on, emit }: CompanyOptions): () => void {

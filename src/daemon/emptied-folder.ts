@@ -9,6 +9,6 @@ export async function watchFolder({ path, remade }: DataFolder, storage: Storage
   await remade
   // Somebody may have removed the lock alone.
   if (await hasIdentity(storage).catch(() => true)) return
-  const message = `The data folder ${path} was removed or emptied while this peer ran. Checkpoints are written there again, but grapevine status and grapevine stop do not reach this peer any more. To mend that, end it with Ctrl-C and go on with: grapevine start --resume --data-dir ${path}`
+  const message = `The data folder ${path} was removed or emptied while this peer ran. Checkpoints are written there again, but grapevine status and grapevine stop do not reach this peer any more. To fix that, stop it with Ctrl-C and resume with: grapevine start --resume --data-dir ${path}`
   warn('folder_emptied', message)
 }

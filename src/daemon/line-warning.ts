@@ -14,7 +14,7 @@ export function watchLine(network: Pick<Network, 'load'>, clock: Clock, emit: (e
       return
     }
     const hourly = (bytes: number) => `${Math.round((bytes * 3_600_000) / load.ms / 1e6).toLocaleString('en-US')} MB`
-    const message = `This run has ${hourly(load.wantedBytes)} of snapshots to send in an hour, and the line carries ${hourly(load.sentBytes)}: others get fewer of them, and none that is old. A run founded with --codec int8 or a longer --period sends less.`
+    const message = `This run has ${hourly(load.wantedBytes)} of snapshots to send in an hour, and the connection carries ${hourly(load.sentBytes)}: stale snapshots are dropped and only the latest is sent. A run created with --codec int8 or a longer --period sends less.`
     emit({ event: 'warning', code: 'slow_line', message })
   }
   look()

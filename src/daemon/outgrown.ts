@@ -51,7 +51,7 @@ function costOf({ strategy, partner, stretch }: RunManifest['averaging'], peers:
 
 /** Twice as many are expected, because a run that grew goes on growing. */
 function successor({ manifest, dataDir, modules, typed }: SizeOptions, expect: number): string {
-  if ('program' in manifest) return `A run that your program founds with --expect ${expect} is for as many.`
+  if ('program' in manifest) return `A run that your training loop creates with --expect ${expect} is for as many.`
   const { environment, algorithm } = manifest
   const sets =
     typed === null
@@ -59,5 +59,5 @@ function successor({ manifest, dataDir, modules, typed }: SizeOptions, expect: n
       : Object.entries(typed).flatMap(([name, value]) => ['--set', `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`])
   const task = ['--env', modules[0]?.file ?? environment.id, '--algo', algorithm.id, ...sets]
   const words = ['grapevine', 'start', ...task, '--expect', `${expect}`, '--init-from', dataDir, '--data-dir', `${dataDir}-2`]
-  return `To go on in a run for more, with what this one learned: ${words.map(quoted).join(' ')}`
+  return `To continue from these weights in a run for more peers: ${words.map(quoted).join(' ')}`
 }

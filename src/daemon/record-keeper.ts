@@ -149,7 +149,7 @@ export class RecordKeeper {
     if (this.#told) return
     this.#told = true
     const reason = messageOf(error)
-    const next = this.#source === null ? '' : '; training goes on, and it is tried again'
+    const next = this.#source === null ? '' : '; training continues, and it is tried again'
     this.#options.warn('record_failed', `What grapevine report shows of this run could not be written${next}. ${reason}`)
   }
 }

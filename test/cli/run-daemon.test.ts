@@ -150,7 +150,7 @@ test('a person is greeted, told of progress every five seconds, and of the end',
   await clock.run(4_999)
   assert.match(
     io.written.out,
-    /^Grapevine 0\.1\.0: training CartPole-v1 with a2c \(wasm\), going on from step 12,000\n {2}data folder {2}\/home\/u\/\.grapevine\/default\n/,
+    /^Grapevine 0\.1\.0: training CartPole-v1 with a2c \(wasm\), resuming from step 12,000\n {2}data folder {2}\/home\/u\/\.grapevine\/default\n/,
   )
   assert.match(io.written.out, /\n {2}grapevine join \/ip4\/127\.0\.0\.1\/tcp\/4001\/p2p\/12D3KooWself\n$/)
   io.written.out = ''

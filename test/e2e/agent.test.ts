@@ -134,7 +134,10 @@ test('agents of other programs act in the run of a peer, and nonsense costs one 
   context.after(() => other.stop())
   await other.start()
   assert.deepEqual(await say(other.dataDir!, act({})), [
-    fault('usage', 'Agents act in a run of their own task: start it with --env ./agent.json, a file that says what they see and do.'),
+    fault(
+      'usage',
+      'Agents need a run of their own environment: start it with --env ./agent.json, a file that declares their observation and action spaces.',
+    ),
   ])
 })
 

@@ -16,5 +16,5 @@ test('a run that its environment ended is not said to go on', async (context) =>
     told.filter(({ event }) => event !== 'stopped' && event !== 'stats'),
     [],
   )
-  assert.doesNotMatch(daemon.log.join('\n'), /goes on/)
+  assert.doesNotMatch(daemon.log.join('\n'), /goes on|continues/)
 })

@@ -37,7 +37,7 @@ test('a peer whose folder is removed says so, learns on, and can be gone on with
   // What it is writing at the moment may be in the way.
   rmSync(daemon.dataDir, { recursive: true, force: true, maxRetries: 10 })
   const { message } = await daemon.event('warning', DEADLINE_MS, ({ code }) => code === 'folder_emptied', from)
-  assert.match(message, /was removed or emptied .* go on with: grapevine start --resume --data-dir \S+$/)
+  assert.match(message, /was removed or emptied .* resume with: grapevine start --resume --data-dir \S+$/)
   await daemon.event('checkpoint', DEADLINE_MS, () => true, daemon.events.length)
   assert.equal(await daemon.terminate(), 0)
   const { steps } = await daemon.event('stopped', DEADLINE_MS)

@@ -79,7 +79,7 @@ test('what cannot be written is told of once', async () => {
   writer.take(stats)
   writer.take(stats)
   await new Promise((next) => setImmediate(next))
-  assert.deepEqual(failures, ['Metrics cannot be written (disk full); training goes on without.'])
+  assert.deepEqual(failures, ['Metrics cannot be written (disk full); training continues without them.'])
 })
 
 const python = process.env.PYTHON ?? 'python3'

@@ -17,6 +17,6 @@ test('a line that is slower than the run is told of once, when it is measured', 
   load = { ms: 60_000, wantedBytes: 11_040_000, sentBytes: 7_000_000 }
   await clock.run(600_000)
   const message =
-    'This run has 662 MB of snapshots to send in an hour, and the line carries 420 MB: others get fewer of them, and none that is old. A run founded with --codec int8 or a longer --period sends less.'
+    'This run has 662 MB of snapshots to send in an hour, and the connection carries 420 MB: stale snapshots are dropped and only the latest is sent. A run created with --codec int8 or a longer --period sends less.'
   assert.deepEqual(told, [{ event: 'warning', code: 'slow_line', message }])
 })

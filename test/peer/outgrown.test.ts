@@ -27,14 +27,14 @@ function told(averaging: object, story: readonly number[], more: object = {}, ty
 test('a run that grows past what broadcast is for says so once, with the command that founds its successor', () => {
   const all = { strategy: 'broadcast', partner: 'all' }
   const command = 'grapevine start --env CartPole-v1 --algo a2c --set env.length=1 --expect 56 --init-from /data/run --data-dir /data/run-2'
-  const way = `To go on in a run for more, with what this one learned: ${command}`
+  const way = `To continue from these weights in a run for more peers: ${command}`
   assert.deepEqual(told(all, [3, 26, 27, 40]), [
     `outgrown: 28 peers take part in this run, and with broadcast each takes in the snapshots of all others, which is for 27 at most. ${way}`,
   ])
   assert.deepEqual(told({ ...all, stretch: 8 }, [27]), [
     `outgrown: 28 peers take part in this run, and with broadcast rounds take 3.5 times as long as with 8. ${way}`,
   ])
-  assert.match(told(all, [27], { program: {} })[0]!, /A run that your program founds with --expect 56 is for as many\.$/)
+  assert.match(told(all, [27], { program: {} })[0]!, /A run that your training loop creates with --expect 56 is for as many\.$/)
   assert.deepEqual(told({ strategy: 'pairwise', partner: 'groups' }, [400]), [])
   assert.deepEqual(told({ strategy: 'pairwise', partner: 'random' }, [199, 200, 300]), [
     `outgrown: 201 peers take part in this run, and its partners are for 200 at most: a peer that is gone is counted on for 30 s more. ${way.replace('56', '402')}`,

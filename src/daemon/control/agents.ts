@@ -17,7 +17,8 @@ export function agentCommands(modules: readonly OwnModule[]): ControlHandlers {
   const agents = new WeakMap<Caller, TellingAgent>()
   const agentOf = (caller: Caller): TellingAgent => {
     if (task === undefined) {
-      const message = 'Agents act in a run of their own task: start it with --env ./agent.json, a file that says what they see and do.'
+      const message =
+        'Agents need a run of their own environment: start it with --env ./agent.json, a file that declares their observation and action spaces.'
       throw new GrapevineError('usage', 'local', message)
     }
     const known = agents.get(caller)

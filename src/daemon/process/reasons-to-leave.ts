@@ -8,14 +8,14 @@ const GIB = 1_073_741_824
 
 export function outOfMemory(usedBytes: number, limitBytes: number): GrapevineError {
   const gib = (bytes: number) => `${(bytes / GIB).toFixed(2)} GiB`
-  const message = `This peer has ${gib(usedBytes)} of memory, more than the ${gib(limitBytes)} it may have (--max-memory), and leaves; start it again.`
+  const message = `This peer has ${gib(usedBytes)} of memory, more than the ${gib(limitBytes)} it may have (--max-memory), and exits; start it again.`
   return new GrapevineError('out_of_memory', 'local', message, { usedBytes, limitBytes })
 }
 
 /** Of two peers with one identity others hear the one that began later, so the earlier one leaves. */
 export function identityInUse(): GrapevineError {
   const message =
-    'Another peer began later with the identity of this one, from a copy of its data folder: others hear only that one, and this one leaves; give each a folder of its own (--data-dir).'
+    'Another peer began later with the identity of this one, from a copy of its data folder: others hear only that one, and this one exits; give each a separate folder (--data-dir).'
   return new GrapevineError('identity_in_use', 'local', message)
 }
 

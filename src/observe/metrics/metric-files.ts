@@ -25,13 +25,13 @@ export interface MetricFilesOptions {
 export const COLUMNS = {
   'time/steps': 'Environment steps of this peer; the step of every scalar.',
   'time/updates': 'Optimiser steps of this peer.',
-  'time/episodes': 'Training episodes of this peer that ended.',
-  'time/steps_per_second': 'Environment steps of this peer in one second, over the last two seconds.',
+  'time/episodes': 'Completed training episodes of this peer.',
+  'time/steps_per_second': 'Environment steps per second of this peer, over the last two seconds.',
   'rollout/return_mean': 'Mean raw return of the last 100 training episodes of this peer.',
   'swarm/peers': 'Other peers alive.',
-  'swarm/consensus_distance': 'Distance of the replicas from their mean over the size of the mean, estimated.',
-  'swarm/staleness_updates': 'Mean over what was mixed since the line before: updates of its author since.',
-  'swarm/staleness_ms': 'Mean over what was mixed since the line before: its age in milliseconds.',
+  'swarm/consensus_distance': 'Estimated distance of the replicas from their mean, divided by the norm of the mean.',
+  'swarm/staleness_updates': 'Mean staleness of the snapshots averaged since the previous row, in updates of their sender.',
+  'swarm/staleness_ms': 'Mean age of the snapshots averaged since the previous row, in milliseconds.',
   'network/bytes_in': 'Bytes received so far.',
   'network/bytes_out': 'Bytes sent so far.',
 } as const
@@ -101,7 +101,7 @@ export class MetricFiles {
     this.#options.append(name, bytes).catch((error: unknown) => {
       if (this.#broken) return
       this.#broken = true
-      this.#options.failed(`Metrics cannot be written (${messageOf(error)}); training goes on without.`)
+      this.#options.failed(`Metrics cannot be written (${messageOf(error)}); training continues without them.`)
     })
   }
 }

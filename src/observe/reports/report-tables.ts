@@ -49,7 +49,7 @@ export function evaluationTable({ evaluations, best }: RunRecord): string {
     number(count(event.episodes)),
   ])
   const about = `Whole episodes with the policy as it was, latest first.${best === null ? '' : ` Best: ${mean(best.event.deterministic)} after ${count(best.event.steps)} steps.`}`
-  return card('Evaluations', about, [number('Steps'), number('Likeliest actions'), number('Sampled'), number('Episodes each')], rows)
+  return card('Evaluations', about, [number('Steps'), number('Greedy actions'), number('Sampled'), number('Episodes each')], rows)
 }
 
 export function checkpointTable(checkpoints: readonly ReportedCheckpoint[], nowUnixSeconds: number): string {
@@ -65,7 +65,7 @@ export function checkpointTable(checkpoints: readonly ReportedCheckpoint[], nowU
   })
   return card(
     'Checkpoints',
-    'As they lie in the data folder, newest first.',
+    'Stored in the data folder, newest first.',
     ['File', 'Saved', number('Steps'), number('Return'), number('Size')],
     rows,
   )
@@ -111,12 +111,12 @@ export function mixTable({ standing }: RunRecord): string {
       number(`${compact(event.bytes)}B`),
     ])
   const head = [number('Time'), 'With', 'Strategy', number('Distance'), number('Updates since'), number('Age'), number('Frame')]
-  return folded('The latest mixes', 'Snapshots of others that were mixed into this replica, latest first.', head, rows)
+  return folded('The latest mixes', 'Snapshots of other peers that were averaged into this replica, latest first.', head, rows)
 }
 
 export function swarmTable({ swarm }: RunRecord): string {
   const rows = [...swarm].reverse().map(({ seconds, event }) => [number(duration(seconds)), messageOf(event)])
-  return folded('Comings and goings', 'Latest first.', [number('Time'), 'What happened'], rows)
+  return folded('Joins and departures', 'Latest first.', [number('Time'), 'What happened'], rows)
 }
 
 export function lifeTable({ lives }: RunRecord): string {
@@ -129,8 +129,8 @@ export function lifeTable({ lives }: RunRecord): string {
       number(count(steps)),
       number(String(incarnation)),
     ])
-  const head = ['Start', number('Time of running before'), number('Steps before'), number('Incarnation')]
-  return folded('Starts of the daemon', 'Latest first. Steps after the last checkpoint of a life that crashed are made again.', head, rows)
+  const head = ['Start', number('Uptime before'), number('Steps before'), number('Incarnation')]
+  return folded('Starts of the daemon', 'Latest first. After a crash, the steps since the last checkpoint are repeated.', head, rows)
 }
 
 /** Any plain value as two columns: where it stands, and what it is. */

@@ -53,7 +53,7 @@ export function greeting(facts: Greeting): string[] {
     ? `this machine only; for others: ${facts.command} --lan`
     : 'other machines that reach these addresses'
   return [
-    `Grapevine ${facts.version}: ${doing(facts)} ${harmless(facts.environment)} with ${facts.algorithm} (${facts.engine})${facts.steps === 0 ? '' : `, going on from step ${facts.steps.toLocaleString('en-US')}`}`,
+    `Grapevine ${facts.version}: ${doing(facts)} ${harmless(facts.environment)} with ${facts.algorithm} (${facts.engine})${facts.steps === 0 ? '' : `, resuming from step ${facts.steps.toLocaleString('en-US')}`}`,
     `  data folder  ${facts.dataDir}`,
     ...facts.addresses.map((address, i) => `  ${i === 0 ? 'addresses' : '         '}    ${address}`),
     `  open to      ${reach}`,

@@ -116,7 +116,7 @@ describe('the page', { skip: skipWithoutBrowser }, () => {
   })
 
   test('a consensus distance comes with what it means', async () => {
-    await page.waitForSelector('#tile-apart >> text=good: learning bears 0.03 well')
+    await page.waitForSelector('#tile-apart >> text=replicas agree (target 0.03)')
   })
 
   test('the returns of all peers are one chart', async () => {
@@ -174,7 +174,7 @@ describe('the page', { skip: skipWithoutBrowser }, () => {
     await page.waitForSelector('#token-dialog[open]')
     await page.fill('#token', 'a guess')
     await page.keyboard.press('Enter')
-    await page.waitForSelector('#token-dialog[open] >> text=This token is not the one')
+    await page.waitForSelector('#token-dialog[open] >> text=This token is wrong')
     assert.deepEqual(observed.asked, [])
     await page.fill('#token', TOKEN)
     await page.keyboard.press('Enter')

@@ -51,7 +51,7 @@ export async function command(name, body = {}) {
     }
     sessionStorage.removeItem(TOKEN)
     if (response.status !== 401) throw new Error(answer.error.message)
-    token = await askToken('This token is not the one; it changes with every start of the daemon.')
+    token = await askToken('This token is wrong; it changes with every start of the daemon.')
   }
   return false
 }

@@ -30,8 +30,8 @@ function questions(losses) {
   return [
     { title: 'Mean return', unit: 'last 100 episodes', lines: one((point) => point.returnMean), show: mean },
     { title: 'Steps per second', unit: 'of this peer', lines: one((point) => point.stepsPerSecond) },
-    { title: 'Consensus distance', unit: 'share of the size', log: true, lines: one((point) => point.consensusDistance) },
-    { title: 'Staleness of mixed snapshots', unit: 'updates', lines: one((point) => point.staleness) },
+    { title: 'Consensus distance', unit: 'relative to the norm', log: true, lines: one((point) => point.consensusDistance) },
+    { title: 'Staleness of averaged snapshots', unit: 'updates', lines: one((point) => point.staleness) },
     {
       title: 'Losses',
       unit: 'of the last update',

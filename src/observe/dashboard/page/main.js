@@ -81,7 +81,7 @@ function show(standing) {
   byId('tile-apart').textContent = apart(standing.consensusDistance)
   byId('swarm-line').textContent =
     standing.peers.length === 0
-      ? 'Nobody else yet; the invitation below brings others.'
+      ? 'No other peers yet; share the invite token below.'
       : `${alive.length} alive, ${standing.links.filter(({ a, b }) => a === standing.peer || b === standing.peer).length} connected to this peer`
   if (standing.forecast !== undefined) byId('swarm-line').textContent += ` · ${standing.forecast}`
   swarm.show(standing)
@@ -108,9 +108,9 @@ function showState() {
 function apart(distance) {
   if (distance === null) return 'between replicas; known with two peers'
   if (bearable === undefined) return 'between replicas'
-  if (distance >= bearable.danger) return `too far: learning suffers from ${bearable.danger} on`
-  if (distance > 2 * bearable.target) return `more than the ${bearable.target} that learning bears well`
-  return `good: learning bears ${bearable.target} well`
+  if (distance >= bearable.danger) return `replicas diverge (learning suffers from ${bearable.danger})`
+  if (distance > 2 * bearable.target) return `replicas drift apart (target ${bearable.target})`
+  return `replicas agree (target ${bearable.target})`
 }
 
 /** @param {LinkedStatus | null} standing */
@@ -171,7 +171,7 @@ function newRow(id, body) {
   ban.className = 'small danger'
   ban.textContent = 'Ban'
   ban.setAttribute('aria-label', `Ban ${shortId(id)}`)
-  ban.addEventListener('click', () => void press('ban', { peer: id }, `Ban ${id}? This peer will not mix what it sends any more.`))
+  ban.addEventListener('click', () => void press('ban', { peer: id }, `Ban ${id}? This peer will no longer average with it.`))
   row.cells[8]?.append(ban)
   body.append(row)
   rows.set(id, row)
@@ -180,7 +180,7 @@ function newRow(id, body) {
 
 /** @param {string} name @param {Record<string, string>} [body] @param {string} [question] */
 async function press(name, body, question) {
-  const asked = name === 'stop' ? 'Stop this peer? The others of the run go on.' : question
+  const asked = name === 'stop' ? 'Stop this peer? The other peers of the run continue.' : question
   try {
     if (asked !== undefined && !(await sure(asked))) return
     await command(name, body)
@@ -198,7 +198,7 @@ function showInvitation(invitation) {
   byId('invite-line').textContent = invitation.line
   // Programs join from within.
   const [paste, lan] = invitation.line.startsWith('join=')
-    ? ['Add this to grapevine.Swarm(...) in another program', 'lan=True']
+    ? ['Add this to grapevine.Swarm(...) in another training loop', 'lan=True']
     : ['Paste this into another terminal', '--lan']
   byId('invite-text').textContent = invitation.beyondThisMachine
     ? `${paste}, on a machine that reaches this one:`

@@ -31,7 +31,7 @@ export class Policy {
 
   /** @param {boolean} plays whether the daemon can show it */
   start(plays) {
-    if (!plays) return this.#say('The environment of this run is part of a program, so its policy cannot play here.')
+    if (!plays) return this.#say('The environment of this run is stepped by your own code, so its policy cannot play here.')
     this.#say('Waiting for the first step…')
     document.addEventListener('visibilitychange', () => this.#watch())
     new IntersectionObserver((changes) => {
@@ -70,7 +70,7 @@ export class Policy {
     if (turn < this.#shown) return
     this.#shown = turn
     this.#frame = frame
-    if (frame.picture === null) this.#say('This environment draws no picture; what the policy thinks is below.')
+    if (frame.picture === null) this.#say("This environment does not render; the policy's outputs are below.")
     else note.hidden = true
     this.#wake()
   }
@@ -98,7 +98,7 @@ export class Policy {
   /** @param {PlayFrame} frame */
   #showParts({ looksAt = [] }) {
     const text = looksAt.map(({ part, lost }) => `${part} (${short(lost)})`).join(', ')
-    const line = text === '' ? '' : `Return lost when a part of what it sees is shuffled: ${text}`
+    const line = text === '' ? '' : `Return lost when a part of the observation is shuffled: ${text}`
     if (parts.textContent !== line) parts.textContent = line
   }
 

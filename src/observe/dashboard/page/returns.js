@@ -48,7 +48,7 @@ export class Returns {
     const named = ids.length <= MOST_NAMES
     return {
       title: 'Returns of all peers',
-      unit: ids.length > 1 ? `${ids.length} peers` : 'nobody else yet',
+      unit: ids.length > 1 ? `${ids.length} peers` : 'no other peers yet',
       wide: true,
       lines: ids.map((id, i) => ({
         name: id === this.#self ? 'this peer' : named ? shortId(id) : '',

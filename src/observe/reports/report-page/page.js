@@ -74,7 +74,7 @@
       x: xOf(column(0), column(1), all),
       series: [
         { label: 'training', stroke: '--curve', values: column(2) },
-        ...(evaluated ? [{ label: 'likeliest actions', stroke: '--third', values: column(3), dots: true }] : []),
+        ...(evaluated ? [{ label: 'greedy actions', stroke: '--third', values: column(3), dots: true }] : []),
         ...(evaluated && data.evaluations.some((row) => row[3] !== null)
           ? [{ label: 'sampled actions', stroke: '--fault', values: column(4), dots: true }]
           : []),
@@ -109,19 +109,21 @@
     small(
       grid,
       'Consensus distance',
-      'Of the replicas from their mean, over the size of the mean.',
+      'Distance of the replicas from their mean, divided by the norm of the mean.',
       [{ label: 'distance', stroke: '--second', values: data.distance }],
       true,
     )
     small(
       grid,
       'Distance of mixes',
-      'Of what was mixed to the own parameters, relative.',
+      "Relative distance of averaged snapshots from this peer's parameters.",
       [{ label: 'distance', stroke: '--second', values: data.mixDistance }],
       true,
     )
-    small(grid, 'Staleness of mixes', 'Updates of its author since.', [{ label: 'updates', stroke: '--second', values: data.staleness }])
-    small(grid, 'Peers', 'Others that are alive.', [{ label: 'peers', stroke: '--third', values: data.peers }])
+    small(grid, 'Staleness of mixes', 'Updates that the sender had made since the snapshot.', [
+      { label: 'updates', stroke: '--second', values: data.staleness },
+    ])
+    small(grid, 'Peers', 'Other peers that are alive.', [{ label: 'peers', stroke: '--third', values: data.peers }])
     if (data.traffic !== null) {
       small(grid, 'Network', 'Bytes per second.', [
         { label: 'received', stroke: '--third', values: data.traffic.received },
@@ -133,8 +135,8 @@
     }
     if (data.present.length > 0) {
       plots.timeline({
-        title: 'Who was there',
-        about: 'Other peers while this one ran: a bar while it heard them.',
+        title: 'Peer presence',
+        about: 'Other peers while this one ran: a bar while each was reachable.',
         bars: data.present,
         first: 0,
         last: data.end,

@@ -10,7 +10,7 @@
   function build(main) {
     if (data.faults.length > 0) {
       plots.timeline({
-        title: 'What went wrong',
+        title: 'Injected faults',
         about: 'Each bar is a step of the scenario; the same times are shaded in the plots.',
         bars: data.faults,
         first: data.x[0],
@@ -36,7 +36,7 @@
     const pair = plots.element('div', null, main, 'pair')
     draw({
       title: 'Consensus distance',
-      about: 'Root mean square of what parameters differ from their mean over the swarm.',
+      about: 'Root mean square deviation of the parameters from their mean over the swarm.',
       parent: pair,
       height: 240,
       log: true,
@@ -44,7 +44,7 @@
     })
     draw({
       title: 'Bytes sent',
-      about: 'By all peers together, so far.',
+      about: 'Total over all peers, so far.',
       parent: pair,
       height: 240,
       series: [{ label: 'bytes', stroke: '--third', values: data.bytes }],
