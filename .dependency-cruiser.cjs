@@ -7,7 +7,7 @@ const allowed = {
   wire: [],
   envs: [],
   observe: [],
-  average: ['engines/wasm/kernels', 'wire'],
+  average: ['engines/wasm/kernels', 'wire', 'learn/algorithms/registry.ts'],
   engines: ['learn/networks', 'learn/maths', 'learn/limits.ts'],
   learn: ['engines', 'envs'],
   policies: ['learn', 'engines', 'envs', 'wire', 'store', 'platform/node'],
@@ -32,7 +32,7 @@ const rooms = {
     sharing: ['joining', 'averaging', 'members', 'run'],
   },
   learn: {
-    beside: ['limits', 'state', 'hyperparameters'],
+    beside: ['limits', 'state'],
     maths: [],
     networks: ['maths'],
     collect: ['networks', 'maths'],

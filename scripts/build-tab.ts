@@ -37,7 +37,16 @@ const LEFT_OUT: readonly [RegExp, string | ((text: string) => string)][] = [
   // It knows itself where its WebSockets lead (src/platform/browser/substitutes/swarm/transport.ts).
   [/@multiformats\/multiaddr-to-uri\/dist\/src\/index\.js$/, 'export const multiaddrToUri = undefined'],
   // Help is shown on command lines.
-  [/src\/learn\/hyperparameters\.ts$/, (text) => text.replace(/\babout: ('[^']*'|"[^"]*")/g, "about: ''")],
+  [
+    /src\/learn\/algorithms\/(rules|\w+\/(hyperparameters|definition))\.ts$/,
+    (text) =>
+      text.replace(
+        /\b(?:(?:about|sb3|cleanRl):\s*(?:'[^']*'|"[^"]*")|statistics: \[[^:]*\]|unmatched: \w+|network: \w+|mutable: true),?/g,
+        '',
+      ),
+  ],
+  // A tab joins runs and creates none, so it needs neither presets nor (above) the functions that plan a network.
+  [/src\/learn\/algorithms\/\w+\/presets\.json$/, '{}'],
   // Grapevine walks through no network at random, and listens for silence itself (src/swarm/links/silence.ts).
   [/libp2p\/dist\/src\/random-walk\.js$/, 'export class RandomWalk {}'],
   [/libp2p\/dist\/src\/connection-monitor\.js$/, 'export class ConnectionMonitor {}'],

@@ -1,4 +1,5 @@
 /** `node scripts/glossary.ts`: prints docs/metrics.md, the glossary of everything that is measured, from the tables that the code uses. */
+import { algorithmsWith } from '../src/learn/algorithms/registry.ts'
 import { STATISTICS } from '../src/learn/statistics.ts'
 import { COLUMNS } from '../src/observe/metrics/metric-files.ts'
 import { METRICS, type MetricSpec } from '../src/observe/metrics/metric-specs.ts'
@@ -38,8 +39,8 @@ export function glossary(): string {
     '',
     row('name', 'unit', 'meaning', 'of', 'in CleanRL'),
     '|---|---|---|---|---|',
-    ...Object.entries(STATISTICS).map(([name, { meaning, unit, algorithms, cleanRl }]) =>
-      row(`\`${name}\``, unit, meaning, algorithms?.join(', ') ?? 'all', cleanRl ?? '-'),
+    ...Object.entries(STATISTICS).map(([name, { meaning, unit, cleanRl }]) =>
+      row(`\`${name}\``, unit, meaning, algorithmsWith(({ statistics }) => statistics?.includes(name)).join(', ') || 'all', cleanRl ?? '-'),
     ),
     '',
   ].join('\n')

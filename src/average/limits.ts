@@ -1,5 +1,7 @@
 /** Limits of averaging: each with its unit and the reason for its value. */
 
+import type { ConsensusLevels } from '../ports/learner.ts'
+
 /** Edges of a graph that peers average along: as text they take half of a manifest at most. */
 export const MAX_GRAPH_EDGES = 2_500
 
@@ -122,27 +124,7 @@ export const FAR_SHIFT = 8
  */
 export const RATE_RISE = 1.25
 
-/** Relative consensus distances: where to stay, and from where on learning is known to suffer. */
-export interface ConsensusLevels {
-  readonly target: number
-  readonly danger: number
-}
-
-/**
- * Measured with 8 peers on CartPole: PPO is untouched up to 0.15, loses beyond 0.25 to 0.3, and is no better than one peer alone from 0.7. A2C is
- * about five times as sensitive. IMPALA and A3C are taken to be like A2C, whose gradients they share, and Ape-X and SAC like PPO. SAC is untouched at
- * 0.1 on Pendulum, 4 peers.
- */
-export const CONSENSUS_LEVELS: Readonly<Record<string, ConsensusLevels>> = {
-  ppo: { target: 0.15, danger: 0.5 },
-  apex: { target: 0.15, danger: 0.5 },
-  sac: { target: 0.15, danger: 0.5 },
-  a2c: { target: 0.03, danger: 0.1 },
-  a3c: { target: 0.03, danger: 0.1 },
-  impala: { target: 0.03, danger: 0.1 },
-}
-
-/** For algorithms that were not measured: the cautious levels. */
+/** For algorithms that were not measured: the levels of A2C, the most sensitive one that was. */
 export const OTHER_CONSENSUS_LEVELS: ConsensusLevels = { target: 0.03, danger: 0.1 }
 
 /**

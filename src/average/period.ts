@@ -1,10 +1,13 @@
 /**
  * Consensus control: the period between rounds follows how far replicas are apart, measured as the relative consensus distance just before a mix,
  * which grows with the period. Below its target, rounds can be rarer, which saves bytes; above it, they come more often. From the dangerous level on
- * learning suffers. limits.ts has both levels for each algorithm.
+ * learning suffers. An algorithm's definition has both levels.
  */
+
+import { findAlgorithm } from '../learn/algorithms/registry.ts'
+import type { ConsensusLevels } from '../ports/learner.ts'
 import { pow } from '../util/maths.ts'
-import { CONSENSUS_LEVELS, CONTROL_GAIN, CONTROL_MAX_STEP, type ConsensusLevels, OTHER_CONSENSUS_LEVELS } from './limits.ts'
+import { CONTROL_GAIN, CONTROL_MAX_STEP, OTHER_CONSENSUS_LEVELS } from './limits.ts'
 
 export interface PeriodBounds {
   /** Updates between rounds, at least and at most. */
@@ -14,7 +17,7 @@ export interface PeriodBounds {
 
 /** Where the relative consensus distance of this algorithm should be, and from where on it hurts. */
 export function consensusLevels(algorithm: string): ConsensusLevels {
-  return (Object.hasOwn(CONSENSUS_LEVELS, algorithm) ? CONSENSUS_LEVELS[algorithm] : undefined) ?? OTHER_CONSENSUS_LEVELS
+  return findAlgorithm(algorithm)?.consensus ?? OTHER_CONSENSUS_LEVELS
 }
 
 /**

@@ -1,5 +1,5 @@
 /** What a person should hear of the learner's threads, engine and returns. */
-import { usesActors } from '../learn/collect/actors.ts'
+import { findAlgorithm } from '../learn/algorithms/registry.ts'
 import { EPISODE_WINDOW } from '../learn/limits.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { mean, shortId } from '../observe/format.ts'
@@ -24,7 +24,7 @@ export function watchActors(
   emit: (event: PeerEvent) => void,
 ): () => void {
   const id = algorithmOf(manifest)
-  if (actors > 0 && !usesActors(id)) {
+  if (actors > 0 && findAlgorithm(id)?.loadActor === undefined) {
     const message = `${id} steps its environments in the learner's own thread; --actors ${actors} changes nothing.`
     emit({ event: 'warning', code: 'actors_unused', message })
   }

@@ -18,27 +18,17 @@ import type {
   SharedExperience,
 } from '../ports/learner.ts'
 import { GrapevineError } from '../util/errors.ts'
-import { A2C } from './algorithms/a2c/algorithm.ts'
 import type { Algorithm } from './algorithms/algorithm.ts'
-import { PPO } from './algorithms/ppo/algorithm.ts'
+import { algorithmNamed } from './algorithms/registry.ts'
 import { type ActorThreads, NO_FAULTS } from './collect/actors.ts'
 import { makeEnvironments, type StepWatch, watchedEnvironments } from './collect/environments.ts'
-import { requireAlgorithm } from './hyperparameters.ts'
+import { resolveHyperparameters } from './hyperparameters.ts'
 import { MAX_BAD_UPDATES } from './limits.ts'
 import { initialParameters } from './networks/initialise.ts'
 import { mixMoments, readMoments } from './networks/moments.ts'
 import { momentKinds } from './networks/optimisers.ts'
+import { requireSharing } from './sharing/sharing.ts'
 import { arenaField, optimiserFields, type Room, restoreFields, type StateFields, saveFields } from './state.ts'
-
-/** All but the most usual are loaded only when a run asks for them. */
-const ALGORITHM_CLASSES = {
-  a2c: async () => A2C,
-  a3c: async () => (await import('./algorithms/a3c/algorithm.ts')).A3C,
-  apex: async () => (await import('./algorithms/apex/algorithm.ts')).ApeX,
-  impala: async () => (await import('./algorithms/impala/algorithm.ts')).Impala,
-  ppo: async () => PPO,
-  sac: async () => (await import('./algorithms/sac/algorithm.ts')).SAC,
-} as const
 
 /** Where a snapshot is written: arrays of the caller. */
 export interface SnapshotTarget {
@@ -316,9 +306,12 @@ export async function createLearner(
     moments.push(...made.moments)
     return watch === undefined ? made : watchedEnvironments(made, watch)
   }
-  const Chosen = await ALGORITHM_CLASSES[requireAlgorithm(settings.algorithm.id)]()
+  const { id } = settings.algorithm
+  const hyperparameters = resolveHyperparameters(id, settings.algorithm.hyperparameters)
+  if (settings.experienceShare) requireSharing(id, hyperparameters, settings.experienceShare)
+  const Chosen = await algorithmNamed(id).load()
   const algorithm = new Chosen({
-    settings,
+    settings: { ...settings, algorithm: { ...settings.algorithm, hyperparameters } },
     engine: used,
     threads: settings.actors > 0 ? (threads ?? null) : null,
     makeEnvironments: make,

@@ -111,13 +111,7 @@ export const PARTS_OF_ROLLOUT = 32
 /** Least environment steps of a part: a message for fewer costs more than making them. */
 export const PART_ROWS = 16
 
-/**
- * Iterations since the policy of a part acted, after which it is dropped. After two of PPO's the clip leaves little of it. A2C makes one small update
- * of a short rollout, and some thirty of them pass while a lost message is asked for again.
- */
-export const MAX_PART_LAG = { ppo: 2, a2c: 32 }
-
-/** Rollouts of parts that may wait beyond that lag: what others collect while a long update is under way, and a bound for their memory. */
+/** Rollouts of parts that may wait beyond an algorithm's MAX_PART_LAG: what others collect while a long update is under way, and a bound for their memory. */
 export const SPARE_WAITING_ROLLOUTS = 2
 
 /** Authors whose experience is kept; the one heard least recently gives way. Four fill the largest share, and they take turns. */

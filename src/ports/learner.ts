@@ -355,3 +355,9 @@ export interface Learner extends LearnerCalls {
   readonly failed: Promise<never>
   stop(): Promise<void>
 }
+
+/** Relative consensus distances: where to stay, and from where on learning is known to suffer. */
+export interface ConsensusLevels {
+  readonly target: number
+  readonly danger: number
+}

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { resolveHyperparameters } from '../../src/learn/hyperparameters.ts'
+import { HYPERPARAMETERS } from '../../src/learn/algorithms/apex/hyperparameters.ts'
+import { withDefaults } from '../../src/learn/algorithms/rules.ts'
 import { ladder, ladderEpsilon, lowestThird, vanDerCorput } from '../../src/learn/maths/epsilon.ts'
 import { assertClose } from './helpers.ts'
 
 /** What Ape-X takes where nothing else is said. */
-const PAPER = resolveHyperparameters('apex', {})
+const PAPER = withDefaults(HYPERPARAMETERS, {})
 
 test('the ladder of the paper for four and eight actors', () => {
   const paper = (count: number) => Array.from({ length: count }, (_, i) => ladderEpsilon(i / (count - 1), PAPER))

@@ -4,10 +4,10 @@ import {
   ALGORITHMS,
   hyperparameterFaults,
   hyperparameterRules,
-  optimiserSpec,
   requireAlgorithm,
   resolveHyperparameters,
 } from '../../src/learn/hyperparameters.ts'
+import { optimiserSpec } from '../../src/learn/networks/optimisers.ts'
 
 test('what is missing takes its default', () => {
   const resolved = resolveHyperparameters('a2c', { environments: 4, maxGradientNorm: null })

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { findEnvironment, listEnvironments } from '../../src/envs/registry.ts'
+import type { Preset } from '../../src/learn/algorithms/definition.ts'
 import { ALGORITHMS, hyperparameterFaults } from '../../src/learn/hyperparameters.ts'
 import { createLearner } from '../../src/learn/learner.ts'
-import { DEFAULT_PRESET, type Preset, preset, presetNames, presetNetwork } from '../../src/learn/presets.ts'
+import { DEFAULT_PRESET, preset, presetNames, presetNetwork } from '../../src/learn/presets.ts'
 import type { LearnerSettings } from '../../src/ports/learner.ts'
 
 function settings(algorithm: string, environment: string, name: string, actorSeed: number): LearnerSettings {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ALGORITHMS } from '../../src/learn/hyperparameters.ts'
+import { ALGORITHMS, algorithmNamed, algorithmsWith } from '../../src/learn/algorithms/registry.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { duelingNetwork, softActorCriticNetwork } from '../../src/learn/networks/networks.ts'
 import { STATISTICS } from '../../src/learn/statistics.ts'
@@ -58,14 +58,9 @@ test('every algorithm reports exactly what the table says of it', { timeout: 60_
     if (algorithm !== 'apex') for (const name of await reported(settings(algorithm, 'Toy/Target', 0))) names.add(name)
     if (hasChoices) for (const name of await reported(settings(algorithm, 'Test/Faulty-v0', 1))) names.add(name)
     if (algorithm !== 'a3c') for (const name of await reported(sharing(algorithm))) names.add(name)
-    const expected = Object.entries(STATISTICS).filter(([, { algorithms }]) => algorithms?.includes(algorithm) ?? true)
-    assert.deepEqual(
-      [...names].sort(),
-      expected
-        .map(([name]) => name)
-        .filter((name) => !ELSEWHERE.includes(name))
-        .sort(),
-      algorithm,
-    )
+    const ofAll = (name: string) => algorithmsWith(({ statistics }) => statistics?.includes(name)).length === 0
+    const expected = [...Object.keys(STATISTICS).filter(ofAll), ...algorithmNamed(algorithm).statistics!]
+    for (const name of expected) assert.ok(name in STATISTICS, name)
+    assert.deepEqual([...names].sort(), expected.filter((name) => !ELSEWHERE.includes(name)).sort(), algorithm)
   }
 })

@@ -7,19 +7,22 @@ import { test } from 'node:test'
 import { createEngine } from '../../src/engines/create.ts'
 import type { VectorBuffers } from '../../src/envs/types.ts'
 import type { WrappedVector } from '../../src/envs/wrappers/wrap.ts'
+import { HYPERPARAMETERS as A2C } from '../../src/learn/algorithms/a2c/hyperparameters.ts'
 import { ActorCriticWorker } from '../../src/learn/algorithms/actor-critic-worker.ts'
 import { Minibatches } from '../../src/learn/algorithms/minibatches.ts'
+import { HYPERPARAMETERS as PPO_RULES } from '../../src/learn/algorithms/ppo/hyperparameters.ts'
 import { PpoLoss } from '../../src/learn/algorithms/ppo/loss.ts'
+import { withDefaults } from '../../src/learn/algorithms/rules.ts'
 import { makeEnvironments } from '../../src/learn/collect/environments.ts'
 import { Episodes } from '../../src/learn/collect/episodes.ts'
 import { Rollout, type RolloutSource } from '../../src/learn/collect/rollout.ts'
-import { optimiserSpec, resolveHyperparameters } from '../../src/learn/hyperparameters.ts'
 import { createLearner, type LearnerCore } from '../../src/learn/learner.ts'
 import { standardise } from '../../src/learn/maths/returns.ts'
 import { linearSchedule } from '../../src/learn/maths/schedules.ts'
 import type { Actions } from '../../src/learn/networks/heads/head.ts'
 import { initialParameters } from '../../src/learn/networks/initialise.ts'
 import { actorCriticNetwork } from '../../src/learn/networks/networks.ts'
+import { optimiserSpec } from '../../src/learn/networks/optimisers.ts'
 import { createPolicyHead } from '../../src/learn/networks/policy-head.ts'
 import type { LearnerSettings } from '../../src/ports/learner.ts'
 import { type SeededRandom, seededRandom } from '../../src/util/random.ts'
@@ -180,7 +183,7 @@ async function alone(algorithm: 'ppo' | 'a2c', iterations: number): Promise<read
   }
   const rateAt = (iteration: number) => linearSchedule(0.01, 0.001, 4_000, iteration * rows)
   if (algorithm === 'a2c') {
-    const own = resolveHyperparameters('a2c', settings[0]!.algorithm.hyperparameters)
+    const own = withDefaults(A2C, settings[0]!.algorithm.hyperparameters)
     const optimiser = network.createOptimiser(optimiserSpec(own))
     const worker = new ActorCriticWorker({
       settings: own,
@@ -199,7 +202,7 @@ async function alone(algorithm: 'ppo' | 'a2c', iterations: number): Promise<read
     }
     return after
   }
-  const own = resolveHyperparameters('ppo', settings[0]!.algorithm.hyperparameters)
+  const own = withDefaults(PPO_RULES, settings[0]!.algorithm.hyperparameters)
   const optimiser = network.createOptimiser({ kind: 'adam', beta1: 0.9, beta2: own.optimiserDecay, epsilon: own.optimiserEpsilon })
   const floats = () => new Float32Array(rows)
   const samples = {

@@ -8,17 +8,17 @@ import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { SeededRandom } from '../../util/random.ts'
 import type { EpisodeRecord } from '../collect/collector.ts'
 import { Rollout, type RolloutSource } from '../collect/rollout.ts'
-import type { Hyperparameters } from '../hyperparameters.ts'
 import { ofPresent, standardisePresent } from '../maths/absent.ts'
 import { explainedVariance } from '../maths/returns.ts'
 import { weighByImportance } from '../maths/vtrace.ts'
 import { createPolicyHead, forbidChoices, requireOutput } from '../networks/policy-head.ts'
 import type { StateFields } from '../state.ts'
+import type { Hyperparameters } from './a2c/hyperparameters.ts'
 import { ActorCriticLoss } from './actor-critic-loss.ts'
 
 /** The hyper-parameters that a rollout and its gradient need. */
 type GradientSettings = Pick<
-  Hyperparameters<'a2c'>,
+  Hyperparameters,
   'rolloutLength' | 'gamma' | 'lambda' | 'normaliseAdvantages' | 'valueCoefficient' | 'entropyCoefficient'
 >
 

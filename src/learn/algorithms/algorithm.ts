@@ -16,6 +16,7 @@ import type { StateFields } from '../state.ts'
 
 /** What an algorithm is built from. */
 export interface AlgorithmContext {
+  /** Its hyperparameters are valid and complete. */
   readonly settings: LearnerSettings
   readonly engine: Engine
   /** Threads for actors; null: actors run in the learner's own. */

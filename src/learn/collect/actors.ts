@@ -10,11 +10,10 @@ import { GrapevineError } from '../../util/errors.ts'
 
 /** What the threads of one learner do, each with its own number. */
 export interface ActorJob {
-  readonly kind: 'impala' | 'apex' | 'a3c'
   readonly settings: LearnerSettings
   /** The learner's: arenas have the same address for all. */
   readonly memory: WebAssembly.Memory
-  /** Addresses of arenas, and shared buffers, as the kind of job orders them. */
+  /** Addresses of arenas, and shared buffers, as the algorithm orders them. */
   readonly addresses: readonly number[]
   readonly buffers: readonly SharedArrayBuffer[]
 }
@@ -47,10 +46,8 @@ export interface RunningActors {
 /** Before any thread runs. */
 export const NO_FAULTS = { restarts: 0, lastFault: null } as const
 
-/** Whether an algorithm has work for actor threads; the others step their environments in the learner's own. */
-export function usesActors(algorithm: string): boolean {
-  return algorithm === 'impala' || algorithm === 'apex' || algorithm === 'a3c'
-}
+/** Prepares one thread; each call of the function that it returns works on new environments until stopped, or throws what they threw. */
+export type ActorLoop = (job: ActorJob, engine: WasmEngine, life: ActorLife) => () => void
 
 export interface ActorThreads {
   readonly count: number

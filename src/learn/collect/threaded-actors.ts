@@ -9,22 +9,16 @@ import type { WasmEngine } from '../../engines/wasm/wasm.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { LearnerSettings, Progress } from '../../ports/learner.ts'
 import { seededRandom } from '../../util/random.ts'
-import { resolveHyperparameters } from '../hyperparameters.ts'
-import { MAX_ENVIRONMENT_SEED, THREAD_ROLLOUT_STEPS } from '../limits.ts'
-import { ladder } from '../maths/epsilon.ts'
+import { MAX_ENVIRONMENT_SEED } from '../limits.ts'
 import { type ActorJob, type ActorLife, type ActorThreads, NO_FAULTS, type RunningActors } from './actors.ts'
-import { Collector, type CollectorOptions, experienceShape, type RolloutPolicy, rowsOf } from './collector.ts'
+import { Collector, type CollectorOptions, type RolloutPolicy } from './collector.ts'
 import { overlappingEnvironments } from './environments.ts'
-import { epsilonGreedyPolicy } from './epsilon-greedy-policy.ts'
 import type { Experience, ExperienceShape, ExperienceSource } from './experience.ts'
-import { samplingPolicy } from './sampling-policy.ts'
 import { ARRIVALS, ExperienceRing, ringBytes, SHARED_WORDS } from './threads/experience-ring.ts'
 import { PolicySlots, policySlotBuffer, policySlotCount } from './threads/policy-slots.ts'
 import { waitWhile } from './threads/waiting.ts'
 
 /** Whose actors collect rollouts. */
-type Kind = Exclude<ActorJob['kind'], 'a3c'>
-
 export class ThreadedActors implements ExperienceSource {
   readonly #threads: ActorThreads
   readonly #job: ActorJob
@@ -37,14 +31,7 @@ export class ThreadedActors implements ExperienceSource {
   #waits = 0
 
   /** `network` lies in `memory`; `shape` is that of one actor. */
-  constructor(
-    kind: Kind,
-    threads: ActorThreads,
-    settings: LearnerSettings,
-    memory: WebAssembly.Memory,
-    network: WasmNetwork,
-    shape: ExperienceShape,
-  ) {
+  constructor(threads: ActorThreads, settings: LearnerSettings, memory: WebAssembly.Memory, network: WasmNetwork, shape: ExperienceShape) {
     const actors = threads.count
     const arenas = Array.from({ length: policySlotCount(actors) }, () => network.allocate())
     const policies = policySlotBuffer(actors)
@@ -55,7 +42,6 @@ export class ThreadedActors implements ExperienceSource {
     this.#arrivals = new Int32Array(arrivals)
     this.#rings = rings.map((buffer, i) => new ExperienceRing(shape, i * shape.environments, buffer, this.#arrivals))
     this.#job = {
-      kind,
       settings,
       memory,
       addresses: arenas.map((arena) => network.address(arena)),
@@ -118,8 +104,13 @@ export class ThreadedActors implements ExperienceSource {
 }
 
 /** One actor: builds its network once; each call of the function it returns acts on new environments until stopped, or throws what they threw. */
-export function actOn({ kind, settings, addresses, buffers }: ActorJob, engine: WasmEngine, life: ActorLife): () => void {
-  const plan = kind === 'apex' ? qActor(settings, buffers.length - RINGS) : policyActor(settings)
+export function actOn(
+  planOf: (settings: LearnerSettings, actors: number) => ActorPlan,
+  { settings, addresses, buffers }: ActorJob,
+  engine: WasmEngine,
+  life: ActorLife,
+): () => void {
+  const plan = planOf(settings, buffers.length - RINGS)
   const [policies, arrivals, ...rings] = buffers
   let network: WasmNetwork | null = null
   let begun = 0
@@ -150,37 +141,10 @@ export function actOn({ kind, settings, addresses, buffers }: ActorJob, engine: 
 const RINGS = 2
 
 /** What the actors of one algorithm are made of. */
-interface ActorPlan {
+export interface ActorPlan {
   readonly environments: number
   shape(environment: WrappedVector): ExperienceShape
   policy(options: CollectorOptions, index: number): RolloutPolicy
-}
-
-function policyActor({ algorithm, network }: LearnerSettings): ActorPlan {
-  const { environments, rolloutLength } = resolveHyperparameters('impala', algorithm.hyperparameters)
-  return {
-    environments,
-    shape: (environment) => experienceShape(environment, rolloutLength, network),
-    policy: (options) => samplingPolicy(options),
-  }
-}
-
-/** Each of the `actors` explores on its stretch of one ladder. */
-function qActor({ algorithm, actorSeed }: LearnerSettings, actors: number): ActorPlan {
-  const own = resolveHyperparameters('apex', algorithm.hyperparameters)
-  const { environments, rolloutLength } = own
-  return {
-    environments,
-    shape: (environment) => ({ ...experienceShape(environment, Math.max(rolloutLength, THREAD_ROLLOUT_STEPS)), qValues: true }),
-    policy(options, index) {
-      const count = rowsOf(options.environments)
-      const epsilons = ladder(actors * count, actorSeed, own, options.environments[0]!.team?.agents).subarray(
-        index * count,
-        (index + 1) * count,
-      )
-      return epsilonGreedyPolicy(options, epsilons)
-    },
-  }
 }
 
 function step(collector: Collector, ring: ExperienceRing, slots: PolicySlots, life: ActorLife): void {

@@ -7,6 +7,26 @@ import type { OptimiserSpec } from '../../engines/engine.ts'
 import type { MomentKind } from '../../ports/learner.ts'
 import { pow } from '../../util/maths.ts'
 
+/** The hyperparameters of an optimiser. */
+interface OptimiserSettings {
+  readonly optimiserDecay: number
+  readonly optimiserEpsilon: number
+}
+
+export function adamSpec({ optimiserDecay, optimiserEpsilon }: OptimiserSettings): OptimiserSpec {
+  return { kind: 'adam', beta1: 0.9, beta2: optimiserDecay, epsilon: optimiserEpsilon }
+}
+
+/** In the TensorFlow form. */
+export function rmspropSpec({ optimiserDecay, optimiserEpsilon }: OptimiserSettings): OptimiserSpec {
+  return { kind: 'rmsprop', decay: optimiserDecay, epsilon: optimiserEpsilon, epsilonInside: true }
+}
+
+/** For algorithms that leave the choice to the hyperparameter `optimiser`. */
+export function optimiserSpec(settings: OptimiserSettings & { readonly optimiser: 'adam' | 'rmsprop' }): OptimiserSpec {
+  return settings.optimiser === 'adam' ? adamSpec(settings) : rmspropSpec(settings)
+}
+
 /** The moment vectors that a kind of optimiser keeps, as OptimiserState lists them. */
 export function momentKinds({ kind }: Pick<OptimiserSpec, 'kind'>): readonly MomentKind[] {
   if (kind === 'sgd') return ['mean']

@@ -16,10 +16,12 @@ import { normalisedSpans, openVectors, spansOf } from '../../envs/wrappers/spans
 import { type WrapperUse, wrapVector } from '../../envs/wrappers/wrap.ts'
 import type { HyperValue, LayerSpec, NetworkSpec } from '../../ports/learner.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import type { AlgorithmDefinition, Preset } from '../algorithms/definition.ts'
+import { algorithmNamed } from '../algorithms/registry.ts'
 import { DEFAULT_REPLAY_BYTES, MAX_ROLLOUT_BYTES } from '../limits.ts'
 import type { NetworkPlan } from '../networks/networks.ts'
 import { hasPicture } from '../networks/pictures.ts'
-import { hasPreset, networkFor, type Preset, preset } from '../presets.ts'
+import { hasPreset, networkFor, preset } from '../presets.ts'
 
 /** What a founder may choose instead of what the preset or the task gives. */
 export interface TaskChoices {
@@ -62,12 +64,13 @@ export function planTask(task: Task): TaskPlan {
   try {
     const hyperparameters = { ...chosen.hyperparameters, ...task.hyperparameters }
     const tuned = hasPreset(algorithm, environment)
-    const suiting = taskWrappers(algorithm, inner, isFar(task.survey?.outside))
+    const { normalisation } = algorithmNamed(algorithm)
+    const suiting = taskWrappers(normalisation, inner, isFar(task.survey?.outside))
     const untuned = isAtari(environment, task.environmentOptions) ? withClippedRewards(suiting) : suiting
     const given = tuned ? (chosen.wrappers ?? []) : untuned
     const framed = withFrames(task.wrappers ?? given, task.frameStack)
     const wrappers = withGamma(
-      algorithm === SCALING_LATE ? scaledLate(framed) : framed,
+      normalisation === 'deferred' ? scaledLate(framed) : framed,
       task.wrappers === undefined ? chosen : null,
       hyperparameters,
     )
@@ -104,15 +107,13 @@ const WRAPPERS: readonly WrapperUse[] = [
   { id: 'normaliseRewards', options: { epsilon: 1e-24 } },
 ]
 
-/** Those whose experience comes from a memory, or from threads that share no statistics, would mix numbers of different scales. */
-const NORMALISING: readonly string[] = ['ppo', 'a2c']
-
-/** SAC keeps observations as they are and scales them when it learns from them; the temperature adapts to the size of rewards. */
-const SCALING_LATE = 'sac'
-
 /** `unbounded`: observations were seen far outside their bounds. */
-function taskWrappers(algorithm: string, spaces: VectorEnvironment, unbounded: boolean): readonly WrapperUse[] {
-  const normalises = (id: string) => NORMALISING.includes(algorithm) || (algorithm === SCALING_LATE && id === 'normaliseObservations')
+function taskWrappers(
+  normalisation: AlgorithmDefinition['normalisation'],
+  spaces: VectorEnvironment,
+  unbounded: boolean,
+): readonly WrapperUse[] {
+  const normalises = (id: string) => normalisation === 'running' || (normalisation === 'deferred' && id === 'normaliseObservations')
   return WRAPPERS.filter(({ id }) => (normalises(id) || !id.startsWith('normalise')) && suits(id, spaces, unbounded))
 }
 

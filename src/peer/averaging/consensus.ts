@@ -6,10 +6,11 @@
  * they are seconds old, and replicas that go on learning travel meanwhile; what is about to be mixed is fresh. The median over authors keeps a
  * few liars from moving the estimate.
  */
-import { BEARABLE_MOVES, CONSENSUS_MEMORY_MIXES, type ConsensusLevels, OTHER_CONSENSUS_LEVELS } from '../../average/limits.ts'
+import { BEARABLE_MOVES, CONSENSUS_MEMORY_MIXES, OTHER_CONSENSUS_LEVELS } from '../../average/limits.ts'
 import { nextPeriod, type PeriodBounds } from '../../average/period.ts'
 import { median } from '../../average/sketch.ts'
 import type { PeerEvent } from '../../observe/events.ts'
+import type { ConsensusLevels } from '../../ports/learner.ts'
 
 export interface ConsensusOptions {
   /** null: nobody knows the algorithm, and the dangerous level follows from how far this peer moves by itself. */

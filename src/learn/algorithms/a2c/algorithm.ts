@@ -7,13 +7,17 @@
 import type { Arena, EngineNetwork, OptimiserState } from '../../../engines/engine.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { Episodes } from '../../collect/episodes.ts'
-import { type Hyperparameters, optimiserSpec, resolveHyperparameters } from '../../hyperparameters.ts'
-import { MAX_PART_LAG } from '../../limits.ts'
 import { linearSchedule } from '../../maths/schedules.ts'
+import { optimiserSpec } from '../../networks/optimisers.ts'
 import { SharedRollouts } from '../../sharing/shared-rollouts.ts'
 import type { StateFields } from '../../state.ts'
 import { ActorCriticWorker, actorCriticRows } from '../actor-critic-worker.ts'
 import type { Algorithm, AlgorithmContext, Iteration } from '../algorithm.ts'
+import { withDefaults } from '../rules.ts'
+import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
+
+/** Iterations after which a part of a shared rollout is dropped. Updates are small, and some thirty pass while a lost message is requested again. */
+const MAX_PART_LAG = 32
 
 export class A2C implements Algorithm {
   readonly network: EngineNetwork
@@ -22,14 +26,14 @@ export class A2C implements Algorithm {
   readonly optimiser: OptimiserState
   readonly episodes: Episodes
   readonly sharing: SharedRollouts | null
-  readonly #settings: Hyperparameters<'a2c'>
+  readonly #settings: Hyperparameters
   readonly #horizonSteps: number
   readonly #worker: ActorCriticWorker
   readonly #iteration: Iteration = { updates: 0, bad: null }
   readonly #last = { gradientNorm: 0, learningRate: 0 }
 
   constructor({ settings, engine, makeEnvironments }: AlgorithmContext) {
-    const own = resolveHyperparameters('a2c', settings.algorithm.hyperparameters)
+    const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
     this.#settings = own
     this.#horizonSteps = settings.algorithm.horizonSteps
@@ -49,7 +53,7 @@ export class A2C implements Algorithm {
       length: own.rolloutLength,
       gamma: own.gamma,
       maxRows: actorCriticRows(environment, own),
-      maxLag: MAX_PART_LAG.a2c,
+      maxLag: MAX_PART_LAG,
     })
     this.#worker = new ActorCriticWorker({ ...acting, settings: own, rollout: this.sharing })
   }

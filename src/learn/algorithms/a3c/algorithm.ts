@@ -15,27 +15,29 @@ import { type SeededRandom, seededRandom } from '../../../util/random.ts'
 import { requireNoMoments, requireShared } from '../../collect/actors.ts'
 import { Episodes } from '../../collect/episodes.ts'
 import { LagWindow } from '../../collect/policy-lag.ts'
-import { type Hyperparameters, resolveHyperparameters } from '../../hyperparameters.ts'
 import { linearSchedule } from '../../maths/schedules.ts'
+import { rmspropSpec } from '../../networks/optimisers.ts'
 import { createPolicyHead, requireOutput } from '../../networks/policy-head.ts'
 import { arenaField, randomField, type StateFields } from '../../state.ts'
 import { ActorCriticWorker, actorCriticRows } from '../actor-critic-worker.ts'
 import type { Algorithm, AlgorithmContext, Iteration } from '../algorithm.ts'
-import { type A3CWorkers, sharedOptimiser, ThreadedWorkers } from './threads.ts'
+import { withDefaults } from '../rules.ts'
+import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
+import { type A3CWorkers, ThreadedWorkers } from './threads.ts'
 
 export class A3C implements Algorithm {
   readonly network: EngineNetwork
   readonly parameters: Arena
   readonly target = null
   readonly episodes: Episodes
-  readonly #settings: Hyperparameters<'a3c'>
+  readonly #settings: Hyperparameters
   readonly #horizonSteps: number
   readonly #workers: A3CWorkers
   readonly #iteration: Iteration = { updates: 0, bad: null }
   #learningRate = 0
 
   constructor({ settings, engine, threads, makeEnvironments }: AlgorithmContext) {
-    const own = resolveHyperparameters('a3c', settings.algorithm.hyperparameters)
+    const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     this.#settings = own
     this.#horizonSteps = settings.algorithm.horizonSteps
     if (threads === null) {
@@ -116,11 +118,11 @@ class InlineWorkers implements A3CWorkers {
   #gradientNorm = 0
   #updates = 0
 
-  constructor(own: Hyperparameters<'a3c'>, settings: LearnerSettings, environments: readonly WrappedVector[], shared: A3C) {
+  constructor(own: Hyperparameters, settings: LearnerSettings, environments: readonly WrappedVector[], shared: A3C) {
     const { network, episodes } = shared
     this.#shared = shared
     this.#episodes = episodes
-    this.optimiser = network.createOptimiser(sharedOptimiser(own))
+    this.optimiser = network.createOptimiser(rmspropSpec(own))
     this.#maxGradientNorm = own.maxGradientNorm
     this.#order = seededRandom(settings.actorSeed, 'turns')
     this.#turns = environments.map((environment, i) => {

@@ -3,7 +3,7 @@
  * the shared parameters, so that it may copy, mix and replace them. What one thread does is `workFreely`.
  */
 
-import type { Arena, OptimiserSpec, OptimiserState } from '../../../engines/engine.ts'
+import type { Arena, OptimiserState } from '../../../engines/engine.ts'
 import type { WasmNetwork } from '../../../engines/wasm/network.ts'
 import type { WasmEngine } from '../../../engines/wasm/wasm.ts'
 import type { LearnerSettings, Progress } from '../../../ports/learner.ts'
@@ -14,12 +14,14 @@ import type { Episodes } from '../../collect/episodes.ts'
 import { LagWindow } from '../../collect/policy-lag.ts'
 import { Gate, gateBuffer } from '../../collect/threads/gate.ts'
 import { ReportedEpisodes, reportBuffer, WorkerReport } from '../../collect/threads/worker-report.ts'
-import { type Hyperparameters, optimiserSpec, resolveHyperparameters } from '../../hyperparameters.ts'
 import { FREE_RUN_MS, MAX_ENVIRONMENT_SEED } from '../../limits.ts'
+import { rmspropSpec } from '../../networks/optimisers.ts'
 import type { StateFields } from '../../state.ts'
 import { namedTerms } from '../actor-critic-loss.ts'
 import { ActorCriticWorker, actorCriticRows } from '../actor-critic-worker.ts'
 import type { Iteration } from '../algorithm.ts'
+import { withDefaults } from '../rules.ts'
+import { HYPERPARAMETERS } from './hyperparameters.ts'
 
 /** What applies updates to the shared parameters: threads, or turns. */
 export interface A3CWorkers {
@@ -32,11 +34,6 @@ export interface A3CWorkers {
   describe(statistics: Record<string, number>): void
   state(fields: StateFields): void
   stop(): void
-}
-
-/** RMSprop, whose mean square all workers share. */
-export function sharedOptimiser({ optimiserDecay, optimiserEpsilon }: Hyperparameters<'a3c'>): OptimiserSpec {
-  return optimiserSpec({ optimiser: 'rmsprop', optimiserDecay, optimiserEpsilon })
 }
 
 /** Addresses of a job: parameters and mean square. Buffers: gate, learning rate (a double), then a report of each thread. */
@@ -64,8 +61,8 @@ export class ThreadedWorkers implements A3CWorkers {
     parameters: Arena,
     episodes: Episodes,
   ) {
-    const own = resolveHyperparameters('a3c', settings.algorithm.hyperparameters)
-    this.optimiser = network.createOptimiser(sharedOptimiser(own))
+    const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
+    this.optimiser = network.createOptimiser(rmspropSpec(own))
     const gate = gateBuffer(threads.count)
     const learningRate = new SharedArrayBuffer(Float64Array.BYTES_PER_ELEMENT)
     const reports = Array.from({ length: threads.count }, reportBuffer)
@@ -75,7 +72,6 @@ export class ThreadedWorkers implements A3CWorkers {
     this.#learningRate = new Float64Array(learningRate)
     this.#reports = reports.map((buffer) => new WorkerReport(buffer))
     this.#job = {
-      kind: 'a3c',
       settings,
       memory,
       addresses: [network.address(parameters), network.address(this.optimiser.moments[0]!)],
@@ -135,7 +131,7 @@ export class ThreadedWorkers implements A3CWorkers {
 
 /** One worker: builds its network once; each call of the function it returns works on new environments until stopped, or throws what they threw. */
 export function workFreely({ settings, addresses, buffers }: ActorJob, engine: WasmEngine, life: ActorLife): () => void {
-  const own = resolveHyperparameters('a3c', settings.algorithm.hyperparameters)
+  const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
   const [gateWords, learningRate, ...reports] = buffers
   const gate = new Gate(gateWords!)
   const rate = new Float64Array(learningRate!)
@@ -153,7 +149,7 @@ export function workFreely({ settings, addresses, buffers }: ActorJob, engine: W
       const seed = random.below(MAX_ENVIRONMENT_SEED)
       const worker = new ActorCriticWorker({ settings: own, environment, network, episodes, random, seed })
       const parameters = network.attach(addresses[0]!)
-      const optimiser: OptimiserState = { spec: sharedOptimiser(own), moments: [network.attach(addresses[1]!)], count: 0 }
+      const optimiser: OptimiserState = { spec: rmspropSpec(own), moments: [network.attach(addresses[1]!)], count: 0 }
       const copy = network.allocate()
       let finite = false
       let version = 0

@@ -16,21 +16,23 @@ import { epsilonGreedyPolicy } from '../../collect/epsilon-greedy-policy.ts'
 import type { ExperienceSource } from '../../collect/experience.ts'
 import { InlineActors } from '../../collect/inline-actors.ts'
 import { ThreadedActors } from '../../collect/threaded-actors.ts'
-import { type Hyperparameters, optimiserSpec, resolveHyperparameters } from '../../hyperparameters.ts'
 import { THREAD_ROLLOUT_STEPS } from '../../limits.ts'
 import { ladder, lowestThird } from '../../maths/epsilon.ts'
 import { forbid, maskSize } from '../../maths/masks.ts'
 import { doubleQTargets, duelingGradient, duelingValues, qLearningLoss } from '../../maths/q-losses.ts'
 import { linearSchedule } from '../../maths/schedules.ts'
 import { requireDiscrete } from '../../networks/networks.ts'
+import { optimiserSpec } from '../../networks/optimisers.ts'
 import { requireOutput } from '../../networks/policy-head.ts'
 import { Intake, requireCapacity, unfinished } from '../../replay/intake.ts'
 import { PrioritisedReplay, type ReplayBatch, replayBatch } from '../../replay/replay.ts'
 import type { ForeignReplayOptions } from '../../sharing/foreign-replay.ts'
 import { replaySharing } from '../../sharing/shared-replay.ts'
-import { requireSharedScale, requireSharing } from '../../sharing/sharing.ts'
+import { requireSharedScale } from '../../sharing/sharing.ts'
 import type { StateFields } from '../../state.ts'
 import type { Algorithm, AlgorithmContext, Iteration } from '../algorithm.ts'
+import { withDefaults } from '../rules.ts'
+import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 
 export class ApeX implements Algorithm {
   readonly network: EngineNetwork
@@ -38,7 +40,7 @@ export class ApeX implements Algorithm {
   readonly target: Arena
   readonly optimiser: OptimiserState
   readonly episodes: Episodes
-  readonly #settings: Hyperparameters<'apex'>
+  readonly #settings: Hyperparameters
   readonly #horizonSteps: number
   readonly #gradient: Arena
   readonly #replay: PrioritisedReplay
@@ -59,7 +61,7 @@ export class ApeX implements Algorithm {
   readonly #last = { loss: 0, gradientNorm: 0, learningRate: 0 }
 
   constructor({ settings, engine, threads, makeEnvironments }: AlgorithmContext) {
-    const own = resolveHyperparameters('apex', settings.algorithm.hyperparameters)
+    const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
     const { actionSpace, observationSpace, count } = environment
     const actions = requireDiscrete(actionSpace)
@@ -92,7 +94,7 @@ export class ApeX implements Algorithm {
       const shared = requireShared(engine)
       const network = shared.build(settings.network, rows)
       this.network = network
-      this.#source = new ThreadedActors('apex', threads, settings, shared.memory, network, shape)
+      this.#source = new ThreadedActors(threads, settings, shared.memory, network, shape)
     }
     requireOutput(this.network, 'value', 1)
     requireOutput(this.network, 'advantage', actions)
@@ -217,12 +219,11 @@ export class ApeX implements Algorithm {
 /** Null: nothing is shared. */
 function foreignReplay(
   share: number,
-  own: Hyperparameters<'apex'>,
+  own: Hyperparameters,
   { actionMasks, actionSpace, observationSpace, moments }: WrappedVector,
   parts: Pick<ForeignReplayOptions, 'own' | 'batch' | 'open'>,
 ): ApeX['sharing'] {
   if (share === 0) return null
-  requireSharing('apex', own, share)
   requireSharedScale(moments)
   const { byteObservations: bytes, priorityExponent: alpha } = own
   const format: TransitionFormat = {

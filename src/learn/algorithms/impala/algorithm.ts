@@ -18,19 +18,21 @@ import { InlineActors } from '../../collect/inline-actors.ts'
 import { LagWindow } from '../../collect/policy-lag.ts'
 import { samplingPolicy } from '../../collect/sampling-policy.ts'
 import { ThreadedActors } from '../../collect/threaded-actors.ts'
-import { type Hyperparameters, optimiserSpec, resolveHyperparameters } from '../../hyperparameters.ts'
 import { ofPresent, standardisePresent } from '../../maths/absent.ts'
 import { discountsOf, explainedVariance, type Trajectory } from '../../maths/returns.ts'
 import { linearSchedule } from '../../maths/schedules.ts'
 import { vtrace } from '../../maths/vtrace.ts'
+import { optimiserSpec } from '../../networks/optimisers.ts'
 import { createPolicyHead, forbidChoices, requireOutput } from '../../networks/policy-head.ts'
 import { EveryRollout } from '../../sharing/every-rollout.ts'
 import { ForeignRollouts, type OthersRollouts } from '../../sharing/foreign-rollouts.ts'
-import { requireSharedScale, requireSharing, sharesAll } from '../../sharing/sharing.ts'
+import { requireSharedScale, sharesAll } from '../../sharing/sharing.ts'
 import type { StateFields } from '../../state.ts'
 import { ActorCriticLoss } from '../actor-critic-loss.ts'
 import type { Algorithm, AlgorithmContext, Iteration } from '../algorithm.ts'
+import { withDefaults } from '../rules.ts'
 import { Sequences } from '../sequences.ts'
+import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 
 export class Impala implements Algorithm {
   readonly network: EngineNetwork
@@ -41,7 +43,7 @@ export class Impala implements Algorithm {
   readonly sharing: OthersRollouts | null
   /** Whether each update counts for the schedules, whoever collected its rollout. */
   readonly #together: boolean
-  readonly #settings: Hyperparameters<'impala'>
+  readonly #settings: Hyperparameters
   readonly #horizonSteps: number
   readonly #gradient: Arena
   readonly #source: ExperienceSource
@@ -62,7 +64,7 @@ export class Impala implements Algorithm {
   #dropped = 0
 
   constructor({ settings, engine, threads, makeEnvironments }: AlgorithmContext) {
-    const own = resolveHyperparameters('impala', settings.algorithm.hyperparameters)
+    const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
     const shape = experienceShape(environment, own.rolloutLength, settings.network)
     const rows = shape.steps * shape.environments
@@ -80,7 +82,7 @@ export class Impala implements Algorithm {
       const shared = requireShared(engine)
       const network = shared.build(settings.network, rows)
       this.network = network
-      this.#source = new ThreadedActors('impala', threads, settings, shared.memory, network, shape)
+      this.#source = new ThreadedActors(threads, settings, shared.memory, network, shape)
     }
     this.parameters = this.network.allocate()
     this.#gradient = this.network.allocate()
@@ -259,19 +261,18 @@ export class Impala implements Algorithm {
 /** Null: nothing is shared. */
 function othersRollouts(
   { experienceShare: share = 0, actorSeed }: LearnerSettings,
-  own: Hyperparameters<'impala'>,
+  own: Hyperparameters,
   { actionSpace, moments }: WrappedVector,
   shape: ExperienceShape,
 ): OthersRollouts | null {
   if (share === 0) return null
-  requireSharing('impala', own, share)
   requireSharedScale(moments)
   if (sharesAll(share)) return new EveryRollout({ shape, actionSpace, maxLag: own.maxPolicyLag }, actorSeed)
   return new ForeignRollouts({ shape, actionSpace, share, maxLag: own.maxPolicyLag })
 }
 
 function inlineActors(
-  { inlineLag, rolloutLength }: Hyperparameters<'impala'>,
+  { inlineLag, rolloutLength }: Hyperparameters,
   settings: LearnerSettings,
   environment: WrappedVector,
   network: EngineNetwork,

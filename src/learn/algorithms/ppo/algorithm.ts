@@ -11,8 +11,6 @@ import { exp } from '../../../util/maths.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { Episodes } from '../../collect/episodes.ts'
 import { Rollout, type RolloutSource } from '../../collect/rollout.ts'
-import { type Hyperparameters, resolveHyperparameters } from '../../hyperparameters.ts'
-import { MAX_PART_LAG } from '../../limits.ts'
 import { ofPresent, standardisePresent } from '../../maths/absent.ts'
 import { explainedVariance } from '../../maths/returns.ts'
 import { linearSchedule } from '../../maths/schedules.ts'
@@ -22,11 +20,16 @@ import { SharedRollouts } from '../../sharing/shared-rollouts.ts'
 import type { StateFields } from '../../state.ts'
 import type { Algorithm, AlgorithmContext, Iteration } from '../algorithm.ts'
 import type { Samples } from '../minibatches.ts'
+import { withDefaults } from '../rules.ts'
+import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 import { type PpoCoefficients, PpoLoss, type PpoTerms } from './loss.ts'
 import { type PpoSamples, samplesOf } from './samples.ts'
 
 /** Where the updates on a rollout end early, over `targetKl`: the policy may overshoot a little. [Stable-Baselines3] */
 const KL_TOLERANCE = 1.5
+
+/** Iterations after which a part of a shared rollout is dropped: after two, the clip leaves little of it. */
+const MAX_PART_LAG = 2
 
 export class PPO implements Algorithm {
   readonly network: EngineNetwork
@@ -35,7 +38,7 @@ export class PPO implements Algorithm {
   readonly optimiser: OptimiserState
   readonly episodes: Episodes
   readonly sharing: SharedRollouts | null
-  readonly #settings: Hyperparameters<'ppo'>
+  readonly #settings: Hyperparameters
   readonly #horizonSteps: number
   /** Seed of what all peers of a run draw alike. */
   readonly #commonSeed: number
@@ -55,7 +58,7 @@ export class PPO implements Algorithm {
   #mostKl = Number.POSITIVE_INFINITY
 
   constructor({ settings, engine, makeEnvironments }: AlgorithmContext) {
-    const own = resolveHyperparameters('ppo', settings.algorithm.hyperparameters)
+    const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
     const { count, actionSpace } = environment
     const batchSize = Math.min(own.batchSize, count * own.rolloutLength)
@@ -85,7 +88,7 @@ export class PPO implements Algorithm {
       gamma: own.gamma,
       seed: settings.actorSeed,
     }
-    this.sharing = SharedRollouts.of(settings, { ...acting, maxRows: Math.max(batchSize, count), maxLag: MAX_PART_LAG.ppo })
+    this.sharing = SharedRollouts.of(settings, { ...acting, maxRows: Math.max(batchSize, count), maxLag: MAX_PART_LAG })
     const random = seededRandom(settings.actorSeed, 'minibatches')
     this.#make = (shrink, before) => {
       const smaller = (size: number) => Math.max(1, Math.round(size / shrink))

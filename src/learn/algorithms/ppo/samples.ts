@@ -1,8 +1,8 @@
 /** What PPO learns from at a time: a rollout, its samples, and how they are dealt out. Made anew where rollouts and batches change their size. */
 import type { SeededRandom } from '../../../util/random.ts'
 import type { RolloutSource } from '../../collect/rollout.ts'
-import type { Hyperparameters } from '../../hyperparameters.ts'
 import { Minibatches, rowsOf, type Samples } from '../minibatches.ts'
+import type { Hyperparameters } from './hyperparameters.ts'
 
 /** Samples from which on `auto` standardises the advantages of a minibatch: below, their deviation is mostly noise and learning slows down. */
 const NORMALISED_SAMPLES = 64
@@ -21,7 +21,7 @@ export interface PpoSamples<Source extends RolloutSource> {
 export function samplesOf<Source extends RolloutSource>(
   rollout: Source,
   batchSize: number,
-  normalise: Hyperparameters<'ppo'>['normaliseAdvantages'],
+  normalise: Hyperparameters['normaliseAdvantages'],
   random: SeededRandom,
   inputs: Float32Array,
 ): PpoSamples<Source> {

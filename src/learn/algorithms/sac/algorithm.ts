@@ -16,7 +16,6 @@ import { Collector, experienceShape } from '../../collect/collector.ts'
 import { Episodes } from '../../collect/episodes.ts'
 import { InlineActors } from '../../collect/inline-actors.ts'
 import { squashedPolicy } from '../../collect/squashed-policy.ts'
-import { type Hyperparameters, resolveHyperparameters } from '../../hyperparameters.ts'
 import { actorLoss, criticLoss, softTargets, temperatureGradient } from '../../maths/sac-losses.ts'
 import { linearSchedule } from '../../maths/schedules.ts'
 import { drawNoise, squashedGradient, squashedSample } from '../../maths/squashed.ts'
@@ -24,9 +23,10 @@ import { requireBounds, requireCritics } from '../../networks/networks.ts'
 import { Intake, requireCapacity, unfinished } from '../../replay/intake.ts'
 import { PrioritisedReplay, type ReplayBatch, replayBatch } from '../../replay/replay.ts'
 import { replaySharing } from '../../sharing/shared-replay.ts'
-import { requireSharing } from '../../sharing/sharing.ts'
 import type { StateFields } from '../../state.ts'
 import type { Algorithm, AlgorithmContext, Iteration } from '../algorithm.ts'
+import { withDefaults } from '../rules.ts'
+import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 
 export class SAC implements Algorithm {
   readonly network: EngineNetwork
@@ -35,7 +35,7 @@ export class SAC implements Algorithm {
   readonly optimiser: OptimiserState
   readonly episodes: Episodes
   readonly sharing: ReturnType<typeof replaySharing> | null
-  readonly #settings: Hyperparameters<'sac'>
+  readonly #settings: Hyperparameters
   readonly #horizonSteps: number
   readonly #targetEntropy: number
   /** The memory holds observations as they are; null: so they are learned from. */
@@ -58,7 +58,7 @@ export class SAC implements Algorithm {
   readonly #last = { actorLoss: 0, criticLoss: 0, temperature: 0, logProb: 0, gradientNorm: 0, learningRate: 0 }
 
   constructor({ settings, engine, makeEnvironments }: AlgorithmContext) {
-    const own = resolveHyperparameters('sac', settings.algorithm.hyperparameters)
+    const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
     this.#scaling = scalingOf(environment, settings.wrappers)
     const { actionSpace, observationSpace, count } = environment
@@ -148,7 +148,6 @@ export class SAC implements Algorithm {
     actions: Pick<TransitionFormat, 'observationSize' | 'actions' | 'actionWidth'>,
   ): SAC['sharing'] {
     if (share === 0) return null
-    requireSharing('sac', this.#settings, share)
     return replaySharing({
       ...{ own: this.#replay, batch: this.#batch, alpha: 0, share, open: unfinished(rows, 1) },
       format: { kind: 'transitions', bytes: this.#settings.byteObservations, ...actions },

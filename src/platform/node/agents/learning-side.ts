@@ -3,9 +3,9 @@
 import { findOwnModel } from '../../../engines/own-models.ts'
 import { Channel, policiesOf, RESTING, type ToldPolicy } from '../../../envs/agents/channel.ts'
 import { namedSource } from '../../../envs/source.ts'
+import { algorithmNamed } from '../../../learn/algorithms/registry.ts'
 import { resolveHyperparameters } from '../../../learn/hyperparameters.ts'
 import type { LearnerCore } from '../../../learn/learner.ts'
-import { ladder } from '../../../learn/maths/epsilon.ts'
 import { actingPart, layout } from '../../../learn/networks/layout.ts'
 import { policyFacts } from '../../../policies/policy-facts.ts'
 import type { LearnerSettings } from '../../../ports/learner.ts'
@@ -26,7 +26,7 @@ export async function learningSide(settings: LearnerSettings, core: LearnerCore)
   if (module === undefined) return null
   const line = lineOf(module.file)
   const channel = new Channel<ToldPolicy>(policiesOf(line))
-  const epsilon = algorithm.id === 'apex' ? ladder(1, actorSeed, resolveHyperparameters('apex', algorithm.hyperparameters))[0]! : 0
+  const epsilon = algorithmNamed(algorithm.id).epsilon?.(resolveHyperparameters(algorithm.id, algorithm.hyperparameters), actorSeed) ?? 0
   const graph = network.own === undefined ? {} : { graph: (await describing())(findOwnModel(network)) }
   const all = new Float32Array(core.description.parameterCount)
   const acting = layout(actingPart(network)).parameterCount

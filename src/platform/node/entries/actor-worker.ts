@@ -6,9 +6,8 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { createWasmEngine } from '../../../engines/wasm/wasm.ts'
 import { watchCalls } from '../../../envs/python/life/instances.ts'
 import { isLeaving } from '../../../envs/python/life/threads.ts'
-import { workFreely } from '../../../learn/algorithms/a3c/threads.ts'
+import { algorithmNamed } from '../../../learn/algorithms/registry.ts'
 import type { ActorLife } from '../../../learn/collect/actors.ts'
-import { actOn } from '../../../learn/collect/threaded-actors.ts'
 import { type ActorFault, type ActorThreadData, beatsWord, restsWord, STOP } from '../learner/actor-protocol.ts'
 import { ACTOR_PAUSE_MS, LEARNER_NICENESS, MAX_ACTOR_PAUSE_MS } from '../limits.ts'
 import { registerOwn } from '../modules/own-network.ts'
@@ -40,7 +39,8 @@ standBehind(LEARNER_NICENESS)
 inheritKernelRanking()
 await registerOwn(job.settings)
 const engine = createWasmEngine({ deterministic: job.settings.deterministic, memory: job.memory })
-const run = { impala: actOn, apex: actOn, a3c: workFreely }[job.kind](job, engine, life)
+const loop = await algorithmNamed(job.settings.algorithm.id).loadActor!()
+const run = loop(job, engine, life)
 let pauseMs = ACTOR_PAUSE_MS
 while (!life.stopped) {
   try {

@@ -1,0 +1,31 @@
+import { actorCriticNetwork } from '../../networks/networks.ts'
+import { optimiserSpec } from '../../networks/optimisers.ts'
+import type { AlgorithmDefinition, Presets } from '../definition.ts'
+import { HYPERPARAMETERS, type Hyperparameters, UNMATCHED } from './hyperparameters.ts'
+import presets from './presets.json' with { type: 'json' }
+
+export const a2c: AlgorithmDefinition<Hyperparameters> = {
+  id: 'a2c',
+  about: 'Advantage actor-critic: on-policy, one update per short rollout.',
+  hyperparameters: HYPERPARAMETERS,
+  unmatched: UNMATCHED,
+  presets: presets as unknown as Presets,
+  network: actorCriticNetwork,
+  optimiser: optimiserSpec,
+  actions: 'any',
+  sharing: { pooled: true },
+  recurrent: true,
+  normalisation: 'running',
+  // Measured with 8 peers on CartPole: about five times as sensitive as PPO.
+  consensus: { target: 0.03, danger: 0.1 },
+  statistics: [
+    'train/policy_loss',
+    'train/value_loss',
+    'train/entropy_loss',
+    'train/explained_variance',
+    'train/std',
+    'train/foreign_dropped',
+    'train/foreign_share',
+  ],
+  load: async () => (await import('./algorithm.ts')).A2C,
+}

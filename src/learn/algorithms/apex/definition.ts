@@ -1,0 +1,28 @@
+import { ladder } from '../../maths/epsilon.ts'
+import { duelingNetwork } from '../../networks/networks.ts'
+import { optimiserSpec } from '../../networks/optimisers.ts'
+import type { AlgorithmDefinition, Presets } from '../definition.ts'
+import { HYPERPARAMETERS, type Hyperparameters, UNMATCHED } from './hyperparameters.ts'
+import presets from './presets.json' with { type: 'json' }
+
+export const apex: AlgorithmDefinition<Hyperparameters> = {
+  id: 'apex',
+  aliases: ['dqn'],
+  about: 'Ape-X (distributed DQN): off-policy, double dueling Q-learning with prioritised replay and one epsilon per environment.',
+  hyperparameters: HYPERPARAMETERS,
+  unmatched: UNMATCHED,
+  presets: presets as unknown as Presets,
+  network: duelingNetwork,
+  optimiser: optimiserSpec,
+  actions: 'discrete',
+  sharing: { sampled: 'replay', pooled: true },
+  // Taken to be like PPO.
+  consensus: { target: 0.15, danger: 0.5 },
+  statistics: [
+    ...['rollout/exploration_rate', 'train/loss', 'losses/q_values', 'train/td_error', 'actors/restarts', 'actors/waits'],
+    ...['replay/size', 'replay/foreign_size', 'replay/foreign_share', 'replay/sample_age'],
+  ],
+  epsilon: (own, seed) => ladder(1, seed, own)[0]!,
+  load: async () => (await import('./algorithm.ts')).ApeX,
+  loadActor: async () => (await import('./actor.ts')).act,
+}

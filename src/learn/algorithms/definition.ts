@@ -1,0 +1,101 @@
+/**
+ * All that the rest of Grapevine knows about an algorithm. Code outside an algorithm's folder reads these fields and never compares its id.
+ * A definition is data and small pure functions; the learning code stays behind `load`, so that only a run that uses it loads it.
+ */
+import type { OptimiserSpec } from '../../engines/engine.ts'
+import type { BoxSpace, Space } from '../../envs/types.ts'
+import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
+import type { ConsensusLevels, HyperValue, NetworkSpec } from '../../ports/learner.ts'
+import type { ActorLoop } from '../collect/actors.ts'
+import type { NetworkPlan } from '../networks/networks.ts'
+import type { Algorithm, AlgorithmContext } from './algorithm.ts'
+import type { HyperparameterRules, Unmatched } from './rules.ts'
+
+export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue>>> {
+  /** For `--algo` and manifests: a word in lower case. */
+  readonly id: string
+  /** Other names that `--algo` accepts. */
+  readonly aliases?: readonly string[]
+  /** One sentence for the reference. */
+  readonly about: string
+  /** They include `environments` and `rolloutLength`. `finalX` is where the linear schedule of `x` ends. */
+  readonly hyperparameters: HyperparameterRules
+  readonly unmatched?: Unmatched
+  readonly presets: Presets
+  /** Throws `action_space` for actions that it does not support. */
+  network(plan: NetworkPlan, observationSpace: BoxSpace, actionSpace: Space): NetworkSpec
+  optimiser(hyperparameters: Values): OptimiserSpec
+  /** The action spaces that it supports; `bounded`: continuous actions with finite bounds. */
+  readonly actions: 'any' | 'discrete' | 'bounded'
+  /** What it can learn from other peers' experience; absent: nothing. */
+  readonly sharing?: {
+    /** A share below 1: rows of each batch from the replay buffer, or whole rollouts with an off-policy correction. */
+    readonly sampled?: 'replay' | 'rollouts'
+    /** A share of 1: all peers learn from all experience. */
+    readonly pooled?: true
+    /** A run on an environment without a preset measures whether pooling pays, unless its creator chose. */
+    readonly automatic?: true
+  }
+  /** It can train a recurrent layer (GRU). */
+  readonly recurrent?: true
+  /** Its rollouts and batches can shrink as the swarm grows (`Algorithm.shrink`). */
+  readonly shrinks?: true
+  /** Its network needs the engine wasm and the built-in layers: neither `--engine tfjs` nor `--network`. */
+  readonly needsWasm?: true
+  /**
+   * For environments without a preset. `running`: observations and rewards are normalised as they arrive. `deferred`: observations are stored raw and
+   * normalised when they are learned from. Absent: neither, since a replay buffer or actor threads would mix different scales.
+   */
+  readonly normalisation?: 'running' | 'deferred'
+  /** How far replicas may be apart; absent: not measured, so the cautious levels hold. */
+  readonly consensus?: ConsensusLevels
+  /** The statistics of learn/statistics.ts that it reports, beside those that every algorithm does. */
+  readonly statistics?: readonly string[]
+  /** Share of random actions of an agent that acts with a copy of the policy; absent: the policy explores by itself. */
+  epsilon?(hyperparameters: Values, seed: number): number
+  load(): Promise<new (context: AlgorithmContext) => Algorithm>
+  /** What each of its actor threads runs (`--actors`); absent: it steps its environments in the learner's thread. */
+  loadActor?(): Promise<ActorLoop>
+}
+
+/** An entry is named after its environment, or `*` for all others; further presets of an environment are "ENVIRONMENT NAME". */
+export type Presets = Readonly<Record<string, Preset>> & { readonly '*': Preset }
+
+/** What a preset reached, and how to see it again. */
+interface PresetResult {
+  /**
+   * Mean return at horizonSteps, its median over the seeds: of the last 100 training episodes, or, for apex and sac, whose actors explore, of
+   * greedy ones: 100, or as many as the command says.
+   */
+  readonly returnMean: number
+  readonly seeds: number
+  /**
+   * Environment steps until the environment's threshold was reached, for apex by 8 evaluations in a row: median and largest over the seeds;
+   * null where it has none.
+   */
+  readonly stepsMedian: number | null
+  readonly stepsMax: number | null
+  readonly command: string
+}
+
+export interface Preset {
+  readonly hyperparameters: Readonly<Record<string, HyperValue>>
+  readonly network: NetworkPlan
+  /** Wrappers of the environment, innermost first; none when absent. Those of a task without a preset are chosen in presets/without-preset.ts. */
+  readonly wrappers?: readonly WrapperUse[]
+  /** Steps per peer over which the schedules run. */
+  readonly horizonSteps: number
+  /** Updates between two averaging rounds. */
+  readonly period: number
+  /** When absent, the learning rate does not rise with the number of peers. */
+  readonly swarm?: {
+    /** How it does (average/rate.ts). */
+    readonly rate: { readonly rule: 'sqrt'; readonly from: number; readonly cap: number }
+    /** How many times smaller rollouts and batches get at most; when absent they stay. */
+    readonly shrink?: number
+    /** When absent, chosen by the size of the model. */
+    readonly strategy?: 'broadcast' | 'pairwise'
+  }
+  /** null: not measured yet. */
+  readonly result: PresetResult | null
+}

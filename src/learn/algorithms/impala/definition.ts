@@ -1,0 +1,26 @@
+import { actorCriticNetwork } from '../../networks/networks.ts'
+import { optimiserSpec } from '../../networks/optimisers.ts'
+import { UNMATCHED } from '../a2c/hyperparameters.ts'
+import type { AlgorithmDefinition, Presets } from '../definition.ts'
+import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
+import presets from './presets.json' with { type: 'json' }
+
+export const impala: AlgorithmDefinition<Hyperparameters> = {
+  id: 'impala',
+  about: 'IMPALA: an actor-critic whose actors may lag behind the learner, corrected by V-trace.',
+  hyperparameters: HYPERPARAMETERS,
+  unmatched: UNMATCHED,
+  presets: presets as unknown as Presets,
+  network: actorCriticNetwork,
+  optimiser: optimiserSpec,
+  actions: 'any',
+  sharing: { sampled: 'rollouts', pooled: true },
+  recurrent: true,
+  statistics: [
+    ...['train/policy_loss', 'train/value_loss', 'train/entropy_loss', 'train/explained_variance', 'train/std', 'train/approx_kl'],
+    ...['train/policy_lag', 'train/policy_lag_max', 'train/dropped_rollouts'],
+    ...['train/foreign_rollouts', 'train/foreign_dropped', 'actors/restarts', 'actors/waits'],
+  ],
+  load: async () => (await import('./algorithm.ts')).Impala,
+  loadActor: async () => (await import('./actor.ts')).act,
+}

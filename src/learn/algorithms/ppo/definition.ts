@@ -1,0 +1,27 @@
+import { actorCriticNetwork } from '../../networks/networks.ts'
+import { adamSpec } from '../../networks/optimisers.ts'
+import type { AlgorithmDefinition, Presets } from '../definition.ts'
+import { HYPERPARAMETERS, type Hyperparameters, UNMATCHED } from './hyperparameters.ts'
+import presets from './presets.json' with { type: 'json' }
+
+export const ppo: AlgorithmDefinition<Hyperparameters> = {
+  id: 'ppo',
+  about: 'Proximal policy optimisation: on-policy, several epochs of minibatches per rollout.',
+  hyperparameters: HYPERPARAMETERS,
+  unmatched: UNMATCHED,
+  presets: presets as unknown as Presets,
+  network: actorCriticNetwork,
+  optimiser: adamSpec,
+  actions: 'any',
+  sharing: { pooled: true, automatic: true },
+  recurrent: true,
+  shrinks: true,
+  normalisation: 'running',
+  // Measured with 8 peers on CartPole: unaffected up to 0.15, worse beyond 0.25 to 0.3, and no better than one peer from 0.7.
+  consensus: { target: 0.15, danger: 0.5 },
+  statistics: [
+    ...['train/loss', 'train/policy_gradient_loss', 'train/value_loss', 'train/entropy_loss', 'train/explained_variance', 'train/std'],
+    ...['train/approx_kl', 'train/clip_fraction', 'train/clip_range', 'train/epochs', 'train/foreign_dropped', 'train/foreign_share'],
+  ],
+  load: async () => (await import('./algorithm.ts')).PPO,
+}

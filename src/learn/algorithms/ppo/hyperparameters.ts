@@ -1,0 +1,81 @@
+/** PPO's hyperparameters, with Stable-Baselines3's defaults where it has a counterpart. */
+import { COMMON, type HyperparameterRules, type Unmatched, type ValuesOf } from '../rules.ts'
+
+export const HYPERPARAMETERS = {
+  environments: COMMON.environments,
+  rolloutLength: { ...COMMON.rolloutLength, initial: 256 },
+  batchSize: {
+    kind: 'integer',
+    initial: 64,
+    min: 1,
+    max: 65_536,
+    sb3: 'batch_size',
+    cleanRl: 'minibatch_size',
+    about: 'minibatch size; at most the whole rollout',
+  },
+  epochs: {
+    kind: 'integer',
+    initial: 10,
+    min: 1,
+    max: 1_000,
+    mutable: true,
+    sb3: 'n_epochs',
+    cleanRl: 'update_epochs',
+    about: 'passes over each rollout',
+  },
+  gamma: COMMON.gamma,
+  lambda: { ...COMMON.lambda, initial: 0.95 },
+  learningRate: COMMON.learningRate,
+  finalLearningRate: COMMON.finalLearningRate,
+  clipRange: {
+    kind: 'number',
+    initial: 0.2,
+    min: 1e-6,
+    max: 10,
+    mutable: true,
+    sb3: 'clip_range',
+    cleanRl: 'clip_coef',
+    about: 'epsilon of the clipped surrogate at the start of its linear schedule',
+  },
+  finalClipRange: { kind: 'number', initial: 0.2, min: 1e-6, max: 10, mutable: true, about: 'clip range from horizonSteps on' },
+  valueClipRange: {
+    kind: 'optional',
+    initial: null,
+    min: 1e-6,
+    max: 1e6,
+    mutable: true,
+    sb3: 'clip_range_vf',
+    about: 'clip range of the value function; null: no clipping',
+  },
+  entropyCoefficient: COMMON.entropyCoefficient,
+  valueCoefficient: COMMON.valueCoefficient,
+  maxGradientNorm: COMMON.maxGradientNorm,
+  normaliseAdvantages: {
+    kind: 'choice',
+    initial: 'auto',
+    choices: ['auto', 'always', 'never'],
+    sb3: 'normalize_advantage',
+    cleanRl: 'norm_adv',
+    theirValues: { true: 'always', false: 'never' },
+    about: 'standardise advantages over each minibatch; auto: where it has 64 samples or more',
+  },
+  targetKl: {
+    kind: 'optional',
+    initial: null,
+    min: 1e-9,
+    max: 1e3,
+    mutable: true,
+    sb3: 'target_kl',
+    about: 'the updates on a rollout stop at 1.5 times this approximate KL divergence; null: never',
+  },
+  optimiserDecay: COMMON.optimiserDecay,
+  optimiserEpsilon: COMMON.optimiserEpsilon,
+} as const satisfies HyperparameterRules
+
+export type Hyperparameters = ValuesOf<typeof HYPERPARAMETERS>
+
+export const UNMATCHED: Unmatched = [
+  { names: ['num_minibatches'], about: 'set batchSize to num_envs * num_steps / num_minibatches' },
+  { names: ['anneal_lr'], about: 'set finalLearningRate, which is reached at horizonSteps' },
+  { names: ['clip_vloss'], about: 'set valueClipRange to the clip range, or to null' },
+]

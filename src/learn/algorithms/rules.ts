@@ -1,0 +1,167 @@
+/**
+ * How an algorithm declares its hyperparameters: type, range, default, help, and the names that other libraries have for them. The rules that several
+ * algorithms share are here too. The tab's bundle leaves out `about`, `sb3` and `cleanRl` (scripts/build-tab.ts), so they are plain string literals.
+ */
+import type { HyperValue } from '../../ports/learner.ts'
+
+interface Described {
+  readonly about: string
+  /** Its name in Stable-Baselines3, only where the meaning is the same. */
+  readonly sb3?: string
+  /** Its name in CleanRL, likewise. */
+  readonly cleanRl?: string
+  /** Values that are written differently under those names: theirs, as text, to ours. */
+  readonly theirValues?: Readonly<Record<string, HyperValue>>
+  /** It may change during a run: no buffer, stored return or normaliser depends on it. */
+  readonly mutable?: true
+}
+
+export type HyperparameterRule = Described &
+  (
+    | { readonly kind: 'integer' | 'number'; readonly initial: number; readonly min: number; readonly max: number }
+    /** A number, or null to leave it out. */
+    | { readonly kind: 'optional'; readonly initial: number | null; readonly min: number; readonly max: number }
+    | { readonly kind: 'boolean'; readonly initial: boolean }
+    | { readonly kind: 'choice'; readonly initial: string; readonly choices: readonly string[] }
+  )
+
+export type HyperparameterRules = Readonly<Record<string, HyperparameterRule>>
+
+/** Hyperparameters of other libraries that have no counterpart with the same meaning; `about` says what to use instead. */
+export type Unmatched = readonly { readonly names: readonly string[]; readonly about: string }[]
+
+type ValueOf<Rule> = Rule extends { kind: 'integer' | 'number' }
+  ? number
+  : Rule extends { kind: 'optional' }
+    ? number | null
+    : Rule extends { kind: 'boolean' }
+      ? boolean
+      : Rule extends { kind: 'choice'; choices: readonly (infer Choice)[] }
+        ? Choice
+        : never
+
+/** A valid value for each rule. */
+export type ValuesOf<Rules extends HyperparameterRules> = { readonly [Name in keyof Rules]: ValueOf<Rules[Name]> }
+
+/** `given`, which is known to be valid, completed with the defaults. */
+export function withDefaults<Rules extends HyperparameterRules>(
+  rules: Rules,
+  given: Readonly<Record<string, HyperValue>>,
+): ValuesOf<Rules> {
+  return { ...Object.fromEntries(Object.entries(rules).map(([name, { initial }]) => [name, initial])), ...given } as ValuesOf<Rules>
+}
+
+/** What several algorithms have. Each takes the rules that it needs, and gives them its own defaults. */
+export const COMMON = {
+  environments: { kind: 'integer', initial: 8, min: 1, max: 4096, sb3: 'n_envs', cleanRl: 'num_envs', about: 'parallel environments' },
+  rolloutLength: {
+    kind: 'integer',
+    initial: 5,
+    min: 1,
+    max: 65_536,
+    sb3: 'n_steps',
+    cleanRl: 'num_steps',
+    about: 'steps of each environment per rollout',
+  },
+  gamma: { kind: 'number', initial: 0.99, min: 0, max: 1, sb3: 'gamma', cleanRl: 'gamma', about: 'discount factor' },
+  lambda: {
+    kind: 'number',
+    initial: 1,
+    min: 0,
+    max: 1,
+    mutable: true,
+    sb3: 'gae_lambda',
+    cleanRl: 'gae_lambda',
+    about: 'lambda of generalised advantage estimation; 1: n-step returns',
+  },
+  learningRate: {
+    kind: 'number',
+    initial: 3e-4,
+    min: 1e-9,
+    max: 10,
+    mutable: true,
+    sb3: 'learning_rate',
+    cleanRl: 'learning_rate',
+    about: 'learning rate at the start of its linear schedule',
+  },
+  finalLearningRate: { kind: 'number', initial: 3e-4, min: 1e-9, max: 10, mutable: true, about: 'learning rate from horizonSteps on' },
+  entropyCoefficient: {
+    kind: 'number',
+    initial: 0,
+    min: 0,
+    max: 10,
+    mutable: true,
+    sb3: 'ent_coef',
+    cleanRl: 'ent_coef',
+    about: 'weight of the entropy bonus',
+  },
+  valueCoefficient: {
+    kind: 'number',
+    initial: 0.5,
+    min: 0,
+    max: 10,
+    mutable: true,
+    sb3: 'vf_coef',
+    about: 'weight of the mean squared value error',
+  },
+  maxGradientNorm: {
+    kind: 'optional',
+    initial: 0.5,
+    min: 1e-6,
+    max: 1e6,
+    mutable: true,
+    sb3: 'max_grad_norm',
+    cleanRl: 'max_grad_norm',
+    about: 'global L2 norm that the gradient is clipped to; null: no clipping',
+  },
+  optimiser: { kind: 'choice', initial: 'adam', choices: ['rmsprop', 'adam'], about: 'rmsprop in the TensorFlow form, or adam' },
+  optimiserDecay: {
+    kind: 'number',
+    initial: 0.999,
+    min: 0,
+    max: 0.999999,
+    about: 'beta2 of Adam, or the decay of the mean square of RMSprop',
+  },
+  optimiserEpsilon: { kind: 'number', initial: 1e-5, min: 1e-12, max: 1, about: 'outside the square root for Adam, inside it for RMSprop' },
+} as const satisfies HyperparameterRules
+
+/** The same for algorithms with a replay buffer. */
+export const OFF_POLICY = {
+  rolloutLength: { kind: 'integer', initial: 1, min: 1, max: 65_536, about: 'steps of each environment between rounds of updates' },
+  updatesPerStep: { kind: 'number', initial: 1, min: 1e-6, max: 64, mutable: true, about: 'gradient steps per environment step' },
+  learningStarts: {
+    kind: 'integer',
+    initial: 1_000,
+    min: 1,
+    max: 1e9,
+    sb3: 'learning_starts',
+    cleanRl: 'learning_starts',
+    about: 'environment steps before the first update',
+  },
+  batchSize: {
+    kind: 'integer',
+    initial: 256,
+    min: 1,
+    max: 65_536,
+    sb3: 'batch_size',
+    cleanRl: 'batch_size',
+    about: 'transitions per update',
+  },
+  replayCapacity: {
+    kind: 'integer',
+    initial: 100_000,
+    min: 16,
+    max: 1e8,
+    sb3: 'buffer_size',
+    cleanRl: 'buffer_size',
+    about: 'size of the replay buffer',
+  },
+  byteObservations: { kind: 'boolean', initial: false, about: 'store observations, whole numbers up to 255, as bytes' },
+} as const satisfies HyperparameterRules
+
+export const OFF_POLICY_UNMATCHED: Unmatched = [
+  {
+    names: ['train_freq', 'train_frequency', 'gradient_steps'],
+    about: 'set updatesPerStep to gradient_steps / (train_freq * n_envs), and rolloutLength to train_freq',
+  },
+]

@@ -1,0 +1,27 @@
+import { softActorCriticNetwork } from '../../networks/networks.ts'
+import { adamSpec } from '../../networks/optimisers.ts'
+import type { AlgorithmDefinition, Presets } from '../definition.ts'
+import { HYPERPARAMETERS, type Hyperparameters, UNMATCHED } from './hyperparameters.ts'
+import presets from './presets.json' with { type: 'json' }
+
+export const sac: AlgorithmDefinition<Hyperparameters> = {
+  id: 'sac',
+  about: 'Soft actor-critic: off-policy, with twin critics and a learned entropy coefficient.',
+  hyperparameters: HYPERPARAMETERS,
+  unmatched: UNMATCHED,
+  presets: presets as unknown as Presets,
+  network: softActorCriticNetwork,
+  optimiser: adamSpec,
+  actions: 'bounded',
+  sharing: { sampled: 'replay', pooled: true },
+  needsWasm: true,
+  // The entropy coefficient adapts to the scale of rewards.
+  normalisation: 'deferred',
+  // Taken to be like PPO; 4 peers on Pendulum are unaffected at 0.1.
+  consensus: { target: 0.15, danger: 0.5 },
+  statistics: [
+    ...['train/actor_loss', 'train/critic_loss', 'train/ent_coef', 'train/entropy_loss'],
+    ...['replay/size', 'replay/foreign_size', 'replay/foreign_share', 'replay/sample_age'],
+  ],
+  load: async () => (await import('./algorithm.ts')).SAC,
+}

@@ -1,0 +1,51 @@
+/** SAC's hyperparameters, with Stable-Baselines3's defaults except for learningStarts and replayCapacity. */
+import { COMMON, type HyperparameterRules, OFF_POLICY, OFF_POLICY_UNMATCHED, type Unmatched, type ValuesOf } from '../rules.ts'
+
+export const HYPERPARAMETERS = {
+  environments: { ...COMMON.environments, initial: 1 },
+  rolloutLength: OFF_POLICY.rolloutLength,
+  updatesPerStep: OFF_POLICY.updatesPerStep,
+  learningStarts: OFF_POLICY.learningStarts,
+  batchSize: OFF_POLICY.batchSize,
+  replayCapacity: { ...OFF_POLICY.replayCapacity, initial: 300_000 },
+  byteObservations: OFF_POLICY.byteObservations,
+  gamma: COMMON.gamma,
+  targetShare: {
+    kind: 'number',
+    initial: 0.005,
+    min: 1e-9,
+    max: 1,
+    mutable: true,
+    sb3: 'tau',
+    cleanRl: 'tau',
+    about: 'coefficient of the soft (Polyak) update of the target critics',
+  },
+  targetEntropy: {
+    kind: 'optional',
+    initial: null,
+    min: -10_000,
+    max: 10_000,
+    mutable: true,
+    sb3: 'target_entropy',
+    theirValues: { auto: null },
+    about: 'entropy in nats that the entropy coefficient is tuned for; null: minus the action dimension',
+  },
+  learningRate: COMMON.learningRate,
+  finalLearningRate: COMMON.finalLearningRate,
+  maxGradientNorm: { ...COMMON.maxGradientNorm, initial: null },
+  optimiserDecay: COMMON.optimiserDecay,
+  optimiserEpsilon: { ...COMMON.optimiserEpsilon, initial: 1e-8 },
+} as const satisfies HyperparameterRules
+
+export type Hyperparameters = ValuesOf<typeof HYPERPARAMETERS>
+
+export const UNMATCHED: Unmatched = [
+  ...OFF_POLICY_UNMATCHED,
+  { names: ['ent_coef', 'alpha', 'autotune'], about: 'the entropy coefficient is always learned; set targetEntropy' },
+  { names: ['policy_lr', 'q_lr'], about: 'actor and critics share one optimiser; set learningRate' },
+  {
+    names: ['target_update_interval', 'target_network_frequency', 'policy_frequency'],
+    about: 'the actor and the target critics are updated at every gradient step; targetShare is tau',
+  },
+  { names: ['n_steps'], about: 'returns are always one-step; rolloutLength is the number of steps between rounds of updates' },
+]
