@@ -11,16 +11,11 @@ const PROGRESS = /steps .* return +-?\d/
 /** Those of its shell blocks and of its text, in order, without the ones that install and test the clone. */
 export function readmeCommands(): readonly string[] {
   const text = readFileSync(join(import.meta.dirname, '../../README.md'), 'utf8')
-  return [...text.matchAll(/```sh\n(.*?)```|`(npm (?:start|run grapevine) [^`]*)`/gs)]
+  return [...text.matchAll(/```sh\n(.*?)```|`(grapevine [^`]*)`/gs)]
     .flatMap(([, block, inline]) => (block ?? inline!).trim().split('\n'))
     .map((line) => line.replace(/^npm ci && /, ''))
     .filter((line) => line !== 'npm test')
-    .map((line) =>
-      line
-        .replace(/^npm start( --(?= ))?/, 'grapevine start')
-        .replace(/^npm run grapevine --/, 'grapevine')
-        .replace(/^npx node/, 'node'),
-    )
+    .map((line) => line.replace(/^npm start$/, 'grapevine start').replace(/^npx node/, 'node'))
 }
 
 export interface Terminal {
