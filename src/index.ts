@@ -90,7 +90,7 @@ export function createPeer(choices: PeerChoices = {}): Peer {
     throw new GrapevineError(
       'usage',
       'local',
-      'join takes a list of addresses, or of invitations, as text; leave it out to found a new run.',
+      'join takes a list of addresses, or of invitations, as text; leave it out to create a new run.',
     )
   }
   const networkModule = typeof flags.network === 'string' && flags.network !== '' ? readNetworkModule(flags.network) : null

@@ -46,7 +46,7 @@ export async function main(args: string[]): Promise<void> {
       await page.goto(browsers!)
       await statusWhere(page, () => true)
       // The browser keeps it for all tabs of the page.
-      if (i === 0) await page.getByLabel('Processor time').selectOption('a quarter')
+      if (i === 0) await page.getByLabel('CPU time').selectOption('a quarter')
     }
     const look = async () => {
       const tabs = await Promise.all(pages.map((page) => statusWhere(page, () => true)))

@@ -22,7 +22,7 @@ export async function ownEnvironment(
   const { problems, masked } = await tryModule(env, false, undefined, options)
   const [problem] = problems
   if (problem === undefined) return loadOwnModule(env, options, masked)
-  const message = `The module ${env} cannot serve as an environment: ${problem.replace(/\.$/, '')}; grapevine envs --check ${env} tells all.`
+  const message = `The module ${env} cannot serve as an environment: ${problem.replace(/\.$/, '')}; grapevine envs --check ${env} lists all problems.`
   throw new GrapevineError('environment_module', 'local', message)
 }
 

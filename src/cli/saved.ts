@@ -10,14 +10,14 @@ import type { Output } from './io.ts'
 
 export function addSavedArguments(command: Command): Command {
   return command
-    .argument('<path>', 'a data folder, a checkpoint, or what export wrote')
+    .argument('<path>', 'a data folder, a checkpoint, or an exported policy')
     .option('--env <module>', 'its custom environment, or another one with the same spaces')
     .option(
       '--set <key=value>',
       'env.OPTION, which may differ from training; repeatable',
       (value: string, before: readonly string[] = []) => [...before, value],
     )
-    .option('--network <module>', 'the module of its network, where that is one of your own')
+    .option('--network <module>', 'the module of its network, if that is a custom model')
     .addOption(new Option('--of <replica>', 'of a data folder: best, self or mean (best)').default('best'))
 }
 
@@ -88,7 +88,9 @@ export async function hinted<T>(work: () => T | Promise<T>): Promise<T> {
         data,
       )
     }
-    throw code === 'unknown_environment' ? new GrapevineError(code, fault, `${message} (one of your own needs --env MODULE).`, data) : error
+    throw code === 'unknown_environment'
+      ? new GrapevineError(code, fault, `${message} (a custom environment needs --env MODULE).`, data)
+      : error
   }
 }
 

@@ -39,7 +39,7 @@ export abstract class CanonicalNetwork implements EngineNetwork {
       )
     }
     if (spec.memory !== undefined) {
-      throw new GrapevineError('bad_network', 'local', 'A memory runs on the engine wasm only; use --engine wasm.')
+      throw new GrapevineError('bad_network', 'local', 'A recurrent layer (GRU) runs on the engine wasm only; use --engine wasm.')
     }
     if (!Number.isSafeInteger(maxBatch) || maxBatch < 1) {
       throw shapeError(`The largest batch is ${maxBatch}, and it must be a whole number of at least 1.`)

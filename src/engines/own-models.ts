@@ -45,7 +45,7 @@ export function registerOwnModel(model: OwnModel): void {
 export function findOwnModel(spec: NetworkSpec): OwnModel {
   const found = models.get(keyOf(spec))
   if (found !== undefined) return found
-  const message = `The network is a model of its own (${spec.own?.id}), and the module that builds it was not given; name it with --network.`
+  const message = `The network is a custom model (${spec.own?.id}), and the module that builds it was not given; name it with --network.`
   throw new GrapevineError('bad_network', 'local', message)
 }
 

@@ -111,7 +111,7 @@ export function answer<Name extends CallName>(answers: Answers, name: Name, args
 
 function requireHolding(pacer: Pacer): void {
   if (!pacer.holding())
-    throw new GrapevineError('not_holding', 'local', 'A replica can only be replaced while the learner holds; call hold() first.')
+    throw new GrapevineError('not_holding', 'local', 'A replica can only be replaced while the learner is paused; call hold() first.')
 }
 
 /** Throws GrapevineError `shape` unless the vectors of a mix have the lengths that the learner describes. */

@@ -97,7 +97,7 @@ export class Keeper {
     this.#owesLast = false
     this.#warn(
       'checkpoint_late',
-      'There was no time for a last checkpoint: this machine, or its disk, is too busy. start --resume goes on from the one before.',
+      'There was no time for a last checkpoint: this machine, or its disk, is too busy. start --resume continues from the one before.',
     )
   }
 
@@ -158,10 +158,13 @@ export class Keeper {
       this.#owesLast = false
       this.#warn(
         'checkpoint_failed',
-        `No last checkpoint could be written; start --resume goes on from the one before, if there is one. ${reason}`,
+        `No last checkpoint could be written; start --resume continues from the one before, if there is one. ${reason}`,
       )
     } else if (!this.#ending.signal.aborted) {
-      this.#warn('checkpoint_failed', `No checkpoint could be written; training goes on, and the next one is tried in time. ${reason}`)
+      this.#warn(
+        'checkpoint_failed',
+        `No checkpoint could be written; training continues, and the next one is tried when it is due. ${reason}`,
+      )
     }
   }
 

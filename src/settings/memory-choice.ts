@@ -15,13 +15,15 @@ export function memoryFaults(algorithm: string, choices: TaskChoices, given: Giv
     ...(WITH_MEMORY.includes(algorithm)
       ? []
       : [
-          `A memory (--set memory) is for ${WITH_MEMORY.slice(0, -1).join(', ')} and ${WITH_MEMORY.at(-1)}, and ${algorithm} cannot learn with one; choose one of those (--algo), or leave it out.`,
+          `A recurrent layer (--set memory) is for ${WITH_MEMORY.slice(0, -1).join(', ')} and ${WITH_MEMORY.at(-1)}, and ${algorithm} cannot learn with one; choose one of those (--algo), or leave it out.`,
         ]),
     ...(!ENGINES[given.engine ?? DEFAULT_ENGINE].recurrent || given.network !== undefined
-      ? ["A memory (--set memory) needs --engine wasm and layers of Grapevine's own; leave --engine and --network out, or the memory."]
+      ? [
+          "A recurrent layer (--set memory) needs --engine wasm and layers of Grapevine's own; leave --engine and --network out, or --set memory.",
+        ]
       : []),
     ...(typeof share !== 'number'
       ? []
-      : ['Experience of a network with a memory (--set memory) cannot be shared; leave --share-experience out, or the memory.']),
+      : ['Experience of a network with a memory (--set memory) cannot be shared; leave --share-experience out, or --set memory.']),
   ]
 }

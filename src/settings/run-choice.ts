@@ -33,7 +33,7 @@ export function chooseRun(
 ): RunChoice {
   const resumes = given.resume !== undefined && given.resume !== false
   if (resumes && given.continue === true) {
-    faults.add('usage', '--continue goes on with the run of the data folder by itself; leave --resume out.')
+    faults.add('usage', '--continue resumes the run of the data folder by itself; leave --resume out.')
   }
   const namesTask = (sources.modules ?? []).some(({ file }) => namedSource(file)?.inPython)
   if (sources.command === 'join') {
@@ -58,7 +58,7 @@ function resume(given: GivenSettings, assigned: Assigned, namesTask: boolean, fa
   if (typeof given.resume === 'string' && isRunDigits(given.resume)) return { resume: true, runDigits: given.resume }
   const folder = given['data-dir']
   if (typeof given.resume === 'string' && folder !== undefined && folder !== given.resume) {
-    faults.add('usage', `--resume names the folder ${given.resume} and --data-dir the folder ${folder}; a run goes on where it is stored.`)
+    faults.add('usage', `--resume names the folder ${given.resume} and --data-dir the folder ${folder}; a run resumes where it is stored.`)
   }
   return { resume: true }
 }

@@ -50,7 +50,7 @@ export async function loadCheckpoint(storage: Storage, folder: string, digits = 
   throw new GrapevineError(
     'bad_checkpoint',
     'local',
-    `No checkpoint of the run in ${folder} is whole: ${list}. Restore one from a copy, join the run again through another of its peers, or found a new one in another folder (--data-dir).`,
+    `No checkpoint of the run in ${folder} is whole: ${list}. Restore one from a copy, join the run again through another of its peers, or create a new one in another folder (--data-dir).`,
     { damaged },
   )
 }

@@ -28,7 +28,7 @@ export async function hasIdentity(storage: Storage): Promise<boolean> {
 function checkedSeed(file: Uint8Array): Uint8Array {
   const seed = file.slice(0, SEED_BYTES)
   if (file.length !== SEED_BYTES + CHECK_BYTES || !equalBytes(checkOf(seed), file.subarray(SEED_BYTES))) {
-    const message = `The file ${FILE} in the data folder is damaged: restore it from a copy, or delete it to go on as a new peer.`
+    const message = `The file ${FILE} in the data folder is damaged: restore it from a copy, or delete it to continue as a new peer.`
     throw new GrapevineError('bad_identity', 'local', message, { file: FILE })
   }
   return seed

@@ -23,7 +23,7 @@ function parse(file: Uint8Array): number {
   const value = Number(text)
   // One less than the largest, so that there is a next one.
   if (!/^\d{1,16}\n$/.test(text) || value >= Number.MAX_SAFE_INTEGER) {
-    const message = `The file ${FILE} in the data folder is damaged: delete it and identity.key to go on as a new peer.`
+    const message = `The file ${FILE} in the data folder is damaged: delete it and identity.key to continue as a new peer.`
     throw new GrapevineError('bad_incarnation', 'local', message, { file: FILE })
   }
   return value

@@ -174,7 +174,7 @@ function inUse(folder: string, theirs: LockFile, mine: LockFile): GrapevineError
 
 function takenOver(folder: string, theirs: LockFile | 'broken'): GrapevineError {
   const by = theirs === 'broken' ? 'another daemon' : nameOf(theirs)
-  const message = `This peer stood still, and ${by} took over its data folder ${folder} meanwhile; this one leaves and writes nothing more there. Start it again with a folder of its own (--data-dir).`
+  const message = `This peer stood still, and ${by} took over its data folder ${folder} meanwhile; this one exits and writes nothing more there. Start it again with a folder of its own (--data-dir).`
   return new GrapevineError('data_dir_lost', 'local', message, { folder })
 }
 

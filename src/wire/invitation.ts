@@ -164,6 +164,6 @@ function mangled(problem: string): GrapevineError<'bad_invitation'> {
   return new GrapevineError(
     'bad_invitation',
     'local',
-    `This invitation is mangled: ${problem}; copy the whole word again, from "${PREFIX}" to its end.`,
+    `This invitation is mangled: ${problem}; copy the whole invite token again, from "${PREFIX}" to its end.`,
   )
 }

@@ -43,5 +43,5 @@ export function decodeMissing(bytes: Uint8Array): Missing {
 }
 
 function refused(problem: string): GrapevineError {
-  return new GrapevineError('bad_beacon', 'peer', `Word of a missing peer was refused: ${problem}.`)
+  return new GrapevineError('bad_beacon', 'peer', `A notice of a missing peer was refused: ${problem}.`)
 }

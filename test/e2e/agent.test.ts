@@ -123,7 +123,7 @@ test('agents of other programs act in the run of a peer, and nonsense costs one 
       { ok: true, result: 1 },
       { ok: true, result: 0 },
       { ok: true, result: null },
-      fault('action_mask', 'The action mask allows none of the 2 choices; it needs one flag for each, true where it is allowed.'),
+      fault('action_mask', 'The action mask allows none of the 2 actions; it needs one flag for each, true where it is allowed.'),
     ],
   )
   assert.deepEqual(await say(dataDir, act({ reward: 'much' }), '{"command":"end","truncated":"yes"}'), [

@@ -108,7 +108,7 @@ describe('a run on Gymnasium', { skip: withoutGymnasium() }, () => {
     ])
     assert.match(changed, /gym:walk-v0 are not the same here: walk\.py differs from the run's copy; /)
     assert.match(other, /Option "level" of gym:walk-v0 is "sha256:\w{16}" in this run and "sha256:\w{16}" here/)
-    const [, pasted = ''] = /gym:walk-v0 is one of its founder's own; .*: `grapevine (.+)`\.$/.exec(unnamed) ?? []
+    const [, pasted = ''] = /gym:walk-v0 is a custom one of the run's creator; .*: `grapevine (.+)`\.$/.exec(unnamed) ?? []
     assert.equal(pasted, `join ${address} --env ./walk.py --set env.level=FILE`)
     const words = pasted.replace('./walk.py', ours).replace('FILE', level).split(' ')
     const joiner = TestDaemon.spawn(context, [...words, '--wait-for-peers', '1'], PACE)

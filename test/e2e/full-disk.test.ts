@@ -46,7 +46,7 @@ test('a full disk stops checkpoints, with a warning for each, and nothing else; 
   for (const { message } of failures())
     assert.match(
       message,
-      /^No checkpoint could be written; training goes on.* The disk of the data folder is full, and \S+ could not be written; make room there\.$/,
+      /^No checkpoint could be written; training continues.* The disk of the data folder is full, and \S+ could not be written; make room there\.$/,
     )
   const steps = daemon.all('stats').at(-1)!.steps
   await daemon.event('stats', DEADLINE_MS, (stats) => stats.steps > steps, daemon.events.length)

@@ -22,7 +22,7 @@ test('a peer that slept while another machine took over its folder stops with a 
   assert.deepEqual(
     daemon.all('error').map(({ message }) => message),
     [
-      `This peer stood still, and process 4711 on elsewhere took over its data folder ${daemon.dataDir} meanwhile; this one leaves and writes nothing more there. Start it again with a folder of its own (--data-dir).`,
+      `This peer stood still, and process 4711 on elsewhere took over its data folder ${daemon.dataDir} meanwhile; this one exits and writes nothing more there. Start it again with a folder of its own (--data-dir).`,
     ],
   )
   assert.deepEqual(checkpoints(), before)

@@ -32,7 +32,7 @@ test('without the key, with another one, or not on the list: one sentence, exit 
     const { code, out, err } = await said(['join', addresses[0]!, '--data-dir', file('stranger'), ...flags])
     assert.deepEqual([code, out], [3, ''], err)
     // Where others may only have had no room for it, it says that it asks again.
-    const sentences = err.replace(/^\{"level":"info".*asking again.*\n/, '')
+    const sentences = err.replace(/^\{"level":"info".*retrying for a few seconds.*\n/, '')
     assert.match(sentences, /^grapevine: [^\n]+\n$/)
     assert.match(err, sentence)
   }

@@ -66,7 +66,7 @@ test('alone, a stopped run goes on where it stood; what cannot be resumed says w
   const older = await start('--resume', '--until', 'steps=3000')
   const warning = older.find((event) => event.event === 'warning')
   assert.equal(warning?.code, 'bad_checkpoint')
-  assert.match(warning.message, new RegExp(`going on from checkpoints/${oldest}`))
+  assert.match(warning.message, new RegExp(`resuming from checkpoints/${oldest}`))
   for (const name of readdirSync(folder)) writeFileSync(join(folder, name), 'damaged')
   const none = await said(['start', '--resume', data])
   assert.equal(none.code, 1)

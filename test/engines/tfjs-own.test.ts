@@ -178,11 +178,11 @@ test('what works layer by layer refuses it where its layers are not known', asyn
   const own = await ownModel(Q, (tf) => tf.sequential({ layers: [tf.layers.dense({ name: 'q', units: 2, inputShape: [4] })] }))
   assert.throws(() => createWasmEngine({ deterministic: true }).build(own.spec, 1), {
     code: 'bad_network',
-    message: 'the network is a model of its own (test-model), which the engine wasm cannot run; use --engine tfjs.',
+    message: 'the network is a custom model (test-model), which the engine wasm cannot run; use --engine tfjs.',
   })
   assert.throws(() => new ForwardPass({ network: own.spec }, own.initial), {
     code: 'bad_network',
     message:
-      'The network is a model of its own (test-model), and the file holds its weights alone; export it again with --network MODULE, or with --format tfjs for TensorFlow.js.',
+      'The network is a custom model (test-model), and the file holds its weights alone; export it again with --network MODULE, or with --format tfjs for TensorFlow.js.',
   })
 })

@@ -89,7 +89,7 @@ const cases: Record<string, [object, string]> = {
   ],
   'a promise': [
     { step: async () => good },
-    'step() returned a promise, and nobody waits for it; let it return its result at once, or write the task in Python, where a call may wait.',
+    'step() returned a promise, and nobody waits for it; let it return its result at once, or write the environment in Python, where a call may wait.',
   ],
   'a forbidden move': [
     {
@@ -98,7 +98,7 @@ const cases: Record<string, [object, string]> = {
         return { ...good }
       },
     },
-    'Where the rules forbid a choice, say so in info.actionMask, with true for each one that is allowed: then it is never made.',
+    'Where the rules forbid an action, say so in info.actionMask, with true for each one that is allowed: then it is never taken.',
   ],
   'shared state': [
     { step: () => ({ ...good, observation: Float32Array.of((shared++ % 700) / 700) }) },
@@ -107,7 +107,7 @@ const cases: Record<string, [object, string]> = {
   'half a save': [{ saveState: () => new Uint8Array(0) }, 'saveState() and restoreState() belong together: offer both or neither.'],
   'empty picture': [
     { render: () => ({ left: 0, right: 0, bottom: 0, top: 1, shapes: [] }) },
-    'render() must return a picture: { left, right, bottom, top, background, shapes } with left < right and bottom < top.',
+    'render() must return a frame: { left, right, bottom, top, background, shapes } with left < right and bottom < top.',
   ],
 }
 
@@ -143,7 +143,7 @@ test('a state that is not saved whole is found', () => {
     }
   }
   assert.deepEqual(checkEnvironment(forgetful), [
-    'After restoreState() the environment does not go on as the saved one does; save everything that matters.',
+    'After restoreState() the environment does not continue as the saved one does; save everything that matters.',
   ])
 })
 

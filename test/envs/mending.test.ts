@@ -66,7 +66,7 @@ test('one that throws in step ends truncated where it was last seen, is made ane
   assert.deepEqual([...out.terminated], [0, 0])
   assert.deepEqual([...out.truncated], [0, 1])
   assert.deepEqual([...out.finalObservations], [-1, 2])
-  assert.deepEqual(told, ['Environment 4 of Test/Brittle-v0 was made anew: no step.'])
+  assert.deepEqual(told, ['Environment 4 of Test/Brittle-v0 was recreated: no step.'])
   assert.deepEqual([log.makes, log.closes], [3, 1])
   assert.deepEqual(log.seeds, [7, 8, (8 + 0x9e3779b1) % 2 ** 32])
   step()
@@ -88,9 +88,9 @@ test('one that throws in reset, or cannot be made again at once, is tried again,
   assert.deepEqual([out.terminated[0], out.truncated[0], out.rewards[0]], [1, 0, 1])
   assert.deepEqual([out.finalObservations[0], out.observations[0]], [4, 0])
   assert.deepEqual(told, [
-    'Environment 3 of Test/Brittle-v0 was made anew: no reset.',
-    'Environment 3 of Test/Brittle-v0 was made anew: no making.',
-    'Environment 3 of Test/Brittle-v0 was made anew: no making.',
+    'Environment 3 of Test/Brittle-v0 was recreated: no reset.',
+    'Environment 3 of Test/Brittle-v0 was recreated: no making.',
+    'Environment 3 of Test/Brittle-v0 was recreated: no making.',
   ])
   assert.equal(log.makes, 4)
 })
@@ -183,7 +183,7 @@ test('a number that nobody can learn from costs its episode, and says so', () =>
     vector.step(Int32Array.of(0), out)
     assert.ok([0, 1].includes(out.rewards[0]!) && [0, 1].includes(out.observations[0]!) && [0, 1].includes(out.finalObservations[0]!))
   }
-  const name = 'Environment 0 of Test/Rare-v0 was made anew: '
+  const name = 'Environment 0 of Test/Rare-v0 was recreated: '
   assert.deepEqual(told, [
     `${name}Element 0 of the environment's observation is NaN, not a finite number.`,
     `${name}The environment returned the reward Infinity, not a finite number; correct its step().`,

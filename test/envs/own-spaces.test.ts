@@ -159,7 +159,7 @@ test('what cannot be learned from is refused in a sentence', () => {
     [{ kind: 'box', shape: [1e4, 1e4], low: 0, high: 1 }, /^observationSpace has 100000000 numbers, over the limit of 4194304/],
     [
       { kind: 'discrete', n: 1e5 },
-      /^"observation" in observationSpace has 100000 choices, over the limit of 65536; say the same with coordinates/,
+      /^"observation" in observationSpace has 100000 categories, over the limit of 65536; say the same with coordinates/,
     ],
     [{ kind: 'multiDiscrete', n: 3 }, /^observationSpace\.n must be a list, such as \[3, 3\], but it is 3\.$/],
   ]

@@ -86,7 +86,7 @@ function watched(makeVector: (count: number) => VectorEnvironment, count: number
 
 test('a vector form that throws, or gives what nobody can learn from, costs its rows their episodes and is made anew', () => {
   const faults: readonly [spoil: (step: number, rewards: Float32Array) => unknown, reason: RegExp][] = [
-    [(step) => assert.notEqual(step, 3, 'the third is stuck'), /^The vector form of Test\/Rows-v0 was made anew: the third is stuck\.$/],
+    [(step) => assert.notEqual(step, 3, 'the third is stuck'), /^The vector form of Test\/Rows-v0 was recreated: the third is stuck\.$/],
     [(step, rewards) => step === 3 && rewards.fill(Number.NaN, 1), /gives the reward NaN, which nobody can learn from/],
     [(step) => (step === 3 ? Promise.resolve() : undefined), /step\(\) returned a promise, and nobody waits for it/],
   ]

@@ -68,7 +68,7 @@ test('built-in environments take ranges within their bounds, and none that chang
   })
   assert.throws(() => makeEnv('Test/Varying-v0', { size: { drawnFrom: 1, drawnTo: 2, whole: true } }), {
     code: 'option',
-    message: 'What can be seen or done changes with size, so it cannot be drawn anew for each episode; give one number.',
+    message: 'What can be seen or done changes with size, so it cannot be sampled again for each episode; give one number.',
   })
 })
 

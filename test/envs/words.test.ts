@@ -29,8 +29,8 @@ test('what random steps showed becomes advice', () => {
   assert.deepEqual(adviceOn(sample, { observationSpace: boxSpace([1], -1e4, 1e4), actionSpace, maxEpisodeSteps: null, stepMs: 12 }), [
     'Every reward of 500 random steps was 0: learning begins when chance finds another one; reward steps towards it, too.',
     'Observations are large (element 0 from -5,000 to -5,000): leave normaliseObservations among the wrappers.',
-    'The observation never changed: a policy cannot tell one moment from another.',
-    'Some numbers of the action have no bounds: with low and high the first actions are of the right size.',
+    'The observation never changed: a policy cannot distinguish one state from another.',
+    'Some continuous actions have no bounds: with low and high the first actions are of the right size.',
     'A step takes 12 ms, so that 100,000 steps take 20 minutes: peers that join share them.',
   ])
 })
@@ -54,11 +54,11 @@ test('spaces that cannot be what they say', () => {
   assert.throws(() => observationForm({ kind: 'multiDiscrete', n: [] }), { message: 'observationSpace.n must not be empty.' })
   assert.equal(
     refusal(() => observationForm({ kind: 'box', shape: [4], low: 0, high: 1, picture: true })).message,
-    'A picture has two or three dimensions, and the one in observationSpace has 1; leave out "picture", or give it a height and a width.',
+    'An image observation has two or three dimensions, and the one in observationSpace has 1; leave out "picture", or give it a height and a width.',
   )
   assert.equal(
     refusal(() => wrapVector(makeVectorEnv('CartPole-v1', 1), [{ id: 'scalePictures', options: {} }] as never)).message,
-    'The wrapper scalePictures needs observations with a picture whose values have bounds.',
+    'The wrapper scalePictures needs an image observation whose values have bounds.',
   )
 })
 
@@ -108,7 +108,7 @@ test('what Python says of a task, as sentences', () => {
       { code: 'agents', one: 'cat', other: 'dog' },
       'The agents cat and dog of game.py have different spaces, and one policy plays them all; make them equal with a wrapper, such as supersuit.pad_observations_v0 and pad_action_space_v0.',
     ],
-    [{ code: 'picture', shape: [3, 4] }, 'game.py drew something of the shape [3,4], which is no RGB picture.'],
+    [{ code: 'picture', shape: [3, 4] }, 'game.py rendered an array of shape [3,4], which is not an RGB image.'],
     [{ code: 'new' }, 'game.py failed in Python: {"code":"new"}.'],
     [
       { code: 'missing', names: ['size', 'depth'] },

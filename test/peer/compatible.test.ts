@@ -109,7 +109,7 @@ describe('can this peer run that manifest?', () => {
     assert.throws(
       () => checkCompatible({ ...manifest, ...own('99') }, { ...settings, run: { resume: true }, modules: [module], dataDir: 'run' }, true),
       {
-        message: `${before} /home/me/task.ts, or a file that it imports, has changed since this run was founded; put it back, or begin a new run with what this one learned: \`grapevine start --env /home/me/task.ts --algo a2c --set env.length=2 --init-from run --data-dir run-2\`.`,
+        message: `${before} /home/me/task.ts, or a file that it imports, has changed since this run was created; put it back, or begin a new run with what this one learned: \`grapevine start --env /home/me/task.ts --algo a2c --set env.length=2 --init-from run --data-dir run-2\`.`,
       },
     )
   })
@@ -136,13 +136,13 @@ describe('can this peer run that manifest?', () => {
     const paste = 'if you have it, and trust it, name it yourself: `grapevine join 127.0.0.1:4001'
     assert.equal(
       joining(own),
-      `${before} its task gym:Level-v0 is one of its founder's own; ${paste} --env gym:levels:Level-v0 --set env.level=3 --set env.map=FILE\`.`,
+      `${before} its environment gym:Level-v0 is a custom one of the run's creator; ${paste} --env gym:levels:Level-v0 --set env.level=3 --set env.map=FILE\`.`,
     )
     assert.match(joining({ ...own, version: 'gym:$(rm) 1' }), /--env TASK --set/)
     const resumed = refusal({ environment: own }, GIB, true, { environmentOptions: {}, run: { resume: true } }, true).message
     assert.match(
       resumed,
-      /is one of your own, and a run keeps none; name it again: `grapevine start --resume --env gym:levels:Level-v0 --set/,
+      /is a custom one, and a run does not store its code; name it again: `grapevine start --resume --env gym:levels:Level-v0 --set/,
     )
     // Another file of the same name.
     nameTask({ file: '/home/me/walk.py', version: './walk.py 00112233' })

@@ -46,7 +46,7 @@ test('a checkpoint that fails while the peer leaves is not followed by "training
   reject(new Error('The disk is full.'))
   await ended
   assert.deepEqual(sentences(), [
-    'No last checkpoint could be written; start --resume goes on from the one before, if there is one. The disk is full.',
+    'No last checkpoint could be written; start --resume continues from the one before, if there is one. The disk is full.',
   ])
 })
 

@@ -84,7 +84,7 @@ test('a loop that needs more memory than the default is told the value that lets
   )
   assert.equal(checkCompatible(manifest, sized(50_000_000, { 'max-memory': '6GiB' }).settings), null)
   assert.match(memoryWarning(manifest, null)!, /^Peers with default settings cannot join this run: .* must join with --max-memory 6GiB\.$/)
-  assert.match(memoryWarning(manifest, 2 ** 32)!, /leaves above 4\.00 GiB\. Start it and every peer that joins with --max-memory 6GiB\.$/)
+  assert.match(memoryWarning(manifest, 2 ** 32)!, /exits above 4\.00 GiB\. Start it and every peer that joins with --max-memory 6GiB\.$/)
   assert.equal(memoryWarning(sized(21_000_000).manifest, null), null)
 })
 

@@ -125,7 +125,7 @@ test('a full disk is told of once for each time it is full, and made good when t
     assert.equal(peer.warnings.length, time)
     assert.match(
       peer.warnings.at(-1)!,
-      /^record_failed: What grapevine report shows of this run could not be written; training goes on.*ENOSPC/,
+      /^record_failed: What grapevine report shows of this run could not be written; training continues.*ENOSPC/,
     )
     storage.append = append
     storage.write = write

@@ -100,7 +100,7 @@ test('a server that closes without a word is refused, one that speaks HTTP is an
   const network = await started(loopbackSwarm(104))
   const closing = await failure(network, await listening(createServer((socket) => socket.end())))
   assert.equal(closing.code, 'refused')
-  assert.match(closing.message, / accepted the connection and closed it without a word: it is full, or it is not Grapevine\.$/)
+  assert.match(closing.message, / accepted the connection and closed it without an answer: it is full, or it is not Grapevine\.$/)
   const http = await listening(createHttpServer((_request, response) => response.end('hello')))
   // Whether its answer is lost on the way depends on the moment.
   for (let i = 0; i < 10; i++) {

@@ -36,7 +36,7 @@ test('multiaddrs and HOST:PORT are understood, with and without an identity', ()
 test('a peer behind a relay is named after the relay', () => {
   const relay = `/ip4/203.0.113.9/tcp/4001/p2p/${RELAY}`
   assert.deepEqual(readAddress(`${relay}/p2p-circuit/p2p/${ID}`, 'dial'), { target: `${relay}/p2p-circuit`, peer: ID, relay })
-  const whole = 'it leads through a relay and does not say to whom; copy the whole line that the other peer printed'
+  const whole = 'it leads through a relay and does not say to whom; copy the whole address that the other peer printed'
   for (const cut of ['/p2p-circuit', '/p2p-circuit/', '/p2p-circuit/p2p', '/p2p-circuit/p2p/12D3Koo'])
     assert.equal(faultOf(relay + cut), whole)
   assert.equal(
@@ -76,11 +76,11 @@ test('each part is checked', () => {
   assert.equal(faultOf('127.0.0.1:0'), 'the port is a number from 1 to 65535, not "0"')
   assert.equal(faultOf('127.0.0.1:080'), 'the port is a number from 1 to 65535, not "080"')
   assert.equal(faultOf('127.0.0.1:'), 'the port is a number from 1 to 65535, not ""')
-  assert.match(faultOf(`/ip4/127.0.0.1/tcp/4001/p2p/${ID.slice(0, -1)}`) ?? '', /^".*" is no peer id; copy the whole line/)
+  assert.match(faultOf(`/ip4/127.0.0.1/tcp/4001/p2p/${ID.slice(0, -1)}`) ?? '', /^".*" is no peer id; copy the whole address/)
   assert.match(faultOf(`/ip4/127.0.0.1/tcp/4001/p2p/${ID}/tcp/1`) ?? '', /^something follows the peer id/)
   assert.match(faultOf('/ip4/127.0.0.1/udp/4001/quic-v1') ?? '', /TCP/)
   assert.equal(faultOf(''), 'write HOST:PORT or /ip4/HOST/tcp/PORT')
-  const link = 'it is a link to a page; copy the line that the other peer printed for joining'
+  const link = 'it is a link to a page; copy the join command that the other peer printed'
   for (const text of ['http://127.0.0.1:8080/', 'https://example.org/grapevine']) assert.equal(faultOf(text), link)
   assert.equal(faultOf(`127.0.0.1:4001/p2p/${ID}`), `did you mean /ip4/127.0.0.1/tcp/4001/p2p/${ID}?`)
   assert.equal(faultOf('::1:4001'), 'an IPv6 address before a port stands in brackets; did you mean [::1]:4001?')

@@ -52,7 +52,10 @@ test('every single character lost, changed or added is noticed and told in one s
     for (const mangled of [word.slice(0, i) + word.slice(i + 1), word.slice(0, i) + changed + word.slice(i + 1), word.slice(0, i)]) {
       const { code, fault, message } = refusal(() => decodeInvitation(mangled))
       assert.deepEqual([code, fault], ['bad_invitation', 'local'], mangled)
-      assert.match(message, /^This invitation (was made|is mangled: [^\n]+; copy the whole word again, from "grapevine:" to its end\.$)/)
+      assert.match(
+        message,
+        /^This invitation (was made|is mangled: [^\n]+; copy the whole invite token again, from "grapevine:" to its end\.$)/,
+      )
     }
   }
 })
@@ -115,7 +118,7 @@ test('what is mangled is named, and so is an address that nobody could dial', ()
   ]
   for (const [text, problem] of cases) {
     const { message } = refusal(() => decodeInvitation(text))
-    assert.equal(message, `This invitation is mangled: ${problem}; copy the whole word again, from "grapevine:" to its end.`)
+    assert.equal(message, `This invitation is mangled: ${problem}; copy the whole invite token again, from "grapevine:" to its end.`)
   }
   assert.throws(() => encodeInvitation({ ...invitation, addresses: ['10.0.0.1'] }), {
     code: 'bad_address',

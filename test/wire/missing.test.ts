@@ -23,5 +23,5 @@ test('an id that is none is refused', () => {
   const bytes = encodeMissing(word)
   bytes[14] = 1
   const { code, message } = refusal(() => decodeMissing(bytes))
-  assert.deepEqual([code, message], ['bad_beacon', 'Word of a missing peer was refused: it names no peer.'])
+  assert.deepEqual([code, message], ['bad_beacon', 'A notice of a missing peer was refused: it names no peer.'])
 })

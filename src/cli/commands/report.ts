@@ -15,7 +15,7 @@ export const addReport: AddCommand = (program, { io, version }, finish) => {
   const command = program
     .command('report')
     .description('Write a self-contained HTML report of a run.')
-    .argument('<path>', 'a data folder, a checkpoint, or what export wrote')
+    .argument('<path>', 'a data folder, a checkpoint, or an exported policy')
     .option('--out <file>', `output file (${DEFAULT_OUT}); an older report is replaced`)
     .option('--json', 'print one JSON object')
     .addHelpText('after', examples('grapevine report ~/.grapevine/default', 'grapevine report ./run --out cartpole.html'))

@@ -46,7 +46,7 @@ export class RecurrentPasses {
   }
 
   forward(parameters: Arena, observations: Float32Array, batch: number, memory: Memory | null = null): void {
-    if (memory === null) throw shape('This network has a memory, and the pass was not told what it remembers.')
+    if (memory === null) throw shape('This network has a recurrent layer (GRU), and the pass was given no hidden state.')
     const { states, begins = null, after = null, every = null } = memory
     const units = this.#units
     const sequences = states.length / units

@@ -28,9 +28,9 @@ export function adviceOn(sample: Sample, { observationSpace, actionSpace, maxEpi
       `Observations are large (element ${far} from ${rounded(lowest[far]!)} to ${rounded(highest[far]!)}): leave normaliseObservations among the wrappers.`,
     )
   if (lowest.every((value, i) => value === highest[i]))
-    words.push('The observation never changed: a policy cannot tell one moment from another.')
+    words.push('The observation never changed: a policy cannot distinguish one state from another.')
   if (actionSpace.kind !== 'discrete' && [...actionSpace.low, ...actionSpace.high].some((bound) => !Number.isFinite(bound)))
-    words.push('Some numbers of the action have no bounds: with low and high the first actions are of the right size.')
+    words.push('Some continuous actions have no bounds: with low and high the first actions are of the right size.')
   if (stepMs > SLOW_STEP_MS)
     words.push(
       `A step takes ${rounded(stepMs)} ms, so that 100,000 steps take ${rounded((stepMs * 100_000) / 60_000)} minutes: peers that join share them.`,

@@ -17,7 +17,7 @@ const OUTSIDE = 'returned an observation outside observationSpace'
 
 /** Of an environment without masks that fails in a step. */
 export function maskHint(place: string): string {
-  return `Where the rules forbid a choice, say so in ${place}, with true for each one that is allowed: then it is never made.`
+  return `Where the rules forbid an action, say so in ${place}, with true for each one that is allowed: then it is never taken.`
 }
 
 /** One sentence for each thing that is wrong with what `factory` makes, as far as `steps` show it; empty when nothing is. Never throws. `seeding`: how
@@ -44,7 +44,7 @@ export function checkEnvironment(factory: () => Environment, steps = CHECK_STEPS
   if (!same(first, play(other, steps, problems)))
     problems.add(`Two environments with the same seed differ; ${seeding ?? 'share no state between them and use no Math.random'}.`)
   if (saved !== undefined && problems.found.length === 0 && problems.attempt(SAVING, () => goesOnAsSaved(other, saved)) === false)
-    problems.add('After restoreState() the environment does not go on as the saved one does; save everything that matters.')
+    problems.add('After restoreState() the environment does not continue as the saved one does; save everything that matters.')
   problems.attempt('close()', () => other.close())
   return problems.found
 }
@@ -164,7 +164,7 @@ function checkPicture(environment: Environment, problems: Problems): void {
   const picture = problems.attempt('render()', () => environment.render!())
   if (picture === undefined) return
   if (!(picture.left < picture.right && picture.bottom < picture.top && Array.isArray(picture.shapes)))
-    problems.add('render() must return a picture: { left, right, bottom, top, background, shapes } with left < right and bottom < top.')
+    problems.add('render() must return a frame: { left, right, bottom, top, background, shapes } with left < right and bottom < top.')
 }
 
 function over({ terminated, truncated }: StepResult): boolean {

@@ -110,7 +110,7 @@ function read(layout: MaskLayout, mask: unknown, flags: Uint8Array, path: Path):
   if (isNested && (kind === 'list' || (kind === 'row' && values.length !== size))) readParts(layout, mask, flags, path)
   else if (values.length === size && values.every(isFlag)) for (const [i, value] of values.entries()) flags[i] = value ? 1 : 0
   else if (isBits) readBits(values, flags, path)
-  else throw badMask(path, `is none for ${size} choices`, 'it needs one flag for each, true where it is allowed')
+  else throw badMask(path, `is none for ${size} actions`, 'it needs one flag for each, true where it is allowed')
 }
 
 function readParts({ parts }: MaskLayout, mask: object, flags: Uint8Array, path: Path): void {

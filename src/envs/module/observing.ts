@@ -85,7 +85,7 @@ function pieceOf(leaf: Leaf): Piece {
   const { counts, starts, form } = leaf
   const size = form === 'bits' ? counts.length : counts.reduce((sum, n) => sum + n, 0)
   if (size > ONE_HOT_MAX) {
-    const message = `"${name}" in observationSpace has ${size} choices, over the limit of ${ONE_HOT_MAX}; say the same with coordinates, in a box.`
+    const message = `"${name}" in observationSpace has ${size} categories, over the limit of ${ONE_HOT_MAX}; say the same with coordinates, in a box.`
     throw new GrapevineError('space', 'local', message)
   }
   const write: Write = (value, out, at) => {
@@ -147,7 +147,7 @@ function numbersPiece(name: string, leaf: NumbersLeaf): Piece {
 /** As [height, width, channels], and whether the environment has its channels first; null: no picture. */
 function pictureOf({ shape, low, high, picture }: NumbersLeaf): { shape: readonly [number, number, number]; turned: boolean } | null {
   if (picture === true && (shape.length < 2 || shape.length > 3)) {
-    const message = `A picture has two or three dimensions, and the one in observationSpace has ${shape.length}; leave out "picture", or give it a height and a width.`
+    const message = `An image observation has two or three dimensions, and the one in observationSpace has ${shape.length}; leave out "picture", or give it a height and a width.`
     throw new GrapevineError('space', 'local', message)
   }
   if (picture === false || shape.length < 2 || shape.length > 3) return null

@@ -72,7 +72,7 @@ export function refusePromise(returned: unknown, method: string): void {
   if (!(returned instanceof Promise)) return
   // It may fail later, when nobody waits for it any more.
   returned.catch(() => undefined)
-  const message = `${method} returned a promise, and nobody waits for it; let it return its result at once, or write the task in Python, where a call may wait.`
+  const message = `${method} returned a promise, and nobody waits for it; let it return its result at once, or write the environment in Python, where a call may wait.`
   throw new GrapevineError('environment', 'local', message)
 }
 

@@ -113,7 +113,7 @@ export class Bridge {
     const drawn = this.#drawn!
     if ('picture' in drawn) return drawn.picture
     const { id } = this.#plan
-    throw new GrapevineError('no_picture', 'local', `${id} gives no picture: it ${drawn.reason}.`, { id })
+    throw new GrapevineError('no_picture', 'local', `${id} renders no frame: it ${drawn.reason}.`, { id })
   }
 
   /** What the lane answered last; valid until the next request. */
@@ -302,7 +302,7 @@ function lost(id: string, patienceMs: number): GrapevineError {
   return new GrapevineError(
     'bridge_lost',
     'local',
-    `The thread that steps ${id} was silent for ${patienceMs} ms, longer than any child may take; this is a fault of the program or too little memory.`,
+    `The thread that steps ${id} was silent for ${patienceMs} ms, longer than any child may take; this is a bug in Grapevine or a lack of memory.`,
     { id },
   )
 }

@@ -136,7 +136,7 @@ export class PythonChild {
     const frame = newFrame(KIND.open, text.length)
     frame.set(text, HEADER_BYTES)
     const answer = readJson(await this.#ask(frame, KIND.ready, null, timeoutMs))
-    if (answer === undefined) throw this.#end(new ChildFailure('answered in words that are not JSON'))
+    if (answer === undefined) throw this.#end(new ChildFailure('answered with text that is not JSON'))
     return answer
   }
 
@@ -147,7 +147,7 @@ export class PythonChild {
     const [width, height] = answer.length < 8 ? [0, 0] : [view.getUint32(0, true), view.getUint32(4, true)]
     const content = answer.subarray(8)
     if (width === 0) return { reason: new TextDecoder().decode(content) }
-    if (width * height * 3 !== content.length) throw this.#end(new ChildFailure('drew a picture of another size than it said'))
+    if (width * height * 3 !== content.length) throw this.#end(new ChildFailure('rendered a frame of another size than it declared'))
     return { picture: pixelPicture(width, height, content) }
   }
 
@@ -167,7 +167,7 @@ export class PythonChild {
 
   async #stop(failed: boolean): Promise<void> {
     if (this.#over === null) {
-      this.#over = new ChildFailure('was told to end')
+      this.#over = new ChildFailure('was asked to exit')
       this.#request?.reject(this.#over)
       this.#request = null
     }
@@ -288,13 +288,13 @@ export class PythonChild {
     }
     if (header.kind === KIND.notice) {
       const fault = readJson(payload) as RowFault | undefined
-      if (fault === undefined) this.#end(new ChildFailure('told of a fault in words that are not JSON'))
+      if (fault === undefined) this.#end(new ChildFailure('reported a fault with text that is not JSON'))
       else this.#onFault(fault)
       return
     }
     if (header.kind === KIND.failed) {
       const refusal = readJson(payload)
-      this.#end(refusal === undefined ? new ChildFailure('failed in words that are not JSON') : refused(this.#id, this.#python, refusal))
+      this.#end(refusal === undefined ? new ChildFailure('failed with text that is not JSON') : refused(this.#id, this.#python, refusal))
       return
     }
     if (this.#direct) {

@@ -166,7 +166,7 @@ export class Lane {
       options.python,
       'file' in task || 'module' in task,
       ({ row, reason }) =>
-        this.#owner.lost(`Environment ${this.#lane.first + row} of ${id} ${reason}; it was made anew and its episode was cut.`),
+        this.#owner.lost(`Environment ${this.#lane.first + row} of ${id} ${reason}; it was recreated and its episode was cut.`),
       {
         target: (sequence) => {
           const number = (Atomics.load(this.#plan.control, ANSWERED) + 1) | 0

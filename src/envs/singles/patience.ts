@@ -32,7 +32,7 @@ export class Patience {
     this.#faults++
     this.#goodSteps = 0
     this.#inARow++
-    if (++this.#barren <= ENVIRONMENT_FAULTS_MAX && this.#inARow <= BROKEN_EPISODES_MAX) return `${this.#name} was made anew: ${reason}.`
+    if (++this.#barren <= ENVIRONMENT_FAULTS_MAX && this.#inARow <= BROKEN_EPISODES_MAX) return `${this.#name} was recreated: ${reason}.`
     const message = `${this.#name} is given up because it failed ${this.#inARow} times in a row, at last with "${reason}"; correct it, then try it with \`grapevine envs --check\`.`
     throw new GrapevineError('environment_failed', 'local', message, { reason, thrown: !(error instanceof GrapevineError) })
   }

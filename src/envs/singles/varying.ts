@@ -72,7 +72,7 @@ export function varied(
     throw new GrapevineError(
       'option',
       'local',
-      `What can be seen or done changes with ${names}, so it cannot be drawn anew for each episode; give one number.`,
+      `What can be seen or done changes with ${names}, so it cannot be sampled again for each episode; give one number.`,
     )
   }
   const varying = new Varied((random) => make(drawn(() => random.uniform())), first)

@@ -29,7 +29,7 @@ export function scalePictures(inner: VectorEnvironment, options: Readonly<Record
   const { observationSpace } = inner
   const pictures = brightnesses(observationSpace)
   if (pictures.length === 0)
-    throw new GrapevineError('wrapper', 'local', 'The wrapper scalePictures needs observations with a picture whose values have bounds.')
+    throw new GrapevineError('wrapper', 'local', 'The wrapper scalePictures needs an image observation whose values have bounds.')
   const width = sizeOf(observationSpace)
   const apply = (values: Float32Array, row: number): void => {
     for (const { from, size, low, high } of pictures) {

@@ -25,7 +25,7 @@ export interface ResolvedLayer {
 export function graphOf({ network, graph }: Pick<PolicyFacts, 'network' | 'graph'>): NetworkGraph {
   if (network.own === undefined) return layerGraph(network)
   if (graph !== undefined) return graph
-  const message = `The network is a model of its own (${network.own.id}), and the file holds its weights alone; export it again with --network MODULE, or with --format tfjs for TensorFlow.js.`
+  const message = `The network is a custom model (${network.own.id}), and the file holds its weights alone; export it again with --network MODULE, or with --format tfjs for TensorFlow.js.`
   throw new GrapevineError('bad_network', 'local', message)
 }
 
@@ -184,7 +184,7 @@ export const GRAPH_ACTIVATIONS: readonly GraphActivation[] = ['linear', 'relu', 
 export type WindowedLayer = Extract<GraphLayer<unknown>, { kind: 'conv' | 'pool' }>
 
 function places({ strides, padding }: WindowedLayer, x: Shape, size: Shape, amiss: (what: string) => Error): readonly number[] {
-  if (x.length !== 3) throw amiss(`takes pictures [height, width, channels] and gets ${spoken(x)}`)
+  if (x.length !== 3) throw amiss(`takes images [height, width, channels] and gets ${spoken(x)}`)
   if (padding !== 'valid' && padding !== 'same') throw amiss(`has the unknown padding ${padding}`)
   for (const pair of [size, strides]) {
     if (!Array.isArray(pair) || pair.length !== 2 || !pair.every(isSize)) throw amiss(`has the size or strides ${pair}`)

@@ -89,8 +89,8 @@ export function dense(name: string, inputs: number, units: number, activation: A
 }
 
 export function memoryCell(inputs: number, units: number, slices: SliceList): MemoryCell {
-  positive(units, 'the memory')
-  bearable(3 * units, 'the memory')
+  positive(units, 'the recurrent layer')
+  bearable(3 * units, 'the recurrent layer')
   const gates = (name: string, from: number) => dense(`memory/${name}`, from, 3 * units, 'linear', slices)
   return { units, input: gates('input', inputs), state: gates('state', units) }
 }

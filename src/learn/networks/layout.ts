@@ -148,7 +148,7 @@ const OWN_VECTOR = 'logStd'
 
 function ownLayout(spec: NetworkSpec, { weights }: OwnModelSpec, slices: SliceList): NetworkLayout {
   if (spec.torso.length > 0 || spec.heads.some(({ layers }) => layers.length > 0)) {
-    throw bad('a network that is a model of its own has no other layers, and this one lists some')
+    throw bad('a network that is a custom model has no other layers, and this one lists some')
   }
   for (const { name, shape } of weights) {
     for (const size of shape) positive(size, `the weight ${name}`)
@@ -181,7 +181,7 @@ function ownLayout(spec: NetworkSpec, { weights }: OwnModelSpec, slices: SliceLi
 
 /** `what` works layer by layer and has no use for a model of somebody's own. Throws `bad_network` with what to do instead. */
 export function requireLayers({ own }: NetworkSpec, what: string, instead: string): void {
-  if (own !== undefined) throw bad(`the network is a model of its own (${own.id}), which ${what} cannot run; ${instead}`)
+  if (own !== undefined) throw bad(`the network is a custom model (${own.id}), which ${what} cannot run; ${instead}`)
 }
 
 function freeVectors(spec: NetworkSpec, slices: SliceList): readonly FreeVector[] {

@@ -80,7 +80,7 @@ export function requireBounds(space: Space): BoxSpace {
   if (space.kind === 'box' && actionBounds(space).every((bounds) => bounds !== null)) return space
   const problem =
     space.kind === 'box'
-      ? 'numbers of this environment have no bounds; give its action space finite ones, or use ppo'
+      ? 'continuous actions of this environment have no bounds; give its action space finite ones, or use ppo'
       : 'actions of this environment are choices; use ppo or apex (Ape-X)'
   throw new GrapevineError('action_space', 'local', `sac moves numbers between bounds, and ${problem}.`)
 }
@@ -106,7 +106,7 @@ export function requireCritics(network: EngineNetwork, observationSize: number, 
 /** The number of actions. Throws GrapevineError `action_space` where they are continuous, or several choices and numbers at once. */
 export function requireDiscrete(space: Space): number {
   if (space.kind === 'discrete') return space.n
-  const are = space.kind === 'box' ? 'are continuous' : 'are several choices or numbers at once'
+  const are = space.kind === 'box' ? 'are continuous' : 'are multi-discrete or mixed'
   throw new GrapevineError(
     'action_space',
     'local',

@@ -82,7 +82,7 @@ export function requireReplayFits(options: Omit<ReplayOptions, 'alpha'>): void {
     throw new GrapevineError(
       'replay_memory',
       'local',
-      `A replay memory of ${capacity} observations takes ${mebibytes(needed)} MiB, over the bound of ${mebibytes(MAX_REPLAY_BYTES)} MiB; lower replayCapacity, or set byteObservations where observations are whole numbers up to 255.`,
+      `A replay buffer of ${capacity} observations takes ${mebibytes(needed)} MiB, over the bound of ${mebibytes(MAX_REPLAY_BYTES)} MiB; lower replayCapacity, or set byteObservations where observations are whole numbers up to 255.`,
       { needed, bound: MAX_REPLAY_BYTES },
     )
   }

@@ -91,7 +91,7 @@ export async function catchUp(
     const snapshot = await download(peer, offer, run, ports, signal, check.sketcher)
     if (check.judge(snapshot) === 'far') {
       // This peer's own checkpoint is the better choice.
-      warn(FAR_DONOR, farDonor(peer, 'not taken: this peer goes on from its own checkpoint'))
+      warn(FAR_DONOR, farDonor(peer, 'not taken: this peer resumes from its own checkpoint'))
       return null
     }
     return await adopt(snapshot, run, ports, check)

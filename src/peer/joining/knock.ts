@@ -12,7 +12,7 @@ export async function knock<T>(attempt: () => Promise<T>, { clock, random, log }
       signal.throwIfAborted()
       if (left === 0 || !wasTurnedAway(error)) throw error
       if (left === KNOCKS - 1)
-        log.info('the peer to join through has no place at the moment, or wants none of us; asking again for some seconds')
+        log.info('the peer to join through has no free slot at the moment, or refuses this peer; retrying for a few seconds')
       await clock.sleep(KNOCK_AGAIN_MS * (0.5 + random.uniform()), signal)
     }
   }

@@ -33,7 +33,7 @@ export function memoryFault(
 export function memoryWarning(manifest: RunManifest, limitBytes: number | null): string | null {
   const { bytes, said, flag } = memoryNeed(manifest)
   if (limitBytes !== null && bytes > limitBytes)
-    return `This run is too large for the memory limit of this peer: ${said}, and it leaves above ${inGib(limitBytes)}. Start it and every peer that joins with ${flag}.`
+    return `This run is too large for the memory limit of this peer: ${said}, and it exits above ${inGib(limitBytes)}. Start it and every peer that joins with ${flag}.`
   if (bytes <= DEFAULT_MAX_MEMORY_BYTES) return null
   return `Peers with default settings cannot join this run: ${said}, and the default limit is ${inGib(DEFAULT_MAX_MEMORY_BYTES)}. They must join with ${flag}.`
 }

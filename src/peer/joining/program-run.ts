@@ -52,7 +52,7 @@ export function checkProgram({ program: theirs }: ProgramManifest, offer: Progra
   if (String(theirs.normalisers) !== String(ours.normalisers))
     throw cannotJoin('normalisers', `its normalisers have [${theirs.normalisers}] values there and [${ours.normalisers}] here`)
   if (theirs.essential !== ours.essential && offer.essentialAlike?.includes(theirs.essential) !== true)
-    throw cannotJoin('essential', 'the settings that the program calls essential are others there than here; give the same')
+    throw cannotJoin('essential', 'the settings that the training loop marks as essential differ there and here; give the same')
 }
 
 /** The offer's tensors as the run names and orders them, then those that the run lacks. Buffers that it lacks are no obstacle. */
@@ -66,7 +66,7 @@ function asInRun({ spec, buffers }: ProgramOffer, run: ProgramSpec): ProgramSpec
 function noProgram(task: string): GrapevineError {
   return cannotJoin(
     'program',
-    `a program of its users' trains it (${task}), and this peer has none; in Python, give the address to grapevine.Swarm(..., join=ADDRESS)`,
+    `a custom training loop trains it (${task}), and this peer has none; in Python, give the address to grapevine.Swarm(..., join=ADDRESS)`,
   )
 }
 

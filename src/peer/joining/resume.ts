@@ -31,7 +31,7 @@ export async function resumeRun(
   const runDigits = 'resume' in settings.run ? settings.run.runDigits : settings.program?.run
   const { name, damaged, state, facts, manifestBytes } = await loadCheckpoint(ports.storage, folder, runDigits)
   for (const { name: bad, problem } of damaged) {
-    warn('bad_checkpoint', `The checkpoint ${bad} cannot be used (${problem}); going on from ${name}, which is older.`)
+    warn('bad_checkpoint', `The checkpoint ${bad} cannot be used (${problem}); resuming from ${name}, which is older.`)
   }
   signal.throwIfAborted()
   const run = await buildRun(manifestBytes, { ...settings, dataDir: settings.dataDir ?? folder }, ports, {

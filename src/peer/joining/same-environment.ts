@@ -31,7 +31,7 @@ export function environmentFault(manifest: Manifest, here: EnvironmentSpec, sett
   const versions = `environment ${id} is version ${version} there and ${here.version} here`
   if (module === undefined) return versions
   if (!stored) return `${versions}: ${module.file}, or a file that it imports, is not the one of this run; get theirs`
-  return `${module.file}, or a file that it imports, has changed since this run was founded; put it back${restart}`
+  return `${module.file}, or a file that it imports, has changed since this run was created; put it back${restart}`
 }
 
 /** A warning where the manifest lists no files and the environment here has more than one; null otherwise. */
@@ -43,7 +43,7 @@ export function uncomparedFiles(manifest: Manifest, here: EnvironmentSpec, setti
     .map(([name]) => name)
     .filter((name) => name !== listing?.named)
   if (names.length === 0) return null
-  return `This run lists no files: its creator's environment used just one, or ran an earlier version. Here it also uses ${shownNames(names)}; make sure that every peer has the same, or the run learns from different tasks.`
+  return `This run lists no files: its creator's environment used just one, or ran an earlier version. Here it also uses ${shownNames(names)}; make sure that every peer has the same, or the run learns from different environments.`
 }
 
 /** A file that an argument in Python names is compared as that argument: each peer keeps it where it likes, below the folder or not. */
@@ -58,7 +58,7 @@ function advice({ changed, missing, extra }: FileDifference, run: ListedFiles, h
   if (missing.length > 0 && unrepeated.length > 0) return `the run was created with ${flags('--include', unrepeated)}, so add that here too`
   const restore = stored ? 'put the earlier files back' : "get the files from the run's creator"
   if (changed.length > 0) return restore
-  if (extra.length > 0) return `if that changes nothing of the task, add ${flags('--exclude', extra.slice(0, 1))}; otherwise ${restore}`
+  if (extra.length > 0) return `if that does not change the environment, add ${flags('--exclude', extra.slice(0, 1))}; otherwise ${restore}`
   return `if you have that file, add ${flags('--include', missing.slice(0, 1))}; otherwise ${restore}`
 }
 

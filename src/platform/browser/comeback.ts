@@ -23,7 +23,7 @@ export async function comeBack(
     return await resumeRun({ ...settings, run: { resume: true, runDigits } }, ports, 'this browser', signal, warn)
   } catch (error) {
     if (!(error instanceof GrapevineError && error.code === 'bad_checkpoint')) throw error
-    warn('bad_checkpoint', `What this browser kept of the run is damaged, so the tab joins it anew. ${messageOf(error)}`)
+    warn('bad_checkpoint', `What this browser kept of the run is damaged, so the tab joins it again. ${messageOf(error)}`)
     return null
   }
 }

@@ -39,7 +39,7 @@ worker.onmessage = ({ data }: MessageEvent<FromPeer>) => {
   }
 }
 worker.onerror = ({ message }) =>
-  end(`The peer in this tab has failed: ${message ?? 'it could not be loaded'}. Reload the page to start it anew.`)
+  end(`The peer in this tab has failed: ${message ?? 'it could not be loaded'}. Reload the page to restart it.`)
 
 document.addEventListener('visibilitychange', () => post({ keep: true }))
 void begin()
@@ -115,7 +115,7 @@ function offerShares(): void {
     post({ share: Number(select.value) })
   })
   const label = document.createElement('label')
-  label.append('Processor time', select)
+  label.append('CPU time', select)
   const place = document.createElement('div')
   place.className = 'filter'
   place.append(label)

@@ -73,7 +73,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
   }
   const warn = (code: string, message: string) => emit({ event: 'warning', code, message })
   const storage = await openStorage(`peer-${place}`).catch((error: unknown) => {
-    warn('nothing_kept', `After a reload this tab will be another peer and begin anew. ${messageOf(error)}`)
+    warn('nothing_kept', `After a reload this tab will be another peer and start over. ${messageOf(error)}`)
     return new MemoryStorage()
   })
   const network = createSwarm({
@@ -131,7 +131,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
     waitForPeers: 0,
     trust: settings.trust,
     adopted,
-    onUsurped: () => leave('While this tab slept, another one took its place; reload the page to take part as one more peer.'),
+    onUsurped: () => leave('While this tab slept, another one replaced it; reload the page to take part as one more peer.'),
     emit,
   })
   const startedAtMs = clock.now()

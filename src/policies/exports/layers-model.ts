@@ -25,7 +25,7 @@ export async function encodeLayersModel(policy: PolicyFile, tf: Tfjs): Promise<L
   const { facts, parameters } = policy
   if (facts.network.own !== undefined) return encodeOwnModel(policy, tf)
   if (facts.network.memory !== undefined) {
-    const message = 'A network with a memory cannot be exported for TensorFlow.js; use --format onnx or safetensors.'
+    const message = 'A recurrent network (GRU) cannot be exported for TensorFlow.js; use --format onnx or safetensors.'
     throw new GrapevineError('bad_network', 'local', message)
   }
   const { parts, torso, heads, vectors, inputSize } = layout(facts.network)

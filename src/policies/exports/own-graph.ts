@@ -108,6 +108,6 @@ function pair(value: unknown): readonly [number, number] {
 }
 
 function notDescribed(layer: string, kind: string, what: string): GrapevineError<'network_layer'> {
-  const message = `The layer ${layer} (${kind}${what}) of this network has no place in ONNX files and the small loader here; use --format tfjs, or safetensors for the weights alone.`
+  const message = `The layer ${layer} (${kind}${what}) of this network is not supported by the ONNX export and the small loader; use --format tfjs, or safetensors for the weights alone.`
   return new GrapevineError('network_layer', 'local', message, { layer, kind })
 }

@@ -119,7 +119,7 @@ class Line:
         sentences = [line.partition(": ")[2] for line in said if line.startswith(("grapevine: ", "error: "))]
         if sentences:
             return "\n".join(sentences)
-        return f"it was ended by signal {-code}" if code < 0 else "\n".join(said[-5:]) or f"it left with {code}"
+        return f"it was ended by signal {-code}" if code < 0 else "\n".join(said[-5:]) or f"it exited with code {code}"
 
     def close(self, seconds: float = LEAVING_SECONDS) -> None:
         """Hangs up; the daemon leaves by itself and is ended where it does not within `seconds`."""

@@ -43,7 +43,7 @@ class Network:
     def __init__(self, spec: Mapping[str, Any], graph: Mapping[str, Any] | None, tensors: Tensors) -> None:
         if "own" in spec and graph is None:
             raise BadPolicy(
-                f"The network is a model of its own ({spec['own']['id']}), and the file holds its weights alone; "
+                f"The network is a custom model ({spec['own']['id']}), and the file holds its weights alone; "
                 "export it again with --network MODULE."
             )
         self._input = [int(size) for size in spec["input"]]

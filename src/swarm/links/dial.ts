@@ -121,7 +121,7 @@ function notThrough(error: unknown, text: string): GrapevineError<NetworkErrorCo
     name === 'UnsupportedProtocolError'
       ? 'the peer there is no relay (one is started with --relay)'
       : cause.includes('NO_RESERVATION')
-        ? 'the peer meant has no place there: it is gone, or has moved to another relay'
+        ? 'the target peer has no reservation there: it is gone, or has moved to another relay'
         : cause.includes('PERMISSION_DENIED')
           ? 'the relay does not let these two meet'
           : 'the peer behind it did not answer'
@@ -168,7 +168,7 @@ export function explain(error: unknown, text: string, hasKey: boolean): Grapevin
     return new GrapevineError(
       'refused',
       'network',
-      `${text} accepted the connection and closed it without a word: it is full, or it is not Grapevine.`,
+      `${text} accepted the connection and closed it without an answer: it is full, or it is not Grapevine.`,
       { ...data, heardBytes: 0 },
     )
   }

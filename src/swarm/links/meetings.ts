@@ -126,7 +126,7 @@ export class Meetings {
 const LINE = '/webrtc/p2p/'
 
 function noLine({ log }: MeetingContext, peer: PeerId, error: unknown): void {
-  log.debug('no line was made', { peer, reason: messageOf(error) })
+  log.debug('no connection was made', { peer, reason: messageOf(error) })
 }
 
 function ask(context: MeetingContext, peer: PeerId, question: string, words = ''): Promise<Uint8Array> {

@@ -177,7 +177,7 @@ export class Traversal {
     const search = multiaddr('/p2p-circuit')
     const listening = this.#components.transportManager.listen(Array.from({ length: limits.RELAYS_WANTED }, () => search))
     listening.catch((error: unknown) => {
-      if (!stopping.aborted) log.warn('places on relays cannot be had', { error: String(error) })
+      if (!stopping.aborted) log.warn('no relay reservation could be made', { error: String(error) })
     })
   }
 

@@ -77,7 +77,7 @@ function readMultiaddr(text: string, use: AddressUse): AddressVerdict {
   const [p2p = '', id = '', ...more] = rest
   if (p2p !== 'p2p') return misspelt(text, p2p, ['p2p'])
   if (peerIdBytes(id) === null)
-    return { fault: `"${id}" is no peer id; copy the whole line that the other peer printed, or leave out /p2p/...` }
+    return { fault: `"${id}" is no peer id; copy the whole address that the other peer printed, or leave out /p2p/...` }
   if (more.length === 0) return { target, peer: id }
   return `/${more[0]}` === CIRCUIT
     ? readCircuit(`${target}/p2p/${id}`, more.slice(1))
@@ -88,14 +88,14 @@ function readMultiaddr(text: string, use: AddressUse): AddressVerdict {
 function readCircuit(relay: string, rest: readonly string[]): AddressVerdict {
   const [p2p, id = '', ...more] = rest
   if (p2p !== 'p2p' || peerIdBytes(id) === null)
-    return { fault: `it leads through a relay and does not say to whom; copy the whole line that the other peer printed` }
+    return { fault: `it leads through a relay and does not say to whom; copy the whole address that the other peer printed` }
   if (more.length > 0) return { fault: `something follows the peer id; did you mean ${relay}${CIRCUIT}/p2p/${id}?` }
   if (relay.endsWith(`/${id}`)) return { fault: `it leads through a relay back to that relay; did you mean ${relay}?` }
   return { target: `${relay}${CIRCUIT}`, peer: id, relay }
 }
 
 function readHostAndPort(text: string, use: AddressUse): AddressVerdict {
-  if (/^[a-z]+:\/\//i.test(text)) return { fault: 'it is a link to a page; copy the line that the other peer printed for joining' }
+  if (/^[a-z]+:\/\//i.test(text)) return { fault: 'it is a link to a page; copy the join command that the other peer printed' }
   const [, plain, peer] = /^([^/]+)\/p2p\/([^/]+)$/.exec(text) ?? []
   const meant = plain === undefined ? null : readHostAndPort(plain, use)
   if (meant !== null && 'target' in meant) return { fault: `did you mean ${meant.target}/p2p/${peer}?` }

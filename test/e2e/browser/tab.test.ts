@@ -49,7 +49,7 @@ describe('a browser tab', { skip: skipWithoutBrowser, concurrency: true }, () =>
     const evaluated = evaluate(await download.path())
     assert.ok(evaluated >= LEAST_EVALUATED, `the saved policy scores ${evaluated}`)
 
-    await page.getByLabel('Processor time').selectOption('a quarter')
+    await page.getByLabel('CPU time').selectOption('a quarter')
     await keep(page)
     await page.reload()
     const again = await statusWhere(page, ({ peers }) => mixesOf(peers) >= 2)
@@ -96,7 +96,7 @@ describe('a browser tab', { skip: skipWithoutBrowser, concurrency: true }, () =>
       const first = await open()
       const second = await open()
       assert.notEqual(second.status.peer, first.status.peer)
-      const time = (page: Page) => page.getByLabel('Processor time')
+      const time = (page: Page) => page.getByLabel('CPU time')
       await time(first.page).selectOption('a quarter')
       const { steps } = await statusWhere(first.page, (status) => status.steps >= first.status.steps + 500)
       await keep(first.page)

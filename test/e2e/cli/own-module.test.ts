@@ -62,7 +62,7 @@ test('a module that cannot be trained on ends the start at once: exit 2, in word
     writeFileSync(file, text)
     const { code, err } = await said(['start', '--env', file])
     assert.equal(code, 2, err)
-    assert.match(err, /^grapevine: The module .* cannot serve as an environment: .* tells all\.\n$/)
+    assert.match(err, /^grapevine: The module .* cannot serve as an environment: .* lists all problems\.\n$/)
     assert.match(err, reason)
   }
 })

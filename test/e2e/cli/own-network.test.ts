@@ -54,10 +54,7 @@ test('two processes train a model and average, others are told what they lack, a
   assert.equal(JSON.parse(evaluated.out).returns.length, 3)
   const missing = await said(['eval', dataDir])
   assert.equal(missing.code, 2)
-  assert.match(
-    missing.err,
-    /The network of this policy is a model of its own \(my-model\); name the module that builds it with --network\.\n$/,
-  )
+  assert.match(missing.err, /The network of this policy is a custom model \(my-model\); name the module that builds it with --network\.\n$/)
   const wrong = await said(['eval', dataDir, '--network', other])
   assert.match(wrong.err, /it is not the file that this policy was trained with \(my-model\)\.\n$/)
 
@@ -78,7 +75,7 @@ test('two processes train a model and average, others are told what they lack, a
   assert.ok([0, 1].includes(policy.act([0.01, -0.02, 0.03, 0.04]) as number))
   const bare = await said(['export', dataDir, '--format', 'onnx', '--out', join(folder, 'policy.onnx')])
   assert.equal(bare.code, 2)
-  assert.match(bare.err, /is a model of its own \(my-model\); name the module that builds it with --network\.\n$/)
+  assert.match(bare.err, /is a custom model \(my-model\); name the module that builds it with --network\.\n$/)
   // What was exported with its layers needs no module any more.
   for (const from of [[dataDir, '--network', EXAMPLE], [exported]]) {
     const out = join(folder, `${from.length}.onnx`)

@@ -269,7 +269,7 @@ test('a policy of an environment of one’s own needs its module, and says so', 
   // Known from here on in this process: another one asks for it.
   const alone = await spawned(['eval', at('corridor'), '--episodes', '2'], folder)
   assert.equal(alone.code, 2)
-  assert.match(alone.err, /^grapevine: Environment "Corridor-v0" is not registered here.* \(one of your own needs --env MODULE\)\.$/m)
+  assert.match(alone.err, /^grapevine: Environment "Corridor-v0" is not registered here.* \(a custom environment needs --env MODULE\)\.$/m)
   const exported = await grapevine('export', at('corridor'), '--env', module, '--out', at('corridor.safetensors'))
   assert.deepEqual([exported.code, exported.err], [0, ''])
   assert.match((await spawned(['eval', at('corridor.safetensors'), '--episodes', '2'], folder)).err, /needs --env MODULE/)

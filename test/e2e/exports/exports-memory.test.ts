@@ -49,6 +49,6 @@ test('plain TypeScript and ONNX Runtime agree with the engine over an episode', 
 test('TensorFlow.js is refused in a sentence', async () => {
   await assert.rejects(encodeLayersModel({ facts: facts(SPEC), parameters: someParameters(SPEC, 3) }, tf), {
     code: 'bad_network',
-    message: 'A network with a memory cannot be exported for TensorFlow.js; use --format onnx or safetensors.',
+    message: 'A recurrent network (GRU) cannot be exported for TensorFlow.js; use --format onnx or safetensors.',
   })
 })

@@ -147,7 +147,7 @@ test('a layer that has no place in a file is named', async () => {
   }
   await named(
     (tf, input) => tf.layers.lstm({ name: 'memory', units: 3 }).apply(tf.layers.reshape({ targetShape: [3, 2] }).apply(input)),
-    /^The layer memory \(LSTM\) of this network has no place in ONNX files and the small loader here; use --format tfjs, or safetensors/,
+    /^The layer memory \(LSTM\) of this network is not supported by the ONNX export and the small loader; use --format tfjs, or safetensors/,
   )
   await named(
     (tf, input) => tf.layers.dense({ units: 3, activation: 'selu' }).apply(input),

@@ -135,7 +135,7 @@ test('addresses through relays that lead nowhere are told in one sentence', asyn
   const through = (relayAddress: string) => `${relayAddress}/p2p-circuit/p2p/${nobody}`
   assert.equal(
     await sentence(through(relay.addresses()[0]!)),
-    'refused: ADDRESS was not reached, although its relay was: the peer meant has no place there: it is gone, or has moved to another relay; ask for another address.',
+    'refused: ADDRESS was not reached, although its relay was: the target peer has no reservation there: it is gone, or has moved to another relay; ask for another address.',
   )
   assert.equal(
     await sentence(through(plain.addresses()[0]!)),

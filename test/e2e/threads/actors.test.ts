@@ -53,7 +53,7 @@ for (const algorithm of ['impala', 'apex', 'a3c']) {
     await updateUntil(learner, () => learner.updates > 30 && learner.progress(false, null).actors!.restarts >= 3)
     const { actors, statistics } = learner.progress(false, null)
     assert.equal(actors!.restarts, 3)
-    assert.match(actors!.lastFault!, /^Actor [01]: Environment \d of Test\/Faulty-v0 was made anew: the door is stuck\.$/)
+    assert.match(actors!.lastFault!, /^Actor [01]: Environment \d of Test\/Faulty-v0 was recreated: the door is stuck\.$/)
     assert.equal(statistics['actors/restarts'], 3)
     learner.dispose()
   })
@@ -123,7 +123,7 @@ for (const algorithm of ['a2c', 'a3c', 'apex', 'impala', 'ppo']) {
       while (!JSON.stringify(events.at(-1) ?? null).includes('so far: 3')) await nextTurn()
       const last = events.at(-1)
       assert.ok(last?.event === 'warning' && last.code === 'actor_restarted')
-      assert.match(last.message, /^Environment \d of Test\/Faulty-v0 was made anew: the door is stuck\. Restarts so far: 3\.$/)
+      assert.match(last.message, /^Environment \d of Test\/Faulty-v0 was recreated: the door is stuck\. Restarts so far: 3\.$/)
     },
   )
 }

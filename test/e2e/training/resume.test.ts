@@ -142,7 +142,7 @@ test('a full disk stops checkpoints and nothing else; the next after space retur
   const { updates } = peer.peer.run.learner.progress()
   await swarm.until(() => peer.of('warning').length === 2, 30_000, 'two that fail')
   assert.equal(peer.of('warning')[0]!.code, 'checkpoint_failed')
-  assert.match(peer.of('warning')[0]!.message, /training goes on.*ENOSPC/)
+  assert.match(peer.of('warning')[0]!.message, /training continues.*ENOSPC/)
   assert.ok(peer.peer.run.learner.progress().updates > updates + 500)
   assert.equal((await listCheckpoints(storage)).length, 2)
   full = false
@@ -162,7 +162,7 @@ test("what is resumed decides what the run is; the rest is this peer's own", () 
   const refusals: readonly [Readonly<Record<string, unknown>>, 'start' | 'join', RegExp][] = [
     [{ resume: true, env: 'CartPole-v1' }, 'start', /^--env is decided by the run that is resumed; leave it out\.$/],
     [{ resume: true, set: ['learningRate=1'] }, 'start', /^"learningRate" \(--set\) is decided by the run that is resumed/],
-    [{ resume: './a', 'data-dir': './b' }, 'start', /goes on where it is stored\.$/],
+    [{ resume: './a', 'data-dir': './b' }, 'start', /resumes where it is stored\.$/],
     [{ resume: true }, 'join', /^--resume goes with start/],
     [{ set: ['checkpointSeconds=0'] }, 'start', /^checkpointSeconds \(--set\) must be a whole number from 1 to 86400/],
   ]

@@ -81,7 +81,7 @@ test('rows are divided among the processes, and a lost one costs the others noth
 })
 
 for (const [fault, reason] of [
-  ['exit', /ended with code 3 \(its last words: SimulatorError: out of cheese\)/],
+  ['exit', /ended with code 3 \(its last output: SimulatorError: out of cheese\)/],
   ['half', /was killed by SIGKILL/],
   ['hang', /gave no answer for 2000 ms/],
   ['print', /wrote something that is no answer/],
@@ -175,7 +175,7 @@ test('an exception costs the episode of its row, which ends where it was last se
   assert.deepEqual([...out.observations, ...out.truncated], [4, 40, 1, 541, 0, 0])
   assert.equal(pids().length, 1)
   await new Promise(setImmediate)
-  assert.equal(warnings.at(-1), 'Environment 1 of gym:Fake-v0 raised ValueError: bad day; it was made anew and its episode was cut.')
+  assert.equal(warnings.at(-1), 'Environment 1 of gym:Fake-v0 raised ValueError: bad day; it was recreated and its episode was cut.')
 })
 
 test('an environment that does nothing but fail ends the run', (context) => {

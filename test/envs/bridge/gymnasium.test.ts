@@ -29,7 +29,7 @@ describe('Gymnasium', { skip: withoutGymnasium() }, () => {
     const env = makeVectorEnv('gym:Integers-v0', 1, { ...ownEnvironments(context), render_mode: 'rgb_array' })
     context.after(() => env.close())
     env.reset(0, buffers(1, env.observationSpace.low.length).observations)
-    assert.throws(() => env.render!(0), { code: 'no_picture', message: /^gym:Integers-v0 gives no picture: it .+\.$/ })
+    assert.throws(() => env.render!(0), { code: 'no_picture', message: /^gym:Integers-v0 renders no frame: it .+\.$/ })
   })
 
   for (const [id, threshold, limit] of [

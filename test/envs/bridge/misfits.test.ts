@@ -84,8 +84,8 @@ describe('arguments of a task in Python', { skip: withoutGymnasium() }, () => {
 `
     writeFileSync(path, `${WALK.replace('level', 'level=1')}${step}`)
     const { problems } = examine(chooseTask(path, {}).id, { path, options: {}, enter: () => undefined })
-    assert.match(problems[0]!, /^Environment \d of gym:rules-v0 raised ValueError: taken \(rules\.py, line 12\); it was made anew/)
-    assert.match(problems[1]!, /^Where the rules forbid a choice, say so in info\["action_mask"\]/)
+    assert.match(problems[0]!, /^Environment \d of gym:rules-v0 raised ValueError: taken \(rules\.py, line 12\); it was recreated/)
+    assert.match(problems[1]!, /^Where the rules forbid an action, say so in info\["action_mask"\]/)
     assert.equal(problems.length, 2)
   })
 })

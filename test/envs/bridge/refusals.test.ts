@@ -42,7 +42,7 @@ test('a command that is no Python, says nothing, nonsense, or nothing in time', 
     assert.throws(() => makeEnv('gym:Fake-v0', options), { code: 'environment_failed', message })
   refused(
     { python: command(context, 'echo "no such module" >&2; exit 4') },
-    /cannot be made: ".*" ended with code 4 \(its last words: no such module\)/,
+    /cannot be made: ".*" ended with code 4 \(its last output: no such module\)/,
   )
   refused(fake(context, 'true').options, /ended with code 0/)
   refused(

@@ -161,7 +161,7 @@ describe('spaces of Gymnasium', { skip: withoutGymnasium() }, () => {
     assert.deepEqual(
       told,
       [slipped, 'returned an observation whose element 0 is nan', slipped].map(
-        (reason) => `Environment 0 of gym:clumsy-v0 ${reason}; it was made anew and its episode was cut.`,
+        (reason) => `Environment 0 of gym:clumsy-v0 ${reason}; it was recreated and its episode was cut.`,
       ),
     )
   })

@@ -142,7 +142,7 @@ test('a holder that slept finds its successor before it writes; one whose lock w
   await lock.verify()
   await assert.rejects(acquireLock(folder), { code: 'data_dir_in_use' })
   await lockOf(folder, { host: 'elsewhere', boot: null, container: null }, 0)
-  const message = `This peer stood still, and process ${process.pid} on elsewhere took over its data folder ${folder} meanwhile; this one leaves and writes nothing more there. Start it again with a folder of its own (--data-dir).`
+  const message = `This peer stood still, and process ${process.pid} on elsewhere took over its data folder ${folder} meanwhile; this one exits and writes nothing more there. Start it again with a folder of its own (--data-dir).`
   await assert.rejects(lock.verify(), { code: 'data_dir_lost', message })
   assert.equal((await lock.lost).message, message)
   await lock.release()

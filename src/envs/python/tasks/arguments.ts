@@ -87,7 +87,7 @@ export function requireNamed({ id, version, options }: Stated, typed: Options, s
     return new GrapevineError('unnamed', 'local', why, { id, flags })
   }
   if (own && !isOwnTask(id, taskOf(id)?.version ?? GYMNASIUM_VERSION)) {
-    throw unnamed(`its task ${id} is one of ${stored ? 'your own, and a run keeps none' : "its founder's own"}.`)
+    throw unnamed(`its environment ${id} is a custom one${stored ? ', and a run does not store its code' : " of the run's creator"}.`)
   }
   const theirs = shared(options)
   for (const [name, ours] of Object.entries(manifestOptions(id, typed))) {

@@ -41,7 +41,7 @@ export function badAnswer(id: string, python: string, status: number | null, sig
 /** "ended with code 1 (ImportError: no numpy)". */
 export function ending(status: number | null, signal: string | null, stderr: string): string {
   const last = stderr.trimEnd().split('\n').at(-1)?.trim().slice(0, 200)
-  return `${signal === null ? `ended with code ${status}` : `was killed by ${signal}`}${last ? ` (its last words: ${last})` : ''}`
+  return `${signal === null ? `ended with code ${status}` : `was killed by ${signal}`}${last ? ` (its last output: ${last})` : ''}`
 }
 
 /** What a Refusal of the Python side says; `words`: how the person named the task. */
@@ -138,7 +138,7 @@ export function refused(words: string, python: string, refusal: unknown): Grapev
         space: said.space,
       })
     case 'picture':
-      return fail('no_picture', `${words} drew something of the shape [${said.shape}], which is no RGB picture.`)
+      return fail('no_picture', `${words} rendered an array of shape [${said.shape}], which is not an RGB image.`)
     default:
       return fail('environment_failed', `${words} failed in Python: ${JSON.stringify(refusal)}.`)
   }

@@ -37,7 +37,7 @@ export function strategyNamed(name: string): Strategy {
  */
 export function registerStrategy(name: string, strategy: Omit<Strategy, 'name'>): void {
   if (typeof name !== 'string' || !/^[a-z][a-z0-9-]{0,31}$/.test(name)) {
-    throw usage(`"${name}" is no name for a strategy; choose a word in lower case.`)
+    throw usage(`"${name}" is no name for a strategy; choose a name in lower case.`)
   }
   if (strategies.has(name) || name === 'auto') throw usage(`There is a strategy "${name}" already; choose another name.`)
   if (typeof strategy?.start !== 'function') throw usage(`The strategy "${name}" needs a function start that begins its rounds.`)

@@ -51,7 +51,7 @@ export class TellingAgent {
       throw new GrapevineError('action_mask', 'local', 'This agent was made without masks; write masked: true beside its spaces.')
     const mask = masked ? acted.mask(allowed, false) : null
     if (mask !== null && mask.length > 0 && !statedFlags(acted.layout, allowed).includes(1)) {
-      const message = `The action mask allows none of the ${mask.length} choices; it needs one flag for each, true where it is allowed.`
+      const message = `The action mask allows none of the ${mask.length} actions; it needs one flag for each, true where it is allowed.`
       throw new GrapevineError('action_mask', 'local', message)
     }
     this.reward(reward)

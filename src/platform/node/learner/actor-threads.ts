@@ -87,7 +87,7 @@ class Pool implements RunningActors {
     place.movedAtMs = performance.now()
     worker.on('message', (fault: ActorFault) => this.#hear(index, fault))
     worker.on('error', (error) => this.#leave(index, worker, messageOf(error)))
-    worker.on('exit', (code) => this.#leave(index, worker, `it left with ${code}`))
+    worker.on('exit', (code) => this.#leave(index, worker, `it exited with code ${code}`))
   }
 
   /** The actor is lost, unless it was told to stop or is gone already. */

@@ -50,10 +50,10 @@ export async function registerSavedNetwork(network: NetworkSpec, path: string | 
   const { own } = network
   if (own === undefined) {
     if (path === null) return DEFAULT_ENGINE
-    throw networkModuleError(path, "the network of this policy is made of Grapevine's own layers; leave --network out.")
+    throw networkModuleError(path, 'the network of this policy is made of built-in layers; leave --network out.')
   }
   if (path === null) {
-    const message = `The network of this policy is a model of its own (${own.id}); name the module that builds it with --network.`
+    const message = `The network of this policy is a custom model (${own.id}); name the module that builds it with --network.`
     throw new GrapevineError('network_module', 'local', message)
   }
   const module = readNetworkModule(path)

@@ -176,7 +176,7 @@ function placeHint(error: unknown, path: string): string {
 function uncovered(path: string): string[] {
   const names = packagesOf(path)
   if (names.length === 0) return []
-  return [`Peers compare the files of this task, but not ${names.join(', ')}, which it imports: let all have the same.`]
+  return [`Peers compare the files of this environment, but not ${names.join(', ')}, which it imports: let all have the same.`]
 }
 
 function mean(values: readonly number[]): number | null {

@@ -41,6 +41,6 @@ function track(file: string, options: FilesJob['options']): UsedFiles {
   void worker.terminate()
   if (used !== undefined) return used
   const how = waited === 'timed-out' ? `took more than ${TRACKING_MS / 1_000} s` : 'ended its thread'
-  const message = `The module ${file} cannot serve as an environment: creating and resetting it ${how}; grapevine envs --check tells more.`
+  const message = `The module ${file} cannot serve as an environment: creating and resetting it ${how}; grapevine envs --check reports more.`
   throw new GrapevineError('environment_module', 'local', message, { file })
 }

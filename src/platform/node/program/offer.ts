@@ -57,7 +57,7 @@ export function faultOfValues(values: Float32Array, slices: readonly Slice[]): s
   while (at < values.length && Number.isFinite(values[at])) at++
   if (at === values.length) return null
   const slice = slices.find(({ offset, length }) => at < offset + length)
-  return `The parameter ${slice?.name} is not finite: it holds ${values[at]}, and averaging would pass that on to every peer; mend what made it`
+  return `The parameter ${slice?.name} is not finite: it holds ${values[at]}, and averaging would pass that on to every peer; fix what produced it`
 }
 
 function readJson(path: string): unknown {

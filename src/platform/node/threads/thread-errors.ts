@@ -23,7 +23,7 @@ export function crashed(reason: string): GrapevineError<'learner_crashed'> {
   return new GrapevineError(
     'learner_crashed',
     'local',
-    `The learner thread crashed (${reason}); this is a fault of the program, its environment or too little memory, and training cannot go on.`,
+    `The learner thread crashed (${reason}); this is a bug in Grapevine or the environment, or a lack of memory, and training cannot continue.`,
     { reason },
   )
 }

@@ -162,7 +162,7 @@ class Rows:
             return 0, 0, reason_of(error).encode()
         picture = numpy.asarray(picture[-1] if isinstance(picture, list) and picture else picture)
         if picture.ndim != 3 or picture.shape[2] not in (3, 4) or picture.size == 0:
-            return 0, 0, f"drew something of the shape {list(picture.shape)}, which is no RGB picture".encode()
+            return 0, 0, f"rendered an array of shape {list(picture.shape)}, which is not an RGB image".encode()
         return picture.shape[1], picture.shape[0], picture[:, :, :3].astype(numpy.uint8).tobytes()
 
     # One world
