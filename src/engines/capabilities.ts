@@ -3,7 +3,7 @@
  * folder asks here instead of comparing names.
  */
 import type { EngineName } from '../ports/learner.ts'
-import { MEMORY_MAXIMUM_PAGES, PAGE_BYTES } from './wasm/kernels/limits.ts'
+import { MEMORY_MAXIMUM_PAGES } from './wasm/kernels/limits.ts'
 
 interface Features {
   /** Recurrent layers (GRU). */
@@ -23,7 +23,7 @@ export interface EngineCapabilities extends Features {
 
 /** In order of preference. */
 export const ENGINES: Readonly<Record<EngineName, EngineCapabilities>> = {
-  wasm: { recurrent: true, critics: true, customModels: false, threads: true, addressableBytes: MEMORY_MAXIMUM_PAGES * PAGE_BYTES },
+  wasm: { recurrent: true, critics: true, customModels: false, threads: true, addressableBytes: MEMORY_MAXIMUM_PAGES * 65_536 },
   tfjs: { recurrent: false, critics: false, customModels: true, threads: false, addressableBytes: Number.POSITIVE_INFINITY },
 }
 

@@ -1,9 +1,6 @@
 /** Limits of the kernels, each with its unit and reason. */
 
-/** Bytes of one page of WebAssembly's memory. */
-export const PAGE_BYTES = 65_536
-
-/** Pages to which a memory may grow: all that 32-bit addresses reach. Only address space is reserved; pages count when they are used. */
+/** Pages (64 KiB) to which a memory may grow: all that 32-bit addresses reach. Only address space is reserved; pages count when they are used. */
 export const MEMORY_MAXIMUM_PAGES = 65_536
 
 /** Bytes at the start of a memory that are never handed out: the allocator's own word, and the compiler's constants. Also makes address 0 mean "none". */

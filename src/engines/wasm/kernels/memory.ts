@@ -5,8 +5,9 @@
  * Growing leaves older views of the memory valid, because its buffer is shared and never detached.
  */
 import { GrapevineError } from '../../../util/errors.ts'
-import { BLOCK_ALIGNMENT, GROWTH_PAGES, MEMORY_MAXIMUM_PAGES, PAGE_BYTES, RESERVED_BYTES } from './limits.ts'
+import { BLOCK_ALIGNMENT, GROWTH_PAGES, MEMORY_MAXIMUM_PAGES, RESERVED_BYTES } from './limits.ts'
 
+const PAGE_BYTES = 65_536
 /** Index of the word that holds the number of 64-byte lines handed out. */
 const USED_LINES = 1
 
