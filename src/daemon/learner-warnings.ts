@@ -52,7 +52,7 @@ export function watchEpisodes({ learner, manifest, environment }: Run, emit: (ev
     if (episodes === 0 && steps < ENDLESS_STEPS) return
     stop()
     if (episodes > 0) return
-    const message = `No episode has ended in ${steps.toLocaleString('en-US')} steps of all environments together, so no return is known yet. If episodes are long, nothing is wrong; if they never end, create a run with --set env.maxEpisodeSteps=N.`
+    const message = `No episode has ended in ${steps.toLocaleString('en-US')} steps over all environments, so no return is known yet. If episodes are long, nothing is wrong; if they never end, create a run with --set env.maxEpisodeSteps=N.`
     emit({ event: 'warning', code: 'no_episodes', message })
   })
   return stop
@@ -109,7 +109,7 @@ export function warnOfReplay({ learner, manifest }: Run, emit: (event: PeerEvent
   const { steps, statistics } = learner.progress()
   if (steps === 0 || statistics['replay/size'] !== 0 || 'program' in manifest) return
   const after = Number(manifest.algorithm.hyperparameters.learningStarts).toLocaleString('en-US')
-  const message = `The replay memory begins empty, so this peer learns again after ${after} steps, and never if it is resumed before; start with --checkpoint-replay to keep the memory.`
+  const message = `The replay buffer starts empty, so this peer learns again after ${after} steps, and never if it is resumed before; start with --checkpoint-replay to keep the buffer.`
   emit({ event: 'warning', code: 'replay_empty', message })
 }
 

@@ -26,7 +26,7 @@ export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
   'train/n_updates': { meaning: 'optimiser steps of this peer', unit: 'updates' },
   'train/skipped_updates': { meaning: 'updates left out because their loss or gradient was not finite', unit: 'updates' },
   'train/learning_rate': {
-    meaning: 'where the schedule stands, times the factor that the number of peers gives',
+    meaning: 'current value of the schedule, times the factor for the number of peers',
     unit: '1',
     cleanRl: 'charts/learning_rate',
   },
@@ -49,7 +49,7 @@ export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
     cleanRl: 'losses/explained_variance',
   },
   'train/actor_loss': {
-    meaning: 'temperature times log-probability, minus the smaller Q value, of what the policy does',
+    meaning: "entropy coefficient times log-probability, minus the smaller Q value, of the policy's actions",
     unit: 'return',
     cleanRl: 'losses/actor_loss',
   },
@@ -59,13 +59,13 @@ export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
     cleanRl: 'losses/qf_loss',
   },
   'train/ent_coef': {
-    meaning: 'temperature: what a nat of entropy is worth',
+    meaning: 'entropy coefficient (temperature)',
     unit: 'return',
     cleanRl: 'losses/alpha',
   },
   'train/std': { meaning: 'mean standard deviation of a continuous policy', unit: 'action' },
   'train/approx_kl': {
-    meaning: 'estimated divergence from the policy that acted to that of now; large: its samples are stale',
+    meaning: 'estimated KL divergence between the behaviour policy and the current one; large when samples are stale',
     unit: 'nats',
     cleanRl: 'losses/approx_kl',
   },
@@ -76,7 +76,7 @@ export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
   },
   'train/clip_range': { meaning: 'epsilon of the clipped surrogate, where its schedule stands', unit: '1' },
   'train/epochs': {
-    meaning: 'times the last rollout was gone through, fewer where targetKl ended it',
+    meaning: 'epochs over the last rollout, fewer where targetKl stopped them early',
     unit: 'epochs',
   },
   'train/loss': {
@@ -89,7 +89,7 @@ export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
     unit: 'return',
     cleanRl: 'losses/q_values',
   },
-  'train/td_error': { meaning: 'mean size of the errors of the last batch', unit: 'return' },
+  'train/td_error': { meaning: 'mean absolute TD error of the last batch', unit: 'return' },
   'train/policy_lag': {
     meaning: 'how many updates old the policy was that gave a sample, mean of the last 100 rollouts',
     unit: 'updates',
@@ -100,20 +100,20 @@ export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
     unit: 'updates',
   },
   'train/foreign_dropped': {
-    meaning: "other peers' rollouts that waited too long and were dropped; where peers collect together, parts of any peer",
+    meaning: "other peers' rollouts that waited too long and were dropped; with shared rollouts, parts of any peer",
     unit: 'rollouts',
   },
   'train/foreign_share': {
-    meaning: 'what others collected of the last rollout, where peers collect together',
+    meaning: 'share of the last rollout that other peers collected, with shared rollouts',
     unit: '1',
   },
   'train/dropped_rollouts': {
     meaning: 'rollouts dropped because they were older than maxPolicyLag',
     unit: 'rollouts',
   },
-  'replay/size': { meaning: 'observations in the replay memory', unit: 'observations' },
+  'replay/size': { meaning: 'observations in the replay buffer', unit: 'observations' },
   'replay/foreign_size': {
-    meaning: "other peers' transitions in memory, where experience is shared",
+    meaning: "other peers' transitions in the replay buffer, where experience is shared",
     unit: 'transitions',
   },
   'replay/foreign_share': {
@@ -133,12 +133,12 @@ export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
     unit: 'updates',
   },
   'actors/waits': {
-    meaning: 'times that the learner found nothing to learn from and waited',
+    meaning: 'times that the learner had no data and waited',
     unit: 'waits',
   },
   'environment/restarts': {
     meaning:
-      "children of Python environments, and environments in the learner's own thread, that crashed and were replaced; absent while none did",
+      "worker processes of Python environments, and environments in the learner's own thread, that crashed and were replaced; absent while none did",
     unit: 'restarts',
   },
 }

@@ -71,7 +71,7 @@ test('episodes that do not end are told of once, where nothing limits them', () 
     other.step(50_000, 0)
   }
   const message =
-    'No episode has ended in 12,000 steps of all environments together, so no return is known yet. If episodes are long, nothing is wrong; if they never end, create a run with --set env.maxEpisodeSteps=N.'
+    'No episode has ended in 12,000 steps over all environments, so no return is known yet. If episodes are long, nothing is wrong; if they never end, create a run with --set env.maxEpisodeSteps=N.'
   assert.deepEqual(events, [{ event: 'warning', code: 'no_episodes', message }])
 })
 
@@ -87,7 +87,7 @@ test('a learner that goes on without its replay memory says when it learns again
       event: 'warning',
       code: 'replay_empty',
       message:
-        'The replay memory begins empty, so this peer learns again after 5,000 steps, and never if it is resumed before; start with --checkpoint-replay to keep the memory.',
+        'The replay buffer starts empty, so this peer learns again after 5,000 steps, and never if it is resumed before; start with --checkpoint-replay to keep the buffer.',
     },
   ])
   for (const [steps, statistics] of [

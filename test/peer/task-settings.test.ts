@@ -64,7 +64,7 @@ test('what makes no sense is refused in a sentence, before anything starts', () 
     ['layers=big', /^layers \(--set\) must be written like "128,128", or none, not "big"\.$/],
     ['layers=0', /^layers \(--set\) must be written like /],
     ['frameStack=0', /^frameStack \(--set\) must be a whole number from 1 to 64, not 0\.$/],
-    ['convolutions=8x3', /^convolutions \(--set\) are for pictures, and the observations of this environment have none\.$/],
+    ['convolutions=8x3', /^convolutions \(--set\) are for image observations, and the observations of this environment have none\.$/],
     [
       'convolutions=32x',
       /^convolutions \(--set\) must be written like "16x8\/4,32x4\/2,256" \(filters x kernel \/ stride, then dense layers\), not "32x"\.$/,

@@ -95,7 +95,7 @@ test('two processes with NumPy alone average, a third of another shape is refuse
   assert.equal(await stranger.hears('refused'), 'Cannot take part in this run: network w is 30x30 there and 20x30 here.')
 
   process.kill(await two.hears('daemon'), 'SIGKILL')
-  assert.match(await two.hears('warning'), /ended by signal 9.*; training goes on alone, and finds its swarm again/)
+  assert.match(await two.hears('warning'), /ended by signal 9.*; training continues alone, and finds its swarm again/)
   await two.hears('alive', (alive) => alive)
 
   one.rest()

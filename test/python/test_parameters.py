@@ -85,7 +85,7 @@ class Loops(WithPeers):
         with self.assertLogs("grapevine") as said:
             first = self.swarm(one, "tied")
             second = self.swarm(other, "b", join=first.address)
-        self.assertRegex(said.output[0], r"run \w{16} in .*tied goes on, and its parameters replaced those of your model")
+        self.assertRegex(said.output[0], r"run \w{16} in .*tied is resumed, and its parameters replaced those of your model")
         self.assertRegex(said.output[1], r"joined run \w{16}, and its parameters replaced")
         self.assertEqual((other["critic.torso"].tolist(), other["head"].tolist()), ([5, 5, 5], [6, 6]))
         for name in ("actor.torso", "head"):

@@ -80,7 +80,7 @@ export function planTask(task: Task): TaskPlan {
       throw new GrapevineError(
         'unsupported_space',
         'local',
-        'convolutions (--set) are for pictures, and the observations of this environment have none.',
+        'convolutions (--set) are for image observations, and the observations of this environment have none.',
       )
     const plan = networkPlan(chosen.network, task)
     return {
@@ -159,7 +159,7 @@ function requireJoinable(wrappers: readonly WrapperUse[], space: BoxSpace): void
   const values = normalised(space)
   if (values <= NORMALISER_VALUES_MAX || !wrappers.some(({ id }) => id === 'normaliseObservations')) return
   const limit = NORMALISER_VALUES_MAX.toLocaleString('en-US')
-  const message = `The wrapper normaliseObservations keeps statistics of ${values.toLocaleString('en-US')} values here, and peers can exchange those of ${limit}, so nobody could join; use scalePictures for pictures, or leave it out (--set wrappers=...).`
+  const message = `The wrapper normaliseObservations keeps statistics of ${values.toLocaleString('en-US')} values here, and peers can exchange those of ${limit}, so nobody could join; use scalePictures for image observations, or leave it out (--set wrappers=...).`
   throw new GrapevineError('usage', 'local', message, { values })
 }
 

@@ -106,5 +106,5 @@ export const FAR_DONOR = 'far_donor'
 
 /** `then`: what was done about it, or what to do. */
 export function farDonor(from: PeerId, then: string): string {
-  return `The weights of peer ${from} are far from where the beacons of all others say that the swarm is: that peer lies, or has gone astray (${then}).`
+  return `The weights of peer ${from} are far from where the heartbeats of all other peers say that the swarm is: that peer lies, or has gone astray (${then}).`
 }

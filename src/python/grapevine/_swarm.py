@@ -296,7 +296,7 @@ class Swarm:
         then = "" if self._over is not None else ", and finds its swarm again through another one"
         # The first that does not come to its run says what is in the way.
         if had_run or self._pause == 2 * RESTART_SECONDS:
-            warnings.warn(f"Grapevine's daemon has ended ({why}); training goes on alone{then}.", stacklevel=5)
+            warnings.warn(f"Grapevine's daemon has ended ({why}); training continues alone{then}.", stacklevel=5)
 
     def _start(self, goes_on: bool, resumes: bool) -> Line:
         if self._data_dir is not None:
@@ -387,7 +387,7 @@ class Swarm:
         run = str(self._run)[:SHOWN_RUN_DIGITS]
         if resumed:
             log.warning(
-                "Grapevine: run %s in %s goes on, and its parameters replaced those of your model. "
+                "Grapevine: run %s in %s is resumed, and its parameters replaced those of your model. "
                 "To begin with your model's instead, create a new run with another data_dir.",
                 run,
                 self._data_dir,

@@ -69,7 +69,7 @@ test('a donor far from all others is passed over for one that is near, with a wa
   assert.deepEqual(
     warnings(joiner).map(({ message }) => message),
     [
-      `The weights of peer ${front.id} are far from where the beacons of all others say that the swarm is: that peer lies, or has gone astray (those of peer ${joined!.from} were taken instead).`,
+      `The weights of peer ${front.id} are far from where the heartbeats of all other peers say that the swarm is: that peer lies, or has gone astray (those of peer ${joined!.from} were taken instead).`,
     ],
   )
   await swarm.clock.run(ARRIVAL_CHECK_MS + 1_000)

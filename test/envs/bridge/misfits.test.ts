@@ -65,7 +65,7 @@ describe('arguments of a task in Python', { skip: withoutGymnasium() }, () => {
     for (const [text, message] of [
       [env.replace('action_space', 'actions'), /cannot be made: it raised AttributeError: .* 'action_space'\.$/],
       [env + reset('{}'), /its reset returned something else than an observation and its info, as in: return observation, \{\};/],
-      [env + reset('[0], {"action_mask": [1, 1, 1]}'), /its reset returned an action mask of 3 flags for 2 choices; correct/],
+      [env + reset('[0], {"action_mask": [1, 1, 1]}'), /its reset returned an action mask of 3 flags for 2 actions; correct/],
     ] as const) {
       writeFileSync(file, text)
       assert.throws(() => chooseTask(file, {}), { message })

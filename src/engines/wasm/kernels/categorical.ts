@@ -50,7 +50,7 @@ function roomFor(classes: number): Room {
   const known = rooms.get(classes)
   if (known !== undefined) return known
   if (!hasCategoricalKernels()) {
-    throw new GrapevineError('no_simd', 'local', 'This machine runs no WebAssembly SIMD; use Node 22 or newer on a 64-bit processor.')
+    throw new GrapevineError('no_simd', 'local', 'This machine runs no WebAssembly SIMD; use Node 22 or newer on a 64-bit CPU.')
   }
   const { exports, heap } = machine!
   const floats = (length: number) => heap.floats(heap.allocate(length * 4), length)

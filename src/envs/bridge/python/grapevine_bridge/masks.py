@@ -75,7 +75,7 @@ class MaskLayout:
                 raise BadMask("with other values than 0 and 1 (fixed) and 2 (free) for the bits", path)
             flags[0::2], flags[1::2] = values != 1, values != 0
         else:
-            raise BadMask(f"of {len(values)} flags for {self.size} choices", path)
+            raise BadMask(f"of {len(values)} flags for {self.size} actions", path)
 
     def _read_parts(self, masks: Sequence[Any], flags: Flags, path: Path) -> None:
         at = 0
