@@ -4,7 +4,8 @@ import type { Engine } from '../engines/engine.ts'
 import { makeVectorEnv } from '../envs/registry.ts'
 import { wrapFor } from '../envs/wrappers/channels-first.ts'
 import { instancesWithin } from '../learn/collect/instances.ts'
-import { type ActingReplica, type Evaluation, type EvaluationOptions, Evaluator } from '../learn/evaluate/evaluate.ts'
+import type { ActingReplica } from '../learn/evaluate/episode-runner.ts'
+import { type Evaluation, type EvaluationOptions, Evaluator } from '../learn/evaluate/evaluate.ts'
 import { MAX_EVALUATION_ROWS } from '../learn/limits.ts'
 import type { Importance } from '../ports/play.ts'
 import type { PolicyFile } from '../ports/policy.ts'
@@ -46,7 +47,7 @@ export function explainPolicy(policy: PolicyFile, engine: Engine, options: Evalu
   }
 }
 
-function replicaOf({ facts: { observe, wrappers }, parameters }: PolicyFile): ActingReplica {
+export function replicaOf({ facts: { observe, wrappers }, parameters }: PolicyFile): ActingReplica {
   const normalisers = observe.flatMap((stage) => (stage.kind === 'normalise' ? [momentsOf(stage.mean, stage.variance)] : []))
   return { parameters, normalisers: placed(normalisers, wrappers) }
 }

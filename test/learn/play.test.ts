@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Engine } from '../../src/engines/engine.ts'
+import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
 import { registerEnv } from '../../src/envs/registry.ts'
 import { boxSpace } from '../../src/envs/spaces.ts'
 import { initialParameters } from '../../src/learn/networks/initialise.ts'
 import { playPictures } from '../../src/policies/play.ts'
 import { facts, NETWORKS } from '../support/exported.ts'
+
+const engine = createWasmEngine({ deterministic: true })
 
 test('an environment that draws nothing has no animation', () => {
   const network = NETWORKS.MLP!
@@ -18,7 +20,7 @@ test('an environment that draws nothing has no animation', () => {
     close() {},
   }))
   const how = { deterministic: true, seed: 1, width: 8, height: 8, maxFrames: 2 }
-  assert.throws(() => playPictures(policy, null as unknown as Engine, how).next(), {
+  assert.throws(() => playPictures(policy, engine, how).next(), {
     code: 'no_picture',
     message: 'Environment Test-v0 draws no pictures; leave out --gif.',
   })
@@ -48,6 +50,26 @@ test('each agent of an environment acts on what it sees itself, as its mask allo
     render: () => ({ left: 0, right: 1, bottom: 0, top: 1, background: 0, shapes: [] }),
   }))
   const how = { deterministic: false, seed: 1, width: 2, height: 2, maxFrames: 5 }
-  assert.equal([...playPictures(policy, null as unknown as Engine, how)].length, 2)
+  assert.equal([...playPictures(policy, engine, how)].length, 2)
   assert.deepEqual(taken, [[0, 1]])
+})
+
+test('an animation ends with the final state of the episode, or at its limit of frames', () => {
+  const network = NETWORKS.MLP!
+  const policy = { facts: facts(network), parameters: initialParameters(network, 1) }
+  let steps = 0
+  registerEnv(policy.facts.environment.id, () => ({
+    observationSpace: boxSpace([4], 0, 1),
+    actionSpace: { kind: 'discrete', n: 2 },
+    reset() {
+      steps = 0
+      return { observation: new Float32Array(4), info: {} }
+    },
+    step: () => ({ observation: new Float32Array(4), reward: 0, terminated: ++steps === 3, truncated: false, info: {} }),
+    render: () => ({ left: 0, right: 1, bottom: 0, top: 1, background: 0x010101 * steps, shapes: [] }),
+  }))
+  const shown = (maxFrames: number) =>
+    Array.from(playPictures(policy, engine, { deterministic: true, seed: 1, width: 1, height: 1, maxFrames }), (pixels) => pixels[0])
+  assert.deepEqual(shown(10), [0, 1, 2, 3])
+  assert.deepEqual(shown(2), [0, 1])
 })

@@ -5,7 +5,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { deserialize, serialize } from 'node:v8'
-import type { ActingReplica } from '../../../src/learn/evaluate/evaluate.ts'
+import type { ActingReplica } from '../../../src/learn/evaluate/episode-runner.ts'
 
 export interface RecordedReplica extends ActingReplica {
   /** Milliseconds since 1970. */

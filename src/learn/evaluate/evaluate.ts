@@ -9,30 +9,13 @@
  * episode's return is the mean over them. Knows neither time nor messages.
  */
 
-import type { Arena, Engine, EngineNetwork } from '../../engines/engine.ts'
-import { RunningEpisodes } from '../../envs/agents/running-episodes.ts'
-import type { VectorBuffers } from '../../envs/types.ts'
-import type { Moments } from '../../envs/wrappers/moments.ts'
+import type { Engine } from '../../engines/engine.ts'
+import type { EpisodeEnd } from '../../envs/agents/running-episodes.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { NetworkSpec } from '../../ports/learner.ts'
-import type { Random } from '../../ports/random.ts'
 import { seededRandom } from '../../util/random.ts'
 import { EVALUATION_EPISODE_STEPS } from '../limits.ts'
-import { forbid } from '../maths/masks.ts'
-import { bestAction } from '../maths/q-losses.ts'
-import type { Actions } from '../networks/heads/head.ts'
-import { actingPart } from '../networks/layout.ts'
-import { Remembered } from '../networks/memory.ts'
-import { requireDiscrete } from '../networks/networks.ts'
-import { createActingHead, forbidChoices, requireOutput } from '../networks/policy-head.ts'
-
-/** The part of a replica that acts. */
-export interface ActingReplica {
-  /** Canonical parameters; those of critics, behind what acts, may be left out. */
-  readonly parameters: Float32Array
-  /** What its normalising wrappers know, innermost first; empty without such wrappers. */
-  readonly normalisers: readonly Moments[]
-}
+import { type ActingReplica, EpisodeRunner } from './episode-runner.ts'
 
 export interface EvaluationOptions {
   /** How many, over all environments. */
@@ -54,41 +37,22 @@ export interface Evaluation {
 }
 
 export class Evaluator {
-  readonly #environment: WrappedVector
-  readonly #network: EngineNetwork
-  readonly #parameters: Arena
-  readonly #remembered: Remembered | null
-  readonly #policy: ActingPolicy
-  readonly #actions: Actions
-  readonly #out: VectorBuffers
+  readonly #runner: EpisodeRunner
   /** [rows] 1: all its episodes are played. */
   readonly #played: Uint8Array
+  /** Of the evaluation in progress. */
+  #finish: EpisodeEnd | null = null
 
   /** Takes over the environment and freezes its normalisers. Throws `network_mismatch` when the network's outputs do not fit its actions. */
   constructor(environment: WrappedVector, network: NetworkSpec, engine: Engine) {
-    const { count, observationSpace } = environment
-    const size = observationSpace.low.length
-    this.#environment = environment
-    for (const moments of environment.moments) moments.frozen = true
-    this.#network = engine.build(actingPart(network), count)
-    this.#parameters = this.#network.allocate()
-    this.#remembered = Remembered.of(this.#network, count)
-    this.#policy = actingPolicy(this.#network, environment)
-    this.#actions = this.#policy.allocate(count)
-    this.#played = new Uint8Array(count)
+    this.#runner = new EpisodeRunner(environment, network, engine, (...episode) => this.#finish?.(...episode))
+    this.#played = new Uint8Array(environment.count)
     environment.ignore?.(this.#played)
-    this.#out = {
-      observations: new Float32Array(count * size),
-      rewards: new Float32Array(count),
-      terminated: new Uint8Array(count),
-      truncated: new Uint8Array(count),
-      finalObservations: new Float32Array(count * size),
-    }
   }
 
   /** Whether deterministic and stochastic evaluation differ. */
   get samples(): boolean {
-    return this.#policy.samples
+    return this.#runner.policy.samples
   }
 
   /**
@@ -105,12 +69,9 @@ export class Evaluator {
 
   /** The same with a pause after each step of all rows, for a caller that has other things to do as well. One evaluation at a time. */
   *play(replica: ActingReplica, { episodes, deterministic, seed }: EvaluationOptions): Generator<undefined, Evaluation> {
-    const environment = this.#environment
-    const { observations, rewards, terminated, truncated } = this.#out
+    const runner = this.#runner
+    const { environment, running } = runner
     const rows = environment.count
-    this.#network.write(this.#parameters, replica.parameters.subarray(0, this.#network.parameterCount))
-    for (const [i, moments] of environment.moments.entries()) moments.setOwn(replica.normalisers[i] ?? nothing(moments.size))
-
     const returns = new Float64Array(episodes)
     const lengths = new Int32Array(episodes)
     const agents = environment.team?.agents ?? 1
@@ -128,16 +89,13 @@ export class Evaluator {
       left--
       if (++next[i]! === end[i]) this.#played.fill(1, row, row + agents)
     }
-    const running = new RunningEpisodes(rows, finish)
+    this.#finish = finish
     this.#played.fill(0)
-    this.#remembered?.clear()
-    environment.reset(seed, observations)
+    runner.load(replica)
+    runner.reset(seed)
     for (let step = end[0]! * EVALUATION_EPISODE_STEPS; left > 0 && step > 0; step--) {
-      this.#network.forward(this.#parameters, observations, rows, this.#remembered)
-      this.#policy.act(random, this.#actions)
-      environment.step(this.#policy.executable(this.#actions), this.#out)
-      this.#remembered?.forget(terminated, truncated)
-      running.add(environment.rawRewards ?? rewards, terminated, truncated, environment.team)
+      runner.observe()
+      runner.step(random)
       yield
     }
     for (let row = 0; row < rows; row += agents) finish(row, running.returnOf(row, agents), running.lengths[row]!)
@@ -145,53 +103,8 @@ export class Evaluator {
   }
 
   dispose(): void {
-    this.#environment.close()
-    this.#network.dispose()
+    this.#runner.dispose()
   }
-}
-
-export interface ActingPolicy {
-  /** Whether it draws its actions where it is asked to, so that the likeliest ones are another policy. */
-  readonly samples: boolean
-  allocate(rows: number): Actions
-  /** One action per row of the last forward, of those that the environment allows where it stands; `random` null: the best ones. */
-  act(random: Random | null, actions: Actions): void
-  executable(actions: Actions): Actions
-}
-
-/** By what the network puts out: `advantage` of value-based algorithms, else a policy. */
-export function actingPolicy(network: EngineNetwork, { actionMasks, actionSpace, count }: WrappedVector): ActingPolicy {
-  const masks = actionMasks?.observations ?? null
-  if (network.outputs.some(({ name }) => name === 'advantage')) {
-    const choices = requireDiscrete(actionSpace)
-    requireOutput(network, 'advantage', choices)
-    return {
-      samples: false,
-      allocate: (rows) => new Int32Array(rows),
-      act: (_, actions) => {
-        const advantages = network.output('advantage')
-        if (masks !== null) forbid(advantages, masks)
-        for (let row = 0; row < actions.length; row++) actions[row] = bestAction(advantages, row * choices, choices)
-      },
-      executable: (actions) => actions,
-    }
-  }
-  const policy = createActingHead(network, actionSpace, count)
-  return {
-    samples: policy.samples,
-    allocate: (rows) => policy.allocate(rows),
-    act(random, actions) {
-      forbidChoices(network, masks)
-      if (random === null || !policy.samples) policy.likeliest(actions)
-      else policy.sample(random, actions)
-    },
-    executable: (actions) => policy.executable(actions),
-  }
-}
-
-/** Moments before any sample. */
-export function nothing(size: number): Moments {
-  return { count: 0, mean: new Float64Array(size), m2: new Float64Array(size) }
 }
 
 function summary(returns: Float64Array): { readonly mean: number; readonly deviation: number } {

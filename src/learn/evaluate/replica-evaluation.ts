@@ -12,7 +12,8 @@ import type { LearnerSettings } from '../../ports/learner.ts'
 import { seededRandom } from '../../util/random.ts'
 import { instancesWithin, trainedInstances } from '../collect/instances.ts'
 import { EVALUATION_EPISODES, EVALUATION_ROWS, EVALUATION_SLICE_STEPS, MAX_ENVIRONMENT_SEED } from '../limits.ts'
-import { type ActingReplica, Evaluator } from './evaluate.ts'
+import type { ActingReplica } from './episode-runner.ts'
+import { Evaluator } from './evaluate.ts'
 
 /** An evaluator of the replicas that a learner with these settings makes. Throws what its environments and engine throw. */
 export async function evaluatorFor(settings: LearnerSettings): Promise<Evaluator> {

@@ -7,7 +7,7 @@
 import type { Engine } from '../../../engines/engine.ts'
 import { sourceOf } from '../../../envs/source.ts'
 import { instancesWithin, trainedInstances } from '../../../learn/collect/instances.ts'
-import type { ActingReplica } from '../../../learn/evaluate/evaluate.ts'
+import type { ActingReplica } from '../../../learn/evaluate/episode-runner.ts'
 import { Explainer } from '../../../policies/explain.ts'
 import type { LearnerSettings } from '../../../ports/learner.ts'
 import type { PlayFrame } from '../../../ports/play.ts'

@@ -1,0 +1,144 @@
+/**
+ * The one loop that plays episodes outside training, for evaluation, the dashboard and animations: a replica acts with frozen parameters and
+ * normalisers in environments of its own. It handles action masks and recurrent state, and adds up raw returns (with several agents, their mean).
+ *
+ *   runner.load(replica)
+ *   runner.reset(seed)
+ *   while (playing) {
+ *     runner.observe()
+ *     runner.step(random)
+ *   }
+ */
+
+import type { Arena, Engine, EngineNetwork } from '../../engines/engine.ts'
+import { type EpisodeEnd, RunningEpisodes } from '../../envs/agents/running-episodes.ts'
+import type { VectorBuffers } from '../../envs/types.ts'
+import type { Moments } from '../../envs/wrappers/moments.ts'
+import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
+import type { NetworkSpec } from '../../ports/learner.ts'
+import type { Random } from '../../ports/random.ts'
+import { forbid } from '../maths/masks.ts'
+import { bestAction } from '../maths/q-losses.ts'
+import type { Actions } from '../networks/heads/head.ts'
+import { actingPart } from '../networks/layout.ts'
+import { Remembered } from '../networks/memory.ts'
+import { requireDiscrete } from '../networks/networks.ts'
+import { createActingHead, forbidChoices, requireOutput } from '../networks/policy-head.ts'
+
+/** The part of a replica that acts. */
+export interface ActingReplica {
+  /** Canonical parameters; those of critics, behind what acts, may be left out. */
+  readonly parameters: Float32Array
+  /** What its normalising wrappers know, innermost first; empty without such wrappers. */
+  readonly normalisers: readonly Moments[]
+}
+
+export class EpisodeRunner {
+  readonly environment: WrappedVector
+  readonly network: EngineNetwork
+  readonly policy: ActingPolicy
+  /** Of the last step, as sampled. */
+  readonly actions: Actions
+  readonly running: RunningEpisodes
+  readonly #parameters: Arena
+  readonly #remembered: Remembered | null
+  readonly #out: VectorBuffers
+
+  /** Takes over the environment and freezes its normalisers. Throws `network_mismatch` when the network's outputs do not fit its actions. */
+  constructor(environment: WrappedVector, network: NetworkSpec, engine: Engine, ended: EpisodeEnd) {
+    const { count, observationSpace } = environment
+    const size = count * observationSpace.low.length
+    for (const moments of environment.moments) moments.frozen = true
+    this.environment = environment
+    this.network = engine.build(actingPart(network), count)
+    this.#parameters = this.network.allocate()
+    this.#remembered = Remembered.of(this.network, count)
+    this.policy = actingPolicy(this.network, environment)
+    this.actions = this.policy.allocate(count)
+    this.running = new RunningEpisodes(count, ended)
+    this.#out = {
+      observations: new Float32Array(size),
+      rewards: new Float32Array(count),
+      terminated: new Uint8Array(count),
+      truncated: new Uint8Array(count),
+      finalObservations: new Float32Array(size),
+    }
+  }
+
+  /** The replica that acts from the next step on. Throws GrapevineError `shape` where it does not fit. */
+  load({ parameters, normalisers }: ActingReplica): void {
+    this.network.write(this.#parameters, parameters.subarray(0, this.network.parameterCount))
+    for (const [i, moments] of this.environment.moments.entries()) moments.setOwn(normalisers[i] ?? nothing(moments.size))
+  }
+
+  /** Begins new episodes everywhere; row i is seeded with `seed` + i. */
+  reset(seed: number): void {
+    this.running.forget()
+    this.#remembered?.clear()
+    this.environment.reset(seed, this.#out.observations)
+  }
+
+  /** The forward pass over the current observations. Its outputs are unmasked until `step`. */
+  observe(): void {
+    this.network.forward(this.#parameters, this.#out.observations, this.environment.count, this.#remembered)
+  }
+
+  /** Acts on the last `observe` and steps all rows; `random` null: greedy actions. */
+  step(random: Random | null): void {
+    const { environment, policy, actions } = this
+    const { rewards, terminated, truncated } = this.#out
+    policy.act(random, actions)
+    environment.step(policy.executable(actions), this.#out)
+    this.#remembered?.forget(terminated, truncated)
+    this.running.add(environment.rawRewards ?? rewards, terminated, truncated, environment.team)
+  }
+
+  dispose(): void {
+    this.environment.close()
+    this.network.dispose()
+  }
+}
+
+interface ActingPolicy {
+  /** Whether it draws its actions where it is asked to, so that acting greedily is another policy. */
+  readonly samples: boolean
+  allocate(rows: number): Actions
+  /** One action per row of the last forward, of those that the environment allows where it stands; `random` null: the best ones. */
+  act(random: Random | null, actions: Actions): void
+  executable(actions: Actions): Actions
+}
+
+/** By what the network puts out: `advantage` of value-based algorithms, else a policy. */
+function actingPolicy(network: EngineNetwork, { actionMasks, actionSpace, count }: WrappedVector): ActingPolicy {
+  const masks = actionMasks?.observations ?? null
+  if (network.outputs.some(({ name }) => name === 'advantage')) {
+    const choices = requireDiscrete(actionSpace)
+    requireOutput(network, 'advantage', choices)
+    return {
+      samples: false,
+      allocate: (rows) => new Int32Array(rows),
+      act: (_, actions) => {
+        const advantages = network.output('advantage')
+        if (masks !== null) forbid(advantages, masks)
+        for (let row = 0; row < actions.length; row++) actions[row] = bestAction(advantages, row * choices, choices)
+      },
+      executable: (actions) => actions,
+    }
+  }
+  const policy = createActingHead(network, actionSpace, count)
+  return {
+    samples: policy.samples,
+    allocate: (rows) => policy.allocate(rows),
+    act(random, actions) {
+      forbidChoices(network, masks)
+      if (random === null || !policy.samples) policy.likeliest(actions)
+      else policy.sample(random, actions)
+    },
+    executable: (actions) => policy.executable(actions),
+  }
+}
+
+/** Moments before any sample. */
+function nothing(size: number): Moments {
+  return { count: 0, mean: new Float64Array(size), m2: new Float64Array(size) }
+}
