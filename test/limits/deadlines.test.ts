@@ -148,7 +148,7 @@ test('progress, writing: who takes 64 KiB/s over five seconds is served, who tak
   }
 })
 
-/** Downloads a body of `bytes` from a donor that takes `rangeMs` for each range and `doneMs` for the last word. */
+/** Downloads a body of `bytes` from a donor that takes `rangeMs` for each range, one after the other, and `doneMs` for the last word. */
 async function downloaded(bytes: number, rangeMs: number, doneMs = 0): Promise<string> {
   const clock = new VirtualClock()
   const body = new Uint8Array(bytes)
@@ -156,9 +156,11 @@ async function downloaded(bytes: number, rangeMs: number, doneMs = 0): Promise<s
   const chunks = Array.from({ length: Math.ceil(bytes / size) }, (_, i) => sha256(body.subarray(i * size, (i + 1) * size)))
   const numbers = { version: 1, steps: 1, epoch: 1, sequence: 1 }
   const offer: Offer = { body: bodyDigest(bytes, chunks), bodyBytes: bytes, chunks, parameterDigest: new Uint8Array(32), ...numbers }
+  let freeAtMs = 0
   const request: Network['request'] = async (_peer, _protocol, asked, { signal }) => {
     const wanted = decodeStateRequest(asked)
-    await clock.sleep(wanted.kind === 'range' ? rangeMs : doneMs, signal)
+    freeAtMs = Math.max(freeAtMs, clock.now()) + (wanted.kind === 'range' ? rangeMs : doneMs)
+    await clock.sleep(freeAtMs - clock.now(), signal)
     if (wanted.kind !== 'range') return encodeStateResponse({ kind: 'done' })
     return encodeStateResponse({ kind: 'range', bytes: body.subarray(wanted.offset, wanted.offset + wanted.length) })
   }
@@ -180,9 +182,9 @@ test('total: a snapshot may take thirty seconds and one more for each MiB, and n
 })
 
 test('progress, a snapshot: 64 KiB/s over any five seconds, whatever the total allows', async () => {
-  // Six ranges are more than 320 KiB, five are less.
-  assert.equal(await downloaded(24 * RANGE_BYTES, 4_999 / 6), 'whole')
-  assert.equal(await downloaded(24 * RANGE_BYTES, 5_001 / 6), 'timeout: Peer donor sent its snapshot at less than 64 KiB a second.')
+  // Six ranges are more than 320 KiB, five are less. The 488 KiB beyond the first MiB add 59 ms for the source peer's own passes.
+  assert.equal(await downloaded(24 * RANGE_BYTES, 5_058 / 6), 'whole')
+  assert.equal(await downloaded(24 * RANGE_BYTES, 5_060 / 6), 'timeout: Peer donor sent its snapshot at less than 64 KiB a second.')
   // A small one has five seconds in all.
   assert.equal(await downloaded(2 * RANGE_BYTES, 2_499), 'whole')
   assert.equal(await downloaded(2 * RANGE_BYTES, 2_501), 'timeout: Peer donor sent its snapshot at less than 64 KiB a second.')
