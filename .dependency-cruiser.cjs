@@ -13,7 +13,7 @@ const allowed = {
   policies: ['learn', 'engines', 'envs', 'wire', 'store', 'platform/node'],
   store: ['wire', 'platform/node'],
   swarm: ['wire', 'store/formats'],
-  settings: [...core, 'observe'],
+  settings: [...core, 'observe', 'peer/sharing/mode.ts'],
   peer: [...core, 'settings', 'store', 'observe'],
   'platform/inline': [...core, 'store'],
   'platform/node': [...core, 'peer/joining', 'policies', 'store', 'platform/inline'],
@@ -24,12 +24,12 @@ const allowed = {
 /** The rooms of a folder, each with the rooms below it that it may import, and the files beside the rooms that all may import. */
 const rooms = {
   peer: {
-    beside: [],
+    beside: ['sharing/mode'],
     run: [],
     members: ['run'],
+    sharing: ['members', 'run'],
     averaging: ['members', 'run'],
-    joining: ['averaging', 'members', 'run'],
-    sharing: ['joining', 'averaging', 'members', 'run'],
+    joining: ['sharing', 'averaging', 'members', 'run'],
   },
   learn: {
     beside: ['limits', 'state'],

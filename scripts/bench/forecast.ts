@@ -8,7 +8,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { timesSooner } from '../../src/observe/forecast.ts'
+import { timesSooner } from '../../src/peer/sharing/worth.ts'
 import { TestDaemon } from '../../test/support/daemon.ts'
 import { numberOf } from '../usage.ts'
 import { tasksNamed } from './gain/tasks.ts'

@@ -8,6 +8,7 @@ import { flagsOfOptions } from '../envs/python/tasks/arguments.ts'
 import { sourceOf } from '../envs/source.ts'
 import type { PeerStatus } from '../observe/events.ts'
 import { greeting } from '../observe/terminal/terminal.ts'
+import { choiceText } from '../peer/sharing/texts.ts'
 import { systemLog } from '../platform/node/log.ts'
 import { quoted } from '../platform/node/quoted.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -43,7 +44,8 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
             version: options.version,
             dataDir: daemon.dataDir ?? '',
             // With --continue the run may be an older one, for which it was decided otherwise.
-            sharing: ('found' in settings.run && status.steps === 0 ? settings.run.found.sharing : undefined) ?? status.forecast,
+            sharing:
+              ('found' in settings.run && status.steps === 0 ? choiceText(settings.run.found.sharing) : undefined) ?? status.forecast,
             joinFlags: joinFlags(settings, status.environment),
             // So does the key of a private swarm.
             tabLink: io.out.isTerminal ? (daemon.tabLink ?? null) : null,

@@ -152,6 +152,7 @@ export class LearnerCore {
     if (lengthMean !== null) statistics['rollout/ep_len_mean'] = lengthMean
     const { restarts } = this.#faults
     if (restarts > 0) statistics['environment/restarts'] = restarts
+    const lateSteps = this.#algorithm.sharing?.lateSteps
     return {
       steps: within === null ? this.steps : Math.max(this.steps, this.#stepsBefore + within),
       updates: this.#updates,
@@ -163,6 +164,7 @@ export class LearnerCore {
       statistics,
       actors: copyOf(this.#algorithm.actors ?? (this.#faults.restarts > 0 ? this.#faults : null)),
       cpuMs,
+      ...(lateSteps === undefined ? {} : { lateSteps }),
     }
   }
 

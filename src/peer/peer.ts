@@ -11,7 +11,6 @@ import type { PeerId } from '../ports/network.ts'
 import { within } from '../util/deadline.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { Gcra } from '../util/gcra.ts'
-import { experienceOf } from '../wire/manifest.ts'
 import { Averaging } from './averaging/averaging.ts'
 import type { LedgerEntry } from './averaging/exchange/ledger.ts'
 import { TOLD_REFUSALS } from './averaging/gate/limits.ts'
@@ -28,7 +27,11 @@ import { Membership, muted } from './members/membership.ts'
 import { Observer } from './observer.ts'
 import type { PeerPorts, Run } from './run/run.ts'
 import { Snapshots } from './run/snapshots.ts'
-import { ExperienceLane } from './sharing/experience.ts'
+import type { Lane } from './sharing/lane.ts'
+import { type PeerReason, participation, sharingOf } from './sharing/mode.ts'
+import { PooledLane } from './sharing/pooled.ts'
+import { SampledLane } from './sharing/sampled.ts'
+import { aloneWarning } from './sharing/texts.ts'
 import { Stats } from './stats.ts'
 import { Training } from './training.ts'
 
@@ -41,7 +44,7 @@ export interface PeerOptions {
   readonly knownAddresses: readonly string[]
   /** Training holds until this many others are alive. */
   readonly waitForPeers: number
-  /** false: it does not know the others, and collects for itself in a run that leaves that to each peer. */
+  /** false: it does not trust the others, and uses only its own rollouts in a run that leaves that to each peer. */
   readonly trust?: boolean
   /** Quotas of authors per address hold for private and loopback addresses, too. */
   readonly strictQuotas?: boolean
@@ -62,20 +65,15 @@ export interface PeerOptions {
   readonly emit: (event: PeerEvent) => void
 }
 
-const AMONG_STRANGERS: PeerEvent = {
-  event: 'warning',
-  code: 'collects_alone',
-  message:
-    'This peer collects for itself and averages, because peers that collect together decide what the others learn from; if you know those of this run, add --trust.',
-}
-
 export class Peer {
   readonly run: Run
   readonly #context: PeerContext
   readonly #options: PeerOptions
   readonly #membership: Membership
   readonly #averaging: Averaging
-  readonly #experience: ExperienceLane | null
+  readonly #experience: Lane | null
+  /** The run would pool rollouts, but this peer does not trust the others. */
+  readonly #staysAlone: boolean
   readonly #observer: Observer | null
   readonly #donor: Donor
   readonly #evaluations: Evaluations | null
@@ -135,17 +133,20 @@ export class Peer {
     })
     this.#training = new Training({ ...context, isReady: () => this.alive >= options.waitForPeers })
     this.#observer = observing ? new Observer(context) : null
+    const sharing = sharingOf(run.manifest)
+    this.#staysAlone = participation(sharing, options.trust !== false) === 'alone'
     const format = learner.describe().experience
-    this.#experience =
-      format === undefined || observing || this.#amongStrangers
-        ? null
-        : new ExperienceLane({
-            ...context,
-            format,
-            minPeriodMs,
-            view: () => this.#averaging.view(),
-            admits: (author) => this.#averaging.admits(author),
-          })
+    if (format === undefined || observing || this.#staysAlone) this.#experience = null
+    else {
+      const lane = {
+        ...context,
+        format,
+        minPeriodMs,
+        view: () => this.#averaging.view(),
+        admits: (id: PeerId) => this.#averaging.admits(id),
+      }
+      this.#experience = sharing.kind === 'pooled' ? new PooledLane(lane, sharing.when) : new SampledLane(lane)
+    }
     this.#donor = new Donor({ ...context, order: () => ({ epoch: this.#averaging.epoch, sequence: this.#averaging.sequence }) })
     this.#evaluations =
       evaluation == null
@@ -164,7 +165,7 @@ export class Peer {
     if (this.#observer === null) this.#averaging.start()
     this.#donor.serve()
     this.#experience?.serve()
-    if (this.#amongStrangers && !this.observing) this.#options.emit(AMONG_STRANGERS)
+    if (this.#staysAlone && !this.observing) this.#options.emit(aloneWarning('untrusted'))
     this.#releases = [this.#membership.watch(), this.#training.watch()]
     if (this.#evaluations !== null) this.#releases.push(this.#evaluations.watch())
     this.#loops = [...this.#membership.run(), this.#stats.run()]
@@ -231,28 +232,15 @@ export class Peer {
     await this.#averaging.once(options)
   }
 
-  /** Updates between two exchanges of experience, which the caller makes with `pace: 'driven'`; null: none is shared. */
-  get experiencePeriod(): number | null {
-    return this.#experience?.period ?? null
+  /** The lane of a run with a sampled share, whose exchanges the caller makes with `pace: 'driven'`; null in other runs. */
+  get sampledLane(): SampledLane | null {
+    return this.#experience instanceof SampledLane ? this.#experience : null
   }
 
-  /** Why this peer collects for itself at present, in a run whose peers may collect together; else null. */
-  get collectsAlone(): string | null {
-    return this.#amongStrangers ? 'only peers that know each other share experience (--trust)' : (this.#experience?.against ?? null)
-  }
-
-  get #amongStrangers(): boolean {
-    return this.#options.trust === false && experienceOf(this.run.manifest)?.auto === true
-  }
-
-  /** Experience for others, as of now. */
-  async offerExperience(): Promise<void> {
-    await this.#experience?.offer()
-  }
-
-  /** Takes what some others offer. */
-  async pullExperience(): Promise<void> {
-    await this.#experience?.pull()
+  /** Why this peer uses only its own rollouts at present, in a run that pools them while that pays; else null. */
+  get collectsAlone(): PeerReason | null {
+    if (this.#staysAlone) return 'untrusted'
+    return this.#experience instanceof PooledLane ? this.#experience.against : null
   }
 
   /** Exchanges that are not settled, or never were; empty with strategies that have none. */

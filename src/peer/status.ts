@@ -2,7 +2,6 @@
 import { graphNamed } from '../average/partners/graph.ts'
 import { sizeOfGraph } from '../average/partners/graph-text.ts'
 import type { PeerStatus } from '../observe/events.ts'
-import { forecastText } from '../observe/forecast.ts'
 import { partnerCount } from '../observe/terminal/terminal.ts'
 import type { Progress } from '../ports/learner.ts'
 import { algorithmOf, taskOf } from '../wire/manifest.ts'
@@ -11,6 +10,8 @@ import type { Author } from './members/authors.ts'
 import { trustAt } from './members/trust.ts'
 import type { Peer } from './peer.ts'
 import type { PeerPorts } from './run/run.ts'
+import type { PeerReason } from './sharing/mode.ts'
+import { aloneForecastText, forecastText } from './sharing/texts.ts'
 
 export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock'>, uptimeMs: number): PeerStatus {
   const { manifest, learner, id } = peer.run
@@ -63,9 +64,9 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
 function forecastOf(
   { collecting }: Progress,
   peers: PeerStatus['peers'],
-  against: string | null,
+  against: PeerReason | null,
 ): Pick<PeerStatus, 'collecting' | 'forecast'> {
-  if (against !== null) return { forecast: `another machine would only be averaged with: ${against}` }
+  if (against !== null) return { forecast: aloneForecastText(against) }
   return collecting === undefined ? {} : { collecting, forecast: forecastText(collecting, 1 + partnerCount({ peers })) }
 }
 

@@ -244,6 +244,8 @@ export interface Progress {
   readonly cpuMs: number | null
   /** Share of its time that goes into environments, where peers collect rollouts together; absent: not known. */
   readonly collecting?: number
+  /** Steps of pooled rollouts that were too old when their turn came, so far; absent: none can be. */
+  readonly lateSteps?: number
 }
 
 /** Running moments of one normaliser (Welford's triple): `count` samples of `mean.length` values each, M2 the sum of squared deviations. */

@@ -3,7 +3,6 @@
 import { BROADCAST_PEERS, OTHER_CONSENSUS_LEVELS } from '../average/limits.ts'
 import { NO_OUTER_STEP, type OuterSettings } from '../average/outer.ts'
 import { consensusLevels } from '../average/period.ts'
-import type { RateRule } from '../average/rate.ts'
 import { DEFAULT_ENGINE, ENGINES } from '../engines/capabilities.ts'
 import { foundingOptions } from '../envs/python/tasks/atari.ts'
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
@@ -11,11 +10,13 @@ import { sourceOf } from '../envs/source.ts'
 import { requireRolloutFits } from '../learn/footprint.ts'
 import { type AlgorithmId, hyperparameterFaults, hyperparameterRules } from '../learn/hyperparameters.ts'
 import { hyperparameterMeant } from '../learn/other-names.ts'
-import { hasMemory, planTask, type Task } from '../learn/presets/without-preset.ts'
+import { planTask, type Task } from '../learn/presets/without-preset.ts'
 import { defaultAlgorithm, hasPreset, preset } from '../learn/presets.ts'
-import { sharesAll, sharingFault } from '../learn/sharing/sharing.ts'
+import { sharingFault } from '../learn/sharing/sharing.ts'
+import { type SharingMode, shareOf } from '../peer/sharing/mode.ts'
 import type { HyperValue, MomentsPolicy } from '../ports/learner.ts'
 import type { ProgramSpec } from '../ports/program.ts'
+import type { RateRule } from '../wire/manifest.ts'
 import { type Assigned, assignedBetween, ENVIRONMENT_PREFIX, environmentOptions, OWN_ASSIGNMENTS, wholeAssignment } from './assignments.ts'
 import { type Faults, hint } from './faults.ts'
 import type { GivenSettings } from './flags.ts'
@@ -23,6 +24,7 @@ import { SHARING_PERIOD_TIMES } from './limits.ts'
 import { memoryFaults } from './memory-choice.ts'
 import { TASK_ASSIGNMENTS } from './readers.ts'
 import { scaledFinals } from './schedules.ts'
+import { givenSharing, isAutoByDefault } from './sharing-request.ts'
 import { taskChoices } from './task-choices.ts'
 
 /** How the peers of a new run average, and what it is called. */
@@ -55,16 +57,9 @@ export interface Founding extends Task, AveragingChoice {
   readonly horizonSteps: number
   /** What its founder typed with --set, for the command that founds a successor; absent: nothing. */
   readonly typed?: Assigned
-  /** Share of what a learner learns from that may be others' experience; 1: peers collect rollouts together; absent: none is shared. */
-  readonly experienceShare?: number
-  /** What changes where its peers collect rollouts together, which is decided when it is founded; absent: it is decided. */
-  readonly undecided?: Pick<AveragingChoice, 'shrink'>
-  /** Nobody asked for that decision, so it is for sharing only where steps are slow. */
-  readonly unasked?: true
-  /** They do, each peer for as long as it pays. */
-  readonly sharesWhilePaying?: true
-  /** What was decided then, and why. */
-  readonly sharing?: string
+  readonly sharing: SharingMode
+  /** Present until `auto` has chosen `sharing`. `asked`: by the flag, not by default. `ifPooled`: what else changes if rollouts are pooled. */
+  readonly undecided?: { readonly asked: boolean; readonly ifPooled: Pick<AveragingChoice, 'shrink'> }
 }
 
 /** The same for a run that programs of the users' train. */
@@ -121,11 +116,10 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
   ) {
     faults.add('usage', `--until solved needs --threshold: no mean return counts as solved for ${environment} by itself.`)
   }
-  const asked = given['share-experience']
-  const share = typeof asked === 'number' ? asked : undefined
+  const sharing = givenSharing(given)
   const base = faults.has('env') || faults.has('algo') ? undefined : faults.try(() => preset(algorithm, environment, given.preset))
-  if (share !== undefined && base !== undefined) {
-    const fault = sharingFault(algorithm, { ...defaultsOf(algorithm), ...base.hyperparameters, ...own }, share)
+  if (sharing.kind !== 'none' && base !== undefined) {
+    const fault = sharingFault(algorithm, { ...defaultsOf(algorithm), ...base.hyperparameters, ...own }, shareOf(sharing))
     if (fault !== null) faults.add('usage', fault)
   }
   const choices = taskChoices(assigned, faults)
@@ -148,14 +142,14 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
   const until = given.until?.kind === 'steps' && base !== undefined && !hasPreset(algorithm, environment) ? given.until.steps : undefined
   const averaging = averagingChoice(given, assigned, randomSeed, faults, {
     strategy: base?.swarm?.strategy ?? 'auto',
-    period: (base?.period ?? 1) * (share === undefined ? 1 : SHARING_PERIOD_TIMES),
+    period: (base?.period ?? 1) * (sharing.kind === 'none' ? 1 : SHARING_PERIOD_TIMES),
     target: consensusLevels(algorithm).target,
-    // Peers that collect together all make the updates of one.
-    rate: sharesAll(share) ? null : (base?.swarm?.rate ?? null),
+    // Peers that pool rollouts all make the updates of one.
+    rate: sharing.kind === 'pooled' ? null : (base?.swarm?.rate ?? null),
     name: environment,
   })
   // Released peers can join a run whose founder asked for nothing that they do not know.
-  const shrink = (given.expect ?? 1) > 1 && !sharesAll(share) ? base?.swarm?.shrink : undefined
+  const shrink = (given.expect ?? 1) > 1 && sharing.kind !== 'pooled' ? base?.swarm?.shrink : undefined
   return {
     found: {
       ...task,
@@ -163,11 +157,16 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
       ...shrinkOf(algorithm, assigned, shrink ?? 1, faults),
       horizonSteps: horizonSteps ?? until ?? base?.horizonSteps ?? 1,
       ...(Object.keys(assigned).length === 0 ? {} : { typed: assigned }),
-      ...(share === undefined ? {} : { experienceShare: share }),
-      ...(asked === 'auto'
-        ? { undecided: 'shrink' in assigned ? {} : shrinkOf(algorithm, assigned, base?.swarm?.shrink ?? 1, faults) }
+      sharing,
+      ...(given['share-experience'] === 'auto'
+        ? {
+            undecided: {
+              asked: true,
+              ifPooled: 'shrink' in assigned ? {} : shrinkOf(algorithm, assigned, base?.swarm?.shrink ?? 1, faults),
+            },
+          }
         : {}),
-      ...(asked === undefined && base !== undefined && decidesUnasked(task, given) ? { undecided: {}, unasked: true } : {}),
+      ...(base !== undefined && isAutoByDefault(task, given) ? { undecided: { asked: false, ifPooled: {} } } : {}),
     },
   }
 }
@@ -180,17 +179,6 @@ function algorithmFor(environment: string, hyperparameters: Assigned): Algorithm
   const usual = defaultAlgorithm(environment)
   const takesAll = (algorithm: AlgorithmId) => hyperparameterFaults(algorithm, hyperparameters).length === 0
   return !takesAll(usual) && takesAll('a2c') ? 'a2c' : usual
-}
-
-/**
- * Whether a founder who says nothing of experience gets `--share-experience auto`: with PPO, which released peers can then join (wire/abilities.ts), on a
- * task that nobody tuned. Not where the founder chose how peers average or expects many, nor where timing must not change the run.
- */
-function decidesUnasked(task: Task, { strategy, period, expect = 1, deterministic, network }: GivenSettings): boolean {
-  const isUntuned =
-    task.algorithm === 'ppo' && !hasPreset(task.algorithm, task.environment) && sourceOf(task.environment).kind !== 'program'
-  const isChosen = strategy !== undefined || period !== undefined || expect > BROADCAST_PEERS
-  return isUntuned && !isChosen && deterministic !== true && network === undefined && !hasMemory(task)
 }
 
 /** A run of the user's program: nothing of a learner of ours can be chosen. */

@@ -7,8 +7,8 @@
 
 import { DEFAULT_ENGINE, ENGINES, engineWith } from '../engines/capabilities.ts'
 import { namedSource } from '../envs/source.ts'
-import { sharesAll } from '../learn/sharing/sharing.ts'
 import type { MetricFile } from '../observe/metrics/metric-files.ts'
+import { participation } from '../peer/sharing/mode.ts'
 import type { EngineName, OwnModule } from '../ports/learner.ts'
 import type { ProgramOffer } from '../ports/program.ts'
 import { isLoopback } from '../util/addresses/address.ts'
@@ -196,7 +196,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
     faults.add('usage', '--upnp needs --lan or --listen: a router opens no port of an address that is for this machine only.')
   const isKnown = given['swarm-key'] !== undefined || target.swarmKey !== null || given.allow !== undefined
   const trust = given.trust === true || isKnown || [...listen, ...target.addresses].every(isLoopback)
-  if ('found' in run && sharesAll(run.found.experienceShare) && !trust)
+  if ('found' in run && participation(run.found.sharing, trust) === 'refuses')
     faults.add(
       'usage',
       '--share-experience all lets every peer of the run decide what the others learn from; let in those that you know with --swarm-key or --allow, or add --trust.',

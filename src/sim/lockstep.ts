@@ -65,7 +65,7 @@ async function learn(
   from: number,
   to: number,
 ): Promise<void> {
-  const period = nodes[0]!.peer!.experiencePeriod ?? Number.POSITIVE_INFINITY
+  const period = nodes[0]!.peer!.sampledLane?.period ?? Number.POSITIVE_INFINITY
   for (let at = from; at < to; ) {
     const look = between === null ? to : at + Math.max(1, between.updates())
     const share = (Math.floor(at / period) + 1) * period
@@ -80,8 +80,8 @@ async function learn(
 /** Every peer offers what it experienced, then every peer takes what some others offer. */
 async function experience(clock: VirtualClock, hub: LockstepHub, nodes: readonly SimulatedNode[]): Promise<void> {
   hub.step()
-  for (const { peer } of nodes) await clock.during(peer!.offerExperience(), STEP_LIMIT_MS)
-  for (const { peer } of nodes) await clock.during(peer!.pullExperience(), STEP_LIMIT_MS)
+  for (const { peer } of nodes) await clock.during(peer!.sampledLane!.offer(), STEP_LIMIT_MS)
+  for (const { peer } of nodes) await clock.during(peer!.sampledLane!.pull(), STEP_LIMIT_MS)
 }
 
 /** Up to the update with this number. */

@@ -9,8 +9,7 @@
 import { stringify } from 'yaml'
 import { z } from 'zod'
 import { graphNamed } from '../average/partners/graph.ts'
-import { sharesAll } from '../learn/sharing/sharing.ts'
-import { type TaskTimes, withSharingBy } from '../peer/joining/sharing-choice.ts'
+import { type TaskTimes, withSharingBy } from '../peer/sharing/choice.ts'
 import { settingMeant } from '../settings/elsewhere.ts'
 import type { Fault } from '../settings/faults.ts'
 import { FOUNDING_NAMES } from '../settings/flags.ts'
@@ -139,7 +138,7 @@ export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] 
   }
   const isFree = given.mode === 'free' || TIMED.some((name) => name in own)
   const peer = withSharingBy(isFree && learning ? timesAt(asked.maxStepsPerSecond) : null, asked)
-  const together = 'found' in peer.run && sharesAll(peer.run.found.experienceShare)
+  const together = 'found' in peer.run && peer.run.found.sharing.kind === 'pooled'
   if (given.mode === 'lockstep' && together) {
     const message = '--share-experience all needs time, in which parts of rollouts travel, and in lock step none passes; add --mode free.'
     throw new GrapevineError('usage', 'local', message)

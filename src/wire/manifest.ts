@@ -27,6 +27,13 @@ import {
 } from './limits.ts'
 import { PROTOCOL_VERSION } from './protocol.ts'
 
+/** The learning rate is multiplied by sqrt(peers / from), at least 1 and at most `cap`. */
+export interface RateRule {
+  readonly rule: 'sqrt'
+  readonly from: number
+  readonly cap: number
+}
+
 /** What the manifests of all runs have. */
 interface Agreed {
   /** [major, minor]; equal majors join. */
@@ -44,7 +51,7 @@ interface Agreed {
     readonly partner: string
     readonly robust: string
     /** How the learning rate rises with the number of peers; when absent it does not. */
-    readonly rate?: { readonly rule: 'sqrt'; readonly from: number; readonly cap: number } | undefined
+    readonly rate?: RateRule | undefined
     /** How many times smaller rollouts and batches get at most as the swarm grows; when absent they stay. */
     readonly shrink?: number | undefined
     /** Peers, this one included, beyond which rounds get longer in proportion; when absent they do not. */
@@ -92,11 +99,6 @@ export function taskOf(manifest: RunManifest): string {
 /** What learns it, for people. */
 export function algorithmOf(manifest: RunManifest): string {
   return 'program' in manifest ? 'a program' : manifest.algorithm.id
-}
-
-/** How its peers share experience; undefined: they do not. */
-export function experienceOf(manifest: RunManifest): Manifest['experience'] {
-  return 'program' in manifest ? undefined : manifest.experience
 }
 
 /** For what needs an environment or a policy that Grapevine can run. Throws `program_learns` where there is none. */

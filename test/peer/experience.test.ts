@@ -49,7 +49,7 @@ async function besieged(
   stranger.serve(EXPERIENCE_PROTOCOL, 256, async () => left.shift() ?? encodeExperienceResponse({ kind: 'nothing' }, format))
   for (let i = 0; i < 12; i++) {
     await swarm.clock.run(100)
-    await swarm.during(victim.peer.pullExperience())
+    await swarm.during(victim.peer.sampledLane!.pull())
   }
   assert.equal(left.length, 0)
   const { parameters } = await run.learner.snapshot()
@@ -112,7 +112,7 @@ describe('shared experience', () => {
     const ask = (incarnation: number, sequence: number) => send(encodeExperienceRequest({ after: { incarnation, sequence } }))
     assert.deepEqual(await ask(0, 0), { kind: 'nothing' })
     await swarm.clock.run(200)
-    await swarm.during(donor.peer.offerExperience())
+    await swarm.during(donor.peer.sampledLane!.offer())
     const first = await ask(0, 0)
     assert.ok(first.kind === 'experience' && first.experience.kind === 'transitions')
     assert.equal(first.experience.actions.length, 64)
@@ -142,7 +142,7 @@ describe('shared experience', () => {
     const swarm = new VirtualSwarm()
     const { peer, leave } = await swarm.add({ flags: { ...FLAGS, env: 'Test/Large-v0' }, set: SMALL, pace: 'driven', view: () => [] })
     await swarm.clock.run(200)
-    await swarm.during(peer.offerExperience())
+    await swarm.during(peer.sampledLane!.offer())
     assert.equal(peer.counters().experienceWithheld, 1)
     await leave()
   })

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { shrinkFor } from '../../src/average/rate.ts'
 import { RATE_MEMORY_ROUNDS } from '../../src/peer/averaging/limits.ts'
-import { Rate } from '../../src/peer/averaging/rate.ts'
+import { Scaler } from '../../src/peer/averaging/scaler.ts'
 import { resolveSimulation } from '../../src/sim/options.ts'
 import { runSimulation } from '../../src/sim/simulate.ts'
 
-const rule = { rule: 'sqrt', from: 1, cap: 4 } as const
+const rate = { rule: 'sqrt', from: 1, cap: 4 } as const
+const manifest = { averaging: { strategy: 'broadcast', period: 1, codec: 'f32', partner: 'all', robust: 'clip', rate, shrink: 4 } }
 
 function fixture() {
   const told: number[] = []
@@ -14,9 +14,8 @@ function fixture() {
   const gone = new Set<string>()
   const swarm = { together: true }
   let rounds = 0
-  const rate = new Rate({
-    rule,
-    shrink: 4,
+  const scaler = new Scaler({
+    manifest,
     learner: {
       async setRateFactor(factor) {
         told.push(factor)
@@ -27,33 +26,30 @@ function fixture() {
     },
     rounds: () => rounds,
     isThere: (author) => !gone.has(author),
-    together: () => swarm.together,
+    present: () => 3,
+    measure: () => ({ replicasAgree: swarm.together, collectsAlone: false, period: 1 }),
   })
   const round = (authors: readonly string[], within = false) => {
     if (!within) rounds++
-    return rate.mixed(authors, within)
+    return scaler.mixed(authors, within)
   }
-  return { told, shrunk, gone, swarm, rate, round }
+  return { told, shrunk, gone, swarm, scaler, round }
 }
 
 test('counts whom it mixed in the last rounds, each once, and tells the learner of changes only', async () => {
-  const { told, rate, round } = fixture()
+  const { told, round } = fixture()
   for (let i = 0; i < 20; i++) await round(['a', 'b', 'c'])
-  assert.equal(rate.factor, 2)
+  assert.equal(told.at(-1), 2)
   assert.equal(told.length, 4)
   // One partner after another counts as all of them.
   for (let i = 0; i < 20; i++) await round([['a', 'b', 'c'][i % 3]!])
-  assert.equal(rate.factor, 2)
+  assert.equal(told.at(-1), 2)
   assert.equal(told.length, 4)
   for (let i = 0; i < RATE_MEMORY_ROUNDS + 3; i++) await round(['a'])
-  assert.equal(rate.factor, Math.SQRT2)
+  assert.equal(told.at(-1), Math.SQRT2)
 })
 
 test('rollouts and batches shrink as peers come, by powers of two, and grow again at once', async () => {
-  assert.deepEqual(
-    [1, 2, 4, 5, 8, 16, 17, 100].map((peers) => shrinkFor(peers, 8)),
-    [1, 2, 4, 4, 8, 8, 8, 8],
-  )
   const { shrunk, gone, round } = fixture()
   await round(['a', 'b', 'c', 'd'], true)
   assert.deepEqual(shrunk, [])
@@ -62,39 +58,39 @@ test('rollouts and batches shrink as peers come, by powers of two, and grow agai
   await round([], true)
   assert.deepEqual(shrunk, [4, 1])
   const joined = fixture()
-  await joined.rate.begin(3)
+  await joined.scaler.begin()
   assert.deepEqual(joined.shrunk, [2])
 })
 
 test('rises from round to round, and falls at any time', async () => {
-  const { gone, rate, round } = fixture()
+  const { told, gone, round } = fixture()
   await round(['a'])
   for (let i = 0; i < 20; i++) await round(['a', 'b', 'c'], true)
-  assert.equal(rate.factor, 1.25)
+  assert.equal(told.at(-1), 1.25)
   await round([])
-  assert.equal(rate.factor, 1.5625)
+  assert.equal(told.at(-1), 1.5625)
   gone.add('a').add('b').add('c')
   await round([], true)
-  assert.equal(rate.factor, 1)
+  assert.equal(told.at(-1), 1)
 })
 
 test('who has left, fallen silent or been muted counts no more, at once', async () => {
-  const { gone, rate, round } = fixture()
+  const { told, gone, round } = fixture()
   for (let i = 0; i < 20; i++) await round(['a', 'b', 'c'])
   gone.add('a').add('b').add('c')
   await round([])
-  assert.equal(rate.factor, 1)
+  assert.equal(told.at(-1), 1)
 })
 
 test('replicas that drift apart are no swarm', async () => {
-  const { swarm, rate, round } = fixture()
+  const { told, swarm, round } = fixture()
   for (let i = 0; i < 20; i++) await round(['a', 'b', 'c'])
   swarm.together = false
   await round(['a', 'b', 'c'])
-  assert.equal(rate.factor, 1)
+  assert.equal(told.at(-1), 1)
   swarm.together = true
   for (let i = 0; i < 4; i++) await round(['a', 'b', 'c'])
-  assert.equal(rate.factor, 2)
+  assert.equal(told.at(-1), 2)
 })
 
 test('the learning rate of a simulated swarm rises with its peers, of a peer alone it does not', async () => {

@@ -354,7 +354,7 @@ test('peers that know each other collect together, and nobody else does', () => 
     ({ command: 'start', addresses: [], flags: { algo: 'ppo', 'share-experience': 'all', ...flags }, file: null, randomSeed: 1 }) as const
   for (const flags of [{}, { lan: true, trust: true }, { lan: true, allow: 'peers.txt' }, { lan: true, 'swarm-key': 'swarm.key' }]) {
     const { run, trust } = resolveSettings(given(flags))
-    assert.ok('found' in run && run.found.experienceShare === 1 && trust)
+    assert.ok('found' in run && run.found.sharing.kind === 'pooled' && trust)
     // All make the updates of one peer: the learning rate stays, and rounds come seldom.
     const { run: alone } = resolveSettings(given({ 'share-experience': undefined }))
     assert.ok('found' in alone && alone.found.rate !== null && run.found.rate === null && run.found.period === 10 * alone.found.period)
@@ -395,10 +395,10 @@ test('sharing experience is a choice of the founder, for algorithms that can, wi
     ['impala', 0.05, 0.05],
   ] as const) {
     const { run } = resolveSettings(given({ algo, 'share-experience': value }))
-    assert.ok('found' in run && run.found.experienceShare === share)
+    assert.ok('found' in run && run.found.sharing.kind === 'sampled' && run.found.sharing.share === share)
   }
   const { run } = resolveSettings(given({ algo: 'apex' }))
-  assert.ok('found' in run && !('experienceShare' in run.found))
+  assert.ok('found' in run && run.found.sharing.kind === 'none')
   // Averaging comes ten times as seldom as the preset says, unless somebody wants it otherwise.
   for (const [flags, period] of [
     [{}, 10 * run.found.period],

@@ -29,14 +29,14 @@ test('over a line that brings too little it tries ever more seldom, and at once 
     Array.from({ length: 11 }, () => changesAfter(worth, LATE)),
     [3, 12, 3, 24, 3, 48, 3, 96, 3, 180, 3],
   )
-  assert.equal(worth.against, 'too little of what others collect arrives in time')
+  assert.equal(worth.against, 'late_rollouts')
   assert.equal(changesAfter(worth, { ...LATE, asked: true }), 1)
 })
 
 test('where updates take the time it tries again only when steps have become slow', () => {
   const worth = new SharingWorth()
   assert.equal(changesAfter(worth, { ...PAYING, collecting: 0.05 }), 3)
-  assert.equal(worth.against, 'updates take most of the time')
+  assert.equal(worth.against, 'slow_updates')
   assert.equal(changesAfter(worth, { ...LATE, collecting: 0.1 }), null)
   assert.equal(changesAfter(worth, LATE), 1)
 })

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { decode, encode } from 'cborg'
 import { withProtocol } from '../../src/wire/abilities.ts'
-import { decodeManifest, encodeManifest, experienceOf, type Manifest, runId } from '../../src/wire/manifest.ts'
+import { decodeManifest, encodeManifest, type Manifest, requireOwn, runId } from '../../src/wire/manifest.ts'
 import { EXAMPLE_MANIFEST } from '../support/manifest.ts'
 import { refusal } from '../support/refusal.ts'
 
@@ -22,7 +22,7 @@ test('a new run names the lowest protocol that can describe it', () => {
 })
 
 test('only minor 1 implies shared rollouts', () => {
-  const sharing = [0, 1, 2, 3].map((minor) => experienceOf(decodeManifest(encode({ ...PPO, protocol: [1, minor] }))))
+  const sharing = [0, 1, 2, 3].map((minor) => requireOwn(decodeManifest(encode({ ...PPO, protocol: [1, minor] }))).experience)
   assert.deepEqual(sharing, [undefined, AUTO, undefined, undefined])
 })
 

@@ -71,6 +71,10 @@ export class EveryRollout implements OthersRollouts {
     return true
   }
 
+  get lateSteps(): number {
+    return this.#dropped * this.format.steps * this.format.environments
+  }
+
   describe(statistics: Record<string, number>): void {
     statistics['train/foreign_rollouts'] = this.#taken
     statistics['train/foreign_dropped'] = this.#dropped

@@ -169,6 +169,10 @@ export class SharedRollouts implements RolloutSource, Sharing {
     return true
   }
 
+  get lateSteps(): number {
+    return this.#parts.dropped * this.format.steps * this.format.environments
+  }
+
   describe(statistics: Record<string, number>): void {
     const others = this.#chosen.filter(({ part }) => part.collector !== this.#id)
     statistics['train/foreign_share'] = others.length / Math.max(1, this.#chosen.length)

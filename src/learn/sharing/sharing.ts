@@ -12,6 +12,8 @@ import { MAX_AUTHOR_SHARE, MAX_FOREIGN_AUTHORS, MAX_FOREIGN_SHARE, MAX_REWARD_RA
 
 export interface Sharing {
   readonly format: ExperienceFormat
+  /** As of Progress. */
+  readonly lateSteps?: number
   /** As of the learner port. */
   offer(most: number): SharedExperience | null
   take(author: string, experience: SharedExperience): boolean

@@ -9,11 +9,8 @@ import { isPlainAveraging, NO_OUTER_STEP } from '../../average/outer.ts'
 import { isMutual, pairRuleNamed, partnerBy } from '../../average/partners.ts'
 import { consensusLevels } from '../../average/period.ts'
 import { Sketcher } from '../../average/sketch.ts'
-import { sharesAll } from '../../learn/sharing/sharing.ts'
 import type { PeerId } from '../../ports/network.ts'
-import { SHARING_PERIOD_TIMES } from '../../settings/limits.ts'
 import { encodedFrameBytes } from '../../wire/frame.ts'
-import { experienceOf } from '../../wire/manifest.ts'
 import type { PeerContext } from '../members/context.ts'
 import { relayedPeers } from '../members/relayed.ts'
 import { NO_CLIP, SelfCentredClip } from './clip.ts'
@@ -25,8 +22,8 @@ import { MAX_GOSSIP_FRAME_BYTES, MOST_AUTO_PERIOD_UPDATES, PROGRAM_ROUND_MS } fr
 import { Mixing } from './mixing.ts'
 import { type FrameContext, OwnFrames } from './own-frames.ts'
 import { OwnMoves } from './own-moves.ts'
-import { Rate } from './rate.ts'
 import { Rounds } from './rounds.ts'
+import { Scaler } from './scaler.ts'
 import { broadcast } from './strategies/broadcast.ts'
 import type { Mass } from './strategies/push-sum-mass.ts'
 import { strategyNamed } from './strategies/registry.ts'
@@ -37,7 +34,7 @@ interface AveragingOptions extends PeerContext, Pick<GateOptions, 'strictQuotas'
   /** Of `broadcast`, where the manifest has none. */
   readonly stretch: number | undefined
   readonly keepDeltas: boolean
-  /** Has it given up collecting together for now, in a run that leaves that to each peer? */
+  /** Does it use only its own rollouts for now, in a run that leaves that to each peer? */
   readonly collectsAlone: () => boolean
   /** A partner did not answer, or could not be connected to. */
   readonly onUnreached: (peer: PeerId) => void
@@ -52,6 +49,7 @@ export class Averaging {
   readonly #consensus: Consensus
   readonly #frames: OwnFrames
   readonly #gate: Gate
+  readonly #scaler: Scaler
   #strategy: RunningStrategy | null = null
   #rounds: Rounds | null = null
   /** The same array until the partners change, so that what a rule drew from it is drawn once. */
@@ -77,25 +75,24 @@ export class Averaging {
     })
     this.#frames = new OwnFrames(this.#context)
     this.#gate = new Gate({ ...options, ...this.#context, ownNorm: () => this.#frames.norm })
+    const { averaging } = run.manifest
+    const stretch = averaging.stretch ?? (strategy === broadcast.name ? options.stretch : undefined)
+    this.#scaler = new Scaler({
+      manifest: { ...run.manifest, averaging: { ...averaging, stretch } },
+      learner,
+      rounds: () => this.count,
+      present: () => this.view().length,
+      isThere: (id) => this.#isThere(id),
+      measure: () => ({ replicasAgree: this.#consensus.together, collectsAlone: options.collectsAlone(), period: this.#consensus.period }),
+    })
   }
 
   /** Subscribes and serves as the strategy needs. */
   start(): void {
-    const { run, learner, authors, keepDeltas, driven, refuse, onFailure } = this.#options
+    const { run, authors, keepDeltas, driven, refuse, onFailure } = this.#options
     const { averaging } = run.manifest
-    const experience = experienceOf(run.manifest)
-    const stretch = averaging.stretch ?? (averaging.strategy === broadcast.name ? this.#options.stretch : undefined)
-    const [frames, consensus, gate] = [this.#frames, this.#consensus, this.#gate]
-    const rate = new Rate({
-      rule: averaging.rate ?? null,
-      // Peers that always collect together learn from whole rollouts.
-      shrink: sharesAll(experience?.share) && experience?.auto !== true ? 1 : (averaging.shrink ?? 1),
-      learner,
-      rounds: () => this.count,
-      isThere: (id) => this.#isThere(id),
-      together: () => consensus.together && !this.#onlyHeals(),
-    })
-    const mixing = new Mixing({ ...this.#context, consensus, rate, peers: () => this.view().length })
+    const [frames, consensus, gate, scaler] = [this.#frames, this.#consensus, this.#gate, this.#scaler]
+    const mixing = new Mixing({ ...this.#context, consensus, scaler, peers: () => this.view().length })
     this.#strategy = strategyNamed(averaging.strategy).start({
       ...this.#context,
       clip: this.#clip ?? NO_CLIP,
@@ -117,15 +114,15 @@ export class Averaging {
       },
     })
     if (this.#strategy === null) return
-    rate.begin(this.#onlyHeals() ? 1 : this.view().length).catch(onFailure)
+    scaler.begin().catch(onFailure)
     this.#rounds = new Rounds({
       ...this.#options,
       strategy: this.#strategy,
-      period: () => this.#period(),
-      stretch: stretch === undefined ? undefined : () => Math.max(1, this.view().length / stretch),
+      period: () => scaler.now().period,
+      stretch: () => scaler.now().stretch,
       patienceMs: 'program' in run.manifest && averaging.strategy === broadcast.name ? PROGRAM_ROUND_MS : undefined,
       inCompany: () => this.view().length > 1,
-      onAlone: () => rate.mixed([]),
+      onAlone: () => scaler.mixed([]),
       ahead: () => (driven ? [] : authors.sample().flatMap((author) => author.ahead ?? [])),
     })
   }
@@ -165,7 +162,7 @@ export class Averaging {
       roundsFailed: this.#rounds?.failed ?? 0,
       ...this.#strategy?.counters(),
       clipped: this.#clip?.clipped ?? 0,
-      period: this.#period(),
+      period: this.#scaler.now().period,
     }
   }
 
@@ -191,19 +188,6 @@ export class Averaging {
     const relayed = relayedPeers(network)
     if (this.#view?.changes !== authors.changes) this.#view = { changes: authors.changes, ids: authors.viewOf(network.id) }
     return relayed.size === 0 ? this.#view.ids : this.#view.ids.filter((id) => !relayed.has(id))
-  }
-
-  /**
-   * With `--share-experience auto` the manifest says how peers average that collect for themselves. While they collect together, each learns as one alone
-   * does, and rounds are seldom.
-   */
-  #onlyHeals(): boolean {
-    const { run, collectsAlone } = this.#options
-    return experienceOf(run.manifest)?.auto === true && !collectsAlone()
-  }
-
-  #period(): number {
-    return this.#consensus.period * (this.#onlyHeals() ? SHARING_PERIOD_TIMES : 1)
   }
 
   /** null where frames are too large to be looked at as a whole here, or carry other coordinates every time. */

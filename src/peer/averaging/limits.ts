@@ -20,9 +20,6 @@ export const ARRIVING_MS = 10_000
  */
 export const MIXES_PER_ROUND = 4
 
-/** Rounds while the learner holds: mixing goes on, paced by time, because no updates pace it. */
-export const HOLDING_PERIOD_MS = 200
-
 /**
  * Milliseconds after which a round of `broadcast` comes in a run that programs of the users' train, though none of them has made an update: rollouts
  * take minutes there, and what others learned meanwhile is ready when the next update is. With the other strategies whoever has learned comes by itself.

@@ -11,7 +11,7 @@ import type { TakenSnapshot } from '../run/snapshots.ts'
 import type { Consensus } from './consensus.ts'
 import { MAX_NORMALISER_AUTHORS, MOMENT_REACH, NORMALISER_AGE_MS } from './limits.ts'
 import type { FrameContext } from './own-frames.ts'
-import type { Rate } from './rate.ts'
+import type { Scaler } from './scaler.ts'
 
 /** One author's share in a mix. */
 export interface Mixed {
@@ -35,7 +35,7 @@ export function weighted(moments: Moments | null, draw: number, weight: number):
 
 interface MixingOptions extends FrameContext {
   readonly consensus: Consensus
-  readonly rate: Rate
+  readonly scaler: Scaler
   /** Peers of the swarm, this one included. */
   readonly peers: () => number
 }
@@ -50,7 +50,7 @@ export class Mixing {
 
   /** `own`: the snapshot that the delta was made of. `within`: the round is not over yet. */
   async apply(delta: Float32Array, own: TakenSnapshot, mixed: readonly Mixed[], within = false): Promise<void> {
-    const { learner, moves, consensus, rate, peers, run } = this.#options
+    const { learner, moves, consensus, scaler, peers, run } = this.#options
     const whole = await this.#withOuterStep(delta, own)
     await learner.mix(whole, await this.#momentMix(own, mixed))
     await moves.mixed(own, whole, within)
@@ -59,7 +59,7 @@ export class Mixing {
       peers(),
     )
     await this.#mergeNormalisers(own.ownNormalisers, mixed)
-    await rate.mixed(
+    await scaler.mixed(
       mixed.map(({ author }) => author.id),
       within,
     )
@@ -79,8 +79,8 @@ export class Mixing {
 
   /** A delta that comes late belongs to a round that is over, and is added as it is. */
   async #withOuterStep(delta: Float32Array, own: TakenSnapshot): Promise<Float32Array> {
-    const { moves, compute, run } = this.#options
-    const { outer = NO_OUTER_STEP } = run.manifest.averaging
+    const { moves, compute, run, scaler } = this.#options
+    const outer = { ...(run.manifest.averaging.outer ?? NO_OUTER_STEP), learningRate: scaler.now().stepFactor }
     if (isPlainAveraging(outer)) return delta
     const before = await moves.before(own)
     if (before === null) return delta

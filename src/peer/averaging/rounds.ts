@@ -7,7 +7,8 @@ import { nextShift } from '../../average/partners.ts'
 import type { Progress } from '../../ports/learner.ts'
 import { withDeadline } from '../../util/deadline.ts'
 import type { PeerContext } from '../members/context.ts'
-import { ARRIVING_MS, HOLDING_PERIOD_MS, MIXES_PER_ROUND } from './limits.ts'
+import { HOLDING_PERIOD_MS } from '../members/limits.ts'
+import { ARRIVING_MS, MIXES_PER_ROUND } from './limits.ts'
 import type { RoundOptions, RunningStrategy } from './strategies/strategy.ts'
 
 export interface RoundsOptions extends Pick<PeerContext, 'clock' | 'learner' | 'onFailure'> {
@@ -16,7 +17,7 @@ export interface RoundsOptions extends Pick<PeerContext, 'clock' | 'learner' | '
   readonly period: () => number
   readonly minPeriodMs: number
   /** How many times as long as that rounds take, asked anew for each; absent: no longer. */
-  readonly stretch?: (() => number) | undefined
+  readonly stretch?: () => number
   /** A round comes after this long, however few updates were made; absent: it waits for them. */
   readonly patienceMs?: number | undefined
   /** For each other peer: its epoch, less our own count when we heard of it. */

@@ -15,7 +15,7 @@ import { MAX_FOREIGN_SHARE } from '../../learn/limits.ts'
 import { describeDifference } from '../../learn/networks/difference.ts'
 import { fitted } from '../../learn/networks/fit.ts'
 import { layout } from '../../learn/networks/layout.ts'
-import { sharesAll, sharingFault } from '../../learn/sharing/sharing.ts'
+import { sharingFault } from '../../learn/sharing/sharing.ts'
 import type { NetworkSpec } from '../../ports/learner.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { strategyNames } from '../../settings/strategy-names.ts'
@@ -23,6 +23,7 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { CODEC_FORMS, readCodecName } from '../../wire/codec-names.ts'
 import type { Manifest, RunManifest } from '../../wire/manifest.ts'
 import { partnerFault, strategyNamed } from '../averaging/strategies/registry.ts'
+import { participation, shareOf, sharingOf } from '../sharing/mode.ts'
 import { memoryFault } from './memory-need.ts'
 import { checkProgram } from './program-run.ts'
 import { environmentFault } from './same-environment.ts'
@@ -107,14 +108,14 @@ function checkEnvironment(manifest: Manifest, settings: Own, stored: boolean): E
   return environment
 }
 
-function checkExperience({ algorithm: { id, hyperparameters }, experience }: Manifest, trust: boolean): void {
-  if (experience === undefined) return
-  const { share } = experience
-  if (share > MAX_FOREIGN_SHARE && !sharesAll(share))
+function checkExperience(manifest: Manifest, trust: boolean): void {
+  const sharing = sharingOf(manifest)
+  if (sharing.kind === 'none') return
+  const share = shareOf(sharing)
+  if (sharing.kind === 'sampled' && share > MAX_FOREIGN_SHARE)
     throw cannotJoin('experience', `a share of ${share} of others' experience is over ${MAX_FOREIGN_SHARE}`)
-  const fault = sharingFault(id, hyperparameters, share)
-  // Where each peer decides for itself, one that does not know the others collects alone.
-  if (sharesAll(share) && experience.auto !== true && !trust)
+  const fault = sharingFault(manifest.algorithm.id, manifest.algorithm.hyperparameters, share)
+  if (participation(sharing, trust) === 'refuses')
     throw cannotJoin(
       'experience',
       'every peer of it decides what the others learn from (--share-experience all); if you know them, add --trust',

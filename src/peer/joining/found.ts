@@ -29,6 +29,7 @@ import { decodeManifest, encodeManifest, type Manifest } from '../../wire/manife
 import { PROTOCOL_VERSION } from '../../wire/protocol.ts'
 import { type AgreedPartners, resolveAveraging } from '../averaging/strategies/registry.ts'
 import { learnerSettings, type PeerPorts, type Run, runOf } from '../run/run.ts'
+import { sharingField } from '../sharing/mode.ts'
 
 /** What the founder decides; the digest of the initial weights follows from it. */
 export type RunPlan = Omit<Manifest, 'initialDigest'>
@@ -59,9 +60,7 @@ export function planRun(founding: Founding, random: Random, self: PeerId, files:
       horizonSteps: founding.horizonSteps,
     },
     network,
-    ...(founding.experienceShare === undefined
-      ? {}
-      : { experience: { share: founding.experienceShare, ...(founding.sharesWhilePaying ? { auto: true as const } : {}) } }),
+    ...sharingField(founding.sharing),
   }
   return withProtocol(plan)
 }

@@ -70,12 +70,3 @@ export const REPLICA_OVERHEAD_BYTES = 1_048_576
 
 /** A busy donor gets this long before another one is asked; serving a small model takes less. */
 export const BUSY_PATIENCE_MS = 2_000
-
-/** How many times sooner two peers must learn than one for `--share-experience auto` to have them collect together: below, averaging does as much. */
-export const LEAST_TIMES_SOONER = 1.3
-
-/** Milliseconds of a step from which peers collect together unasked: a rollout then takes half a second, far longer than its parts travel. */
-export const LEAST_UNASKED_STEP_MS = 0.5
-
-/** Bytes a second to each other peer that `--share-experience auto` expects of a line between machines: 2 Mbit/s, four of which fit a home's upstream. */
-export const MAX_SHARED_BYTES_PER_SECOND = 250_000

@@ -12,13 +12,13 @@ import { isLoopback, readAddress } from '../../util/addresses/address.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest, taskOf } from '../../wire/manifest.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
+import { type TimeTask, withSharingChosen } from '../sharing/choice.ts'
 import type { Adopted } from './adopt.ts'
 import { foundRun, initialiseFrom, type NetworkTrial, withOwnNetwork } from './found.ts'
 import { joinRun } from './join.ts'
 import { memoryWarning } from './memory-need.ts'
 import { foundProgramRun } from './program-run.ts'
 import { resumeRun } from './resume.ts'
-import { type TimeTask, withSharingChosen } from './sharing-choice.ts'
 
 interface Obtaining {
   readonly settings: PeerSettings

@@ -119,3 +119,6 @@ export const PENALTIES: Readonly<Record<string, number>> = {
 
 /** Beacons of all authors together, per second and at once: a swarm of any size sends at most 20 a second, which is 1,200 in a minute of standing still. */
 export const TOTAL_BEACON_RATE = { perSecond: 50, burst: 1_200 }
+
+/** Milliseconds between rounds, and between looks for experience, while the learner holds: no updates pace them then. */
+export const HOLDING_PERIOD_MS = 200

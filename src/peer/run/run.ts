@@ -16,6 +16,7 @@ import type { PeerSettings } from '../../settings/settings.ts'
 import { seededRandom } from '../../util/random.ts'
 import { RUN_PREFIX_BYTES } from '../../wire/frame.ts'
 import { type Manifest, type ProgramManifest, type RunManifest, requireOwn, runId } from '../../wire/manifest.ts'
+import { shareOf, sharingOf } from '../sharing/mode.ts'
 
 /** Everything of the world that a peer touches. */
 export interface PeerPorts {
@@ -80,6 +81,7 @@ export function learnerSettings(
   const manifest = requireOwn(run)
   const { id } = manifest.environment
   const options = optionsHere(manifest.environment, settings.environmentOptions)
+  const experienceShare = shareOf(sharingOf(manifest))
   return {
     modules: settings.modules,
     environment: { id, options },
@@ -98,7 +100,7 @@ export function learnerSettings(
     maxStepsPerSecond: settings.maxStepsPerSecond,
     threshold: settings.threshold ?? findEnvironment(id, options).threshold,
     ...(manifest.averaging.moments === undefined ? {} : { moments: manifest.averaging.moments }),
-    ...(manifest.experience === undefined ? {} : { experienceShare: manifest.experience.share }),
+    ...(experienceShare === 0 ? {} : { experienceShare }),
     untilSteps: ('steps' in settings.until ? settings.until.steps : null) ?? null,
   }
 }

@@ -51,3 +51,15 @@ export const POOR_WINDOWS = 3
 /** Windows until it is tried again, doubling from two minutes to half an hour: tries then take a sixtieth of the time. */
 export const FIRST_REST_WINDOWS = 12
 export const LAST_REST_WINDOWS = 180
+
+/** How many times sooner two peers must learn than one for `--share-experience auto` to have them pool rollouts: below, averaging does as much. */
+export const LEAST_TIMES_SOONER = 1.3
+
+/** Milliseconds of a step from which peers pool rollouts by default: a rollout then takes half a second, far longer than its parts travel. */
+export const LEAST_UNASKED_STEP_MS = 0.5
+
+/** Bytes a second to each other peer that `--share-experience auto` expects of a link between machines: 2 Mbit/s, four of which fit a home's upstream. */
+export const MAX_SHARED_BYTES_PER_SECOND = 250_000
+
+/** How many times sooner pooling must make a peer learn for it to go on: below, nobody would notice the other machine. */
+export const LEAST_GAIN = 1.1

@@ -1,11 +1,10 @@
 /**
- * `--share-experience auto` while a run goes on: whether this peer learns from what others collect, or collects for itself and only averages. It stops
- * taking their parts where these save it next to no time, because updates take the time or the line brings too little of them in time. It tries again
- * later, and whenever another peer does. Knows no clock: the caller says what happened in each window of time in company.
+ * `--share-experience auto` while a run goes on: whether this peer learns from other peers' rollouts, or uses only its own and averages. It stops
+ * taking their parts where these save it next to no time, because updates take the time or the link brings too few of them in time. It tries again
+ * later, and whenever another peer does. Knows no clock: the caller says what happened in each window of time with other peers.
  */
-import { LEAST_GAIN, timesSooner } from '../../observe/forecast.ts'
-import { LEAST_TIMES_SOONER } from '../joining/limits.ts'
-import { FIRST_REST_WINDOWS, LAST_REST_WINDOWS, POOR_WINDOWS } from './limits.ts'
+import { FIRST_REST_WINDOWS, LAST_REST_WINDOWS, LEAST_GAIN, LEAST_TIMES_SOONER, POOR_WINDOWS } from './limits.ts'
+import type { PeerReason } from './mode.ts'
 
 export interface SharingWindow {
   /** Environment steps of this peer. */
@@ -19,8 +18,8 @@ export interface SharingWindow {
 }
 
 export class SharingWorth {
-  /** Why this peer collects for itself; null: it collects together with others. */
-  against: string | null = null
+  /** Why this peer uses only its own rollouts; null: it pools them with the others'. */
+  against: PeerReason | null = null
   /** Windows in a row in which sharing did not pay, or since it was given up. */
   #windows = 0
   #restWindows = FIRST_REST_WINDOWS
@@ -43,7 +42,7 @@ export class SharingWorth {
     }
     if (++this.#windows < POOR_WINDOWS) return
     this.#windows = 0
-    this.against = couldPay(alone / times) ? 'too little of what others collect arrives in time' : 'updates take most of the time'
+    this.against = couldPay(alone / times) ? 'late_rollouts' : 'slow_updates'
   }
 
   #judgeApart({ collecting, asked }: SharingWindow): void {
@@ -56,7 +55,15 @@ export class SharingWorth {
   }
 }
 
-/** `collecting`: of a peer that collects everything itself. */
-function couldPay(collecting: number): boolean {
+/**
+ * How many times sooner one more peer would learn the same, were it as fast as the others: each of `peers` spends the share `collecting` of its time
+ * on an equal part of the steps, and the rest on updates, which every peer makes.
+ */
+export function timesSooner(collecting: number, peers: number): number {
+  return 1 / ((collecting * peers) / (peers + 1) + 1 - collecting)
+}
+
+/** Whether pooling could beat averaging. `collecting`: of a peer that collects everything itself. */
+export function couldPay(collecting: number): boolean {
   return timesSooner(collecting, 1) >= LEAST_TIMES_SOONER
 }

@@ -97,7 +97,7 @@ test('with auto, peers average while their line is too slow for parts, and colle
 
   wires.peers[0]!.latencyMs = [1_000, 1_000]
   await swarm.until(() => both.every(({ peer }) => peer.collectsAlone !== null), 60_000, 'both give it up')
-  assert.match(a.of('warning')[0]!.message, /collects for itself and averages, because too little of what others collect arrives in time/)
+  assert.match(a.of('warning')[0]!.message, /only its own rollouts and averages, because too few of the other peers' rollouts arrive/)
   await swarm.clock.run(45_000)
   const [taken, mixes] = [a.peer.counters().experienceIn, a.of('mix').length]
   // Rollouts and batches are half as large.
@@ -120,7 +120,7 @@ test('a peer that does not know the others joins such a run, takes and gives no 
   const stranger = await swarm.add({ join: a.network.addresses(), flags: { lan: true }, ...paced(50) })
   await swarm.until(() => share(a) > 0.35 && share(a) < 0.6, 60_000, 'half are the other one')
   await swarm.until(() => [a, stranger].every((peer) => peer.of('mix').length > 0), 120_000, 'both average')
-  assert.match(stranger.of('warning')[0]!.message, /collects for itself and averages, .* add --trust\.$/)
+  assert.match(stranger.of('warning')[0]!.message, /only its own rollouts and averages, .* add --trust\.$/)
   assert.deepEqual([share(stranger), stranger.peer.counters().experienceOut, a.of('refused')], [0, undefined, []])
   for (const peer of [a, b, stranger]) await peer.leave()
 })

@@ -1,0 +1,69 @@
+/**
+ * `--share-experience auto` when a run is created: its peers pool their rollouts where they trust each other, two would learn much sooner than one,
+ * and a link between machines carries the observations. Each peer then keeps checking whether that pays (worth.ts).
+ */
+import { hasMemory } from '../../learn/presets/without-preset.ts'
+import { sharingFault } from '../../learn/sharing/sharing.ts'
+import type { Founding } from '../../settings/founding.ts'
+import type { PeerSettings } from '../../settings/settings.ts'
+import { isLoopback } from '../../util/addresses/address.ts'
+import { MAX_EXPERIENCE_BYTES } from '../../wire/limits.ts'
+import { LEAST_UNASKED_STEP_MS, MAX_SHARED_BYTES_PER_SECOND } from './limits.ts'
+import type { RunReason, SharingMode } from './mode.ts'
+import { couldPay } from './worth.ts'
+
+/** What one peer alone needs for its environment on this machine. */
+export interface TaskTimes {
+  /** Milliseconds of one environment step. */
+  readonly stepMs: number
+  /** Share of the time that goes into environments. */
+  readonly collecting: number
+  /** What others are sent of the steps of a second. */
+  readonly bytesPerSecond: number
+  /** Of one part of a rollout, at most; 0 where transitions are passed on. */
+  readonly partBytes: number
+}
+
+/** Times the environment and the updates of a new run for a moment; null: the environment failed, which its learner will report. */
+export type TimeTask = (found: Founding, settings: PeerSettings) => Promise<TaskTimes | null>
+
+/** The same settings where nothing is left to decide. */
+export async function withSharingChosen(settings: PeerSettings, timeTask: TimeTask): Promise<PeerSettings> {
+  const { run } = settings
+  if (!('found' in run) || run.found.undecided === undefined) return settings
+  const reason = ruledOut(run.found, settings)
+  return reason === null
+    ? withSharingBy(await timeTask(run.found, settings), settings)
+    : decided(settings, run.found, { kind: 'none', reason })
+}
+
+/** By these times; null: they are not known, and rollouts are not shared. */
+export function withSharingBy(times: TaskTimes | null, settings: PeerSettings): PeerSettings {
+  const { run } = settings
+  if (!('found' in run) || run.found.undecided === undefined) return settings
+  if (times === null) return decided(settings, run.found, { kind: 'none', reason: { code: 'not_timed' } })
+  const reason = against(times, run.found.undecided.asked, settings)
+  if (reason !== null) return decided(settings, run.found, { kind: 'none', reason })
+  return decided(settings, run.found, { kind: 'pooled', when: 'auto', reason: { code: 'slow_steps', collecting: times.collecting } })
+}
+
+function decided(settings: PeerSettings, { undecided, ...found }: Founding, sharing: SharingMode): PeerSettings {
+  return { ...settings, run: { found: { ...found, ...(sharing.kind === 'pooled' ? undecided?.ifPooled : {}), sharing } } }
+}
+
+/** What rules pooling out without timing anything; null: nothing. */
+function ruledOut(found: Founding, { networkModule }: PeerSettings): RunReason | null {
+  if (networkModule !== null) return { code: 'custom_model' }
+  if (hasMemory(found)) return { code: 'recurrent' }
+  return sharingFault(found.algorithm, found.hyperparameters, 1) === null ? null : { code: 'algorithm', algorithm: found.algorithm }
+}
+
+/** What speaks against pooling; null: nothing. Trust comes last, so that it is named only where it would help. */
+function against(times: TaskTimes, asked: boolean, { listen, trust }: PeerSettings): RunReason | null {
+  const { stepMs, collecting, bytesPerSecond, partBytes } = times
+  if (!couldPay(collecting)) return { code: 'slow_updates', stepMs }
+  if (!asked && stepMs < LEAST_UNASKED_STEP_MS) return { code: 'fast_steps', stepMs }
+  if (partBytes > MAX_EXPERIENCE_BYTES) return { code: 'large_observations' }
+  if (bytesPerSecond > MAX_SHARED_BYTES_PER_SECOND && !listen.every(isLoopback)) return { code: 'bandwidth', bytesPerSecond }
+  return trust ? null : { code: 'untrusted' }
+}

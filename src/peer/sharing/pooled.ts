@@ -1,0 +1,132 @@
+/**
+ * The lane of pooled rollouts: every part reaches every peer as soon as it is made, because a request for the next one waits until there is one. A
+ * request's deadline is learned from the last answers, so that a lost one costs a few parts' time. With `auto`, other peers are followed only while
+ * that pays (worth.ts).
+ */
+import type { SharedExperience } from '../../ports/learner.ts'
+import type { PeerId } from '../../ports/network.ts'
+import { REQUEST_TIMEOUT_MS } from '../members/limits.ts'
+import type { Lane, LaneOptions } from './lane.ts'
+import {
+  COLLECTORS_PERIOD_MS,
+  KEPT_PARTS,
+  MAX_COLLECTORS,
+  MAX_PARTS_UNSEEN,
+  PART_DEADLINE,
+  PART_PACE_MS,
+  PART_REQUEST_RATE,
+  PART_WAIT_MS,
+  QUICK_RETRIES,
+  SHARING_WINDOW_MS,
+} from './limits.ts'
+import type { PeerReason } from './mode.ts'
+import { Offers } from './offers.ts'
+import { Pulls } from './pulls.ts'
+import { aloneWarning } from './texts.ts'
+import { SharingWorth } from './worth.ts'
+
+/** Counts at the beginning or end of a window. `taken`: steps of others that came in time; `given`: steps given to others. */
+type Counts = Readonly<Record<'atMs' | 'updates' | 'steps' | 'taken' | 'given', number>>
+
+export class PooledLane implements Lane {
+  readonly #options: LaneOptions
+  readonly #offers: Offers
+  readonly #pulls: Pulls
+  readonly #followed = new Set<PeerId>()
+  /** null: the run always pools. */
+  readonly #worth: SharingWorth | null
+  #before: Counts | null = null
+  /** Parts on their way to the learner. */
+  #unseen = 0
+
+  constructor(options: LaneOptions, when: 'always' | 'auto') {
+    this.#options = options
+    this.#offers = new Offers(options, { kept: KEPT_PARTS, rate: PART_REQUEST_RATE, waitMs: PART_WAIT_MS })
+    this.#pulls = new Pulls(options)
+    this.#worth = when === 'auto' ? new SharingWorth() : null
+  }
+
+  /** Why this peer uses only its own rollouts at present; null: it follows the others. */
+  get against(): PeerReason | null {
+    return this.#worth?.against ?? null
+  }
+
+  serve(): void {
+    this.#offers.serve()
+  }
+
+  counters(): Readonly<Record<string, number>> {
+    return { ...this.#pulls.counts, ...this.#offers.counts }
+  }
+
+  async run(): Promise<void> {
+    await Promise.all([this.#passOn(), this.#followAll()])
+  }
+
+  /** Offers each part that the learner makes. */
+  async #passOn(): Promise<void> {
+    const { learner, clock, signal } = this.#options
+    while (!signal.aborted) {
+      // The learner answers when the part under way is complete.
+      await this.#offers.make()
+      await clock.sleep(learner.progress().holding ? COLLECTORS_PERIOD_MS : PART_PACE_MS, signal)
+    }
+  }
+
+  async #followAll(): Promise<void> {
+    const { clock, signal, onFailure } = this.#options
+    while (!signal.aborted) {
+      if (this.#worth !== null) this.#judge(this.#worth)
+      for (const id of this.against === null ? this.#pulls.others() : []) {
+        if (this.#followed.size >= MAX_COLLECTORS || this.#followed.has(id)) continue
+        this.#followed.add(id)
+        this.#follow(id)
+          .finally(() => this.#followed.delete(id))
+          .catch(onFailure)
+      }
+      await clock.sleep(COLLECTORS_PERIOD_MS, signal)
+    }
+  }
+
+  /** Takes the parts of this peer for as long as it is there. */
+  async #follow(id: PeerId): Promise<void> {
+    const { clock, signal } = this.#options
+    const { times, leastMs, fading } = PART_DEADLINE
+    let longestMs = REQUEST_TIMEOUT_MS / times
+    let failures = 0
+    while (!signal.aborted && this.against === null && this.#pulls.others().includes(id)) {
+      const askedAtMs = clock.now()
+      const deadlineMs = Math.min(REQUEST_TIMEOUT_MS, Math.ceil(Math.max(leastMs, times * longestMs) * (1 + failures)))
+      if (this.#unseen < MAX_PARTS_UNSEEN && (await this.#pulls.from(id, deadlineMs, (part) => this.#handOver(id, part)))) {
+        longestMs = Math.max(fading * longestMs, clock.now() - askedAtMs)
+        failures = 0
+      } else if (++failures > QUICK_RETRIES) await clock.sleep(COLLECTORS_PERIOD_MS, signal)
+    }
+  }
+
+  /** Does not wait: the next part can come while the learner is busy. */
+  #handOver(id: PeerId, part: SharedExperience): void {
+    this.#unseen++
+    this.#pulls
+      .teach(id, part)
+      .finally(() => this.#unseen--)
+      .catch(this.#options.onFailure)
+  }
+
+  /** A window lasts until updates were made in it, and begins again while this peer or all others do not learn. */
+  #judge(worth: SharingWorth): void {
+    const { learner, clock, authors, emit } = this.#options
+    // Simulated updates take no time of their own.
+    const { steps, updates, holding, collecting = 1, lateSteps = 0 } = learner.progress()
+    const [taken, given] = [this.#pulls.counts.experienceIn - lateSteps, this.#offers.counts.experienceOut]
+    const now = { atMs: clock.now(), steps, updates, taken, given }
+    if (this.#before === null || holding || this.#pulls.others().every((id) => authors.get(id)?.beacon?.holding === true))
+      this.#before = now
+    const before = this.#before
+    if (now.atMs - before.atMs < SHARING_WINDOW_MS || updates === before.updates) return
+    this.#before = now
+    const wasPooling = worth.against === null
+    worth.judge({ ownSteps: steps - before.steps, othersSteps: Math.max(0, taken - before.taken), collecting, asked: given > before.given })
+    if (wasPooling && worth.against !== null) emit(aloneWarning(worth.against))
+  }
+}

@@ -1,0 +1,82 @@
+/**
+ * The taking side of a lane: requests a peer's next offer, checks it, and hands it to the learner. An answer that breaks the protocol is refused with
+ * `bad_experience`, one of impossible rewards with `implausible_experience`; both cost trust, and a muted peer is not asked.
+ */
+import type { SharedExperience } from '../../ports/learner.ts'
+import type { PeerId } from '../../ports/network.ts'
+import { equalBytes } from '../../util/bytes.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { decodeExperienceResponse, type ExperienceResponse, encodeExperienceRequest, type OfferNumber } from '../../wire/experience.ts'
+import { MAX_EXPERIENCE_BYTES } from '../../wire/limits.ts'
+import { isNewer } from '../members/authors.ts'
+import { type LaneOptions, protocolOf } from './lane.ts'
+
+const NONE: OfferNumber = { incarnation: 0, sequence: 0 }
+
+/** Gets what passed the checks; the pull lasts as long as what it returns. */
+type Use = (experience: SharedExperience) => Promise<void> | void
+
+export class Pulls {
+  readonly counts = { experienceIn: 0, experienceRefused: 0, experienceUnanswered: 0 }
+  readonly #options: LaneOptions
+
+  constructor(options: LaneOptions) {
+    this.#options = options
+  }
+
+  /** Other peers that are there and not muted. */
+  others(): PeerId[] {
+    const { network, authors, clock, view } = this.#options
+    const nowMs = clock.now()
+    return view().filter((id) => {
+      const author = authors.get(id)
+      return id !== network.id && !(author !== undefined && authors.isMuted(author, nowMs))
+    })
+  }
+
+  /** False where there was no usable answer. */
+  async from(peer: PeerId, timeoutMs: number, use: Use): Promise<boolean> {
+    const { network, authors, format, signal } = this.#options
+    const after = authors.get(peer)?.experience ?? NONE
+    let bytes: Uint8Array
+    try {
+      const limits = { maxResponseBytes: MAX_EXPERIENCE_BYTES, timeoutMs, signal }
+      bytes = await network.request(peer, protocolOf(format), encodeExperienceRequest({ after }), limits)
+    } catch (error) {
+      // An answer over the limit is a message like any other that no honest peer sends.
+      if (error instanceof GrapevineError && error.code === 'too_large') this.#refuse(peer, 'bad_experience')
+      else this.counts.experienceUnanswered++
+      return false
+    }
+    return !signal.aborted && this.#check(peer, bytes, use)
+  }
+
+  /** Resolves when the learner has looked at it, between two updates. */
+  async teach(peer: PeerId, experience: SharedExperience): Promise<void> {
+    if (await this.#options.learner.takeExperience(peer, experience)) this.counts.experienceIn += experience.rewards.length
+    else this.#refuse(peer, 'implausible_experience')
+  }
+
+  async #check(peer: PeerId, bytes: Uint8Array, use: Use): Promise<boolean> {
+    const { format, run, authors, clock, admits } = this.#options
+    const author = authors.hear(peer, clock.now())
+    let answer: ExperienceResponse
+    try {
+      answer = decodeExperienceResponse(bytes, format)
+    } catch {
+      return this.#refuse(peer, 'bad_experience')
+    }
+    if (answer.kind !== 'experience') return answer.kind === 'nothing'
+    if (!equalBytes(answer.runPrefix, run.prefix) || !isNewer(answer.number, author.experience)) return this.#refuse(peer, 'bad_experience')
+    author.experience = answer.number
+    if (!admits(peer)) return this.#refuse(peer, 'quota')
+    await use(answer.experience)
+    return true
+  }
+
+  #refuse(peer: PeerId, code: string): false {
+    this.counts.experienceRefused++
+    this.#options.refuse(peer, code)
+    return false
+  }
+}

@@ -1,0 +1,65 @@
+/** The lane of a sampled share: every so many updates it offers what its learner found most worth showing, and pulls the offers of a few random peers. */
+import { HOLDING_PERIOD_MS, REQUEST_TIMEOUT_MS } from '../members/limits.ts'
+import type { Lane, LaneOptions } from './lane.ts'
+import { EXPERIENCE_PACE, EXPERIENCE_PERIOD_UPDATES, EXPERIENCE_PULLS, EXPERIENCE_REQUEST_RATE } from './limits.ts'
+import { Offers } from './offers.ts'
+import { Pulls } from './pulls.ts'
+
+export class SampledLane implements Lane {
+  readonly #options: LaneOptions
+  readonly #offers: Offers
+  readonly #pulls: Pulls
+  /** Updates made when experience was last exchanged. */
+  #at = 0
+
+  constructor(options: LaneOptions) {
+    this.#options = options
+    this.#offers = new Offers(options, { kept: 1, rate: EXPERIENCE_REQUEST_RATE, waitMs: 0 })
+    this.#pulls = new Pulls(options)
+  }
+
+  serve(): void {
+    this.#offers.serve()
+  }
+
+  counters(): Readonly<Record<string, number>> {
+    return { ...this.#pulls.counts, ...this.#offers.counts }
+  }
+
+  async run(): Promise<void> {
+    const { learner, clock, minPeriodMs, signal } = this.#options
+    while (!signal.aborted) {
+      const startedAtMs = clock.now()
+      const progress = await learner.reach(this.#at + this.period, signal)
+      const paceMs = EXPERIENCE_PACE * minPeriodMs
+      await clock.sleep(Math.max(0, startedAtMs + Math.max(paceMs, progress.holding ? HOLDING_PERIOD_MS : 0) - clock.now()), signal)
+      if (progress.holding) continue
+      await this.offer()
+      await this.pull()
+    }
+  }
+
+  /** Updates between two exchanges. */
+  get period(): number {
+    return EXPERIENCE_PERIOD_UPDATES[this.#options.format.kind]
+  }
+
+  /** Makes what others may pull from now on. */
+  offer(): Promise<void> {
+    this.#at = this.#options.learner.progress().updates
+    return this.#offers.make()
+  }
+
+  /** Asks some others, at random, for what is new. */
+  async pull(): Promise<void> {
+    const { random } = this.#options
+    const pulls = this.#pulls
+    const others = pulls.others()
+    for (let i = 0; i < Math.min(EXPERIENCE_PULLS, others.length); i++) {
+      const other = i + Math.floor(random.uniform() * (others.length - i))
+      ;[others[i], others[other]] = [others[other]!, others[i]!]
+    }
+    const chosen = others.slice(0, EXPERIENCE_PULLS)
+    await Promise.all(chosen.map((id) => pulls.from(id, REQUEST_TIMEOUT_MS, (experience) => pulls.teach(id, experience))))
+  }
+}

@@ -1,0 +1,68 @@
+/** The reasons of mode.ts and the gain of worth.ts, in words. Nothing is decided here. */
+import type { PeerEvent } from '../../observe/events.ts'
+import { LEAST_GAIN } from './limits.ts'
+import type { PeerReason, RunReason, SharingMode } from './mode.ts'
+import { timesSooner } from './worth.ts'
+
+const ORDINALS = ['a second', 'a third', 'a fourth', 'a fifth', 'a sixth', 'a seventh', 'an eighth']
+
+const PEER_REASONS: Readonly<Record<PeerReason, string>> = {
+  untrusted: 'only trusted peers share rollouts (--trust)',
+  slow_updates: 'updates take most of the time',
+  late_rollouts: "too few of the other peers' rollouts arrive in time",
+}
+
+/** What one more peer would gain, where `peers` pool their rollouts and spend the share `collecting` of their time in environments. */
+export function forecastText(collecting: number, peers: number): string {
+  const times = timesSooner(collecting, peers)
+  const machine = `${ORDINALS[peers - 1] ?? 'another'} machine`
+  if (times >= LEAST_GAIN) return `${machine}: about ${times.toFixed(1)} times sooner`
+  return `${machine} would help little: ${collecting < 0.5 ? PEER_REASONS.slow_updates : 'there are many already'}`
+}
+
+/** The same for a peer that uses only its own rollouts. */
+export function aloneForecastText(reason: PeerReason): string {
+  return `another machine would only be averaged with: ${PEER_REASONS[reason]}`
+}
+
+export function aloneWarning(reason: PeerReason): PeerEvent {
+  const why =
+    reason === 'untrusted'
+      ? 'peers that share rollouts decide what the others learn from; if you trust the peers of this run, add --trust'
+      : `${PEER_REASONS[reason]}; it shares rollouts again when that pays`
+  return { event: 'warning', code: 'collects_alone', message: `This peer uses only its own rollouts and averages, because ${why}.` }
+}
+
+/** What `auto` came to for a new run, and why; undefined where there was nothing to decide. */
+export function choiceText(mode: SharingMode): string | undefined {
+  if (mode.kind === 'sampled' || mode.reason === undefined) return undefined
+  if (mode.reason.code === 'slow_steps') return `peers share rollouts; ${forecastText(mode.reason.collecting, 1)}`
+  return `peers average and do not share rollouts: ${runReasonText(mode.reason)}`
+}
+
+function runReasonText(reason: RunReason): string {
+  switch (reason.code) {
+    case 'untrusted':
+      return PEER_REASONS.untrusted
+    case 'custom_model':
+      return 'the update time of a custom model is not known'
+    case 'recurrent':
+      return 'rollouts of a recurrent network cannot be shared'
+    case 'algorithm':
+      return `${reason.algorithm} does not support it`
+    case 'not_timed':
+      return 'the time of a step is not known'
+    case 'slow_updates':
+      return `${stepText(reason.stepMs)}, and ${PEER_REASONS.slow_updates}`
+    case 'fast_steps':
+      return `${stepText(reason.stepMs)} only (--share-experience auto tries it anyway)`
+    case 'large_observations':
+      return 'observations are too large to send'
+    case 'bandwidth':
+      return `observations would take ${Math.ceil((8 * reason.bytesPerSecond) / 1e6)} Mbit/s to each other peer`
+  }
+}
+
+function stepText(stepMs: number): string {
+  return `a step takes ${Number(stepMs.toPrecision(2))} ms`
+}
