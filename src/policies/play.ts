@@ -34,8 +34,7 @@ export function* playPictures(
   const single = makeEnv(id, { ...options, ...findEnvironment(id, options).drawn })
   let runner: EpisodeRunner | undefined
   try {
-    if (single.render === undefined)
-      throw new GrapevineError('no_picture', 'local', `Environment ${id} draws no pictures; leave out --gif.`)
+    if (single.render === undefined) throw new GrapevineError('no_picture', 'local', `Environment ${id} does not render; leave out --gif.`)
     let picture: Picture
     let over = false
     // A vector resets within the step that ends an episode, so the image is taken inside that step.

@@ -22,7 +22,7 @@ test('an environment that draws nothing has no animation', () => {
   const how = { deterministic: true, seed: 1, width: 8, height: 8, maxFrames: 2 }
   assert.throws(() => playPictures(policy, engine, how).next(), {
     code: 'no_picture',
-    message: 'Environment Test-v0 draws no pictures; leave out --gif.',
+    message: 'Environment Test-v0 does not render; leave out --gif.',
   })
 })
 

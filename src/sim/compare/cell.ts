@@ -88,7 +88,7 @@ export function planCell(cell: Cell, environment: string): CellPlan {
   const { threshold, environmentOptions } = settings.peer
   const held = cell.threshold ?? threshold ?? findEnvironment(environment, environmentOptions).threshold
   if (held !== null || cell.whole) return { environment, settings, threshold: held ?? Number.POSITIVE_INFINITY }
-  throw new GrapevineError('usage', 'local', `${environment} has no threshold of its own; give one with --threshold.`)
+  throw new GrapevineError('usage', 'local', `${environment} has no default threshold; give one with --threshold.`)
 }
 
 /** Evaluates replicas of such a cell, by the number of the evaluation: mean raw return of whole episodes with sampled actions. */
@@ -97,7 +97,7 @@ export async function evaluatorFor(
   { seed, episodes = SUSTAINED_EPISODES }: Cell,
 ): Promise<(replica: ActingReplica, index: number) => number> {
   const { run } = settings.peer
-  if (!('found' in run)) throw new Error('a comparison founds its runs')
+  if (!('found' in run)) throw new Error('a comparison creates its runs')
   const { wrappers, network } = planTask(run.found)
   const made = wrapVector(makeVectorEnv(environment, episodes, run.found.environmentOptions), wrappers)
   const evaluator = new Evaluator(made, network, await createEngine('wasm', { deterministic: true }))

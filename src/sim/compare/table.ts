@@ -17,7 +17,7 @@ const COLUMNS: readonly Column[] = [
     name: 'k steps of each [quartiles]',
     of: ({ steps }) => `${thousands(steps, 0.5)} [${thousands(steps, 0.25)}, ${thousands(steps, 0.75)}]`,
   },
-  { name: 'held', of: ({ steps }) => `${steps.filter(Number.isFinite).length} of ${steps.length}` },
+  { name: 'reached', of: ({ steps }) => `${steps.filter(Number.isFinite).length} of ${steps.length}` },
   {
     name: 'times sooner [95 %]',
     of({ steps }, alone) {
