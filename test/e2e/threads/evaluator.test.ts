@@ -18,6 +18,9 @@ after(() => process.off('worker', remember))
 const settings = faultySettings('a2c')
 const replica = { parameters: initialParameters(settings.network, 1), normalisers: [] }
 
+/** Each of the 4 instances makes 40 steps in one evaluation, so this one is in the second. */
+const FAULTY_STEP = 50
+
 function faults(count: number): Int32Array {
   return new Int32Array(new SharedArrayBuffer(4)).fill(count)
 }
@@ -39,11 +42,10 @@ test('a thread plays what the same seed plays inline, and stopping it leaves non
 
 test('an environment that crashes or hangs costs one evaluation, and the next starts anew', async () => {
   for (const [options, message] of [
-    [{ faults: faults(1) }, /the door is stuck/],
-    [{ faults: faults(1), hangs: true }, /its environments did not move for 4 s/],
+    [{ faults: faults(1), at: FAULTY_STEP }, /the door is stuck/],
+    [{ faults: faults(1), at: FAULTY_STEP, hangs: true }, /its environments did not move for 4 s/],
   ] as const) {
     const evaluator = new ThreadEvaluator(faultySettings('a2c', options), 4_000)
-    // Each environment makes 16 steps in one evaluation, and fails in its 20th.
     await evaluator.evaluate(replica, 6)
     await assert.rejects(evaluator.evaluate(replica, 7), { message })
     assert.equal((await evaluator.evaluate(replica, 7)).episodes, 20)
@@ -52,7 +54,7 @@ test('an environment that crashes or hangs costs one evaluation, and the next st
 })
 
 test('stopping ends an evaluation that would never end', async () => {
-  const evaluator = new ThreadEvaluator(faultySettings('a2c', { faults: faults(1), hangs: true }))
+  const evaluator = new ThreadEvaluator(faultySettings('a2c', { faults: faults(1), at: FAULTY_STEP, hangs: true }))
   await evaluator.evaluate(replica, 6)
   const rejected = assert.rejects(evaluator.evaluate(replica, 7), { code: 'evaluation_failed', message: /this peer is stopping/ })
   await evaluator.stop()
