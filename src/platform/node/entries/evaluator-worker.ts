@@ -1,49 +1,40 @@
-/** Entry of the evaluator's thread: plays one evaluation for each message, and leaves when the shared word says so or its environments fail. */
-import { once } from 'node:events'
-import { parentPort, workerData } from 'node:worker_threads'
-import { watchCalls } from '../../../envs/python/life/instances.ts'
+/** Entry of the evaluator's thread. It counts its steps in a shared word, as a sign of life; its environments are closed when it exits. */
+import { workerData } from 'node:worker_threads'
+import { beforeCall, watchCalls } from '../../../envs/python/life/instances.ts'
 import { evaluatorFor, playBoth } from '../../../learn/evaluate/replica-evaluation.ts'
 import type { EvaluationReturns } from '../../../ports/evaluator.ts'
+import type { LearnerSettings, Replica } from '../../../ports/learner.ts'
 import { LEARNER_NICENESS } from '../limits.ts'
 import { registerOwn } from '../modules/own-network.ts'
 import { standBehind } from '../priority.ts'
-import { BEATS, type EvaluatorReply, type EvaluatorRequest, type EvaluatorThreadData, STOP } from '../threads/evaluator-protocol.ts'
 import { inheritKernelRanking } from '../threads/kernel-ranking.ts'
-import { plainError } from '../threads/thread-errors.ts'
+import { serveCalls } from '../threads/serve-calls.ts'
 
-const { settings, words } = workerData as EvaluatorThreadData
-const port = parentPort!
+export interface EvaluatorData {
+  readonly settings: LearnerSettings
+  /** One shared word. */
+  readonly beats: Int32Array
+}
 
-async function live(): Promise<void> {
+export type EvaluatorCalls = Awaited<ReturnType<typeof prepare>>
+
+async function prepare({ settings, beats }: EvaluatorData) {
   standBehind(LEARNER_NICENESS)
-  watchCalls(() => Atomics.add(words, BEATS, 1))
-  const first = once(port, 'message')
+  watchCalls(() => Atomics.add(beats, 0, 1))
   inheritKernelRanking()
   await registerOwn(settings)
   const evaluator = await evaluatorFor(settings)
-  try {
-    for (let [request] = await first; ; [request] = await once(port, 'message')) {
-      if (request === null) return
-      const { seed, ...replica } = request as EvaluatorRequest
+  return {
+    evaluate(replica: Pick<Replica, 'parameters' | 'normalisers'>, seed: number): EvaluationReturns {
       const playing = playBoth(evaluator, replica, seed)
-      let returns: EvaluationReturns | null = null
-      while (returns === null) {
-        if (Atomics.load(words, STOP) !== 0) return
-        Atomics.add(words, BEATS, 1)
+      for (;;) {
+        // Also for built-in environments: counts a beat, and exits if the thread was asked to.
+        beforeCall()
         const { done, value } = playing.next()
-        if (done === true) returns = value
+        if (done === true) return value
       }
-      port.postMessage({ returns } satisfies EvaluatorReply)
-    }
-  } finally {
-    evaluator.dispose()
+    },
   }
 }
 
-try {
-  await live()
-} catch (error) {
-  port.postMessage({ error: plainError(error) } satisfies EvaluatorReply)
-} finally {
-  port.close()
-}
+serveCalls(prepare(workerData))

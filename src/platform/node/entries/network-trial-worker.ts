@@ -1,31 +1,30 @@
 /** Entry of a trial's thread for a model of one's own: builds it and runs both passes once; a shared word says how far it has come. */
-import { parentPort, workerData } from 'node:worker_threads'
+import { workerData } from 'node:worker_threads'
 import { tryOut } from '../../../engines/own-trial.ts'
 import { loadBackend } from '../../../engines/tfjs/backend.ts'
+import type { NetworkSpec, OwnModule } from '../../../ports/learner.ts'
 import { buildOwnNetwork, importNetworkModule } from '../modules/own-network.ts'
-import { plainError } from '../threads/thread-errors.ts'
-import { enter, type NetworkTrialData, type NetworkTrialReply } from '../threads/trial-protocol.ts'
+import { serveCalls } from '../threads/serve-calls.ts'
+import { enter } from '../threads/trial-protocol.ts'
 
-const { module, job, stage } = workerData as NetworkTrialData
+const stage: Int32Array = workerData
 
-async function trial(): Promise<NetworkTrialReply> {
-  try {
-    if (job === null) {
-      enter(stage, 'import')
-      await importNetworkModule(module)
-      return { network: null }
-    }
-    const network = await buildOwnNetwork(module, job.like, job.seed, (name) => enter(stage, name))
+const calls = {
+  async load(module: OwnModule): Promise<null> {
+    enter(stage, 'import')
+    await importNetworkModule(module)
+    return null
+  },
+  async build(module: OwnModule, like: NetworkSpec, seed: number): Promise<NetworkSpec> {
+    const network = await buildOwnNetwork(module, like, seed, (name) => enter(stage, name))
     enter(stage, 'load')
     const backend = await loadBackend(null)
     enter(stage, 'pass')
     tryOut(backend, network, module.file)
-    return { network }
-  } catch (error) {
-    return { error: plainError(error) }
-  }
+    return network
+  },
 }
 
-parentPort!.postMessage(await trial())
-// A module may have left timers behind.
-process.exit()
+export type NetworkTrialCalls = typeof calls
+
+serveCalls(calls, { once: true })

@@ -1,23 +1,23 @@
-/** Entry of the player's thread: plays the newest replica that it was sent, in the environment's own pace, behind all others for the processor. */
-import { parentPort, workerData } from 'node:worker_threads'
+/** Entry of the player's thread: plays the newest replica that it was given, one step for each call, at a low CPU priority. */
+import { workerData } from 'node:worker_threads'
 import { createEngine } from '../../../engines/create.ts'
 import { findEnvironment } from '../../../envs/registry.ts'
 import { makeEnvironments } from '../../../learn/collect/environments.ts'
 import { Player } from '../../../policies/player.ts'
+import type { LearnerSettings, Replica } from '../../../ports/learner.ts'
+import type { PlayFrame } from '../../../ports/play.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { PLAY_NICENESS } from '../limits.ts'
 import { registerOwn } from '../modules/own-network.ts'
 import { standBehind } from '../priority.ts'
 import { inheritKernelRanking } from '../threads/kernel-ranking.ts'
-import type { PlayReply, PlayRequest, PlayThreadData } from '../threads/play-protocol.ts'
 import { forPage } from '../threads/png.ts'
+import { serveCalls } from '../threads/serve-calls.ts'
 import { Thinker } from '../threads/thinker.ts'
-import { plainError } from '../threads/thread-errors.ts'
 
-const { settings, seed, stepMs } = workerData as PlayThreadData
-const post = (reply: PlayReply) => parentPort!.postMessage(reply)
+export type PlayCalls = Awaited<ReturnType<typeof prepare>>
 
-try {
+async function prepare(settings: LearnerSettings) {
   standBehind(PLAY_NICENESS)
   inheritKernelRanking()
   await registerOwn(settings)
@@ -25,29 +25,21 @@ try {
   const { id, options } = settings.environment
   const { drawn, actionNames } = findEnvironment(id, options)
   const seen = { ...settings, environment: { id, options: { ...options, ...drawn } } }
-  const player = new Player(makeEnvironments(seen, 1), settings.network, engine, seededRandom(seed, 'play'))
+  const player = new Player(makeEnvironments(seen, 1), settings.network, engine, seededRandom(settings.actorSeed, 'play'))
   const thinker = new Thinker(settings, engine)
-  let playing = false
-  const step = () => {
-    try {
+  return {
+    load(replica: Pick<Replica, 'parameters' | 'normalisers'>, version: number): void {
+      player.load(replica, version)
+      thinker.replica = replica
+    },
+    step(): PlayFrame {
       const beganMs = performance.now()
       const frame = player.step()
       thinker.think(performance.now() - beganMs)
       const names = actionNames === undefined ? {} : { actionNames }
-      post({ frame: { ...frame, picture: forPage(frame.picture), ...names, ...thinker.found } })
-      setTimeout(step, stepMs)
-    } catch (error) {
-      post({ error: plainError(error) })
-      process.exit()
-    }
+      return { ...frame, picture: forPage(frame.picture), ...names, ...thinker.found }
+    },
   }
-  parentPort!.on('message', ({ parameters, normalisers, version }: PlayRequest) => {
-    player.load({ parameters, normalisers }, version)
-    thinker.replica = { parameters, normalisers }
-    if (!playing) step()
-    playing = true
-  })
-} catch (error) {
-  post({ error: plainError(error) })
-  process.exit()
 }
+
+serveCalls(prepare(workerData))

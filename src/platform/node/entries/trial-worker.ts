@@ -1,37 +1,47 @@
 /** Entry of a trial's thread: imports what the user named with --env and tries its environment; a shared word says how far it has come. */
-import { parentPort, workerData } from 'node:worker_threads'
+import { workerData } from 'node:worker_threads'
 import { surveyEnvironment } from '../../../envs/module/survey.ts'
 import { closeInstances, watchCalls } from '../../../envs/python/life/instances.ts'
 import { foundingOptions } from '../../../envs/python/tasks/atari.ts'
 import { namedSource } from '../../../envs/source.ts'
 import { loadOwnModule } from '../modules/own-module.ts'
 import { examine, tryOut } from '../modules/trying.ts'
-import { plainError } from '../threads/thread-errors.ts'
-import { CALLS, enter, type Stage, type TrialData, type TrialReply } from '../threads/trial-protocol.ts'
+import { serveCalls } from '../threads/serve-calls.ts'
+import { CALLS, enter, type Stage, type SurveyJob } from '../threads/trial-protocol.ts'
 
-const { path, options, job, stage } = workerData as TrialData
+type Options = Readonly<Record<string, unknown>>
 
-async function trial(): Promise<TrialReply> {
+const stage: Int32Array = workerData
+const enterStage = (name: Stage) => enter(stage, name)
+
+/** `path`: as --env has it: a module, an environment in Python, or an id. */
+async function withEnvironment<T>(path: string, options: Options, use: (id: string) => T): Promise<T> {
   try {
-    enter(stage, 'import')
-    const id = namedSource(path) !== null ? (await loadOwnModule(path, options)).id : path
-    const trying = { path, options, enter: (name: Stage) => enter(stage, name) }
-    if (job.kind === 'try') return tryOut(id, trying)
-    if (job.kind === 'examine') return examine(id, { ...trying, options: foundingOptions(id, options) }, job.instances)
-    enter(stage, 'check')
-    return surveyEnvironment(id, options, { ...job, nowMs: () => performance.now() })
-  } catch (error) {
-    return { error: plainError(error) }
+    enterStage('import')
+    return await use(namedSource(path) === null ? path : (await loadOwnModule(path, options)).id)
+  } finally {
+    // The next instance may need the same port.
+    closeInstances()
   }
 }
 
+const calls = {
+  /** Whether it can be trained in. */
+  try: (path: string, options: Options) => withEnvironment(path, options, (id) => tryOut(id, { path, options, enter: enterStage })),
+  /** Everything that is wrong, in so many `instances` at most. */
+  examine: (path: string, options: Options, instances?: number) =>
+    withEnvironment(path, options, (id) => examine(id, { path, options: foundingOptions(id, options), enter: enterStage }, instances)),
+  survey: (path: string, options: Options, how: SurveyJob) =>
+    withEnvironment(path, options, (id) => {
+      enterStage('check')
+      return surveyEnvironment(id, options, { ...how, nowMs: () => performance.now() })
+    }),
+}
+
+export type TrialCalls = typeof calls
+
 watchCalls((call) => {
   Atomics.add(stage, CALLS, 1)
-  if (call !== undefined) enter(stage, call)
+  if (call !== undefined) enterStage(call)
 })
-const reply = await trial()
-// The next instance may need the same port.
-closeInstances()
-parentPort!.postMessage(reply)
-// An environment may have left timers behind.
-process.exit()
+serveCalls(calls, { once: true })

@@ -2,7 +2,6 @@
  * Passes over large arrays off the main thread: inline up to INLINE_PASS_BYTES, in one helper thread above. The helper starts with the
  * first large array and does not keep the process alive; should it crash, what it was asked rejects and the next call starts another.
  */
-import type { Worker } from 'node:worker_threads'
 import type { Replica } from '../../../ports/learner.ts'
 import type { TensorFile } from '../../../ports/tensors.ts'
 import type { Compute, FrozenReplica, Pass } from '../../../ports/workers.ts'
@@ -12,38 +11,31 @@ import { arrayBytes, Garbage, markSeldom } from '../../../util/garbage.ts'
 import { takeMadeBytes } from '../../../util/memory.ts'
 import { parameterDigest } from '../../../util/sha256.ts'
 import { chunkDigests, freezeReplica } from '../../../wire/frozen.ts'
-import { startWorker } from '../entries/start-worker.ts'
+import type { ComputeCalls } from '../entries/compute-worker.ts'
 import { INLINE_PASS_BYTES, PASSED_GARBAGE_BYTES } from '../limits.ts'
-import type { ComputeReply, ComputeRequest } from './compute-protocol.ts'
-
-interface Helper {
-  readonly worker: Worker
-  readonly pending: Map<number, { readonly resolve: (reply: ComputeReply) => void; readonly reject: (error: unknown) => void }>
-}
+import { CalledThread, type CallOptions, type ThreadFailure } from './called-thread.ts'
+import type { ResultOf } from './serve-calls.ts'
 
 export class ThreadCompute implements Compute {
   readonly #garbage = new Garbage(PASSED_GARBAGE_BYTES, { all: true })
-  #helper: Helper | null = null
-  #nextId = 0
+  #helper: CalledThread<ComputeCalls> | null = null
   #stopped = false
 
   async digest(values: Float32Array): Promise<Uint8Array> {
     if (values.byteLength <= INLINE_PASS_BYTES) return parameterDigest(values)
-    const [digest] = await this.#ask({ kind: 'digest', id: this.#nextId++, values: shared(values) })
-    return digest!
+    return this.#ask('digest', [shared(values)])
   }
 
   async chunkDigests(bytes: Uint8Array, chunkBytes: number): Promise<readonly Uint8Array[]> {
     if (bytes.length <= INLINE_PASS_BYTES) return chunkDigests(bytes, chunkBytes)
-    return this.#ask({ kind: 'chunkDigests', id: this.#nextId++, bytes: shared(bytes), chunkBytes })
+    return this.#ask('chunkDigests', [shared(bytes), chunkBytes])
   }
 
   async freeze(replica: Replica): Promise<FrozenReplica> {
     const { parameters, target } = replica
     if (parameters.byteLength + (target?.byteLength ?? 0) <= INLINE_PASS_BYTES) return freezeReplica(replica)
     const handed = { ...replica, parameters: shared(parameters), target: target === null ? null : shared(target) }
-    const [body, parameterDigest, ...chunks] = await this.#ask({ kind: 'freeze', id: this.#nextId++, replica: handed })
-    return { body: body!, parameterDigest: parameterDigest!, chunks }
+    return this.#ask('freeze', [handed])
   }
 
   async sealTensors(file: TensorFile): Promise<Uint8Array> {
@@ -51,64 +43,44 @@ export class ThreadCompute implements Compute {
     if (arrays.reduce((sum, { byteLength }) => sum + byteLength, 0) <= INLINE_PASS_BYTES) return sealTensors(file)
     const buffers = new Set(arrays.map(({ buffer }) => buffer))
     const own = [...buffers].filter((buffer): buffer is ArrayBuffer => buffer instanceof ArrayBuffer)
-    const [bytes] = await this.#ask({ kind: 'sealTensors', id: this.#nextId++, file }, own)
-    return bytes!
+    return this.#ask('sealTensors', [file], { transfer: own })
   }
 
   async pass<I, O>(pass: Pass<I, O>, input: I, bytes: number): Promise<O> {
     if (bytes <= INLINE_PASS_BYTES) return pass.run(input)
-    const { passed, madeBytes } = await this.#reply({ kind: 'pass', id: this.#nextId++, name: pass.name, input })
+    const { result, madeBytes } = await this.#thread().call('pass', [pass.name, input])
     this.#garbage.add(madeBytes + takeMadeBytes())
-    return passed as O
+    return result as O
   }
 
   async stop(): Promise<void> {
     this.#stopped = true
-    await this.#helper?.worker.terminate()
+    await this.#helper?.terminate()
   }
 
-  async #ask(request: ComputeRequest, handedOver: readonly ArrayBuffer[] = []): Promise<readonly Uint8Array[]> {
-    const { results } = await this.#reply(request, handedOver)
+  async #ask<Name extends keyof ComputeCalls>(
+    name: Name,
+    args: Parameters<ComputeCalls[Name]>,
+    options?: CallOptions,
+  ): Promise<ResultOf<ComputeCalls, Name>['result']> {
+    const { result } = await this.#thread().call(name, args, options)
     // A peer without partners makes no passes, and still copies its parameters for beacons, joiners and checkpoints.
-    this.#garbage.add(arrayBytes(results) + takeMadeBytes())
-    return results
+    this.#garbage.add(arrayBytes(result) + takeMadeBytes())
+    return result
   }
 
-  #reply(request: ComputeRequest, handedOver: readonly ArrayBuffer[] = []): Promise<ComputeReply> {
-    if (this.#stopped) return Promise.reject(lost('this peer is stopping'))
-    this.#helper ??= this.#start()
-    const helper = this.#helper
-    return new Promise((resolve, reject) => {
-      helper.pending.set(request.id, { resolve, reject })
-      // Only work in progress keeps the process alive.
-      helper.worker.ref()
-      helper.worker.postMessage(request, handedOver)
-    })
-  }
-
-  #start(): Helper {
-    markSeldom()
-    const worker = startWorker('compute-worker', { name: 'helper' })
-    const helper: Helper = { worker, pending: new Map() }
-    worker.on('message', (reply: ComputeReply) => {
-      helper.pending.get(reply.id)?.resolve(reply)
-      helper.pending.delete(reply.id)
-      if (helper.pending.size === 0) worker.unref()
-    })
-    let reason = 'it ended by itself'
-    worker.on('error', (error) => {
-      reason = error.message
-    })
-    worker.once('exit', () => {
-      if (this.#helper === helper) this.#helper = null
-      for (const { reject } of helper.pending.values()) reject(lost(this.#stopped ? 'this peer is stopping' : reason))
-      helper.pending.clear()
-    })
-    return helper
+  #thread(): CalledThread<ComputeCalls> {
+    if (this.#stopped) throw lost({ kind: 'ended' })
+    if (this.#helper === null || this.#helper.isOver) {
+      markSeldom()
+      this.#helper = new CalledThread('compute-worker', { name: 'helper' }, lost)
+    }
+    return this.#helper
   }
 }
 
-function lost(reason: string): GrapevineError<'helper_lost'> {
+function lost(failure: ThreadFailure): GrapevineError<'helper_lost'> {
+  const reason = failure.kind === 'threw' ? failure.message : failure.kind === 'ended' ? 'this peer is stopping' : 'it ended by itself'
   return new GrapevineError('helper_lost', 'local', `The helper thread did not finish its work because ${reason}.`, { reason })
 }
 

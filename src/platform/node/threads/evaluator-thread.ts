@@ -2,103 +2,54 @@
  * The evaluator port over a thread, which starts with the first evaluation. One that crashes, or whose environments do not move for
  * ACTOR_HANG_MS, rejects that evaluation; the next one starts another.
  */
-
-import type { Worker } from 'node:worker_threads'
-import { endThread } from '../../../envs/python/life/threads.ts'
 import { stepPatienceMs } from '../../../envs/source.ts'
 import type { EvaluationReturns, ReplicaEvaluator } from '../../../ports/evaluator.ts'
 import type { LearnerSettings, Replica } from '../../../ports/learner.ts'
-import { GrapevineError, messageOf } from '../../../util/errors.ts'
-import { startWorker } from '../entries/start-worker.ts'
+import { GrapevineError } from '../../../util/errors.ts'
+import type { EvaluatorCalls, EvaluatorData } from '../entries/evaluator-worker.ts'
 import { ACTOR_HANG_MS, ACTOR_WATCH_MS, LEARNER_STOP_MS } from '../limits.ts'
-import { BEATS, EVALUATOR_WORDS, type EvaluatorReply, type EvaluatorRequest, type EvaluatorThreadData, STOP } from './evaluator-protocol.ts'
-import { restoredError } from './thread-errors.ts'
-
-interface Thread {
-  readonly worker: Worker
-  readonly words: Int32Array
-  readonly exited: Promise<void>
-}
+import { CalledThread, type ThreadFailure } from './called-thread.ts'
 
 export class ThreadEvaluator implements ReplicaEvaluator {
-  readonly #settings: LearnerSettings
+  readonly #data: EvaluatorData
   readonly #hangMs: number
-  #thread: Thread | null = null
+  #thread: CalledThread<EvaluatorCalls> | null = null
   #stopped = false
 
   /** `hangMs`: shorter for tests. */
   constructor(settings: LearnerSettings, hangMs = ACTOR_HANG_MS) {
-    this.#settings = settings
+    this.#data = { settings, beats: new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)) }
     this.#hangMs = stepPatienceMs(settings.environment.id, hangMs)
   }
 
   async evaluate({ parameters, normalisers }: Pick<Replica, 'parameters' | 'normalisers'>, seed: number): Promise<EvaluationReturns> {
-    if (this.#stopped) throw lost('this peer is stopping')
-    this.#thread ??= start(this.#settings)
+    if (this.#stopped) throw this.#error({ kind: 'ended' })
+    if (this.#thread === null || this.#thread.isOver)
+      this.#thread = new CalledThread('evaluator-worker', { workerData: this.#data, name: 'evaluator' }, (failure) => this.#error(failure))
     const thread = this.#thread
-    const answer = this.#answerOf(thread)
-    thread.worker.postMessage({ parameters, normalisers, seed } satisfies EvaluatorRequest)
+    const progress = () => Atomics.load(this.#data.beats, 0)
+    const deadline = { progress, limitMs: this.#hangMs, pollMs: Math.min(ACTOR_WATCH_MS, this.#hangMs) }
     try {
-      return await answer
+      return await thread.call('evaluate', [{ parameters, normalisers }, seed], { deadline })
     } catch (error) {
-      this.#thread = null
-      await leave(thread)
+      await thread.end(LEARNER_STOP_MS)
       throw error
     }
   }
 
   async stop(): Promise<void> {
     this.#stopped = true
-    if (this.#thread !== null) await leave(this.#thread)
+    await this.#thread?.end(LEARNER_STOP_MS)
   }
 
-  /** The answer to what is posted now. */
-  #answerOf({ worker, words, exited }: Thread): Promise<EvaluationReturns> {
-    const { promise, resolve, reject } = Promise.withResolvers<EvaluationReturns>()
-    const onReply = (reply: EvaluatorReply) => ('returns' in reply ? resolve(reply.returns) : reject(restoredError(reply.error)))
-    const onError = (error: unknown) => reject(lost(messageOf(error)))
-    worker.once('message', onReply)
-    worker.once('error', onError)
-    exited.then(() => reject(lost(this.#stopped ? 'this peer is stopping' : 'its thread ended by itself')))
-    let beats = -1
-    let movedAtMs = performance.now()
-    const watch = setInterval(
-      () => {
-        const now = Atomics.load(words, BEATS)
-        if (now !== beats) movedAtMs = performance.now()
-        beats = now
-        if (performance.now() - movedAtMs > this.#hangMs)
-          reject(lost(`its environments did not move for ${Math.round(this.#hangMs / 1_000)} s`))
-      },
-      Math.min(ACTOR_WATCH_MS, this.#hangMs),
-    )
-    return promise.finally(() => {
-      clearInterval(watch)
-      worker.off('message', onReply)
-      worker.off('error', onError)
-    })
+  #error(failure: ThreadFailure): GrapevineError<'evaluation_failed'> {
+    const reasons = {
+      ended: 'this peer is stopping',
+      exited: 'its thread ended by itself',
+      stalled: `its environments did not move for ${Math.round(this.#hangMs / 1_000)} s`,
+    }
+    const reason = failure.kind === 'threw' ? `it threw "${failure.message}"` : reasons[failure.kind]
+    const message = `The evaluation was given up because ${reason}; the next one starts in a new thread.`
+    return new GrapevineError('evaluation_failed', 'local', message, { reason })
   }
-}
-
-function start(settings: LearnerSettings): Thread {
-  const words = new Int32Array(new SharedArrayBuffer(EVALUATOR_WORDS * Int32Array.BYTES_PER_ELEMENT))
-  const data: EvaluatorThreadData = { settings, words }
-  const worker = startWorker('evaluator-worker', { workerData: data, name: 'evaluator' })
-  // Whoever waits for an answer hears of it; nobody else has to.
-  worker.on('error', () => undefined)
-  return { worker, words, exited: new Promise((resolve) => worker.once('exit', () => resolve())) }
-}
-
-/** Lets it close its environments, and ends it where it does not. */
-async function leave({ worker, words, exited }: Thread): Promise<void> {
-  Atomics.store(words, STOP, 1)
-  worker.postMessage(null)
-  await endThread(worker, LEARNER_STOP_MS)
-  await exited
-}
-
-function lost(reason: string): GrapevineError<'evaluation_failed'> {
-  return new GrapevineError('evaluation_failed', 'local', `The evaluation was given up because ${reason}; the next one starts anew.`, {
-    reason,
-  })
 }

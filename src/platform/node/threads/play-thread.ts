@@ -2,13 +2,13 @@
  * Lets the current policy play in a thread of its own while somebody watches: a replica at most PLAY_REPLICA_MS old, one step every PLAY_STEP_MS.
  * The returned function ends it, and resolves when the thread is gone. What goes wrong is told once, and training goes on.
  */
-import { endThread } from '../../../envs/python/life/threads.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { LearnerSettings, Replica } from '../../../ports/learner.ts'
 import type { PlayFrame } from '../../../ports/play.ts'
 import { messageOf } from '../../../util/errors.ts'
-import { startWorker } from '../entries/start-worker.ts'
+import type { PlayCalls } from '../entries/play-worker.ts'
 import { PLAY_REPLICA_MS, PLAY_STEP_MS } from '../limits.ts'
-import type { PlayReply, PlayRequest, PlayThreadData } from './play-protocol.ts'
+import { CalledThread } from './called-thread.ts'
 
 export interface Audience {
   show(frame: PlayFrame): void
@@ -17,33 +17,38 @@ export interface Audience {
 
 /** `replica`: how the policy stands now. */
 export function playPolicy(settings: LearnerSettings, replica: () => Promise<Replica>, audience: Audience): () => Promise<void> {
-  const data: PlayThreadData = { settings, seed: settings.actorSeed, stepMs: PLAY_STEP_MS }
-  const worker = startWorker('play-worker', { workerData: data, name: 'player' })
-  let over = false
-  const end = async () => {
-    over = true
+  const thread = new CalledThread<PlayCalls>(
+    'play-worker',
+    { workerData: settings, name: 'player' },
+    (failure) => new Error(failure.kind === 'threw' ? failure.message : "The player's thread ended by itself."),
+  )
+  const ending = new AbortController()
+  const { signal } = ending
+  const end = () => {
+    ending.abort()
     clearInterval(timer)
-    await endThread(worker, 0)
+    return thread.end()
   }
-  const fail = (message: string) => {
-    if (!over) audience.failed(message)
+  const fail = (error: unknown) => {
+    if (!signal.aborted) audience.failed(messageOf(error))
     void end()
   }
-  const send = async () => {
-    try {
-      const { parameters, normalisers, version } = await replica()
-      if (!over) worker.postMessage({ parameters, normalisers, version } satisfies PlayRequest)
-    } catch (error) {
-      fail(messageOf(error))
+  const loaded = Promise.withResolvers<void>()
+  const load = async () => {
+    const { parameters, normalisers, version } = await replica()
+    await thread.call('load', [{ parameters, normalisers }, version])
+    loaded.resolve()
+  }
+  const play = async () => {
+    for (;;) {
+      const frame = await thread.call('step', [])
+      signal.throwIfAborted()
+      audience.show(frame)
+      await sleep(PLAY_STEP_MS, undefined, { signal })
     }
   }
-  worker.on('message', (reply: PlayReply) => {
-    if (over) return
-    if ('frame' in reply) audience.show(reply.frame)
-    else fail(reply.error.message)
-  })
-  worker.on('error', (error) => fail(error.message))
-  const timer = setInterval(() => void send(), PLAY_REPLICA_MS)
-  void send()
+  const timer = setInterval(() => load().catch(fail), PLAY_REPLICA_MS)
+  load().catch(fail)
+  loaded.promise.then(play).catch(fail)
   return end
 }

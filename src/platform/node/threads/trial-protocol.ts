@@ -1,7 +1,5 @@
-/** What a trial's thread is told and answers. */
-import type { Survey, Surveying } from '../../../envs/module/survey.ts'
-import type { NetworkSpec, OwnModule } from '../../../ports/learner.ts'
-import type { PlainError } from './thread-errors.ts'
+/** What a trial finds, and the shared words that say how far its thread has come. */
+import type { Surveying } from '../../../envs/module/survey.ts'
 
 /** How far a trial has come, as a shared word counts: `load` is ours, the rest the module's. */
 export const STAGES = ['load', 'import', 'make', 'reset', 'step', 'check', 'build', 'pass'] as const
@@ -19,20 +17,6 @@ export function enter(stage: Int32Array, name: Stage): void {
 }
 
 export type SurveyJob = Omit<Surveying, 'nowMs'>
-
-export interface TrialData {
-  /** As --env has it: a module, a task in Python, or an id. */
-  readonly path: string
-  /** What the environment is made with. */
-  readonly options: Readonly<Record<string, unknown>>
-  /** `try`: whether it can be learned in; `examine`: everything that is wrong, in so many `instances` at most. */
-  readonly job:
-    | { readonly kind: 'try' }
-    | { readonly kind: 'examine'; readonly instances?: number }
-    | ({ readonly kind: 'survey' } & SurveyJob)
-  /** TRIAL_WORDS words. */
-  readonly stage: Int32Array
-}
 
 export interface Trial {
   readonly id: string
@@ -52,14 +36,3 @@ export interface Trial {
   /** What deserves a word though nothing is wrong. */
   readonly advice?: readonly string[]
 }
-
-export type TrialReply = Trial | Survey | { readonly error: PlainError }
-
-export interface NetworkTrialData {
-  readonly module: OwnModule
-  /** null: only import it. `like`: a network with the inputs and outputs that are needed; `seed`: of the weights. */
-  readonly job: { readonly like: NetworkSpec; readonly seed: number } | null
-  readonly stage: Int32Array
-}
-
-export type NetworkTrialReply = { readonly network: NetworkSpec | null } | { readonly error: PlainError }

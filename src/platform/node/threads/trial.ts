@@ -5,23 +5,17 @@
 import { resolve as absolute } from 'node:path'
 import type { Survey } from '../../../envs/module/survey.ts'
 import type { NetworkSpec, OwnModule } from '../../../ports/learner.ts'
-import { GrapevineError, messageOf } from '../../../util/errors.ts'
-import { startWorker } from '../entries/start-worker.ts'
+import { GrapevineError } from '../../../util/errors.ts'
+import type { NetworkTrialCalls } from '../entries/network-trial-worker.ts'
+import type { TrialCalls } from '../entries/trial-worker.ts'
 import { closeOnSignals } from '../interrupts.ts'
 import { TRIAL_MS } from '../limits.ts'
-import { type PlainError, restoredError } from './thread-errors.ts'
-import {
-  CALLS,
-  type NetworkTrialData,
-  type NetworkTrialReply,
-  STAGE,
-  STAGES,
-  type Stage,
-  type SurveyJob,
-  TRIAL_WORDS,
-  type Trial,
-  type TrialData,
-} from './trial-protocol.ts'
+import { CalledThread, type CallOptions } from './called-thread.ts'
+import type { Calls } from './serve-calls.ts'
+import { CALLS, STAGE, STAGES, type Stage, type SurveyJob, TRIAL_WORDS, type Trial } from './trial-protocol.ts'
+
+/** What a trial does with its thread. */
+type Job<Api extends Calls, T> = (thread: CalledThread<Api>, watched: CallOptions) => Promise<T>
 
 const WHAT = {
   load: 'loading what tries it',
@@ -45,24 +39,23 @@ export async function tryModule(
   options: Readonly<Record<string, unknown>> = {},
   instances?: number,
 ): Promise<Trial> {
-  const job = full ? ({ kind: 'examine', ...(instances === undefined ? {} : { instances }) } as const) : ({ kind: 'try' } as const)
-  return triedEnvironment<Trial>(path, options, job, limitMs)
+  return triedEnvironment(path, options, limitMs, (thread, watched) =>
+    full ? thread.call('examine', [path, options, instances], watched) : thread.call('try', [path, options], watched),
+  )
 }
 
 /** The survey of what --env names. Throws what `tryModule` and the environment throw. */
 export function surveyModule(path: string, options: Readonly<Record<string, unknown>>, how: SurveyJob): Promise<Survey> {
-  return triedEnvironment<Survey>(path, options, { kind: 'survey', ...how }, TRIAL_MS)
+  return triedEnvironment(path, options, TRIAL_MS, (thread, watched) => thread.call('survey', [path, options, how], watched))
 }
 
 async function triedEnvironment<T extends Trial | Survey>(
   path: string,
-  options: TrialData['options'],
-  job: TrialData['job'],
+  options: Readonly<Record<string, unknown>>,
   limitMs: number,
+  job: Job<TrialCalls, T>,
 ): Promise<T> {
-  const found = await tried<T>('trial-worker', { path, options, job, stage: stageWord() }, limitMs, (now, how) =>
-    failed('environment_module', `The module ${path} cannot serve as an environment`, now, how),
-  )
+  const found = await tried('trial-worker', 'environment_module', `The module ${path} cannot serve as an environment`, limitMs, job)
   last = { what: nameOf(path, options), stepMs: found.stepMs }
   return found
 }
@@ -82,54 +75,35 @@ function nameOf(path: string, options: Readonly<Record<string, unknown>>): strin
 
 /**
  * A model of one's own: the network that it makes, or null where `job` is null and its module is only loaded. Throws `network_module` with what
- * is wrong with it.
+ * is wrong with it. `like`: a network with the inputs and outputs that are needed; `seed`: of the weights.
  */
-export async function tryNetwork(module: OwnModule, job: NetworkTrialData['job'], limitMs = TRIAL_MS): Promise<NetworkSpec | null> {
-  const stage = stageWord()
-  const data: NetworkTrialData = { module, job, stage }
-  const reply = await tried<Exclude<NetworkTrialReply, { error: PlainError }>>('network-trial-worker', data, limitMs, (now, how) =>
-    failed('network_module', `The module ${module.file} cannot serve as a network (--network)`, now, how),
+export function tryNetwork(
+  module: OwnModule,
+  job: { readonly like: NetworkSpec; readonly seed: number } | null,
+  limitMs = TRIAL_MS,
+): Promise<NetworkSpec | null> {
+  const what = `The module ${module.file} cannot serve as a network (--network)`
+  return tried<NetworkTrialCalls, NetworkSpec | null>('network-trial-worker', 'network_module', what, limitMs, (thread, watched) =>
+    job === null ? thread.call('load', [module], watched) : thread.call('build', [module, job.like, job.seed], watched),
   )
-  return reply.network
 }
 
-function stageWord(): Int32Array {
-  return new Int32Array(new SharedArrayBuffer(TRIAL_WORDS * Int32Array.BYTES_PER_ELEMENT))
-}
-
-async function tried<T extends object>(
-  entry: string,
-  data: TrialData | NetworkTrialData,
-  limitMs: number,
-  failedIn: (stage: Stage, how: string) => GrapevineError,
-): Promise<T> {
-  const { stage } = data
-  const worker = startWorker(entry, { workerData: data, name: 'trial', stdout: false })
-  const { promise, resolve, reject } = Promise.withResolvers<T | { readonly error: PlainError }>()
-  let timer: NodeJS.Timeout | undefined
-  const watch = (seen: number, seenCalls: number) => {
-    timer = setTimeout(() => {
-      const [now, calls] = [Atomics.load(stage, STAGE), Atomics.load(stage, CALLS)]
-      if (now !== seen || calls !== seenCalls || STAGES[now] === 'load') watch(now, calls)
-      else reject(failedIn(STAGES[now]!, `did not return within ${limitMs / 1_000} s`))
-    }, limitMs)
-  }
-  watch(0, 0)
+/** `code` and `what`: of the error for a thread that crashes, exits, or stays in one call for `limitMs`. */
+async function tried<Api extends Calls, T>(entry: string, code: string, what: string, limitMs: number, job: Job<Api, T>): Promise<T> {
+  const words = new Int32Array(new SharedArrayBuffer(TRIAL_WORDS * Int32Array.BYTES_PER_ELEMENT))
+  const stage = () => STAGES[Atomics.load(words, STAGE)]!
+  const thread = new CalledThread<Api>(entry, { workerData: words, name: 'trial' }, (failure) => {
+    const silence =
+      failure.kind === 'stalled' ? `did not return within ${limitMs / 1_000} s` : 'ended the program; leave out process.exit()'
+    const how = failure.kind === 'threw' ? `crashed (${failure.message})` : silence
+    return new GrapevineError(code, 'local', `${what}: ${WHAT[stage()]} ${how}.`, { stage: stage() })
+  })
+  const progress = () => (stage() === 'load' ? null : `${stage()} ${Atomics.load(words, CALLS)}`)
   const release = closeOnSignals()
-  worker.once('message', resolve)
-  worker.once('error', (error: unknown) => reject(failedIn(STAGES[Atomics.load(stage, STAGE)]!, `crashed (${messageOf(error)})`)))
-  worker.once('exit', () => reject(failedIn(STAGES[Atomics.load(stage, STAGE)]!, 'ended the program; leave out process.exit()')))
   try {
-    const reply = await promise
-    if ('error' in reply) throw restoredError(reply.error)
-    return reply as T
+    return await job(thread, { deadline: { progress, limitMs, pollMs: limitMs } })
   } finally {
-    clearTimeout(timer)
     release()
-    await worker.terminate()
+    await thread.terminate()
   }
-}
-
-function failed(code: string, what: string, stage: Stage, how: string): GrapevineError {
-  return new GrapevineError(code, 'local', `${what}: ${WHAT[stage]} ${how}.`, { stage })
 }

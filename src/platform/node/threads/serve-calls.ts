@@ -1,0 +1,38 @@
+/** The thread's side of a `CalledThread`: answers each message by calling one of its functions. Arguments and results are structured-cloneable. */
+import { parentPort } from 'node:worker_threads'
+import { type PlainError, plainError } from './thread-errors.ts'
+
+/** The functions that a thread offers, by name. */
+export type Calls = Readonly<Record<string, (...args: never[]) => unknown>>
+
+export type ResultOf<Api extends Calls, Name extends keyof Api> = Awaited<ReturnType<Api[Name]>>
+
+/** null: close the environments and exit. */
+export type CallMessage = { readonly id: number; readonly name: string; readonly args: readonly unknown[] } | null
+
+export type ReplyMessage = { readonly id: number } & ({ readonly result: unknown } | { readonly error: PlainError })
+
+interface Serving<Api extends Calls> {
+  /** The buffers of a result that move to the caller instead of being copied. */
+  readonly transfer?: { readonly [Name in keyof Api]?: (result: ResultOf<Api, Name>) => ArrayBufferLike[] }
+  /** Exit after the first reply, whatever timers a user's module has left. */
+  readonly once?: boolean
+}
+
+/** Calls begin in the order in which they were made, once `api` is ready; if it rejects, each fails with that error. */
+export function serveCalls<Api extends Calls>(api: Api | Promise<Api>, { transfer, once = false }: Serving<Api> = {}): void {
+  const port = parentPort!
+  // The caller gets this error with its first call.
+  Promise.resolve(api).catch(() => undefined)
+  port.on('message', async (message: CallMessage) => {
+    if (message === null) process.exit()
+    const { id, name, args } = message
+    try {
+      const result = await (await api)[name]!(...(args as never[]))
+      port.postMessage({ id, result } satisfies ReplyMessage, transfer?.[name]?.(result as never) as ArrayBuffer[] | undefined)
+    } catch (error) {
+      port.postMessage({ id, error: plainError(error) } satisfies ReplyMessage)
+    }
+    if (once) process.exit()
+  })
+}

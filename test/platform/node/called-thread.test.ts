@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { ComputeCalls } from '../../../src/platform/node/entries/compute-worker.ts'
+import type { PlayCalls } from '../../../src/platform/node/entries/play-worker.ts'
+import { CalledThread, type ThreadFailure } from '../../../src/platform/node/threads/called-thread.ts'
+import { openSealed, vectors } from '../../../src/store/formats/sealed-tensors.ts'
+import { presetSettings } from '../../support/preset-settings.ts'
+
+const toError = ({ kind }: ThreadFailure) => new Error(kind)
+
+test('an error costs only its call, buffers move, and an ended thread fails open and later calls', async () => {
+  const thread = new CalledThread<ComputeCalls>('compute-worker', {}, toError)
+  await assert.rejects(thread.call('pass', ['unknown', null]), { message: 'threw' })
+  const weights = Float32Array.of(1, 2, 3)
+  const { result } = await thread.call('sealTensors', [{ tensors: vectors({ weights }), metadata: {} }], { transfer: [weights.buffer] })
+  assert.equal(weights.length, 0)
+  assert.deepEqual([...openSealed(result).tensors.weights!.data], [1, 2, 3])
+  const open = assert.rejects(thread.call('digest', [Float32Array.of(1)]), { message: 'ended' })
+  await thread.end()
+  await open
+  await assert.rejects(thread.call('digest', [Float32Array.of(1)]), { message: 'ended' })
+})
+
+test('an error keeps its code and data, also when the thread could not prepare', async () => {
+  const workerData = { ...presetSettings('a2c', 'CartPole-v1'), environment: { id: 'CartPole-v9', options: {} } }
+  const thread = new CalledThread<PlayCalls>('play-worker', { workerData }, toError)
+  const error = await thread.call('step', []).catch((thrown) => thrown)
+  await thread.end()
+  assert.deepEqual([error.code, error.data.id], ['unknown_environment', 'CartPole-v9'])
+})
