@@ -20,6 +20,7 @@ import type {
 import { GrapevineError } from '../util/errors.ts'
 import type { Algorithm } from './algorithms/algorithm.ts'
 import { algorithmNamed } from './algorithms/registry.ts'
+import { UpdateStep } from './algorithms/update.ts'
 import { type ActorThreads, NO_FAULTS } from './collect/actors.ts'
 import { makeEnvironments, type StepWatch, watchedEnvironments } from './collect/environments.ts'
 import { resolveHyperparameters } from './hyperparameters.ts'
@@ -77,7 +78,7 @@ export class LearnerCore {
     this.hasTarget = target !== null
     this.#resetMoments = settings.moments === 'reset'
     const experience = algorithm.sharing?.format
-    const moments = settings.moments === 'averaged' ? momentKinds(algorithm.optimiser.spec) : []
+    const moments = settings.moments === 'averaged' ? momentKinds(algorithm.update.optimiser.spec) : []
     this.description = {
       slices: network.slices,
       parameterCount: network.parameterCount,
@@ -170,20 +171,21 @@ export class LearnerCore {
 
   /** Of the optimiser: what its moments are of. */
   get optimiserSteps(): number {
-    return this.#algorithm.optimiser.count
+    return this.#algorithm.update.optimiser.count
   }
 
   /** Writes the replica into arrays of the caller [parameterCount]. */
   snapshot(into: SnapshotTarget): void {
-    const { network, parameters, target, optimiser } = this.#algorithm
+    const { network, parameters, target, update } = this.#algorithm
     network.read(parameters, into.parameters)
     if (target !== null && into.target !== null) network.read(target, into.target)
-    if (into.moments != null) readMoments(network, optimiser, into.moments)
+    if (into.moments != null) readMoments(network, update.optimiser, into.moments)
   }
 
   /** Adds `delta` [parameterCount] to the parameters, and `moments` to the optimiser's; it begins anew where the run says so. */
   mix(delta: Float32Array, moments?: MomentMix): void {
-    const { network, parameters, optimiser } = this.#algorithm
+    const { network, parameters } = this.#algorithm
+    const { optimiser } = this.#algorithm.update
     network.add(parameters, delta)
     if (moments !== undefined) mixMoments(network, optimiser, moments)
     if (!this.#resetMoments) return
@@ -244,10 +246,10 @@ export class LearnerCore {
   }
 
   #state(fields: StateFields, replay: boolean): void {
-    const { network, parameters, target, optimiser, episodes } = this.#algorithm
+    const { network, parameters, target, update, episodes } = this.#algorithm
     arenaField(fields, 'parameters', network, parameters)
     if (target !== null) arenaField(fields, 'target', network, target)
-    optimiserFields(fields.under('optimiser'), network, optimiser)
+    optimiserFields(fields.under('optimiser'), network, update.optimiser)
     fields.numbers(
       'counters',
       () => [this.#updates, this.#badUpdates, this.#badInARow, this.#adoptedVersion, this.#adoptedSteps],
@@ -311,12 +313,15 @@ export async function createLearner(
   const { id } = settings.algorithm
   const hyperparameters = resolveHyperparameters(id, settings.algorithm.hyperparameters)
   if (settings.experienceShare) requireSharing(id, hyperparameters, settings.experienceShare)
-  const Chosen = await algorithmNamed(id).load()
+  const { load, optimiser } = algorithmNamed(id)
+  const complete = { ...settings.algorithm, hyperparameters }
+  const Chosen = await load()
   const algorithm = new Chosen({
-    settings: { ...settings, algorithm: { ...settings.algorithm, hyperparameters } },
+    settings: { ...settings, algorithm: complete },
     engine: used,
     threads: settings.actors > 0 ? (threads ?? null) : null,
     makeEnvironments: make,
+    makeUpdateStep: (network, parameters) => new UpdateStep(network, parameters, optimiser(hyperparameters), complete),
   })
   return new LearnerCore(algorithm, used.name, settings, moments, faults)
 }

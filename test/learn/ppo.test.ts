@@ -6,11 +6,15 @@ import type { BoxSpace, Space } from '../../src/envs/types.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import type { Samples } from '../../src/learn/algorithms/minibatches.ts'
 import { PPO } from '../../src/learn/algorithms/ppo/algorithm.ts'
+import { HYPERPARAMETERS } from '../../src/learn/algorithms/ppo/hyperparameters.ts'
 import { PpoLoss } from '../../src/learn/algorithms/ppo/loss.ts'
+import { withDefaults } from '../../src/learn/algorithms/rules.ts'
+import { UpdateStep } from '../../src/learn/algorithms/update.ts'
 import { Evaluator } from '../../src/learn/evaluate/evaluate.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { initialParameters } from '../../src/learn/networks/initialise.ts'
 import { actorCriticNetwork } from '../../src/learn/networks/networks.ts'
+import { adamSpec } from '../../src/learn/networks/optimisers.ts'
 import { createPolicyHead } from '../../src/learn/networks/policy-head.ts'
 import { preset, presetNetwork } from '../../src/learn/presets.ts'
 import type { HyperValue, LearnerSettings } from '../../src/ports/learner.ts'
@@ -132,8 +136,12 @@ test('a truncated episode bootstraps from its final observation, a terminated on
   const value = (options: Readonly<Record<string, boolean>>) => {
     const own = settings('Toy/Once', { gamma: 0.5, rolloutLength: 4, learningRate: 0.02, finalLearningRate: 0.002 })
     const makeEnvironments = (count: number) => wrapVector(makeVectorEnv('Toy/Once', count, options), [])
-    const context = { settings: own, engine, threads: null, makeEnvironments }
-    const algorithm = new PPO(context)
+    const hyperparameters = withDefaults(HYPERPARAMETERS, own.algorithm.hyperparameters)
+    const algorithm = new PPO({
+      ...{ settings: own, engine, threads: null, makeEnvironments },
+      makeUpdateStep: (network, parameters) =>
+        new UpdateStep(network, parameters, adamSpec(hyperparameters), { ...own.algorithm, hyperparameters }),
+    })
     const { network, parameters } = algorithm
     network.write(parameters, initialParameters(own.network, 1))
     for (let i = 0; i < 200; i++) algorithm.iterate(i * 50, 1)

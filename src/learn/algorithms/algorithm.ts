@@ -6,13 +6,14 @@
  *   version += iteration.updates
  */
 
-import type { Arena, Engine, EngineNetwork, OptimiserState } from '../../engines/engine.ts'
+import type { Arena, Engine, EngineNetwork } from '../../engines/engine.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { LearnerSettings, Progress } from '../../ports/learner.ts'
 import type { ActorThreads } from '../collect/actors.ts'
 import type { Episodes } from '../collect/episodes.ts'
 import type { Sharing } from '../sharing/sharing.ts'
 import type { StateFields } from '../state.ts'
+import type { Iteration, UpdateStep } from './update.ts'
 
 /** What an algorithm is built from. */
 export interface AlgorithmContext {
@@ -23,16 +24,8 @@ export interface AlgorithmContext {
   readonly threads: ActorThreads | null
   /** `count` environments of the run, wrapped, as one vector of `count` rows per agent. */
   makeEnvironments(count: number): WrappedVector
-}
-
-/** What `iterate` did; one object, reused. */
-export interface Iteration {
-  /** Optimiser steps taken. */
-  updates: number
-  /** The terms of the loss that were not finite, for which an update was skipped ("value loss and gradient"); null when none was. */
-  bad: string | null
-  /** Steps by which the schedules go on beyond those that its own environments made: learned from others, or, below 0, not yet learned from. Absent: none. */
-  othersSteps?: number
+  /** The optimiser of its definition, on `parameters`, with the run's schedule. */
+  makeUpdateStep(network: EngineNetwork, parameters: Arena): UpdateStep
 }
 
 export interface Algorithm {
@@ -40,8 +33,8 @@ export interface Algorithm {
   readonly parameters: Arena
   /** Target network of value-based algorithms. */
   readonly target: Arena | null
-  /** The one whose steps move the parameters. */
-  readonly optimiser: OptimiserState
+  /** The one that moves the parameters. */
+  readonly update: UpdateStep
   /** Steps and episodes of this peer. */
   readonly episodes: Episodes
   /** What it does with other peers' experience; absent or null: nothing. */

@@ -4,17 +4,16 @@
  * Needs the outputs `logits` (or `mean` and `logStd`) and `value`. An update whose loss or gradient is not finite is skipped and named.
  */
 
-import type { Arena, EngineNetwork, OptimiserState } from '../../../engines/engine.ts'
+import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { Episodes } from '../../collect/episodes.ts'
-import { linearSchedule } from '../../maths/schedules.ts'
-import { optimiserSpec } from '../../networks/optimisers.ts'
 import { SharedRollouts } from '../../sharing/shared-rollouts.ts'
 import type { StateFields } from '../../state.ts'
 import { ActorCriticWorker, actorCriticRows } from '../actor-critic-worker.ts'
-import type { Algorithm, AlgorithmContext, Iteration } from '../algorithm.ts'
+import type { Algorithm, AlgorithmContext } from '../algorithm.ts'
 import { withDefaults } from '../rules.ts'
-import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
+import type { Iteration, UpdateStep } from '../update.ts'
+import { HYPERPARAMETERS } from './hyperparameters.ts'
 
 /** Iterations after which a part of a shared rollout is dropped. Updates are small, and some thirty pass while a lost message is requested again. */
 const MAX_PART_LAG = 32
@@ -23,23 +22,17 @@ export class A2C implements Algorithm {
   readonly network: EngineNetwork
   readonly parameters: Arena
   readonly target = null
-  readonly optimiser: OptimiserState
+  readonly update: UpdateStep
   readonly episodes: Episodes
   readonly sharing: SharedRollouts | null
-  readonly #settings: Hyperparameters
-  readonly #horizonSteps: number
   readonly #worker: ActorCriticWorker
-  readonly #iteration: Iteration = { updates: 0, bad: null }
-  readonly #last = { gradientNorm: 0, learningRate: 0 }
 
-  constructor({ settings, engine, makeEnvironments }: AlgorithmContext) {
+  constructor({ settings, engine, makeEnvironments, makeUpdateStep }: AlgorithmContext) {
     const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
-    this.#settings = own
-    this.#horizonSteps = settings.algorithm.horizonSteps
     this.network = engine.build(settings.network, actorCriticRows(environment, own))
     this.parameters = this.network.allocate()
-    this.optimiser = this.network.createOptimiser(optimiserSpec(own))
+    this.update = makeUpdateStep(this.network, this.parameters)
     this.episodes = new Episodes(environment.count, settings.threshold)
     const acting = {
       environment,
@@ -59,30 +52,18 @@ export class A2C implements Algorithm {
   }
 
   iterate(steps: number, rateFactor: number): Iteration {
-    const { learningRate, finalLearningRate, maxGradientNorm } = this.#settings
-    const last = this.#last
-    const { rollout } = this.#worker
+    const iteration = this.update.begin(steps, rateFactor)
+    const { rollout, gradient, loss } = this.#worker
     const complete = rollout.collect(this.parameters, steps)
-    this.#iteration.othersSteps = rollout.othersSteps
-    this.#iteration.updates = 0
-    this.#iteration.bad = null
-    if (!complete) return this.#iteration
-    last.learningRate = rateFactor * linearSchedule(learningRate, finalLearningRate, this.#horizonSteps, steps)
-    const finite = this.#worker.differentiate(this.parameters)
-    if (finite) {
-      last.gradientNorm = this.network.step(this.optimiser, this.parameters, this.#worker.gradient, last.learningRate, maxGradientNorm)
-    }
-    const good = finite && Number.isFinite(last.gradientNorm)
-    this.#iteration.updates = good ? 1 : 0
-    this.#iteration.bad = good ? null : this.#worker.loss.badTerms()
-    return this.#iteration
+    iteration.othersSteps = rollout.othersSteps
+    if (!complete) return iteration
+    if (this.#worker.differentiate(this.parameters)) this.update.apply(gradient)
+    else this.update.skip(loss.badTerms())
+    return iteration
   }
 
   statistics(): Record<string, number> {
-    const statistics: Record<string, number> = {
-      'train/gradient_norm': this.#last.gradientNorm,
-      'train/learning_rate': this.#last.learningRate,
-    }
+    const statistics = this.update.statistics()
     this.#worker.describe(statistics)
     this.sharing?.describe(statistics)
     return statistics

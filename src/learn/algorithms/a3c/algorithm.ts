@@ -8,20 +8,19 @@
  * is there, and the same seeds give the same curve.
  */
 
-import type { Arena, EngineNetwork, OptimiserState } from '../../../engines/engine.ts'
+import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import type { WrappedVector } from '../../../envs/wrappers/wrap.ts'
 import type { LearnerSettings, Progress } from '../../../ports/learner.ts'
 import { type SeededRandom, seededRandom } from '../../../util/random.ts'
 import { requireNoMoments, requireShared } from '../../collect/actors.ts'
 import { Episodes } from '../../collect/episodes.ts'
 import { LagWindow } from '../../collect/policy-lag.ts'
-import { linearSchedule } from '../../maths/schedules.ts'
-import { rmspropSpec } from '../../networks/optimisers.ts'
 import { createPolicyHead, requireOutput } from '../../networks/policy-head.ts'
 import { arenaField, randomField, type StateFields } from '../../state.ts'
 import { ActorCriticWorker, actorCriticRows } from '../actor-critic-worker.ts'
-import type { Algorithm, AlgorithmContext, Iteration } from '../algorithm.ts'
+import type { Algorithm, AlgorithmContext } from '../algorithm.ts'
 import { withDefaults } from '../rules.ts'
+import type { Iteration, UpdateStep } from '../update.ts'
 import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 import { type A3CWorkers, ThreadedWorkers } from './threads.ts'
 
@@ -30,21 +29,17 @@ export class A3C implements Algorithm {
   readonly parameters: Arena
   readonly target = null
   readonly episodes: Episodes
-  readonly #settings: Hyperparameters
-  readonly #horizonSteps: number
+  readonly update: UpdateStep
   readonly #workers: A3CWorkers
-  readonly #iteration: Iteration = { updates: 0, bad: null }
-  #learningRate = 0
 
-  constructor({ settings, engine, threads, makeEnvironments }: AlgorithmContext) {
+  constructor({ settings, engine, threads, makeEnvironments, makeUpdateStep }: AlgorithmContext) {
     const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
-    this.#settings = own
-    this.#horizonSteps = settings.algorithm.horizonSteps
     if (threads === null) {
       const environments = Array.from({ length: own.workers }, () => makeEnvironments(own.environments))
       const count = environments[0]!.count
       this.network = engine.build(settings.network, actorCriticRows(environments[0]!, own))
       this.parameters = this.network.allocate()
+      this.update = makeUpdateStep(this.network, this.parameters)
       this.episodes = new Episodes(own.workers * count, settings.threshold)
       this.#workers = new InlineWorkers(own, settings, environments, this)
     } else {
@@ -58,8 +53,9 @@ export class A3C implements Algorithm {
       createPolicyHead(network, environment.actionSpace, 1)
       this.network = network
       this.parameters = network.allocate()
+      this.update = makeUpdateStep(this.network, this.parameters)
       this.episodes = new Episodes(0, settings.threshold)
-      this.#workers = new ThreadedWorkers(threads, settings, shared.memory, network, this.parameters, this.episodes)
+      this.#workers = new ThreadedWorkers(threads, settings, shared.memory, network, this)
     }
   }
 
@@ -67,21 +63,14 @@ export class A3C implements Algorithm {
     return this.#workers.faults
   }
 
-  get optimiser(): OptimiserState {
-    return this.#workers.optimiser
-  }
-
   iterate(steps: number, rateFactor: number): Iteration {
-    const { learningRate, finalLearningRate } = this.#settings
-    this.#learningRate = rateFactor * linearSchedule(learningRate, finalLearningRate, this.#horizonSteps, steps)
-    this.#iteration.updates = 0
-    this.#iteration.bad = null
-    this.#workers.run(this.#learningRate, this.#iteration)
-    return this.#iteration
+    const iteration = this.update.begin(steps, rateFactor)
+    this.#workers.run()
+    return iteration
   }
 
   statistics(): Record<string, number> {
-    const statistics: Record<string, number> = { 'train/learning_rate': this.#learningRate }
+    const statistics = this.update.statistics()
     this.#workers.describe(statistics)
     return statistics
   }
@@ -109,21 +98,16 @@ class InlineWorkers implements A3CWorkers {
   readonly faults = null
   readonly #turns: readonly Turn[]
   readonly #order: SeededRandom
-  readonly #shared: { readonly network: EngineNetwork; readonly parameters: Arena }
-  readonly optimiser: OptimiserState
+  readonly #shared: A3C
   readonly #episodes: Episodes
-  readonly #maxGradientNorm: number | null
   readonly #lags = new LagWindow()
   #last: ActorCriticWorker
-  #gradientNorm = 0
   #updates = 0
 
   constructor(own: Hyperparameters, settings: LearnerSettings, environments: readonly WrappedVector[], shared: A3C) {
     const { network, episodes } = shared
     this.#shared = shared
     this.#episodes = episodes
-    this.optimiser = network.createOptimiser(rmspropSpec(own))
-    this.#maxGradientNorm = own.maxGradientNorm
     this.#order = seededRandom(settings.actorSeed, 'turns')
     this.#turns = environments.map((environment, i) => {
       const first = i * environment.count
@@ -143,14 +127,13 @@ class InlineWorkers implements A3CWorkers {
     this.#last = this.#turns[0]!.worker
   }
 
-  run(learningRate: number, iteration: Iteration): void {
-    while (iteration.updates === 0 && iteration.bad === null)
-      this.#turn(this.#turns[this.#order.below(this.#turns.length)]!, learningRate, iteration)
+  run(): void {
+    const { iteration } = this.#shared.update
+    while (iteration.updates === 0 && iteration.bad === null) this.#turn(this.#turns[this.#order.below(this.#turns.length)]!)
   }
 
   describe(statistics: Record<string, number>): void {
     this.#last.describe(statistics)
-    statistics['train/gradient_norm'] = this.#gradientNorm
     statistics['train/policy_lag'] = this.#lags.mean
     statistics['train/policy_lag_max'] = this.#lags.max
   }
@@ -190,23 +173,15 @@ class InlineWorkers implements A3CWorkers {
   }
 
   /** Applies what the worker computed in its last turn, then computes on a copy of what there is now. */
-  #turn(turn: Turn, learningRate: number, iteration: Iteration): void {
-    const { network, parameters } = this.#shared
+  #turn(turn: Turn): void {
+    const { update, parameters } = this.#shared
     const { worker, copy } = turn
-    if (turn.pending) {
-      this.#gradientNorm = network.step(this.optimiser, parameters, worker.gradient, learningRate, this.#maxGradientNorm)
-      if (Number.isFinite(this.#gradientNorm)) {
-        iteration.updates = 1
-        this.#lags.add(this.#updates++ - turn.version)
-      } else {
-        iteration.bad = worker.loss.badTerms()
-      }
-    }
+    if (turn.pending && update.apply(worker.gradient)) this.#lags.add(this.#updates++ - turn.version)
     copy.data.set(parameters.data)
     turn.version = this.#updates
     worker.rollout.collect(copy, 0)
     turn.pending = worker.differentiate(copy)
     this.#last = worker
-    if (!turn.pending) iteration.bad = worker.loss.badTerms()
+    if (!turn.pending) update.skip(worker.loss.badTerms())
   }
 }

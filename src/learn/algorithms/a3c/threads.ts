@@ -3,7 +3,7 @@
  * the shared parameters, so that it may copy, mix and replace them. What one thread does is `workFreely`.
  */
 
-import type { Arena, OptimiserState } from '../../../engines/engine.ts'
+import type { OptimiserState } from '../../../engines/engine.ts'
 import type { WasmNetwork } from '../../../engines/wasm/network.ts'
 import type { WasmEngine } from '../../../engines/wasm/wasm.ts'
 import type { LearnerSettings, Progress } from '../../../ports/learner.ts'
@@ -19,18 +19,17 @@ import { rmspropSpec } from '../../networks/optimisers.ts'
 import type { StateFields } from '../../state.ts'
 import { namedTerms } from '../actor-critic-loss.ts'
 import { ActorCriticWorker, actorCriticRows } from '../actor-critic-worker.ts'
-import type { Iteration } from '../algorithm.ts'
+import type { Algorithm } from '../algorithm.ts'
 import { withDefaults } from '../rules.ts'
+import type { UpdateStep } from '../update.ts'
 import { HYPERPARAMETERS } from './hyperparameters.ts'
 
 /** What applies updates to the shared parameters: threads, or turns. */
 export interface A3CWorkers {
-  /** Lets workers update for a while at this rate: as many updates as they come to, one at least unless something is wrong. */
-  run(learningRate: number, iteration: Iteration): void
+  /** Lets workers update for a while at the rate of the iteration: as many updates as they come to, one at least unless something is wrong. */
+  run(): void
   /** Crashes and hangs of threads; null without threads. */
   readonly faults: Progress['actors']
-  /** Shared by all workers. */
-  readonly optimiser: OptimiserState
   describe(statistics: Record<string, number>): void
   state(fields: StateFields): void
   stop(): void
@@ -38,7 +37,7 @@ export interface A3CWorkers {
 
 /** Addresses of a job: parameters and mean square. Buffers: gate, learning rate (a double), then a report of each thread. */
 export class ThreadedWorkers implements A3CWorkers {
-  readonly optimiser: OptimiserState
+  readonly #update: UpdateStep
   readonly #threads: ActorThreads
   readonly #job: ActorJob
   readonly #episodes: Episodes
@@ -58,11 +57,9 @@ export class ThreadedWorkers implements A3CWorkers {
     settings: LearnerSettings,
     memory: WebAssembly.Memory,
     network: WasmNetwork,
-    parameters: Arena,
-    episodes: Episodes,
+    { parameters, episodes, update }: Pick<Algorithm, 'parameters' | 'episodes' | 'update'>,
   ) {
-    const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
-    this.optimiser = network.createOptimiser(rmspropSpec(own))
+    this.#update = update
     const gate = gateBuffer(threads.count)
     const learningRate = new SharedArrayBuffer(Float64Array.BYTES_PER_ELEMENT)
     const reports = Array.from({ length: threads.count }, reportBuffer)
@@ -74,7 +71,7 @@ export class ThreadedWorkers implements A3CWorkers {
     this.#job = {
       settings,
       memory,
-      addresses: [network.address(parameters), network.address(this.optimiser.moments[0]!)],
+      addresses: [network.address(parameters), network.address(update.optimiser.moments[0]!)],
       buffers: [gate, learningRate, ...reports],
     }
   }
@@ -83,7 +80,8 @@ export class ThreadedWorkers implements A3CWorkers {
     return this.#running ?? NO_FAULTS
   }
 
-  run(learningRate: number, iteration: Iteration): void {
+  run(): void {
+    const { learningRate, iteration } = this.#update
     this.#running ??= this.#threads.start(this.#job)
     this.#running.supervise()
     this.#learningRate[0] = learningRate

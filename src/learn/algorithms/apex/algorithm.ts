@@ -5,7 +5,7 @@
  * named; a transition whose reward is not is left out and named as "reward".
  */
 
-import type { Arena, EngineNetwork, OptimiserState } from '../../../engines/engine.ts'
+import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import type { WrappedVector } from '../../../envs/wrappers/wrap.ts'
 import type { Progress, TransitionFormat } from '../../../ports/learner.ts'
 import { type SeededRandom, seededRandom } from '../../../util/random.ts'
@@ -20,9 +20,7 @@ import { THREAD_ROLLOUT_STEPS } from '../../limits.ts'
 import { ladder, lowestThird } from '../../maths/epsilon.ts'
 import { forbid, maskSize } from '../../maths/masks.ts'
 import { doubleQTargets, duelingGradient, duelingValues, qLearningLoss } from '../../maths/q-losses.ts'
-import { linearSchedule } from '../../maths/schedules.ts'
 import { requireDiscrete } from '../../networks/networks.ts'
-import { optimiserSpec } from '../../networks/optimisers.ts'
 import { requireOutput } from '../../networks/policy-head.ts'
 import { Intake, requireCapacity, unfinished } from '../../replay/intake.ts'
 import { PrioritisedReplay, type ReplayBatch, replayBatch } from '../../replay/replay.ts'
@@ -30,18 +28,18 @@ import type { ForeignReplayOptions } from '../../sharing/foreign-replay.ts'
 import { replaySharing } from '../../sharing/shared-replay.ts'
 import { requireSharedScale } from '../../sharing/sharing.ts'
 import type { StateFields } from '../../state.ts'
-import type { Algorithm, AlgorithmContext, Iteration } from '../algorithm.ts'
+import type { Algorithm, AlgorithmContext } from '../algorithm.ts'
 import { withDefaults } from '../rules.ts'
+import type { Iteration, UpdateStep } from '../update.ts'
 import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 
 export class ApeX implements Algorithm {
   readonly network: EngineNetwork
   readonly parameters: Arena
   readonly target: Arena
-  readonly optimiser: OptimiserState
+  readonly update: UpdateStep
   readonly episodes: Episodes
   readonly #settings: Hyperparameters
-  readonly #horizonSteps: number
   readonly #gradient: Arena
   readonly #replay: PrioritisedReplay
   readonly sharing: ReturnType<typeof replaySharing> | null
@@ -57,10 +55,9 @@ export class ApeX implements Algorithm {
   readonly #dQ: Float32Array
   readonly #targets: Float32Array
   readonly #tdErrors: Float32Array
-  readonly #iteration: Iteration = { updates: 0, bad: null }
-  readonly #last = { loss: 0, gradientNorm: 0, learningRate: 0 }
+  readonly #last = { loss: 0 }
 
-  constructor({ settings, engine, threads, makeEnvironments }: AlgorithmContext) {
+  constructor({ settings, engine, threads, makeEnvironments, makeUpdateStep }: AlgorithmContext) {
     const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
     const { actionSpace, observationSpace, count } = environment
@@ -73,7 +70,6 @@ export class ApeX implements Algorithm {
     const steps = threads === null ? own.rolloutLength : Math.max(own.rolloutLength, THREAD_ROLLOUT_STEPS)
     const shape = { ...experienceShape(environment, steps), qValues: true }
     this.#settings = own
-    this.#horizonSteps = settings.algorithm.horizonSteps
     this.#replay = new PrioritisedReplay({
       capacity: requireCapacity('apex', own.replayCapacity, all, own.nStep),
       observationSize,
@@ -101,7 +97,7 @@ export class ApeX implements Algorithm {
     this.parameters = this.network.allocate()
     this.target = this.network.allocate()
     this.#gradient = this.network.allocate()
-    this.optimiser = this.network.createOptimiser(optimiserSpec(own))
+    this.update = makeUpdateStep(this.network, this.parameters)
     this.#epsilon = mean(epsilons)
     this.episodes = new Episodes(all, settings.threshold, lowestThird(epsilons))
     const draws = seededRandom(settings.actorSeed, 'replay')
@@ -128,14 +124,14 @@ export class ApeX implements Algorithm {
 
   /** Takes rollouts until an update is due (before `learningStarts`: one), and takes that one; neither where no rollout came for a while. */
   iterate(steps: number, rateFactor: number): Iteration {
-    this.#iteration.updates = 0
+    const iteration = this.update.begin(steps, rateFactor)
     const others = this.sharing?.heard() ?? 0
     this.#intake.pay(others)
-    this.#iteration.othersSteps = others
+    iteration.othersSteps = others
     const isDue = this.#intake.collect(this.parameters)
-    this.#iteration.bad = this.#intake.hadBadReward() ? 'reward' : null
-    if (isDue) this.#update(steps, rateFactor)
-    return this.#iteration
+    if (this.#intake.hadBadReward()) this.update.skip('reward')
+    if (isDue) this.#descend()
+    return iteration
   }
 
   statistics(): Record<string, number> {
@@ -145,8 +141,7 @@ export class ApeX implements Algorithm {
       'train/loss': last.loss,
       'losses/q_values': mean(this.#q),
       'train/td_error': meanSize(this.#tdErrors),
-      'train/gradient_norm': last.gradientNorm,
-      'train/learning_rate': last.learningRate,
+      ...this.update.statistics(),
       'rollout/exploration_rate': this.#epsilon,
       'replay/size': this.#replay.size,
       'replay/sample_age': this.#intake.updates === 0 ? 0 : this.#replay.meanAge(slots),
@@ -165,9 +160,9 @@ export class ApeX implements Algorithm {
     this.network.dispose()
   }
 
-  #update(steps: number, rateFactor: number): void {
+  #descend(): void {
     const { network, parameters } = this
-    const { batchSize: rows, importanceExponent, huberThreshold, maxGradientNorm, targetPeriod } = this.#settings
+    const { batchSize: rows, importanceExponent, huberThreshold, targetPeriod } = this.#settings
     const { observations, actions, rewards, discounts, nextObservations, nextMasks = null, weights } = this.#batch
     const last = this.#last
 
@@ -183,30 +178,21 @@ export class ApeX implements Algorithm {
     network.forward(parameters, observations, rows)
     duelingValues(network.output('value'), network.output('advantage'), this.#q)
     last.loss = qLearningLoss(this.#q, actions, this.#targets, weights, huberThreshold, this.#tdErrors, this.#dQ)
-    last.learningRate =
-      rateFactor * linearSchedule(this.#settings.learningRate, this.#settings.finalLearningRate, this.#horizonSteps, steps)
-    if (!Number.isFinite(last.loss)) {
-      this.#skip('loss')
-      return
+    if (this.update.accepts(last.loss)) {
+      duelingGradient(this.#dQ, network.outputGradient('value'), network.outputGradient('advantage'))
+      network.backward(parameters, observations, rows, this.#gradient)
+      this.update.apply(this.#gradient)
     }
-    duelingGradient(this.#dQ, network.outputGradient('value'), network.outputGradient('advantage'))
-    network.backward(parameters, observations, rows, this.#gradient)
-    last.gradientNorm = network.step(this.optimiser, parameters, this.#gradient, last.learningRate, maxGradientNorm)
-    if (!Number.isFinite(last.gradientNorm)) {
-      this.#skip('gradient')
-      return
-    }
+    const isTaken = this.update.iteration.updates > 0
+    if (!isTaken) this.#forgetAbsurd()
     this.#prioritise()
-    this.#iteration.updates = 1
-    if (++this.#intake.updates % targetPeriod === 0) this.target.data.set(parameters.data)
+    if (isTaken && ++this.#intake.updates % targetPeriod === 0) this.target.data.set(parameters.data)
   }
 
-  /** Names what was not finite. Transitions whose errors have no finite square are hardly drawn again, so that one absurd reward ends no run. */
-  #skip(term: string): void {
-    this.#iteration.bad = term
+  /** After a skipped update. Transitions whose errors have no finite square are hardly drawn again, so that one absurd reward ends no run. */
+  #forgetAbsurd(): void {
     const errors = this.#tdErrors
     for (let i = 0; i < errors.length; i++) if (!Number.isFinite(Math.fround(errors[i]! * errors[i]!))) errors[i] = 0
-    this.#prioritise()
   }
 
   /** By the errors of the batch. */

@@ -5,7 +5,7 @@
  * A rollout more than `maxPolicyLag` updates old is dropped and counted. An update whose loss or gradient is not finite is skipped and named.
  */
 
-import type { Arena, EngineNetwork, OptimiserState } from '../../../engines/engine.ts'
+import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import type { WrappedVector } from '../../../envs/wrappers/wrap.ts'
 import type { LearnerSettings, Progress } from '../../../ports/learner.ts'
 import { exp } from '../../../util/maths.ts'
@@ -20,31 +20,29 @@ import { samplingPolicy } from '../../collect/sampling-policy.ts'
 import { ThreadedActors } from '../../collect/threaded-actors.ts'
 import { ofPresent, standardisePresent } from '../../maths/absent.ts'
 import { discountsOf, explainedVariance, type Trajectory } from '../../maths/returns.ts'
-import { linearSchedule } from '../../maths/schedules.ts'
 import { vtrace } from '../../maths/vtrace.ts'
-import { optimiserSpec } from '../../networks/optimisers.ts'
 import { createPolicyHead, forbidChoices, requireOutput } from '../../networks/policy-head.ts'
 import { EveryRollout } from '../../sharing/every-rollout.ts'
 import { ForeignRollouts, type OthersRollouts } from '../../sharing/foreign-rollouts.ts'
 import { requireSharedScale, sharesAll } from '../../sharing/sharing.ts'
 import type { StateFields } from '../../state.ts'
 import { ActorCriticLoss } from '../actor-critic-loss.ts'
-import type { Algorithm, AlgorithmContext, Iteration } from '../algorithm.ts'
+import type { Algorithm, AlgorithmContext } from '../algorithm.ts'
 import { withDefaults } from '../rules.ts'
 import { Sequences } from '../sequences.ts'
+import type { Iteration, UpdateStep } from '../update.ts'
 import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 
 export class Impala implements Algorithm {
   readonly network: EngineNetwork
   readonly parameters: Arena
   readonly target = null
-  readonly optimiser: OptimiserState
+  readonly update: UpdateStep
   readonly episodes: Episodes
   readonly sharing: OthersRollouts | null
   /** Whether each update counts for the schedules, whoever collected its rollout. */
   readonly #together: boolean
   readonly #settings: Hyperparameters
-  readonly #horizonSteps: number
   readonly #gradient: Arena
   readonly #source: ExperienceSource
   /** The rollout at hand as V-trace reads it: its rewards and ends copied, its values under the parameters of now. */
@@ -58,12 +56,11 @@ export class Impala implements Algorithm {
   readonly #targets: Float32Array
   readonly #advantages: Float32Array
   readonly #lags = new LagWindow()
-  readonly #iteration: Iteration = { updates: 0, bad: null }
-  readonly #last = { gradientNorm: 0, learningRate: 0, approximateKl: 0 }
+  readonly #last = { approximateKl: 0 }
   #version = 0
   #dropped = 0
 
-  constructor({ settings, engine, threads, makeEnvironments }: AlgorithmContext) {
+  constructor({ settings, engine, threads, makeEnvironments, makeUpdateStep }: AlgorithmContext) {
     const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
     const shape = experienceShape(environment, own.rolloutLength, settings.network)
@@ -71,7 +68,6 @@ export class Impala implements Algorithm {
     this.#settings = own
     this.sharing = othersRollouts(settings, own, environment, shape)
     this.#together = sharesAll(settings.experienceShare)
-    this.#horizonSteps = settings.algorithm.horizonSteps
     if (threads === null) {
       this.network = engine.build(settings.network, rows)
       this.#source = inlineActors(own, settings, environment, this.network)
@@ -86,7 +82,7 @@ export class Impala implements Algorithm {
     }
     this.parameters = this.network.allocate()
     this.#gradient = this.network.allocate()
-    this.optimiser = this.network.createOptimiser(optimiserSpec(own))
+    this.update = makeUpdateStep(this.network, this.parameters)
     requireOutput(this.network, 'value', 1)
     this.#sequences = Sequences.of(this.network, rows)
     this.#loss = new ActorCriticLoss(this.network, createPolicyHead(this.network, environment.actionSpace, rows), rows, own)
@@ -112,17 +108,15 @@ export class Impala implements Algorithm {
 
   /** Takes one rollout and one update from it, and from other peers' where it is their turn; none where no rollout came for a while. */
   iterate(steps: number, rateFactor: number): Iteration {
-    this.#iteration.updates = 0
-    this.#iteration.bad = null
-    this.#iteration.othersSteps = 0
+    const iteration = this.update.begin(steps, rateFactor)
     this.#source.publish(this.parameters, this.#version)
     const experience = this.#source.take()
-    if (experience !== null) this.#learn(experience, steps, rateFactor)
-    if (experience !== null || this.#together) this.#learnFromOthers(steps, rateFactor)
-    return this.#iteration
+    if (experience !== null) this.#learn(experience)
+    if (experience !== null || this.#together) this.#learnFromOthers()
+    return iteration
   }
 
-  #learn(experience: Experience, steps: number, rateFactor: number): void {
+  #learn(experience: Experience): void {
     this.#record(experience)
     const lag = this.#version - experience.version
     if (lag > this.#settings.maxPolicyLag) {
@@ -130,23 +124,22 @@ export class Impala implements Algorithm {
     } else {
       this.#lags.add(lag)
       this.sharing?.saw(experience)
-      this.#update(experience, steps, rateFactor)
+      this.#descend(experience)
     }
     this.#source.release(experience)
   }
 
-  #learnFromOthers(steps: number, rateFactor: number): void {
+  #learnFromOthers(): void {
     for (let foreign = this.sharing?.next() ?? null; foreign !== null; foreign = this.sharing!.next()) {
-      this.#update(foreign, steps, rateFactor)
-      if (this.#together) this.#iteration.othersSteps! += foreign.rewards.length
+      this.#descend(foreign)
+      if (this.#together) this.update.iteration.othersSteps! += foreign.rewards.length
     }
   }
 
   statistics(): Record<string, number> {
     const last = this.#last
     const statistics: Record<string, number> = {
-      'train/gradient_norm': last.gradientNorm,
-      'train/learning_rate': last.learningRate,
+      ...this.update.statistics(),
       'train/explained_variance': explainedVariance(
         ofPresent(this.#trajectory.values, this.#absent),
         ofPresent(this.#targets, this.#absent),
@@ -185,12 +178,11 @@ export class Impala implements Algorithm {
     for (const { rawRewards, out, team } of steps) this.episodes.recordFrom(firstRow, rawRewards, out.terminated, out.truncated, team)
   }
 
-  #update(experience: Experience, steps: number, rateFactor: number): void {
+  #descend(experience: Experience): void {
     const { network, parameters } = this
-    const { normaliseAdvantages, maxGradientNorm } = this.#settings
+    const { normaliseAdvantages } = this.#settings
     const { observations, actions, masks } = experience
     const rows = this.#logRhos.length
-    const last = this.#last
 
     this.#valueEnds(experience)
     network.forward(parameters, observations, rows, this.#sequences?.whole(experience))
@@ -199,20 +191,14 @@ export class Impala implements Algorithm {
     this.#complete(experience)
     vtrace(this.#trajectory, this.#logRhos, this.#settings, this.#targets, this.#advantages)
     if (normaliseAdvantages) standardisePresent(this.#advantages, this.#absent)
-    const finite = this.#loss.differentiate(actions, this.#advantages, this.#targets, this.#absent)
-    last.learningRate =
-      rateFactor * linearSchedule(this.#settings.learningRate, this.#settings.finalLearningRate, this.#horizonSteps, steps)
-    if (finite) {
-      network.backward(parameters, observations, rows, this.#gradient)
-      last.gradientNorm = network.step(this.optimiser, parameters, this.#gradient, last.learningRate, maxGradientNorm)
+    if (!this.#loss.differentiate(actions, this.#advantages, this.#targets, this.#absent)) {
+      this.update.skip(this.#loss.badTerms())
+      return
     }
-    if (finite && Number.isFinite(last.gradientNorm)) {
-      this.#iteration.updates++
-      this.#version++
-      this.sharing?.updated()
-    } else {
-      this.#iteration.bad = this.#loss.badTerms()
-    }
+    network.backward(parameters, observations, rows, this.#gradient)
+    if (!this.update.apply(this.#gradient)) return
+    this.#version++
+    this.sharing?.updated()
   }
 
   /** Values under the parameters of now of what follows the last step, and of the final observations of truncated episodes. */

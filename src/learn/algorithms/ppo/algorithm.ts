@@ -6,7 +6,7 @@
  * named; the other samples of its rollout are learned from.
  */
 
-import type { Arena, EngineNetwork, OptimiserState } from '../../../engines/engine.ts'
+import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import { exp } from '../../../util/maths.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { Episodes } from '../../collect/episodes.ts'
@@ -18,9 +18,10 @@ import type { PolicyHead } from '../../networks/heads/head.ts'
 import { createPolicyHead, forbidChoices, requireOutput } from '../../networks/policy-head.ts'
 import { SharedRollouts } from '../../sharing/shared-rollouts.ts'
 import type { StateFields } from '../../state.ts'
-import type { Algorithm, AlgorithmContext, Iteration } from '../algorithm.ts'
+import type { Algorithm, AlgorithmContext } from '../algorithm.ts'
 import type { Samples } from '../minibatches.ts'
 import { withDefaults } from '../rules.ts'
+import type { Iteration, UpdateStep } from '../update.ts'
 import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 import { type PpoCoefficients, PpoLoss, type PpoTerms } from './loss.ts'
 import { type PpoSamples, samplesOf } from './samples.ts'
@@ -35,7 +36,7 @@ export class PPO implements Algorithm {
   readonly network: EngineNetwork
   readonly parameters: Arena
   readonly target = null
-  readonly optimiser: OptimiserState
+  readonly update: UpdateStep
   readonly episodes: Episodes
   readonly sharing: SharedRollouts | null
   readonly #settings: Hyperparameters
@@ -51,13 +52,11 @@ export class PPO implements Algorithm {
   #shrink = { now: 1, next: 1 }
   readonly #loss: PpoLoss
   readonly #coefficients: PpoCoefficients
-  readonly #iteration: Iteration = { updates: 0, bad: null }
   readonly #sums = new Sums()
-  #learningRate = 0
   /** Approximate KL of a minibatch at which the updates on this rollout end. */
   #mostKl = Number.POSITIVE_INFINITY
 
-  constructor({ settings, engine, makeEnvironments }: AlgorithmContext) {
+  constructor({ settings, engine, makeEnvironments, makeUpdateStep }: AlgorithmContext) {
     const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
     const { count, actionSpace } = environment
@@ -70,12 +69,7 @@ export class PPO implements Algorithm {
     this.network = engine.build(settings.network, Math.max(batchRows, count))
     this.parameters = this.network.allocate()
     this.#gradient = this.network.allocate()
-    this.optimiser = this.network.createOptimiser({
-      kind: 'adam',
-      beta1: 0.9,
-      beta2: own.optimiserDecay,
-      epsilon: own.optimiserEpsilon,
-    })
+    this.update = makeUpdateStep(this.network, this.parameters)
     requireOutput(this.network, 'value', 1)
     this.#policy = createPolicyHead(this.network, actionSpace, batchRows)
     this.episodes = new Episodes(count, settings.threshold)
@@ -104,18 +98,16 @@ export class PPO implements Algorithm {
   }
 
   iterate(steps: number, rateFactor: number): Iteration {
-    const { learningRate, finalLearningRate, clipRange, finalClipRange, lambda, epochs, targetKl } = this.#settings
+    const { clipRange, finalClipRange, lambda, epochs, targetKl } = this.#settings
     this.#resize(this.#shrink.next)
     const { rollout, samples, minibatches } = this.#at
     const { advantages, returns } = samples
-    this.#iteration.updates = 0
-    this.#iteration.bad = null
-    this.#learningRate = rateFactor * linearSchedule(learningRate, finalLearningRate, this.#horizonSteps, steps)
+    const iteration = this.update.begin(steps, rateFactor)
     this.#coefficients.clipRange = linearSchedule(clipRange, finalClipRange, this.#horizonSteps, steps)
 
     const complete = rollout.collect(this.parameters, steps)
-    this.#iteration.othersSteps = rollout.othersSteps
-    if (!complete) return this.#iteration
+    iteration.othersSteps = rollout.othersSteps
+    if (!complete) return iteration
     rollout.estimate(lambda, advantages, returns)
     if (rollout.logProbs === null) this.#recordLogProbs()
     if (targetKl !== null) this.#mostKl = KL_TOLERANCE * targetKl + (this.sharing === null ? 0 : this.#klOfActors())
@@ -126,10 +118,10 @@ export class PPO implements Algorithm {
       this.#sums.beginEpoch()
       minibatches.shuffle()
       for (let i = 0; i < minibatches.count; i++) {
-        if (!this.#update(minibatches.take(i))) return this.#iteration
+        if (!this.#descend(minibatches.take(i))) return iteration
       }
     }
-    return this.#iteration
+    return iteration
   }
 
   statistics(): Record<string, number> {
@@ -145,7 +137,7 @@ export class PPO implements Algorithm {
       'train/clip_range': this.#coefficients.clipRange,
       'train/explained_variance': explainedVariance(ofPresent(values, absent), ofPresent(returns, absent)),
       'train/gradient_norm': gradientNorm / updates,
-      'train/learning_rate': this.#learningRate,
+      'train/learning_rate': this.update.learningRate,
       'train/epochs': epochs,
     }
     this.#policy.describe(statistics)
@@ -211,9 +203,8 @@ export class PPO implements Algorithm {
   }
 
   /** One optimiser step, or none where the loss is not finite or no agent was present; false where the iteration ends: the policy has moved far enough. */
-  #update(batch: Samples): boolean {
+  #descend(batch: Samples): boolean {
     const { network, parameters } = this
-    const { maxGradientNorm } = this.#settings
     const { observations, masks, memory, advantages, absent = null } = batch
     if (absent?.includes(0) === false) return true
     const rows = advantages.length
@@ -223,19 +214,13 @@ export class PPO implements Algorithm {
     forbidChoices(network, masks)
     const terms = this.#loss.evaluate(batch, this.#coefficients)
     if (!Number.isFinite(terms.loss)) {
-      this.#iteration.bad = badTerms(terms)
+      this.update.skip(badTerms(terms))
       return true
     }
     this.#sums.addKl(terms.surrogate.approximateKl)
     if (terms.surrogate.approximateKl > this.#mostKl) return false
     network.backward(parameters, observations, rows, this.#gradient)
-    const norm = network.step(this.optimiser, parameters, this.#gradient, this.#learningRate, maxGradientNorm)
-    if (!Number.isFinite(norm)) {
-      this.#iteration.bad = 'gradient'
-      return true
-    }
-    this.#sums.addUpdate(terms, norm)
-    this.#iteration.updates++
+    if (this.update.apply(this.#gradient)) this.#sums.addUpdate(terms, this.update.gradientNorm)
     return true
   }
 }

@@ -5,7 +5,7 @@
  * update whose loss or gradient is not finite is skipped and named; a transition whose reward is not is left out and named as "reward".
  */
 
-import type { Arena, Critics, EngineNetwork, OptimiserState } from '../../../engines/engine.ts'
+import type { Arena, Critics, EngineNetwork } from '../../../engines/engine.ts'
 import type { Scaling } from '../../../envs/wrappers/layer.ts'
 import type { WrappedVector } from '../../../envs/wrappers/wrap.ts'
 import type { LearnerSettings, TransitionFormat } from '../../../ports/learner.ts'
@@ -17,26 +17,25 @@ import { Episodes } from '../../collect/episodes.ts'
 import { InlineActors } from '../../collect/inline-actors.ts'
 import { squashedPolicy } from '../../collect/squashed-policy.ts'
 import { actorLoss, criticLoss, softTargets, temperatureGradient } from '../../maths/sac-losses.ts'
-import { linearSchedule } from '../../maths/schedules.ts'
 import { drawNoise, squashedGradient, squashedSample } from '../../maths/squashed.ts'
 import { requireBounds, requireCritics } from '../../networks/networks.ts'
 import { Intake, requireCapacity, unfinished } from '../../replay/intake.ts'
 import { PrioritisedReplay, type ReplayBatch, replayBatch } from '../../replay/replay.ts'
 import { replaySharing } from '../../sharing/shared-replay.ts'
 import type { StateFields } from '../../state.ts'
-import type { Algorithm, AlgorithmContext, Iteration } from '../algorithm.ts'
+import type { Algorithm, AlgorithmContext } from '../algorithm.ts'
 import { withDefaults } from '../rules.ts'
+import type { Iteration, UpdateStep } from '../update.ts'
 import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 
 export class SAC implements Algorithm {
   readonly network: EngineNetwork
   readonly parameters: Arena
   readonly target: Arena
-  readonly optimiser: OptimiserState
+  readonly update: UpdateStep
   readonly episodes: Episodes
   readonly sharing: ReturnType<typeof replaySharing> | null
   readonly #settings: Hyperparameters
-  readonly #horizonSteps: number
   readonly #targetEntropy: number
   /** The memory holds observations as they are; null: so they are learned from. */
   readonly #scaling: Scaling | null
@@ -54,10 +53,9 @@ export class SAC implements Algorithm {
   readonly #acted: Float32Array
   readonly #logProbs: Float32Array
   readonly #targets: Float32Array
-  readonly #iteration: Iteration = { updates: 0, bad: null }
-  readonly #last = { actorLoss: 0, criticLoss: 0, temperature: 0, logProb: 0, gradientNorm: 0, learningRate: 0 }
+  readonly #last = { actorLoss: 0, criticLoss: 0, temperature: 0, logProb: 0 }
 
-  constructor({ settings, engine, makeEnvironments }: AlgorithmContext) {
+  constructor({ settings, engine, makeEnvironments, makeUpdateStep }: AlgorithmContext) {
     const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
     this.#scaling = scalingOf(environment, settings.wrappers)
@@ -66,7 +64,6 @@ export class SAC implements Algorithm {
     const observationSize = observationSpace.low.length
     const rows = own.batchSize
     this.#settings = own
-    this.#horizonSteps = settings.algorithm.horizonSteps
     this.#targetEntropy = own.targetEntropy ?? -width
     this.#replay = new PrioritisedReplay({
       ...{
@@ -83,7 +80,7 @@ export class SAC implements Algorithm {
     this.parameters = this.network.allocate()
     this.target = this.network.allocate()
     this.#gradient = this.network.allocate()
-    this.optimiser = this.network.createOptimiser({ kind: 'adam', beta1: 0.9, beta2: own.optimiserDecay, epsilon: own.optimiserEpsilon })
+    this.update = makeUpdateStep(this.network, this.parameters)
     this.episodes = new Episodes(count, settings.threshold)
     const random = seededRandom(settings.actorSeed, 'actions')
     const collector = new Collector(
@@ -105,14 +102,14 @@ export class SAC implements Algorithm {
 
   /** Takes rollouts until an update is due (before `learningStarts`: one), and takes that one. */
   iterate(steps: number, rateFactor: number): Iteration {
-    this.#iteration.updates = 0
+    const iteration = this.update.begin(steps, rateFactor)
     const others = this.sharing?.heard() ?? 0
     this.#intake.pay(others)
-    this.#iteration.othersSteps = others
+    iteration.othersSteps = others
     const isDue = this.#intake.collect(this.parameters)
-    this.#iteration.bad = this.#intake.hadBadReward() ? 'reward' : null
-    if (isDue) this.#update(steps, rateFactor)
-    return this.#iteration
+    if (this.#intake.hadBadReward()) this.update.skip('reward')
+    if (isDue) this.#descend()
+    return iteration
   }
 
   statistics(): Record<string, number> {
@@ -123,8 +120,7 @@ export class SAC implements Algorithm {
       'train/critic_loss': last.criticLoss,
       'train/ent_coef': last.temperature,
       'train/entropy_loss': last.logProb,
-      'train/gradient_norm': last.gradientNorm,
-      'train/learning_rate': last.learningRate,
+      ...this.update.statistics(),
       'replay/size': this.#replay.size,
       'replay/sample_age': this.#intake.updates === 0 ? 0 : this.#replay.meanAge(slots),
     }
@@ -154,9 +150,9 @@ export class SAC implements Algorithm {
     })
   }
 
-  #update(steps: number, rateFactor: number): void {
+  #descend(): void {
     const { network, parameters, target } = this
-    const { batchSize: rows, learningRate, finalLearningRate, maxGradientNorm, targetShare } = this.#settings
+    const { batchSize: rows, targetShare } = this.#settings
     const { observations, actions, rewards, discounts, nextObservations } = this.#batch
     const critics = this.#critics
     const last = this.#last
@@ -189,18 +185,8 @@ export class SAC implements Algorithm {
 
     last.temperature = temperature
     last.logProb = -temperatureSlope - this.#targetEntropy
-    last.learningRate = rateFactor * linearSchedule(learningRate, finalLearningRate, this.#horizonSteps, steps)
-    if (!Number.isFinite(last.actorLoss + last.criticLoss)) {
-      this.#iteration.bad = 'loss'
-      return
-    }
-    last.gradientNorm = network.step(this.optimiser, parameters, this.#gradient, last.learningRate, maxGradientNorm)
-    if (!Number.isFinite(last.gradientNorm)) {
-      this.#iteration.bad = 'gradient'
-      return
-    }
+    if (!this.update.accepts(last.actorLoss + last.criticLoss) || !this.update.apply(this.#gradient)) return
     network.follow(target, parameters, targetShare)
-    this.#iteration.updates = 1
     this.#intake.updates++
   }
 
