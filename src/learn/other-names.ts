@@ -1,31 +1,8 @@
-/** Hyper-parameters under the names that users of Stable-Baselines3 and CleanRL know, so that a message can say what they are called here. */
-import { ALGORITHMS, hyperparameterRules } from './hyperparameters.ts'
+/** Which hyperparameter a mistyped word or an unknown flag may mean, for a message. What `--set` accepts is translated in settings/other-names.ts. */
+import { ALGORITHMS, algorithmNamed } from './algorithms/registry.ts'
 
-/** By bare name. */
-const ELSEWHERE: Readonly<Record<string, string>> = {
-  batch: 'batchSize',
-  buffersize: 'replayCapacity',
-  clipcoef: 'clipRange',
-  cliprangevf: 'valueClipRange',
-  entcoef: 'entropyCoefficient',
-  gaelambda: 'lambda',
-  lr: 'learningRate',
-  maxgradnorm: 'maxGradientNorm',
-  minibatchsize: 'batchSize',
-  nenvs: 'environments',
-  nepochs: 'epochs',
-  normadv: 'normaliseAdvantages',
-  normalizeadvantage: 'normaliseAdvantages',
-  nsteps: 'rolloutLength',
-  numenvs: 'environments',
-  numsteps: 'rolloutLength',
-  optimizer: 'optimiser',
-  tau: 'targetShare',
-  targetnetworkfrequency: 'targetPeriod',
-  targetupdateinterval: 'targetPeriod',
-  updateepochs: 'epochs',
-  vfcoef: 'valueCoefficient',
-}
+/** Short forms and spellings that are no library's name, by bare name. */
+const INFORMAL: Readonly<Record<string, string>> = { batch: 'batchSize', lr: 'learningRate', optimizer: 'optimiser' }
 
 /** As names are compared here: in small letters, without hyphens and underscores. */
 export function bareName(word: string): string {
@@ -35,6 +12,7 @@ export function bareName(word: string): string {
 /** The hyper-parameter of any algorithm that `word` means, however it is written; null: none. */
 export function hyperparameterMeant(word: string): string | null {
   const bare = bareName(word)
-  const own = ALGORITHMS.flatMap((id) => Object.keys(hyperparameterRules(id))).find((name) => name.toLowerCase() === bare)
-  return own ?? (Object.hasOwn(ELSEWHERE, bare) ? ELSEWHERE[bare]! : null)
+  const rules = ALGORITHMS.flatMap((id) => Object.entries(algorithmNamed(id).hyperparameters))
+  const found = rules.find(([name, { sb3 = name, cleanRl = name }]) => [name, sb3, cleanRl].map(bareName).includes(bare))
+  return found?.[0] ?? (Object.hasOwn(INFORMAL, bare) ? INFORMAL[bare]! : null)
 }

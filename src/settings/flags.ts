@@ -8,7 +8,7 @@ import { ROBUST_RULES } from '../average/combine.ts'
 import { ENGINE_NAMES } from '../engines/capabilities.ts'
 import { environmentMeant, listEnvironments } from '../envs/registry.ts'
 import { gymnasiumId, sourceOf } from '../envs/source.ts'
-import { ALGORITHMS } from '../learn/hyperparameters.ts'
+import { ALGORITHMS, algorithmsWith } from '../learn/algorithms/registry.ts'
 import { MAX_ACTORS, MAX_ENGINE_THREADS } from '../learn/limits.ts'
 import { peerIdBytes } from '../util/addresses/peer-id.ts'
 import { nearest } from '../util/nearest.ts'
@@ -65,7 +65,7 @@ const foundingShape = {
     return { fault: `names no environment known here: ${shown(value)}; ${meant}`, code: 'unknown_environment' }
   }),
   algo: field((value) => {
-    const algorithm = chosen(value, ALGORITHMS)
+    const algorithm = chosen(value, ALGORITHMS) ?? algorithmsWith(({ aliases = [] }) => chosen(value, aliases))[0]
     return algorithm === undefined ? { fault: unknown('algorithm', value, ALGORITHMS), code: 'unknown_algorithm' } : { value: algorithm }
   }),
   // Which there are depends on the algorithm and the environment.

@@ -5,9 +5,10 @@
  */
 import { isRange } from '../envs/singles/varying.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
-import { ALGORITHMS } from '../learn/hyperparameters.ts'
+import { ALGORITHMS } from '../learn/algorithms/registry.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { type Assigned, earlyOptions } from './assignments.ts'
+import { underOurNames } from './other-names.ts'
 import { scaledFinals, schedulesOf } from './schedules.ts'
 import { defaultEngine, defaultListen } from './settings.ts'
 
@@ -30,16 +31,13 @@ export function scaledIn(values: unknown, assigned: Assigned): Assigned {
   const algorithm = ALGORITHMS.find((known) => known === id)
   if (algorithm === undefined) return {}
   const printed = mapOf(hyperparameters) as Assigned
+  const given = underOurNames(algorithm, assigned)
   // Release 6a90513 does not say what was given.
   const schedules = derived === undefined ? printed : (mapOf(mapOf(derived).schedules) as Assigned)
   const following = schedulesOf(algorithm).filter(
     ([first, final]) => typeof schedules[first] === 'number' && typeof schedules[final] === 'number' && schedules[final] === printed[final],
   )
-  return scaledFinals(
-    algorithm,
-    schedules,
-    Object.fromEntries(following.map(([first]) => [first, assigned[first] ?? printed[first] ?? null])),
-  )
+  return scaledFinals(algorithm, schedules, Object.fromEntries(following.map(([first]) => [first, given[first] ?? printed[first] ?? null])))
 }
 
 /** The printed settings without those that nobody gave. */

@@ -7,6 +7,7 @@
 
 import { DEFAULT_ENGINE, ENGINES, engineWith } from '../engines/capabilities.ts'
 import { namedSource } from '../envs/source.ts'
+import { defaultAlgorithm } from '../learn/presets.ts'
 import type { MetricFile } from '../observe/metrics/metric-files.ts'
 import { participation } from '../peer/sharing/mode.ts'
 import type { EngineName, OwnModule } from '../ports/learner.ts'
@@ -15,6 +16,7 @@ import { isLoopback } from '../util/addresses/address.ts'
 import { type Assigned, environmentOptions, wholeAssignment } from './assignments.ts'
 import { type Fault, Faults } from './faults.ts'
 import { actorCount, engineThreads, type GivenSettings } from './flags.ts'
+import { DEFAULT_ENVIRONMENT } from './founding.ts'
 import { readGiven } from './given.ts'
 import { readJoinWords } from './join-words.ts'
 import {
@@ -25,6 +27,7 @@ import {
   MAX_MIN_PERIOD_MS,
   MAX_STEPS_PER_SECOND,
 } from './limits.ts'
+import { underOurNames } from './other-names.ts'
 import { chooseRun, isRunDigits, type RunChoice } from './run-choice.ts'
 
 export type Until =
@@ -156,7 +159,11 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const onLine = readGiven(sources.flags, sources.command, null, faults)
   // An address on the command line also wins over a file that turns the dashboard off.
   const given = { ...inFile, ...(onLine.http === undefined ? {} : { 'no-http': false }), ...onLine }
-  const assigned = { ...inFile.set, ...onLine.set }
+  // Only a new run of a built-in learner takes hyperparameters; elsewhere they are refused under the name that was typed.
+  const takesNames = sources.command === 'start' && !given.resume && sources.program == null && !faults.has('algo')
+  const named = (set: Assigned = {}) =>
+    takesNames ? underOurNames(given.algo ?? defaultAlgorithm(given.env ?? DEFAULT_ENVIRONMENT), set, faults) : set
+  const assigned = { ...named(inFile.set), ...named(onLine.set) }
   const target = readJoinWords(sources.addresses)
   for (const { code, message } of target.faults) faults.add(code, message)
   const run = chooseRun(sources, given, assigned, target, faults)

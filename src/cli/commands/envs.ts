@@ -72,7 +72,9 @@ async function checkTask(
     import('../own-environment.ts'),
     import('../checked-files.ts'),
   ])
-  const { environments } = earlyAssignments([sets])
+  const { DEFAULT_ALGORITHM } = await import('../../learn/algorithms/registry.ts')
+  const { underOurNames } = await import('../../settings/other-names.ts')
+  const { environments } = underOurNames(DEFAULT_ALGORITHM, earlyAssignments([sets]))
   if (environments !== undefined && !(Number.isInteger(environments) && Number(environments) >= 1))
     throw new GrapevineError(
       'usage',
