@@ -31,7 +31,7 @@ const HELP: Readonly<Record<string, string>> = {
 }
 
 /** Others may be registered, or follow a pattern. */
-const OPEN = ['strategy', 'partner', 'codec', 'until', 'metrics', 'share-experience']
+const OPEN = ['algo', 'strategy', 'partner', 'codec', 'until', 'metrics', 'share-experience']
 
 /** One of them suits every flag that takes a number. */
 const NUMBERS = [1, 0.1, 100]

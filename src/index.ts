@@ -10,13 +10,19 @@ import { outerStep } from './average/outer.ts'
 import { matching, ringNeighbours } from './average/partners.ts'
 import { clipFactor } from './average/robust.ts'
 import { createPeer as createDaemon } from './daemon/daemon.ts'
+import { COMMON } from './learn/algorithms/rules.ts'
+import { Episodes } from './learn/collect/episodes.ts'
+import { Rollout } from './learn/collect/rollout.ts'
 import { clippedSurrogateLoss, clippedValueLoss, policyGradientLoss, valueLoss } from './learn/maths/losses.ts'
 import { doubleQTargets, duelingValues, qLearningLoss } from './learn/maths/q-losses.ts'
 import { generalisedAdvantages, lambdaReturns, nStepReturns } from './learn/maths/returns.ts'
 import { vtrace } from './learn/maths/vtrace.ts'
+import { actorCriticNetwork } from './learn/networks/networks.ts'
+import { createPolicyHead, forbidChoices } from './learn/networks/policy-head.ts'
 import { NStepTransitions } from './learn/replay/n-step.ts'
 import { importanceWeights, priorityOf } from './learn/replay/priorities.ts'
 import { PrioritisedReplay, replayBatch } from './learn/replay/replay.ts'
+import { SharedRollouts } from './learn/sharing/shared-rollouts.ts'
 import { settingsOfAgent } from './library/agent.ts'
 import type { PeerFlags, SimulationFlags } from './library/choices.ts'
 import { type Peer, ProgramPeer } from './library/peer.ts'
@@ -48,6 +54,11 @@ export type {
   VectorBuffers,
   VectorEnvironment,
 } from './envs/types.ts'
+export type { Algorithm, AlgorithmContext } from './learn/algorithms/algorithm.ts'
+export type { AlgorithmDefinition } from './learn/algorithms/definition.ts'
+export { registerAlgorithm } from './learn/algorithms/register.ts'
+export type { ValuesOf } from './learn/algorithms/rules.ts'
+export type { StateFields } from './learn/state.ts'
 export type { ActionOf, Agent } from './library/agent.ts'
 export type { EvaluatedPolicy, EvaluationChoice, EventNamed, ExportChoice, Peer } from './library/peer.ts'
 export { loadPolicy, type ReplicaChoice } from './library/saved.ts'
@@ -166,3 +177,9 @@ export const rl = {
   importanceWeights,
   seededRandom,
 }
+
+/**
+ * Building blocks of a custom algorithm (`registerAlgorithm`): `COMMON` holds the rules of the usual hyperparameters; `Rollout` collects on-policy
+ * rollouts, and `SharedRollouts` does so together with other peers; a policy head samples and scores actions, after `forbidChoices` has applied masks.
+ */
+export const learning = { COMMON, actorCriticNetwork, createPolicyHead, forbidChoices, Episodes, Rollout, SharedRollouts }

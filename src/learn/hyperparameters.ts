@@ -34,7 +34,7 @@ export function hyperparameterFaults(algorithm: string, given: Readonly<Record<s
     if (rule === undefined) {
       faults.push(`${algorithm} has no hyper-parameter '${name}'; it has: ${Object.keys(rules).join(', ')}.`)
     } else if (!isValid(rule, value)) {
-      faults.push(`The hyper-parameter ${name} of ${algorithm} must be ${range(rule)}, not ${JSON.stringify(value)}.`)
+      faults.push(`The hyper-parameter ${name} of ${algorithm} must be ${rangeOf(rule)}, not ${JSON.stringify(value)}.`)
     }
   }
   return faults
@@ -53,7 +53,7 @@ export function momentsOf(algorithm: string, given: Readonly<Record<string, Hype
   return momentKinds(optimiser(withDefaults(hyperparameters, given)))
 }
 
-function isValid(rule: HyperparameterRule, value: HyperValue): boolean {
+export function isValid(rule: HyperparameterRule, value: HyperValue): boolean {
   switch (rule.kind) {
     case 'boolean':
       return typeof value === 'boolean'
@@ -72,7 +72,8 @@ function within(rule: { readonly min: number; readonly max: number }, value: num
   return value >= rule.min && value <= rule.max
 }
 
-function range(rule: HyperparameterRule): string {
+/** Its valid values, in words. */
+export function rangeOf(rule: HyperparameterRule): string {
   switch (rule.kind) {
     case 'boolean':
       return 'true or false'

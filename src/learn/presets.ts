@@ -6,6 +6,7 @@ import { isGame } from '../envs/python/tasks/atari.ts'
 import { makeVectorEnv } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
 import type { VectorEnvironment } from '../envs/types.ts'
+import { actionBounds } from '../envs/wrappers/actions.ts'
 import { type WrapperUse, wrapVector } from '../envs/wrappers/wrap.ts'
 import type { NetworkSpec } from '../ports/learner.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -93,5 +94,12 @@ export function networkFor(
   plan: NetworkPlan,
   { observationSpace, actionSpace }: Pick<VectorEnvironment, 'observationSpace' | 'actionSpace'>,
 ): NetworkSpec {
-  return algorithmNamed(algorithm).network(plan, observationSpace, actionSpace)
+  const { network, actions } = algorithmNamed(algorithm)
+  // First, since an algorithm may have a more helpful message than the one below.
+  const spec = network(plan, observationSpace, actionSpace)
+  const isBounded = actionSpace.kind === 'box' && actionBounds(actionSpace).every((bounds) => bounds !== null)
+  if (actions === 'any' || (actions === 'discrete' ? actionSpace.kind === 'discrete' : isBounded)) return spec
+  const supported = actions === 'discrete' ? 'discrete actions' : 'continuous actions with finite bounds'
+  const message = `${algorithm} supports only ${supported}, and this environment has others; use ${DEFAULT_ALGORITHM}.`
+  throw new GrapevineError('action_space', 'local', message)
 }

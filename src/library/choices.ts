@@ -8,7 +8,7 @@ export interface PeerFlags {
   /** Environment: one of `listEnvironments()`, or what `registerEnv` registered. */
   readonly env?: string
   /** Algorithm (a2c; ppo where there is no preset). */
-  readonly algo?: 'a2c' | 'a3c' | 'apex' | 'impala' | 'ppo' | 'sac'
+  readonly algo?: 'a2c' | 'a3c' | 'apex' | 'impala' | 'ppo' | 'sac' | (string & {})
   /** Preset of tuned hyperparameters (default). */
   readonly preset?: string
   /** Seed of the weights and of the run (random). */
@@ -118,7 +118,7 @@ export interface SimulationFlags {
   /** Environment: one of `listEnvironments()`, or what `registerEnv` registered. */
   readonly env?: string
   /** Algorithm (a2c). */
-  readonly algo?: 'a2c' | 'a3c' | 'apex' | 'impala' | 'ppo' | 'sac'
+  readonly algo?: 'a2c' | 'a3c' | 'apex' | 'impala' | 'ppo' | 'sac' | (string & {})
   /** Preset of tuned hyperparameters (default). */
   readonly preset?: string
   /** A hyperparameter, or minPeriodMs; repeatable. */

@@ -18,7 +18,9 @@ test('flags are typed under both of their names, and what is no flag is refused'
   ]
   const simulation: SimulationChoices = { nodes: 4, 'until-return': 475, learning: 'off', scenario: [{ at: '1s', do: 'crash', peers: 1 }] }
   assert.equal(fine.length + Object.keys(simulation).length, 6)
-  // @ts-expect-error: an algorithm that there is not
+  // @ts-expect-error: an engine that does not exist
+  assert.throws(() => createPeer({ engine: 'cuda' }), { message: /cuda/ })
+  // Any id passes the compiler, since a program may register an algorithm.
   assert.throws(() => createPeer({ algo: 'sarsa' }), { code: 'unknown_algorithm' })
   // @ts-expect-error: a number, not a text
   assert.throws(() => createPeer({ seed: 'x' }), { code: 'usage' })

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { glossary } from '../../scripts/glossary.ts'
+import { hyperparameterReference } from '../../scripts/hyperparameters.ts'
 import { METRICS, type MetricSpec } from '../../src/observe/metrics/metric-specs.ts'
 
 const root = join(import.meta.dirname, '../..')
@@ -11,6 +12,10 @@ const read = (path: string) => readFileSync(join(root, path), 'utf8')
 
 test('the glossary is what the code measures', () => {
   assert.equal(read('docs/metrics.md'), glossary(), 'run: node scripts/glossary.ts > docs/metrics.md')
+})
+
+test('the hyperparameter reference is what the algorithms define', () => {
+  assert.equal(read('docs/hyperparameters.md'), hyperparameterReference(), 'run: node scripts/hyperparameters.ts > docs/hyperparameters.md')
 })
 
 test('names tell unit and kind, as Prometheus asks', () => {

@@ -13,8 +13,11 @@ import { sac } from './sac/definition.ts'
 
 const definitions = [a2c, a3c, apex, impala, ppo, sac] as AlgorithmDefinition<unknown>[] as AlgorithmDefinition[]
 
-/** Ids of all known algorithms. */
-export const ALGORITHMS: readonly string[] = definitions.map(({ id }) => id)
+const ids = definitions.map(({ id }) => id)
+const BUILT_IN_COUNT = ids.length
+
+/** Ids of all known algorithms; it grows with each registration. */
+export const ALGORITHMS: readonly string[] = ids
 
 /** Where none is named: the first of these that has a preset for the environment, else DEFAULT_ALGORITHM. */
 export const PREFERRED_ALGORITHMS: readonly string[] = [a2c.id, ppo.id, apex.id]
@@ -40,4 +43,15 @@ export function algorithmNamed(id: string): AlgorithmDefinition {
 /** Ids of the algorithms that have an ability, for messages. */
 export function algorithmsWith(ability: (definition: AlgorithmDefinition) => unknown): readonly string[] {
   return definitions.filter(ability).map(({ id }) => id)
+}
+
+/** For `registerAlgorithm`, which has checked the definition. */
+export function addAlgorithm(definition: AlgorithmDefinition): void {
+  definitions.push(definition)
+  ids.push(definition.id)
+}
+
+/** Whether a program registered it, so that no other thread knows it. */
+export function isCustomAlgorithm(id: string): boolean {
+  return ids.indexOf(id) >= BUILT_IN_COUNT
 }

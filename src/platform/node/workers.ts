@@ -1,10 +1,11 @@
 /**
  * The Workers port over threads: learners each in their own, large passes in one helper. `stop` ends them all, those that are being built, too.
- * An environment that this program registered as a function exists in this thread only: its learner runs here, one update at a time between
+ * An environment or algorithm that this program registered exists in this thread only: its learner runs here, one update at a time between
  * what else the thread has to do. Learners' code is loaded here only then: most daemons start without it.
  */
 import { findEnvironment } from '../../envs/registry.ts'
 import { sourceOf } from '../../envs/source.ts'
+import { isCustomAlgorithm } from '../../learn/algorithms/registry.ts'
 import { StepPace } from '../../learn/step-pace.ts'
 import type { ReplicaEvaluator } from '../../ports/evaluator.ts'
 import type { Learner, LearnerSettings } from '../../ports/learner.ts'
@@ -41,7 +42,8 @@ export function threadWorkers({
     compute,
     memoryBytes: defaultMemoryLimit(),
     learner(settings) {
-      const learner = livesHereOnly(settings) ? inlineLearner(settings) : startLearnerThread(settings, stopping.signal, nextThread())
+      const isInline = isCustomAlgorithm(settings.algorithm.id) || livesHereOnly(settings)
+      const learner = isInline ? inlineLearner(settings) : startLearnerThread(settings, stopping.signal, nextThread())
       learners.push(learner)
       return learner
     },
@@ -75,6 +77,10 @@ function livesHereOnly({ environment: { id, options }, modules }: LearnerSetting
 }
 
 async function inlineLearner(settings: LearnerSettings): Promise<Learner> {
+  if (sourceOf(settings.environment.id).kind === 'program') {
+    const message = `The custom algorithm ${settings.algorithm.id} learns in this program's thread, and agents need a learner in a thread of its own; use a built-in algorithm, or registerEnv in place of agents.`
+    throw new GrapevineError('usage', 'local', message)
+  }
   const [{ InlineLearner }, { createLearner }] = await Promise.all([import('../inline/learner.ts'), import('../../learn/learner.ts')])
   await registerOwn({ ...settings, modules: [] })
   const core = await createLearner(settings)

@@ -1,0 +1,66 @@
+/** `node scripts/hyperparameters.ts`: prints docs/hyperparameters.md, the reference of all algorithms, from their definitions. */
+import type { AlgorithmDefinition } from '../src/learn/algorithms/definition.ts'
+import { ALGORITHMS, algorithmNamed } from '../src/learn/algorithms/registry.ts'
+import { rangeOf } from '../src/learn/hyperparameters.ts'
+
+const code = (text: unknown) => (text === undefined ? '-' : `\`${text}\``)
+const row = (...cells: readonly string[]) => `| ${cells.join(' | ')} |`
+const table = (header: readonly string[], rows: readonly string[]) => [row(...header), `|${'---|'.repeat(header.length)}`, ...rows, '']
+const yes = (ability: unknown) => (ability === undefined ? 'no' : 'yes')
+
+const ACTIONS = { any: 'any', discrete: 'discrete', bounded: 'continuous, with finite bounds' }
+const NORMALISED = { running: 'observations and rewards', deferred: 'observations', none: 'nothing' }
+
+export function hyperparameterReference(): string {
+  const definitions = ALGORITHMS.map(algorithmNamed)
+  return [
+    '# Hyperparameters',
+    '',
+    'Made by `node scripts/hyperparameters.ts > docs/hyperparameters.md` from the definitions of the algorithms; a test compares.',
+    '',
+    "Set a hyperparameter with `--set NAME=VALUE`, or under `set` in a settings file or in the library. Stable-Baselines3's and CleanRL's names are accepted wherever ours are, so `--set learning_rate=3e-4` is `--set learningRate=3e-4`. The manifest and `--dry-run` show our names.",
+    '',
+    '- A preset overrides the defaults below. `grapevine start --env ID --algo NAME --dry-run` prints the values that a run would use.',
+    '- `learningRate` and `clipRange` move linearly to their final values over `horizonSteps` steps of each peer (`--set horizonSteps=N`). If you set only the first value, the final one keeps its ratio to it. For a constant learning rate, set both.',
+    '- Two names of one hyperparameter with different values are an error. A flag overrides a settings file under any name.',
+    "- Where the two libraries use one name differently, Stable-Baselines3's meaning holds. In CleanRL's PPO, `batch_size` is the whole rollout, `vf_coef` weighs half the squared error, and `target_kl` has no factor of 1.5.",
+    '- Hyperparameters belong to the run: `join` and `--resume` cannot change them.',
+    '',
+    ...table(
+      ['`--algo`', 'actions', 'recurrent layer (GRU)', '`--actors`', '`--share-experience`', 'normalised without a preset'],
+      definitions.map(({ id, aliases = [], actions, recurrent, loadActor, sharing, normalisation }) =>
+        row(
+          [`[${code(id)}](#${id})`, ...aliases.map(code)].join(', '),
+          ACTIONS[actions],
+          yes(recurrent),
+          yes(loadActor),
+          [...(sharing?.sampled ? ['a share'] : []), ...(sharing?.pooled ? ['`all`'] : [])].join(', ') || 'no',
+          NORMALISED[normalisation ?? 'none'],
+        ),
+      ),
+    ),
+    ...definitions.flatMap(section),
+  ].join('\n')
+}
+
+function section({ id, about, hyperparameters, unmatched = [] }: AlgorithmDefinition): readonly string[] {
+  return [
+    `## ${id}`,
+    '',
+    about,
+    '',
+    ...table(
+      ['name', 'Stable-Baselines3', 'CleanRL', 'default', 'values', 'meaning'],
+      Object.entries(hyperparameters).map(([name, rule]) => {
+        const values = Object.entries(rule.theirValues ?? {}).map(([theirs, ours]) => `their ${code(theirs)} is ${code(ours)}`)
+        return row(code(name), code(rule.sb3), code(rule.cleanRl), code(rule.initial), [rangeOf(rule), ...values].join('; '), rule.about)
+      }),
+    ),
+    ...table(
+      ['refused, since its meaning differs', 'instead'],
+      unmatched.map(({ names, about: instead }) => row(names.map(code).join(', '), instead.replaceAll('*', '×'))),
+    ),
+  ]
+}
+
+if (import.meta.main) process.stdout.write(hyperparameterReference())
