@@ -1,0 +1,113 @@
+/** The README and docs/: their links lead somewhere, and they use the words of Gymnasium and Stable-Baselines3. */
+import assert from 'node:assert/strict'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { test } from 'node:test'
+
+const root = join(import.meta.dirname, '../..')
+const read = (path: string) => readFileSync(join(root, path), 'utf8')
+const pagesUnder = (folder: string) =>
+  readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
+    .filter((path) => path.endsWith('.md'))
+    .map((path) => join(folder, path))
+
+const MANUAL = ['README.md', ...pagesUnder('docs')]
+const PAGES = [...MANUAL, ...pagesUnder('scripts/bench'), ...pagesUnder('scripts/chaos')]
+
+/** So that the results stay one page; method and long tables belong beside their benchmarks. */
+const MAX_MEASUREMENTS_WORDS = 3_500
+
+/** Phrases that have no other sense here, each with the field's term. */
+const DIALECT: readonly (readonly [RegExp, string])[] = [
+  [/replay memor(y|ies)/, 'replay buffer'],
+  [/(with|without|network|have) a memory(?! limit)/, 'a recurrent layer (GRU)'],
+  [/pictures?(?!\/)/, 'image observation'],
+  [/choices/, 'discrete actions'],
+  [/collect(s|ed|ing)? together/, 'shared rollouts'],
+  [/found(ers?|ed|ing|s)|found (a|the) run/, 'create a run, its creator'],
+  [/donors?/, 'source peer'],
+  [/strangers?/, 'untrusted peer'],
+  [/(return|threshold) (is )?held/, 'the threshold is reached and sustained'],
+  [/of (one's|your) own/, 'custom'],
+  [/slow lines?/, 'slow connection'],
+  [/(leaves?|left) with (exit code )?\d+/, 'exits with code'],
+  [/(go|goes|going|went) on/, 'resume, continue'],
+  [/tells?|told/, 'report'],
+  [/anew/, 'again'],
+  [/likeliest/, 'greedy'],
+  [/processor time/, 'CPU time'],
+]
+
+const withoutBlocks = (text: string) => text.replace(/^```.*?^```/gms, '')
+/** Released flags, fields and codes keep their names, and stand in backticks. */
+const prose = (text: string) => withoutBlocks(text).replace(/`[^`\n]*`/g, '')
+
+function dialectIn(text: string): string[] {
+  return DIALECT.flatMap(([phrase, term]) =>
+    [...prose(text).matchAll(new RegExp(`\\b(?:${phrase.source})\\b`, 'gi'))].map(([found]) => `"${found}": write "${term}"`),
+  )
+}
+
+/** As GitHub makes them. */
+function anchorsOf(text: string): string[] {
+  return [...withoutBlocks(text).matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) =>
+    heading
+      .toLowerCase()
+      .replace(/[^\w -]/g, '')
+      .replaceAll(' ', '-'),
+  )
+}
+
+function brokenLinks(page: string, text: string): string[] {
+  const links = [...prose(text).matchAll(/\]\(([^)\s]+)\)|src="([^"]+)"/g)].map(([, link, image]) => link ?? image ?? '')
+  return links.filter((link) => {
+    if (/^https?:/.test(link)) return false
+    const [path, anchor] = link.split('#')
+    const target = path ? join(dirname(page), path) : page
+    return !existsSync(join(root, target)) || (anchor !== undefined && !anchorsOf(read(target)).includes(anchor))
+  })
+}
+
+const inPages = (pages: readonly string[], faults: (page: string, text: string) => string[]) =>
+  pages.flatMap((page) => faults(page, read(page)).map((fault) => `${page}: ${fault}`))
+
+test('the manual uses the words of the field', () => {
+  assert.deepEqual(dialectIn('The Founder fills a replay memory; see `far_donor`.'), [
+    '"replay memory": write "replay buffer"',
+    '"Founder": write "create a run, its creator"',
+  ])
+  assert.deepEqual(
+    inPages(PAGES, (_, text) => dialectIn(text)),
+    [],
+  )
+})
+
+test('every link leads to a file, and to a heading in it', () => {
+  assert.deepEqual(brokenLinks('README.md', '[a](#limits) [b](docs/none.md) [c](docs/python.md#none)'), [
+    'docs/none.md',
+    'docs/python.md#none',
+  ])
+  assert.deepEqual(inPages(PAGES, brokenLinks), [])
+})
+
+test('the README links every page', () => {
+  assert.deepEqual(
+    pagesUnder('docs').filter((page) => !read('README.md').includes(`](${page})`)),
+    [],
+  )
+})
+
+test('every source file and folder that the architecture names exists', () => {
+  const folders = readdirSync(join(root, 'src')).join('|')
+  const paths = [...read('docs/architecture.md').matchAll(new RegExp(`\`(?:src/)?((?:${folders})/[\\w./-]+)\``, 'g'))]
+  assert.ok(paths.length > 40)
+  assert.deepEqual(
+    paths.map(([, path = '']) => path).filter((path) => !existsSync(join(root, 'src', path))),
+    [],
+  )
+})
+
+test('the measurements fit on one page', () => {
+  const words = read('docs/measurements.md').trim().split(/\s+/).length
+  assert.ok(words <= MAX_MEASUREMENTS_WORDS, `${words} words`)
+})
