@@ -6,6 +6,7 @@
 import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { build, type Plugin } from 'esbuild'
+import { ALGORITHMS, DEFAULT_ALGORITHM } from '../src/learn/algorithms/registry.ts'
 
 const root = join(import.meta.dirname, '..')
 const out = 'src/platform/browser/built'
@@ -19,6 +20,34 @@ const laterItself: Plugin = {
     onResolve({ filter: /^\.\.?\// }, ({ kind, path, resolveDir }) =>
       kind === 'dynamic-import' && resolveDir === standIns ? { path: join(resolveDir, path) } : null,
     )
+  },
+}
+
+/** The fields of definitions and their hyperparameters that no tab reads. It plans no network and has no actor threads. */
+const UNREAD =
+  /\b(?:(?:about|sb3|cleanRl):\s*(?:'[^']*'|"[^"]*")|statistics: \[[^:]*\]|unmatched: \w+|network: \w+|mutable: true|loadActor: .*),?/g
+
+function withoutHelp(text: string): string {
+  return text.replace(UNREAD, '')
+}
+
+/** A part for each algorithm would cut what they share into many small files, which compress badly. So the default one comes at once, and the others together. */
+function withOneLazyPart(definition: string): string {
+  const loading = "await import('./algorithm.ts')"
+  return definition.includes(`id: '${DEFAULT_ALGORITHM}'`)
+    ? `import * as atOnce from './algorithm.ts'\n${definition.replace(loading, 'atOnce')}`
+    : definition.replace(loading, "await import('other-algorithms')")
+}
+
+const otherAlgorithms: Plugin = {
+  name: 'other algorithms',
+  setup({ onResolve, onLoad }) {
+    const others = ALGORITHMS.filter((id) => id !== DEFAULT_ALGORITHM)
+    onResolve({ filter: /^other-algorithms$/ }, ({ path }) => ({ path, namespace: 'made' }))
+    onLoad({ filter: /^other-algorithms$/, namespace: 'made' }, () => ({
+      contents: others.map((id) => `export * from './${id}/algorithm.ts'`).join('\n'),
+      resolveDir: join(root, 'src/learn/algorithms'),
+    }))
   },
 }
 
@@ -37,15 +66,9 @@ const LEFT_OUT: readonly [RegExp, string | ((text: string) => string)][] = [
   // It knows itself where its WebSockets lead (src/platform/browser/substitutes/swarm/transport.ts).
   [/@multiformats\/multiaddr-to-uri\/dist\/src\/index\.js$/, 'export const multiaddrToUri = undefined'],
   // Help is shown on command lines.
-  [
-    /src\/learn\/algorithms\/(rules|\w+\/(hyperparameters|definition))\.ts$/,
-    (text) =>
-      text.replace(
-        /\b(?:(?:about|sb3|cleanRl):\s*(?:'[^']*'|"[^"]*")|statistics: \[[^:]*\]|unmatched: \w+|network: \w+|mutable: true),?/g,
-        '',
-      ),
-  ],
-  // A tab joins runs and creates none, so it needs neither presets nor (above) the functions that plan a network.
+  [/src\/learn\/algorithms\/(rules|\w+\/hyperparameters)\.ts$/, withoutHelp],
+  [/src\/learn\/algorithms\/\w+\/definition\.ts$/, (text) => withOneLazyPart(withoutHelp(text))],
+  // A tab joins runs and creates none, so it needs no presets.
   [/src\/learn\/algorithms\/\w+\/presets\.json$/, '{}'],
   // Grapevine walks through no network at random, and listens for silence itself (src/swarm/links/silence.ts).
   [/libp2p\/dist\/src\/random-walk\.js$/, 'export class RandomWalk {}'],
@@ -92,7 +115,7 @@ const { metafile } = await build({
     'node:path': standIn('files.ts'),
     'node:perf_hooks': standIn('perf-hooks.ts'),
   },
-  plugins: [laterItself, leftOut],
+  plugins: [laterItself, otherAlgorithms, leftOut],
   metafile: true,
   logLevel: 'warning',
 })
