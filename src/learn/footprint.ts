@@ -11,7 +11,7 @@ import { momentsOf, requireAlgorithm, resolveHyperparameters } from './hyperpara
 import { MAX_ROLLOUT_STEPS } from './limits.ts'
 import { outputSize } from './networks/layers.ts'
 import { layout, type NetworkLayout } from './networks/layout.ts'
-import { replayBytes, requireReplayFits } from './replay/replay.ts'
+import { replayBytes, requireReplayFits } from './replay/size.ts'
 
 const FLOAT_BYTES = Float32Array.BYTES_PER_ELEMENT
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
+import { sumTreeBytes } from '../../src/learn/replay/size.ts'
 import { SumTree } from '../../src/learn/replay/sum-tree.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { assertClose } from './helpers.ts'
@@ -25,7 +26,7 @@ test('the capacity is rounded up to a power of two', () => {
       [1024, 11],
     ],
   )
-  assert.equal(SumTree.bytes(1000), 2 * 1024 * 8)
+  assert.equal(sumTreeBytes(1000), 2 * 1024 * 8)
 })
 
 test('what cannot be is refused', () => {

@@ -10,12 +10,13 @@
 import type { Random } from '../../ports/random.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { allocateShared } from '../../util/memory.ts'
-import { MAX_PRIORITY_RATIO, MAX_REPLAY_BYTES } from '../limits.ts'
+import { MAX_PRIORITY_RATIO } from '../limits.ts'
 import { requireLength } from '../maths/shapes.ts'
 import type { Actions } from '../networks/heads/head.ts'
 import type { StateFields } from '../state.ts'
 import type { TransitionSink } from './n-step.ts'
 import { errorOf, importanceWeights, priorityOf } from './priorities.ts'
+import { requireReplayFits } from './size.ts'
 import { SumTree } from './sum-tree.ts'
 
 export interface ReplayOptions {
@@ -64,27 +65,6 @@ export function replayBatch(rows: number, observationSize: number, maskSize = 0)
     nextObservations: new Float32Array(rows * observationSize),
     nextMasks: maskSize === 0 ? null : new Uint8Array(rows * maskSize),
     weights: new Float32Array(rows),
-  }
-}
-
-/** Bytes that a replay memory takes. */
-export function replayBytes({ capacity, observationSize, bytes, maskSize = 0, actionWidth = 0 }: Omit<ReplayOptions, 'alpha'>): number {
-  // Reward, discount, next slot, and each number of an action: 4 bytes.
-  const words = 3 + Math.max(actionWidth, 1)
-  return capacity * (observationSize * (bytes ? 1 : 4) + maskSize + 4 * words) + SumTree.bytes(capacity)
-}
-
-/** Throws GrapevineError `replay_memory` where a replay buffer would pass its bound. */
-export function requireReplayFits(options: Omit<ReplayOptions, 'alpha'>): void {
-  const { capacity } = options
-  const needed = replayBytes(options)
-  if (needed > MAX_REPLAY_BYTES) {
-    throw new GrapevineError(
-      'replay_memory',
-      'local',
-      `A replay buffer of ${capacity} observations takes ${mebibytes(needed)} MiB, over the bound of ${mebibytes(MAX_REPLAY_BYTES)} MiB; lower replayCapacity, or set byteObservations where observations are whole numbers up to 255.`,
-      { needed, bound: MAX_REPLAY_BYTES },
-    )
   }
 }
 
@@ -303,8 +283,4 @@ export class PrioritisedReplay implements TransitionSink {
       )
     }
   }
-}
-
-function mebibytes(bytes: number): number {
-  return Math.ceil(bytes / 1_048_576)
 }

@@ -8,6 +8,7 @@ import type { Random } from '../../ports/random.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { allocateShared } from '../../util/memory.ts'
 import type { StateFields } from '../state.ts'
+import { sumTreeBytes } from './size.ts'
 
 export class SumTree {
   /** Leaves: the capacity asked for, rounded up to a power of two. */
@@ -36,14 +37,7 @@ export class SumTree {
     }
     this.capacity = leaves
     this.levels = levels
-    this.#nodes = new Float64Array(allocateShared(SumTree.bytes(capacity)))
-  }
-
-  /** Bytes that a tree of this capacity takes. */
-  static bytes(capacity: number): number {
-    let leaves = 1
-    while (leaves < capacity) leaves *= 2
-    return 2 * leaves * Float64Array.BYTES_PER_ELEMENT
+    this.#nodes = new Float64Array(allocateShared(sumTreeBytes(capacity)))
   }
 
   /** Sum of all priorities. */

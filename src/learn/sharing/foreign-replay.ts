@@ -7,7 +7,8 @@ import type { SharedExperience, SharedTransitions, TransitionFormat } from '../.
 import type { Random } from '../../ports/random.ts'
 import { FOREIGN_TRANSITIONS, MAX_FOREIGN_AUTHORS, MAX_FOREIGN_BYTES, OFFERED_TRANSITIONS } from '../limits.ts'
 import type { Actions } from '../networks/heads/head.ts'
-import { PrioritisedReplay, type ReplayBatch, replayBytes } from '../replay/replay.ts'
+import { PrioritisedReplay, type ReplayBatch } from '../replay/replay.ts'
+import { replayBytes } from '../replay/size.ts'
 import { arePlausible, foreignRows, forgetOldest, type Sharing } from './sharing.ts'
 import { copiedFrom, rowsOfBatch, shapeOf, storeIn } from './transitions.ts'
 

@@ -1,0 +1,44 @@
+/** How much memory a replay buffer takes, known before one is created or its code is loaded. */
+import { GrapevineError } from '../../util/errors.ts'
+import { MAX_REPLAY_BYTES } from '../limits.ts'
+
+/** As a replay buffer's options have them. */
+interface ReplaySize {
+  readonly capacity: number
+  readonly observationSize: number
+  readonly bytes?: boolean
+  readonly maskSize?: number
+  readonly actionWidth?: number
+}
+
+/** Bytes that a sum tree of this capacity takes. */
+export function sumTreeBytes(capacity: number): number {
+  let leaves = 1
+  while (leaves < capacity) leaves *= 2
+  return 2 * leaves * Float64Array.BYTES_PER_ELEMENT
+}
+
+/** Bytes that a replay buffer takes. */
+export function replayBytes({ capacity, observationSize, bytes, maskSize = 0, actionWidth = 0 }: ReplaySize): number {
+  // Reward, discount, next slot, and each number of an action: 4 bytes.
+  const words = 3 + Math.max(actionWidth, 1)
+  return capacity * (observationSize * (bytes ? 1 : 4) + maskSize + 4 * words) + sumTreeBytes(capacity)
+}
+
+/** Throws GrapevineError `replay_memory` where a replay buffer would pass its bound. */
+export function requireReplayFits(options: ReplaySize): void {
+  const { capacity } = options
+  const needed = replayBytes(options)
+  if (needed > MAX_REPLAY_BYTES) {
+    throw new GrapevineError(
+      'replay_memory',
+      'local',
+      `A replay buffer of ${capacity} observations takes ${mebibytes(needed)} MiB, over the bound of ${mebibytes(MAX_REPLAY_BYTES)} MiB; lower replayCapacity, or set byteObservations where observations are whole numbers up to 255.`,
+      { needed, bound: MAX_REPLAY_BYTES },
+    )
+  }
+}
+
+function mebibytes(bytes: number): number {
+  return Math.ceil(bytes / 1_048_576)
+}
