@@ -253,7 +253,8 @@ test('the installed package trains, evaluates with --gif and exports on every No
       return stdout
     }
     const meanOf = (...args: readonly string[]) => JSON.parse(grapevine('eval', ...args, '--episodes', '5', '--seed', '1', '--json')).mean
-    grapevine('start', '--data-dir', 'run', '--until', 'steps=20000', '--deterministic', '--no-http', '--quiet')
+    writeFileSync(join(cwd, 'run.yaml'), grapevine('start', '--until', 'steps=20000', '--deterministic', '--dry-run'))
+    grapevine('start', '--config', 'run.yaml', '--data-dir', 'run', '--no-http', '--quiet')
     const mean = meanOf('run', '--gif', 'play.gif')
     assert.ok(mean > 50, `a return of ${mean}, where random actions get 22`)
     assertGif(join(cwd, 'play.gif'))
