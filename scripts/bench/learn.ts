@@ -19,8 +19,8 @@ import { parseArgs } from 'node:util'
 import { foundingOptions } from '../../src/envs/python/tasks/atari.ts'
 import { findEnvironment } from '../../src/envs/registry.ts'
 import { ALGORITHMS } from '../../src/learn/hyperparameters.ts'
-import { planTask } from '../../src/learn/presets/without-preset.ts'
 import { preset, presetNetwork } from '../../src/learn/presets.ts'
+import { planTask } from '../../src/learn/task-plan.ts'
 import type { HyperValue, LearnerSettings } from '../../src/ports/learner.ts'
 import { chosen, numberOf } from '../usage.ts'
 import { drawCurves } from './learn/picture.ts'
@@ -69,7 +69,7 @@ export async function main(args: readonly string[]): Promise<void> {
     environmentOptions: options,
     ...(values.preset === undefined ? {} : { preset: values.preset }),
     ...(values.wrappers === undefined ? {} : { wrappers: JSON.parse(values.wrappers) }),
-    hyperparameters: Object.fromEntries((values.set ?? []).map(assignment)),
+    hyperparameters: { ...settled.hyperparameters, ...Object.fromEntries((values.set ?? []).map(assignment)) },
   })
   const { wrappers, hyperparameters } = task
   const network =

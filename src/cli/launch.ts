@@ -12,7 +12,7 @@ import { timeTask } from '../platform/node/threads/task-times.ts'
 import { tryNetwork } from '../platform/node/threads/trial.ts'
 import type { OwnModule } from '../ports/learner.ts'
 import type { ProgramOffer } from '../ports/program.ts'
-import { earlyAssignments, earlyOptions } from '../settings/assignments.ts'
+import { earlyAssignments, earlyOptions, withSetParsed } from '../settings/assignments.ts'
 import { told } from '../settings/faults.ts'
 import { resolveSettings } from '../settings/settings.ts'
 import type { Context } from './command.ts'
@@ -27,15 +27,16 @@ import { runDaemon } from './run-daemon.ts'
 export async function launch(command: 'start' | 'join', flags: PeerFlags, { io, version }: Context): Promise<number> {
   const faults = [...flags.faults]
   const note = graphNote(io, flags)
-  const file = await readConfig(flags, note).catch(told(faults, ['env', 'algo'], flags.settings))
-  const env = flags.settings.env ?? valueIn(file?.values, 'env')
-  const options = earlyOptions([valueIn(file?.values, 'set'), flags.settings.set])
+  const onLine = withSetParsed(flags.settings)
+  const file = await readConfig(flags.config, onLine.set, note).catch(told(faults, ['env', 'algo'], onLine))
+  const env = onLine.env ?? valueIn(file?.values, 'env')
+  const options = earlyOptions([valueIn(file?.values, 'set'), onLine.set])
   const own = await ownEnvironment(env, options).catch(told(faults, ['env']))
-  const network = flags.settings.network ?? valueIn(file?.values, 'network')
+  const network = onLine.network ?? valueIn(file?.values, 'network')
   const networkModule = await readNetwork(network).catch(told(faults, ['network']))
-  const program = await readProgram(flags.settings.program).catch(told(faults, ['program']))
-  const founds = command === 'start' && (flags.settings.resume ?? valueIn(file?.values, 'resume') ?? false) === false
-  const given = (await withPartnerGraph(flags.settings, note).catch(told(faults, ['partner']))) ?? flags.settings
+  const program = await readProgram(onLine.program).catch(told(faults, ['program']))
+  const founds = command === 'start' && (onLine.resume ?? valueIn(file?.values, 'resume') ?? false) === false
+  const given = (await withPartnerGraph(onLine, note).catch(told(faults, ['partner']))) ?? onLine
   const resolved = resolveSettings({
     command,
     addresses: flags.words,
@@ -52,7 +53,7 @@ export async function launch(command: 'start' | 'join', flags: PeerFlags, { io, 
   const settings = await withSharingChosen(await withOwnNetwork(await withSurvey(resolved), tryNetwork), timeTask)
   if (flags.dryRun) {
     const { dryRun } = await import('./dry-run.ts')
-    io.out.write(dryRun(settings, { flags: flags.settings, file }, flags.json))
+    io.out.write(dryRun(settings, { flags: onLine, file }, flags.json))
     return DONE
   }
   // Threads take over the priority of the one that starts them.
@@ -64,8 +65,10 @@ export async function launch(command: 'start' | 'join', flags: PeerFlags, { io, 
 }
 
 /** Most daemons start without such a file, and need no YAML parser. */
-async function readConfig({ config, settings }: PeerFlags, note: GraphNote): Promise<ConfigFile | null> {
-  return config === null ? null : (await import('./config-file.ts')).readConfigFile(config, earlyAssignments([settings.set]), note)
+async function readConfig(path: string | null, set: unknown, note: GraphNote): Promise<ConfigFile | null> {
+  if (path === null) return null
+  const file = await (await import('./config-file.ts')).readConfigFile(path, earlyAssignments([set]), note)
+  return { ...file, values: withSetParsed(file.values) }
 }
 
 /** The schema of the settings refuses a value that is no text. */

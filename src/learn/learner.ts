@@ -28,7 +28,7 @@ import { MAX_BAD_UPDATES } from './limits.ts'
 import { initialParameters } from './networks/initialise.ts'
 import { mixMoments, readMoments } from './networks/moments.ts'
 import { momentKinds } from './networks/optimisers.ts'
-import { requireSharing } from './sharing/sharing.ts'
+import { requireSharing } from './sharing-support.ts'
 import { arenaField, optimiserFields, type Room, restoreFields, type StateFields, saveFields } from './state.ts'
 
 /** Where a snapshot is written: arrays of the caller. */

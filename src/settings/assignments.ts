@@ -6,8 +6,28 @@ import { type Range, readRange } from '../envs/singles/varying.ts'
 import type { HyperValue } from '../ports/learner.ts'
 import type { Faults } from './faults.ts'
 import { readAssignments } from './readers.ts'
+import type { Read } from './values.ts'
 
 export type Assigned = Readonly<Record<string, HyperValue>>
+
+/** What one source gave as `set`, or what is wrong with it. It stands in for the text, so that all that need it share one parse. */
+class ParsedSet {
+  readonly read: Read<Assigned>
+
+  constructor(written: unknown) {
+    this.read = readAssignments(written)
+  }
+}
+
+/** Flags, or the values of a file, with their `set` parsed. */
+export function withSetParsed<Values>(values: Values): Values {
+  const { set } = Object(values) as { readonly set?: unknown }
+  return set === undefined ? values : { ...values, set: new ParsedSet(set) }
+}
+
+export function readSet(set: unknown): Read<Assigned> {
+  return set instanceof ParsedSet ? set.read : readAssignments(set)
+}
 
 /** Names that are this peer's own choice, also in a run that others founded. */
 export const OWN_ASSIGNMENTS = ['minPeriodMs', 'checkpointSeconds', 'maxStepsPerSecond']
@@ -48,7 +68,7 @@ export function earlyOptions(sets: readonly unknown[]): Readonly<Record<string, 
 
 /** `sets`: what `--set` was given, in the order in which later ones win. What cannot be read is left out, and reported elsewhere. */
 export function earlyAssignments(sets: readonly unknown[]): Assigned {
-  const read = sets.map((set) => (set === undefined ? null : readAssignments(set)))
+  const read = sets.map((set) => (set === undefined ? null : readSet(set)))
   return Object.assign({}, ...read.map((one) => (one !== null && 'value' in one ? one.value : {})))
 }
 

@@ -2,7 +2,6 @@
  * The section `derived` of what `--dry-run` prints: values that follow from other settings or from the machine, and that nobody gave. When the print
  * is read as a settings file (printed.ts), a value that still equals its entry here is derived again, and one that was edited counts as given.
  */
-import { requireAlgorithm, resolveHyperparameters } from '../learn/hyperparameters.ts'
 import { type Assigned, earlyAssignments } from './assignments.ts'
 import { flagsOf } from './given.ts'
 import { yesOrNo } from './readers.ts'
@@ -36,8 +35,7 @@ export function derivedOf({ run, trust, actors, threads }: PeerSettings, { flags
     ...(given.threads === 'auto' ? { threads } : {}),
   }
   if (!('found' in run)) return local
-  const algorithm = requireAlgorithm(run.found.algorithm)
-  const values: Assigned = resolveHyperparameters(algorithm, run.found.hyperparameters)
+  const { algorithm, hyperparameters: values } = run.found
   const isGiven = (name: string) =>
     name in earlyAssignments([flags.set]) || (name in earlyAssignments([inFile.set]) && !file?.scaled.includes(name))
   const names = schedulesOf(algorithm).flatMap((pair) => (isGiven(pair[1]) ? [] : pair))

@@ -34,6 +34,10 @@ export class Faults {
     if (name !== undefined) this.#names.add(name)
   }
 
+  get count(): number {
+    return this.#list.length
+  }
+
   has(name: string): boolean {
     return this.#names.has(name)
   }

@@ -12,11 +12,11 @@ import { ALGORITHMS, algorithmsWith } from '../learn/algorithms/registry.ts'
 import { MAX_ACTORS, MAX_ENGINE_THREADS } from '../learn/limits.ts'
 import { peerIdBytes } from '../util/addresses/peer-id.ts'
 import { nearest } from '../util/nearest.ts'
+import { readSet } from './assignments.ts'
 import { MAX_EXPECTED_PEERS, MAX_PERIOD_UPDATES, MAX_WAIT_FOR_PEERS } from './limits.ts'
 import {
   addresses,
   ofOneHost,
-  readAssignments,
   readCodec,
   readFileName,
   readHttp,
@@ -90,7 +90,7 @@ const foundingShape = {
 }
 
 const localShape = {
-  set: field(readAssignments),
+  set: field(readSet),
   include: field(readPaths),
   exclude: field(readPaths),
   'data-dir': field((value) =>

@@ -7,15 +7,18 @@ import { DEFAULT_ENGINE, ENGINES } from '../engines/capabilities.ts'
 import { foundingOptions } from '../envs/python/tasks/atari.ts'
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
+import { algorithmNamed, algorithmsWith, DEFAULT_ALGORITHM, FIRST_DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
+import { withDefaults } from '../learn/algorithms/rules.ts'
 import { requireRolloutFits } from '../learn/footprint.ts'
 import { type AlgorithmId, hyperparameterFaults, hyperparameterRules } from '../learn/hyperparameters.ts'
 import { hyperparameterMeant } from '../learn/other-names.ts'
-import { planTask, type Task } from '../learn/presets/without-preset.ts'
 import { defaultAlgorithm, hasPreset, preset } from '../learn/presets.ts'
-import { sharingFault } from '../learn/sharing/sharing.ts'
+import { sharingFault } from '../learn/sharing-support.ts'
+import { planTask, type Task } from '../learn/task-plan.ts'
 import { type SharingMode, shareOf } from '../peer/sharing/mode.ts'
 import type { HyperValue, MomentsPolicy } from '../ports/learner.ts'
 import type { ProgramSpec } from '../ports/program.ts'
+import { listed } from '../util/listed.ts'
 import type { RateRule } from '../wire/manifest.ts'
 import { type Assigned, assignedBetween, ENVIRONMENT_PREFIX, environmentOptions, OWN_ASSIGNMENTS, wholeAssignment } from './assignments.ts'
 import { type Faults, hint } from './faults.ts'
@@ -89,9 +92,6 @@ const DETERMINISTIC_SEED = 1
 /** Partner rules that `broadcast` does not have. */
 const RULES_OF_PAIRS: readonly string[] = ['random', 'matching', 'exponential', 'groups']
 
-/** Algorithms that cannot act in every task. */
-const OF_SOME_ACTIONS: readonly string[] = ['apex', 'sac']
-
 /** What `--set` takes beside hyper-parameters: `horizonSteps` of the run, and what is this peer's own. */
 const RATE_ASSIGNMENTS = ['rateRule', 'rateFrom', 'rateCap']
 const AVERAGING_ASSIGNMENTS = ['outerLearningRate', 'outerMomentum', 'consensusTarget', ...RATE_ASSIGNMENTS]
@@ -107,7 +107,7 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
   const options = foundingOptions(environment, environmentOptions(assigned, sourceOf(environment).inPython))
   if (!faults.has('env')) checkOptions(environment, options, faults)
   // Without knowing the algorithm nothing can be said of its hyper-parameters.
-  if (!faults.has('algo')) checkHyperparameters(algorithm, own, faults)
+  const isValid = !faults.has('algo') && checkHyperparameters(algorithm, own, faults)
   if (
     given.until?.kind === 'solved' &&
     given.threshold === undefined &&
@@ -118,8 +118,11 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
   }
   const sharing = givenSharing(given)
   const base = faults.has('env') || faults.has('algo') ? undefined : faults.try(() => preset(algorithm, environment, given.preset))
+  const definition = algorithmNamed(algorithm)
+  const tuned = base?.hyperparameters ?? {}
+  const hyperparameters = withDefaults(definition.hyperparameters, { ...tuned, ...own, ...scaledFinals(algorithm, tuned, own) })
   if (sharing.kind !== 'none' && base !== undefined) {
-    const fault = sharingFault(algorithm, { ...defaultsOf(algorithm), ...base.hyperparameters, ...own }, shareOf(sharing))
+    const fault = sharingFault(algorithm, hyperparameters, shareOf(sharing))
     if (fault !== null) faults.add('usage', fault)
   }
   const choices = taskChoices(assigned, faults)
@@ -128,15 +131,17 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
     ...{ environment, environmentOptions: options, algorithm },
     ...(given.preset === undefined ? {} : { preset: given.preset }),
     ...choices,
-    hyperparameters: { ...base?.hyperparameters, ...own, ...scaledFinals(algorithm, base?.hyperparameters ?? {}, own) },
+    hyperparameters,
   }
-  if (base !== undefined && hyperparameterFaults(algorithm, own).length === 0)
-    faults.try(() => requireRolloutFits({ id: algorithm, hyperparameters: task.hyperparameters }))
-  if (algorithm === 'sac' && (!ENGINES[given.engine ?? DEFAULT_ENGINE].critics || given.network !== undefined)) {
-    faults.add('usage', "sac needs --engine wasm and layers of Grapevine's own; leave --engine and --network out, or use ppo.")
+  if (base !== undefined && isValid) faults.try(() => requireRolloutFits({ id: algorithm, hyperparameters }))
+  if (definition.needsWasm && (!ENGINES[given.engine ?? DEFAULT_ENGINE].critics || given.network !== undefined)) {
+    faults.add(
+      'usage',
+      `${algorithm} needs --engine wasm and layers of Grapevine's own; leave --engine and --network out, or use ${DEFAULT_ALGORITHM}.`,
+    )
   }
   // Whether choices, and the algorithm, suit the task shows when it is made, which is tried here where that starts nothing.
-  if ((Object.keys(choices).length > 0 || OF_SOME_ACTIONS.includes(algorithm)) && base !== undefined && !sourceOf(environment).inPython)
+  if ((Object.keys(choices).length > 0 || definition.actions !== 'any') && base !== undefined && !sourceOf(environment).inPython)
     faults.try(() => planTask(task))
   // A task that nobody tuned has no horizon of its own.
   const until = given.until?.kind === 'steps' && base !== undefined && !hasPreset(algorithm, environment) ? given.until.steps : undefined
@@ -178,7 +183,7 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
 function algorithmFor(environment: string, hyperparameters: Assigned): AlgorithmId {
   const usual = defaultAlgorithm(environment)
   const takesAll = (algorithm: AlgorithmId) => hyperparameterFaults(algorithm, hyperparameters).length === 0
-  return !takesAll(usual) && takesAll('a2c') ? 'a2c' : usual
+  return !takesAll(usual) && takesAll(FIRST_DEFAULT_ALGORITHM) ? FIRST_DEFAULT_ALGORITHM : usual
 }
 
 /** A run of the user's program: nothing of a learner of ours can be chosen. */
@@ -259,7 +264,11 @@ function rateRule(assigned: Assigned, preset: RateRule | null, faults: Faults): 
 
 function shrinkOf(algorithm: AlgorithmId, assigned: Assigned, preset: number, faults: Faults): Pick<AveragingChoice, 'shrink'> {
   const shrink = wholeAssignment('shrink', assigned, 1, MAX_SHRINK, faults) ?? preset
-  if (shrink > 1 && algorithm !== 'ppo') faults.add('usage', `shrink (--set) is for ppo; ${algorithm} learns from short rollouts anyway`)
+  if (shrink > 1 && !algorithmNamed(algorithm).shrinks)
+    faults.add(
+      'usage',
+      `shrink (--set) is for ${listed(algorithmsWith(({ shrinks }) => shrinks))}; ${algorithm} learns from short rollouts anyway`,
+    )
   return shrink > 1 ? { shrink } : {}
 }
 
@@ -269,11 +278,9 @@ function checkOptions(environment: string, options: Readonly<Record<string, unkn
   faults.try(() => makeVectorEnv(environment, 1, options).close())
 }
 
-function defaultsOf(algorithm: AlgorithmId): Readonly<Record<string, HyperValue>> {
-  return Object.fromEntries(Object.entries(hyperparameterRules(algorithm)).map(([name, { initial }]) => [name, initial]))
-}
-
-function checkHyperparameters(algorithm: AlgorithmId, own: Readonly<Record<string, HyperValue>>, faults: Faults): void {
+/** Whether all of them are valid. */
+function checkHyperparameters(algorithm: AlgorithmId, own: Readonly<Record<string, HyperValue>>, faults: Faults): boolean {
+  const before = faults.count
   const names = [...Object.keys(hyperparameterRules(algorithm)), ...EXTRA_ASSIGNMENTS]
   for (const [name, value] of Object.entries(own)) {
     if (names.includes(name))
@@ -284,4 +291,5 @@ function checkHyperparameters(algorithm: AlgorithmId, own: Readonly<Record<strin
       faults.add('hyperparameter', `"${name}" (--set) is no hyper-parameter of ${algorithm}; ${hint(like, names)}`)
     }
   }
+  return faults.count === before
 }

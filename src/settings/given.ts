@@ -49,5 +49,5 @@ export function readGiven(values: unknown, command: 'start' | 'join', path: stri
     const code = issue.code === 'custom' ? String(issue.params?.code) : 'usage'
     refuse(String(issue.path[0]), code, issue.message)
   }
-  return settingsSchema.parse(given)
+  return read.data ?? settingsSchema.parse(given)
 }

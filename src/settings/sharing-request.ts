@@ -1,8 +1,9 @@
 /** What `--share-experience`, or its absence, asks of a new run: a mode, or that one is chosen by timing the environment (peer/sharing/choice.ts). */
 import { BROADCAST_PEERS } from '../average/limits.ts'
 import { sourceOf } from '../envs/source.ts'
-import { hasMemory, type Task } from '../learn/presets/without-preset.ts'
+import { algorithmNamed } from '../learn/algorithms/registry.ts'
 import { hasPreset } from '../learn/presets.ts'
+import { hasMemory, type Task } from '../learn/task-plan.ts'
 import { modeOfShare, NO_SHARING, type SharingMode } from '../peer/sharing/mode.ts'
 import type { GivenSettings } from './flags.ts'
 
@@ -12,13 +13,15 @@ export function givenSharing({ 'share-experience': asked }: GivenSettings): Shar
 }
 
 /**
- * Whether a run without the flag gets `auto`: with PPO, which released peers can then join (wire/abilities.ts), in an environment without a preset.
+ * Whether a run without the flag gets `auto`: where its algorithm's definition says so, in an environment without a preset.
  * Not where its creator chose how peers average or expects many, nor where timing must not change the run.
  */
 export function isAutoByDefault(task: Task, given: GivenSettings): boolean {
   const { strategy, period, expect = 1, deterministic, network } = given
   const isUntuned =
-    task.algorithm === 'ppo' && !hasPreset(task.algorithm, task.environment) && sourceOf(task.environment).kind !== 'program'
+    algorithmNamed(task.algorithm).sharing?.automatic === true &&
+    !hasPreset(task.algorithm, task.environment) &&
+    sourceOf(task.environment).kind !== 'program'
   const isChosen = given['share-experience'] !== undefined || strategy !== undefined || period !== undefined || expect > BROADCAST_PEERS
   return isUntuned && !isChosen && deterministic !== true && network === undefined && !hasMemory(task)
 }

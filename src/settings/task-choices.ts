@@ -12,7 +12,7 @@
  */
 import { z } from 'zod'
 import { wrapperIds } from '../envs/wrappers/wrap.ts'
-import type { TaskChoices } from '../learn/presets/without-preset.ts'
+import type { TaskChoices } from '../learn/task-plan.ts'
 import type { HyperValue, LayerSpec, NetworkSpec } from '../ports/learner.ts'
 import { networkSchema } from '../wire/manifest.ts'
 import { type Assigned, wholeAssignment } from './assignments.ts'

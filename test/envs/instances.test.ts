@@ -6,8 +6,8 @@ import { surveyEnvironment } from '../../src/envs/module/survey.ts'
 import { optionsHere } from '../../src/envs/python/tasks/arguments.ts'
 import { readLiteral } from '../../src/envs/python/tasks/literals.ts'
 import { makeEnv, makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
-import { planTask } from '../../src/learn/presets/without-preset.ts'
 import { examine } from '../../src/platform/node/modules/trying.ts'
+import { planOverPreset } from '../support/task-plan.ts'
 
 /** Shows what `see` gives of the episode's step, within bounds of 0 and 1. */
 function walk(see: (step: number) => number, length = 10, close?: () => void) {
@@ -111,9 +111,13 @@ test('observations far outside bounds of 0 and 1 are normalised; slightly outsid
   registerEnv('Test/Price-v0', () => walk((step) => 5_000 + step))
   registerEnv('Test/Overshoot-v0', () => walk((step) => step * 0.105))
   const normalises = (environment: string) =>
-    planTask({ algorithm: 'ppo', environment, environmentOptions: {}, hyperparameters: {}, survey: survey(environment) }).wrappers.some(
-      ({ id }) => id === 'normaliseObservations',
-    )
+    planOverPreset({
+      algorithm: 'ppo',
+      environment,
+      environmentOptions: {},
+      hyperparameters: {},
+      survey: survey(environment),
+    }).wrappers.some(({ id }) => id === 'normaliseObservations')
   assert.deepEqual(['Test/Price-v0', 'Test/Overshoot-v0'].map(normalises), [true, false])
   assert.deepEqual(checked('Test/Price-v0').problems, [
     'reset() returned an observation outside observationSpace: element 0 is 5000, outside 0 to 1.',

@@ -7,7 +7,8 @@ import { duelingNetwork } from '../../src/learn/networks/networks.ts'
 import { PrioritisedReplay, replayBatch } from '../../src/learn/replay/replay.ts'
 import { ForeignReplay } from '../../src/learn/sharing/foreign-replay.ts'
 import { ForeignRollouts } from '../../src/learn/sharing/foreign-rollouts.ts'
-import { foreignRows, sharingFault } from '../../src/learn/sharing/sharing.ts'
+import { foreignRows } from '../../src/learn/sharing/sharing.ts'
+import { sharingFault } from '../../src/learn/sharing-support.ts'
 import type { LearnerSettings, SharedRollout, SharedTransitions } from '../../src/ports/learner.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { algorithmSettings, parametersOf, toySettings, update } from './toy.ts'
@@ -171,7 +172,7 @@ test('a share that is less than a row is a fault in words, and so is an algorith
   assert.equal(sharingFault('apex', { batchSize: 64 }, 1), null)
   assert.equal(
     sharingFault('a3c', {}, 1),
-    'Peers collect together (--share-experience all) with the algorithms a2c, apex, impala, ppo and sac only; leave it out for a3c.',
+    'Peers share rollouts (--share-experience all) with the algorithms a2c, apex, impala, ppo and sac only; leave it out for a3c.',
   )
 })
 

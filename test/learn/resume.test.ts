@@ -3,12 +3,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { registerModule } from '../../src/envs/module/module.ts'
 import { createLearner, type LearnerCore } from '../../src/learn/learner.ts'
-import { planTask } from '../../src/learn/presets/without-preset.ts'
 import { preset, presetNetwork } from '../../src/learn/presets.ts'
 import { begunAnew } from '../../src/learn/state.ts'
 import { InlineLearner } from '../../src/platform/inline/learner.ts'
 import type { HyperValue, LearnerSettings } from '../../src/ports/learner.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
+import { planOverPreset } from '../support/task-plan.ts'
 import * as ticTacToe from '../support/tic-tac-toe.ts'
 import { toySettings } from './toy.ts'
 
@@ -115,7 +115,7 @@ for (const [algorithm, hyperparameters, updates] of WRAPPED) {
       { id: 'frameStack', options: { frames: 2 } },
       ...['episodeStatistics', 'normaliseRewards', 'clipRewards', 'normaliseObservations'].map((id) => ({ id, options: {} })),
     ]
-    const { network } = planTask({ algorithm, environment, environmentOptions: {}, hyperparameters, wrappers, layers: [16] })
+    const { network } = planOverPreset({ algorithm, environment, environmentOptions: {}, hyperparameters, wrappers, layers: [16] })
     const chosen = { ...settings(algorithm, environment, hyperparameters), wrappers, network }
     const [whole, second] = [await createLearner(chosen), await createLearner(chosen)]
     advance(whole, updates)

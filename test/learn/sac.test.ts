@@ -7,10 +7,10 @@ import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import { Evaluator } from '../../src/learn/evaluate/evaluate.ts'
 import { createLearner, type LearnerCore } from '../../src/learn/learner.ts'
 import { softActorCriticNetwork } from '../../src/learn/networks/networks.ts'
-import { planTask } from '../../src/learn/presets/without-preset.ts'
 import type { HyperValue, LearnerSettings, TransitionFormat } from '../../src/ports/learner.ts'
 import { decodeExperienceResponse, encodeExperienceResponse, mostTransitions } from '../../src/wire/experience.ts'
 import { RUN_PREFIX_BYTES } from '../../src/wire/frame.ts'
+import { planOverPreset } from '../support/task-plan.ts'
 import { parametersOf, toySettings } from './toy.ts'
 
 const box = (low: readonly number[], high: readonly number[]): BoxSpace => ({
@@ -120,7 +120,7 @@ test('a truncated episode bootstraps from its final observation, a terminated on
 })
 
 test('observations are kept as they are and scaled when they are learned from, whatever their units', async () => {
-  const plan = planTask({ algorithm: 'sac', environment: 'Toy/Units', environmentOptions: {}, hyperparameters: {}, layers: [24] })
+  const plan = planOverPreset({ algorithm: 'sac', environment: 'Toy/Units', environmentOptions: {}, hyperparameters: {}, layers: [24] })
   assert.deepEqual(
     plan.wrappers.map(({ id }) => id),
     ['rescaleAction', 'normaliseObservations'],
@@ -169,7 +169,7 @@ test('pictures pass convolutions that both critics share, beside vectors as well
     }
     registerEnv(name, () => own as unknown as Environment)
     const hyperparameters = { batchSize: 8, learningStarts: 20 }
-    const plan = planTask({ algorithm: 'sac', environment: name, environmentOptions: {}, hyperparameters, layers: [9] })
+    const plan = planOverPreset({ algorithm: 'sac', environment: name, environmentOptions: {}, hyperparameters, layers: [9] })
     assert.deepEqual(
       plan.wrappers.map(({ id }) => id),
       wrappers,
@@ -214,7 +214,7 @@ test("others' transitions travel with their numbers and take their share of a ba
 
 test('tasks with choices, and numbers without bounds, are refused in a sentence that says what to take instead', () => {
   const task = { algorithm: 'sac', environmentOptions: {}, hyperparameters: {} }
-  assert.throws(() => planTask({ ...task, environment: 'CartPole-v1' }), {
+  assert.throws(() => planOverPreset({ ...task, environment: 'CartPole-v1' }), {
     code: 'action_space',
     message: 'sac moves numbers between bounds, and actions of this environment are choices; use ppo or apex (Ape-X).',
   })

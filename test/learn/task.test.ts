@@ -9,10 +9,11 @@ import type { Environment, Space } from '../../src/envs/types.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { layout } from '../../src/learn/networks/layout.ts'
 import { pictureLayers } from '../../src/learn/networks/pictures.ts'
-import { planTask, type Task } from '../../src/learn/presets/without-preset.ts'
 import { defaultAlgorithm, preset } from '../../src/learn/presets.ts'
+import type { Task } from '../../src/learn/task-plan.ts'
 import type { LayerSpec } from '../../src/ports/learner.ts'
 import { MAX_NORMALISER_VALUES } from '../../src/wire/limits.ts'
+import { planOverPreset } from '../support/task-plan.ts'
 
 let made = 0
 
@@ -43,7 +44,7 @@ const arm: Box = { kind: 'box', shape: [3], low: -1, high: 1 }
 const vector: Box = { kind: 'box', shape: [2], low: -5, high: 5 }
 const two: Space = { kind: 'discrete', n: 2 }
 const force = boxSpace([1], 100, 200)
-const wrappers = (of: Task) => planTask(of).wrappers.map(({ id }) => id)
+const wrappers = (of: Task) => planOverPreset(of).wrappers.map(({ id }) => id)
 const words = (layers: readonly LayerSpec[]) =>
   layers.map((layer) =>
     layer.kind === 'conv' ? `${layer.filters}x${layer.kernel}/${layer.stride}` : layer.kind === 'dense' ? layer.units : 'norm',
@@ -67,7 +68,7 @@ test('wrappers follow from the spaces: vectors normalised, pictures scaled and s
 })
 
 test('networks follow from the spaces: two layers of 64, convolutions before them, and beside vectors', () => {
-  const plain = planTask(task(vector, two)).network
+  const plain = planOverPreset(task(vector, two)).network
   assert.deepEqual(
     [plain.input, plain.torso, plain.heads.map(({ layers }) => words(layers))],
     [
@@ -80,7 +81,7 @@ test('networks follow from the spaces: two layers of 64, convolutions before the
     ],
   )
   assert.ok(!('parts' in plain))
-  const seen = planTask(task(camera(12, 12, 3), two)).network
+  const seen = planOverPreset(task(camera(12, 12, 3), two)).network
   assert.deepEqual(
     [seen.input, words(seen.torso)],
     [
@@ -89,7 +90,7 @@ test('networks follow from the spaces: two layers of 64, convolutions before the
     ],
   )
   assert.ok(!('parts' in seen))
-  const both = planTask(task({ arm, goal: vector, camera: camera(12, 12, 1) }, two)).network
+  const both = planOverPreset(task({ arm, goal: vector, camera: camera(12, 12, 1) }, two)).network
   assert.deepEqual(
     both.parts!.map(({ name, shape, layers }) => [name, shape, words(layers)]),
     [
@@ -126,7 +127,11 @@ test('pictures of any size from 8 x 8 on fit their convolutions', () => {
 
 test('a learner of such a task runs, with parts and with numbers between 100 and 200', async () => {
   for (const chosen of [task({ arm, camera: camera(12, 12, 1) }, two), task(vector, force)]) {
-    const { wrappers: uses, network, hyperparameters } = planTask({ ...chosen, hyperparameters: { rolloutLength: 16, batchSize: 32 } })
+    const {
+      wrappers: uses,
+      network,
+      hyperparameters,
+    } = planOverPreset({ ...chosen, hyperparameters: { rolloutLength: 16, batchSize: 32 } })
     const learner = await createLearner({
       ...{ modules: [], environment: { id: chosen.environment, options: {} }, wrappers: uses, network },
       ...{
@@ -146,7 +151,7 @@ test('a learner of such a task runs, with parts and with numbers between 100 and
 })
 
 test('what the founder chose goes over it', () => {
-  const choose = (choices: Partial<Task>, space: Box = vector) => planTask(task(space, two, choices))
+  const choose = (choices: Partial<Task>, space: Box = vector) => planOverPreset(task(space, two, choices))
   assert.deepEqual(words(choose({ layers: [32] }).network.heads[0]!.layers), [32])
   assert.deepEqual(words(choose({ layers: [32], algorithm: 'apex' }).network.torso), [32, 'norm'])
   const pictures = camera(20, 20, 1)
@@ -160,7 +165,7 @@ test('what the founder chose goes over it', () => {
 
 test('the reward normaliser follows gamma, unless it was given one', () => {
   const gamma = (of: Partial<Task>) =>
-    planTask({ ...task(vector, two), ...of }).wrappers.find(({ id }) => id === 'normaliseRewards')?.options.gamma
+    planOverPreset({ ...task(vector, two), ...of }).wrappers.find(({ id }) => id === 'normaliseRewards')?.options.gamma
   assert.equal(gamma({}), preset('ppo', 'None-v9').hyperparameters.gamma)
   assert.equal(gamma({ hyperparameters: { gamma: 0.9 } }), 0.9)
   assert.equal(gamma({ hyperparameters: { gamma: 0.9 }, wrappers: [{ id: 'normaliseRewards', options: {} }] }), 0.9)
@@ -173,7 +178,7 @@ test('nobody founds a run that others could not join for its statistics', () => 
   assert.equal(NORMALISER_VALUES_MAX, MAX_NORMALISER_VALUES)
   const large = { ...vector, shape: [NORMALISER_VALUES_MAX + 1] }
   assert.deepEqual(wrappers(task(large, two)), ['normaliseRewards'])
-  assert.throws(() => planTask(task(large, two, { wrappers: [{ id: 'normaliseObservations', options: {} }] })), {
+  assert.throws(() => planOverPreset(task(large, two, { wrappers: [{ id: 'normaliseObservations', options: {} }] })), {
     code: 'usage',
     message: /keeps statistics of 65,537 values here, and peers can exchange those of 65,536, so nobody could join/,
   })
@@ -181,7 +186,7 @@ test('nobody founds a run that others could not join for its statistics', () => 
 
 test('numbers as actions get no entropy bonus, unless somebody chose one', () => {
   const entropy = (actions: Space, hyperparameters = {}) =>
-    planTask(task(vector, actions, { hyperparameters })).hyperparameters.entropyCoefficient
+    planOverPreset(task(vector, actions, { hyperparameters })).hyperparameters.entropyCoefficient
   assert.ok((entropy(two) as number) > 0)
   assert.equal(entropy(force), 0)
   assert.equal(entropy(force, { entropyCoefficient: 0.005 }), 0.005)
@@ -190,9 +195,9 @@ test('numbers as actions get no entropy bonus, unless somebody chose one', () =>
 test('rollouts of large pictures are as short as memory asks, unless somebody chose their length', () => {
   const { environments, rolloutLength } = preset('ppo', 'None-v9').hyperparameters
   const huge = camera(200, 200, 3)
-  const length = planTask(task(huge, two)).hyperparameters.rolloutLength as number
+  const length = planOverPreset(task(huge, two)).hyperparameters.rolloutLength as number
   assert.ok(length < (rolloutLength as number) && length * (environments as number) * 200 * 200 * 12 * 4 <= 256 * 1_048_576)
-  assert.equal(planTask(task(huge, two, { hyperparameters: { rolloutLength: 100 } })).hyperparameters.rolloutLength, 100)
+  assert.equal(planOverPreset(task(huge, two, { hyperparameters: { rolloutLength: 100 } })).hyperparameters.rolloutLength, 100)
 })
 
 test('an environment is learned by the algorithm that was tuned for it, in Python as well, and any other task by PPO', () => {

@@ -450,8 +450,8 @@ test('a memory is for algorithms, engines and runs that can have one', () => {
   const set = ['memory=64']
   for (const algo of ['a2c', 'ppo', 'impala']) assert.equal(founding(resolve({ flags: { algo, set } })).memory, 64)
   for (const [flags, line] of [
-    [{ algo: 'apex' }, /is for a2c, ppo and impala, and apex cannot learn with one/],
-    [{ algo: 'sac', env: 'Pendulum-v1' }, /is for a2c, ppo and impala, and sac cannot learn with one/],
+    [{ algo: 'apex' }, /is for a2c, impala and ppo, and apex cannot learn with one/],
+    [{ algo: 'sac', env: 'Pendulum-v1' }, /is for a2c, impala and ppo, and sac cannot learn with one/],
     [{ algo: 'ppo', engine: 'tfjs' }, /needs --engine wasm/],
     [{ algo: 'impala', 'share-experience': '0.2' }, /cannot be shared; leave --share-experience out/],
   ] as const) {

@@ -81,7 +81,7 @@ interface PresetResult {
 export interface Preset {
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
   readonly network: NetworkPlan
-  /** Wrappers of the environment, innermost first; none when absent. Those of a task without a preset are chosen in presets/without-preset.ts. */
+  /** Wrappers of the environment, innermost first; none when absent. Those of a task without a preset are chosen in task-plan.ts. */
   readonly wrappers?: readonly WrapperUse[]
   /** Steps per peer over which the schedules run. */
   readonly horizonSteps: number
@@ -89,7 +89,7 @@ export interface Preset {
   readonly period: number
   /** When absent, the learning rate does not rise with the number of peers. */
   readonly swarm?: {
-    /** How it does (average/rate.ts). */
+    /** How it does (peer/averaging/scaling.ts). */
     readonly rate: { readonly rule: 'sqrt'; readonly from: number; readonly cap: number }
     /** How many times smaller rollouts and batches get at most; when absent they stay. */
     readonly shrink?: number

@@ -1,11 +1,11 @@
 /**
- * Learning from what other peers experienced: which algorithms can, how much of it, and what an algorithm offers for it. A share of `x` means
+ * Learning from what other peers experienced: how much of it, and what an algorithm offers for it. A share of `x` means
  * that at most `x` of what it learns from is others', and at most MAX_AUTHOR_SHARE (or `x`, where that is less) of any one author.
  */
 
 import type { Space } from '../../envs/types.ts'
 import type { RunningMoments } from '../../envs/wrappers/moments.ts'
-import type { ExperienceFormat, HyperValue, RolloutFormat, SharedExperience, SharedRollout } from '../../ports/learner.ts'
+import type { ExperienceFormat, RolloutFormat, SharedExperience, SharedRollout } from '../../ports/learner.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Experience, ExperienceShape } from '../collect/experience.ts'
 import { MAX_AUTHOR_SHARE, MAX_FOREIGN_AUTHORS, MAX_FOREIGN_SHARE, MAX_REWARD_RATIO } from '../limits.ts'
@@ -85,9 +85,6 @@ export function forgetOldest<Author>(byAuthor: Map<Author, unknown>): void {
   if (oldest !== undefined) byAuthor.delete(oldest)
 }
 
-/** Algorithms whose peers can collect together (a share of 1). */
-const COLLECTING_TOGETHER: readonly string[] = ['a2c', 'apex', 'impala', 'ppo', 'sac']
-
 /** Whether peers collect rollouts together. */
 export function sharesAll(share: number | undefined): boolean {
   return share === 1
@@ -98,43 +95,11 @@ export function isCollectedTogether(format: ExperienceFormat): boolean {
   return format.kind === 'rollout' ? format.parts !== undefined : format.together === true
 }
 
-/** Algorithms with a replay memory, which learn from any policy's experience. */
-const WITH_REPLAY: readonly string[] = ['apex', 'sac']
-
-/** Those and what corrects for experience which others made. */
-const SHARING_ALGORITHMS: readonly string[] = ['apex', 'impala', 'sac']
-
 /** Rows of a batch that may be others', and any one author's. */
 export function foreignRows(share: number, batchSize: number): { readonly all: number; readonly ofOne: number } {
   // A share of 0.05 of 20 rows is one, whatever floating point makes of it.
   const rows = (part: number) => Math.floor(part * batchSize + 1e-9)
   return { all: rows(Math.min(share, MAX_FOREIGN_SHARE)), ofOne: rows(Math.min(share, MAX_AUTHOR_SHARE)) }
-}
-
-/** Why such a share cannot be had, as a sentence; null: it can. `hyperparameters` are valid ones. */
-export function sharingFault(algorithm: string, hyperparameters: Readonly<Record<string, HyperValue>>, share: number): string | null {
-  if (sharesAll(share)) {
-    if (COLLECTING_TOGETHER.includes(algorithm)) return null
-    return `Peers collect together (--share-experience all) with the algorithms ${listed(COLLECTING_TOGETHER)} only; leave it out for ${algorithm}.`
-  }
-  if (!SHARING_ALGORITHMS.includes(algorithm)) {
-    const instead = COLLECTING_TOGETHER.includes(algorithm) ? '; peers that trust each other share all of it (--share-experience all)' : ''
-    return `Experience is shared (--share-experience) with the algorithms ${listed(SHARING_ALGORITHMS)} only; ${algorithm} learns from nothing but what its own policy just did${instead}.`
-  }
-  if (!WITH_REPLAY.includes(algorithm)) return null
-  const { batchSize } = hyperparameters
-  if (typeof batchSize !== 'number' || foreignRows(share, batchSize).ofOne >= 1) return null
-  return `A share of ${share} (--share-experience), of which one peer may have ${Math.min(share, MAX_AUTHOR_SHARE)}, is less than one row of a batch of ${batchSize}; make batchSize (--set) larger${share < MAX_AUTHOR_SHARE ? ', or the share' : ''}.`
-}
-
-function listed(algorithms: readonly string[]): string {
-  return `${algorithms.slice(0, -1).join(', ')} and ${algorithms.at(-1)}`
-}
-
-/** Throws GrapevineError `experience` with what `sharingFault` says. */
-export function requireSharing(algorithm: string, hyperparameters: Readonly<Record<string, HyperValue>>, share: number): void {
-  const fault = sharingFault(algorithm, hyperparameters, share)
-  if (fault !== null) throw new GrapevineError('experience', 'local', fault)
 }
 
 /** Throws GrapevineError `experience` where wrappers normalise by what only this peer has seen: others' numbers mean something else. */

@@ -10,10 +10,10 @@ import type { FileChoice } from '../../envs/files/used.ts'
 import { manifestOptions } from '../../envs/python/tasks/arguments.ts'
 import { findEnvironment } from '../../envs/registry.ts'
 import { requireFits } from '../../learn/footprint.ts'
-import { momentsOf, requireAlgorithm, resolveHyperparameters } from '../../learn/hyperparameters.ts'
+import { momentsOf } from '../../learn/hyperparameters.ts'
 import { takeOver } from '../../learn/networks/initial-slices.ts'
 import { layout } from '../../learn/networks/layout.ts'
-import { planTask } from '../../learn/presets/without-preset.ts'
+import { planTask } from '../../learn/task-plan.ts'
 import type { Learner, NetworkSpec, OwnModule } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
@@ -37,11 +37,9 @@ export type RunPlan = Omit<Manifest, 'initialDigest'>
 /** Everything of the manifest but the digest. `self`: the founder, which is the server where no other peer is named. */
 export function planRun(founding: Founding, random: Random, self: PeerId, files: FileChoice = { include: [], exclude: [] }): RunPlan {
   const environment = findEnvironment(founding.environment, founding.environmentOptions)
-  const algorithm = requireAlgorithm(founding.algorithm)
-  const task = planTask(founding)
-  const { wrappers, network } = task
+  const { algorithm } = founding
+  const { wrappers, network, hyperparameters } = planTask(founding)
   const { parameterCount, slices } = layout(network)
-  const hyperparameters = resolveHyperparameters(algorithm, task.hyperparameters)
   const moments = founding.moments === 'averaged' ? momentsOf(algorithm, hyperparameters) : []
   const partners = resolveAveraging(founding, { parameterCount, slices: slices.map(({ length }) => length), moments }, self)
   const listing = listFiles(environment, founding.environmentOptions, files)

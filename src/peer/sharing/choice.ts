@@ -2,8 +2,9 @@
  * `--share-experience auto` when a run is created: its peers pool their rollouts where they trust each other, two would learn much sooner than one,
  * and a link between machines carries the observations. Each peer then keeps checking whether that pays (worth.ts).
  */
-import { hasMemory } from '../../learn/presets/without-preset.ts'
-import { sharingFault } from '../../learn/sharing/sharing.ts'
+
+import { sharingFault } from '../../learn/sharing-support.ts'
+import { hasMemory } from '../../learn/task-plan.ts'
 import type { Founding } from '../../settings/founding.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { isLoopback } from '../../util/addresses/address.ts'

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as tf from '@tensorflow/tfjs'
 import { layout } from '../../../src/learn/networks/layout.ts'
-import { planTask } from '../../../src/learn/presets/without-preset.ts'
 import { encodeLayersModel } from '../../../src/policies/exports/layers-model.ts'
 import { encodeOnnx } from '../../../src/policies/exports/onnx.ts'
 import { policyFacts } from '../../../src/policies/policy-facts.ts'
@@ -14,8 +13,9 @@ import { assertClose } from '../../learn/helpers.ts'
 import { reference } from '../../support/exported.ts'
 import { someParameters } from '../../support/networks.ts'
 import { runOnnx } from '../../support/onnx.ts'
+import { planOverPreset } from '../../support/task-plan.ts'
 
-const { network: planned, wrappers } = planTask({
+const { network: planned, wrappers } = planOverPreset({
   ...{ algorithm: 'sac', environment: 'Pendulum-v1', environmentOptions: {}, hyperparameters: {} },
   layers: [16],
 })

@@ -5,7 +5,6 @@ import type { Environment } from '../../../src/envs/types.ts'
 import { wrapVector } from '../../../src/envs/wrappers/wrap.ts'
 import { ForwardPass } from '../../../src/learn/networks/forward.ts'
 import { layout } from '../../../src/learn/networks/layout.ts'
-import { planTask } from '../../../src/learn/presets/without-preset.ts'
 import { encodeOnnx } from '../../../src/policies/exports/onnx.ts'
 import { policyFacts } from '../../../src/policies/policy-facts.ts'
 import { loadPolicy } from '../../../src/policy.ts'
@@ -15,6 +14,7 @@ import { seededRandom } from '../../../src/util/random.ts'
 import { assertClose } from '../../learn/helpers.ts'
 import { someParameters } from '../../support/networks.ts'
 import { runOnnx } from '../../support/onnx.ts'
+import { planOverPreset } from '../../support/task-plan.ts'
 
 const ID = 'CameraAndArm-v0'
 
@@ -49,7 +49,7 @@ registerEnv(ID, () => {
 })
 
 test('its file and its ONNX graph say what happens to an observation, and to an action', async () => {
-  const { wrappers, network } = planTask({ algorithm: 'ppo', environment: ID, environmentOptions: {}, hyperparameters: {} })
+  const { wrappers, network } = planOverPreset({ algorithm: 'ppo', environment: ID, environmentOptions: {}, hyperparameters: {} })
   const vector = wrapVector(makeVectorEnv(ID, 1), wrappers)
   const moments = { count: 10, mean: Float64Array.of(1_002, 1_003, 1_001), m2: Float64Array.of(20, 30, 40) }
   const [observed, rewarded] = vector.moments

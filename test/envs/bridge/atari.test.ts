@@ -7,7 +7,7 @@ import { needsTyping } from '../../../src/envs/python/tasks/arguments.ts'
 import { foundingOptions } from '../../../src/envs/python/tasks/atari.ts'
 import { makeVectorEnv } from '../../../src/envs/registry.ts'
 import { wrapVector } from '../../../src/envs/wrappers/wrap.ts'
-import { planTask } from '../../../src/learn/presets/without-preset.ts'
+import { planOverPreset } from '../../support/task-plan.ts'
 import { buffers, withoutGymnasium } from './support.ts'
 
 test('games of Atari are founded with small grey screens, unless their founder says otherwise', () => {
@@ -67,7 +67,7 @@ describe('screens of Atari', { skip: withoutGymnasium() }, () => {
   test('are stacked in fours, and learned from with clipped rewards', () => {
     const environment = 'gym:ALE/Pong-v5'
     const environmentOptions = foundingOptions(environment, {})
-    const { wrappers, network } = planTask({ algorithm: 'ppo', environment, environmentOptions, hyperparameters: {} })
+    const { wrappers, network } = planOverPreset({ algorithm: 'ppo', environment, environmentOptions, hyperparameters: {} })
     assert.deepEqual(network.input, [84, 84, 4])
     assert.deepEqual(
       wrappers.map(({ id }) => id),

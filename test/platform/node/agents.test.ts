@@ -6,11 +6,11 @@ import { type TestContext, test } from 'node:test'
 import { Channel, policiesOf, type ToldPolicy } from '../../../src/envs/agents/channel.ts'
 import { DrivenVector } from '../../../src/envs/agents/driven-vector.ts'
 import { layout } from '../../../src/learn/networks/layout.ts'
-import { planTask } from '../../../src/learn/presets/without-preset.ts'
 import { TellingAgent } from '../../../src/platform/node/agents/agent.ts'
 import { AHEAD_STEPS, WAITING_STEPS } from '../../../src/platform/node/agents/limits.ts'
 import { type AgentSpaces, type AgentTask, declareAgent, readAgentFile } from '../../../src/platform/node/agents/task.ts'
 import { policyFacts } from '../../../src/policies/policy-facts.ts'
+import { planOverPreset } from '../../support/task-plan.ts'
 import { temporaryFolder } from './folder.ts'
 
 const SPACES = { observationSpace: { kind: 'box', shape: [1], low: -1, high: 1 }, actionSpace: { kind: 'discrete', n: 3 } } as const
@@ -18,7 +18,7 @@ const SPACES = { observationSpace: { kind: 'box', shape: [1], low: -1, high: 1 }
 /** The learner's side of a task, whose agents act by a policy that takes each choice alike. */
 function learnerOf(context: TestContext, task: AgentTask, algorithm = 'ppo', wrappers: readonly string[] = []) {
   const { environment, actionSpace } = { environment: { id: task.id, options: {} }, actionSpace: task.acted.space }
-  const plan = planTask({
+  const plan = planOverPreset({
     ...{ algorithm, environment: task.id, environmentOptions: {}, hyperparameters: {} },
     wrappers: wrappers.map((id) => ({ id, options: {} })),
   })

@@ -2,9 +2,8 @@
 
 import { type Survey, surveyEnvironment } from '../../../envs/module/survey.ts'
 import { sourceOf } from '../../../envs/source.ts'
-import { requireAlgorithm, resolveHyperparameters } from '../../../learn/hyperparameters.ts'
-import type { Task } from '../../../learn/presets/without-preset.ts'
 import { hasPreset } from '../../../learn/presets.ts'
+import type { Task } from '../../../learn/task-plan.ts'
 import type { OwnModule } from '../../../ports/learner.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { surveyModule } from '../threads/trial.ts'
@@ -27,7 +26,7 @@ export async function withSurvey<S extends Settings>(settings: S): Promise<S> {
   const [module] = settings.modules
   const { kind, bundled } = sourceOf(id)
   if (kind === 'builtin' || kind === 'program' || (module === undefined && bundled && hasPreset(algorithm, id))) return settings
-  const { environments: instances } = resolveHyperparameters(requireAlgorithm(algorithm), found.hyperparameters)
+  const instances = Number(found.hyperparameters.environments)
   const how = { instances, depth: settings.deterministic ? 'repeat' : 'brief' } as const
   let survey: Survey | null = null
   try {

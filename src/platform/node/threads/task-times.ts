@@ -2,9 +2,8 @@
 
 import { createEngine } from '../../../engines/create.ts'
 import { type Holder, requireFits } from '../../../learn/footprint.ts'
-import { requireAlgorithm, resolveHyperparameters } from '../../../learn/hyperparameters.ts'
-import { planTask, type Task } from '../../../learn/presets/without-preset.ts'
 import { stepsOfPart } from '../../../learn/sharing/shared-rollouts.ts'
+import { planTask, type Task } from '../../../learn/task-plan.ts'
 import type { NetworkSpec, OwnModule } from '../../../ports/learner.ts'
 import { TIMED_UPDATES } from '../limits.ts'
 import { defaultMemoryLimit } from '../memory-watchdog.ts'
@@ -16,7 +15,7 @@ const STEP_BYTES = 16
 /** A part is at most so many times as large as its steps: it also has the observations that follow, masks, and what normalisers know. */
 const PART_ROOM = 3
 
-interface Sizes {
+type Sizes = {
   readonly environments: number
   readonly rolloutLength: number
   readonly batchSize?: number
@@ -33,7 +32,7 @@ export async function timeTask(
   requireFits({ algorithm: { id: task.algorithm, hyperparameters }, network }, settings, defaultMemoryLimit())
   const stepMs = await stepMsOf(settings.modules[0]?.file ?? task.environment, task.environmentOptions)
   if (stepMs === null) return null
-  const own: Sizes = resolveHyperparameters(requireAlgorithm(task.algorithm), hyperparameters)
+  const own = hyperparameters as Sizes
   const rows = own.environments * own.rolloutLength
   const { batchSize = rows, epochs = 1, updatesPerStep } = own
   // A replay memory has batches of any size.

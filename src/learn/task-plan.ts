@@ -1,27 +1,26 @@
 /**
- * What a run learns with: the preset of its algorithm and environment, or, where nobody tuned one, what suits the environment's spaces; over both
- * goes what its founder chose. The environment is made once, to see its spaces. The layers of a task without a preset are those of the entry `*` in the
- * file of its algorithm.
+ * Plans the wrappers and the network of every new run: those of the preset of its algorithm and environment or, without a preset, what suits the
+ * environment's spaces; what the run's creator chose wins over both. The environment is created once, to see its spaces.
  */
 
-import { NORMALISER_VALUES_MAX } from '../../envs/limits.ts'
-import { isFar } from '../../envs/module/bounds.ts'
-import type { Survey } from '../../envs/module/survey.ts'
-import { isAtari } from '../../envs/python/tasks/atari.ts'
-import { makeVectorEnv } from '../../envs/registry.ts'
-import type { BoxSpace, VectorEnvironment } from '../../envs/types.ts'
-import { actionBounds } from '../../envs/wrappers/actions.ts'
-import { brightnesses } from '../../envs/wrappers/pictures.ts'
-import { normalisedSpans, openVectors, spansOf } from '../../envs/wrappers/spans.ts'
-import { type WrapperUse, wrapVector } from '../../envs/wrappers/wrap.ts'
-import type { HyperValue, LayerSpec, NetworkSpec } from '../../ports/learner.ts'
-import { GrapevineError } from '../../util/errors.ts'
-import type { AlgorithmDefinition, Preset } from '../algorithms/definition.ts'
-import { algorithmNamed } from '../algorithms/registry.ts'
-import { DEFAULT_REPLAY_BYTES, MAX_ROLLOUT_BYTES } from '../limits.ts'
-import type { NetworkPlan } from '../networks/networks.ts'
-import { hasPicture } from '../networks/pictures.ts'
-import { hasPreset, networkFor, preset } from '../presets.ts'
+import { NORMALISER_VALUES_MAX } from '../envs/limits.ts'
+import { isFar } from '../envs/module/bounds.ts'
+import type { Survey } from '../envs/module/survey.ts'
+import { isAtari } from '../envs/python/tasks/atari.ts'
+import { makeVectorEnv } from '../envs/registry.ts'
+import type { BoxSpace, VectorEnvironment } from '../envs/types.ts'
+import { actionBounds } from '../envs/wrappers/actions.ts'
+import { brightnesses } from '../envs/wrappers/pictures.ts'
+import { normalisedSpans, openVectors, spansOf } from '../envs/wrappers/spans.ts'
+import { type WrapperUse, wrapVector } from '../envs/wrappers/wrap.ts'
+import type { HyperValue, LayerSpec, NetworkSpec } from '../ports/learner.ts'
+import { GrapevineError } from '../util/errors.ts'
+import type { AlgorithmDefinition, Preset } from './algorithms/definition.ts'
+import { algorithmNamed } from './algorithms/registry.ts'
+import { DEFAULT_REPLAY_BYTES, MAX_ROLLOUT_BYTES } from './limits.ts'
+import type { NetworkPlan } from './networks/networks.ts'
+import { hasPicture } from './networks/pictures.ts'
+import { hasPreset, networkFor, preset } from './presets.ts'
 
 /** What a founder may choose instead of what the preset or the task gives. */
 export interface TaskChoices {
@@ -44,7 +43,7 @@ export interface Task extends TaskChoices {
   readonly environmentOptions: Readonly<Record<string, unknown>>
   /** Name of a preset; the default one when absent. */
   readonly preset?: string
-  /** Those of the preset among them. */
+  /** Valid, and already merged with the preset and the defaults (settings/founding.ts). */
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
   /** What a few steps showed; null: they failed; absent: none were made. */
   readonly survey?: Survey | null
@@ -58,11 +57,10 @@ export interface TaskPlan {
 
 /** Throws GrapevineErrors of registry, wrappers and networks, and `usage` for a choice that does not suit the task. */
 export function planTask(task: Task): TaskPlan {
-  const { algorithm, environment } = task
+  const { algorithm, environment, hyperparameters } = task
   const chosen = preset(algorithm, environment, task.preset)
   const inner = makeVectorEnv(environment, 1, task.environmentOptions)
   try {
-    const hyperparameters = { ...chosen.hyperparameters, ...task.hyperparameters }
     const tuned = hasPreset(algorithm, environment)
     const { normalisation } = algorithmNamed(algorithm)
     const suiting = taskWrappers(normalisation, inner, isFar(task.survey?.outside))

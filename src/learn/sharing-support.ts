@@ -1,0 +1,31 @@
+/** Whether an algorithm can learn from a given share of other peers' experience, by its definition. */
+
+import type { HyperValue } from '../ports/learner.ts'
+import { GrapevineError } from '../util/errors.ts'
+import { listed } from '../util/listed.ts'
+import { algorithmNamed, algorithmsWith } from './algorithms/registry.ts'
+import { MAX_AUTHOR_SHARE } from './limits.ts'
+import { foreignRows, sharesAll } from './sharing/sharing.ts'
+
+/** Why it cannot, as a sentence; null: it can. `hyperparameters` are valid ones. */
+export function sharingFault(algorithm: string, hyperparameters: Readonly<Record<string, HyperValue>>, share: number): string | null {
+  const { pooled, sampled } = algorithmNamed(algorithm).sharing ?? {}
+  const able = (how: 'pooled' | 'sampled') => listed(algorithmsWith(({ sharing }) => sharing?.[how]))
+  if (sharesAll(share)) {
+    if (pooled) return null
+    return `Peers share rollouts (--share-experience all) with the algorithms ${able('pooled')} only; leave it out for ${algorithm}.`
+  }
+  if (sampled === undefined) {
+    const instead = pooled ? '; peers that trust each other share all of it (--share-experience all)' : ''
+    return `Experience is shared (--share-experience) with the algorithms ${able('sampled')} only; ${algorithm} learns from nothing but what its own policy just did${instead}.`
+  }
+  const { batchSize } = hyperparameters
+  if (sampled !== 'replay' || typeof batchSize !== 'number' || foreignRows(share, batchSize).ofOne >= 1) return null
+  return `A share of ${share} (--share-experience), of which one peer may have ${Math.min(share, MAX_AUTHOR_SHARE)}, is less than one row of a batch of ${batchSize}; make batchSize (--set) larger${share < MAX_AUTHOR_SHARE ? ', or the share' : ''}.`
+}
+
+/** Throws GrapevineError `experience` with what `sharingFault` says. */
+export function requireSharing(algorithm: string, hyperparameters: Readonly<Record<string, HyperValue>>, share: number): void {
+  const fault = sharingFault(algorithm, hyperparameters, share)
+  if (fault !== null) throw new GrapevineError('experience', 'local', fault)
+}

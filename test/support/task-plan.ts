@@ -1,0 +1,8 @@
+import { preset } from '../../src/learn/presets.ts'
+import { planTask, type Task, type TaskPlan } from '../../src/learn/task-plan.ts'
+
+/** The plan of a task whose `hyperparameters` are only those that differ from its preset. */
+export function planOverPreset(task: Task): TaskPlan {
+  const { hyperparameters } = preset(task.algorithm, task.environment, task.preset)
+  return planTask({ ...task, hyperparameters: { ...hyperparameters, ...task.hyperparameters } })
+}
