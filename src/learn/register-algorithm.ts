@@ -1,8 +1,8 @@
 /** Algorithms from outside Grapevine: what a program gives is checked once, here, so that a mistake is named before a run is created. */
-import { GrapevineError } from '../../util/errors.ts'
-import { isValid } from '../hyperparameters.ts'
-import type { AlgorithmDefinition } from './definition.ts'
-import { addAlgorithm, algorithmsWith } from './registry.ts'
+import { GrapevineError } from '../util/errors.ts'
+import type { AlgorithmDefinition } from './algorithms/definition.ts'
+import { addAlgorithm, algorithmsWith } from './algorithms/registry.ts'
+import { isValid } from './hyperparameters.ts'
 
 /** Sizes of rollouts and the update step read them. */
 const REQUIRED_HYPERPARAMETERS = ['environments', 'rolloutLength', 'learningRate']
