@@ -136,12 +136,12 @@ function logTo(presenter: Presenter, options: RunOptions, io: Io) {
 function afterwards(until: Until): string {
   switch (until.kind) {
     case 'forever':
-      return 'going on, Ctrl-C stops'
+      return 'continuing, Ctrl-C stops'
     case 'solved':
       return ''
     case 'steps':
-      return `going on until ${until.steps.toLocaleString('en-US')} steps`
+      return `continuing until ${until.steps.toLocaleString('en-US')} steps`
     case 'minutes':
-      return `going on until ${until.minutes} minutes are over`
+      return `continuing until ${until.minutes} minutes are over`
   }
 }

@@ -15,7 +15,7 @@ export function registerAlgorithm<Values>(definition: Omit<AlgorithmDefinition<V
   const { id, aliases = [] } = definition ?? {}
   for (const name of [id].concat(aliases)) {
     if (typeof name !== 'string' || !/^[a-z][a-z0-9-]{0,31}$/.test(name)) {
-      throw usage(`"${name}" is not a valid id for an algorithm; choose a word in lower case.`)
+      throw usage(`"${name}" is not a valid id for an algorithm; choose a name in lower case.`)
     }
     if (algorithmsWith((known) => known.id === name || known.aliases?.includes(name)).length > 0) {
       throw usage(`There is already an algorithm "${name}"; choose another id.`)

@@ -328,7 +328,7 @@ export class Peer {
     // What fails with the learner is told by its owner, who ends the run.
     if (this.#stopping.signal.aborted || this.#learnerFailed) return
     const message = messageOf(error)
-    this.#context.log.error('part of the averaging failed; learning goes on', { message })
+    this.#context.log.error('part of the averaging failed; learning continues', { message })
     this.#options.emit({ event: 'warning', code: 'averaging_failed', message })
   }
 }

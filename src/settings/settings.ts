@@ -179,15 +179,9 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   if (!ENGINES[engine].threads && given.threads === 2)
     faults.add('usage', `--threads 2 needs --engine ${engineWith('threads')}: ${engine} has threads of its own.`)
   if (given.network !== undefined && !ENGINES[engine].customModels)
-    faults.add(
-      'usage',
-      `--network needs --engine ${OWN_MODEL_ENGINE}, which is its default: a model of your own runs on TensorFlow.js alone.`,
-    )
+    faults.add('usage', `--network needs --engine ${OWN_MODEL_ENGINE}, which is its default: a custom model runs on TensorFlow.js alone.`)
   if (given.network !== undefined && typeof actors === 'number' && actors > 0)
-    faults.add(
-      'usage',
-      '--network needs --actors 0: threads that act share the memory of the engine wasm, which runs no model of your own.',
-    )
+    faults.add('usage', '--network needs --actors 0: threads that act share the memory of the engine wasm, which runs no custom model.')
   if (isAgents && typeof actors === 'number' && actors > 0)
     faults.add('usage', '--actors makes no sense with agents, which act by themselves; leave it out.')
   if (isAgents && given['eval-every'] !== undefined)
@@ -259,7 +253,7 @@ function refuseLearning(command: 'start' | 'join', given: GivenSettings, faults:
   if (command === 'start' && (given.resume === undefined || given.resume === false))
     faults.add(
       'usage',
-      '--observe follows a run of others, and start founds a new one with nobody to follow: grapevine join ADDRESS --observe.',
+      '--observe follows a run of others, and start creates a new one with nobody to follow: grapevine join ADDRESS --observe.',
     )
   const needs = [
     ['eval-every', given['eval-every'] !== undefined, 'evaluate its checkpoints with grapevine eval'],

@@ -104,7 +104,7 @@ export function algorithmOf(manifest: RunManifest): string {
 /** For what needs an environment or a policy that Grapevine can run. Throws `program_learns` where there is none. */
 export function requireOwn<T extends Omit<Manifest, 'initialDigest'>>(manifest: T | ProgramManifest): T {
   if (!('program' in manifest)) return manifest
-  const message = `A program of its users' trains this run (${manifest.program.task}), so Grapevine has no environment and no policy of it to run; do that in the program.`
+  const message = `A custom training loop trains this run (${manifest.program.task}), so Grapevine has no environment and no policy of it to run; do that in the training loop.`
   throw new GrapevineError('program_learns', 'local', message)
 }
 
@@ -324,7 +324,7 @@ function checked(value: unknown, fault: Fault): RunManifest {
 
 function badManifest(fault: Fault, field: string, problem: string): GrapevineError {
   const subject = field === '' ? 'The manifest' : `The manifest's field ${printable(field)}`
-  const advice = fault === 'local' ? 'change that setting' : 'ask its founder which version of Grapevine the run needs'
+  const advice = fault === 'local' ? 'change that setting' : 'ask its creator which version of Grapevine the run needs'
   return new GrapevineError('bad_manifest', fault, `${subject} cannot be used: ${printable(problem)}; ${advice}.`, { field })
 }
 

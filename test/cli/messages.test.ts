@@ -50,7 +50,7 @@ describe('one sentence for each wrong value', () => {
     ['join 127.0.0.1:1 --resume', '--resume goes with start: grapevine start --resume finds the swarm by itself.'],
     [
       'start --observe',
-      '--observe follows a run of others, and start founds a new one with nobody to follow: grapevine join ADDRESS --observe.',
+      '--observe follows a run of others, and start creates a new one with nobody to follow: grapevine join ADDRESS --observe.',
     ],
     [
       `start --network ${nothing}`,

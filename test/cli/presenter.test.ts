@@ -14,7 +14,7 @@ function watch(io: FakeIo, changes: Partial<TextOptions> = {}) {
     quiet: false,
     status: () => status,
     greeting: () => ['hello'],
-    afterwards: 'going on, Ctrl-C stops',
+    afterwards: 'continuing, Ctrl-C stops',
     ...changes,
   })
   /** What was written since the last call. */
@@ -60,7 +60,7 @@ test('the log does not run into the live line', async () => {
 test('colours on a terminal unless NO_COLOR asks for none', () => {
   const coloured = fakeIo({ terminal: true })
   watch(coloured).presenter.event(solved)
-  const text = 'solved CartPole-v1: mean return 480.0 over 100 episodes after 1,000 steps in 1.0 s; going on, Ctrl-C stops'
+  const text = 'solved CartPole-v1: mean return 480.0 over 100 episodes after 1,000 steps in 1.0 s; continuing, Ctrl-C stops'
   assert.equal(coloured.written.out, `\u001b[32m${text}\u001b[0m\n`)
   const plain = fakeIo({ terminal: true, env: { NO_COLOR: '1' } })
   watch(plain).presenter.event(solved)

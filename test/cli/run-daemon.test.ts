@@ -161,7 +161,7 @@ test('a person is greeted, told of progress every five seconds, and of the end',
   await daemon.stop('reached 20000 steps')
   await code
   assert.deepEqual(io.written.out.split('\n').slice(1), [
-    'solved CartPole-v1: mean return 480.0 over 100 episodes after 12,000 steps in 2.0 s; going on until 20,000 steps',
+    'solved CartPole-v1: mean return 480.0 over 100 episodes after 12,000 steps in 2.0 s; continuing until 20,000 steps',
     'stopped after 12,000 steps (reached 20000 steps)',
     '',
   ])

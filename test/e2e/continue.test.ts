@@ -57,7 +57,7 @@ test('a folder with a run says so when another one is founded in it, with the co
   assert.deepEqual(second('warning'), {
     event: 'warning',
     code: 'run_left',
-    message: `The data folder also holds run ${digits}, which trained CartPole-v1 for 3,000 steps here and is left as it is; to go on with that one instead: grapevine start --resume ${digits} --data-dir ${folder}`,
+    message: `The data folder also holds run ${digits}, which trained CartPole-v1 for 3,000 steps here and is left as it is; to resume that one instead: grapevine start --resume ${digits} --data-dir ${folder}`,
   })
   const third = await once('--resume', digits, '--until', 'steps=4000')
   assert.equal(third('listening')?.run, run)

@@ -93,8 +93,8 @@ test('the plain line has whole numbers', () => {
 test('solved', () => {
   const solved = { event: 'solved', steps: 143_000, seconds: 4.13, returnMean: 476.2 } as const
   assert.equal(
-    solvedLine(solved, 'CartPole-v1', 'going on, Ctrl-C stops'),
-    'solved CartPole-v1: mean return 476.2 over 100 episodes after 143,000 steps in 4.1 s; going on, Ctrl-C stops',
+    solvedLine(solved, 'CartPole-v1', 'continuing, Ctrl-C stops'),
+    'solved CartPole-v1: mean return 476.2 over 100 episodes after 143,000 steps in 4.1 s; continuing, Ctrl-C stops',
   )
   assert.match(solvedLine(solved, 'CartPole-v1', ''), /in 4\.1 s$/)
 })

@@ -133,7 +133,7 @@ function leftBehind({ facts, manifestBytes }: Checkpoint, folder: string): strin
   const task = taskOf(decodeManifest(manifestBytes))
   const steps = facts.steps.toLocaleString('en-US')
   const command = `grapevine start --resume ${digitsOf(facts.run)} --data-dir ${folder}`
-  return `The data folder also holds run ${digitsOf(facts.run)}, which trained ${task} for ${steps} steps here and is left as it is; to go on with that one instead: ${command}`
+  return `The data folder also holds run ${digitsOf(facts.run)}, which trained ${task} for ${steps} steps here and is left as it is; to resume that one instead: ${command}`
 }
 
 /** What was copied from another machine's screen may name that machine only to itself. */

@@ -110,7 +110,7 @@ test('what cannot be is said in one sentence, with exit code 2', async (context)
   const cases: readonly (readonly [readonly string[], RegExp])[] = [
     [
       ['--engine', 'wasm'],
-      /^grapevine: --network needs --engine tfjs, which is its default: a model of your own runs on TensorFlow\.js alone\.\n$/,
+      /^grapevine: --network needs --engine tfjs, which is its default: a custom model runs on TensorFlow\.js alone\.\n$/,
     ],
     [['--actors', '2'], /^grapevine: --network needs --actors 0: threads that act share the memory of the engine wasm, [^\n]*\.\n$/],
     [['--threads', '2'], /^grapevine: --threads 2 needs --engine wasm: tfjs has threads of its own\.\n$/],

@@ -160,6 +160,6 @@ test('a checkpoint is exported as its parameters, each with its name and shape',
   })
   await assert.rejects(loadSavedPolicy(saved, 'best'), {
     code: 'program_learns',
-    message: /^A program of its users' trains this run \(toy\)/,
+    message: /^A custom training loop trains this run \(toy\)/,
   })
 })
