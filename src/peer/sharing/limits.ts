@@ -12,7 +12,7 @@ export const EXPERIENCE_PULLS = 4
 /** Questions for experience that one peer may ask, per second and at once: five times what it can use; the answer may have 256 KiB. */
 export const EXPERIENCE_REQUEST_RATE = { perSecond: 5, burst: 20 }
 
-/** Peers whose parts of rollouts are taken in, where peers collect together: about as many as a peer is connected to. */
+/** Peers whose parts of rollouts are taken in, where rollouts are pooled: about as many as a peer is connected to. */
 export const MAX_COLLECTORS = 20
 
 /** Parts of rollouts that are kept for others: a rollout of their own holds no more. */
