@@ -32,9 +32,9 @@ export function hyperparameterFaults(algorithm: string, given: Readonly<Record<s
   for (const [name, value] of Object.entries(given)) {
     const rule = Object.hasOwn(rules, name) ? rules[name] : undefined
     if (rule === undefined) {
-      faults.push(`${algorithm} has no hyper-parameter '${name}'; it has: ${Object.keys(rules).join(', ')}.`)
+      faults.push(`${algorithm} has no hyperparameter '${name}'; it has: ${Object.keys(rules).join(', ')}.`)
     } else if (!isValid(rule, value)) {
-      faults.push(`The hyper-parameter ${name} of ${algorithm} must be ${rangeOf(rule)}, not ${JSON.stringify(value)}.`)
+      faults.push(`The hyperparameter ${name} of ${algorithm} must be ${rangeOf(rule)}, not ${JSON.stringify(value)}.`)
     }
   }
   return faults

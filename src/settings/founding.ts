@@ -137,7 +137,7 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
   if (definition.needsWasm && (!ENGINES[given.engine ?? DEFAULT_ENGINE].critics || given.network !== undefined)) {
     faults.add(
       'usage',
-      `${algorithm} needs --engine wasm and layers of Grapevine's own; leave --engine and --network out, or use ${DEFAULT_ALGORITHM}.`,
+      `${algorithm} needs --engine wasm and built-in layers; leave --engine and --network out, or use ${DEFAULT_ALGORITHM}.`,
     )
   }
   // Whether choices, and the algorithm, suit the task shows when it is made, which is tried here where that starts nothing.
@@ -195,9 +195,9 @@ export function foundProgram(
   faults: Faults,
 ): { readonly program: ProgramFounding } {
   for (const name of ['env', 'algo', 'preset', 'moments', 'share-experience', 'init-from'] as const)
-    if (name in given) faults.add('usage', `--${name} is for learners of Grapevine's own, and your program learns this run; leave it out.`)
+    if (name in given) faults.add('usage', `--${name} is for the built-in learners, and your training loop trains this run; leave it out.`)
   for (const name of Object.keys(assigned).filter((name) => !['shrink', ...AVERAGING_ASSIGNMENTS, ...OWN_ASSIGNMENTS].includes(name)))
-    faults.add('usage', `"${name}" (--set) is for learners of Grapevine's own; set it in your program.`)
+    faults.add('usage', `"${name}" (--set) is for the built-in learners; set it in your training loop.`)
   const defaults = {
     strategy: 'auto',
     period: 1,
@@ -288,7 +288,7 @@ function checkHyperparameters(algorithm: AlgorithmId, own: Readonly<Record<strin
     else {
       const meant = hyperparameterMeant(name)
       const like = meant !== null && names.includes(meant) ? meant : name
-      faults.add('hyperparameter', `"${name}" (--set) is no hyper-parameter of ${algorithm}; ${hint(like, names)}`)
+      faults.add('hyperparameter', `"${name}" (--set) is not a hyperparameter of ${algorithm}; ${hint(like, names)}`)
     }
   }
   return faults.count === before

@@ -18,11 +18,11 @@ export function memoryFaults(algorithm: string, choices: TaskChoices, given: Giv
         ]),
     ...(!ENGINES[given.engine ?? DEFAULT_ENGINE].recurrent || given.network !== undefined
       ? [
-          "A recurrent layer (--set memory) needs --engine wasm and layers of Grapevine's own; leave --engine and --network out, or --set memory.",
+          'A recurrent layer (--set memory) needs --engine wasm and built-in layers; leave --engine and --network out, or drop --set memory.',
         ]
       : []),
     ...(typeof share !== 'number'
       ? []
-      : ['Experience of a network with a memory (--set memory) cannot be shared; leave --share-experience out, or --set memory.']),
+      : ['Experience of a recurrent network (--set memory) cannot be shared; leave --share-experience out, or drop --set memory.']),
   ]
 }

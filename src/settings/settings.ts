@@ -284,7 +284,7 @@ function refuseOwnLearner(given: GivenSettings, assigned: Assigned, faults: Faul
   const named = Object.entries(OF_OWN_LEARNERS).filter(([name]) => (chosen[name] ?? false) !== false)
   if ('maxStepsPerSecond' in assigned) named.push(['set maxStepsPerSecond', 'slow your loop down there'])
   for (const [name, instead] of named)
-    faults.add('usage', `--${name} is for learners of Grapevine's own, and your program learns this run: ${instead}.`)
+    faults.add('usage', `--${name} is for the built-in learners, and your training loop trains this run: ${instead}.`)
 }
 
 function deepFreeze<T>(value: T): T {

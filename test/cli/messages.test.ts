@@ -62,7 +62,7 @@ describe('one sentence for each wrong value', () => {
       'start --env Ant-v5',
       `--env names no environment known here: "Ant-v5"; \`grapevine envs\` lists those that are, and if it is Gymnasium's, in Python, write gym:Ant-v5.`,
     ],
-    ['start --set lr=0.1', '"lr" (--set) is no hyper-parameter of a2c; did you mean learningRate?'],
+    ['start --set lr=0.1', '"lr" (--set) is not a hyperparameter of a2c; did you mean learningRate?'],
     ['simulate --workers=4', 'There is no flag --workers of simulate; write --nodes N.'],
     ['start --server x', '--server must be the id of a peer (12D3KooW...), not "x".'],
     [`start --server ${PEER}`, '--server goes with --strategy server only; leave it out.'],

@@ -216,7 +216,7 @@ test('tasks with choices, and numbers without bounds, are refused in a sentence 
   const task = { algorithm: 'sac', environmentOptions: {}, hyperparameters: {} }
   assert.throws(() => planOverPreset({ ...task, environment: 'CartPole-v1' }), {
     code: 'action_space',
-    message: 'sac moves numbers between bounds, and actions of this environment are choices; use ppo or apex (Ape-X).',
+    message: 'sac needs bounded continuous actions, and actions of this environment are discrete; use ppo or apex (Ape-X).',
   })
   const open: Space = box([0, Number.NEGATIVE_INFINITY], [1, 1])
   assert.throws(() => softActorCriticNetwork({ torso: [], head: [] }, OBSERVED, open), {
@@ -236,7 +236,7 @@ test('a network without the critics that it needs is refused', async () => {
 
 test('a memory too small for what is unfinished is refused', async () => {
   await assert.rejects(createLearner(settings('Toy/Aim', { environments: 5, replayCapacity: 19 })), {
-    message: 'The hyper-parameter replayCapacity of sac must be at least 20 for 5 environments, not 19.',
+    message: 'The hyperparameter replayCapacity of sac must be at least 20 for 5 environments, not 19.',
   })
 })
 

@@ -38,7 +38,7 @@ describe('can this peer run that manifest?', () => {
   test('the field that cannot be satisfied is named in one sentence', () => {
     const { environment, algorithm, network, averaging } = manifest
     assert.deepEqual(refusal({ environment: { ...environment, id: 'Foo-v0' } }), {
-      message: 'Cannot take part in this run: environment Foo-v0 is not registered here (one of your own needs --env MODULE).',
+      message: 'Cannot take part in this run: environment Foo-v0 is not registered here (a custom environment needs --env MODULE).',
       field: 'environment',
     })
     assert.match(
@@ -88,7 +88,7 @@ describe('can this peer run that manifest?', () => {
     )
     assert.equal(
       refusal({}, GIB, false, given(own.digest)).message,
-      `${before} one of Grapevine's own layers there and the module of --network here; leave --network out.`,
+      `${before} made of built-in layers there and the module of --network here; leave --network out.`,
     )
     assert.match(refusal({}, 1_000).message, /parameters need about .* --max-memory allows/)
   })
@@ -100,7 +100,7 @@ describe('can this peer run that manifest?', () => {
     const before = 'Cannot take part in this run:'
     assert.equal(
       refusal({ environment: { ...manifest.environment, id: 'Foo-v0' } }, GIB, false, joining).message,
-      `${before} environment Foo-v0 is not registered here (one of your own needs --env MODULE): \`grapevine join 127.0.0.1:4001 --env MODULE\`.`,
+      `${before} environment Foo-v0 is not registered here (a custom environment needs --env MODULE): \`grapevine join 127.0.0.1:4001 --env MODULE\`.`,
     )
     assert.equal(
       refusal(own('99'), GIB, false, joining).message,

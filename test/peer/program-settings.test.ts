@@ -50,10 +50,10 @@ test('what belongs to learners of ours is refused, all at once, with what the pr
   const given = { env: 'CartPole-v1', 'eval-every': 100, until: 'solved', set: ['gamma=0.9', 'minPeriodMs=500'] }
   const told = (error: unknown) => {
     assert.deepEqual(messageOf(error).split('\n'), [
-      "--env is for learners of Grapevine's own, and your program learns this run; leave it out.",
-      '"gamma" (--set) is for learners of Grapevine\'s own; set it in your program.',
-      "--eval-every is for learners of Grapevine's own, and your program learns this run: evaluate there, and pass the returns on.",
-      "--until is for learners of Grapevine's own, and your program learns this run: end your loop there.",
+      '--env is for the built-in learners, and your training loop trains this run; leave it out.',
+      '"gamma" (--set) is for the built-in learners; set it in your training loop.',
+      '--eval-every is for the built-in learners, and your training loop trains this run: evaluate there, and pass the returns on.',
+      '--until is for the built-in learners, and your training loop trains this run: end your loop there.',
     ])
     return true
   }
@@ -78,5 +78,5 @@ test('a program joins runs of programs like itself, and hears what differs', () 
   assert.deepEqual(told(offer({ normalisers: [] })), ['normalisers', 'its normalisers have [1] values there and [] here.'])
   assert.equal(told(offer({ essential: 'cd'.repeat(32) }))[0], 'essential')
   assert.match(String(told(null)[1]), /^a custom training loop trains it \(toy\), and this peer has none; in Python/)
-  assert.match(String(told(offer(), EXAMPLE_MANIFEST)[1]), /^a learner of Grapevine's own trains it \(CartPole-v1 with a2c\)/)
+  assert.match(String(told(offer(), EXAMPLE_MANIFEST)[1]), /^a built-in learner trains it \(CartPole-v1 with a2c\)/)
 })

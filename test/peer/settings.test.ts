@@ -255,7 +255,7 @@ test('one kind of fault keeps its code', () => {
   const hyper = faults({ flags: { set: ['gama=0.9', 'gamma=2', 'optimiser=sgd'] } })
   assert.equal(hyper.code, 'hyperparameter')
   assert.equal(hyper.lines.length, 3)
-  assert.equal(hyper.lines[0], '"gama" (--set) is no hyper-parameter of a2c; did you mean gamma?')
+  assert.equal(hyper.lines[0], '"gama" (--set) is not a hyperparameter of a2c; did you mean gamma?')
 })
 
 test('assignments that are none', () => {
@@ -432,14 +432,14 @@ test('sharing experience is a choice of the founder, for algorithms that can, wi
 test('an algorithm that cannot act in a task, or run on an engine, is refused before anything is written', () => {
   const given = (flags: Record<string, unknown>) => ({ command: 'start', addresses: [], flags, file: null, randomSeed: 1 }) as const
   for (const [flags, line] of [
-    [{ algo: 'sac' }, 'sac moves numbers between bounds, and actions of this environment are choices; use ppo or apex (Ape-X).'],
+    [{ algo: 'sac' }, 'sac needs bounded continuous actions, and actions of this environment are discrete; use ppo or apex (Ape-X).'],
     [
       { algo: 'apex', env: 'Pendulum-v1' },
       'apex chooses among a number of actions, and those of this environment are continuous; use an actor-critic algorithm such as a2c.',
     ],
     [
       { algo: 'sac', env: 'Pendulum-v1', engine: 'tfjs' },
-      "sac needs --engine wasm and layers of Grapevine's own; leave --engine and --network out, or use ppo.",
+      'sac needs --engine wasm and built-in layers; leave --engine and --network out, or use ppo.',
     ],
   ] as const) {
     assert.deepEqual(faults(given(flags)).lines, [line])

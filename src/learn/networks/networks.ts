@@ -81,8 +81,8 @@ export function requireBounds(space: Space): BoxSpace {
   const problem =
     space.kind === 'box'
       ? 'continuous actions of this environment have no bounds; give its action space finite ones, or use ppo'
-      : 'actions of this environment are choices; use ppo or apex (Ape-X)'
-  throw new GrapevineError('action_space', 'local', `sac moves numbers between bounds, and ${problem}.`)
+      : 'actions of this environment are discrete; use ppo or apex (Ape-X)'
+  throw new GrapevineError('action_space', 'local', `sac needs bounded continuous actions, and ${problem}.`)
 }
 
 /** Throws GrapevineError `network_mismatch` unless the network has what SAC needs for such observations, and actions of `width` numbers. */

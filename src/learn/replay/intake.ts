@@ -117,7 +117,7 @@ export function requireCapacity(algorithm: string, capacity: number, environment
   throw new GrapevineError(
     'hyperparameter',
     'local',
-    `The hyper-parameter replayCapacity of ${algorithm} must be at least ${least} for ${environments} environments${n === 1 ? '' : ` and nStep ${n}`}, not ${capacity}.`,
+    `The hyperparameter replayCapacity of ${algorithm} must be at least ${least} for ${environments} environments${n === 1 ? '' : ` and nStep ${n}`}, not ${capacity}.`,
     { capacity, least },
   )
 }

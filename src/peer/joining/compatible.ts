@@ -64,7 +64,7 @@ export function checkCompatible(manifest: RunManifest, settings: Own, stored = f
   if (settings.program !== null)
     throw cannotJoin(
       'program',
-      `a learner of Grapevine's own trains it (${manifest.environment.id} with ${manifest.algorithm.id}), and here your program does`,
+      `a built-in learner trains it (${manifest.environment.id} with ${manifest.algorithm.id}), and here your training loop does`,
     )
   const environment = checkEnvironment(manifest, settings, stored)
   const { id, hyperparameters } = manifest.algorithm
@@ -100,7 +100,7 @@ function checkEnvironment(manifest: Manifest, settings: Own, stored: boolean): E
     environment = findEnvironment(id, optionsHere(manifest.environment, settings.environmentOptions))
   } catch {
     const command = 'found' in settings.run ? '' : `: \`${commandOf(settings.run)} --env MODULE\``
-    throw cannotJoin('environment', `environment ${id} is not registered here (one of your own needs --env MODULE)${command}`)
+    throw cannotJoin('environment', `environment ${id} is not registered here (a custom environment needs --env MODULE)${command}`)
   }
   if (sourceOf(id).inPython) checkBridged(manifest, settings, stored)
   const fault = environmentFault(manifest, environment, settings, stored)
@@ -149,7 +149,7 @@ function checkOwnModel({ own }: NetworkSpec, { networkModule, engine }: Pick<Pee
   const short = (digest: string) => digest.slice(0, SHOWN_DIGEST_DIGITS)
   if (own === undefined) {
     if (networkModule === null) return
-    throw cannotJoin('network', "its network is one of Grapevine's own layers there and the module of --network here; leave --network out")
+    throw cannotJoin('network', 'its network is made of built-in layers there and the module of --network here; leave --network out')
   }
   const theirs = `module ${own.id} (digest ${short(own.digest)})`
   if (networkModule === null)

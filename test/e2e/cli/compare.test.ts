@@ -77,7 +77,7 @@ describe('one sentence for each wrong value, before anything is written', () => 
       '--strategy broadcast --partner matching',
       '--partner matching does not go with --strategy broadcast; choose one of all, ring, graph:FILE.',
     ],
-    ['--set gama=0.9', /^"gama" \(--set\) is no hyper-parameter of a2c; did you mean gamma\?$/],
+    ['--set gama=0.9', /^"gama" \(--set\) is not a hyperparameter of a2c; did you mean gamma\?$/],
     ['--seeds 1000 --peers 1,2,3,4,5,6,7,8,9,10,11', 'These are more than 10000 runs; leave some values out.'],
     ['--env MinAtar/Breakout-v0 --until solved,steps=1k', 'MinAtar/Breakout-v0 has no default threshold; give one with --threshold.'],
     ['--vary gamma', '--vary must be KEY=VALUE,VALUE, not "gamma".'],

@@ -121,7 +121,7 @@ test('a run on a module is joined with the module, and refused without it', asyn
   // Known by now in this process: another one lacks it.
   const without = await grapevine(['join', address!], founder.dataDir)
   assert.equal(without.code, 3)
-  assert.match(without.err, /environment Corridor-v0 is not registered here \(one of your own needs --env MODULE\)/)
+  assert.match(without.err, /environment Corridor-v0 is not registered here \(a custom environment needs --env MODULE\)/)
   const joiner = TestDaemon.spawn(context, ['join', address!, '--env', EXAMPLE, '--wait-for-peers', '1', '--no-http'])
   await joiner.event('joined', 20_000)
   await joiner.event('solved', 60_000)

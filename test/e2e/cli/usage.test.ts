@@ -64,12 +64,12 @@ describe('bad usage exits with 2 and says what was probably meant', () => {
       ],
     ],
     [['-x'], ['There is no flag -x; see grapevine --help.']],
-    [['start', '--set', 'gama=1'], ['"gama" (--set) is no hyper-parameter of a2c; did you mean gamma?']],
+    [['start', '--set', 'gama=1'], ['"gama" (--set) is not a hyperparameter of a2c; did you mean gamma?']],
     [
       ['start', '--config', settings],
       [
         `"perod" in ${settings} is no setting; did you mean period?`,
-        'The hyper-parameter gamma of a2c must be a number from 0 to 1, not 2.',
+        'The hyperparameter gamma of a2c must be a number from 0 to 1, not 2.',
       ],
     ],
   ]

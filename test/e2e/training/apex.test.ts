@@ -178,7 +178,7 @@ test('values beyond float32 change nothing and end the learner with the term nam
 test('what cannot work is refused in a sentence', async () => {
   await assert.rejects(createLearner(settings('Toy/Choice', { replayCapacity: 20 })), {
     code: 'hyperparameter',
-    message: 'The hyper-parameter replayCapacity of apex must be at least 32 for 4 environments and nStep 3, not 20.',
+    message: 'The hyperparameter replayCapacity of apex must be at least 32 for 4 environments and nStep 3, not 20.',
   })
   await assert.rejects(createLearner(settings('Toy/Choice', { replayCapacity: 1e8 })), { code: 'replay_memory' })
   await assert.rejects(createLearner(settings('Toy/Target')), { code: 'action_space' })
