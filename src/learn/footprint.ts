@@ -7,7 +7,7 @@ import { ENGINES } from '../engines/capabilities.ts'
 import type { HyperValue, LearnerSettings } from '../ports/learner.ts'
 import { byteSize } from '../util/byte-size.ts'
 import { GrapevineError } from '../util/errors.ts'
-import { momentsOf, requireAlgorithm, resolveHyperparameters } from './hyperparameters.ts'
+import { momentsOf, resolveHyperparameters } from './hyperparameters.ts'
 import { MAX_ROLLOUT_STEPS } from './limits.ts'
 import { outputSize } from './networks/layers.ts'
 import { layout, type NetworkLayout } from './networks/layout.ts'
@@ -106,10 +106,9 @@ export function footprint(
   const rollouts = workers === undefined ? 1 : actors > 0 ? actors : workers
   const minibatch = batchSize === undefined ? steps : isOffPolicy ? batchSize : Math.min(batchSize, steps)
   const rows = Math.max(minibatch, environments, network.memory === null ? 0 : rolloutLength)
-  const algorithm = requireAlgorithm(learner.algorithm.id)
   const laggingPolicies = inlineLag === undefined || actors > 0 ? 0 : inlineLag + 1
   // Parameters and gradient, the optimiser's moments, and a target network.
-  const copies = 2 + momentsOf(algorithm, learner.algorithm.hyperparameters).length + Number(isOffPolicy) + laggingPolicies
+  const copies = 2 + momentsOf(learner.algorithm.id, learner.algorithm.hyperparameters).length + Number(isOffPolicy) + laggingPolicies
   const inEngine = [
     {
       what: `${copies} copies of ${counted(parameterCount)} parameters`,
@@ -140,7 +139,7 @@ export function footprint(
 }
 
 function sizesOf({ algorithm: { id, hyperparameters } }: Pick<Sized, 'algorithm'>): Sizes & Readonly<Record<string, HyperValue>> {
-  return resolveHyperparameters(requireAlgorithm(id), hyperparameters)
+  return resolveHyperparameters(id, hyperparameters)
 }
 
 /** Floats that the layers make of one observation. */

@@ -5,13 +5,9 @@
 
 import type { HyperValue, MomentKind } from '../ports/learner.ts'
 import { GrapevineError } from '../util/errors.ts'
-import { ALGORITHMS, algorithmNamed } from './algorithms/registry.ts'
+import { algorithmNamed } from './algorithms/registry.ts'
 import { type HyperparameterRule, type HyperparameterRules, withDefaults } from './algorithms/rules.ts'
 import { momentKinds } from './networks/optimisers.ts'
-
-export { ALGORITHMS }
-
-export type AlgorithmId = string
 
 /** All hyperparameters of one algorithm, each with a valid value. */
 type Resolved = Readonly<Record<string, HyperValue>> & { readonly environments: number; readonly rolloutLength: number }
@@ -19,10 +15,6 @@ type Resolved = Readonly<Record<string, HyperValue>> & { readonly environments: 
 /** Throws `algorithm` for an unknown id. */
 export function hyperparameterRules(algorithm: string): HyperparameterRules {
   return algorithmNamed(algorithm).hyperparameters
-}
-
-export function requireAlgorithm(algorithm: string): AlgorithmId {
-  return algorithmNamed(algorithm).id
 }
 
 /** What is wrong with `given`, one sentence each; empty when it is valid. Missing names take their defaults and are no fault. */

@@ -10,7 +10,7 @@ import { sourceOf } from '../envs/source.ts'
 import { algorithmNamed, algorithmsWith, DEFAULT_ALGORITHM, FIRST_DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
 import { withDefaults } from '../learn/algorithms/rules.ts'
 import { requireRolloutFits } from '../learn/footprint.ts'
-import { type AlgorithmId, hyperparameterFaults, hyperparameterRules } from '../learn/hyperparameters.ts'
+import { hyperparameterFaults, hyperparameterRules } from '../learn/hyperparameters.ts'
 import { hyperparameterMeant } from '../learn/other-names.ts'
 import { defaultAlgorithm, hasPreset, preset } from '../learn/presets.ts'
 import { sharingFault } from '../learn/sharing-support.ts'
@@ -180,9 +180,9 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
  * The algorithm where none is named. Release 3afa0c7 took A2C for every environment, so hyperparameters that A2C takes and the default algorithm does
  * not, such as `optimiser`, still mean A2C.
  */
-function algorithmFor(environment: string, hyperparameters: Assigned): AlgorithmId {
+function algorithmFor(environment: string, hyperparameters: Assigned): string {
   const usual = defaultAlgorithm(environment)
-  const takesAll = (algorithm: AlgorithmId) => hyperparameterFaults(algorithm, hyperparameters).length === 0
+  const takesAll = (algorithm: string) => hyperparameterFaults(algorithm, hyperparameters).length === 0
   return !takesAll(usual) && takesAll(FIRST_DEFAULT_ALGORITHM) ? FIRST_DEFAULT_ALGORITHM : usual
 }
 
@@ -262,7 +262,7 @@ function rateRule(assigned: Assigned, preset: RateRule | null, faults: Faults): 
   return { rule, from: from ?? preset?.from ?? 1, cap: cap ?? preset?.cap ?? DEFAULT_RATE_CAP }
 }
 
-function shrinkOf(algorithm: AlgorithmId, assigned: Assigned, preset: number, faults: Faults): Pick<AveragingChoice, 'shrink'> {
+function shrinkOf(algorithm: string, assigned: Assigned, preset: number, faults: Faults): Pick<AveragingChoice, 'shrink'> {
   const shrink = wholeAssignment('shrink', assigned, 1, MAX_SHRINK, faults) ?? preset
   if (shrink > 1 && !algorithmNamed(algorithm).shrinks)
     faults.add(
@@ -279,7 +279,7 @@ function checkOptions(environment: string, options: Readonly<Record<string, unkn
 }
 
 /** Whether all of them are valid. */
-function checkHyperparameters(algorithm: AlgorithmId, own: Readonly<Record<string, HyperValue>>, faults: Faults): boolean {
+function checkHyperparameters(algorithm: string, own: Readonly<Record<string, HyperValue>>, faults: Faults): boolean {
   const before = faults.count
   const names = [...Object.keys(hyperparameterRules(algorithm)), ...EXTRA_ASSIGNMENTS]
   for (const [name, value] of Object.entries(own)) {

@@ -77,7 +77,7 @@ test('it trains, resumes from its checkpoint bit for bit, and exports a policy t
 
 test('a second peer joins its run, averages with the first and learns from its rollouts', { timeout: 120_000 }, async (context) => {
   const set = { maxStepsPerSecond: 1_000 }
-  const creator = createPeer({ env: 'CartPole-v1', algo: 'reinforce', shareExperience: 'all', set, dataDir: folder(context) })
+  const creator = createPeer({ env: 'CartPole-v1', algo: 'reinforce', shareExperience: 'all', period: 5, set, dataDir: folder(context) })
   context.after(() => creator.stop())
   await creator.start()
   const joiner = createPeer({ join: creator.status().addresses, set, dataDir: folder(context) })

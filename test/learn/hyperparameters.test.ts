@@ -1,12 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  ALGORITHMS,
-  hyperparameterFaults,
-  hyperparameterRules,
-  requireAlgorithm,
-  resolveHyperparameters,
-} from '../../src/learn/hyperparameters.ts'
+import { ALGORITHMS, algorithmNamed } from '../../src/learn/algorithms/registry.ts'
+import { hyperparameterFaults, hyperparameterRules, resolveHyperparameters } from '../../src/learn/hyperparameters.ts'
 import { optimiserSpec } from '../../src/learn/networks/optimisers.ts'
 
 test('what is missing takes its default', () => {
@@ -47,7 +42,7 @@ test('each fault is one sentence that names the parameter and what is valid', ()
 
 test('names of the object prototype are no hyper-parameters and no algorithms', () => {
   assert.equal(hyperparameterFaults('a2c', { constructor: 1 }).length, 1)
-  assert.throws(() => requireAlgorithm('toString'), { code: 'algorithm', message: /^There is no algorithm 'toString'; there are: a2c/ })
+  assert.throws(() => algorithmNamed('toString'), { code: 'algorithm', message: /^There is no algorithm 'toString'; there are: a2c/ })
 })
 
 test('optimisers', () => {

@@ -1,7 +1,8 @@
 /** First and final values of schedules in new runs, and command lines of release 3afa0c7 whose defaults have changed since. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ALGORITHMS, hyperparameterRules } from '../../src/learn/hyperparameters.ts'
+import { ALGORITHMS } from '../../src/learn/algorithms/registry.ts'
+import { hyperparameterRules } from '../../src/learn/hyperparameters.ts'
 import { schedulesOf } from '../../src/settings/schedules.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { planCell } from '../../src/sim/compare/cell.ts'

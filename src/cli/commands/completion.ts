@@ -16,7 +16,7 @@ const FILES = /<(file|folder|module)>/
 
 export async function knownValues(program: Command): Promise<Values> {
   const { listEnvironments } = await import('../../envs/registry.ts')
-  const { ALGORITHMS } = await import('../../learn/hyperparameters.ts')
+  const { ALGORITHMS } = await import('../../learn/algorithms/registry.ts')
   const { strategyNames } = await import('../../settings/strategy-names.ts')
   const { PARTNER_RULES } = await import('../../average/partners.ts')
   const { ROBUST_RULES } = await import('../../average/combine.ts')
