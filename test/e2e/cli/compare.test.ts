@@ -49,11 +49,14 @@ test('a run that fails is told of, and the others go on', async () => {
   const broken = `export const make = () => ({
   observationSpace: { kind: 'box', shape: [1], low: new Float32Array(1), high: new Float32Array([1]) },
   actionSpace: { kind: 'discrete', n: 2 },
-  reset: () => ({ observation: new Float32Array(1), info: {} }),
+  reset({ seed } = {}) {
+    // The first evaluation of the run with seed 1.
+    if (seed === 2000000) process.exit(3)
+    return { observation: new Float32Array(1), info: {} }
+  },
   step: () => ({ observation: new Float32Array(1), reward: 1, terminated: true, truncated: false, info: {} }),
   close() {},
 })
-if (process.argv.join().includes('"seed":1')) process.exit(3)
 `
   writeFileSync(task, broken)
   const { code, out, err } = await compared('--env', task, '--peers', '1', '--seeds', '2', '--until', 'steps=200', '--episodes', '1')

@@ -85,6 +85,18 @@ test('where a twentieth of all messages is lost, nine tenths of what the other c
   for (const peer of [a, b]) await peer.leave()
 })
 
+test("A2C's short rollouts outlast a lost message: nine tenths of the other's still count", { timeout: 60_000 }, async () => {
+  const { swarm, wires } = faultySwarm()
+  const a = await swarm.add({ flags: { ...FLAGS, algo: 'a2c' }, set: { environments: 8, rolloutLength: 5 }, ...paced(50) })
+  const b = await swarm.add({ join: a.network.addresses(), ...paced(50) })
+  await swarm.clock.run(2_000)
+  wires.peers[0]!.loss = 0.05
+  const perUpdate = await stepsPerUpdate(swarm, a, 30_000)
+  // 40 steps for an update, of which 1 / 1.9 are its own.
+  assert.ok(wires.counts.stalled > 20 && perUpdate < 21.1, `${perUpdate} own steps for each update`)
+  for (const peer of [a, b]) await peer.leave()
+})
+
 test('with auto, peers average while their line is too slow for parts, and collect together again after', { timeout: 60_000 }, async () => {
   const { swarm, wires } = faultySwarm()
   const flags = { ...FLAGS, 'share-experience': 'auto', period: 8 }
