@@ -73,6 +73,23 @@ const LEFT_OUT: readonly [RegExp, string | ((text: string) => string)][] = [
   // Grapevine walks through no network at random, and listens for silence itself (src/swarm/links/silence.ts).
   [/libp2p\/dist\/src\/random-walk\.js$/, 'export class RandomWalk {}'],
   [/libp2p\/dist\/src\/connection-monitor\.js$/, 'export class ConnectionMonitor {}'],
+  // It tags no peer to be kept and redials by itself (src/peer/members/redial.ts), and routes neither content nor peers.
+  [/libp2p\/dist\/src\/connection-manager\/reconnect-queue\.js$/, 'export class ReconnectQueue {}'],
+  [/libp2p\/dist\/src\/content-routing\.js$/, 'export class CompoundContentRouting {}'],
+  [
+    /libp2p\/dist\/src\/peer-routing\.js$/,
+    "import { NoPeerRoutersError } from './errors.js'; export class DefaultPeerRouting { findPeer() { throw new NoPeerRoutersError() } }",
+  ],
+  // Its scores are constants, which every daemon validates.
+  [
+    /gossipsub\/dist\/src\/score\/peer-score-params\.js$/,
+    (text) => text.replace(/export function validatePeerScoreParams\(.*/s, 'export const validatePeerScoreParams = () => {}'),
+  ],
+  // It has the built-in environments alone, and nobody types their names there.
+  [/src\/envs\/singles\/mended-vector\.ts$/, 'export const mendedVector = null'],
+  [/src\/envs\/pettingzoo-names\.ts$/, 'export const pettingZooMeant = () => null'],
+  // A malformed manifest is refused with the field's name and zod's short reason.
+  [/zod\/v4\/locales\/en\.js$/, 'export default () => ({})'],
   // Nobody scrapes the metrics of its gossip.
   [/gossipsub\/dist\/src\/score\/scoreMetrics\.js$/, 'export const computeAllPeersScoreWeights = () => null'],
   [/gossipsub\/dist\/src\/metrics\.js$/, (text) => text.replace(/export function getMetrics\(.*/s, 'export const getMetrics = () => null')],
