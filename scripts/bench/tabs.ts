@@ -11,7 +11,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import type { Page } from 'playwright-core'
 import type { PeerStatus } from '../../src/observe/events.ts'
 import { askDaemon } from '../../src/platform/node/control.ts'
 import { launchBrowser } from '../../test/support/browser.ts'
@@ -39,7 +38,7 @@ export async function main(args: string[]): Promise<void> {
     const { browsers } = await daemon.event('listening', START_MS)
     const browser = await launchBrowser()
     releases.push(() => browser.close())
-    const pages: Page[] = []
+    const pages: Parameters<typeof statusWhere>[0][] = []
     for (let i = 0; i < count; i++) {
       const page = await browser.context.newPage()
       pages.push(page)

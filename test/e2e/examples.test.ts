@@ -39,11 +39,11 @@ test('three peers in one script average', () => {
   assert.match(example('three-peers.ts', join(folder, 'swarm')), /^both joiners have averaged; 2 peers/m)
 })
 
-test('an environment of one’s own passes the checks wherever it lies', async () => {
+test('an environment of one’s own keeps the contract wherever it lies', async () => {
   ran.add('my-env.ts')
   const copy = join(folder, 'my-env.ts')
   copyFileSync(join(root, 'scripts/examples/my-env.ts'), copy)
-  assert.match((await said(['envs', '--check', copy])).out, /^Corridor-v0 passes the checks/)
+  assert.match((await said(['envs', '--check', copy])).out, /^Corridor-v0 keeps the contract/)
 })
 
 test('a strategy of one’s own brings replicas together', () => {

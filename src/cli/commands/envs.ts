@@ -3,6 +3,7 @@
 import type { FileChoice } from '../../envs/files/used.ts'
 import { rounded } from '../../envs/module/advice.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
+import { plural } from '../../observe/format.ts'
 import { table } from '../../observe/terminal/status-text.ts'
 import { quoted } from '../../platform/node/quoted.ts'
 import type { Trial } from '../../platform/node/threads/trial-protocol.ts'
@@ -95,7 +96,7 @@ async function checkTask(
     for (const problem of problems) print(problem)
     return code
   }
-  print(`${id} passes the checks: train on it with --env ${env}`)
+  print(`${id} keeps the contract: train on it with --env ${env}`)
   if (seen !== undefined) print(seenLine(seen))
   for (const word of advice) print(`Note: ${word}`)
   // The first line has named the only file.
@@ -110,6 +111,6 @@ function seenLine({ stepMs, episodes, returnMean, lengthMean }: NonNullable<Tria
   const played =
     returnMean === null || lengthMean === null
       ? 'no episode ended'
-      : `random actions reached a mean return of ${rounded(returnMean)} in ${episodes} episodes of ${rounded(lengthMean)} steps`
+      : `random actions reached a mean return of ${rounded(returnMean)} in ${plural(episodes, 'episode')} of ${rounded(lengthMean)} steps`
   return `A step takes ${took}; ${played}.`
 }

@@ -24,7 +24,7 @@ test('envs --check says what is wrong in words, and nothing of a sound one', asy
   const sound = await said(['envs', '--check', EXAMPLE])
   assert.equal(sound.code, 0)
   const [verdict, seen, command, ...more] = sound.out.trimEnd().split('\n')
-  assert.equal(verdict, `Corridor-v0 passes the checks: train on it with --env ${EXAMPLE}`)
+  assert.equal(verdict, `Corridor-v0 keeps the contract: train on it with --env ${EXAMPLE}`)
   assert.match(seen!, /^A step takes [\d.]+ µs; random actions reached a mean return of -0\.\d+ in \d+ episodes of [\d.]+ steps\.$/)
   assert.match(command!, /^ {2}.* start --env .*my-env\.ts$/)
   assert.deepEqual(more, [])
