@@ -25,7 +25,7 @@ const LOSSY = { latency: '20ms', loss: '0.05' }
 
 for (const [algo, networks] of [
   ['ppo', [NEAR, LOSSY]],
-  // With loss A2C ends a twentieth lower (docs/measurements.md); test/peer/together.test.ts counts its late parts.
+  // With loss A2C ends a twentieth lower (scripts/bench/swarm/README.md); training/together.test.ts counts its late parts.
   ['a2c', [{ latency: '20ms' }]],
   ['impala', [LOSSY]],
 ] as const)

@@ -57,7 +57,7 @@ export function greeting(facts: Greeting): string[] {
     `  data folder  ${facts.dataDir}`,
     ...facts.addresses.map((address, i) => `  ${i === 0 ? 'addresses' : '         '}    ${address}`),
     `  open to      ${reach}`,
-    ...(facts.sharing === undefined ? [] : [`  together     ${facts.sharing}`]),
+    ...(facts.sharing === undefined ? [] : [`  sharing      ${facts.sharing}`]),
     ...(facts.graph === undefined ? [] : [`  graph        ${facts.graph}`]),
     ...dashboardLines(facts),
     ...(best === undefined ? [] : ['Paste this to join:', `  ${[facts.program, 'join', best, ...facts.joinFlags].join(' ')}`]),
