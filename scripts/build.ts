@@ -42,7 +42,10 @@ const left = [
   'src/platform/node/strip-cache.cjs',
   'src/platform/node/entries/source-worker.cjs',
 ].map((path) => join(root, path))
-cpSync(join(root, 'src'), join(out, 'lib'), { recursive: true, filter: (path) => !path.endsWith('.ts') && !left.includes(path) })
+cpSync(join(root, 'src'), join(out, 'lib'), {
+  recursive: true,
+  filter: (path) => !/(\.ts|__pycache__)$/.test(path) && !left.includes(path),
+})
 writePackage()
 for (const name of ['README.md', 'LICENSE']) copyFileSync(join(root, name), join(out, name))
 
