@@ -114,10 +114,9 @@ describe('a run on Gymnasium', { skip: withoutGymnasium() }, () => {
     const joiner = TestDaemon.spawn(context, [...words, '--wait-for-peers', '1'], PACE)
     await joiner.event('joined', START_DEADLINE_MS)
     await Promise.all([founder, joiner].map((daemon) => daemon.event('mix', HEAR_DEADLINE_MS)))
-    // Peers mix before their environments have started.
-    await Promise.all([founder, joiner].map((daemon) => daemon.status(START_DEADLINE_MS, ({ steps }) => steps > 0)))
+    // What Python prints passes through the learner's thread, so it shows after a rollout at the earliest.
+    await Promise.all([founder, joiner].map((daemon) => daemon.status(START_DEADLINE_MS, () => daemon.log.includes('the door is at 5'))))
     assert.deepEqual(await Promise.all([founder, joiner].map((daemon) => daemon.terminate())), [0, 0])
-    for (const { log } of [founder, joiner]) assert.ok(log.includes('the door is at 5'), log.join('\n'))
   })
 
   test('Pong learns from its memory, and a restart is among its statistics', async () => {
