@@ -36,6 +36,7 @@ const LOCAL: readonly [string, string][] = [
   ['--exclude <path>', 'do not compare this file or folder; repeatable'],
   ['--config <file>', 'YAML file of these settings; flags override it'],
   ['--data-dir <folder>', 'where to keep key and state (~/.grapevine/default)'],
+  ['--peer-name <text>', "what trusted peers call this one (the host's name)"],
   ['--listen <addr>', 'address to listen on; repeatable (127.0.0.1:0)'],
   ['--announce <addr>', 'address to advertise instead; repeatable'],
   ['--lan', 'listen on all interfaces and find peers by mDNS'],

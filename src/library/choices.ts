@@ -47,6 +47,8 @@ export interface PeerFlags {
   readonly exclude?: string | readonly string[]
   /** Where to keep key and state (~/.grapevine/default). */
   readonly dataDir?: string
+  /** What trusted peers call this one (the host's name). */
+  readonly peerName?: string
   /** Address to listen on; repeatable (127.0.0.1:0). */
   readonly listen?: string | readonly string[]
   /** Address to advertise instead; repeatable. */

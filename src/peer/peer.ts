@@ -24,6 +24,7 @@ import { LOOPS_END_MS } from './limits.ts'
 import { Authors } from './members/authors.ts'
 import type { PeerContext } from './members/context.ts'
 import { Membership, muted } from './members/membership.ts'
+import { TrustedPeers } from './members/trusted.ts'
 import { Observer } from './observer.ts'
 import type { PeerPorts, Run } from './run/run.ts'
 import { Snapshots } from './run/snapshots.ts'
@@ -91,13 +92,15 @@ export class Peer {
     this.#options = options
     const { learner } = run
     const { incarnation, minPeriodMs, evaluation, emit, observing = false } = options
+    const authors = new Authors((author) => emit(muted(author)))
     const context: PeerContext = {
       ...ports,
       compute: ports.workers.compute,
       run,
       learner,
       snapshots: new Snapshots(learner, ports.clock),
-      authors: new Authors((author) => emit(muted(author))),
+      authors,
+      trusted: new TrustedPeers(authors, options.trust !== false),
       incarnation,
       observing,
       signal: this.#stopping.signal,
@@ -255,6 +258,10 @@ export class Peer {
 
   get authors(): Authors {
     return this.#context.authors
+  }
+
+  get trusted(): TrustedPeers {
+    return this.#context.trusted
   }
 
   /** Others that learn and average. */

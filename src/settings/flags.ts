@@ -120,6 +120,7 @@ const localShape = {
   allow: field((value) => readFileName(value)),
   'strict-quotas': field(yesOrNo),
   trust: field(yesOrNo),
+  'peer-name': field(readName),
   relay: field(yesOrNo),
   upnp: field(yesOrNo),
   resume: field<string | boolean>((value) =>

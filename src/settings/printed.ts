@@ -119,6 +119,7 @@ function localOf(settings: Map, inPython: boolean) {
     ...{
       'strict-quotas': strictQuotas,
       trust,
+      'peer-name': settings.peerName,
       relay,
       browsers,
       upnp,

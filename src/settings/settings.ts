@@ -54,6 +54,8 @@ export interface PeerSettings {
   readonly program: ProgramOffer | null
   /** null: the first free default folder. */
   readonly dataDir: string | null
+  /** What trusted peers call this one; absent: its host's name. */
+  readonly peerName?: string
   /** Multiaddrs to listen on. */
   readonly listen: readonly string[]
   readonly announce: readonly string[]
@@ -213,6 +215,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
     networkModule: sources.networkModule ?? null,
     program: sources.program ?? null,
     dataDir: given['data-dir'] ?? (typeof given.resume === 'string' && !isRunDigits(given.resume) ? given.resume : null),
+    ...(given['peer-name'] === undefined ? {} : { peerName: given['peer-name'] }),
     listen,
     announce: given.announce ?? [],
     mdns: lan && given['no-mdns'] !== true,

@@ -6,6 +6,7 @@ import type { Compute } from '../../ports/workers.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
 import type { Snapshots } from '../run/snapshots.ts'
 import type { Authors } from './authors.ts'
+import type { TrustedPeers } from './trusted.ts'
 
 export interface PeerContext extends PeerPorts {
   readonly compute: Compute
@@ -13,6 +14,7 @@ export interface PeerContext extends PeerPorts {
   readonly learner: Learner
   readonly snapshots: Snapshots
   readonly authors: Authors
+  readonly trusted: TrustedPeers
   readonly incarnation: number
   /** Whether this peer follows the run without learning. */
   readonly observing: boolean

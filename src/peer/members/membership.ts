@@ -160,8 +160,9 @@ export class Membership {
   }
 
   #onState({ id }: Author, state: PeerState): void {
-    const { emit, onAlive } = this.#options
+    const { emit, onAlive, trusted } = this.#options
     emit({ event: 'peer', id, state })
+    trusted.changed()
     if (state === 'alive') onAlive()
   }
 }
