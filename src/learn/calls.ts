@@ -39,6 +39,7 @@ export abstract class CalledByName implements LearnerCalls {
   readonly mergeNormalisers = this.#named('mergeNormalisers')
   readonly setRateFactor = this.#named('setRateFactor')
   readonly setShrink = this.#named('setShrink')
+  readonly policyMoves = this.#named('policyMoves')
   readonly offerExperience = this.#named('offerExperience')
   readonly takeExperience = this.#named('takeExperience')
   readonly adopt = this.#named('adopt')
@@ -88,7 +89,8 @@ export function answersOf(core: PacedCore, pacer: Pacer, allocate: (length: numb
     },
     mergeNormalisers: (others) => core.mergeNormalisers(others),
     setRateFactor: (factor) => core.setRateFactor(factor),
-    setShrink: (times) => core.setShrink(times),
+    setShrink: (times, batchTimes) => core.setShrink(times, batchTimes),
+    policyMoves: () => core.policyMoves(),
     offerExperience: (most) => core.offerExperience(most),
     takeExperience: (author, experience) => core.takeExperience(author, experience),
     adopt(replica) {

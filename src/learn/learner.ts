@@ -12,6 +12,7 @@ import type {
   LearnerState,
   MomentMix,
   Normaliser,
+  PolicyMoves,
   Progress,
   Replica,
   SaveOptions,
@@ -230,8 +231,12 @@ export class LearnerCore {
   }
 
   /** Algorithms without rollouts of some length have nothing to shrink. */
-  setShrink(times: number): void {
-    this.#algorithm.shrink?.(times)
+  setShrink(times: number, batchTimes = times): void {
+    this.#algorithm.shrink?.(times, batchTimes)
+  }
+
+  policyMoves(): PolicyMoves | null {
+    return this.#algorithm.policyMoves?.() ?? null
   }
 
   /** Replaces the replica and takes up its place in the schedules. Optimiser moments stay; its normalisers count as another peer's. */

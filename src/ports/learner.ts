@@ -303,6 +303,14 @@ export interface MomentMix {
   readonly others: readonly { readonly weight: number; readonly steps: number }[]
 }
 
+/** How far the policy moved in the round before the last iteration: KL divergences on that round's rollout, in nats. */
+export interface PolicyMoves {
+  /** By the peer's own updates. */
+  readonly own: number
+  /** By the step that it took in their place. */
+  readonly common: number
+}
+
 /** What a learner does between two updates, in the order of the calls. Arguments and answers are cloneable: a thread is told the name of a call. */
 export interface LearnerCalls {
   /** Starts or goes on collecting and updating. A fresh learner holds. */
@@ -323,8 +331,10 @@ export interface LearnerCalls {
   mergeNormalisers(others: readonly (readonly Normaliser[])[]): Promise<void>
   /** Multiplies the learning rates of all updates from the next one on; 1 at first, and no part of a saved state: it follows from who is there. */
   setRateFactor(factor: number): Promise<void>
-  /** From the next rollout on, rollouts and batches are so many times smaller than the run's hyper-parameters say; 1: as they say. */
-  setShrink(times: number): Promise<void>
+  /** From the next rollout on, rollouts are `times` smaller than the run's hyper-parameters say, and batches `batchTimes` (absent: the same); 1: as they say. */
+  setShrink(times: number, batchTimes?: number): Promise<void>
+  /** For the check of the common step: call it after every iteration of a round, before the parameters change. Null: not known, or not yet. */
+  policyMoves(): Promise<PolicyMoves | null>
   /** What is most worth showing to others of what is new since the last call: a rollout, or at most `most` transitions; null: nothing. */
   offerExperience(most: number): Promise<SharedExperience | null>
   /**

@@ -63,6 +63,10 @@ export class StillCore implements PacedCore {
   setRateFactor(): void {}
   setShrink(): void {}
 
+  policyMoves(): null {
+    return null
+  }
+
   offerExperience(): null {
     return null
   }

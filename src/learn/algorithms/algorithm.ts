@@ -8,7 +8,7 @@
 
 import type { Arena, Engine, EngineNetwork } from '../../engines/engine.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
-import type { LearnerSettings, Progress } from '../../ports/learner.ts'
+import type { LearnerSettings, PolicyMoves, Progress } from '../../ports/learner.ts'
 import type { ActorThreads } from '../collect/actors.ts'
 import type { Episodes } from '../collect/episodes.ts'
 import type { Sharing } from '../sharing/sharing.ts'
@@ -44,7 +44,9 @@ export interface Algorithm {
   /** Collects what the next updates need and takes them; a bad update changes nothing. `steps`: environment steps behind the schedules; `rateFactor`: of the learning rate. */
   iterate(steps: number, rateFactor: number): Iteration
   /** Makes its rollouts and batches so many times smaller than its hyper-parameters say, from the next one on; absent: it cannot. */
-  shrink?(times: number): void
+  shrink?(times: number, batchTimes: number): void
+  /** As `Learner.policyMoves`; absent: it cannot measure them. */
+  policyMoves?(): PolicyMoves | null
   /** Named statistics of the last update (`train/policy_loss`, ...), as Stable-Baselines3 names them; a fresh object. */
   statistics(): Record<string, number>
   /** All that changes beside parameters, target, optimiser and episodes; `replay`: the replay memory as well. */

@@ -2,6 +2,7 @@
  * Applies scaling.ts to a running peer. It counts the distinct authors whose snapshots were mixed in the last RATE_MEMORY_ROUNDS rounds and that are
  * still there, and tells the learner when its rate factor or rollout size changes, which holds from the next update on.
  */
+import type { CommonStep } from '../../average/common/step.ts'
 import type { Learner } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { RATE_MEMORY_ROUNDS } from './limits.ts'
@@ -43,6 +44,15 @@ export class Scaler {
     this.#shrink = this.now(present()).shrink
     // Also where it is 1: a checkpoint may have been written with more peers.
     if (manifest.averaging.shrink !== undefined) await learner.setShrink(this.#shrink)
+  }
+
+  /** After a common step, before the learner goes on. `share`: the part of a full rollout that this peer's speed allows, in (0, 1]. */
+  async stepped(_step: CommonStep, share: number): Promise<void> {
+    const { learner } = this.#options
+    if (this.#shrink !== 1 / share) await learner.setShrink(1 / share, 1)
+    if (this.#rateFactor !== 1) await learner.setRateFactor(1)
+    this.#shrink = 1 / share
+    this.#rateFactor = 1
   }
 
   /** After a mix with these authors; with none, after a round in which no other peer was there. `within` a round nothing rises. */

@@ -32,6 +32,11 @@ const KL_TOLERANCE = 1.5
 /** Iterations after which a part of a shared rollout is dropped: after two, the clip leaves little of it. */
 const MAX_PART_LAG = 2
 
+/** How many times smaller than the settings say. */
+type Shrink = readonly [rollouts: number, batches: number]
+
+const WHOLE: Shrink = [1, 1]
+
 export class PPO implements Algorithm {
   readonly network: EngineNetwork
   readonly parameters: Arena
@@ -46,10 +51,10 @@ export class PPO implements Algorithm {
   readonly #gradient: Arena
   readonly #policy: PolicyHead
   /** Makes rollouts, and batches, so many times smaller than the settings say; those of the rollout before go on. */
-  readonly #make: (shrink: number, before: PpoSamples<RolloutSource> | null) => PpoSamples<RolloutSource>
+  readonly #make: (shrink: Shrink, before: PpoSamples<RolloutSource> | null) => PpoSamples<RolloutSource>
   #at: PpoSamples<RolloutSource>
   /** By how much those of now are smaller, and those of the next rollout. */
-  #shrink = { now: 1, next: 1 }
+  #shrink = { now: WHOLE, next: WHOLE }
   readonly #loss: PpoLoss
   readonly #coefficients: PpoCoefficients
   readonly #sums = new Sums()
@@ -84,14 +89,14 @@ export class PPO implements Algorithm {
     }
     this.sharing = SharedRollouts.of(settings, { ...acting, maxRows: Math.max(batchSize, count), maxLag: MAX_PART_LAG })
     const random = seededRandom(settings.actorSeed, 'minibatches')
-    this.#make = (shrink, before) => {
-      const smaller = (size: number) => Math.max(1, Math.round(size / shrink))
+    this.#make = ([rollouts, batches], before) => {
+      const smaller = (size: number, times: number) => Math.max(1, Math.round(size / times))
       const last = before?.rollout instanceof Rollout ? before.rollout : null
-      this.sharing?.shrink(shrink)
-      const rollout = this.sharing ?? new Rollout({ ...acting, policy: this.#policy, length: smaller(own.rolloutLength) }, last)
-      return samplesOf(rollout, Math.min(smaller(batchSize), rollout.rows), own.normaliseAdvantages, random, this.network.inputs)
+      this.sharing?.shrink(rollouts)
+      const rollout = this.sharing ?? new Rollout({ ...acting, policy: this.#policy, length: smaller(own.rolloutLength, rollouts) }, last)
+      return samplesOf(rollout, Math.min(smaller(batchSize, batches), rollout.rows), own.normaliseAdvantages, random, this.network.inputs)
     }
-    this.#at = this.#make(1, null)
+    this.#at = this.#make(WHOLE, null)
     this.#loss = new PpoLoss(this.network, this.#policy, batchRows)
     const { clipRange, valueClipRange, valueCoefficient, entropyCoefficient } = own
     this.#coefficients = { clipRange, valueClipRange, valueCoefficient, entropyCoefficient }
@@ -145,18 +150,21 @@ export class PPO implements Algorithm {
     return statistics
   }
 
-  shrink(times: number): void {
-    this.#shrink.next = times
+  shrink(times: number, batchTimes: number): void {
+    this.#shrink.next = [times, batchTimes]
   }
 
   state(fields: StateFields): void {
-    if (fields.restoring ? fields.has('shrink') : this.#shrink.now !== 1) {
+    const [rollouts, batches] = this.#shrink.now
+    // `shrink` has one number for both, as earlier releases wrote it.
+    const name = (fields.restoring ? fields.has('shrink') : rollouts === batches) ? 'shrink' : 'shrinks'
+    if (fields.restoring ? fields.has(name) : rollouts !== 1 || batches !== 1) {
       fields.numbers(
-        'shrink',
-        () => [this.#shrink.now],
-        ([times]) => {
-          this.#resize(times!)
-          this.#shrink.next = times!
+        name,
+        () => (name === 'shrink' ? [rollouts] : [rollouts, batches]),
+        ([times, batchTimes = times]) => {
+          this.shrink(times!, batchTimes!)
+          this.#resize(this.#shrink.next)
         },
       )
     }
@@ -169,8 +177,8 @@ export class PPO implements Algorithm {
     this.network.dispose()
   }
 
-  #resize(shrink: number): void {
-    if (shrink === this.#shrink.now) return
+  #resize(shrink: Shrink): void {
+    if (shrink.every((times, i) => times === this.#shrink.now[i])) return
     this.#at = this.#make(shrink, this.#at)
     this.#shrink.now = shrink
   }

@@ -64,7 +64,7 @@ class ThreadLearner extends CalledByName implements Learner {
   /** Whether the learner was told to run. */
   #running = false
   #rateFactor: number | null = null
-  #shrink: number | null = null
+  #shrink: [times: number, batchTimes?: number | undefined] | null = null
   #restarts = 0
   #hangsInARow = 0
   /** Steps at the last hang. */
@@ -128,7 +128,7 @@ class ThreadLearner extends CalledByName implements Learner {
   #remember({ name, args }: ThreadCall): void {
     if (name === 'run' || name === 'hold') this.#running = name === 'run'
     if (name === 'setRateFactor') this.#rateFactor = args[0]
-    if (name === 'setShrink') this.#shrink = args[0]
+    if (name === 'setShrink') this.#shrink = args
   }
 
   async #stop(): Promise<void> {
@@ -183,7 +183,7 @@ class ThreadLearner extends CalledByName implements Learner {
     const left = this.#state.last()
     if (left !== null) first.push({ name: 'restoreState', args: [begunAnew(left, this.#restarts)] })
     if (this.#rateFactor !== null) first.push({ name: 'setRateFactor', args: [this.#rateFactor] })
-    if (this.#shrink !== null) first.push({ name: 'setShrink', args: [this.#shrink] })
+    if (this.#shrink !== null) first.push({ name: 'setShrink', args: this.#shrink })
     if (this.#running) first.push({ name: 'run', args: [] })
     const thread = this.#thread
     this.#calls.goOn((message) => thread.post(message), first)

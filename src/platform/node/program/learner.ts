@@ -186,6 +186,10 @@ export class ProgramLearner implements Learner {
     this.#rateFactor = factor
   }
 
+  async policyMoves(): Promise<null> {
+    return null
+  }
+
   async offerExperience(): Promise<null> {
     return null
   }
