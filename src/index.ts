@@ -27,6 +27,7 @@ import { settingsOfAgent } from './library/agent.ts'
 import type { PeerFlags, SimulationFlags } from './library/choices.ts'
 import { type Peer, ProgramPeer } from './library/peer.ts'
 import type { AgentTask } from './platform/node/agents/task.ts'
+import { availableCores } from './platform/node/cores.ts'
 import { readNetworkModule } from './platform/node/modules/own-network.ts'
 import { resolveSettings } from './settings/settings.ts'
 import { requireSimulation, resolveSimulation } from './sim/options.ts'
@@ -115,6 +116,7 @@ export function createPeer(choices: PeerChoices = {}): Peer {
         file: null,
         modules: task === null ? [] : [task.module],
         networkModule,
+        cores: availableCores(),
         randomSeed,
       }),
     )

@@ -1,10 +1,11 @@
 /** What `start` and `join` share: from flags and file to settings, and from settings to a running daemon, or with --dry-run to their print. */
-import { availableParallelism, setPriority } from 'node:os'
+import { setPriority } from 'node:os'
 import { needsTyping } from '../envs/python/tasks/arguments.ts'
 import { isKnownTask } from '../envs/python/tasks/choose.ts'
 import { withOwnNetwork } from '../peer/joining/found.ts'
 import { withSharingChosen } from '../peer/sharing/choice.ts'
 import { systemClock } from '../platform/node/clock.ts'
+import { availableCores } from '../platform/node/cores.ts'
 import { readNetworkModule } from '../platform/node/modules/own-network.ts'
 import { withSurvey } from '../platform/node/modules/surveyed.ts'
 import { systemRandom } from '../platform/node/random.ts'
@@ -47,7 +48,7 @@ export async function launch(command: 'start' | 'join', flags: PeerFlags, { io, 
     networkModule,
     program,
     faults,
-    cores: availableParallelism(),
+    cores: availableCores(),
     randomSeed: systemRandom.uint32(),
   })
   const settings = await withSharingChosen(await withOwnNetwork(await withSurvey(resolved), tryNetwork), timeTask)

@@ -48,6 +48,7 @@ const LOCAL: readonly [string, string][] = [
   ['--no-http', 'no dashboard'],
   ['--engine <name>', 'compute engine: wasm, tfjs (wasm)'],
   ['--network <module>', 'a custom tf.LayersModel: ./my-model.ts (tfjs)'],
+  ['--cores <n>', 'cores for environment workers and kernels (all but one)'],
   ['--actors <n>', 'actor threads beside the learner: a number or auto (0)'],
   ['--threads <n>', 'threads for batches of 1024 or more: 1, 2 or auto (1)'],
   ['--deterministic', 'make a single peer reproducible from its seed'],

@@ -135,6 +135,21 @@ export interface TeamRows extends TeamStep {
   readonly present: Uint8Array
 }
 
+/**
+ * The workers of a vector, each with neighbouring rows (a lane), for a caller that steps each at its own pace, so that a slow step or reset holds up no
+ * other. The vector is reset as a whole first; while a lane's step is under way, only these calls and `close` may come.
+ */
+export interface Lanes {
+  /** Rows of each lane, in order; whole environments. */
+  readonly counts: readonly number[]
+  /** Starts a step of a lane with the actions of its rows, which are copied, and returns at once. */
+  begin(lane: number, actions: Int32Array | Float32Array): void
+  /** A lane whose step was begun and is done; waits until there is one. Lanes that are done take turns. */
+  next(): number
+  /** Waits for the step of a lane and writes it to `out`, which has that lane's rows alone, and to its rows of the vector's `actionMasks` and `team`. */
+  finish(lane: number, out: VectorBuffers): void
+}
+
 /** `count` environments (or agents) as rows. */
 export interface VectorEnvironment {
   readonly count: number
@@ -153,6 +168,8 @@ export interface VectorEnvironment {
    * between. Only environments that step elsewhere offer it: in other processes, while the caller has something else to do.
    */
   begin?(actions: Int32Array | Float32Array): void
+  /** Offered where several workers step its rows. */
+  readonly lanes?: Lanes | undefined
   /** Where others have acted already: what they did, as learners sample it, in the place of the `actions` that a learner chose for the observations written last. */
   taken?(actions: Int32Array | Float32Array): void
   /**

@@ -71,6 +71,8 @@ export interface PeerFlags {
   readonly engine?: 'wasm' | 'tfjs'
   /** A custom tf.LayersModel: ./my-model.ts (tfjs). */
   readonly network?: string
+  /** Cores for environment workers and kernels (all but one). */
+  readonly cores?: number
   /** Actor threads beside the learner: a number or auto (0). */
   readonly actors?: number | 'auto'
   /** Threads for batches of 1024 or more: 1, 2 or auto (1). */

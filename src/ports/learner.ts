@@ -3,6 +3,8 @@
  * (daemon) or inline on virtual time (simulator). All parameter vectors that pass here are canonical: slices in the order of
  * `LearnerDescription.slices`, row-major, no padding.
  */
+import type { MachinePlan } from './machine.ts'
+
 export type Activation = 'tanh' | 'relu' | 'silu' | 'linear'
 
 /** Dense kernels are [inputs, units]; convolution kernels [height, width, inputs, filters], valid padding, NHWC; a convolution's output is flattened row-major where a dense layer follows. */
@@ -99,6 +101,10 @@ export interface LearnerSettings {
   readonly actorSeed: number
   readonly engine: EngineName
   readonly deterministic: boolean
+  /** `--cores`; absent: one. */
+  readonly cores?: number
+  /** How it uses them, which the Workers port of a daemon plans; absent: environments are stepped as their options say. */
+  readonly machine?: MachinePlan
   readonly threads: number
   /** Threads that act beside the learner's own; 0: environments are stepped inside it. Some algorithms have no use for them. */
   readonly actors: number

@@ -11,6 +11,8 @@ import type { PeerSettings } from './settings.ts'
 export interface Derived {
   /** From a swarm key, an allow-list, or addresses on this machine only. */
   readonly trust?: true
+  /** The default of this machine. */
+  readonly cores?: number
   /** What `auto` came to on this machine. */
   readonly actors?: number
   readonly threads?: number
@@ -25,12 +27,13 @@ export interface Sources {
   readonly file: { readonly values: unknown; readonly scaled: readonly string[] } | null
 }
 
-export function derivedOf({ run, trust, actors, threads }: PeerSettings, { flags, file }: Sources): Derived {
+export function derivedOf({ run, trust, cores, actors, threads }: PeerSettings, { flags, file }: Sources): Derived {
   const inFile = flagsOf(Object(file?.values))
   const given = { ...inFile, ...flags }
   const said = yesOrNo(given.trust)
   const local: Derived = {
     ...(trust && !('value' in said && said.value) ? { trust } : {}),
+    ...(given.cores === undefined ? { cores } : {}),
     ...(given.actors === 'auto' ? { actors } : {}),
     ...(given.threads === 'auto' ? { threads } : {}),
   }

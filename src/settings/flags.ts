@@ -13,7 +13,7 @@ import { MAX_ACTORS, MAX_ENGINE_THREADS } from '../learn/limits.ts'
 import { peerIdBytes } from '../util/addresses/peer-id.ts'
 import { nearest } from '../util/nearest.ts'
 import { readSet } from './assignments.ts'
-import { MAX_EXPECTED_PEERS, MAX_PERIOD_UPDATES, MAX_WAIT_FOR_PEERS } from './limits.ts'
+import { MAX_CORES, MAX_EXPECTED_PEERS, MAX_PERIOD_UPDATES, MAX_WAIT_FOR_PEERS } from './limits.ts'
 import {
   addresses,
   ofOneHost,
@@ -112,6 +112,7 @@ const localShape = {
   ),
   // Read elsewhere: what a program of the user's says of itself.
   program: field(readFileName),
+  cores: field((value) => wholeNumber(value, 1, MAX_CORES)),
   actors: field<number | 'auto'>((value) => (value === 'auto' ? { value } : wholeNumber(value, 0, MAX_ACTORS, ', or auto'))),
   threads: field<number | 'auto'>((value) => (value === 'auto' ? { value } : wholeNumber(value, 1, MAX_ENGINE_THREADS, ', or auto'))),
   deterministic: field(yesOrNo),
@@ -147,6 +148,11 @@ export const FOUNDING_NAMES: readonly string[] = Object.keys(foundingShape)
 export const SETTING_NAMES: readonly string[] = Object.keys(settingsSchema.shape)
 
 export type GivenSettings = z.output<typeof settingsSchema>
+
+/** `--cores` where nobody gave it: one of the `available` is left to everything else, where that leaves two. */
+export function defaultCores(available: number): number {
+  return Math.min(available, Math.max(2, available - 1))
+}
 
 /** Actor threads: `auto` is every core but the learner's, or none where the same curve is wanted twice, which threads cannot give. */
 export function actorCount({ actors, deterministic }: GivenSettings, cores: number): number | 'not deterministic' {

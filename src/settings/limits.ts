@@ -52,3 +52,6 @@ export const MAX_FRAME_STACK = 64
 
 /** Units of a memory (`--set memory`): its weights grow with their square, and the largest that are in use for such tasks have 1,024. */
 export const MAX_MEMORY_UNITS = 4_096
+
+/** Most cores of `--cores`: no machine has more, so more is a mistyped number. */
+export const MAX_CORES = 4_096

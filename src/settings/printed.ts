@@ -42,12 +42,13 @@ export function scaledIn(values: unknown, assigned: Assigned): Assigned {
 
 /** The printed settings without those that nobody gave. */
 function asGiven(settings: Map, { derived: listed, join }: Map): Map {
-  const { listen, mdns, engine, networkModule, modules, trust, actors, threads } = settings
+  const { listen, mdns, engine, networkModule, modules, trust, cores, actors, threads } = settings
   const derived = listed === undefined ? { trust: isTrustExplained(settings, join) } : mapOf(listed)
   const namesPython = listOf(modules).some((module) => namedSource(String(mapOf(module).file))?.inPython)
   return {
     ...settings,
     ...(trust === true && derived.trust === true ? { trust: null } : {}),
+    ...(cores === derived.cores ? { cores: null } : {}),
     ...(actors !== undefined && actors === derived.actors ? { actors: 'auto' } : {}),
     ...(threads !== undefined && threads === derived.threads ? { threads: 'auto' } : {}),
     ...(String(listen) === String(defaultListen(mdns === true)) ? { listen: null } : {}),
@@ -128,7 +129,7 @@ function localOf(settings: Map, inPython: boolean) {
       'eval-every': evalEvery,
       'init-from': initFrom,
     },
-    ...{ include: some(settings.include), exclude: some(settings.exclude) },
+    ...{ cores: settings.cores, include: some(settings.include), exclude: some(settings.exclude) },
     ...{ observe, 'checkpoint-replay': checkpointReplay, continue: continues },
     ...(http === null
       ? { 'no-http': true }

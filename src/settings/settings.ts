@@ -15,7 +15,7 @@ import type { ProgramOffer } from '../ports/program.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { type Assigned, environmentOptions, wholeAssignment } from './assignments.ts'
 import { type Fault, Faults } from './faults.ts'
-import { actorCount, engineThreads, type GivenSettings } from './flags.ts'
+import { actorCount, defaultCores, engineThreads, type GivenSettings } from './flags.ts'
 import { DEFAULT_ENVIRONMENT } from './founding.ts'
 import { readGiven } from './given.ts'
 import { readJoinWords } from './join-words.ts'
@@ -64,6 +64,8 @@ export interface PeerSettings {
   readonly browsers: boolean
   readonly engine: EngineName
   readonly deterministic: boolean
+  /** Cores that environment workers and kernel threads may keep busy. */
+  readonly cores: number
   /** Threads of the engine over which large batches are split. */
   readonly threads: number
   /** Threads that act beside the learner's; 0: none. */
@@ -127,7 +129,7 @@ export interface SettingsSources {
   readonly program?: ProgramOffer | null
   /** What the caller found wrong already. */
   readonly faults?: readonly Fault[]
-  /** Cores of this machine, for `--actors auto` and `--threads auto`. */
+  /** Cores that this process may use, from which the default of `--cores` follows; absent: one. */
   readonly cores?: number
   /** The seed of a new run for which none is given. */
   readonly randomSeed: number
@@ -174,8 +176,9 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const maxStepsPerSecond = wholeAssignment('maxStepsPerSecond', assigned, 1, MAX_STEPS_PER_SECOND, faults) ?? null
   // Threads that act are of no use to an observer, and cannot run a model of one's own.
   const isAgents = (sources.modules ?? []).some(({ file: module }) => namedSource(module)?.kind === 'program')
-  const cores = given.observe === true || given.network !== undefined || isAgents ? 1 : (sources.cores ?? 1)
-  const actors = actorCount(given, cores)
+  const cores = given.cores ?? defaultCores(sources.cores ?? 1)
+  const threadCores = given.observe === true || given.network !== undefined || isAgents ? 1 : cores
+  const actors = actorCount(given, threadCores)
   if (actors === 'not deterministic') faults.add('usage', '--deterministic needs --actors 0: threads differ in their order each time.')
   const engine = given.engine ?? defaultEngine(given.network !== undefined)
   if (!ENGINES[engine].threads && given.threads === 2)
@@ -222,7 +225,8 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
     browsers: given.browsers === true,
     engine,
     deterministic: given.deterministic === true,
-    threads: engineThreads(given, actors === 'not deterministic' ? 0 : actors, cores),
+    cores,
+    threads: engineThreads(given, actors === 'not deterministic' ? 0 : actors, threadCores),
     actors: actors === 'not deterministic' ? 0 : actors,
     // Who names the task has allowed it.
     allowPython: given['allow-python'] === true || (sources.modules ?? []).some(({ file }) => namedSource(file)?.inPython),
@@ -276,6 +280,7 @@ const OF_OWN_LEARNERS: Readonly<Record<string, string>> = {
   engine: 'what computes is chosen there',
   threads: 'what computes is chosen there',
   actors: 'environments are stepped there',
+  cores: 'environments are stepped there',
   deterministic: 'seeds are set there',
   'checkpoint-replay': 'keep there what you need beside the parameters',
   observe: 'to follow the run, open the dashboard of one of its peers',

@@ -95,6 +95,7 @@ export function learnerSettings(
     actorSeed: seededRandom(manifest.seed, 'actor', settings.deterministic && !joined ? 'deterministic' : self).uint32(),
     engine: settings.engine,
     deterministic: settings.deterministic,
+    cores: settings.cores,
     threads: settings.threads,
     actors: settings.actors,
     maxStepsPerSecond: settings.maxStepsPerSecond,

@@ -27,6 +27,7 @@ export function tabSettings({ addresses, run }: Invitation): PeerSettings {
     browsers: false,
     engine: 'wasm',
     deterministic: false,
+    cores: 1,
     threads: 1,
     actors: 0,
     allowPython: false,

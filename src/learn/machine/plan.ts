@@ -1,0 +1,78 @@
+/**
+ * How many environment workers, environments and kernel threads a peer runs: a pure function of what was measured, the same for Python and modules.
+ * Collecting and updating take turns, so workers and kernel threads may each use all of `cores`. A worker that waits counts as the part of a core
+ * that it keeps busy.
+ */
+import type { MachinePlan, MachineReason, StepCost } from '../../ports/machine.ts'
+import { EXCHANGE_CPU_MS, MAX_WORKERS, WAITING_WORKERS_BYTES, WIDENING_GAIN, WORKER_SHARE_MS, WORKER_STEP_MS } from './limits.ts'
+
+export interface Workload {
+  readonly cores: number
+  /** Bytes that the workers of one vector may take together. */
+  readonly memoryBytes: number
+  /** null: not measured. */
+  readonly step: StepCost | null
+  /** Milliseconds of updates for each environment step; 0 where it was not measured. */
+  readonly updateMs: number
+  /** The manifest's. */
+  readonly environments: number
+  /** How many times as many the run can use, ascending from 1. */
+  readonly widenings: readonly number[]
+  /** What the user chose, which wins. */
+  readonly given: { readonly workers?: number; readonly threads: number }
+}
+
+export function planMachine(workload: Workload): MachinePlan {
+  const { cores, step, given, environments } = workload
+  const { workers, widening, reason } = planWorkers(workload)
+  return { cores, workers, environments: widening * environments, widening, threads: given.threads, reason, step }
+}
+
+/** Whether steps that cost so much go to workers. */
+export function paysForWorkers(step: StepCost | null): step is StepCost {
+  return step !== null && step.stepMs >= WORKER_STEP_MS
+}
+
+/** Whether the environment waits for longer than it computes. */
+export function mostlyWaits({ stepMs, cpuMs }: StepCost): boolean {
+  return cpuMs < stepMs / 2
+}
+
+type Workers = Pick<MachinePlan, 'workers' | 'widening' | 'reason'>
+
+function planWorkers(workload: Workload): Workers {
+  const { step, updateMs, environments, widenings, given } = workload
+  if (given.workers !== undefined) {
+    const wanted = given.workers
+    const widening = widenings.findLast((times) => times * environments <= wanted) ?? 1
+    return { workers: Math.min(wanted, widening * environments), widening, reason: 'given' }
+  }
+  if (!paysForWorkers(step)) return { workers: 1, widening: 1, reason: step === null ? 'unmeasured' : 'fast_steps' }
+  const options = widenings.map((widening) => spread(workload, step, widening))
+  const isBetter = (next: Spread, best: Spread) => best.collectMs + updateMs >= WIDENING_GAIN * (next.collectMs + updateMs)
+  const best = options.reduce((chosen, next) => (isBetter(next, chosen) ? next : chosen))
+  const wider = options[options.indexOf(best) + 1]
+  if (best.reason !== 'environments' || wider === undefined) return best
+  return { ...best, reason: updateMs > best.collectMs || wider.reason === 'environments' ? 'updates' : wider.reason }
+}
+
+interface Spread extends Workers {
+  /** Wall time of collecting for each environment step. */
+  readonly collectMs: number
+}
+
+/** The fewest workers that step `widening` times the manifest's environments as fast as this machine can. */
+function spread({ cores, memoryBytes, environments }: Workload, step: StepCost, widening: number): Spread {
+  const { stepMs, cpuMs, workerBytes } = step
+  const count = widening * environments
+  const modest = mostlyWaits(step) ? Math.max(environments, WAITING_WORKERS_BYTES / workerBytes) : count
+  const bounds: readonly (readonly [MachineReason, number])[] = [
+    ['environments', Math.min(count, MAX_WORKERS)],
+    ['cores', Math.max(cores, (cores * stepMs) / (cpuMs + EXCHANGE_CPU_MS))],
+    ['memory', Math.min(modest, memoryBytes / workerBytes)],
+    ['fast_steps', (count * stepMs) / WORKER_SHARE_MS],
+  ]
+  const [reason, most] = bounds.reduce((lowest, bound) => (bound[1] < lowest[1] ? bound : lowest))
+  const each = Math.ceil(count / Math.max(1, Math.floor(most)))
+  return { workers: Math.ceil(count / each), widening, reason, collectMs: (each * stepMs) / count }
+}
