@@ -88,6 +88,11 @@ const LEFT_OUT: readonly [RegExp, string | ((text: string) => string)][] = [
   // It has the built-in environments alone, and nobody types their names there.
   [/src\/envs\/singles\/mended-vector\.ts$/, 'export const mendedVector = null'],
   [/src\/envs\/pettingzoo-names\.ts$/, 'export const pettingZooMeant = () => null'],
+  // It has no command line, and keeps no run that a command could resume.
+  [
+    /src\/settings\/commands\.ts$/,
+    "export const againWith = () => 'join it with grapevine join', resumeCommand = () => '', successorCommand = resumeCommand",
+  ],
   // A malformed manifest is refused with the field's name and zod's short reason.
   [/zod\/v4\/locales\/en\.js$/, 'export default () => ({})'],
   // Nobody scrapes the metrics of its gossip.

@@ -13,7 +13,7 @@ const NO_PEER_YET = 'this peer'
 
 /** As YAML, or as one line of JSON. Throws what creating the run would throw before it allocates. */
 export function dryRun(settings: PeerSettings, sources: Sources, json: boolean): string {
-  const { run, ...rest } = settings
+  const { run, typed: _, ...rest } = settings
   // A key that came with an invitation is secret, and not printed.
   const local = rest.swarmKey !== null && 'hex' in rest.swarmKey ? { ...rest, swarmKey: 'from the invitation' } : rest
   const printed = { ...runOf(settings), settings: local, derived: derivedOf(settings, sources) }

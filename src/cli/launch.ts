@@ -22,7 +22,7 @@ import { DONE } from './exit.ts'
 import { ownEnvironment } from './own-environment.ts'
 import { type GraphNote, graphNote, withPartnerGraph } from './partner-graph.ts'
 import type { PeerFlags } from './peer-options.ts'
-import { programWords } from './program-words.ts'
+import { programOf } from './program-words.ts'
 import { runDaemon } from './run-daemon.ts'
 
 export async function launch(command: 'start' | 'join', flags: PeerFlags, { io, version }: Context): Promise<number> {
@@ -42,6 +42,7 @@ export async function launch(command: 'start' | 'join', flags: PeerFlags, { io, 
     command,
     addresses: flags.words,
     flags: own === null ? given : withEnvironment(founds, given, own.id),
+    typed: { ...flags.settings, config: flags.config ?? undefined, env, network },
     file: own === null ? file : withoutEnvironment(file),
     // What others find by its id alone needs no module.
     modules: own === null || (founds && isKnownTask(own.module) && !needsTyping(options)) ? [] : [own.module],
@@ -61,8 +62,7 @@ export async function launch(command: 'start' | 'join', flags: PeerFlags, { io, 
   if (settings.nice !== null) setPriority(settings.nice)
   // Loaded only now: libp2p and its parts take longer than everything else here.
   const { createPeer } = await import('../daemon/daemon.ts')
-  const words = programWords({ env: io.env, launcher: process.argv[1] ?? '', node: process.execPath, cwd: process.cwd() })
-  return runDaemon(createPeer, settings, { ...flags, command, version, program: words }, io, systemClock)
+  return runDaemon(createPeer, settings, { ...flags, command, version, program: programOf(io) }, io, systemClock)
 }
 
 /** Most daemons start without such a file, and need no YAML parser. */

@@ -27,6 +27,7 @@ import { addStop } from './commands/stop.ts'
 import { BAD_USAGE, DONE, exitCodeOf } from './exit.ts'
 import { type Io, processIo } from './io.ts'
 import { LINGER_MS } from './limits.ts'
+import { programOf, withProgram } from './program-words.ts'
 import { unknownFlag } from './unknown-flag.ts'
 
 /** Resolves with the exit code. `takeOver`: see processIo. */
@@ -149,7 +150,7 @@ function report(error: unknown, argv: readonly string[], io: Io): number {
   const known = error instanceof GrapevineError
   const message = messageOf(error)
   if (argv.includes('--json')) io.out.write(`${JSON.stringify({ event: 'error', code: known ? error.code : 'failed', message })}\n`)
-  for (const line of message.split('\n')) io.err.write(`grapevine: ${harmless(line)}\n`)
+  for (const line of message.split('\n')) io.err.write(`grapevine: ${harmless(withProgram(line, programOf(io)))}\n`)
   // A fault of the program, not of the user: its place is needed to mend it.
   if (!known && error instanceof Error && error.stack !== undefined) io.err.write(`${error.stack}\n`)
   return exitCodeOf(error)

@@ -5,6 +5,7 @@ import { loadOwnModule } from '../platform/node/modules/own-module.ts'
 import { tryModule } from '../platform/node/threads/trial.ts'
 import type { OwnModule } from '../ports/learner.ts'
 import { GrapevineError } from '../util/errors.ts'
+import { commandLine } from '../util/shell/command.ts'
 
 /**
  * The module, registered here; null where `env` names none. It is made and reset once, in a thread or in a process of Python, so that what is wrong with
@@ -22,7 +23,7 @@ export async function ownEnvironment(
   const { problems, masked } = await tryModule(env, false, undefined, options)
   const [problem] = problems
   if (problem === undefined) return loadOwnModule(env, options, masked)
-  const message = `The module ${env} cannot serve as an environment: ${problem.replace(/\.$/, '')}; grapevine envs --check ${env} lists all problems.`
+  const message = `The module ${env} cannot serve as an environment: ${problem.replace(/\.$/, '')}; \`${commandLine(['envs'], { check: env })}\` lists all problems.`
   throw new GrapevineError('environment_module', 'local', message)
 }
 

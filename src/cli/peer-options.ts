@@ -177,7 +177,7 @@ function flagFault(command: Command, word: string): string {
     // Everywhere else commander has taken it.
     return `${word} comes after a bare --, where nothing is a flag; leave that -- out.`
   }
-  if (name === '--resume') return '--resume goes with start: grapevine start --resume finds the swarm by itself.'
+  if (name === '--resume') return '--resume goes with start; grapevine start --resume finds the swarm by itself.'
   if (FOUNDING.some(([flags]) => flags.startsWith(`${name} `))) return `${name} is decided by the run that you join; leave it out.`
   return unknownFlag(command, name)
 }

@@ -8,6 +8,7 @@ import { eventLine, type LiveStatus, liveLine, paint, partnerCount, plainLine, s
 import type { Clock } from '../ports/clock.ts'
 import type { Io } from './io.ts'
 import { LIVE_PERIOD_MS, PLAIN_PERIOD_MS, SPARKLINE_WIDTH } from './limits.ts'
+import { withProgram } from './program-words.ts'
 
 export interface Presenter {
   event(event: PeerEvent): void
@@ -20,6 +21,8 @@ export interface Presenter {
 export interface TextOptions {
   /** Only what matters: solved, warnings, errors. */
   readonly quiet: boolean
+  /** The words that start this program when pasted into a shell. */
+  readonly program: string
   /** How the daemon stands; null while it does not run. */
   readonly status: () => PeerStatus | null
   /** What is said when the daemon is ready. */
@@ -106,7 +109,7 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
           break
         case 'warning':
         case 'error':
-          print(`${bad(eventLine(event) ?? '')}\n`)
+          print(`${bad(withProgram(eventLine(event) ?? '', options.program))}\n`)
           break
         case 'stats':
           last = event

@@ -4,7 +4,7 @@
  */
 import { realpathSync } from 'node:fs'
 import { delimiter, join, relative } from 'node:path'
-import { quoted } from '../platform/node/quoted.ts'
+import { quoted } from '../util/shell/quoted.ts'
 
 export interface Started {
   readonly env: Readonly<Record<string, string | undefined>>
@@ -13,6 +13,16 @@ export interface Started {
   /** process.execPath */
   readonly node: string
   readonly cwd: string
+}
+
+/** Of this process. */
+export function programOf({ env }: Pick<Started, 'env'>): string {
+  return programWords({ env, launcher: process.argv[1] ?? '', node: process.execPath, cwd: process.cwd() })
+}
+
+/** A message whose commands to paste, those with arguments after a colon, a bracket or a backtick, begin with `program`. Mentions of a command stay short. */
+export function withProgram(message: string, program: string): string {
+  return message.replace(/(?<=`|: |\(|then )grapevine(?= [a-z]+ (?!--help))/g, () => program)
 }
 
 export function programWords({ env, launcher, node, cwd }: Started): string {

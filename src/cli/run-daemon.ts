@@ -4,14 +4,12 @@
  */
 
 import type { DaemonOverrides, PeerDaemon } from '../daemon/daemon.ts'
-import { flagsOfOptions } from '../envs/python/tasks/arguments.ts'
-import { sourceOf } from '../envs/source.ts'
 import type { PeerStatus } from '../observe/events.ts'
 import { greeting } from '../observe/terminal/terminal.ts'
 import { choiceText } from '../peer/sharing/texts.ts'
 import { systemLog } from '../platform/node/log.ts'
-import { quoted } from '../platform/node/quoted.ts'
 import type { Clock } from '../ports/clock.ts'
+import { joinFlags } from '../settings/commands.ts'
 import type { PeerSettings, Until } from '../settings/settings.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { DONE, exitCodeOf, FAILURE, UNSOLVED } from './exit.ts'
@@ -36,6 +34,7 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
     ? jsonPresenter(io)
     : textPresenter(io, clock, {
         quiet: options.quiet,
+        program: options.program,
         status: () => statusOf(daemon),
         greeting: (status) =>
           greeting({
@@ -114,15 +113,6 @@ function statusOf(daemon: PeerDaemon): PeerStatus | null {
     if (error instanceof GrapevineError) return null
     throw error
   }
-}
-
-/** What a joiner needs beside the address: the module that the environment comes from, with its arguments, or leave to start Python. */
-function joinFlags({ modules, networkModule, environmentOptions }: PeerSettings, environment: string): readonly string[] {
-  const network = networkModule === null ? [] : ['--network', quoted(networkModule.file)]
-  const { joinFlag, inPython } = sourceOf(environment)
-  if (modules.length === 0) return joinFlag === '--allow-python' ? [...network, joinFlag] : network
-  const options = inPython ? flagsOfOptions(environmentOptions, false) : []
-  return [...modules.flatMap(({ file }) => ['--env', quoted(file)]), ...options.map(quoted), ...network]
 }
 
 function logTo(presenter: Presenter, options: RunOptions, io: Io) {

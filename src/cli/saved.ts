@@ -1,4 +1,5 @@
 /** What the commands for saved policies share: their path, and which replica of a data folder is meant. */
+
 import { type Command, Option } from 'commander'
 import { namedSource } from '../envs/source.ts'
 import { harmless } from '../observe/format.ts'
@@ -6,6 +7,7 @@ import type { EnvironmentChoice } from '../policies/files/played-environment.ts'
 import { REPLICAS, type SavedPolicy, type WhichReplica } from '../policies/files/saved-policy.ts'
 import { ENVIRONMENT_PREFIX, earlyAssignments, earlyOptions, environmentOptions } from '../settings/assignments.ts'
 import { GrapevineError } from '../util/errors.ts'
+import { type Flags, flagWords } from '../util/shell/command.ts'
 import type { Output } from './io.ts'
 
 export function addSavedArguments(command: Command): Command {
@@ -80,7 +82,7 @@ export async function hinted<T>(work: () => T | Promise<T>): Promise<T> {
     if (!(error instanceof GrapevineError)) throw error
     const { code, fault, message, data } = error
     if (code === 'unnamed') {
-      const flags = (data.flags as string[]).join(' ')
+      const flags = flagWords(data.flags as Flags).join(' ')
       throw new GrapevineError(
         'usage',
         fault,

@@ -1,6 +1,7 @@
 /** Tells a person that a peer which should have others learns alone. A run that was founded to be alone hears nothing. */
 import type { PeerEvent } from '../observe/events.ts'
 import type { Clock } from '../ports/clock.ts'
+import { commandLine } from '../util/shell/command.ts'
 import { ALONE_MS } from './limits.ts'
 
 interface CompanyOptions {
@@ -8,20 +9,22 @@ interface CompanyOptions {
   readonly alive: () => number
   /** Addresses of others that were known when this peer started. */
   readonly known: number
+  readonly dataDir: string
   readonly clock: Pick<Clock, 'after'>
   readonly on: (listener: (event: PeerEvent) => void) => () => void
   readonly emit: (event: PeerEvent) => void
 }
 
 const WAY_OUT =
-  'It keeps trying to reach them. Are they running, and connected to the network? If their addresses have changed, give it one that grapevine status shows there: grapevine meet ADDRESS'
+  'It keeps trying to reach them. Are they running, and connected to the network? If their addresses have changed, give it one that grapevine status shows there'
 
 /** Warns once for each time that this peer is alone for ALONE_MS; the returned function ends the watch. */
-export function watchCompany({ alive, known, clock, on, emit }: CompanyOptions): () => void {
+export function watchCompany({ alive, known, dataDir, clock, on, emit }: CompanyOptions): () => void {
+  const meet = commandLine(['meet', 'ADDRESS'], { 'data-dir': dataDir })
   let cancel: (() => void) | null = null
   const expect = (what: string) => {
     cancel = clock.after(ALONE_MS, () =>
-      emit({ event: 'warning', code: 'alone', message: `${what}, so this one learns alone. ${WAY_OUT}` }),
+      emit({ event: 'warning', code: 'alone', message: `${what}, so this one learns alone. ${WAY_OUT}: ${meet}` }),
     )
   }
   if (known > 0 && alive() === 0) expect('None of the peers that were in this run before answers')

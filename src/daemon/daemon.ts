@@ -37,6 +37,7 @@ import type { Log } from '../ports/log.ts'
 import type { PeerId } from '../ports/network.ts'
 import type { ProgramSpec } from '../ports/program.ts'
 import type { Storage } from '../ports/storage.ts'
+import { resumeCommand } from '../settings/commands.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { loadAddresses } from '../store/addresses.ts'
 import { type DataFolder, openDataFolder, requireFolder } from '../store/data-folder.ts'
@@ -176,7 +177,7 @@ class Daemon implements PeerDaemon {
     const owned = await this.#openFolder(signal)
     const { path: folder, verify } = owned
     const storage = folderStorage(folder, undefined, verify)
-    void watchFolder(owned, storage, this.#warn)
+    void watchFolder(owned, storage, this.#warn, () => resumeCommand(settings, folder, this.#peer?.run.manifest ?? null))
     const record = new RecordKeeper({ storage, clock: systemClock, warn: this.#warn })
     this.#life.closers.push(this.on((event) => record.take(event)))
     const bans = await Bans.load(storage, systemClock)
@@ -254,10 +255,9 @@ class Daemon implements PeerDaemon {
     signal.throwIfAborted()
     await peer.start()
     keeper.start()
-    const company = { alive: () => peer.alive, known: knownAddresses.length, clock: ports.clock, emit: this.#emit }
+    const company = { alive: () => peer.alive, known: knownAddresses.length, dataDir: folder, clock: ports.clock, emit: this.#emit }
     this.#life.closers.push(watchCompany({ ...company, on: (listener) => this.on(listener) }))
-    const typed = 'found' in settings.run ? (settings.run.found.typed ?? {}) : null
-    const size = { manifest: run.manifest, alive: () => peer.alive, dataDir: folder, modules: settings.modules, typed, emit: this.#emit }
+    const size = { manifest: run.manifest, alive: () => peer.alive, dataDir: folder, settings, emit: this.#emit }
     this.#life.closers.push(watchSize({ ...size, on: (listener) => this.on(listener) }))
     const compared = { status: () => this.status(), clock: ports.clock, emit: this.#emit }
     if (settings.trust) this.#life.closers.push(watchReturns(run, { ...compared, on: (listener) => this.on(listener) }))

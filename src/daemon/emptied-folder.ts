@@ -4,11 +4,16 @@ import type { Storage } from '../ports/storage.ts'
 import type { DataFolder } from '../store/data-folder.ts'
 import { hasIdentity } from '../store/identity.ts'
 
-/** Tells once. Never rejects. */
-export async function watchFolder({ path, remade }: DataFolder, storage: Storage, warn: (code: string, message: string) => void) {
+/** `resume`: the command for that. Tells once. Never rejects. */
+export async function watchFolder(
+  { path, remade }: DataFolder,
+  storage: Storage,
+  warn: (code: string, message: string) => void,
+  resume: () => string,
+) {
   await remade
   // Somebody may have removed the lock alone.
   if (await hasIdentity(storage).catch(() => true)) return
-  const message = `The data folder ${path} was removed or emptied while this peer ran. Checkpoints are written there again, but grapevine status and grapevine stop do not reach this peer any more. To fix that, stop it with Ctrl-C and resume with: grapevine start --resume --data-dir ${path}`
+  const message = `The data folder ${path} was removed or emptied while this peer ran. Checkpoints are written there again, but grapevine status and grapevine stop do not reach this peer any more. To fix that, stop it with Ctrl-C and resume with: ${resume()}`
   warn('folder_emptied', message)
 }

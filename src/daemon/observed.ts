@@ -3,6 +3,7 @@ import { consensusLevels } from '../average/period.ts'
 import type { Observed } from '../observe/dashboard/source.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import type { PeerPorts } from '../peer/run/run.ts'
+import { joinFlags } from '../settings/commands.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { invitation } from './control/inviting.ts'
@@ -40,7 +41,8 @@ export function observedPeer(door: Doorkeeper, ports: PeerPorts, settings: PeerS
       const word = addresses.length === 0 ? null : invitation(door, false, null)
       if (word === null) return null
       // Programs join from within, and this is how the one in Python writes it.
-      const line = 'program' in manifest ? `join="${word}"` : `grapevine join ${word}`
+      const line =
+        'program' in manifest ? `join="${word}"` : ['grapevine join', word, ...joinFlags(settings, manifest.environment.id)].join(' ')
       return { line, word, beyondThisMachine: !addresses.every(isLoopback) }
     },
     links: null,
@@ -57,6 +59,6 @@ export function observedPeer(door: Doorkeeper, ports: PeerPorts, settings: PeerS
 }
 
 /** This peer's own settings, without secrets. */
-export function shownSettings({ run: _, program: __, ...local }: PeerSettings): Readonly<Record<string, unknown>> {
+export function shownSettings({ run: _, program: __, typed: ___, ...local }: PeerSettings): Readonly<Record<string, unknown>> {
   return Object.fromEntries(Object.entries(local).filter(([name]) => !SECRET.test(name)))
 }

@@ -1,10 +1,8 @@
 /** Tells a person that more peers take part in a run than its way of averaging is for, and how to found its successor. */
 import { MOST_BROADCAST_PEERS, MOST_PEERS_WITHOUT_GROUPS } from '../average/limits.ts'
-import { flagsOfOptions } from '../envs/python/tasks/arguments.ts'
 import type { PeerEvent } from '../observe/events.ts'
 import { BEACON_PERIOD_PER_PEER_MS, SILENT_AFTER_PERIODS } from '../peer/members/limits.ts'
-import { quoted } from '../platform/node/quoted.ts'
-import type { OwnModule } from '../ports/learner.ts'
+import { type CommandSettings, successorCommand } from '../settings/commands.ts'
 import type { RunManifest } from '../wire/manifest.ts'
 
 export interface SizeOptions {
@@ -13,10 +11,7 @@ export interface SizeOptions {
   readonly alive: () => number
   /** Of this peer: what it learned is in there. */
   readonly dataDir: string
-  /** Of the environment, where it is one of the user's own. */
-  readonly modules: readonly OwnModule[]
-  /** What its founder typed with --set; null: this peer did not found the run. */
-  readonly typed: Readonly<Record<string, unknown>> | null
+  readonly settings: CommandSettings
   readonly on: (listener: (event: PeerEvent) => void) => () => void
   readonly emit: (event: PeerEvent) => void
 }
@@ -50,14 +45,7 @@ function costOf({ strategy, partner, stretch }: RunManifest['averaging'], peers:
 }
 
 /** Twice as many are expected, because a run that grew goes on growing. */
-function successor({ manifest, dataDir, modules, typed }: SizeOptions, expect: number): string {
+function successor({ manifest, dataDir, settings }: SizeOptions, expect: number): string {
   if ('program' in manifest) return `A run that your training loop creates with --expect ${expect} is for as many.`
-  const { environment, algorithm } = manifest
-  const sets =
-    typed === null
-      ? flagsOfOptions(environment.options, false)
-      : Object.entries(typed).flatMap(([name, value]) => ['--set', `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`])
-  const task = ['--env', modules[0]?.file ?? environment.id, '--algo', algorithm.id, ...sets]
-  const words = ['grapevine', 'start', ...task, '--expect', `${expect}`, '--init-from', dataDir, '--data-dir', `${dataDir}-2`]
-  return `To continue from these weights in a run for more peers: ${words.map(quoted).join(' ')}`
+  return `To continue from these weights in a run for more peers: ${successorCommand(settings, manifest, dataDir, { expect: `${expect}` })}`
 }

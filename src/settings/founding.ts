@@ -58,8 +58,6 @@ interface AveragingChoice {
 /** What `start` chooses for a new run; everything else comes from the preset of the algorithm and environment. */
 export interface Founding extends Task, AveragingChoice {
   readonly horizonSteps: number
-  /** What its founder typed with --set, for the command that founds a successor; absent: nothing. */
-  readonly typed?: Assigned
   readonly sharing: SharingMode
   /** Present until `auto` has chosen `sharing`. `asked`: by the flag, not by default. `ifPooled`: what else changes if rollouts are pooled. */
   readonly undecided?: { readonly asked: boolean; readonly ifPooled: Pick<AveragingChoice, 'shrink'> }
@@ -161,7 +159,6 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
       ...averaging,
       ...shrinkOf(algorithm, assigned, shrink ?? 1, faults),
       horizonSteps: horizonSteps ?? until ?? base?.horizonSteps ?? 1,
-      ...(Object.keys(assigned).length === 0 ? {} : { typed: assigned }),
       sharing,
       ...(given['share-experience'] === 'auto'
         ? {

@@ -37,7 +37,7 @@ export function chooseRun(
   }
   const namesTask = (sources.modules ?? []).some(({ file }) => namedSource(file)?.inPython)
   if (sources.command === 'join') {
-    if (resumes) faults.add('usage', '--resume goes with start: grapevine start --resume finds the swarm by itself.')
+    if (resumes) faults.add('usage', '--resume goes with start; grapevine start --resume finds the swarm by itself.')
     return join(target, assigned, namesTask, faults)
   }
   if (resumes) return resume(given, assigned, namesTask, faults)

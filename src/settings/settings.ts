@@ -13,7 +13,9 @@ import { participation } from '../peer/sharing/mode.ts'
 import type { EngineName, OwnModule } from '../ports/learner.ts'
 import type { ProgramOffer } from '../ports/program.ts'
 import { isLoopback } from '../util/addresses/address.ts'
+import type { Flags } from '../util/shell/command.ts'
 import { type Assigned, environmentOptions, wholeAssignment } from './assignments.ts'
+import { typedFlags } from './commands.ts'
 import { type Fault, Faults } from './faults.ts'
 import { actorCount, defaultCores, engineThreads, type GivenSettings } from './flags.ts'
 import { DEFAULT_ENVIRONMENT } from './founding.ts'
@@ -112,6 +114,8 @@ export interface PeerSettings {
   readonly memoryLimitBytes: number | null
   /** Hidden, for tests: training holds until this many peers are alive. */
   readonly waitForPeers: number
+  /** The flags as they were typed, for the commands that this peer suggests. */
+  readonly typed?: Flags
 }
 
 /** Where settings come from. Values are as the command line or the YAML parser gives them. */
@@ -120,6 +124,8 @@ export interface SettingsSources {
   /** Addresses to join, or an invitation. */
   readonly addresses: readonly string[]
   readonly flags: Readonly<Record<string, unknown>>
+  /** The flags as they were typed, where the caller has resolved some of `flags`. */
+  readonly typed?: Readonly<Record<string, unknown>>
   readonly file: { readonly path: string; readonly values: unknown } | null
   /** Registered by the caller already. */
   readonly modules?: readonly OwnModule[]
@@ -252,6 +258,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
     maxMemoryBytes: given['max-memory'] ?? DEFAULT_MAX_MEMORY_BYTES,
     memoryLimitBytes: given['max-memory'] ?? null,
     waitForPeers: given['wait-for-peers'] ?? 0,
+    typed: typedFlags(sources.typed ?? sources.flags),
   })
 }
 
@@ -260,7 +267,7 @@ function refuseLearning(command: 'start' | 'join', given: GivenSettings, faults:
   if (command === 'start' && (given.resume === undefined || given.resume === false))
     faults.add(
       'usage',
-      '--observe follows a run of others, and start creates a new one with nobody to follow: grapevine join ADDRESS --observe.',
+      '--observe follows a run of others, and start creates a new one with nobody to follow; use grapevine join ADDRESS --observe.',
     )
   const needs = [
     ['eval-every', given['eval-every'] !== undefined, 'evaluate its checkpoints with grapevine eval'],

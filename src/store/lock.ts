@@ -22,6 +22,7 @@ import {
 import { distance, isRunning, ownName, ownPlace, type Place, type ProcessName } from '../platform/node/processes.ts'
 import { isDiskFull } from '../platform/node/storage.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
+import { commandLine } from '../util/shell/command.ts'
 
 const LOCK_NAME = 'lock'
 
@@ -168,7 +169,7 @@ function inUse(folder: string, theirs: LockFile, mine: LockFile): GrapevineError
   const away = place !== null && mine.place !== null && distance(place, mine.place) === 'elsewhere'
   const message = away
     ? `The data folder ${folder} is in use by ${nameOf(theirs)}; choose another folder with --data-dir. If that machine is gone, the folder is free ${LOCK_STALE_MS / 60_000} minutes after its end.`
-    : `The data folder ${folder} is in use by process ${pid}; stop that daemon (grapevine stop --data-dir ${folder}) or choose another folder.`
+    : `The data folder ${folder} is in use by process ${pid}; stop that daemon (${commandLine(['stop'], { 'data-dir': folder })}) or choose another folder.`
   return new GrapevineError('data_dir_in_use', 'local', message, { folder, pid })
 }
 

@@ -47,10 +47,10 @@ describe('one sentence for each wrong value', () => {
       'start --announce [::]:4001',
       '--announce must be an address that leads others here, and /ip6/::/tcp/4001 stands for every interface; write that of one.',
     ],
-    ['join 127.0.0.1:1 --resume', '--resume goes with start: grapevine start --resume finds the swarm by itself.'],
+    ['join 127.0.0.1:1 --resume', '--resume goes with start; grapevine start --resume finds the swarm by itself.'],
     [
       'start --observe',
-      '--observe follows a run of others, and start creates a new one with nobody to follow: grapevine join ADDRESS --observe.',
+      '--observe follows a run of others, and start creates a new one with nobody to follow; use grapevine join ADDRESS --observe.',
     ],
     [
       `start --network ${nothing}`,

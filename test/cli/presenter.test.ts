@@ -12,6 +12,7 @@ function watch(io: FakeIo, changes: Partial<TextOptions> = {}) {
   const clock = new VirtualClock()
   const presenter = textPresenter(io, clock, {
     quiet: false,
+    program: 'grapevine',
     status: () => status,
     greeting: () => ['hello'],
     afterwards: 'continuing, Ctrl-C stops',

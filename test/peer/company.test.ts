@@ -20,7 +20,7 @@ async function told(known: number, ...story: readonly number[]): Promise<readonl
     return () => {}
   }
   const emit = (event: PeerEvent) => event.event === 'warning' && messages.push(event.message.split(',')[0]!)
-  const end = watchCompany({ alive: () => alive, known, clock, on, emit })
+  const end = watchCompany({ alive: () => alive, known, dataDir: '/data/run', clock, on, emit })
   for (const next of story) {
     alive = next
     tell({ event: 'peer', id: 'x', state: next > 0 ? 'alive' : 'silent' })
@@ -49,7 +49,7 @@ test('running peers of one run meet by an address; one of another run is named a
   const [address] = other.network.addresses()
   await assert.rejects(swarm.during(meet(first.peer.run, ports, address)), {
     code: 'other_run',
-    message: `The peer at ${address} takes part in another run, so the two have nothing to average; to leave this run for that one: grapevine stop, then grapevine join ${address}`,
+    message: `The peer at ${address} takes part in another run, so the two have nothing to average; to leave this run for that one, stop this peer and paste the join command that the other one printed.`,
   })
   assert.deepEqual(first.network.peers(), [])
   const member = await swarm.add({ join: first.network.addresses(), waitForPeers: 9 })

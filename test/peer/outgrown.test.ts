@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type SizeOptions, watchSize } from '../../src/daemon/outgrown.ts'
+import { watchSize } from '../../src/daemon/outgrown.ts'
 import type { PeerEvent } from '../../src/observe/events.ts'
+import { resolveSettings } from '../../src/settings/settings.ts'
 import type { RunManifest } from '../../src/wire/manifest.ts'
 
 /** What is told while as many others as `story` says take part. */
-function told(averaging: object, story: readonly number[], more: object = {}, typed: SizeOptions['typed'] = null): readonly string[] {
+function told(averaging: object, story: readonly number[], more: object = {}, set: string[] = []): readonly string[] {
   const messages: string[] = []
   let alive = 0
   const listeners = new Set<(event: PeerEvent) => void>()
@@ -16,7 +17,8 @@ function told(averaging: object, story: readonly number[], more: object = {}, ty
     return () => listeners.delete(listener)
   }
   const emit = (event: PeerEvent) => event.event === 'warning' && messages.push(`${event.code}: ${event.message}`)
-  watchSize({ manifest, alive: () => alive, dataDir: '/data/run', modules: [], typed, on, emit })
+  const settings = { ...resolveSettings({ command: 'start', addresses: [], flags: {}, file: null, randomSeed: 1 }), typed: { set } }
+  watchSize({ manifest, alive: () => alive, dataDir: '/data/run', settings, on, emit })
   for (const next of story) {
     alive = next
     for (const listener of [...listeners]) listener({ event: 'peer', id: 'x', state: 'alive' })
@@ -42,12 +44,11 @@ test('a run that grows past what broadcast is for says so once, with the command
 })
 
 test('the successor gets what the founder of the run typed with --set', () => {
-  const typed = { 'env.length': '0.4..0.9', learningRate: 0.001, layers: '64 tanh', normalise: true }
+  const typed = ['env.length=0.4..0.9', 'learningRate=0.001', 'layers=64 tanh', 'normalise=true']
   const [message] = told({ strategy: 'broadcast', partner: 'all' }, [27], {}, typed)
   const sets = "--set env.length=0.4..0.9 --set learningRate=0.001 --set 'layers=64 tanh' --set normalise=true"
   assert.match(
     message!,
     new RegExp(`: grapevine start --env CartPole-v1 --algo a2c ${sets} --expect 56 --init-from /data/run --data-dir /data/run-2$`),
   )
-  assert.doesNotMatch(told({ strategy: 'broadcast', partner: 'all' }, [27], {}, {})[0]!, /--set/)
 })

@@ -1,5 +1,7 @@
 /** `grapevine compare`: swarms that differ in their settings, simulated side by side, with a table and curves. */
+
 import { Option } from 'commander'
+import { commandLine, type Flags } from '../../util/shell/command.ts'
 import { type AddCommand, examples, givenFlags } from '../command.ts'
 import { DONE } from '../exit.ts'
 import { addHelpAll } from '../peer-options.ts'
@@ -77,15 +79,6 @@ export const addCompare: AddCommand = (program, { io }, finish) => {
       return
     }
     const { compare } = await import('../compare/run.ts')
-    finish(await compare(given, typed(given), { io }))
+    finish(await compare(given, commandLine(['compare'], given as Flags), { io }))
   })
-}
-
-/** The command again, to be pasted. */
-function typed(given: Readonly<Record<string, unknown>>): string {
-  const quoted = (text: string) => (/^[\w./:=,@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`)
-  const flags = Object.entries(given).flatMap(([name, value]) =>
-    (Array.isArray(value) ? value : [value]).map((one) => (one === true ? `--${name}` : `--${name} ${quoted(String(one))}`)),
-  )
-  return ['grapevine compare', ...flags].join(' ')
 }

@@ -5,13 +5,13 @@ import { rounded } from '../../envs/module/advice.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
 import { plural } from '../../observe/format.ts'
 import { table } from '../../observe/terminal/status-text.ts'
-import { quoted } from '../../platform/node/quoted.ts'
 import type { Trial } from '../../platform/node/threads/trial-protocol.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { flagWords } from '../../util/shell/command.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { BAD_USAGE, DONE } from '../exit.ts'
 import { CHECK_STAGE_MS } from '../limits.ts'
-import { programWords } from '../program-words.ts'
+import { programOf } from '../program-words.ts'
 
 /** The flags that `--check` shares with `start`. */
 interface Given extends FileChoice {
@@ -32,7 +32,7 @@ export const addEnvs: AddCommand = (program, { io }, finish) => {
     .addHelpText('after', examples('grapevine envs', 'grapevine envs --json', 'grapevine envs --check ./my-env.ts'))
   command.action(async ({ json, check, ...given }: Given & { json?: boolean; check?: string }) => {
     if (check !== undefined) {
-      const program = programWords({ env: io.env, launcher: process.argv[1] ?? '', node: process.execPath, cwd: process.cwd() })
+      const program = programOf(io)
       finish(await checkTask(check, given, json === true, program, (line) => io.out.write(`${line}\n`)))
       return
     }
@@ -85,8 +85,7 @@ async function checkTask(
   const trial = tryModule(env, true, CHECK_STAGE_MS, earlyOptions([sets]), environments as number | undefined).catch(beforeTraining)
   const { id, problems, seen, advice = [] } = await trial
   const files = problems.length > 0 ? [] : await checkedFiles(env, earlyOptions([sets]), { include, exclude }).catch(beforeTraining)
-  const flags = Object.entries({ set: sets, include, exclude }).flatMap(([flag, values]) => values.map((one) => `--${flag} ${quoted(one)}`))
-  const command = [program, 'start --env', quoted(env), ...flags].join(' ')
+  const command = [program, 'start', ...flagWords({ env, set: sets, include, exclude })].join(' ')
   const code = problems.length === 0 ? DONE : BAD_USAGE
   if (json) {
     print(JSON.stringify({ id, problems, advice, seen: seen ?? null, files, command }))

@@ -1,12 +1,13 @@
 /** `grapevine keygen`: makes the key of a private swarm. A peer with the file may enter; without it a peer cannot even speak to the others. */
 import { open } from 'node:fs/promises'
-import { quoted } from '../../platform/node/quoted.ts'
 import { systemRandom } from '../../platform/node/random.ts'
 import { encodeSwarmKey } from '../../store/formats/swarm-key.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { commandLine } from '../../util/shell/command.ts'
 import { SWARM_KEY_BYTES } from '../../wire/limits.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
+import { programOf, withProgram } from '../program-words.ts'
 
 export const addKeygen: AddCommand = (program, { io }, finish) => {
   const command = program
@@ -18,8 +19,8 @@ export const addKeygen: AddCommand = (program, { io }, finish) => {
   command.action(async (file: string, { json }: { json?: boolean }) => {
     const words = Uint32Array.from({ length: SWARM_KEY_BYTES / 4 }, () => systemRandom.uint32())
     await writeNew(file, encodeSwarmKey(new Uint8Array(words.buffer)))
-    const name = quoted(file)
-    const text = `wrote ${file}; copy it to every machine of the swarm, then: grapevine start --swarm-key ${name}, grapevine join ADDR --swarm-key ${name}`
+    const start = withProgram(`then: ${commandLine(['start'], { lan: true, 'swarm-key': file })}`, programOf(io))
+    const text = `wrote ${file}; copy it to every machine of the swarm, ${start}`
     io.out.write(json ? `${JSON.stringify({ file })}\n` : `${text}\n`)
     finish(DONE)
   })

@@ -18,7 +18,7 @@ export function meet(run: Run, ports: PeerPorts, address: unknown): Promise<{ re
     } catch (error) {
       if (!(error instanceof GrapevineError && error.code === 'manifest_mismatch')) throw error
       await network.hangUp(peer)
-      const message = `The peer at ${address} takes part in another run, so the two have nothing to average; to leave this run for that one: grapevine stop, then grapevine join ${address}`
+      const message = `The peer at ${address} takes part in another run, so the two have nothing to average; to leave this run for that one, stop this peer and paste the join command that the other one printed.`
       throw new GrapevineError('other_run', 'peer', message)
     }
     return { peer }

@@ -18,9 +18,11 @@ import { fitted } from '../../learn/networks/fit.ts'
 import { layout } from '../../learn/networks/layout.ts'
 import { sharingFault } from '../../learn/sharing-support.ts'
 import type { NetworkSpec } from '../../ports/learner.ts'
+import { againWith, type CommandSettings } from '../../settings/commands.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { strategyNames } from '../../settings/strategy-names.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
+import type { Flags } from '../../util/shell/command.ts'
 import { CODEC_FORMS, readCodecName } from '../../wire/codec-names.ts'
 import type { Manifest, RunManifest } from '../../wire/manifest.ts'
 import { partnerFault, strategyNamed } from '../averaging/strategies/registry.ts'
@@ -32,22 +34,7 @@ import { environmentFault } from './same-environment.ts'
 /** Hex digits of a digest that tell two files apart for a person. */
 const SHOWN_DIGEST_DIGITS = 12
 
-type Own = Pick<
-  PeerSettings,
-  | 'maxMemoryBytes'
-  | 'memoryLimitBytes'
-  | 'trust'
-  | 'allowPython'
-  | 'networkModule'
-  | 'engine'
-  | 'environmentOptions'
-  | 'include'
-  | 'exclude'
-  | 'run'
-  | 'modules'
-  | 'dataDir'
-  | 'program'
->
+type Own = CommandSettings & Pick<PeerSettings, 'maxMemoryBytes' | 'memoryLimitBytes' | 'allowPython' | 'engine' | 'program'>
 
 /**
  * The environment's entry, null where a program learns; throws `cannot_join`. `stored`: the manifest lies in this machine's own data folder, and its
@@ -100,7 +87,7 @@ function checkEnvironment(manifest: Manifest, settings: Own, stored: boolean): E
   try {
     environment = findEnvironment(id, optionsHere(manifest.environment, settings.environmentOptions))
   } catch {
-    const command = 'found' in settings.run ? '' : `: \`${commandOf(settings.run)} --env MODULE\``
+    const command = 'found' in settings.run ? '' : `: ${againWith(settings, { env: 'MODULE' })}`
     throw cannotJoin('environment', `environment ${id} is not registered here (a custom environment needs --env MODULE)${command}`)
   }
   if (sourceOf(id).inPython) checkBridged(manifest, settings, stored)
@@ -125,24 +112,19 @@ function checkExperience(manifest: Manifest, trust: boolean): void {
 }
 
 /** Before anything of Python is started. */
-function checkBridged({ environment }: Manifest, { allowPython, environmentOptions, run }: Own, stored: boolean): void {
+function checkBridged({ environment }: Manifest, settings: Own, stored: boolean): void {
+  const { allowPython, environmentOptions } = settings
   try {
     requireNamed(environment, environmentOptions, stored)
   } catch (error) {
     const reason = messageOf(error).replace(/\.$/, '')
     if (!(error instanceof GrapevineError && error.code === 'unnamed')) throw cannotJoin('environment', reason)
-    const command = [commandOf(run), ...(error.data.flags as string[])].join(' ')
     const who = stored ? 'name it again' : 'if you have it, and trust it, name it yourself'
-    throw cannotJoin('environment', `${reason}; ${who}: \`${command}\``)
+    throw cannotJoin('environment', `${reason}; ${who}: ${againWith(settings, error.data.flags as Flags)}`)
   }
   if (allowPython || stored) return
   const { id } = environment
   throw cannotJoin('environment', `environment ${id} runs in Python, which a run of others may start here only with --allow-python`)
-}
-
-/** What a person types to come to this run; between backticks, so that no full stop is pasted with it. */
-function commandOf(run: Own['run']): string {
-  return ['grapevine', ...('join' in run ? ['join', ...run.join] : ['start', '--resume'])].join(' ')
 }
 
 /** A model of the founder's own is built by the very same module here, or not at all. */

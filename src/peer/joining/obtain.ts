@@ -2,6 +2,7 @@
 import type { Network, PeerId } from '../../ports/network.ts'
 import type { Storage } from '../../ports/storage.ts'
 import type { InitialWeights } from '../../ports/tensors.ts'
+import { resumeCommand } from '../../settings/commands.ts'
 import type { RunChoice } from '../../settings/run-choice.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { storedRun } from '../../store/addresses.ts'
@@ -53,7 +54,7 @@ export async function obtainRun({
   const created = (run: Run) => {
     const tooLarge = memoryWarning(run.manifest, settings.memoryLimitBytes)
     if (tooLarge !== null) warn('needs_memory', tooLarge)
-    if (stored !== null) warn('run_left', leftBehind(stored, folder))
+    if (stored !== null) warn('run_left', leftBehind(stored, folder, settings))
     return { run, joined: null }
   }
   if ('program' in choice) {
@@ -69,7 +70,7 @@ export async function obtainRun({
     return created(run)
   }
   const { run, joined } = await joinOrGoOn(choice, { settings, ports, folder, signal, warn })
-  if (stored !== null && stored.facts.run !== run.id) warn('run_left', leftBehind(stored, folder))
+  if (stored !== null && stored.facts.run !== run.id) warn('run_left', leftBehind(stored, folder, settings))
   return { run, joined }
 }
 
@@ -129,10 +130,11 @@ async function storedCheckpoint(storage: Storage, folder: string, settings: Peer
   }
 }
 
-function leftBehind({ facts, manifestBytes }: Checkpoint, folder: string): string {
-  const task = taskOf(decodeManifest(manifestBytes))
+function leftBehind({ facts, manifestBytes }: Checkpoint, folder: string, settings: PeerSettings): string {
+  const manifest = decodeManifest(manifestBytes)
+  const task = taskOf(manifest)
   const steps = facts.steps.toLocaleString('en-US')
-  const command = `grapevine start --resume ${digitsOf(facts.run)} --data-dir ${folder}`
+  const command = resumeCommand(settings, folder, manifest, digitsOf(facts.run))
   return `The data folder also holds run ${digitsOf(facts.run)}, which trained ${task} for ${steps} steps here and is left as it is; to resume that one instead: ${command}`
 }
 

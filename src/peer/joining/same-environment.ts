@@ -3,20 +3,20 @@
 import { type FileDifference, fileClauses, fileDifference, shownNames } from '../../envs/files/difference.ts'
 import { listFiles } from '../../envs/files/listing.ts'
 import { hasVersion } from '../../envs/module/version.ts'
-import { flagsOfOptions, optionsHere } from '../../envs/python/tasks/arguments.ts'
+import { optionsHere } from '../../envs/python/tasks/arguments.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
 import type { ListedFiles } from '../../ports/files.ts'
-import type { PeerSettings } from '../../settings/settings.ts'
+import { type CommandSettings, successorCommand } from '../../settings/commands.ts'
 import type { Manifest } from '../../wire/manifest.ts'
 
-type Own = Pick<PeerSettings, 'environmentOptions' | 'modules' | 'dataDir' | 'include' | 'exclude'>
-
 /** Why it is not, with the way out; null: it is. `stored`: the manifest lies in this machine's own data folder. Throws what `listFiles` throws. */
-export function environmentFault(manifest: Manifest, here: EnvironmentSpec, settings: Own, stored: boolean): string | null {
+export function environmentFault(manifest: Manifest, here: EnvironmentSpec, settings: CommandSettings, stored: boolean): string | null {
   const { id, version, files } = manifest.environment
   const module = settings.modules.find((own) => own.version === here.version)
   const restart =
-    module === undefined || !stored ? '' : `, or begin a new run with what this one learned: ${newRun(manifest, module.file, settings)}`
+    module === undefined || !stored || settings.dataDir === null
+      ? ''
+      : `, or begin a new run with what this one learned: \`${successorCommand(settings, manifest, settings.dataDir)}\``
   const options = optionsHere(manifest.environment, settings.environmentOptions)
   const listing = files === undefined ? null : listFiles(here, options, settings, files.excluded)
   // Of an environment that a program registered only the version is known, unless the run included files.
@@ -35,7 +35,7 @@ export function environmentFault(manifest: Manifest, here: EnvironmentSpec, sett
 }
 
 /** A warning where the manifest lists no files and the environment here has more than one; null otherwise. */
-export function uncomparedFiles(manifest: Manifest, here: EnvironmentSpec, settings: Own): string | null {
+export function uncomparedFiles(manifest: Manifest, here: EnvironmentSpec, settings: CommandSettings): string | null {
   const { environment } = manifest
   if (environment.files !== undefined) return null
   const listing = listFiles(here, optionsHere(environment, settings.environmentOptions), settings)
@@ -65,10 +65,4 @@ function advice({ changed, missing, extra }: FileDifference, run: ListedFiles, h
 /** A name that a peer chose is offered for pasting only where no shell makes anything of it. */
 function plainWord(name: string): string {
   return /^[\w.][\w./-]*$/.test(name) ? name : 'PATH'
-}
-
-function newRun({ environment, algorithm }: Manifest, file: string, { dataDir }: Own): string {
-  const folder = dataDir ?? 'FOLDER'
-  const algo = ['--algo', algorithm.id, ...flagsOfOptions(environment.options, true)].join(' ')
-  return `\`grapevine start --env ${file} ${algo} --init-from ${folder} --data-dir ${folder}-2\``
 }

@@ -50,7 +50,7 @@ test('what an observer has no use for is refused in a sentence', () => {
   assert.equal(fault('start', { resume: './run' }), null)
   assert.equal(
     fault('start', {}),
-    '--observe follows a run of others, and start creates a new one with nobody to follow: grapevine join ADDRESS --observe.',
+    '--observe follows a run of others, and start creates a new one with nobody to follow; use grapevine join ADDRESS --observe.',
   )
   const counts = 'counts what this peer learns, and with --observe it learns nothing'
   assert.equal(fault('join', { until: 'steps=5' }), `--until ${counts}; choose --until minutes=M.`)

@@ -1,4 +1,5 @@
 /** Which files a module's environment is made of, who may join with which, and where its policy may be played. */
+
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -9,6 +10,7 @@ import { createPeer, type PeerEvent, registerEnv } from '../../../src/index.ts'
 import { uncomparedFiles } from '../../../src/peer/joining/same-environment.ts'
 import { loadOwnModule } from '../../../src/platform/node/modules/own-module.ts'
 import { readInitialWeights } from '../../../src/policies/files/initial-weights.ts'
+import { resolveSettings } from '../../../src/settings/settings.ts'
 import { said } from '../../cli/fake.ts'
 import { createdWith, type Files, namesIn, refusalOf, withCrlf, written } from '../../support/own-files.ts'
 
@@ -80,7 +82,7 @@ test("a released manifest's digest of CRLF files is accepted with either line en
   const version = `${digestOf(crlf['shop.ts']!).slice(0, 16)}+${digestOf(`lib/tax.ts ${digestOf(crlf['lib/tax.ts']!)}`).slice(0, 16)}`
   const released = { ...rest, environment: { id: environment.id, version, options: {} } }
   for (const files of [SHOP, crlf]) assert.equal(await refusalOf(released, written(context, files)), null)
-  const here = { environmentOptions: {}, modules: [], dataDir: null, include: [], exclude: ['lib'] }
+  const here = { ...resolveSettings({ command: 'start', addresses: [], flags: {}, file: null, randomSeed: 1 }), exclude: ['lib'] }
   assert.match(
     uncomparedFiles(released, findEnvironment(environment.id), here)!,
     /also uses data\/train\.csv, later\.cjs, start\.txt, top\.txt;/,

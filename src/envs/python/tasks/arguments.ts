@@ -43,15 +43,12 @@ export function needsTyping(options: Options): boolean {
   return Object.values(shared(options)).some((value) => !isHarmless(value as Argument))
 }
 
-/** The flags with which a person says the same on another machine; `foreign`: others said it, and what would name something on a machine is left open. */
-export function flagsOfOptions(options: Options, foreign: boolean): string[] {
+/** What a person gives to `--set` to say the same on another machine; `foreign`: others said it, and what would name something on a machine is left open. */
+export function setsOfOptions(options: Options, foreign: boolean): string[] {
   const names = Object.entries(shared(options)).filter(([name]) => /^\w+$/.test(name) && (name !== LIMIT || !foreign))
-  return names.flatMap(([name, value]) => {
+  return names.map(([name, value]) => {
     const open = foreign && !isIndex(value) && !(isHarmless(value as Argument) && /^\S*$/.test(String(value)))
-    return [
-      '--set',
-      `env.${name}=${open ? (isDigest(value) ? 'FILE' : 'VALUE') : typeof value === 'string' ? value : JSON.stringify(value)}`,
-    ]
+    return `env.${name}=${open ? (isDigest(value) ? 'FILE' : 'VALUE') : typeof value === 'string' ? value : JSON.stringify(value)}`
   })
 }
 
@@ -83,7 +80,7 @@ export function requireNamed({ id, version, options }: Stated, typed: Options, s
   if (!sourceOf(id).inPython) return
   const own = isOwnTask(id, version)
   const unnamed = (why: string): GrapevineError => {
-    const flags = ['--env', own ? wordsOfVersion(version) : id, ...flagsOfOptions(options, true)]
+    const flags = { env: own ? wordsOfVersion(version) : id, set: setsOfOptions(options, true) }
     return new GrapevineError('unnamed', 'local', why, { id, flags })
   }
   if (own && !isOwnTask(id, taskOf(id)?.version ?? GYMNASIUM_VERSION)) {

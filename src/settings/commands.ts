@@ -1,0 +1,99 @@
+/**
+ * The commands that a peer suggests: to join its run, to resume it, and to create its successor. Each carries every flag that matters, with paths as
+ * they were typed. None holds a secret, because messages become events.
+ */
+import { setsOfOptions } from '../envs/python/tasks/arguments.ts'
+import { sourceOf } from '../envs/source.ts'
+import { isLoopback } from '../util/addresses/address.ts'
+import { commandLine, type Flags, flagWords } from '../util/shell/command.ts'
+import type { Manifest, RunManifest } from '../wire/manifest.ts'
+import type { PeerSettings } from './settings.ts'
+
+export type CommandSettings = Pick<PeerSettings, 'run' | 'modules' | 'environmentOptions' | 'include' | 'exclude' | 'networkModule'> &
+  Pick<PeerSettings, 'dataDir' | 'listen' | 'mdns' | 'swarmKey' | 'allow' | 'trust' | 'typed'>
+
+/** What follows the address or invite token, on any machine that has the same files. Quoted. */
+export function joinFlags(settings: CommandSettings, environment: string): string[] {
+  const { modules, swarmKey, typed } = settings
+  return flagWords({
+    ...environmentFlags(settings, environment),
+    'allow-python': modules.length === 0 && sourceOf(environment).joinFlag === '--allow-python',
+    ...accessFlags(settings),
+    // A key that came in an invite token is passed on in one.
+    ...(swarmKey !== null && 'hex' in swarmKey ? { 'swarm-key': undefined } : {}),
+    'max-memory': typed?.['max-memory'],
+  })
+}
+
+/** Resumes the last run of `folder`, or the one with these digits. */
+export function resumeCommand(settings: CommandSettings, folder: string, manifest: RunManifest | null, digits?: string): string {
+  const id = manifest === null || 'program' in manifest ? null : manifest.environment.id
+  const { env = 'FILE', ...more } = id === null ? {} : environmentFlags(settings, id)
+  const files = id !== null && sourceOf(id).joinFlag === '--env' ? { env, ...more } : {}
+  return commandLine(['start'], { resume: digits ?? true, 'data-dir': folder, ...files, ...ownAccessFlags(settings) })
+}
+
+/** Creates a run like this one that begins with the weights in `folder`. */
+export function successorCommand(settings: CommandSettings, manifest: Manifest, folder: string, more: Flags = {}): string {
+  const { environment, algorithm } = manifest
+  const { resume: _, continue: __, ...typed } = settings.typed ?? {}
+  const { env = environment.id, ...files } = environmentFlags(settings, environment.id)
+  return commandLine(['start'], {
+    ...{ env, algo: algorithm.id, ...files, ...ownAccessFlags(settings), ...typed },
+    // A peer that joined or resumed was not told the run's arguments.
+    ...{ set: withSets(settings, setsOfOptions(environment.options, !('found' in settings.run))), ...more },
+    ...{ 'init-from': folder, 'data-dir': `${folder.replace(/(?<=.)[/\\]+$/, '')}-2` },
+  })
+}
+
+/** Advice to repeat this peer's command with `flags`. An invite token is not repeated. */
+export function againWith(settings: CommandSettings, flags: Flags): string {
+  const { run, typed, dataDir } = settings
+  if ('join' in run && run.runId !== undefined) return `add \`${flagWords(flags).join(' ')}\` to the same command`
+  const command = 'join' in run ? ['join', ...run.join] : ['start']
+  const resume = 'resume' in run && (run.runDigits ?? true)
+  return `\`${commandLine(command, { ...typed, resume, 'data-dir': dataDir ?? undefined, ...flags, set: withSets(settings, flags.set) })}\``
+}
+
+/** Flags as a command line or a program gave them, as text. */
+export function typedFlags(given: Readonly<Record<string, unknown>>): Flags {
+  const text = (value: unknown) => (typeof value === 'string' ? value : JSON.stringify(value))
+  const typed = (value: unknown) => {
+    if (typeof value === 'boolean') return value
+    if (Array.isArray(value)) return value.map(text)
+    return typeof value === 'object' ? Object.entries(value ?? {}).map(([name, one]) => `${name}=${text(one)}`) : text(value)
+  }
+  return Object.fromEntries(Object.entries(given).flatMap(([name, value]) => (value === undefined ? [] : [[name, typed(value)]])))
+}
+
+/** What was typed with `--set`, and those of `more` that name something else. */
+function withSets({ typed }: CommandSettings, more: Flags[string]): string[] {
+  const [given, added] = [typed?.set, more].map((sets) => [sets ?? []].flat().map(String)) as [string[], string[]]
+  return [...given, ...added.filter((set) => !given.some((own) => own.split('=')[0] === set.split('=')[0]))]
+}
+
+/** What names the code that no run passes on. */
+function environmentFlags({ modules, networkModule, environmentOptions, include, exclude, typed }: CommandSettings, id: string): Flags {
+  const network = networkModule === null ? undefined : (typed?.network ?? networkModule.file)
+  if (modules.length === 0) return { network, include, exclude }
+  const set = sourceOf(id).inPython ? setsOfOptions(environmentOptions, false) : []
+  return { env: typed?.env ?? modules.map(({ file }) => file), set, network, include, exclude }
+}
+
+/** Who can reach a peer, and whom it lets in and trusts. Without them a private run would be open. */
+function accessFlags({ listen, mdns, swarmKey, allow, trust }: CommandSettings): Flags {
+  const lan = !listen.every(isLoopback)
+  return {
+    lan,
+    'no-mdns': lan && !mdns,
+    'swarm-key': swarmKey === null ? undefined : 'file' in swarmKey ? swarmKey.file : 'KEY-FILE',
+    allow: allow ?? undefined,
+    trust: trust && lan && swarmKey === null && allow === null,
+  }
+}
+
+/** On this machine the addresses that were given still hold. */
+function ownAccessFlags(settings: CommandSettings): Flags {
+  const { listen, announce, lan, 'no-mdns': noMdns } = settings.typed ?? {}
+  return { ...accessFlags(settings), ...(listen === undefined ? {} : { listen, lan, 'no-mdns': noMdns }), announce }
+}
