@@ -172,7 +172,7 @@ test('until and threshold', () => {
 test("actor threads: none unless asked for, as many as asked for, or one for each core but the learner's", () => {
   assert.equal(resolve().actors, 0)
   assert.equal(resolve({ flags: { actors: '3' } }).actors, 3)
-  assert.equal(resolve({ flags: { actors: 'auto' }, cores: 8 }).actors, 7)
+  assert.equal(resolve({ flags: { actors: 'auto', cores: 8 } }).actors, 7)
   assert.equal(resolve({ flags: { actors: 'auto' }, cores: 1 }).actors, 0)
   assert.equal(resolve({ flags: { actors: 'auto', deterministic: true }, cores: 8 }).actors, 0)
   assert.deepEqual(faults({ flags: { actors: '2', deterministic: true } }).lines, [
