@@ -39,6 +39,7 @@ import { openStorage } from './storage.ts'
 import { fetchExchanges } from './substitutes/exchanges.ts'
 import { fetchKernels } from './substitutes/kernels.ts'
 import { fetchPhysics } from './substitutes/lander.ts'
+import { fetchGames } from './substitutes/minatar.ts'
 import { joinedRun } from './substitutes/swarm/transport.ts'
 import { TimeShare } from './time-share.ts'
 
@@ -119,7 +120,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
     return { run, adopted }
   }
   const { run, adopted } = await obtain().catch(async (error: unknown) => {
-    if (await fetchPhysics()) return obtain()
+    if ((await fetchPhysics()) || (await fetchGames())) return obtain()
     throw error
   })
   if (run.manifest.averaging.strategy !== 'broadcast') await fetchExchanges()

@@ -7,40 +7,31 @@ import { readOptions } from '../../options.ts'
 import type { EnvironmentSpec } from '../../types.ts'
 import { Pcg64Rows } from '../pcg64.ts'
 import { singleOf, vectorOf } from '../rows.ts'
-import { AsterixRows } from './asterix.ts'
-import { BreakoutRows } from './breakout.ts'
-import { FreewayRows } from './freeway.ts'
-import { ALL_ACTIONS, DOWN, FIRE, type GridRows, type GridSettings, LEFT, NOOP, RIGHT, UP } from './grid-rows.ts'
-import { SeaquestRows } from './seaquest.ts'
-import { SpaceInvadersRows } from './space-invaders.ts'
+import { type GameName, makeGame } from './games.ts'
+import { ALL_ACTIONS, DOWN, FIRE, type GridRows, LEFT, NOOP, RIGHT, UP } from './grid-rows.ts'
 
 const MAX_EPISODE_STEPS = 10_000
 
 /** By number of the action. */
 const ACTION_NAMES = ['nothing', 'left', 'up', 'right', 'down', 'fire']
 
-type Game = new (count: number, settings: GridSettings) => GridRows
-
-const games: readonly { name: string; description: string; channels: readonly string[]; Game: Game; minimal: readonly number[] }[] = [
+const games: readonly { name: GameName; description: string; channels: readonly string[]; minimal: readonly number[] }[] = [
   {
     name: 'Breakout',
     description: 'break bricks with a ball; 1 a brick, over when the ball is missed',
     channels: ['paddle', 'ball', 'trail', 'brick'],
-    Game: BreakoutRows,
     minimal: [NOOP, LEFT, RIGHT],
   },
   {
     name: 'Asterix',
     description: 'gather gold, avoid enemies; 1 a piece, over at a touch',
     channels: ['player', 'enemy', 'trail', 'gold'],
-    Game: AsterixRows,
     minimal: [NOOP, LEFT, UP, RIGHT, DOWN],
   },
   {
     name: 'Freeway',
     description: 'lead a chicken across eight lanes; 1 a crossing, over after 2,501 steps',
     channels: ['chicken', 'car', 'speed 1', 'speed 2', 'speed 3', 'speed 4', 'speed 5'],
-    Game: FreewayRows,
     minimal: [NOOP, UP, DOWN],
   },
   {
@@ -58,19 +49,17 @@ const games: readonly { name: string; description: string; channels: readonly st
       'divers on board',
       'diver',
     ],
-    Game: SeaquestRows,
     minimal: ALL_ACTIONS,
   },
   {
     name: 'SpaceInvaders',
     description: 'shoot aliens that march down; 1 each, over when hit or overrun',
     channels: ['cannon', 'alien', 'alien to the left', 'alien to the right', 'own bullet', 'enemy bullet'],
-    Game: SpaceInvadersRows,
     minimal: [NOOP, LEFT, RIGHT, FIRE],
   },
 ]
 
-export const MINATAR: readonly EnvironmentSpec[] = games.flatMap(({ name, description, channels, Game, minimal }) =>
+export const MINATAR: readonly EnvironmentSpec[] = games.flatMap(({ name, description, channels, minimal }) =>
   [ALL_ACTIONS, minimal].map((actions, version): EnvironmentSpec => {
     const id = `MinAtar/${name}-v${version}`
     const build = (count: number, options: Readonly<Record<string, unknown>>): GridRows => {
@@ -82,7 +71,7 @@ export const MINATAR: readonly EnvironmentSpec[] = games.flatMap(({ name, descri
           `Option "stickyProbability" of ${id} must lie in 0 to 1, but it is ${stickyProbability}.`,
           { id },
         )
-      return new Game(count, { streams: new Pcg64Rows(count), stickyProbability, ramping, actions })
+      return makeGame(name, count, { streams: new Pcg64Rows(count), stickyProbability, ramping, actions })
     }
     return {
       id,
