@@ -16,11 +16,11 @@ import { gymEnvironment } from './python/gym.ts'
 import { vectorOfSingles } from './singles/from-singles.ts'
 import { givesMasks } from './singles/masked.ts'
 import { mendedVector } from './singles/mended-vector.ts'
-import { type FaultTeller, mended } from './singles/mending.ts'
+import { mended } from './singles/mending.ts'
 import { limitTime } from './singles/time-limit.ts'
 import { hasRanges, varied } from './singles/varying.ts'
 import { gymnasiumId, markCustom, sourceOf } from './source.ts'
-import type { Environment, EnvironmentSpec, VectorEnvironment } from './types.ts'
+import type { Environment, EnvironmentSpec, FaultTeller, VectorEnvironment } from './types.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
@@ -125,9 +125,10 @@ function shown(value: unknown): string {
 
 /**
  * `count` environments as one vector environment with the time limit; it has `count` rows for each agent of the environment. With `faults`, what
- * throws while it is used is told there and made anew; without, it throws.
+ * throws while it is used is told there and made anew; without, it throws. `workers`: threads that share the instances, where `stepsInThreads`; with 1
+ * they step in this thread.
  */
-export function makeVectorEnv(id: string, count: number, options: Options = {}, faults?: FaultTeller): VectorEnvironment {
+export function makeVectorEnv(id: string, count: number, options: Options = {}, faults?: FaultTeller, workers = 1): VectorEnvironment {
   const spec = findEnvironment(id, options)
   if (!Number.isInteger(count) || count < 1 || count * (spec.agents ?? 1) > VECTOR_ROWS_MAX)
     throw new GrapevineError('shape', 'local', `A vector environment has 1 to ${VECTOR_ROWS_MAX} rows, but ${count} were asked for.`, {
@@ -143,10 +144,31 @@ export function makeVectorEnv(id: string, count: number, options: Options = {}, 
     return withTeam(vector, count)
   }
   const make = (): Environment => makeEnv(id, options)
+  if (spec.inThreads !== undefined && Math.min(workers, count) > 1)
+    return spec.inThreads({ id, count, options, masked: masked(spec, options, make), workers: Math.min(workers, count), faults })
   // Of a module, the instance that tells is closed before the others are created: it may need the same port.
   if (spec.files !== undefined) masked(spec, options, make)
-  const singles = allInstances(id, count, (row) => (faults === undefined ? make() : mended(make, id, faults.first + row, faults)))
-  return vectorOfSingles(singles, () => masked(spec, options, () => anotherOr(make, singles[0]!)))
+  return vectorOfInstances(id, Array(count).fill(options), (first) => masked(spec, options, () => anotherOr(make, first)), faults)
+}
+
+/** One instance for each of `options`, stepped in this thread. `isMasked` may look at the first of them. */
+export function vectorOfInstances(
+  id: string,
+  options: readonly Options[],
+  isMasked: (first: Environment) => boolean,
+  faults?: FaultTeller,
+): VectorEnvironment {
+  const singles = allInstances(id, options.length, (row) => {
+    const make = () => makeEnv(id, options[row])
+    return faults === undefined ? make() : mended(make, id, faults.first + row, faults)
+  })
+  return vectorOfSingles(singles, () => isMasked(singles[0]!))
+}
+
+/** Whether `makeVectorEnv` can share its instances among threads: those of a module's file can, unless it brings its own vector form. */
+export function stepsInThreads(id: string, options: Options = {}): boolean {
+  const spec = findEnvironment(id, options)
+  return spec.inThreads !== undefined && (spec.makeVector === undefined || hasRanges(options))
 }
 
 /** Of an option that the entry tells of. */

@@ -185,6 +185,26 @@ export interface VectorEnvironment {
   close(): void
 }
 
+/** Where faults are told, and by which number the first row is called there. */
+export interface FaultTeller {
+  readonly first: number
+  /** One sentence: which environment was made anew, and why. */
+  tell(message: string): void
+  /** Called after each step of each environment. */
+  stepped?(): void
+}
+
+/** `count` instances of a module, to be stepped in `workers` threads: at least 2, and at most `count`. */
+export interface ThreadedJob {
+  readonly id: string
+  readonly count: number
+  readonly options: Readonly<Record<string, unknown>>
+  readonly masked: boolean
+  readonly workers: number
+  /** Absent: an instance that throws is not recreated. */
+  readonly faults: FaultTeller | undefined
+}
+
 /** An entry of the registry. */
 export interface EnvironmentSpec {
   readonly id: string
@@ -212,6 +232,8 @@ export interface EnvironmentSpec {
   readonly options?: Readonly<Record<string, NumberOption>>
   /** What a custom environment is made of; absent: it is built in, or a program registered it. */
   readonly files?: FileSource
+  /** Its instances as a vector over threads; absent: no other thread can create them. */
+  readonly inThreads?: (job: ThreadedJob) => VectorEnvironment
   /** One environment without time limit. */
   make(options: Readonly<Record<string, unknown>>): Environment
   /**

@@ -14,10 +14,19 @@ const CLEAR_LINE = '\r\u001b[2K'
 
 const limited = lineLimit(() => performance.now())
 
-/** A line, or several that belong together. */
-export function showPrinted(text: string): void {
+let show = (text: string): void => {
   const shown = limited(text)
   if (shown !== null) process.stderr.write((isatty(1) && isatty(2) ? CLEAR_LINE : '') + shown)
+}
+
+/** From now on `to` gets what this thread would show, for another thread to show it. */
+export function passPrintsOn(to: (text: string) => void): void {
+  show = to
+}
+
+/** A line, or several that belong together. */
+export function showPrinted(text: string): void {
+  show(text)
 }
 
 /** What of a text is shown: null where it is one too many in its second; the next one that is shown says how many were left out. */

@@ -4,17 +4,22 @@
  * `maxEpisodeSteps` and `makeVector` what applies.
  */
 import { GrapevineError } from '../../util/errors.ts'
-import type { FileSource } from '../files/used.ts'
 import { type EnvironmentEntry, registerEnv } from '../registry.ts'
 
 type Exported = Readonly<Record<string, unknown>>
 
 /**
  * Registers what the module `file` exports and returns its id (by default the file's name with "-v0"). `version` should be a digest of the
- * file, so that only peers with the very same file join; `masked`: whether it gives action masks, where that is known; `files`: what it is made of.
+ * file, so that only peers with the very same file join; `masked`: whether it gives action masks, where that is known; `known`: what its loader adds.
  * Throws `environment_module`, naming the file and what is amiss.
  */
-export function registerModule(file: string, exported: Exported, version: string, masked?: boolean, files?: FileSource): string {
+export function registerModule(
+  file: string,
+  exported: Exported,
+  version: string,
+  masked?: boolean,
+  known: Pick<EnvironmentEntry, 'files' | 'inThreads'> = {},
+): string {
   const { makeVector, id = idOf(file), description = `from ${file}`, threshold = null, maxEpisodeSteps = null } = factsOf(exported)
   const amiss = (what: string): GrapevineError =>
     new GrapevineError('environment_module', 'local', `The module ${file} cannot serve as an environment: ${what}`, { file })
@@ -32,7 +37,7 @@ export function registerModule(file: string, exported: Exported, version: string
     threshold: threshold as number | null,
     maxEpisodeSteps: maxEpisodeSteps as number | null,
     make,
-    ...(files === undefined ? {} : { files }),
+    ...known,
     ...(masked === undefined ? {} : { masked }),
     ...(makeVector === undefined ? {} : { makeVector: makeVector as NonNullable<EnvironmentEntry['makeVector']> }),
   })

@@ -13,7 +13,7 @@ import type {
   VectorBuffers,
   VectorEnvironment,
 } from '../types.ts'
-import { packStates, restoreStates } from './states.ts'
+import { packStates, unpackStates } from './states.ts'
 
 /**
  * Takes over `singles` (at least one, all of one kind) and closes them. Offers saved states and pictures where all of them do. `masked`: whether their
@@ -29,7 +29,9 @@ export function vectorOfSingles(singles: readonly Environment[], masked = () => 
     saves
       ? {
           saveState: () => packStates(singles.map((single) => single.saveState!())),
-          restoreState: (bytes: Uint8Array) => restoreStates(bytes, singles),
+          restoreState(bytes: Uint8Array) {
+            for (const [i, part] of unpackStates(bytes, singles.length).entries()) singles[i]!.restoreState!(part)
+          },
         }
       : {},
     draws ? { render: (row: number) => singles[Math.floor(row / agents)]!.render!() } : {},

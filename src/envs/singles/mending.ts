@@ -8,17 +8,8 @@
 import { BROKEN_MEMORY_EPISODES, BROKEN_SHARE_OF_TASK } from '../limits.ts'
 import type { Picture } from '../picture.ts'
 import { sizeOf } from '../spaces.ts'
-import type { BoxSpace, Environment, ResetOptions, Space, StepResult } from '../types.ts'
+import type { BoxSpace, Environment, FaultTeller, ResetOptions, Space, StepResult } from '../types.ts'
 import { Patience } from './patience.ts'
-
-/** Where faults are told, and by which number the first row is called there. */
-export interface FaultTeller {
-  readonly first: number
-  /** One sentence: which environment was made anew, and why. */
-  tell(message: string): void
-  /** Called after each step of each environment. */
-  stepped?(): void
-}
 
 /** What `make` gives, again after each fault, as environment `number` of `id`. Offers saved states and pictures where it does. */
 export function mended(make: () => Environment, id: string, number: number, teller: FaultTeller): Environment {

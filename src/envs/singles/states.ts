@@ -1,6 +1,5 @@
 /** Saved states of several environments as one. */
 import { GrapevineError } from '../../util/errors.ts'
-import type { Environment } from '../types.ts'
 
 const LENGTH_BYTES = 4
 
@@ -17,21 +16,21 @@ export function packStates(parts: readonly Uint8Array[]): Uint8Array {
   return bytes
 }
 
-/** Throws `state` where `bytes` do not hold one part for each of `singles`, which offer saved states. */
-export function restoreStates(bytes: Uint8Array, singles: readonly Environment[]): void {
+/** Throws `state` where `bytes` do not hold `count` parts. */
+export function unpackStates(bytes: Uint8Array, count: number): Uint8Array[] {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const parts: Uint8Array[] = []
   let at = 0
-  while (at + LENGTH_BYTES <= bytes.length && parts.length < singles.length) {
+  while (at + LENGTH_BYTES <= bytes.length && parts.length < count) {
     const end = at + LENGTH_BYTES + view.getUint32(at, true)
     parts.push(bytes.subarray(at + LENGTH_BYTES, end))
     at = end
   }
-  if (parts.length !== singles.length || at !== bytes.length)
+  if (parts.length !== count || at !== bytes.length)
     throw new GrapevineError(
       'state',
       'local',
       'A saved state does not hold one part for each environment: it was saved by another count or version.',
     )
-  for (const [row, single] of singles.entries()) single.restoreState!(parts[row]!)
+  return parts
 }

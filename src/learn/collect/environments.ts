@@ -1,7 +1,7 @@
 /** The environments that a learner's settings name, in their wrappers. */
 
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
-import type { FaultTeller } from '../../envs/singles/mending.ts'
+import type { FaultTeller } from '../../envs/types.ts'
 import { wrapFor } from '../../envs/wrappers/channels-first.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { LearnerSettings } from '../../ports/learner.ts'

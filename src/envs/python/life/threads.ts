@@ -67,10 +67,11 @@ export async function endThread(worker: Worker, graceMs: number): Promise<void> 
   clearInterval(watch)
 }
 
-/** Asks all threads that this one started to leave, and blocks while they close their instances. `waiting` hears for how long. */
-export function awaitThreads(waiting: (ms: number) => void): void {
-  for (const words of started.values()) Atomics.store(words, LEAVE, 1)
-  const watches = [...started.values()].map(closingWatch)
+/** Asks threads that this one started to leave, by default all, and blocks while they close their instances. `waiting` hears for how long. */
+export function awaitThreads(waiting: (ms: number) => void, threads: readonly Worker[] = [...started.keys()]): void {
+  const all = threads.flatMap((thread) => started.get(thread) ?? [])
+  for (const words of all) Atomics.store(words, LEAVE, 1)
+  const watches = all.map(closingWatch)
   const beganMs = performance.now()
   while (watches.filter((isClosing) => isClosing()).length > 0) {
     waiting(performance.now() - beganMs)

@@ -11,11 +11,13 @@ import { asProgram } from '../../../envs/python/life/instances.ts'
 import { chooseTask } from '../../../envs/python/tasks/choose.ts'
 import { nameTask } from '../../../envs/python/tasks/names.ts'
 import { namedSource } from '../../../envs/source.ts'
+import type { ThreadedJob } from '../../../envs/types.ts'
 import type { OwnModule } from '../../../ports/learner.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
 import { readAgentFile, registerAgent } from '../agents/task.ts'
 import { keepPrintsApart } from './prints.ts'
 import { importOwn, placeOf } from './sources.ts'
+import { threadedVector } from './threaded/vector.ts'
 import { usedFilesOf } from './used-files.ts'
 
 /**
@@ -40,14 +42,19 @@ export async function loadOwnModule(
   )
   const sources = { used: usedFilesOf(file), earlierVersions: () => earlierVersions(file, others) }
   const module = { file, version, ...(masked === undefined ? {} : { masked }) }
-  return { id: registerModule(file, exported, version, masked, sources), module }
+  return { id: registerModule(file, exported, version, masked, { files: sources, ...inThreads(module) }), module }
 }
 
 /** Imports and registers a module that was read before, in this thread. */
-export async function registerOwnModule({ file, version, masked }: OwnModule): Promise<string> {
+export async function registerOwnModule(module: OwnModule): Promise<string> {
+  const { file, version, masked } = module
   if (namedSource(file)?.inPython) return nameTask({ file, version })
   if (namedSource(file)?.kind === 'program') return registerAgent({ file, version, ...(masked === undefined ? {} : { masked }) })
-  return registerModule(file, (await imported(file)).exported, version, masked)
+  return registerModule(file, (await imported(file)).exported, version, masked, inThreads(module))
+}
+
+function inThreads(module: OwnModule) {
+  return { inThreads: (job: ThreadedJob) => threadedVector(module, job) }
 }
 
 async function imported(file: string): ReturnType<typeof importOwn> {

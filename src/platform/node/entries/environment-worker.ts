@@ -1,0 +1,102 @@
+/** Entry of one worker of a vector over threads (modules/threaded): it creates its instances of a module, and sleeps between requests. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { receiveMessageOnPort, workerData } from 'node:worker_threads'
+import { closeAtExit, watchCalls } from '../../../envs/python/life/instances.ts'
+import { vectorOfInstances } from '../../../envs/registry.ts'
+import type { FaultTeller } from '../../../envs/types.ts'
+import { PROGRESS_INTERVAL_MS } from '../../../learn/limits.ts'
+import { passPrintsOn } from '../../../util/prints.ts'
+import { LEARNER_NICENESS } from '../limits.ts'
+import { registerOwnModule } from '../modules/own-module.ts'
+import {
+  ANSWERED,
+  ASKED,
+  CALLS,
+  type Created,
+  ENDED,
+  LIFE,
+  type Notice,
+  type Request,
+  RUNNING,
+  type SharedRows,
+  STEPS,
+  type WorkerData,
+} from '../modules/threaded/protocol.ts'
+import { standBehind } from '../priority.ts'
+import { plainError } from '../threads/thread-errors.ts'
+
+const { module, masked, options, first, words, pulse, port } = workerData as WorkerData
+
+const say = (notice: Notice) => port.postMessage(notice)
+const fail = (error: unknown) => say({ kind: 'failed', error: plainError(error) })
+
+function publish(place: number, value: number): void {
+  Atomics.store(words, place, value)
+  Atomics.notify(words, ANSWERED)
+  Atomics.add(pulse, 0, 1)
+  Atomics.notify(pulse, 0)
+}
+
+closeAtExit()
+process.on('uncaughtExceptionMonitor', fail)
+process.on('exit', () => publish(LIFE, ENDED))
+publish(LIFE, RUNNING)
+passPrintsOn((text) => say({ kind: 'printed', text }))
+watchCalls(() => Atomics.add(words, CALLS, 1))
+standBehind(LEARNER_NICENESS)
+
+const faults: FaultTeller | undefined =
+  first === null ? undefined : { first, tell: (message) => say({ kind: 'fault', message }), stepped: () => Atomics.add(words, STEPS, 1) }
+const vector = vectorOfInstances(await registerOwnModule(module), options, () => masked, faults)
+const { observationSpace, actionSpace, actionMasks, team } = vector
+let rows: SharedRows
+
+function serve(request: Request | undefined): unknown {
+  switch (request?.kind) {
+    case undefined:
+      return vector.step(rows.actions, rows)
+    case 'share':
+      rows = request.rows
+      return undefined
+    case 'reset':
+      return vector.reset(request.seed, rows.observations)
+    case 'restart':
+      return vector.restart!(request.flags, rows.observations)
+    case 'save':
+      return vector.saveState!()
+    case 'restore':
+      return vector.restoreState!(request.bytes)
+    case 'render':
+      return vector.render!(request.row)
+    case 'close':
+      // The exit closes every instance, and ends the processes that they started.
+      return process.exit()
+  }
+}
+
+function shareFlags(): void {
+  rows.masks?.observations.set(actionMasks!.observations)
+  rows.masks?.finalObservations.set(actionMasks!.finalObservations)
+  rows.team?.present.set(team!.present)
+  rows.team?.absent.set(team!.absent)
+  rows.team?.over.set(team!.over)
+}
+
+const [saves, draws] = [vector.saveState !== undefined, vector.render !== undefined]
+say({ kind: 'answer', value: { observationSpace, actionSpace, agents: team?.agents ?? 1, saves, draws } satisfies Created })
+for (let answered = 1, turnedAtMs = 0; ; answered = (answered + 1) | 0) {
+  publish(ANSWERED, answered)
+  // A module's timers and callbacks get as many turns as in the learner's thread.
+  if (performance.now() - turnedAtMs >= PROGRESS_INTERVAL_MS) {
+    await nextTurn()
+    turnedAtMs = performance.now()
+  }
+  while (Atomics.load(words, ASKED) === answered) Atomics.wait(words, ASKED, answered)
+  try {
+    const value = serve(receiveMessageOnPort(port)?.message)
+    shareFlags()
+    if (value !== undefined) say({ kind: 'answer', value })
+  } catch (error) {
+    fail(error)
+  }
+}

@@ -1,0 +1,136 @@
+/**
+ * One worker of a vector over threads, as the thread that owns the vector sees it. That thread sleeps while it waits, and passes on what the
+ * worker's instances do: their calls to whoever watches for a hang, their faults and what they print. A worker that hangs therefore looks like an
+ * instance that hangs in the owner's thread, and one that ends like an instance that threw.
+ */
+import { MessageChannel, type MessagePort, receiveMessageOnPort, type Worker } from 'node:worker_threads'
+import { beforeCall } from '../../../../envs/python/life/instances.ts'
+import { awaitThreads, isLeaving } from '../../../../envs/python/life/threads.ts'
+import { LEAVE_WATCH_MS } from '../../../../envs/python/limits.ts'
+import type { FaultTeller } from '../../../../envs/types.ts'
+import { GrapevineError } from '../../../../util/errors.ts'
+import { showPrinted } from '../../../../util/prints.ts'
+import { startWorker } from '../../entries/start-worker.ts'
+import { restoredError } from '../../threads/thread-errors.ts'
+import {
+  ANSWERED,
+  ASKED,
+  CALLS,
+  ENDED,
+  LIFE,
+  type Notice,
+  type Request,
+  STARTING,
+  STEPS,
+  sharedWords,
+  WORDS,
+  type WorkerData,
+  type WorkerJob,
+} from './protocol.ts'
+
+/** Milliseconds until a worker runs: a fifth of a second, and far more where dozens start at once on busy cores. */
+const START_TIMEOUT_MS = 120_000
+
+export type Outcome = { readonly value: unknown } | { readonly error: Error }
+
+export class EnvironmentWorker {
+  readonly #words = sharedWords(WORDS)
+  readonly #file: string
+  readonly #faults: FaultTeller | undefined
+  readonly #thread: Worker
+  readonly #port: MessagePort
+  #calls = 0
+  #steps = 0
+  /** When it was asked, or last seen to begin a call. */
+  #movedAtMs = 0
+  #outcome: Outcome | null = null
+
+  /** Begins to create the instances, which is the first request. */
+  constructor(job: WorkerJob, pulse: Int32Array, faults?: FaultTeller) {
+    const { port1, port2 } = new MessageChannel()
+    const data: WorkerData = { ...job, words: this.#words, pulse, port: port2 }
+    this.#file = job.module.file
+    this.#faults = faults
+    this.#port = port1
+    this.#words[ASKED] = 1
+    this.#thread = startWorker('environment-worker', { workerData: data, transferList: [port2], name: 'environments' })
+    // Its end is read from its words, because the owner's event loop seldom turns; unheard, an error would end the owner.
+    this.#thread.on('error', () => undefined)
+    // Neither keeps a process alive that forgot to close its environments.
+    this.#thread.unref()
+    port1.unref()
+  }
+
+  /** Asks all of them to close their instances, blocks while they do, and ends their threads. */
+  static closeAll(workers: readonly EnvironmentWorker[]): void {
+    for (const worker of workers) worker.ask({ kind: 'close' })
+    const listen = () => {
+      for (const worker of workers) worker.#listen()
+    }
+    const threads = workers.map((worker) => worker.#thread)
+    awaitThreads(listen, threads)
+    listen()
+    for (const thread of threads) void thread.terminate()
+  }
+
+  /** Returns at once; without `request` it is a step. */
+  ask(request?: Request): void {
+    if (request !== undefined) this.#port.postMessage(request)
+    this.#movedAtMs = performance.now()
+    Atomics.add(this.#words, ASKED, 1)
+    Atomics.notify(this.#words, ASKED)
+  }
+
+  /** Whether `outcome` would return at once. */
+  get isDone(): boolean {
+    return Atomics.load(this.#words, ANSWERED) === Atomics.load(this.#words, ASKED) || Atomics.load(this.#words, LIFE) === ENDED
+  }
+
+  /** Passes on what it did since the last look; returns for how many milliseconds it has been seen in the same call. */
+  look(): number {
+    this.#listen()
+    const calls = Atomics.load(this.#words, CALLS)
+    if (calls !== this.#calls) this.#movedAtMs = performance.now()
+    if (calls !== this.#calls || isLeaving()) beforeCall()
+    this.#calls = calls
+    for (const steps = Atomics.load(this.#words, STEPS); this.#steps !== steps; this.#steps = (this.#steps + 1) | 0)
+      this.#faults?.stepped?.()
+    return performance.now() - this.#movedAtMs
+  }
+
+  /** Sleeps until the last request is done. */
+  outcome(): Outcome {
+    const words = this.#words
+    for (let waitedMs = 0; ; waitedMs += LEAVE_WATCH_MS) {
+      const [answered, life] = [Atomics.load(words, ANSWERED), Atomics.load(words, LIFE)]
+      this.look()
+      if (answered === Atomics.load(words, ASKED)) return this.#taken() ?? DONE
+      if (life === ENDED) return this.#taken() ?? this.#lost('ended its thread; leave out process.exit()')
+      if (life === STARTING && waitedMs >= START_TIMEOUT_MS)
+        return this.#lost(`got no thread within ${START_TIMEOUT_MS / 1_000} s; free some memory, or use fewer with --cores`)
+      Atomics.wait(words, ANSWERED, answered, LEAVE_WATCH_MS)
+    }
+  }
+
+  #listen(): void {
+    for (let packet = receiveMessageOnPort(this.#port); packet !== undefined; packet = receiveMessageOnPort(this.#port)) {
+      const notice = packet.message as Notice
+      if (notice.kind === 'printed') showPrinted(notice.text)
+      else if (notice.kind === 'fault') this.#faults?.tell(notice.message)
+      else if (notice.kind === 'answer') this.#outcome = { value: notice.value }
+      else this.#outcome = { error: notice.error.code === null ? new Error(notice.error.message) : restoredError(notice.error) }
+    }
+  }
+
+  #taken(): Outcome | null {
+    const outcome = this.#outcome
+    this.#outcome = null
+    return outcome
+  }
+
+  #lost(how: string): Outcome {
+    return { error: new GrapevineError('environment_failed', 'local', `The module ${this.#file} ${how}.`, { file: this.#file }) }
+  }
+}
+
+const DONE: Outcome = { value: undefined }
