@@ -90,7 +90,7 @@ const LEFT_OUT: readonly [RegExp, string | ((text: string) => string)][] = [
   [/src\/envs\/pettingzoo-names\.ts$/, 'export const pettingZooMeant = () => null'],
   // It has no command line, and keeps no run that a command could resume.
   [
-    /src\/settings\/commands\.ts$/,
+    /src\/settings\/machines\/commands\.ts$/,
     "export const againWith = () => 'join it with grapevine join', resumeCommand = () => '', successorCommand = resumeCommand",
   ],
   // A malformed manifest is refused with the field's name and zod's short reason.

@@ -2,7 +2,7 @@
 import { MOST_BROADCAST_PEERS, MOST_PEERS_WITHOUT_GROUPS } from '../average/limits.ts'
 import type { PeerEvent } from '../observe/events.ts'
 import { BEACON_PERIOD_PER_PEER_MS, SILENT_AFTER_PERIODS } from '../peer/members/limits.ts'
-import { type CommandSettings, successorCommand } from '../settings/commands.ts'
+import { type CommandSettings, successorCommand } from '../settings/machines/commands.ts'
 import type { RunManifest } from '../wire/manifest.ts'
 
 export interface SizeOptions {

@@ -15,7 +15,6 @@ import type { ProgramOffer } from '../ports/program.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import type { Flags } from '../util/shell/command.ts'
 import { type Assigned, environmentOptions, wholeAssignment } from './assignments.ts'
-import { typedFlags } from './commands.ts'
 import { type Fault, Faults } from './faults.ts'
 import { actorCount, defaultCores, engineThreads, type GivenSettings } from './flags.ts'
 import { DEFAULT_ENVIRONMENT } from './founding.ts'
@@ -29,6 +28,7 @@ import {
   MAX_MIN_PERIOD_MS,
   MAX_STEPS_PER_SECOND,
 } from './limits.ts'
+import { typedFlags } from './machines/commands.ts'
 import { underOurNames } from './other-names.ts'
 import { chooseRun, isRunDigits, type RunChoice } from './run-choice.ts'
 

@@ -2,7 +2,7 @@
 import type { Network, PeerId } from '../../ports/network.ts'
 import type { Storage } from '../../ports/storage.ts'
 import type { InitialWeights } from '../../ports/tensors.ts'
-import { resumeCommand } from '../../settings/commands.ts'
+import { resumeCommand } from '../../settings/machines/commands.ts'
 import type { RunChoice } from '../../settings/run-choice.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { storedRun } from '../../store/addresses.ts'

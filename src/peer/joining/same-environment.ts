@@ -6,7 +6,7 @@ import { hasVersion } from '../../envs/module/version.ts'
 import { optionsHere } from '../../envs/python/tasks/arguments.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
 import type { ListedFiles } from '../../ports/files.ts'
-import { type CommandSettings, successorCommand } from '../../settings/commands.ts'
+import { type CommandSettings, successorCommand } from '../../settings/machines/commands.ts'
 import type { Manifest } from '../../wire/manifest.ts'
 
 /** Why it is not, with the way out; null: it is. `stored`: the manifest lies in this machine's own data folder. Throws what `listFiles` throws. */

@@ -2,12 +2,12 @@
  * The commands that a peer suggests: to join its run, to resume it, and to create its successor. Each carries every flag that matters, with paths as
  * they were typed. None holds a secret, because messages become events.
  */
-import { setsOfOptions } from '../envs/python/tasks/arguments.ts'
-import { sourceOf } from '../envs/source.ts'
-import { isLoopback } from '../util/addresses/address.ts'
-import { commandLine, type Flags, flagWords } from '../util/shell/command.ts'
-import type { Manifest, RunManifest } from '../wire/manifest.ts'
-import type { PeerSettings } from './settings.ts'
+import { setsOfOptions } from '../../envs/python/tasks/arguments.ts'
+import { sourceOf } from '../../envs/source.ts'
+import { isLoopback } from '../../util/addresses/address.ts'
+import { commandLine, type Flags, flagWords } from '../../util/shell/command.ts'
+import type { Manifest, RunManifest } from '../../wire/manifest.ts'
+import type { PeerSettings } from '../settings.ts'
 
 export type CommandSettings = Pick<PeerSettings, 'run' | 'modules' | 'environmentOptions' | 'include' | 'exclude' | 'networkModule'> &
   Pick<PeerSettings, 'dataDir' | 'listen' | 'mdns' | 'swarmKey' | 'allow' | 'trust' | 'typed'>
