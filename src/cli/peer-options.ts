@@ -5,7 +5,7 @@
 import { type Command, Option } from 'commander'
 import type { Fault } from '../settings/faults.ts'
 import { readAddress } from '../util/addresses/address.ts'
-import { looksLikeInvitation } from '../wire/invitation.ts'
+import { looksLikeInvitation, withoutTokens } from '../wire/invitation.ts'
 import { unknownFlag } from './unknown-flag.ts'
 
 const FOUNDING: readonly [string, string][] = [
@@ -57,7 +57,7 @@ const LOCAL: readonly [string, string][] = [
   ['--allow <file>', 'allow only these peers: their ids, one per line'],
   ['--relay', 'let peers behind NAT meet through this one (control only)'],
   ['--upnp', 'ask the router to open the port'],
-  ['--trust', "trust this run's peers, although anybody could join"],
+  ['--trust', 'trust all peers, also those without the invite token'],
   ['--strict-quotas', 'apply per-address peer quotas to private addresses too'],
   ['--continue', 'resume the run in the data folder, if there is one'],
   ['--observe', 'follow the run without learning or averaging'],
@@ -157,7 +157,7 @@ function readWords(command: Command): Pick<PeerFlags, 'words' | 'faults'> {
     else if (!afterFlag)
       faults.push({
         code: 'usage',
-        message: `${command.name()} takes no more arguments, so "${word}" is too many; see grapevine ${command.name()} --help.`,
+        message: `${command.name()} takes no more arguments, so "${withoutTokens(word)}" is too many; see grapevine ${command.name()} --help.`,
       })
     afterFlag = isFlag && !word.includes('=')
   }

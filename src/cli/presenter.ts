@@ -4,7 +4,7 @@
  */
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { Sparkline } from '../observe/terminal/sparkline.ts'
-import { eventLine, type LiveStatus, liveLine, paint, partnerCount, plainLine, solvedLine } from '../observe/terminal/terminal.ts'
+import { eventLine, type LiveStatus, liveLine, liveStatus, paint, plainLine, solvedLine } from '../observe/terminal/terminal.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Io } from './io.ts'
 import { LIVE_PERIOD_MS, PLAIN_PERIOD_MS, SPARKLINE_WIDTH } from './limits.ts'
@@ -69,7 +69,7 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
   const showProgress = () => {
     const status = options.status()
     if (status !== null) {
-      const standing = { ...status, peers: partnerCount(status) }
+      const standing = liveStatus(status)
       if (io.out.isTerminal) {
         if (status.returnMean !== null) curve.add(status.returnMean)
         live = liveLine(standing, String(curve), io.out.columns - 1)
@@ -119,7 +119,7 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
           break
         default: {
           if (event.event === 'stopped') showEnd()
-          const line = eventLine(event)
+          const line = eventLine(event, (peer) => options.status()?.peers.find(({ id }) => id === peer)?.name)
           if (line !== null && !options.quiet) print(`${line}\n`)
         }
       }

@@ -12,6 +12,7 @@ import type { Clock } from '../ports/clock.ts'
 import { joinFlags } from '../settings/machines/commands.ts'
 import type { PeerSettings, Until } from '../settings/settings.ts'
 import { GrapevineError } from '../util/errors.ts'
+import { decodeInvitation } from '../wire/invitation.ts'
 import { DONE, exitCodeOf, FAILURE, UNSOLVED } from './exit.ts'
 import type { Io } from './io.ts'
 import { LEAVE_MS, SAME_SIGNAL_MS } from './limits.ts'
@@ -44,9 +45,10 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
             dataDir: daemon.dataDir ?? '',
             // With --continue the run may be an older one, for which it was decided otherwise.
             sharing:
-              ('found' in settings.run && status.steps === 0 ? choiceText(settings.run.found.sharing) : undefined) ?? status.forecast,
+              ('found' in settings.run && status.steps === 0 ? choiceText(settings.run.found.sharing) : undefined) ?? status.cooperation,
+            invitation: tokenToPaste(daemon),
             joinFlags: joinFlags(settings, status.environment),
-            // So does the key of a private swarm.
+            // The key of a private swarm in a tab's link goes to terminals only.
             tabLink: io.out.isTerminal ? (daemon.tabLink ?? null) : null,
             // The token goes to terminals only, because a log would keep it.
             dashboard: daemon.dashboard === null ? null : { ...daemon.dashboard, token: io.out.isTerminal ? daemon.dashboard.token : null },
@@ -103,6 +105,13 @@ async function live(daemon: PeerDaemon, until: Until, leaving: AbortSignal): Pro
   const { reason } = await daemon.finished
   // A limit is reached; who stops the daemon, by a signal or a command, has what was asked for.
   return until.kind === 'solved' && reason.startsWith('reached ') ? UNSOLVED : DONE
+}
+
+/** null: it carries nothing that an address does not. Also where output is piped, because peers are run under nohup and tee. */
+function tokenToPaste({ invitation = null }: PeerDaemon): string | null {
+  if (invitation === null) return null
+  const { secret, swarmKey } = decodeInvitation(invitation)
+  return secret === undefined && swarmKey === null ? null : invitation
 }
 
 /** null: it does not run yet, or no longer. */

@@ -6,15 +6,18 @@
  * come at any time: a start that goes on is given up. One start and one stop per daemon.
  */
 
+import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { sourceOf } from '../envs/source.ts'
 import { newToken } from '../observe/dashboard/guard.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { MetricFiles } from '../observe/metrics/metric-files.ts'
 import { obtainRun } from '../peer/joining/obtain.ts'
+import { storeOnceConfirmed, trustsAll } from '../peer/joining/secret.ts'
 import { Keeper } from '../peer/keeper.ts'
 import { Peer } from '../peer/peer.ts'
 import { learnerSettings, type PeerPorts, type Run } from '../peer/run/run.ts'
+import type { SharingMode } from '../peer/sharing/mode.ts'
 import { peerStatus } from '../peer/status.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { serveControl } from '../platform/node/control.ts'
@@ -50,7 +53,7 @@ import { watchCompany } from './company.ts'
 import { readAllowList, swarmKeyOf } from './control/access-files.ts'
 import { agentCommands } from './control/agents.ts'
 import { Bans } from './control/bans.ts'
-import { controlCommands } from './control/control-commands.ts'
+import { controlCommands, type Keys } from './control/control-commands.ts'
 import { invitation } from './control/inviting.ts'
 import type { Doorkeeper } from './control/keeping-out.ts'
 import { meet } from './control/meeting.ts'
@@ -86,6 +89,11 @@ export interface PeerDaemon {
   readonly dashboard: Dashboard | null
   /** The link with which a browser takes part, with the key of a private swarm; absent or null: none can. */
   readonly tabLink?: string | null
+  /**
+   * The invite token, with the run's secret where this peer has it, and with a swarm key that came in a token: whoever joins with it is trusted.
+   * Absent or null: it does not run, or listens nowhere.
+   */
+  readonly invitation?: string | null
 }
 
 export interface DaemonOverrides {
@@ -106,6 +114,8 @@ class Daemon implements PeerDaemon {
   #dashboard: Dashboard | null = null
   #tabs: Tabs | null = null
   #tabLink: string | null = null
+  #invite: (() => string) | null = null
+  #chosen: SharingMode | undefined
   #peer: Peer | null = null
   #ports: PeerPorts | null = null
   #clock: PatientClock | null = null
@@ -142,6 +152,10 @@ class Daemon implements PeerDaemon {
     return this.#tabLink
   }
 
+  get invitation(): string | null {
+    return this.#invite === null || this.#ports?.network.addresses().length === 0 ? null : this.#invite()
+  }
+
   on(listener: (event: PeerEvent) => void): () => void {
     return this.#listeners.add(listener)
   }
@@ -166,7 +180,7 @@ class Daemon implements PeerDaemon {
     if (this.#peer === null || this.#ports === null) {
       throw new GrapevineError('not_running', 'local', 'This peer is not running: await start() first.')
     }
-    const status = peerStatus(this.#peer, this.#ports, systemClock.now() - this.#startedAtMs)
+    const status = peerStatus(this.#peer, this.#ports, systemClock.now() - this.#startedAtMs, this.#chosen)
     const { stalledMs, lagMs } = this.#clock!
     const memoryBytes = process.memoryUsage.rss()
     return { ...status, counters: { ...status.counters, memoryBytes, eventLoopLagMs: lagMs(), stalledMs: stalledMs() } }
@@ -185,7 +199,7 @@ class Daemon implements PeerDaemon {
     const ports = await this.#openPorts(storage, bans, swarmKey, signal)
     this.#ports = ports
     const { network } = ports
-    const { run, joined } = await obtainRun({
+    const { run, joined, secret, chosen } = await obtainRun({
       settings,
       ports,
       folder,
@@ -196,6 +210,7 @@ class Daemon implements PeerDaemon {
       warn: this.#warn,
     })
     signal.throwIfAborted()
+    this.#chosen = chosen
     this.#watchLearner(run)
     warnOfEngine(run, settings.deterministic, this.#emit)
     warnOfReplay(run, this.#emit)
@@ -209,7 +224,8 @@ class Daemon implements PeerDaemon {
       minPeriodMs: settings.minPeriodMs,
       knownAddresses,
       waitForPeers: settings.waitForPeers,
-      trust: settings.trust,
+      trust: trustsAll(settings, secret, stored),
+      credential: { secret, name: settings.peerName ?? hostname() },
       strictQuotas: settings.strictQuotas,
       observing: settings.observe,
       evaluation: evaluationOf(run, settings, network.id),
@@ -218,6 +234,7 @@ class Daemon implements PeerDaemon {
       emit: this.#emit,
     })
     this.#peer = peer
+    this.#life.closers.push(storeOnceConfirmed(settings.run, run.id, peer.trusted, storage, this.#warn))
     const keeper = new Keeper({
       run,
       ports,
@@ -235,7 +252,8 @@ class Daemon implements PeerDaemon {
     })
     await this.#beginRecord(record, peer, incarnation)
     const door = { peer, network, bans }
-    await this.#serveControl(folder, door, keeper, swarmKey)
+    this.#invite = () => invitation(door, settings.swarmKey !== null && 'hex' in settings.swarmKey, swarmKey, secret)
+    await this.#serveControl(folder, door, keeper, { swarmKey, secret })
     signal.throwIfAborted()
     this.#writeMetrics(peer, storage)
     await this.#serveDashboard(door, keeper, storage, ports)
@@ -244,7 +262,7 @@ class Daemon implements PeerDaemon {
     const browsers = this.#openTabs(door, swarmKey)
     this.#emit({ event: 'listening', addresses: network.addresses(), peer: network.id, run: run.id, http, ...browsers })
     this.#link?.say({
-      ready: { run: run.id, addresses: network.addresses(), invitation: invitation(door, false, null), dashboard: http, dataDir: folder },
+      ready: { run: run.id, addresses: network.addresses(), invitation: this.invitation, dashboard: http, dataDir: folder },
     })
     if (joined !== null) {
       this.#emit({ event: 'joined', run: run.id, from: joined.from, version: joined.version, digest: joined.digest })
@@ -260,7 +278,7 @@ class Daemon implements PeerDaemon {
     const size = { manifest: run.manifest, alive: () => peer.alive, dataDir: folder, settings, emit: this.#emit }
     this.#life.closers.push(watchSize({ ...size, on: (listener) => this.on(listener) }))
     const compared = { status: () => this.status(), clock: ports.clock, emit: this.#emit }
-    if (settings.trust) this.#life.closers.push(watchReturns(run, { ...compared, on: (listener) => this.on(listener) }))
+    this.#life.closers.push(watchReturns(run, { ...compared, on: (listener) => this.on(listener) }))
     this.#life.closers.push(peer.onEvaluated((evaluated) => keeper.evaluated(evaluated)))
     this.#life.closers.push(watchUntil(settings.until, systemClock, peer, (reason) => void this.stop(reason)))
   }
@@ -358,8 +376,8 @@ class Daemon implements PeerDaemon {
     return watchMemory(limitBytes, (usedBytes) => this.#fail(outOfMemory(usedBytes, limitBytes), 'out of memory'))
   }
 
-  async #serveControl(dataDir: string, door: Doorkeeper, keeper: Keeper, swarmKey: Uint8Array | null): Promise<void> {
-    const commands = controlCommands(door, swarmKey, {
+  async #serveControl(dataDir: string, door: Doorkeeper, keeper: Keeper, keys: Keys): Promise<void> {
+    const commands = controlCommands(door, keys, {
       status: () => this.status(),
       // The answer goes out first; the asker then waits for the folder's lock to be free.
       stop: () => {

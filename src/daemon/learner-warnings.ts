@@ -84,7 +84,10 @@ export function watchReturns({ learner, manifest }: Pick<Run, 'learner' | 'manif
     if (event !== 'stats' || lengthMean === null) return
     const own = status()
     const atMs = clock.now()
-    const all = [{ ...own, id: own.peer }, ...own.peers.filter(({ state, observing }) => state === 'alive' && observing !== true)]
+    const all = [
+      { ...own, id: own.peer },
+      ...own.peers.filter(({ state, observing, trusted }) => state === 'alive' && observing !== true && trusted === true),
+    ]
     const readings = all.flatMap(({ id, steps, returnMean }) =>
       steps === null || steps < randomSteps || returnMean === null ? [] : [[id, { atMs, steps, returnMean }] as const],
     )

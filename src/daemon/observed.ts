@@ -37,7 +37,7 @@ export function observedPeer(door: Doorkeeper, ports: PeerPorts, settings: PeerS
     },
     invitation: () => {
       const addresses = ports.network.addresses()
-      // Never with the key of a private swarm: everyone who sees the page could join.
+      // Never with the run's secret or the key of a private swarm: everyone who sees the page would have them.
       const word = addresses.length === 0 ? null : invitation(door, false, null)
       if (word === null) return null
       // Programs join from within, and this is how the one in Python writes it.

@@ -89,7 +89,7 @@ export interface PeerFlags {
   readonly relay?: boolean
   /** Ask the router to open the port. */
   readonly upnp?: boolean
-  /** Trust this run's peers, although anybody could join. */
+  /** Trust all peers, also those without the invite token. */
   readonly trust?: boolean
   /** Apply per-address peer quotas to private addresses too. */
   readonly strictQuotas?: boolean

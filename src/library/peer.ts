@@ -127,6 +127,10 @@ export class ProgramPeer implements Peer {
     return this.#made?.dashboard ?? null
   }
 
+  get invitation(): string | null {
+    return this.#made?.invitation ?? null
+  }
+
   get events(): AsyncIterable<PeerEvent> {
     return this.#listeners.stream()
   }

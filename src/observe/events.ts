@@ -3,6 +3,15 @@
  */
 export type PeerState = 'connecting' | 'alive' | 'silent' | 'left' | 'banned'
 
+/** Whom a peer trusts. `invited`: those that prove the run's secret. `none`: it has no secret itself. */
+export type TrustScope = 'all' | 'invited' | 'none'
+
+/** Environment steps of all known peers together, this one included; each step counts once, also where rollouts are shared. */
+export interface SwarmTotals {
+  readonly steps: number
+  readonly stepsPerSecond: number | null
+}
+
 /** Told to listeners of a peer, by `event`. */
 export type PeerEvent =
   /** Ready: addresses others can dial, own peer id, run id (hex), HTTP address or null. */
@@ -30,6 +39,7 @@ export type PeerEvent =
       readonly consensusDistance: number | null
       readonly bytesIn: number
       readonly bytesOut: number
+      readonly swarm?: SwarmTotals
     }
   /** One per author mixed. `distance`: norm of the difference over the norm of the own parameters; `staleness` in updates; `bytes` of the frame. */
   | {
@@ -59,6 +69,8 @@ export type PeerEvent =
 /** What `status` prints and the library's `status()` returns. */
 export interface PeerStatus {
   readonly peer: string
+  /** What trusted peers call this one; absent: it has no name. */
+  readonly peerName?: string
   readonly run: string
   readonly name: string
   readonly version: string
@@ -75,6 +87,10 @@ export interface PeerStatus {
   readonly stepsPerSecond: number | null
   readonly returnMean: number | null
   readonly episodes: number
+  /** These three are absent from the status of a released daemon. `cooperation`: what its trusted peers do together and why, in words. */
+  readonly swarm?: SwarmTotals
+  readonly trusts?: TrustScope
+  readonly cooperation?: string
   /** Share of its time that goes into environments, where peers collect rollouts together; absent: not known. */
   readonly collecting?: number
   /** What another machine would bring, in words; absent: not known. */
@@ -90,6 +106,10 @@ export interface PeerStatus {
   readonly reachable: boolean | null
   readonly peers: readonly {
     readonly id: string
+    /** Absent: it is not trusted, or gave none. No two are equal. */
+    readonly name?: string
+    /** Whether this peer trusts it; `trust` is another matter. */
+    readonly trusted?: boolean
     readonly state: PeerState
     readonly steps: number | null
     readonly returnMean: number | null

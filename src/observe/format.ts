@@ -53,6 +53,11 @@ export function shortId(id: string): string {
   return `..${id.slice(-8)}`
 }
 
+/** A peer by its name, or by the end of its id where it has none. */
+export function peerLabel({ id, name }: { readonly id: string; readonly name?: string | undefined }): string {
+  return name === undefined ? shortId(id) : harmless(name)
+}
+
 export function plural(amount: number, word: string): string {
   return `${count(amount)} ${word}${amount === 1 ? '' : 's'}`
 }

@@ -62,3 +62,6 @@ export const STANDING_EVERY_STATS = 10
 
 /** Bytes of a record that is read: twice what one comes to. */
 export const MAX_RECORD_BYTES = 8_388_608
+
+/** Peers named in the progress line: three host names fit beside its figures in a wide terminal. */
+export const MAX_NAMES_IN_LINE = 3

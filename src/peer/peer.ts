@@ -5,7 +5,7 @@
  * Life: `start` announces the peer and begins to learn; `stop` says goodbye and ends every loop. Nothing here waits for another peer
  * before learning goes on.
  */
-import type { PeerEvent } from '../observe/events.ts'
+import type { PeerEvent, SwarmTotals } from '../observe/events.ts'
 import type { LearnerSettings, Snapshot } from '../ports/learner.ts'
 import type { PeerId } from '../ports/network.ts'
 import { within } from '../util/deadline.ts'
@@ -23,13 +23,14 @@ import { compareLater } from './joining/donor-check.ts'
 import { LOOPS_END_MS } from './limits.ts'
 import { Authors } from './members/authors.ts'
 import type { PeerContext } from './members/context.ts'
+import type { OwnCredential } from './members/credentials.ts'
 import { Membership, muted } from './members/membership.ts'
 import { TrustedPeers } from './members/trusted.ts'
 import { Observer } from './observer.ts'
 import type { PeerPorts, Run } from './run/run.ts'
 import { Snapshots } from './run/snapshots.ts'
 import type { Lane } from './sharing/lane.ts'
-import { type PeerReason, participation, sharingOf } from './sharing/mode.ts'
+import { type PeerReason, participation, sharingOf, trustScope } from './sharing/mode.ts'
 import { PooledLane } from './sharing/pooled.ts'
 import { SampledLane } from './sharing/sampled.ts'
 import { aloneWarning } from './sharing/texts.ts'
@@ -45,8 +46,9 @@ export interface PeerOptions {
   readonly knownAddresses: readonly string[]
   /** Training holds until this many others are alive. */
   readonly waitForPeers: number
-  /** false: it does not trust the others, and uses only its own rollouts in a run that leaves that to each peer. */
+  /** false: it trusts only those that prove the secret of `credential`. */
   readonly trust?: boolean
+  readonly credential?: OwnCredential
   /** Quotas of authors per address hold for private and loopback addresses, too. */
   readonly strictQuotas?: boolean
   /** Evaluation every so many environment steps of this peer, of the replicas of a learner with these settings; absent: none. */
@@ -73,7 +75,7 @@ export class Peer {
   readonly #membership: Membership
   readonly #averaging: Averaging
   readonly #experience: Lane | null
-  /** The run would pool rollouts, but this peer does not trust the others. */
+  /** The run would pool rollouts, but this peer can trust no other. */
   readonly #staysAlone: boolean
   readonly #observer: Observer | null
   readonly #donor: Donor
@@ -92,6 +94,7 @@ export class Peer {
     this.#options = options
     const { learner } = run
     const { incarnation, minPeriodMs, evaluation, emit, observing = false } = options
+    const sharing = sharingOf(run.manifest)
     const authors = new Authors((author) => emit(muted(author)))
     const context: PeerContext = {
       ...ports,
@@ -100,7 +103,7 @@ export class Peer {
       learner,
       snapshots: new Snapshots(learner, ports.clock),
       authors,
-      trusted: new TrustedPeers(authors, options.trust !== false),
+      trusted: new TrustedPeers(authors, trustScope(sharing, options.trust !== false, options.credential?.secret != null)),
       incarnation,
       observing,
       signal: this.#stopping.signal,
@@ -115,6 +118,7 @@ export class Peer {
     this.#membership = new Membership({
       ...context,
       knownAddresses: options.knownAddresses,
+      credential: options.credential,
       epoch: () => this.#averaging.epoch,
       ownRounds: () => this.#averaging.count,
       // A learner that is over has said so itself.
@@ -136,8 +140,7 @@ export class Peer {
     })
     this.#training = new Training({ ...context, isReady: () => this.alive >= options.waitForPeers })
     this.#observer = observing ? new Observer(context) : null
-    const sharing = sharingOf(run.manifest)
-    this.#staysAlone = participation(sharing, options.trust !== false) === 'alone'
+    this.#staysAlone = participation(sharing, context.trusted.scope !== 'none') === 'alone'
     const format = learner.describe().experience
     if (format === undefined || observing || this.#staysAlone) this.#experience = null
     else {
@@ -298,6 +301,15 @@ export class Peer {
 
   get stepsPerSecond(): number | null {
     return this.#stats.stepsPerSecond
+  }
+
+  swarm(): SwarmTotals {
+    return this.#stats.swarm()
+  }
+
+  /** Of this peer and the trusted ones; no two are equal. */
+  names(): ReadonlyMap<PeerId, string> {
+    return this.#membership.names()
   }
 
   consensusDistance(): number | null {

@@ -1,6 +1,8 @@
 /** How learning goes, told every STATS_PERIOD_MS as the event `stats`. */
+import type { SwarmTotals } from '../observe/events.ts'
 import { STATS_PERIOD_MS } from './limits.ts'
 import type { PeerContext } from './members/context.ts'
+import { roundedRate, swarmTotals } from './members/totals.ts'
 
 interface StatsOptions extends PeerContext {
   /** Others that learn and average. */
@@ -43,7 +45,13 @@ export class Stats {
       peers: peers(),
       consensusDistance: consensusDistance(),
       ...network.counters(),
+      swarm: this.swarm(),
     })
+  }
+
+  swarm(): SwarmTotals {
+    const { learner, authors, clock } = this.#options
+    return swarmTotals({ steps: learner.progress().steps, stepsPerSecond: this.stepsPerSecond }, authors, clock.now())
   }
 
   /** Where steps come seldom, and many at once, an event without new ones does not mean that nothing goes on. */
@@ -56,8 +64,7 @@ export class Stats {
     const sinceMs = atMs - last.atMs
     if (sinceMs <= 0) return
     const { made, tookMs } = steps === last.steps ? last : { made: steps - last.steps, tookMs: sinceMs }
-    const rate = (made / Math.max(tookMs, sinceMs)) * 1_000
-    this.stepsPerSecond = rate < 10 ? Number(rate.toFixed(1)) : Math.round(rate)
+    this.stepsPerSecond = roundedRate((made / Math.max(tookMs, sinceMs)) * 1_000)
     if (steps !== last.steps) this.#last = { atMs, steps, made, tookMs }
   }
 }

@@ -2,7 +2,6 @@
 import { graphNamed } from '../average/partners/graph.ts'
 import { sizeOfGraph } from '../average/partners/graph-text.ts'
 import type { PeerStatus } from '../observe/events.ts'
-import { partnerCount } from '../observe/terminal/terminal.ts'
 import type { Progress } from '../ports/learner.ts'
 import { algorithmOf, taskOf } from '../wire/manifest.ts'
 import { AGENT_VERSION } from '../wire/protocol.ts'
@@ -10,16 +9,21 @@ import type { Author } from './members/authors.ts'
 import { trustAt } from './members/trust.ts'
 import type { Peer } from './peer.ts'
 import type { PeerPorts } from './run/run.ts'
-import type { PeerReason } from './sharing/mode.ts'
-import { aloneForecastText, forecastText } from './sharing/texts.ts'
+import { type PeerReason, type SharingMode, sharingOf } from './sharing/mode.ts'
+import { aloneForecastText, cooperationText, forecastText } from './sharing/texts.ts'
 
-export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock'>, uptimeMs: number): PeerStatus {
+/** `chosen`: the run's mode with its reason, where this peer has just created it. */
+export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock'>, uptimeMs: number, chosen?: SharingMode): PeerStatus {
   const { manifest, learner, id } = peer.run
   const progress = learner.progress()
   const nowMs = ports.clock.now()
   const connected = new Map(ports.network.peers().map((other) => [other.id, other]))
+  const names = peer.names()
+  const peerName = names.get(ports.network.id)
   const peers = peer.authors.values().map((author) => ({
     id: author.id,
+    ...(names.has(author.id) ? { name: names.get(author.id)! } : {}),
+    trusted: peer.trusted.has(author.id),
     state: author.state,
     steps: author.beacon?.steps ?? null,
     returnMean: author.beacon?.returnMean ?? null,
@@ -35,6 +39,7 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
   }))
   return {
     peer: ports.network.id,
+    ...(peerName === undefined ? {} : { peerName }),
     run: id,
     name: manifest.name,
     version: AGENT_VERSION,
@@ -50,7 +55,10 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
     stepsPerSecond: peer.stepsPerSecond,
     returnMean: progress.returnMean,
     episodes: progress.episodes,
-    ...forecastOf(progress, peers, peer.collectsAlone),
+    swarm: peer.swarm(),
+    trusts: peer.trusted.scope,
+    cooperation: cooperationText(chosen ?? sharingOf(manifest), peer.collectsAlone),
+    ...forecastOf(progress, 1 + peer.trusted.alive().length, peer.collectsAlone),
     paused: peer.paused,
     observing: peer.observing,
     consensusDistance: peer.consensusDistance(),
@@ -61,13 +69,9 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
   }
 }
 
-function forecastOf(
-  { collecting }: Progress,
-  peers: PeerStatus['peers'],
-  against: PeerReason | null,
-): Pick<PeerStatus, 'collecting' | 'forecast'> {
+function forecastOf({ collecting }: Progress, pooling: number, against: PeerReason | null): Pick<PeerStatus, 'collecting' | 'forecast'> {
   if (against !== null) return { forecast: aloneForecastText(against) }
-  return collecting === undefined ? {} : { collecting, forecast: forecastText(collecting, 1 + partnerCount({ peers })) }
+  return collecting === undefined ? {} : { collecting, forecast: forecastText(collecting, pooling) }
 }
 
 function trustOf({ trust, refusals }: Author, nowMs: number) {

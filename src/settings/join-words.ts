@@ -2,7 +2,7 @@
 import { toString as encodeText } from 'uint8arrays/to-string'
 import { multiaddrOf, readAddress } from '../util/addresses/address.ts'
 import { GrapevineError } from '../util/errors.ts'
-import { decodeInvitation, type Invitation, looksLikeInvitation } from '../wire/invitation.ts'
+import { decodeInvitation, type Invitation, looksLikeInvitation, withoutTokens } from '../wire/invitation.ts'
 import { MAX_ADDRESSES_GIVEN } from './limits.ts'
 
 export interface JoinTarget {
@@ -12,6 +12,8 @@ export interface JoinTarget {
   readonly runId: string | null
   /** The key that an invitation carried. */
   readonly swarmKey: { readonly hex: string } | null
+  /** The run's secret that an invitation carried, hex. */
+  readonly secret: string | null
   readonly faults: readonly { readonly code: string; readonly message: string }[]
 }
 
@@ -38,16 +40,18 @@ export function readJoinWords(words: readonly string[]): JoinTarget {
   const runs = new Set(invitations.map(({ run }) => run))
   if (runs.size > 1) faults.push({ code: 'usage', message: 'The invitations are for different runs; give one of them.' })
   const key = invitations.find(({ swarmKey }) => swarmKey !== null)?.swarmKey ?? null
+  const secret = invitations.find((invitation) => invitation.secret !== undefined)?.secret
   return {
     addresses: [...new Set(addresses)],
     runId: invitations[0]?.run ?? null,
     swarmKey: key === null ? null : { hex: encodeText(key, 'base16') },
+    secret: secret === undefined ? null : encodeText(secret, 'base16'),
     faults,
   }
 }
 
 function readOne(text: string): string {
   const read = readAddress(text.trim(), 'dial')
-  if ('fault' in read) throw new GrapevineError('malformed', 'local', `"${text}" is no address to join: ${read.fault}`)
+  if ('fault' in read) throw new GrapevineError('malformed', 'local', `"${withoutTokens(text)}" is no address to join: ${read.fault}`)
   return multiaddrOf(read)
 }

@@ -11,13 +11,13 @@ import type { JoinTarget } from './join-words.ts'
 
 /**
  * A new run to found, one in a data folder to go on with (the last, or the one whose id begins with `runDigits`), or addresses of a run to join; an
- * invitation names the run's id as well.
+ * invitation names the run's id as well, and may carry its secret (hex), which nothing may print.
  */
 export type RunChoice =
   | { readonly found: Founding }
   | { readonly program: ProgramFounding }
   | { readonly resume: true; readonly runDigits?: string }
-  | { readonly join: readonly string[]; readonly runId?: string }
+  | { readonly join: readonly string[]; readonly runId?: string; readonly secret?: string }
 
 export function chooseRun(
   sources: {
@@ -76,5 +76,6 @@ function refuseForeign(assigned: Assigned, what: string, namesTask: boolean, fau
 
 function join(target: JoinTarget, assigned: Assigned, namesTask: boolean, faults: Faults): RunChoice {
   refuseForeign(assigned, 'you join', namesTask, faults)
-  return { join: target.addresses, ...(target.runId === null ? {} : { runId: target.runId }) }
+  const { addresses, runId, secret } = target
+  return { join: addresses, ...(runId === null ? {} : { runId }), ...(secret === null ? {} : { secret }) }
 }

@@ -9,7 +9,6 @@ import { DEFAULT_ENGINE, ENGINES, engineWith } from '../engines/capabilities.ts'
 import { namedSource } from '../envs/source.ts'
 import { defaultAlgorithm } from '../learn/presets.ts'
 import type { MetricFile } from '../observe/metrics/metric-files.ts'
-import { participation } from '../peer/sharing/mode.ts'
 import type { EngineName, OwnModule } from '../ports/learner.ts'
 import type { ProgramOffer } from '../ports/program.ts'
 import { isLoopback } from '../util/addresses/address.ts'
@@ -80,8 +79,10 @@ export interface PeerSettings {
   readonly allow: string | null
   /** Quotas of authors per address hold for private and loopback addresses, too. */
   readonly strictQuotas: boolean
-  /** Whether the peers of the run are known: by a key, a list, because all are on this machine, or because the user says so. */
+  /** Whether all peers are trusted, also without the run's secret: by a key, a list, because all are on this machine, or because the user says so. */
   readonly trust: boolean
+  /** Present where the user says so. */
+  readonly trustGiven?: true
   /** Keeps places for peers behind NAT, and passes their control messages on. */
   readonly relay: boolean
   /** Asks the router to open the port. */
@@ -208,11 +209,6 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
     faults.add('usage', '--upnp needs --lan or --listen: a router opens no port of an address that is for this machine only.')
   const isKnown = given['swarm-key'] !== undefined || target.swarmKey !== null || given.allow !== undefined
   const trust = given.trust === true || isKnown || [...listen, ...target.addresses].every(isLoopback)
-  if ('found' in run && participation(run.found.sharing, trust) === 'refuses')
-    faults.add(
-      'usage',
-      '--share-experience all lets every peer of the run decide what the others learn from; let in those that you know with --swarm-key or --allow, or add --trust.',
-    )
   faults.throwAny()
   return deepFreeze({
     run,
@@ -241,6 +237,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
     allow: given.allow ?? null,
     strictQuotas: given['strict-quotas'] === true,
     trust,
+    ...(given.trust === true ? { trustGiven: true as const } : {}),
     relay: given.relay === true,
     upnp: given.upnp === true,
     nice: given.nice ?? null,

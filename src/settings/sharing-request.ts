@@ -13,15 +13,14 @@ export function givenSharing({ 'share-experience': asked }: GivenSettings): Shar
 }
 
 /**
- * Whether a run without the flag gets `auto`: where its algorithm's definition says so, in an environment without a preset.
+ * Whether a run without the flag gets `auto`: where its algorithm's definition says so. Not in a built-in environment with a preset, whose steps
+ * take microseconds: timing them would only delay the start.
  * Not where its creator chose how peers average or expects many, nor where timing must not change the run.
  */
 export function isAutoByDefault(task: Task, given: GivenSettings): boolean {
   const { strategy, period, expect = 1, deterministic, network } = given
-  const isUntuned =
-    algorithmNamed(task.algorithm).sharing?.automatic === true &&
-    !hasPreset(task.algorithm, task.environment) &&
-    sourceOf(task.environment).kind !== 'program'
+  const isFast = sourceOf(task.environment).kind === 'builtin' && hasPreset(task.algorithm, task.environment)
+  const couldPay = algorithmNamed(task.algorithm).sharing?.automatic === true && !isFast
   const isChosen = given['share-experience'] !== undefined || strategy !== undefined || period !== undefined || expect > BROADCAST_PEERS
-  return isUntuned && !isChosen && deterministic !== true && network === undefined && !hasMemory(task)
+  return couldPay && !isChosen && deterministic !== true && network === undefined && !hasMemory(task)
 }

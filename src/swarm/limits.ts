@@ -231,7 +231,7 @@ export const CROWDED_SUBSCRIBERS = 8
 /** Milliseconds in which an announced message must come once it is asked for: the specification's 3 s, and the time that we hold it back ourselves. */
 export const FETCH_MS = 3_000 + 2 * CROWDED_DISCLAIM_MS
 
-/** Subscriptions of one neighbour that are remembered, in bytes; each costs its name and 1 KiB. A peer has two topics; 64 KiB is room for about 50. */
+/** Subscriptions of one neighbour that are remembered, in bytes; each costs its name and 1 KiB. A peer has three topics; 64 KiB is room for about 50. */
 export const MAX_SUBSCRIPTION_BYTES = 65_536
 
 /** Entries decoded of one gossip frame: subscriptions, messages, control messages of a kind, message ids in each, peers. */

@@ -1,7 +1,8 @@
 /**
  * An invitation: all that a joiner needs, as one word that fits into a chat message. `grapevine:` and, in base64url: version, flags, run id
- * (32 bytes), perhaps the swarm key (32), the public keys of the peers named, their addresses, and the first four bytes of the SHA-256 of
- * all that, so that a paste that lost or changed a character is noticed.
+ * (32 bytes), perhaps the swarm key (32), in version 2 the run's secret (16), the public keys of the peers named, their addresses, and the first four
+ * bytes of the SHA-256 of all that, so that a paste that lost or changed a character is noticed. One without a secret has version 1, which released
+ * peers read; of version 2 they say that it is newer.
  */
 import { fromString } from 'uint8arrays/from-string'
 import { toString as asText } from 'uint8arrays/to-string'
@@ -16,6 +17,7 @@ import {
   MAX_ADDRESS_CHARACTERS,
   MAX_INVITATION_ADDRESSES,
   MAX_INVITATION_CHARACTERS,
+  RUN_SECRET_BYTES,
   SWARM_KEY_BYTES,
 } from './limits.ts'
 
@@ -26,10 +28,13 @@ export interface Invitation {
   readonly addresses: readonly string[]
   /** The key of a private swarm. A peer that has it may enter. */
   readonly swarmKey: Uint8Array | null
+  /** The run's secret. A peer that has it is trusted; absent: it joins as an untrusted one. */
+  readonly secret?: Uint8Array | undefined
 }
 
 const PREFIX = 'grapevine:'
-const VERSION = 1
+const PLAIN_VERSION = 1
+const SECRET_VERSION = 2
 const HAS_KEY = 1
 const RUN_BYTES = 32
 const KEY_BYTES = 32
@@ -45,8 +50,13 @@ export function looksLikeInvitation(text: string): boolean {
   return /^grapevine:/i.test(word) || /^([a-z]{0,9}:)?[A-Za-z0-9_-]{64,}$/.test(word)
 }
 
+/** For a message that quotes what was typed: a token in it may carry secrets. */
+export function withoutTokens(text: string): string {
+  return text.replace(/grapevine:[\w-]{16,}/gi, `${PREFIX}...`)
+}
+
 /** Addresses beyond MAX_INVITATION_ADDRESSES are left out. Throws `bad_address` (fault local) for one that cannot be dialled. */
-export function encodeInvitation({ run, addresses, swarmKey }: Invitation): string {
+export function encodeInvitation({ run, addresses, swarmKey, secret }: Invitation): string {
   const kept = addresses.slice(0, MAX_INVITATION_ADDRESSES).map(parts)
   const peers = [...new Set(kept.flatMap(({ peer }) => (peer === null ? [] : [peer])))]
   const bodies = kept.map(({ target }) => encodeTarget(target))
@@ -54,14 +64,16 @@ export function encodeInvitation({ run, addresses, swarmKey }: Invitation): stri
     3 +
     RUN_BYTES +
     (swarmKey === null ? 0 : SWARM_KEY_BYTES) +
+    (secret === undefined ? 0 : RUN_SECRET_BYTES) +
     peers.length * KEY_BYTES +
     1 +
     bodies.reduce((sum, b) => sum + 1 + b.length, 0)
   const writer = new Writer(length)
-  writer.u8(VERSION)
+  writer.u8(secret === undefined ? PLAIN_VERSION : SECRET_VERSION)
   writer.u8(swarmKey === null ? 0 : HAS_KEY)
   writer.set(fromString(run, 'base16'))
   if (swarmKey !== null) writer.set(swarmKey)
+  if (secret !== undefined) writer.set(secret)
   writer.u8(peers.length)
   // The constant beginning of every Ed25519 peer id is left out.
   for (const peer of peers) writer.set(peerIdBytes(peer)!.subarray(PEER_ID_BYTES - KEY_BYTES))
@@ -82,22 +94,24 @@ export function decodeInvitation(text: string): Invitation {
   if (!word.toLowerCase().startsWith(PREFIX)) throw mangled(`its beginning, "${PREFIX}", is missing`)
   const bytes = decodeBase64(word.slice(PREFIX.length))
   if (bytes.length <= INVITATION_CHECK_BYTES) throw mangled('nothing follows its beginning')
-  if (bytes[0]! > VERSION) throw new GrapevineError('bad_invitation', 'local', NEWER)
+  if (bytes[0]! > SECRET_VERSION) throw new GrapevineError('bad_invitation', 'local', NEWER)
   const content = bytes.subarray(0, -INVITATION_CHECK_BYTES)
   const check = sha256(content)
   if (bytes.subarray(-INVITATION_CHECK_BYTES).some((byte, i) => byte !== check[i]))
     throw mangled('some of its characters are lost or changed')
   const reader = new Reader(content, mangled)
-  if (reader.u8() !== VERSION) throw mangled('it has no version')
+  const version = reader.u8()
+  if (version < PLAIN_VERSION) throw mangled('it has no version')
   const flags = reader.u8()
   if (flags > HAS_KEY) throw mangled('it has unknown flags')
   const run = asText(reader.bytes(RUN_BYTES), 'base16')
   const swarmKey = (flags & HAS_KEY) === 0 ? null : reader.bytes(SWARM_KEY_BYTES).slice()
+  const secret = version === SECRET_VERSION ? { secret: reader.bytes(RUN_SECRET_BYTES).slice() } : {}
   const peers = readList(reader, () => readPeer(reader))
   const addresses = readList(reader, () => readOne(reader, peers))
   reader.end()
   if (addresses.length === 0) throw mangled('it names no address')
-  return { run, addresses, swarmKey }
+  return { run, addresses, swarmKey, ...secret }
 }
 
 const NEWER = 'This invitation was made by a newer version of Grapevine; install that version, or ask for the address of a peer instead.'

@@ -100,3 +100,13 @@ export const MAX_EXPERIENCE_BYTES = 262_144
 
 /** Largest size of an observation's or a continuous action's number: normalised ones are below 100, raw ones of every known task below 10,000. */
 export const MAX_EXPERIENCE_VALUE = 1e6
+
+/** The secret of a run, in bytes: 128 bits cannot be guessed, and add 22 characters to an invite token. */
+export const RUN_SECRET_BYTES = 16
+
+/** A peer's name in UTF-16 code units, as long as a host's may be, and the bytes that hold any such name in UTF-8. */
+export const MAX_PEER_NAME_LENGTH = 64
+export const PEER_NAME_BYTES = 3 * MAX_PEER_NAME_LENGTH
+
+/** A credential has 233 bytes; the rest is room for later fields. */
+export const MAX_CREDENTIAL_BYTES = 512

@@ -31,6 +31,11 @@ export function beaconTopic(run: string): string {
   return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/beacon`
 }
 
+/** Gossip topic of a run's credentials; `run` is the run id in hex. */
+export function credentialTopic(run: string): string {
+  return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/credential`
+}
+
 /** Gossip topic of a run's parameter frames; `run` is the run id in hex. */
 export function parameterTopic(run: string): string {
   return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/params`

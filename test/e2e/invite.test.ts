@@ -1,5 +1,6 @@
 /** Invitations between real daemons: what `grapevine invite` prints is all that `grapevine join` needs; a mangled one costs nobody anything. */
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { decodeInvitation, encodeInvitation } from '../../src/wire/invitation.ts'
 import { said } from '../cli/fake.ts'
@@ -14,7 +15,8 @@ test('an invitation leads into the run; one that is mangled or of another run ex
   const printed = await said(['invite', '--data-dir', home])
   assert.equal(printed.code, 0, printed.err)
   const word = printed.out.trim()
-  assert.deepEqual(decodeInvitation(word), { run, addresses, swarmKey: null })
+  const secret = new Uint8Array(Buffer.from(readFileSync(`${home}/secrets/${run}`, 'utf8').trim(), 'hex'))
+  assert.deepEqual(decodeInvitation(word), { run, addresses, swarmKey: null, secret })
 
   const joiner = TestDaemon.spawn(context, ['join', word])
   assert.equal((await joiner.event('joined', DEADLINE_MS)).run, run)
@@ -34,5 +36,5 @@ test('an invitation leads into the run; one that is mangled or of another run ex
   assert.ok(decodeInvitation(later.out).addresses.length > 0)
   assert.equal(await joiner.terminate(), 0)
   const fromFolder = await said(['invite', '--data-dir', joiner.dataDir])
-  assert.deepEqual(decodeInvitation(fromFolder.out), { run, addresses, swarmKey: null })
+  assert.deepEqual(decodeInvitation(fromFolder.out), { run, addresses, swarmKey: null, secret })
 })

@@ -113,7 +113,7 @@ test('events a person wants to know of', () => {
       { event: 'refused', peer: ID, code: 'not_finite' },
       { event: 'mix', with: ID, strategy: 'broadcast', distance: 0, staleness: 0, stalenessMs: 0, bytes: 1 },
     ] as const
-  ).map(eventLine)
+  ).map((event) => eventLine(event))
   assert.deepEqual(lines, [
     'took over the weights of peer ..eQAJU5SA at version 1,500',
     'gave the weights to peer ..eQAJU5SA',

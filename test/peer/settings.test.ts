@@ -349,7 +349,7 @@ test("the learning rate's rule is the preset's, and --set changes it, takes it a
   assert.throws(() => rate('CartPole-v1', 'a2c', ['rateRule=none', 'rateCap=2']), /rateFrom and rateCap \(--set\) make no sense/)
 })
 
-test('peers that know each other collect together, and nobody else does', () => {
+test('all peers are trusted with a key, an allow-list, --trust, or on loopback', () => {
   const given = (flags: Record<string, unknown>) =>
     ({ command: 'start', addresses: [], flags: { algo: 'ppo', 'share-experience': 'all', ...flags }, file: null, randomSeed: 1 }) as const
   for (const flags of [{}, { lan: true, trust: true }, { lan: true, allow: 'peers.txt' }, { lan: true, 'swarm-key': 'swarm.key' }]) {
@@ -359,9 +359,8 @@ test('peers that know each other collect together, and nobody else does', () => 
     const { run: alone } = resolveSettings(given({ 'share-experience': undefined }))
     assert.ok('found' in alone && alone.found.rate !== null && run.found.rate === null && run.found.period === 10 * alone.found.period)
   }
-  assert.deepEqual(faults(given({ lan: true })).lines, [
-    '--share-experience all lets every peer of the run decide what the others learn from; let in those that you know with --swarm-key or --allow, or add --trust.',
-  ])
+  // There the run's secret decides, peer by peer.
+  assert.equal(resolveSettings(given({ lan: true })).trust, false)
   const joining = (address: string, flags = {}) =>
     resolveSettings({ command: 'join', addresses: [address], flags, file: null, randomSeed: 1 }).trust
   assert.deepEqual(

@@ -6,7 +6,9 @@ import { planRun } from '../../src/peer/joining/found.ts'
 import { type TaskTimes, withSharingChosen } from '../../src/peer/sharing/choice.ts'
 import { participation, sharingField, sharingOf } from '../../src/peer/sharing/mode.ts'
 import { choiceText } from '../../src/peer/sharing/texts.ts'
+import { declareAgent } from '../../src/platform/node/agents/task.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
+import { isAutoByDefault } from '../../src/settings/sharing-request.ts'
 import { resolveSimulation } from '../../src/sim/options.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { decodeManifest, encodeManifest } from '../../src/wire/manifest.ts'
@@ -27,7 +29,10 @@ test('a slow task is collected together while that pays, and averaged as without
   const without = await chosen(SLOW, { 'share-experience': undefined })
   const found = await chosen(SLOW)
   assert.deepEqual(found, { ...without, sharing: { kind: 'pooled', when: 'auto', reason: { code: 'slow_steps', collecting: 0.9 } } })
-  assert.equal(choiceText(found.sharing), 'peers share rollouts; a second machine: about 1.8 times sooner')
+  assert.equal(
+    choiceText(found.sharing),
+    'trusted peers share rollouts, because environments take most of the time; a second machine: about 1.8 times sooner',
+  )
   assert.equal(choiceText(without.sharing), undefined)
 })
 
@@ -47,8 +52,8 @@ test('what speaks against it is told, and the run is as without the flag', async
   const { sharing: _, ...without } = await chosen(SLOW, { 'share-experience': undefined })
   for (const [times, flags, code, why] of [
     [{ ...SLOW, stepMs: 0.0123, collecting: 0.4 }, {}, 'slow_updates', 'a step takes 0.012 ms, and updates take most of the time'],
-    [SLOW, { lan: true }, 'untrusted', 'only trusted peers share rollouts (--trust)'],
-    [{ ...SLOW, bytesPerSecond: 3e6 }, { lan: true, trust: true }, 'bandwidth', 'observations would take 24 Mbit/s to each other peer'],
+    [{ ...SLOW, bytesPerSecond: 3e5 }, { listen: '0.0.0.0:0' }, 'bandwidth', 'observations would take 3 Mbit/s to each other peer'],
+    [{ ...SLOW, bytesPerSecond: 3e6 }, { lan: true }, 'bandwidth', 'observations would take 24 Mbit/s to each other peer'],
     [{ ...SLOW, partBytes: 300_000 }, {}, 'large_observations', 'observations are too large to send'],
     [null, {}, 'not_timed', 'the time of a step is not known'],
     [SLOW, { algo: 'a3c' }, 'algorithm', 'a3c does not support it'],
@@ -72,6 +77,21 @@ test('PPO on a slow task that nobody tuned collects together unasked, unless its
   const quick = { ...SLOW, stepMs: 0.1 }
   assert.match(choiceText((await chosen(quick, untuned)).sharing)!, /: a step takes 0\.1 ms only \(--share-experience auto tries it/)
   assert.equal((await chosen(quick, { env: 'MountainCar-v0' })).sharing.kind, 'pooled')
+})
+
+test('so does a run on the local network, with the presets of Python environments and with agents', async () => {
+  const unasked = { lan: true, 'share-experience': undefined }
+  assert.equal((await chosen({ ...SLOW, bytesPerSecond: 1e6 }, { ...unasked, env: 'MountainCar-v0' })).sharing.kind, 'pooled')
+  const found = await chosen(SLOW, { ...unasked, env: 'MountainCar-v0' })
+  assert.equal(isAutoByDefault({ ...found, environment: 'gym:Hopper-v5' }, {}), true)
+  // 2,048 steps of 0.3 ms are a long rollout, and 1,024 are not.
+  const kindWith = async (rolloutLength: number) => {
+    const set = ['environments=8', `rolloutLength=${rolloutLength}`]
+    return (await chosen({ ...SLOW, stepMs: 0.3 }, { ...unasked, env: 'MountainCar-v0', set })).sharing.kind
+  }
+  assert.deepEqual([await kindWith(256), await kindWith(128)], ['pooled', 'none'])
+  const { id } = declareAgent({ observationSpace: { kind: 'box', shape: [2], low: -1, high: 1 }, actionSpace: { kind: 'discrete', n: 2 } })
+  assert.deepEqual((await chosen(null, { ...unasked, env: id })).sharing, { kind: 'pooled', when: 'auto', reason: { code: 'driven' } })
 })
 
 test('the manifest of such a run has no field that released peers refuse, and is read as it was founded', async () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { PeerEvent } from '../../src/observe/events.ts'
+import { Authors } from '../../src/peer/members/authors.ts'
 import type { PeerContext } from '../../src/peer/members/context.ts'
 import { Stats } from '../../src/peer/stats.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
@@ -13,6 +14,7 @@ async function ratesOf(stepsAt: (seconds: number) => number, events: number): Pr
   const context = {
     learner: { progress: () => ({ steps: stepsAt(clock.now() / 1_000), updates: 0, returnMean: null, episodes: 0 }) },
     clock,
+    authors: new Authors(),
     network: { counters: () => ({}) },
     signal: over.signal,
     emit: (event: PeerEvent) => event.event === 'stats' && rates.push(event.stepsPerSecond),

@@ -51,16 +51,14 @@ test('it prints the same again', async () => {
 })
 
 test('trust that came from listening on loopback is not granted elsewhere', async () => {
-  const refusal = await dryRun(`${SHARING} ${OPEN}`)
-  assert.equal(refusal.code, 2)
+  const trustsAll = async (line: string) => (await loaded(line)).settings.trust
   await save(SHARING)
-  assert.deepEqual(await dryRun(OPEN, '--config', file), refusal)
-  assert.deepEqual(await dryRun('--lan', '--config', file), refusal)
+  assert.deepEqual([await trustsAll(''), await trustsAll(OPEN), await trustsAll('--lan')], [true, false, false])
   await save(SHARING, ({ settings }) => settings.listen.push('/ip4/0.0.0.0/tcp/0'))
-  assert.deepEqual(await dryRun('', '--config', file), refusal)
+  assert.equal(await trustsAll(''), false)
   // As release 6a90513 printed it.
   await save(SHARING, (values) => delete values.derived)
-  assert.deepEqual(await dryRun(OPEN, '--config', file), refusal)
+  assert.equal(await trustsAll(OPEN), false)
 })
 
 test('trust that came from a key goes with the key; trust that was given or written in stays', async () => {

@@ -8,6 +8,7 @@ import { FrameGuard } from '../../src/swarm/streams/frame-guard.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { sha256 } from '../../src/util/sha256.ts'
 import { decodeBeacon, encodeBeacon } from '../../src/wire/beacon.ts'
+import { decodeCredential, encodeCredential } from '../../src/wire/credential.ts'
 import {
   decodeExperienceRequest,
   decodeExperienceResponse,
@@ -36,6 +37,7 @@ export interface Decoder {
   readonly allowanceBytes: number
 }
 
+const credentialScope = { run: 'ab'.repeat(32), author: examplePeerId(1), secret: new Uint8Array(16) }
 const ALLOWANCE_BYTES = 65_536
 
 /**
@@ -159,10 +161,18 @@ export const DECODERS: readonly Decoder[] = [
           run: 'cd'.repeat(32),
           addresses: [`/ip4/10.0.0.1/tcp/1/p2p/${examplePeerId(2)}`],
           swarmKey: new Uint8Array(32),
+          secret: new Uint8Array(16),
         }),
       ),
     ],
     lengthsAt: [55, 60],
+    allowanceBytes: ALLOWANCE_BYTES,
+  },
+  {
+    name: 'credential',
+    decode: (bytes) => decodeCredential(bytes, credentialScope),
+    valid: [encodeCredential({ incarnation: 1, trustsAll: false, name: 'gpu-1' }, credentialScope)],
+    lengthsAt: [1],
     allowanceBytes: ALLOWANCE_BYTES,
   },
   {

@@ -54,6 +54,8 @@ export interface VirtualPeerOptions {
   readonly pace?: PeerOptions['pace']
   readonly view?: PeerOptions['view']
   readonly keepDeltas?: boolean
+  /** With it the peer trusts only those that prove the same secret, unless `flags` has `trust`. */
+  readonly credential?: PeerOptions['credential']
 }
 
 /** What `--share-experience auto` finds here. */
@@ -107,7 +109,8 @@ export class VirtualSwarm {
       minPeriodMs: settings.minPeriodMs,
       knownAddresses: [...(options.join ?? []), ...(await loadAddresses(ports.storage, run.id))],
       waitForPeers: settings.waitForPeers,
-      trust: settings.trust,
+      trust: options.credential === undefined ? settings.trust : settings.trustGiven === true,
+      ...(options.credential === undefined ? {} : { credential: options.credential }),
       strictQuotas: settings.strictQuotas,
       observing: settings.observe,
       evaluation:

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { sha256 } from '../../src/util/sha256.ts'
-import { decodeInvitation, encodeInvitation, type Invitation, looksLikeInvitation } from '../../src/wire/invitation.ts'
+import { decodeInvitation, encodeInvitation, type Invitation, looksLikeInvitation, withoutTokens } from '../../src/wire/invitation.ts'
 import { INVITATION_CHECK_BYTES, MAX_INVITATION_ADDRESSES, MAX_INVITATION_CHARACTERS } from '../../src/wire/limits.ts'
 import { examplePeerId } from '../support/peer-ids.ts'
 import { refusal } from '../support/refusal.ts'
@@ -75,9 +75,17 @@ test('any text is an invitation or a typed refusal', () => {
   )
 })
 
+test("one with the run's secret has version 2, which released peers call newer; one without keeps version 1", () => {
+  const trusting = { ...invitation, swarmKey: new Uint8Array(32).fill(1), secret: new Uint8Array(16).fill(7) }
+  const versionOf = (word: string) => Buffer.from(word.slice('grapevine:'.length), 'base64url')[0]
+  assert.deepEqual(decodeInvitation(encodeInvitation(trusting)), trusting)
+  assert.deepEqual([versionOf(encodeInvitation(trusting)), versionOf(encodeInvitation(invitation))], [2, 1])
+  assert.equal(withoutTokens(`"${encodeInvitation(trusting)}."`), '"grapevine:...."')
+})
+
 test('one from a later version says so', () => {
   const bytes = Buffer.from(encodeInvitation(invitation).slice('grapevine:'.length), 'base64url')
-  bytes[0] = 2
+  bytes[0] = 3
   assert.equal(
     refusal(() => decodeInvitation(`grapevine:${bytes.toString('base64url')}`)).message,
     'This invitation was made by a newer version of Grapevine; install that version, or ask for the address of a peer instead.',

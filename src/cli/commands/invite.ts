@@ -4,6 +4,7 @@ import { folderStorage } from '../../platform/node/storage.ts'
 import { storedRun } from '../../store/addresses.ts'
 import { findDaemon } from '../../store/data-folder.ts'
 import { lockHolder } from '../../store/lock.ts'
+import { loadRunSecret } from '../../store/run-secret.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { encodeInvitation } from '../../wire/invitation.ts'
 import { type AddCommand, examples } from '../command.ts'
@@ -12,11 +13,11 @@ import { DONE } from '../exit.ts'
 export const addInvite: AddCommand = (program, { io }, finish) => {
   const command = program
     .command('invite')
-    .description('Print an invite token for this run.')
+    .description('Print an invite token for this run; peers that join with it are trusted.')
     .option('--data-dir <folder>', "the peer's data folder (the default folder in use)")
     .option('--with-key', 'include the swarm key: anyone who reads the token can join')
     .option('--json', 'print one JSON object')
-    .addHelpText('after', examples('grapevine invite', 'grapevine invite --with-key', 'grapevine join grapevine:AQAB...'))
+    .addHelpText('after', examples('grapevine invite', 'grapevine invite --with-key', 'grapevine join grapevine:AgAB...'))
   command.action(async ({ dataDir, withKey, json }: { dataDir?: string; withKey?: boolean; json?: boolean }) => {
     const folder = await findDaemon(dataDir ?? null)
     const live = (await lockHolder(folder)) !== null
@@ -28,7 +29,8 @@ export const addInvite: AddCommand = (program, { io }, finish) => {
 
 /** Without its daemon the folder still knows others of its run. */
 async function fromFolder(folder: string, withKey: boolean): Promise<string> {
-  const stored = await storedRun(folderStorage(folder))
+  const storage = folderStorage(folder)
+  const stored = await storedRun(storage)
   if (stored === null || stored.addresses.length === 0) {
     throw new GrapevineError(
       'no_daemon',
@@ -37,5 +39,5 @@ async function fromFolder(folder: string, withKey: boolean): Promise<string> {
     )
   }
   if (withKey) throw new GrapevineError('no_daemon', 'local', `No daemon runs in ${folder}; --with-key needs one, which has the key.`)
-  return encodeInvitation({ ...stored, swarmKey: null })
+  return encodeInvitation({ ...stored, swarmKey: null, secret: (await loadRunSecret(storage, stored.run)) ?? undefined })
 }

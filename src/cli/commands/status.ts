@@ -2,7 +2,7 @@
 
 import type { PeerStatus } from '../../observe/events.ts'
 import { statusText } from '../../observe/terminal/status-text.ts'
-import { partnerCount, plainLine } from '../../observe/terminal/terminal.ts'
+import { liveStatus, plainLine } from '../../observe/terminal/terminal.ts'
 import { Watch } from '../../observe/terminal/watch-text.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { askDaemon } from '../../platform/node/control.ts'
@@ -45,7 +45,7 @@ function watcher(io: Io, json: boolean): (status: PeerStatus) => void {
   return (status) => {
     if (json) io.out.write(`${JSON.stringify(status)}\n`)
     else if (io.out.isTerminal) io.out.write(`${HOME}${watch.lines(status, io.out.columns).join('\n')}\n`)
-    else io.out.write(`${plainLine({ ...status, peers: partnerCount(status) })}\n`)
+    else io.out.write(`${plainLine(liveStatus(status))}\n`)
   }
 }
 

@@ -5,6 +5,12 @@ import { banPeer, type Doorkeeper, listPeers, unbanPeer } from './keeping-out.ts
 
 type Request = Readonly<Record<string, unknown>>
 
+/** What an invite token may carry; null: this peer has none. */
+export interface Keys {
+  readonly swarmKey: Uint8Array | null
+  readonly secret: Uint8Array | null
+}
+
 /** What the daemon around the peer adds. */
 interface Daemon {
   readonly status: () => PeerStatus
@@ -16,7 +22,7 @@ interface Daemon {
 
 export function controlCommands(
   door: Doorkeeper,
-  swarmKey: Uint8Array | null,
+  { swarmKey, secret }: Keys,
   { status, stop, meet, checkpoint }: Daemon,
 ): Readonly<Record<string, (request: Request) => unknown>> {
   return {
@@ -24,7 +30,7 @@ export function controlCommands(
     pause: () => door.peer.pause(),
     resume: () => door.peer.resume(),
     meet: ({ address }) => meet(address),
-    invite: ({ withKey }) => invitation(door, withKey === true, swarmKey),
+    invite: ({ withKey }) => invitation(door, withKey === true, swarmKey, secret),
     peers: () => listPeers(door),
     ban: (request) => banPeer(door, request),
     unban: (request) => unbanPeer(door, request),

@@ -9,11 +9,16 @@ import type { Doorkeeper } from './keeping-out.ts'
 /** Other peers named beside the own. */
 const OTHER_PEERS = 2
 
-/** `swarmKey` is put in only `withKey`. Throws `no_swarm_key`. */
-export function invitation({ peer, network }: Doorkeeper, withKey: boolean, swarmKey: Uint8Array | null): string {
+/** `swarmKey` is put in only `withKey`. Without the run's `secret` it invites untrusted peers. Throws `no_swarm_key`. */
+export function invitation(
+  { peer, network }: Doorkeeper,
+  withKey: boolean,
+  swarmKey: Uint8Array | null,
+  secret?: Uint8Array | null,
+): string {
   if (withKey && swarmKey === null) throw new GrapevineError('no_swarm_key', 'local', 'This swarm has no key: leave out --with-key.')
   const addresses = inviting(network.addresses(), peer.addressBook())
-  return encodeInvitation({ run: peer.run.id, addresses, swarmKey: withKey ? swarmKey : null })
+  return encodeInvitation({ run: peer.run.id, addresses, swarmKey: withKey ? swarmKey : null, secret: secret ?? undefined })
 }
 
 /** Loopback addresses are left out where there are others: they lead nowhere on another machine. */

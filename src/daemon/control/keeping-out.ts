@@ -18,9 +18,12 @@ export interface Doorkeeper {
 export function listPeers({ peer, network, bans }: Doorkeeper): readonly PeerRow[] {
   const connected = new Map(network.peers().map(({ id, addresses }) => [id, addresses]))
   const banned = new Map(bans.list().map(({ peer: id, ...ban }) => [id, ban]))
+  const names = peer.names()
   const known = peer.authors.values().map(
     (author): PeerRow => ({
       id: author.id,
+      name: names.get(author.id) ?? null,
+      trusted: peer.trusted.has(author.id) && !banned.has(author.id),
       state: banned.has(author.id) ? 'banned' : author.state,
       addresses: connected.get(author.id) ?? author.beacon?.addresses ?? [],
       steps: author.beacon?.steps ?? null,
@@ -35,7 +38,18 @@ export function listPeers({ peer, network, bans }: Doorkeeper): readonly PeerRow
   return [
     ...known,
     ...strangers.map(
-      ([id, ban]): PeerRow => ({ id, state: 'banned', addresses: [], steps: null, returnMean: null, mixes: 0, refused: {}, ban }),
+      ([id, ban]): PeerRow => ({
+        id,
+        name: null,
+        trusted: false,
+        state: 'banned',
+        addresses: [],
+        steps: null,
+        returnMean: null,
+        mixes: 0,
+        refused: {},
+        ban,
+      }),
     ),
   ]
 }

@@ -62,6 +62,8 @@ export function createMetrics(observed: Observed): Metrics {
       one('grapevine_updates_total', status.updates)
       one('grapevine_episodes_total', status.episodes)
       one('grapevine_steps_per_second', status.stepsPerSecond)
+      one('grapevine_swarm_steps', status.swarm?.steps ?? null)
+      one('grapevine_swarm_steps_per_second', status.swarm?.stepsPerSecond ?? null)
       one('grapevine_return_mean', status.returnMean)
       one('grapevine_paused', status.paused ? 1 : 0)
       one('grapevine_consensus_distance_ratio', status.consensusDistance)

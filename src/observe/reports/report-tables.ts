@@ -1,6 +1,6 @@
 /** The tables of a report, as HTML: each a card, or nothing where there is nothing to tell. Every value goes through `escaped`. */
 import type { PeerEvent } from '../events.ts'
-import { compact, count, date, distance, duration, mean, plural, shortId } from '../format.ts'
+import { compact, count, date, distance, duration, mean, peerLabel, plural, shortId } from '../format.ts'
 import { causes, stateOf, trust } from '../terminal/status-text.ts'
 import type { Recorded, RunRecord } from './run-record.ts'
 import type { ReportedCheckpoint } from './run-report.ts'
@@ -84,7 +84,7 @@ export function peerTable({ standing }: RunRecord): string {
   if (standing === null) return ''
   const { status, peersKnown, seconds } = standing
   const rows = status.peers.map((peer) => [
-    shortId(peer.id),
+    peerLabel(peer),
     stateOf(peer),
     number(compact(peer.steps)),
     number(mean(peer.returnMean)),

@@ -2,10 +2,13 @@
 
 import type { PeerState } from '../events.ts'
 import { count, duration, harmless, mean } from '../format.ts'
-import { table } from './status-text.ts'
+import { nameColumns, table } from './status-text.ts'
 
 export interface PeerRow {
   readonly id: string
+  /** null: it is not trusted, or gave none. A released daemon tells neither this nor `trusted`. */
+  readonly name?: string | null
+  readonly trusted?: boolean
   readonly state: PeerState
   /** Addresses under which it is connected or that it announced. */
   readonly addresses: readonly string[]
@@ -20,9 +23,11 @@ export interface PeerRow {
 
 export function peersText(rows: readonly PeerRow[], unixSeconds: number): string[] {
   if (rows.length === 0) return ['no other peers are known']
-  const head = ['PEER', 'STATE', 'STEPS', 'RETURN', 'MIXES', 'REFUSED', 'ADDRESS']
-  const body = rows.map((row) => [
+  const [named = [], ...names] = nameColumns(rows)
+  const head = ['PEER', ...named, 'STATE', 'STEPS', 'RETURN', 'MIXES', 'REFUSED', 'ADDRESS']
+  const body = rows.map((row, i) => [
     row.id,
+    ...names[i]!,
     row.state,
     count(row.steps),
     mean(row.returnMean),
@@ -33,7 +38,10 @@ export function peersText(rows: readonly PeerRow[], unixSeconds: number): string
     harmless(withoutPeer(row.addresses[0] ?? '-')),
   ])
   const bans = rows.flatMap(({ id, ban }) => (ban === null ? [] : [banLine(id, ban, unixSeconds)]))
-  return [...table([head, ...body], [false, false, true, true, true, false, false]), ...(bans.length === 0 ? [] : ['', ...bans])]
+  return [
+    ...table([head, ...body], [false, ...named.map(() => false), false, true, true, true, false, false]),
+    ...(bans.length === 0 ? [] : ['', ...bans]),
+  ]
 }
 
 function banLine(id: string, ban: NonNullable<PeerRow['ban']>, unixSeconds: number): string {

@@ -1,9 +1,15 @@
 /** The answer of `grapevine status` for a person: what the run is, how this peer stands, and a table of the others. */
-import type { PeerStatus } from '../events.ts'
+import type { PeerStatus, SwarmTotals, TrustScope } from '../events.ts'
 import { count, distance, duration, harmless, mean, plural } from '../format.ts'
 
 /** What is said of a peer that has no direct connection to any other of its run. */
 export const RELAYED_ONLY = 'reachable only through a relay; learning alone until a direct connection is made'
+
+export const TRUSTS: Readonly<Record<TrustScope, string>> = {
+  all: 'all peers of the run',
+  invited: 'peers that join with the invite token; one that joins by an address is untrusted, and only averages',
+  none: "no other peer, because it does not have the run's secret; it only averages",
+}
 
 export function statusText(status: PeerStatus): string[] {
   const alive = status.peers.filter((peer) => peer.state === 'alive').length
@@ -12,13 +18,17 @@ export function statusText(status: PeerStatus): string[] {
     ['run', `${harmless(status.name)} (${status.run.slice(0, 12)})`],
     [status.observing === true ? 'following' : 'training', `${harmless(status.environment)} with ${status.algorithm} (${status.engine})`],
     ['progress', `${plural(status.steps, 'step')}${rate}, ${plural(status.updates, 'update')}, ${plural(status.episodes, 'episode')}`],
+    ...row('swarm', status.swarm && swarmText(status.swarm)),
     ['mean return', `${mean(status.returnMean)} over the last 100 episodes`],
     ['averaging', `${status.strategy}, consensus distance ${distance(status.consensusDistance)}`],
+    ...row('sharing', status.cooperation),
+    ...row('trusts', status.trusts && TRUSTS[status.trusts]),
     ['peer', status.peer],
+    ...row('peer name', status.peerName),
     ...status.addresses.map((address, i): [string, string] => [i === 0 ? 'addresses' : '', address]),
     ...reach(status),
     ['up', duration(status.uptimeSeconds)],
-    ...forecast(status),
+    ...row('forecast', status.forecast),
     ['others', `${count(alive)} alive of ${count(status.peers.length)} known`],
   ]
   const counters = Object.entries(status.counters).map(([name, value]) => `${name} ${count(value)}`)
@@ -27,8 +37,18 @@ export function statusText(status: PeerStatus): string[] {
   return status.peers.length === 0 ? lines : [...lines, '', ...peerTable(status.peers)]
 }
 
-function forecast(status: PeerStatus): [string, string][] {
-  return status.forecast === undefined ? [] : [['forecast', status.forecast]]
+function row(name: string, value: string | undefined): [string, string][] {
+  return value === undefined ? [] : [[name, harmless(value)]]
+}
+
+function swarmText({ steps, stepsPerSecond }: SwarmTotals): string {
+  return `${plural(steps, 'step')}${stepsPerSecond === null ? '' : `, ${count(stepsPerSecond)}/s`} of all known peers together`
+}
+
+/** The columns NAME and TRUSTED, headings first; none where a released daemon answers, which tells neither. */
+export function nameColumns(peers: readonly { readonly name?: string | null; readonly trusted?: boolean }[]): string[][] {
+  const rows = [['NAME', 'TRUSTED'], ...peers.map(({ name, trusted }) => [harmless(name ?? '-'), trusted === true ? 'yes' : 'no'])]
+  return peers.some(({ trusted }) => trusted !== undefined) ? rows : rows.map(() => [])
 }
 
 function reach({ relayedOnly, reachable }: PeerStatus): [string, string][] {
@@ -40,9 +60,11 @@ function reach({ relayedOnly, reachable }: PeerStatus): [string, string][] {
 }
 
 function peerTable(peers: PeerStatus['peers']): string[] {
-  const head = ['PEER', 'STATE', 'STEPS', 'RETURN', 'MIXES', 'REFUSED', 'TRUST', 'BECAUSE OF']
-  const body = peers.map((peer) => [
+  const [named = [], ...names] = nameColumns(peers)
+  const head = ['PEER', ...named, 'STATE', 'STEPS', 'RETURN', 'MIXES', 'REFUSED', 'TRUST', 'BECAUSE OF']
+  const body = peers.map((peer, i) => [
     peer.id,
+    ...names[i]!,
     stateOf(peer),
     count(peer.steps),
     mean(peer.returnMean),
@@ -51,7 +73,7 @@ function peerTable(peers: PeerStatus['peers']): string[] {
     trust(peer),
     causes(peer),
   ])
-  return table([head, ...body], [false, false, true, true, true, true, false, false])
+  return table([head, ...body], [false, ...named.map(() => false), false, true, true, true, true, false, false])
 }
 
 /** A peer that only follows the run is alive, and no partner. */

@@ -2,8 +2,10 @@
  * What a daemon says to a person: pure functions from events and settings to lines of text. Where the lines go, and when, is the caller's.
  */
 import { renderUnicodeCompact } from 'uqr'
-import type { PeerEvent, PeerStatus } from '../events.ts'
-import { compact, count, distance, duration, harmless, mean, plural, shortId } from '../format.ts'
+import type { PeerEvent, PeerStatus, TrustScope } from '../events.ts'
+import { compact, count, distance, duration, harmless, mean, peerLabel, plural, shortId } from '../format.ts'
+import { MAX_NAMES_IN_LINE } from '../limits.ts'
+import { TRUSTS } from './status-text.ts'
 
 type EventNamed<Name extends PeerEvent['event']> = Extract<PeerEvent, { event: Name }>
 
@@ -28,6 +30,10 @@ export interface Greeting {
   readonly addresses: readonly string[]
   /** The words that start this program when pasted into a shell: `grapevine`, or what stands for it here. */
   readonly program: string
+  /** The invite token, which stands for the address in the line to paste; absent or null: there is none. */
+  readonly invitation?: string | null
+  readonly peerName?: string
+  readonly trusts?: TrustScope
   /** What a joiner on this machine must add to the address, as one writes it in a shell. */
   readonly joinFlags: readonly string[]
   /** Where the dashboard is, null without one; `token` null where it must not be shown. */
@@ -55,12 +61,16 @@ export function greeting(facts: Greeting): string[] {
   return [
     `Grapevine ${facts.version}: ${doing(facts)} ${harmless(facts.environment)} with ${facts.algorithm} (${facts.engine})${facts.steps === 0 ? '' : `, resuming from step ${facts.steps.toLocaleString('en-US')}`}`,
     `  data folder  ${facts.dataDir}`,
+    ...(facts.peerName === undefined ? [] : [`  peer name    ${harmless(facts.peerName)}`]),
     ...facts.addresses.map((address, i) => `  ${i === 0 ? 'addresses' : '         '}    ${address}`),
     `  open to      ${reach}`,
+    ...(facts.trusts === undefined ? [] : [`  trusts       ${TRUSTS[facts.trusts]}`]),
     ...(facts.sharing === undefined ? [] : [`  sharing      ${facts.sharing}`]),
     ...(facts.graph === undefined ? [] : [`  graph        ${facts.graph}`]),
     ...dashboardLines(facts),
-    ...(best === undefined ? [] : ['Paste this to join:', `  ${[facts.program, 'join', best, ...facts.joinFlags].join(' ')}`]),
+    ...(best === undefined
+      ? []
+      : ['Paste this to join:', `  ${[facts.program, 'join', facts.invitation ?? best, ...facts.joinFlags].join(' ')}`]),
     ...(facts.tabLink == null
       ? []
       : ['Open this in a browser to join:', `  ${facts.tabLink}`, ...renderUnicodeCompact(facts.tabLink).split('\n')]),
@@ -85,10 +95,18 @@ function dashboardLines({ dashboard, dataDir }: Greeting): string[] {
 
 /** How a peer stands: what `stats` and a status have in common. */
 export type LiveStatus = Pick<EventNamed<'stats'>, 'steps' | 'stepsPerSecond' | 'returnMean' | 'episodes' | 'peers' | 'consensusDistance'> &
-  Pick<PeerStatus, 'observing'>
+  Pick<PeerStatus, 'observing' | 'swarm'> & {
+    /** Of the peers that have one; absent: none has. */
+    readonly names?: readonly string[]
+  }
+
+export function liveStatus(status: PeerStatus): LiveStatus {
+  const names = status.peers.flatMap(({ state, observing, name }) => (state === 'alive' && observing !== true ? (name ?? []) : []))
+  return { ...status, peers: partnerCount(status), names: names.sort() }
+}
 
 /** Others that learn and average. */
-export function partnerCount({ peers }: Pick<PeerStatus, 'peers'>): number {
+function partnerCount({ peers }: Pick<PeerStatus, 'peers'>): number {
   return peers.filter(({ state, observing }) => state === 'alive' && observing !== true).length
 }
 
@@ -103,7 +121,9 @@ export function liveLine(standing: LiveStatus, curve: string, columns: number): 
   const parts = [
     ...(standing.observing === true ? ['following'] : learned),
     plural(peers, 'peer'),
+    ...swarmText(standing, (total, rate) => `swarm ${compact(total)}${rate === null ? '' : ` ${compact(rate)}/s`}`),
     ...(consensusDistance === null ? [] : [`distance ${distance(consensusDistance)}`]),
+    ...namesText(standing),
   ]
   return parts.join('  ').slice(0, Math.max(0, columns))
 }
@@ -113,8 +133,22 @@ export function plainLine(standing: LiveStatus): string {
   const { steps, stepsPerSecond, returnMean, episodes, peers, consensusDistance } = standing
   const rate = stepsPerSecond === null ? '' : ` (${count(stepsPerSecond)}/s)`
   const apart = consensusDistance === null ? '' : `, consensus distance ${distance(consensusDistance)}`
-  if (standing.observing === true) return `following ${plural(peers, 'peer')}${apart}`
-  return `${plural(steps, 'step')}${rate}, ${plural(episodes, 'episode')}, mean return ${mean(returnMean)}, ${plural(peers, 'peer')}${apart}`
+  const own =
+    standing.observing === true
+      ? 'following'
+      : `${plural(steps, 'step')}${rate}, ${plural(episodes, 'episode')}, mean return ${mean(returnMean)},`
+  const swarm = swarmText(standing, (total, rate) => `swarm ${plural(total, 'step')}${rate === null ? '' : ` (${count(rate)}/s)`}`)
+  return [`${own} ${plural(peers, 'peer')}${apart}`, ...swarm, ...namesText(standing)].join('; ')
+}
+
+/** Nothing where this peer made all the steps. */
+function swarmText({ swarm, steps }: LiveStatus, text: (steps: number, perSecond: number | null) => string): string[] {
+  return swarm === undefined || swarm.steps === steps ? [] : [text(swarm.steps, swarm.stepsPerSecond)]
+}
+
+function namesText({ names = [] }: LiveStatus): string[] {
+  const more = names.length > MAX_NAMES_IN_LINE ? ` and ${names.length - MAX_NAMES_IN_LINE} more` : ''
+  return names.length === 0 ? [] : [`with ${harmless(names.slice(0, MAX_NAMES_IN_LINE).join(', '))}${more}`]
 }
 
 /** `afterwards`: what happens next, such as "going on, Ctrl-C stops"; empty when the daemon leaves. */
@@ -124,14 +158,14 @@ export function solvedLine(solved: EventNamed<'solved'>, environment: string, af
 }
 
 /** One line for an event that a person wants to know of; null for those that the other functions show or that only machines read. */
-export function eventLine(event: PeerEvent): string | null {
+export function eventLine(event: PeerEvent, nameOf: (peer: string) => string | undefined = () => undefined): string | null {
   switch (event.event) {
     case 'joined':
       return `took over the weights of peer ${shortId(event.from)} at version ${count(event.version)}`
     case 'served':
       return `gave the weights to peer ${shortId(event.peer)}`
     case 'peer':
-      return event.state === 'connecting' ? null : `peer ${shortId(event.id)} ${PEER_STATES[event.state]}`
+      return event.state === 'connecting' ? null : `peer ${peerLabel({ id: event.id, name: nameOf(event.id) })} ${PEER_STATES[event.state]}`
     case 'warning':
       return `warning: ${harmless(event.message)}`
     case 'error':

@@ -1,6 +1,6 @@
 /** What `status --watch` shows, again and again: this peer in a few lines, then a row for each other one, with curves of what was seen. */
 import type { PeerStatus } from '../events.ts'
-import { compact, count, distance, duration, harmless, mean, shortId } from '../format.ts'
+import { compact, count, distance, duration, harmless, mean, peerLabel } from '../format.ts'
 import { Sparkline } from './sparkline.ts'
 import { stateOf, table } from './status-text.ts'
 
@@ -17,12 +17,13 @@ export class Watch {
     if (status.returnMean !== null) this.#returns.add(status.returnMean)
     if (status.consensusDistance !== null) this.#distances.add(Math.log(Math.max(1e-12, status.consensusDistance)))
     const alive = status.peers.filter((peer) => peer.state === 'alive').length
-    const rate = status.stepsPerSecond === null ? '' : `  ${compact(status.stepsPerSecond)}/s`
+    const { swarm } = status
     const head = [
       `${harmless(status.name)} with ${status.algorithm}, up ${duration(status.uptimeSeconds)}${status.paused ? ', paused' : ''}`,
       `return    ${mean(status.returnMean).padStart(8)}  ${this.#returns}`,
       `distance  ${distance(status.consensusDistance).padStart(8)}  ${this.#distances}`,
-      `steps     ${compact(status.steps).padStart(8)}${rate}  ${count(status.updates)} updates`,
+      `steps     ${compact(status.steps).padStart(8)}${rateOf(status)}  ${count(status.updates)} updates`,
+      ...(swarm === undefined ? [] : [`swarm     ${compact(swarm.steps).padStart(8)}${rateOf(swarm)}`]),
       `peers     ${String(alive).padStart(8)}  alive of ${status.peers.length} known`,
     ]
     const lines = status.peers.length === 0 ? head : [...head, '', ...this.#table(status)]
@@ -36,7 +37,7 @@ export class Watch {
       if (peer.returnMean !== null) curve.add(peer.returnMean)
       const mixed = peer.mixedSecondsAgo === null ? '-' : `${peer.mixedSecondsAgo} s`
       return [
-        shortId(peer.id),
+        peerLabel(peer),
         stateOf(peer),
         compact(peer.steps),
         mean(peer.returnMean),
@@ -50,4 +51,8 @@ export class Watch {
     const right = [false, false, true, true, false, true, true, true]
     return table([['PEER', 'STATE', 'STEPS', 'RETURN', '', 'MIXES', 'LAST', 'REFUSED'], ...rows], right)
   }
+}
+
+function rateOf({ stepsPerSecond }: Pick<PeerStatus, 'stepsPerSecond'>): string {
+  return stepsPerSecond === null ? '' : `  ${compact(stepsPerSecond)}/s`
 }

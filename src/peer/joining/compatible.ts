@@ -61,7 +61,7 @@ export function checkCompatible(manifest: RunManifest, settings: Own, stored = f
   }
   const [fault] = hyperparameterFaults(id, hyperparameters)
   if (fault !== undefined) throw cannotJoin('algorithm', `its settings are not valid here: ${fault.replace(/\.$/, '')}`)
-  checkExperience(manifest, settings.trust || stored)
+  checkExperience(manifest, settings.trust || stored || ('join' in settings.run && settings.run.secret !== undefined))
   const unknown = manifest.wrappers.find((wrapper) => !wrapperIds().includes(wrapper.id))
   if (unknown !== undefined) throw cannotJoin('wrappers', `wrapper ${unknown.id} is not known here (${wrapperIds().join(', ')} are)`)
   checkOwnModel(manifest.network, settings)
@@ -106,7 +106,7 @@ function checkExperience(manifest: Manifest, trust: boolean): void {
   if (participation(sharing, trust) === 'refuses')
     throw cannotJoin(
       'experience',
-      'every peer of it decides what the others learn from (--share-experience all); if you know them, add --trust',
+      'every peer of it decides what the others learn from (--share-experience all); join with the invite token that grapevine invite prints, or if you know them all, add --trust',
     )
   if (fault !== null) throw cannotJoin('experience', `its experience cannot be shared here: ${fault.replace(/\.$/, '')}`)
 }

@@ -14,12 +14,14 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest, taskOf } from '../../wire/manifest.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
 import { type TimeTask, withSharingChosen } from '../sharing/choice.ts'
+import { NO_SHARING, type SharingMode } from '../sharing/mode.ts'
 import type { Adopted } from './adopt.ts'
 import { foundRun, initialiseFrom, type NetworkTrial, withOwnNetwork } from './found.ts'
 import { joinRun } from './join.ts'
 import { memoryWarning } from './memory-need.ts'
 import { foundProgramRun } from './program-run.ts'
 import { resumeRun } from './resume.ts'
+import { createSecret, knownSecret, storeInvitedSecret } from './secret.ts'
 
 interface Obtaining {
   readonly settings: PeerSettings
@@ -34,40 +36,49 @@ interface Obtaining {
   readonly warn: (code: string, message: string) => void
 }
 
-/** `joined`: whose weights were taken over. */
-export async function obtainRun({
-  settings,
-  ports,
-  folder,
-  readWeights,
-  tryNetwork,
-  timeTask,
-  signal,
-  warn,
-}: Obtaining): Promise<{ run: Run; joined: Adopted | null }> {
+interface Obtained {
+  readonly run: Run
+  /** Whose weights were taken over. */
+  readonly joined: Adopted | null
+  /** The run's sharing mode with its reason; only where this peer has just created it. */
+  readonly chosen?: SharingMode
+}
+
+/** `secret`: the run's; null: this peer has none. */
+export async function obtainRun(obtaining: Obtaining): Promise<Obtained & { readonly secret: Uint8Array | null }> {
+  const { settings, ports } = obtaining
+  await storeInvitedSecret(settings.run, ports.storage)
+  const obtained = await obtain(obtaining)
+  const { id } = obtained.run
+  const secret = await knownSecret(settings.run, id, ports.storage)
+  return { ...obtained, secret: secret ?? (obtained.chosen === undefined ? null : await createSecret(id, ports)) }
+}
+
+async function obtain({ settings, ports, folder, readWeights, tryNetwork, timeTask, signal, warn }: Obtaining): Promise<Obtained> {
   const stored = 'resume' in settings.run ? null : await storedCheckpoint(ports.storage, folder, settings, settings.program?.run)
   if ('resume' in settings.run || (settings.continues && stored !== null)) {
     const { run, caughtUp } = await resumeRun(settings, ports, folder, signal, warn)
     return { run, joined: caughtUp }
   }
   const choice = settings.run
-  const created = (run: Run) => {
+  const created = (run: Run, chosen: SharingMode) => {
     const tooLarge = memoryWarning(run.manifest, settings.memoryLimitBytes)
     if (tooLarge !== null) warn('needs_memory', tooLarge)
     if (stored !== null) warn('run_left', leftBehind(stored, folder, settings))
-    return { run, joined: null }
+    return { run, joined: null, chosen }
   }
   if ('program' in choice) {
     const run = await foundProgramRun(choice.program, ports)
-    return created(run)
+    return created(run, NO_SHARING)
   }
   if ('found' in choice) {
     // Read first: what is wrong with it is told before anything is built.
     const weights = settings.initFrom === null ? null : await readWeights(settings.initFrom)
     const { run: chosen } = await withSharingChosen(await withOwnNetwork(settings, tryNetwork), timeTask)
-    const run = await foundRun(settings, 'found' in chosen ? chosen.found : choice.found, ports)
+    const found = 'found' in chosen ? chosen.found : choice.found
+    const run = await foundRun(settings, found, ports)
     if (weights !== null) await initialiseFrom(run, weights, settings.initFrom ?? '', warn)
-    return created(run)
+    return created(run, found.sharing)
   }
   const { run, joined } = await joinOrGoOn(choice, { settings, ports, folder, signal, warn })
   if (stored !== null && stored.facts.run !== run.id) warn('run_left', leftBehind(stored, folder, settings))
@@ -96,7 +107,7 @@ async function joinOrGoOn(
     const isMeant = known !== null && (choice.runId ?? known.run) === known.run
     if (!isMeant || !choice.join.some((address) => known.addresses.includes(address))) throw leadsNowhere(error, choice.join)
     warn('joins_elsewhere', `${messageOf(error)} Joining its run through others that were there before.`)
-    const again = { ...settings, run: { join: known.addresses, runId: known.run } }
+    const again = { ...settings, run: { ...choice, join: known.addresses, runId: known.run } }
     const { run, ...joined } = await joinRun(known.addresses, again, ports, signal, warn)
     return { run, joined }
   }

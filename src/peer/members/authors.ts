@@ -24,6 +24,13 @@ export interface PendingFrame {
   readonly receivedAtMs: number
 }
 
+/** Steps between an author's last beacons and the time that they took, both as fading sums; `atMs`: when the last came. */
+export interface Pace {
+  readonly atMs: number
+  readonly steps: number
+  readonly tookMs: number
+}
+
 export interface Author {
   readonly id: PeerId
   /** Changes by `Authors.change`, as does `beacon`. */
@@ -32,6 +39,8 @@ export interface Author {
   /** Order of the last accepted frame and beacon: (incarnation, sequence), never reused by their author. */
   frame: Order | null
   readonly beacon: Beacon | null
+  /** null before its first beacon. */
+  pace: Pace | null
   /** Of its last offer of experience that was taken. */
   experience: Order | null
   pending: PendingFrame | null
@@ -86,6 +95,7 @@ export class Authors {
         heardAtMs: nowMs,
         frame: null,
         beacon: null,
+        pace: null,
         experience: null,
         pending: null,
         normalisers: null,

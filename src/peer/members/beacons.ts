@@ -32,6 +32,7 @@ import {
   SKETCH_PERIOD_MS,
   TOTAL_BEACON_RATE,
 } from './limits.ts'
+import { paceAfter } from './totals.ts'
 
 export interface BeaconsOptions extends PeerContext {
   readonly sketcher: Sketcher
@@ -136,6 +137,7 @@ export class Beacons {
       authors.late++
       return 'ignore'
     }
+    author.pace = paceAfter(author, beacon, nowMs)
     authors.change(author, { beacon })
     author.ahead = Math.min(beacon.epoch, MAX_EPOCH) - this.#options.ownRounds()
     if (beacon.leaving) author.pending = null

@@ -122,3 +122,18 @@ export const TOTAL_BEACON_RATE = { perSecond: 50, burst: 1_200 }
 
 /** Milliseconds between rounds, and between looks for experience, while the learner holds: no updates pace them then. */
 export const HOLDING_PERIOD_MS = 200
+
+/** Beacons that a credential goes out with after a peer came: the first may leave before gossip has a path to it, and one more may be lost. */
+export const CREDENTIAL_REPEATS = 3
+
+/** Otherwise it goes out with one beacon in so many, twice a minute in a small swarm: for a peer that missed all those. */
+export const CREDENTIAL_EVERY_BEACONS = 15
+
+/** Credentials accepted per author: an honest one sends one with a beacon, and answers at most every GREETING_DELAY_MS. */
+export const CREDENTIAL_RATE = { perSecond: 10, burst: 60 }
+
+/** Peers with another secret that are warned of: anybody can claim one, and a few tell the story. */
+export const MAX_WRONG_SECRETS_TOLD = 3
+
+/** What is left of an author's earlier steps and times in its pace after each beacon: about five beacons count, since steps come a rollout at a time. */
+export const PACE_FADING = 0.8

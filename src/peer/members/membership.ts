@@ -5,20 +5,25 @@
 import { Sketcher } from '../../average/sketch.ts'
 import type { PeerEvent, PeerState } from '../../observe/events.ts'
 import type { PeerChange, PeerId, Verdict } from '../../ports/network.ts'
+import { printableName } from '../../wire/credential.ts'
 import { MAX_BEACON_BYTES } from '../../wire/limits.ts'
 import { isMissing } from '../../wire/missing.ts'
 import { beaconTopic } from '../../wire/protocol.ts'
 import type { Author } from './authors.ts'
 import { Beacons, type BeaconsOptions } from './beacons.ts'
 import type { PeerContext } from './context.ts'
+import { Credentials, type OwnCredential } from './credentials.ts'
 import { GREETING_DELAY_MS } from './limits.ts'
 import { Missing } from './missing.ts'
+import { distinctNames } from './names.ts'
 import { Redialler } from './redial.ts'
 import { Relayed } from './relayed.ts'
 
 interface MembershipOptions extends PeerContext, Pick<BeaconsOptions, 'epoch' | 'ownRounds' | 'onUsurped'> {
   /** Addresses to keep trying besides those that others announce. */
   readonly knownAddresses: readonly string[]
+  /** Absent: this peer shows none, and reads none. */
+  readonly credential?: OwnCredential | undefined
   readonly onAlive: () => void
   /** A connection ended; its peer may still be heard through others. */
   readonly onDisconnected: (peer: PeerId) => void
@@ -28,6 +33,7 @@ export class Membership {
   readonly #options: MembershipOptions
   readonly #beacons: Beacons
   readonly #relayed: Relayed
+  readonly #credentials: Credentials | null
   /** Of runs with partners in groups, which are for many; null in others, whose released peers know nothing of it. */
   readonly #missing: Missing | null
   /** New neighbours that get a beacon in a moment. */
@@ -48,8 +54,12 @@ export class Membership {
       isCalm: isLarge,
       sketcher: new Sketcher(options.run.id, options.run.initial),
       onState: (author, state) => this.#onState(author, state),
-      onPublished: (bytes) => this.#relayed.published(bytes),
+      onPublished: (bytes) => {
+        this.#relayed.published(bytes)
+        this.#credentials?.afterBeacon()
+      },
     })
+    this.#credentials = options.credential === undefined ? null : new Credentials(options, options.credential)
     this.#relayed = new Relayed({ ...options, receive: (author, bytes) => void this.#receive(author, bytes, true) })
   }
 
@@ -58,6 +68,7 @@ export class Membership {
     const { run, network } = this.#options
     network.subscribe(beaconTopic(run.id), MAX_BEACON_BYTES, (author, bytes) => this.#receive(author, bytes))
     this.#relayed.serve()
+    this.#credentials?.subscribe()
     const release = network.onPeer((change) => this.#onConnection(change))
     for (const { id } of network.peers()) this.#onConnection({ id, state: 'connected' })
     return release
@@ -107,6 +118,12 @@ export class Membership {
   /** Estimated from beacons; null while it is unknown. */
   consensusDistance(): number | null {
     return this.#beacons.consensusDistance()
+  }
+
+  names(): ReadonlyMap<PeerId, string> {
+    const { network, credential, authors, trusted } = this.#options
+    const others = authors.values().map(({ id }) => [id, trusted.nameOf(id)] as const)
+    return distinctNames([[network.id, printableName(credential?.name ?? '')], ...others])
   }
 
   /** Addresses worth dialling: those that authors announce, then those we were given. */
@@ -163,7 +180,9 @@ export class Membership {
     const { emit, onAlive, trusted } = this.#options
     emit({ event: 'peer', id, state })
     trusted.changed()
-    if (state === 'alive') onAlive()
+    if (state !== 'alive') return
+    this.#credentials?.repeat()
+    onAlive()
   }
 }
 

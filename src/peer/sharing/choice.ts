@@ -1,15 +1,16 @@
 /**
- * `--share-experience auto` when a run is created: its peers pool their rollouts where they trust each other, two would learn much sooner than one,
+ * `--share-experience auto` when a run is created: its trusted peers pool their rollouts where two would learn much sooner than one,
  * and a link between machines carries the observations. Each peer then keeps checking whether that pays (worth.ts).
  */
 
+import { sourceOf } from '../../envs/source.ts'
 import { sharingFault } from '../../learn/sharing-support.ts'
 import { hasMemory } from '../../learn/task-plan.ts'
 import type { Founding } from '../../settings/founding.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { isLoopback } from '../../util/addresses/address.ts'
 import { MAX_EXPERIENCE_BYTES } from '../../wire/limits.ts'
-import { LEAST_UNASKED_STEP_MS, MAX_SHARED_BYTES_PER_SECOND } from './limits.ts'
+import { LEAST_UNASKED_ROLLOUT_MS, LEAST_UNASKED_STEP_MS, MAX_SHARED_BYTES_PER_SECOND } from './limits.ts'
 import type { RunReason, SharingMode } from './mode.ts'
 import { couldPay } from './worth.ts'
 
@@ -33,9 +34,11 @@ export async function withSharingChosen(settings: PeerSettings, timeTask: TimeTa
   const { run } = settings
   if (!('found' in run) || run.found.undecided === undefined) return settings
   const reason = ruledOut(run.found, settings)
-  return reason === null
-    ? withSharingBy(await timeTask(run.found, settings), settings)
-    : decided(settings, run.found, { kind: 'none', reason })
+  if (reason !== null) return decided(settings, run.found, { kind: 'none', reason })
+  // Agents step when their program likes, which only the run itself shows.
+  if (sourceOf(run.found.environment).kind === 'program')
+    return decided(settings, run.found, { kind: 'pooled', when: 'auto', reason: { code: 'driven' } })
+  return withSharingBy(await timeTask(run.found, settings), settings)
 }
 
 /** By these times; null: they are not known, and rollouts are not shared. */
@@ -43,7 +46,7 @@ export function withSharingBy(times: TaskTimes | null, settings: PeerSettings): 
   const { run } = settings
   if (!('found' in run) || run.found.undecided === undefined) return settings
   if (times === null) return decided(settings, run.found, { kind: 'none', reason: { code: 'not_timed' } })
-  const reason = against(times, run.found.undecided.asked, settings)
+  const reason = against(times, run.found, settings)
   if (reason !== null) return decided(settings, run.found, { kind: 'none', reason })
   return decided(settings, run.found, { kind: 'pooled', when: 'auto', reason: { code: 'slow_steps', collecting: times.collecting } })
 }
@@ -59,12 +62,14 @@ function ruledOut(found: Founding, { networkModule }: PeerSettings): RunReason |
   return sharingFault(found.algorithm, found.hyperparameters, 1) === null ? null : { code: 'algorithm', algorithm: found.algorithm }
 }
 
-/** What speaks against pooling; null: nothing. Trust comes last, so that it is named only where it would help. */
-function against(times: TaskTimes, asked: boolean, { listen, trust }: PeerSettings): RunReason | null {
+/** What speaks against pooling; null: nothing. */
+function against(times: TaskTimes, { undecided, hyperparameters }: Founding, { listen, mdns }: PeerSettings): RunReason | null {
   const { stepMs, collecting, bytesPerSecond, partBytes } = times
   if (!couldPay(collecting)) return { code: 'slow_updates', stepMs }
-  if (!asked && stepMs < LEAST_UNASKED_STEP_MS) return { code: 'fast_steps', stepMs }
+  const rolloutMs = stepMs * Number(hyperparameters.environments) * Number(hyperparameters.rolloutLength)
+  if (undecided?.asked !== true && stepMs < LEAST_UNASKED_STEP_MS && rolloutMs < LEAST_UNASKED_ROLLOUT_MS)
+    return { code: 'fast_steps', stepMs }
   if (partBytes > MAX_EXPERIENCE_BYTES) return { code: 'large_observations' }
-  if (bytesPerSecond > MAX_SHARED_BYTES_PER_SECOND && !listen.every(isLoopback)) return { code: 'bandwidth', bytesPerSecond }
-  return trust ? null : { code: 'untrusted' }
+  const fits = listen.every(isLoopback) || bytesPerSecond <= MAX_SHARED_BYTES_PER_SECOND[mdns ? 'lan' : 'internet']
+  return fits ? null : { code: 'bandwidth', bytesPerSecond }
 }

@@ -58,8 +58,14 @@ export const LEAST_TIMES_SOONER = 1.3
 /** Milliseconds of a step from which peers pool rollouts by default: a rollout then takes half a second, far longer than its parts travel. */
 export const LEAST_UNASKED_STEP_MS = 0.5
 
-/** Bytes a second to each other peer that `--share-experience auto` expects of a link between machines: 2 Mbit/s, four of which fit a home's upstream. */
-export const MAX_SHARED_BYTES_PER_SECOND = 250_000
+/** Faster steps do too where a rollout takes so many milliseconds nevertheless, as the long ones of MuJoCo's presets can. */
+export const LEAST_UNASKED_ROLLOUT_MS = 500
+
+/**
+ * Bytes a second to each other peer that `--share-experience auto` expects of a link between machines: 2 Mbit/s, four of which fit a home's upstream,
+ * and with `--lan` 20 Mbit/s, four of which fit 100 Mbit/s Ethernet.
+ */
+export const MAX_SHARED_BYTES_PER_SECOND = { internet: 250_000, lan: 2_500_000 } as const
 
 /** How many times sooner pooling must make a peer learn for it to go on: below, nobody would notice the other machine. */
 export const LEAST_GAIN = 1.1

@@ -3,11 +3,12 @@
  * writes the manifest's field for it. Reasons are codes; texts.ts puts them into words. Imports nothing of the peer, so that settings can name a mode.
  */
 import { sharesAll } from '../../learn/sharing/sharing.ts'
+import type { TrustScope } from '../../observe/events.ts'
 import type { Manifest, ProgramManifest } from '../../wire/manifest.ts'
 
 /** Why a new run that could have pooled its rollouts does not. */
 export type RunReason =
-  | { readonly code: 'untrusted' | 'custom_model' | 'recurrent' | 'not_timed' | 'large_observations' }
+  | { readonly code: 'custom_model' | 'recurrent' | 'not_timed' | 'large_observations' }
   | { readonly code: 'algorithm'; readonly algorithm: string }
   | { readonly code: 'slow_updates' | 'fast_steps'; readonly stepMs: number }
   | { readonly code: 'bandwidth'; readonly bytesPerSecond: number }
@@ -24,8 +25,8 @@ export type SharingMode =
   | {
       readonly kind: 'pooled'
       readonly when: 'always' | 'auto'
-      /** `collecting`: the share of the creator's time that goes into environments. */
-      readonly reason?: { readonly code: 'slow_steps'; readonly collecting: number }
+      /** `collecting`: the share of the creator's time that goes into environments. `driven`: a program steps them, at a pace not known yet. */
+      readonly reason?: { readonly code: 'slow_steps'; readonly collecting: number } | { readonly code: 'driven' }
     }
 
 export const NO_SHARING: SharingMode = { kind: 'none' }
@@ -57,10 +58,20 @@ export function pools(mode: SharingMode, when: 'always' | 'auto'): boolean {
 }
 
 /**
- * What a peer does in a run of this mode. Pooled rollouts let every peer decide what the others learn from, so a peer that does not trust them stays
+ * What a peer does in a run of this mode. Pooled rollouts let every peer decide what the others learn from, so a peer that can trust none stays
  * `alone` (and only averages) where the run leaves that to it, and `refuses` the run where it does not.
  */
 export function participation(mode: SharingMode, trust: boolean): 'agrees' | 'alone' | 'refuses' {
   if (trust || mode.kind !== 'pooled') return 'agrees'
   return mode.when === 'auto' ? 'alone' : 'refuses'
+}
+
+/**
+ * Whom a peer in a run of this mode trusts. One that would refuse the run and takes part nevertheless resumes it, and trusted all when it first
+ * came.
+ */
+export function trustScope(mode: SharingMode, trustsAll: boolean, hasSecret: boolean): TrustScope {
+  if (trustsAll) return 'all'
+  if (hasSecret) return 'invited'
+  return participation(mode, false) === 'refuses' ? 'all' : 'none'
 }

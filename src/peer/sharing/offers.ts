@@ -22,6 +22,8 @@ interface OfferLimits {
   readonly rate: { readonly perSecond: number; readonly burst: number }
   /** Milliseconds that a request waits for the next offer where there is no new one; 0: it is answered at once. */
   readonly waitMs: number
+  /** Whether this peer gets any. */
+  readonly isFor: (peer: PeerId) => boolean
 }
 
 interface Offer {
@@ -74,7 +76,7 @@ export class Offers {
 
   async #answer(peer: PeerId, bytes: Uint8Array): Promise<Uint8Array> {
     const { clock, format } = this.#options
-    const { waitMs } = this.#limits
+    const { waitMs, isFor } = this.#limits
     let after: OfferNumber
     try {
       after = decodeExperienceRequest(bytes).after
@@ -82,7 +84,7 @@ export class Offers {
       const unknown = error instanceof GrapevineError && error.code === 'unknown_request'
       return encodeExperienceResponse({ kind: 'error', code: unknown ? 'unknown_request' : 'refused' }, format)
     }
-    if (this.#asked.take(peer, clock.now()) > 0) return encodeExperienceResponse({ kind: 'error', code: 'refused' }, format)
+    if (!isFor(peer) || this.#asked.take(peer, clock.now()) > 0) return encodeExperienceResponse({ kind: 'error', code: 'refused' }, format)
     if (waitMs > 0 && this.#after(after) === undefined) await within(clock, waitMs, this.#next.promise)
     const offer = this.#after(after)
     if (offer === undefined) return encodeExperienceResponse({ kind: 'nothing' }, format)

@@ -1,7 +1,7 @@
 /**
- * The lane of pooled rollouts: every part reaches every peer as soon as it is made, because a request for the next one waits until there is one. A
+ * The lane of pooled rollouts: every part reaches every trusted peer as soon as it is made, because a request for the next one waits until there is one. A
  * request's deadline is learned from the last answers, so that a lost one costs a few parts' time. With `auto`, other peers are followed only while
- * that pays (worth.ts).
+ * that pays (worth.ts). Untrusted peers are neither asked nor answered.
  */
 import type { SharedExperience } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -41,13 +41,17 @@ export class PooledLane implements Lane {
 
   constructor(options: LaneOptions, when: 'always' | 'auto') {
     this.#options = options
-    this.#offers = new Offers(options, { kept: KEPT_PARTS, rate: PART_REQUEST_RATE, waitMs: PART_WAIT_MS })
-    this.#pulls = new Pulls(options)
+    const { trusted, view } = options
+    this.#offers = new Offers(options, { kept: KEPT_PARTS, rate: PART_REQUEST_RATE, waitMs: PART_WAIT_MS, isFor: (id) => trusted.has(id) })
+    this.#pulls = new Pulls({ ...options, view: () => view().filter((id) => trusted.isMutual(id)) })
     this.#worth = when === 'auto' ? new SharingWorth() : null
   }
 
   /** Why this peer uses only its own rollouts at present; null: it follows the others. */
   get against(): PeerReason | null {
+    const { network, trusted, view } = this.#options
+    const present = view()
+    if (present.length > 1 && !present.some((id) => id !== network.id && trusted.isMutual(id))) return 'untrusted'
     return this.#worth?.against ?? null
   }
 

@@ -14,7 +14,7 @@ export class SampledLane implements Lane {
 
   constructor(options: LaneOptions) {
     this.#options = options
-    this.#offers = new Offers(options, { kept: 1, rate: EXPERIENCE_REQUEST_RATE, waitMs: 0 })
+    this.#offers = new Offers(options, { kept: 1, rate: EXPERIENCE_REQUEST_RATE, waitMs: 0, isFor: () => true })
     this.#pulls = new Pulls(options)
   }
 

@@ -7,10 +7,12 @@ import { timesSooner } from './worth.ts'
 const ORDINALS = ['a second', 'a third', 'a fourth', 'a fifth', 'a sixth', 'a seventh', 'an eighth']
 
 const PEER_REASONS: Readonly<Record<PeerReason, string>> = {
-  untrusted: 'only trusted peers share rollouts (--trust)',
+  untrusted: 'only trusted peers share rollouts, and no other peer has mutual trust with this one',
   slow_updates: 'updates take most of the time',
   late_rollouts: "too few of the other peers' rollouts arrive in time",
 }
+
+const POOLING = 'trusted peers share rollouts, because environments take most of the time'
 
 /** What one more peer would gain, where `peers` pool their rollouts and spend the share `collecting` of their time in environments. */
 export function forecastText(collecting: number, peers: number): string {
@@ -22,13 +24,14 @@ export function forecastText(collecting: number, peers: number): string {
 
 /** The same for a peer that uses only its own rollouts. */
 export function aloneForecastText(reason: PeerReason): string {
+  if (reason === 'untrusted') return 'another machine would only be averaged with, unless it and this peer trust each other'
   return `another machine would only be averaged with: ${PEER_REASONS[reason]}`
 }
 
 export function aloneWarning(reason: PeerReason): PeerEvent {
   const why =
     reason === 'untrusted'
-      ? 'peers that share rollouts decide what the others learn from; if you trust the peers of this run, add --trust'
+      ? "only trusted peers share rollouts, and it has no invite token with the run's secret; join with the token that grapevine invite prints on a trusted peer. In a run that has no secret, if you trust its peers, add --trust"
       : `${PEER_REASONS[reason]}; it shares rollouts again when that pays`
   return { event: 'warning', code: 'collects_alone', message: `This peer uses only its own rollouts and averages, because ${why}.` }
 }
@@ -36,14 +39,21 @@ export function aloneWarning(reason: PeerReason): PeerEvent {
 /** What `auto` came to for a new run, and why; undefined where there was nothing to decide. */
 export function choiceText(mode: SharingMode): string | undefined {
   if (mode.kind === 'sampled' || mode.reason === undefined) return undefined
-  if (mode.reason.code === 'slow_steps') return `peers share rollouts; ${forecastText(mode.reason.collecting, 1)}`
+  if (mode.reason.code === 'slow_steps') return `${POOLING}; ${forecastText(mode.reason.collecting, 1)}`
+  if (mode.reason.code === 'driven') return "trusted peers share rollouts while their agents' steps take most of the time"
   return `peers average and do not share rollouts: ${runReasonText(mode.reason)}`
+}
+
+/** What a peer and its trusted peers do at present, and why. `against`: why it uses only its own rollouts in a run that pools them. */
+export function cooperationText(mode: SharingMode, against: PeerReason | null): string {
+  if (against !== null) return `this peer uses its own rollouts and averages: ${PEER_REASONS[against]}`
+  if (mode.kind === 'sampled') return `all peers share a sample of their experience (--share-experience ${mode.share})`
+  if (mode.kind === 'none') return choiceText(mode) ?? 'peers average: the run was created without shared rollouts'
+  return mode.when === 'auto' ? POOLING : 'trusted peers share rollouts (--share-experience all)'
 }
 
 function runReasonText(reason: RunReason): string {
   switch (reason.code) {
-    case 'untrusted':
-      return PEER_REASONS.untrusted
     case 'custom_model':
       return 'the update time of a custom model is not known'
     case 'recurrent':

@@ -76,7 +76,7 @@ class Swarm:
     alive: bool
     #: Address of this peer, for `join`.
     address: str
-    #: A shorter word for the same, with several addresses.
+    #: The invite token, for `join`: several addresses and the run's secret. Peers that join with it are trusted.
     invitation: str | None
     #: Where the page of the run is; None without one.
     dashboard: str | None

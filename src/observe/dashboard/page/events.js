@@ -1,5 +1,5 @@
 /** The log of events, latest first, with a filter. Written at most twice a second, and only what is shown. */
-import { byId, clock, mean, short, shortId } from './format.js'
+import { byId, clock, mean, peerLabel, short } from './format.js'
 
 /** @typedef {import('../history.ts').TimedEvent} TimedEvent */
 /** @typedef {import('../../events.ts').PeerEvent} PeerEvent */
@@ -85,15 +85,15 @@ function describe(event) {
     case 'listening':
       return event.addresses.join(' ')
     case 'joined':
-      return `took over the weights of ${shortId(event.from)} at version ${event.version}`
+      return `took over the weights of ${peerLabel(event.from)} at version ${event.version}`
     case 'served':
-      return `gave the weights to ${shortId(event.peer)}`
+      return `gave the weights to ${peerLabel(event.peer)}`
     case 'peer':
-      return `${shortId(event.id)} ${event.state}`
+      return `${peerLabel(event.id)} ${event.state}`
     case 'mix':
-      return `with ${shortId(event.with)} (${event.strategy}): distance ${short(event.distance)}, staleness ${short(event.staleness)} updates, ${event.stalenessMs ?? '–'} ms, ${event.bytes} bytes`
+      return `with ${peerLabel(event.with)} (${event.strategy}): distance ${short(event.distance)}, staleness ${short(event.staleness)} updates, ${event.stalenessMs ?? '–'} ms, ${event.bytes} bytes`
     case 'refused':
-      return `${shortId(event.peer)}: ${event.code}`
+      return `${peerLabel(event.peer)}: ${event.code}`
     case 'warning':
     case 'error':
       return event.message

@@ -65,3 +65,16 @@ export function byId(id) {
 export function colour(name) {
   return getComputedStyle(document.documentElement).getPropertyValue(name).trim()
 }
+
+/** @type {Map<string, string | undefined>} */
+let names = new Map()
+
+/** @param {readonly { id: string, name?: string }[]} peers those of the latest status */
+export function learnNames(peers) {
+  names = new Map(peers.map(({ id, name }) => [id, name]))
+}
+
+/** A peer by its name, or by the end of its id where it has none. @param {string} id */
+export function peerLabel(id) {
+  return names.get(id) ?? shortId(id)
+}

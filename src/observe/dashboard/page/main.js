@@ -3,7 +3,7 @@ import { command, follow, read } from './connection.js'
 import { Curves } from './curves.js'
 import { sure } from './dialogs.js'
 import { Events } from './events.js'
-import { ago, byId, compact, count, mean, short, shortId } from './format.js'
+import { ago, byId, compact, count, learnNames, mean, peerLabel, short, shortId } from './format.js'
 import { Policy } from './policy.js'
 import { Swarm } from './swarm.js'
 
@@ -28,6 +28,7 @@ async function begin() {
     )
     commands = open.commands
     bearable = facts.consensus
+    learnNames(standing.peers)
     curves.start(points, returns)
     events.start(journal)
     show(standing)
@@ -65,11 +66,12 @@ function connection(broken) {
 /** @param {LinkedStatus} standing */
 function show(standing) {
   lastStanding = standing
+  learnNames(standing.peers)
   const alive = standing.peers.filter((peer) => peer.state === 'alive')
   byId('run-name').textContent = standing.name
   document.title = `${standing.name} · Grapevine`
   byId('run-line').textContent =
-    `${standing.environment} with ${standing.algorithm} (${standing.engine}), averaging by ${standing.strategy}, run ${standing.run.slice(0, 12)}`
+    `${standing.environment} with ${standing.algorithm} (${standing.engine}), averaging by ${standing.strategy}, run ${standing.run.slice(0, 12)}${standing.peerName === undefined ? '' : `, on ${standing.peerName}`}`
   byId('tile-return').textContent = mean(standing.returnMean)
   byId('tile-steps').textContent = compact(standing.steps)
   byId('tile-episodes').textContent = `${count(standing.episodes)} episodes`
@@ -77,13 +79,18 @@ function show(standing) {
   byId('tile-updates').textContent = `${count(standing.updates)} updates`
   byId('tile-peers').textContent = String(alive.length)
   byId('tile-known').textContent = `alive of ${standing.peers.length} known`
+  const { swarm: totals, trusts } = standing
+  byId('tile-swarm-steps').textContent = totals === undefined ? '' : `swarm: ${compact(totals.steps)}`
+  byId('tile-swarm-rate').textContent = totals === undefined ? '' : `swarm: ${compact(totals.stepsPerSecond)}`
+  byId('tile-trusted').textContent = trusts === undefined ? '' : `${alive.filter((peer) => peer.trusted).length} trusted`
+  byId('invite-trust').hidden = trusts !== 'invited'
   byId('tile-distance').textContent = short(standing.consensusDistance)
   byId('tile-apart').textContent = apart(standing.consensusDistance)
   byId('swarm-line').textContent =
     standing.peers.length === 0
       ? 'No other peers yet; share the invite token below.'
       : `${alive.length} alive, ${standing.links.filter(({ a, b }) => a === standing.peer || b === standing.peer).length} connected to this peer`
-  if (standing.forecast !== undefined) byId('swarm-line').textContent += ` · ${standing.forecast}`
+  for (const text of [standing.cooperation, standing.forecast]) if (text !== undefined) byId('swarm-line').textContent += ` · ${text}`
   swarm.show(standing)
   curves.show(standing)
   showPeers(standing)
@@ -128,7 +135,7 @@ function showPeers({ peers }) {
   for (const peer of peers) {
     const row = rows.get(peer.id) ?? newRow(peer.id, body)
     const causes = Object.entries(peer.causes).map(([code, times]) => `${code} ${times}`)
-    const trusted = peer.trust >= 0.995 ? [] : [`trust ${peer.trust.toFixed(2)}${peer.muted ? ', muted' : ''}`]
+    const score = peer.trust >= 0.995 ? [] : [`trust ${peer.trust.toFixed(2)}${peer.muted ? ', muted' : ''}`]
     const cells = [
       null,
       peer.observing && peer.state === 'alive' ? 'observing' : peer.state,
@@ -137,12 +144,14 @@ function showPeers({ peers }) {
       compact(peer.version),
       count(peer.mixes),
       ago(peer.mixedSecondsAgo),
-      [...trusted, ...causes].join(', ') || '–',
+      [...(peer.trusted === undefined ? [] : [peer.trusted ? 'trusted' : 'untrusted']), ...score, ...causes].join(', ') || '–',
     ]
     for (const [i, text] of cells.entries()) {
       const cell = row.cells[i]
       if (text !== null && cell !== undefined && cell.textContent !== text) cell.textContent = text
     }
+    const name = row.querySelector('.name')
+    if (name !== null && name.textContent !== peerLabel(peer.id)) name.textContent = peerLabel(peer.id)
     const dot = row.querySelector('.dot')
     if (dot !== null) dot.className = `dot ${peer.state}`
     const ban = row.querySelector('button')
@@ -163,7 +172,7 @@ function newRow(id, body) {
   const dot = document.createElement('span')
   dot.className = 'dot'
   const name = document.createElement('span')
-  name.textContent = shortId(id)
+  name.className = 'name'
   name.title = id
   row.cells[0]?.append(dot, name)
   const ban = document.createElement('button')

@@ -1,5 +1,5 @@
 /** The returns of all peers, which are the picture of a swarm that learns: a line for each, this peer's the boldest. */
-import { mean, shortId } from './format.js'
+import { mean, peerLabel } from './format.js'
 import uPlot from './uplot.js'
 
 /** @typedef {import('../history.ts').ReturnPoint} ReturnPoint */
@@ -51,7 +51,7 @@ export class Returns {
       unit: ids.length > 1 ? `${ids.length} peers` : 'no other peers yet',
       wide: true,
       lines: ids.map((id, i) => ({
-        name: id === this.#self ? 'this peer' : named ? shortId(id) : '',
+        name: id === this.#self ? 'this peer' : named ? peerLabel(id) : '',
         colour: id === this.#self ? '--accent' : `hsl(${(i * GOLDEN_ANGLE) % 360} 55% 52%)`,
         width: id === this.#self ? 2.6 : 1.3,
       })),

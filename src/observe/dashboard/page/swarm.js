@@ -2,12 +2,14 @@
  * The swarm as a picture: peers on a ring, this one in the middle, a line for each connection, and a spark for each mix from its author to the
  * peer that mixed it. It draws only while something moves or has changed.
  */
-import { byId, colour, shortId } from './format.js'
+import { byId, colour, peerLabel } from './format.js'
 
 /** @typedef {import('../recorder.ts').LinkedStatus} LinkedStatus */
 /** @typedef {{ x: number, y: number, state: string, id: string }} Node */
 
 const SPARK_MS = 700
+/** A longer name is narrowed to the room that a peer at the edge has. */
+const MOST_NAME_PIXELS = 108
 /** Names are written beside the peers while there is room for them. */
 const MOST_NAMES = 18
 const MOST_SPARKS = 200
@@ -125,7 +127,7 @@ export class Swarm {
       pen.stroke()
       if (!names) continue
       pen.fillStyle = palette.text
-      pen.fillText(own ? 'this peer' : shortId(id), x, y + (own ? 27 : 22))
+      pen.fillText(own ? 'this peer' : peerLabel(id), x, y + (own ? 27 : 22), MOST_NAME_PIXELS)
     }
     if (this.#sparks.length > 0) this.#wake()
   }

@@ -36,7 +36,7 @@ export interface ProgramRun {
   /** The run's id. */
   readonly run: string
   readonly addresses: readonly string[]
-  /** With which others join it. */
+  /** With which others join it, as trusted peers. */
   readonly invitation: string | null
   readonly dashboard: string | null
   readonly dataDir: string

@@ -1,0 +1,91 @@
+/**
+ * The credential: with it a peer proves that it has the run's secret, without revealing it, and gives its name. Its author is the signer of the message.
+ *
+ * The proof is an HMAC-SHA-256 under the secret of the run id, the author's peer id and all fields, so it is worth nothing to another peer or in
+ * another run. The name is encrypted with a key stream derived from secret and proof (the SIV construction of RFC 5297), unless its author trusts all.
+ *
+ * Layout, little-endian: flags (1 byte), incarnation (8), proof (32), name (PEER_NAME_BYTES of UTF-8, padded with zeros). Unknown flags and
+ * bytes that follow are skipped.
+ */
+import { hkdf } from '@noble/hashes/hkdf.js'
+import { hmac } from '@noble/hashes/hmac.js'
+import { sha256 } from '@noble/hashes/sha2.js'
+import { joined } from '../util/bytes.ts'
+import { GrapevineError } from '../util/errors.ts'
+import { SHA256_BYTES } from '../util/sha256.ts'
+import { Reader, Writer } from './binary.ts'
+import { MAX_PEER_NAME_LENGTH, PEER_NAME_BYTES } from './limits.ts'
+
+export interface Credential {
+  readonly incarnation: number
+  /** Its author trusts every peer, whatever that proves. */
+  readonly trustsAll: boolean
+  /** At most MAX_PEER_NAME_LENGTH printable characters; null: it has none, or none that the reader may see. */
+  readonly name: string | null
+}
+
+/** `wrong`: the author has another secret than the reader. `none`: one of the two has no secret. */
+export type Proof = 'right' | 'wrong' | 'none'
+
+/** Whose credential it is, and the secret of the peer that writes or reads it. */
+export interface CredentialScope {
+  /** Run id, hex. */
+  readonly run: string
+  readonly author: string
+  readonly secret: Uint8Array | null
+}
+
+const HAS_PROOF = 1
+const TRUSTS_ALL = 2
+const HEAD_BYTES = 1 + 8
+
+export function encodeCredential({ incarnation, trustsAll, name }: Credential, scope: CredentialScope): Uint8Array {
+  const { secret } = scope
+  const head = new Writer(HEAD_BYTES)
+  head.u8((secret === null ? 0 : HAS_PROOF) | (trustsAll ? TRUSTS_ALL : 0))
+  head.u53(incarnation)
+  const padded = new Uint8Array(PEER_NAME_BYTES)
+  if (secret !== null || trustsAll) padded.set(utf8(printableName(name ?? '') ?? ''))
+  if (secret === null) return joined([head.bytes, new Uint8Array(SHA256_BYTES), padded])
+  const proof = proofOf(secret, scope, head.bytes, padded)
+  return joined([head.bytes, proof, trustsAll ? padded : crypt(secret, proof, padded)])
+}
+
+/** Throws `bad_credential` (fault peer). */
+export function decodeCredential(bytes: Uint8Array, scope: CredentialScope): Credential & { readonly proof: Proof } {
+  const reader = new Reader(bytes, (problem) => new GrapevineError('bad_credential', 'peer', `A credential was refused: ${problem}.`))
+  const flags = reader.u8()
+  const incarnation = reader.u53()
+  const claimed = reader.bytes(SHA256_BYTES)
+  const sent = reader.bytes(PEER_NAME_BYTES)
+  const trustsAll = (flags & TRUSTS_ALL) !== 0
+  const secret = (flags & HAS_PROOF) === 0 ? null : scope.secret
+  const padded = secret === null || trustsAll ? sent : crypt(secret, claimed, sent)
+  const isRight = secret !== null && isSame(claimed, proofOf(secret, scope, bytes.subarray(0, HEAD_BYTES), padded))
+  const name = isRight || trustsAll ? printableName(new TextDecoder().decode(padded)) : null
+  return { incarnation, trustsAll, name, proof: isRight ? 'right' : secret === null ? 'none' : 'wrong' }
+}
+
+/** Bounded, and without what moves a cursor, breaks a line or reverses text; null where nothing is left. */
+export function printableName(text: string): string | null {
+  const name = text.slice(0, MAX_PEER_NAME_LENGTH).replace(/[\p{C}\s]+/gu, ' ')
+  return name.trim() || null
+}
+
+function proofOf(secret: Uint8Array, { run, author }: CredentialScope, head: Uint8Array, name: Uint8Array): Uint8Array {
+  return hmac(sha256, secret, joined([utf8(`grapevine credential ${run} ${author} `), head, name]))
+}
+
+/** Encrypts and decrypts. */
+function crypt(secret: Uint8Array, proof: Uint8Array, name: Uint8Array): Uint8Array {
+  return hkdf(sha256, secret, proof, utf8('grapevine peer name'), name.length).map((key, i) => key ^ name[i]!)
+}
+
+/** In a time that does not depend on where the two differ. */
+function isSame(one: Uint8Array, other: Uint8Array): boolean {
+  return one.reduce((differing, byte, i) => differing | (byte ^ other[i]!), 0) === 0
+}
+
+function utf8(text: string): Uint8Array {
+  return new TextEncoder().encode(text)
+}
