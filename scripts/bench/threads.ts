@@ -1,9 +1,9 @@
 /**
- * What a second thread gives to updates of 2048 rows, on the clock of the wall: blocks of updates with one and with two threads take turns.
+ * What more threads give to updates of 2048 rows, on the clock of the wall: blocks of updates with one and with several threads take turns.
  *
- *   npm run bench -- threads [--rounds 30]
+ *   npm run bench -- threads [--rounds 30] [--threads 2]
  *
- * Needs two cores to itself: on a busy machine the threads wait for a core and for each other. Prints one JSON object per network: milliseconds an
+ * Needs the cores to itself: on a busy machine the helpers rest, and the ratios are near 1. Prints one JSON object per network: milliseconds an
  * update of the fastest block and of the median, and the ratios of both.
  */
 import { parseArgs } from 'node:util'
@@ -12,13 +12,16 @@ import { numberOf } from '../usage.ts'
 import { prepare } from './engine/ours.ts'
 
 const BATCH = 2048
-/** Updates in a row, as an epoch makes them: a single one would measure how the second thread wakes up. */
+/** Updates in a row, as an epoch makes them: a single one would measure how the helpers wake up. */
 const BLOCK = 10
 
 export async function main(args: readonly string[]): Promise<void> {
-  const { values } = parseArgs({ args: [...args], options: { rounds: { type: 'string', default: '30' } } })
+  const { values } = parseArgs({
+    args: [...args],
+    options: { rounds: { type: 'string', default: '30' }, threads: { type: 'string', default: '2' } },
+  })
   for (const network of ['mlp64', 'mlp256', 'minatar'] as const) {
-    const contestants = [1, 2].map((threads) => ({
+    const contestants = [1, numberOf(values, 'threads')].map((threads) => ({
       run: prepare(createWasmEngine({ deterministic: false, threads }), { network, kind: 'update', batch: BATCH }).run,
       times: [] as number[],
     }))
@@ -29,12 +32,12 @@ export async function main(args: readonly string[]): Promise<void> {
         times.push((performance.now() - start) / BLOCK)
       }
     }
-    const [one, two] = contestants.map(({ times }) => {
+    const [one, several] = contestants.map(({ times }) => {
       times.sort((a, b) => a - b)
       return { fastest: times[0]!, median: times[times.length >> 1]! }
     }) as [{ fastest: number; median: number }, { fastest: number; median: number }]
-    const ratios = { fastest: one.fastest / two.fastest, median: one.median / two.median }
-    console.log(JSON.stringify({ network, batch: BATCH, one, two, ratios }))
+    const ratios = { fastest: one.fastest / several.fastest, median: one.median / several.median }
+    console.log(JSON.stringify({ network, batch: BATCH, one, several, ratios }))
   }
 }
 

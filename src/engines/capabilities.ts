@@ -4,6 +4,7 @@
  */
 import type { EngineName } from '../ports/learner.ts'
 import { MEMORY_MAXIMUM_PAGES } from './wasm/kernels/limits.ts'
+import { partsOf } from './wasm/kernels/parts.ts'
 
 interface Features {
   /** Recurrent layers (GRU). */
@@ -30,6 +31,11 @@ export const ENGINES: Readonly<Record<EngineName, EngineCapabilities>> = {
 export const ENGINE_NAMES = Object.keys(ENGINES) as readonly EngineName[]
 
 export const DEFAULT_ENGINE: EngineName = 'wasm'
+
+/** The most threads that an engine with `threads` can keep at work on batches of `rows`. */
+export function usefulThreads(rows: number): number {
+  return partsOf(rows)
+}
 
 /** The preferred engine among those with `feature`. */
 export function engineWith(feature: keyof Features): EngineName {

@@ -1,6 +1,9 @@
-/** A batch split over two threads gives what one thread gives: outputs to the bit, gradients up to the order of sums. */
+/** A batch that threads share gives what one thread gives, to the bit. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { firstRowOf, partsOf } from '../../src/engines/wasm/kernels/parts.ts'
+import { Payoff } from '../../src/engines/wasm/kernels/payoff.ts'
+import type { WasmNetwork } from '../../src/engines/wasm/network.ts'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
 import type { NetworkSpec } from '../../src/ports/learner.ts'
 import { networks, someParameters, someValues } from '../support/networks.ts'
@@ -22,24 +25,50 @@ const conv: NetworkSpec = {
 
 const specs: Readonly<Record<string, NetworkSpec>> = { 'MLP 4-64-64': networks['MLP 4-64-64']!, 'convolutions, norm, separate heads': conv }
 
+const engines = new Map([1, 2, 5].map((threads) => [threads, createWasmEngine({ deterministic: true, threads })]))
+
 for (const [title, spec] of Object.entries(specs)) {
-  for (const batch of [1023, 1024, 1537]) {
-    test(`${title}, ${batch} rows in two threads`, () => {
-      const one = pass(spec, batch, 1)
-      const two = pass(spec, batch, 2)
-      for (const [name, values] of one.outputs) assert.deepEqual(two.outputs.get(name), values, name)
-      const norm = Math.hypot(...one.gradient)
-      const error = Math.hypot(...one.gradient.map((value, i) => value - two.gradient[i]!))
-      assert.ok(norm > 0 && error <= 2e-6 * norm, `gradients differ by ${error / norm}`)
-      assert.deepEqual(pass(spec, batch, 2).gradient, two.gradient, 'the same twice')
-      if (batch < 1024) assert.equal(error, 0)
-    })
-  }
+  test(`${title}: the same bits in any number of threads, and the gradient of all rows`, () => {
+    const [one, ...more] = [1, 2, 5].map((threads) => engines.get(threads)!.build(spec, 4_500))
+    for (const batch of [1023, 1024, 1537, 4500]) {
+      const alone = pass(one!, 0, batch)
+      for (const network of more) assert.deepEqual(pass(network, 0, batch), alone)
+    }
+    // Neither of these two is cut into parts. A free vector's gradient is given, not summed over rows.
+    const [whole, first, rest] = [pass(one!, 0, 1537), pass(one!, 0, 800), pass(one!, 800, 1537)].map(({ gradient }) =>
+      gradient.subarray(0, gradient.length - (spec.vectors?.[0]?.size ?? 0)),
+    )
+    const error = Math.hypot(...whole!.map((value, i) => value - first![i]! - rest![i]!))
+    assert.ok(error < 2e-6 * Math.hypot(...whole!), `${error}`)
+  })
 }
 
-test('goes on with other batches and networks, and after a pause in which the second thread sleeps', async () => {
-  const engine = createWasmEngine({ deterministic: true, threads: 2 })
-  const network = engine.build(specs['MLP 4-64-64']!, 2048)
+test('parts cover a batch in whole chunks', () => {
+  assert.deepEqual([1023, 1024, 2048, 100_000].map(partsOf), [1, 4, 8, 16])
+  assert.deepEqual(
+    [0, 1, 2, 3, 4, 5].map((part) => firstRowOf(part, 1_300, 128)),
+    [0, 256, 512, 768, 1_024, 1_300],
+  )
+})
+
+test('helpers rest while they do not pay, and come back when they do', () => {
+  const payoff = new Payoff()
+  const shareOfTime = (sharedMs: number) => {
+    const spent = { shared: 0, alone: 0 }
+    while (spent.shared + spent.alone < 100_000) {
+      const ms = payoff.shares ? sharedMs : 10
+      spent[payoff.shares ? 'shared' : 'alone'] += ms
+      payoff.note(1_024, ms)
+    }
+    return spent.shared / 100_000
+  }
+  assert.ok(shareOfTime(5) > 0.95)
+  assert.ok(shareOfTime(9) < 0.07)
+  assert.ok(shareOfTime(2) > 0.93)
+})
+
+test('goes on with other batches and networks, and after a pause in which the helper sleeps', async () => {
+  const network = engines.get(2)!.build(specs['MLP 4-64-64']!, 2048)
   const parameters = network.allocate()
   network.write(parameters, someParameters(network.spec, 1))
   const observations = someValues(2048 * 4, -1, 1, 1)
@@ -54,18 +83,21 @@ test('goes on with other batches and networks, and after a pause in which the se
   }
 })
 
-function pass(spec: NetworkSpec, batch: number, threads: number) {
-  const engine = createWasmEngine({ deterministic: true, threads })
-  const network = engine.build(spec, batch)
+/** Of the rows `from` to before `to` of one long batch. */
+function pass(network: WasmNetwork, from: number, to: number) {
   const parameters = network.allocate()
-  network.write(parameters, someParameters(spec, 5))
-  const size = spec.input.reduce((product, length) => product * length, 1)
-  const observations = someValues(batch * size, -1, 1, 7)
-  network.forward(parameters, observations, batch)
+  network.write(parameters, someParameters(network.spec, 5))
+  const size = network.spec.input.reduce((product, length) => product * length, 1)
+  const observations = someValues(to * size, -1, 1, 7).subarray(from * size)
+  network.forward(parameters, observations, to - from)
   const outputs = new Map(network.outputs.map(({ name }) => [name, network.output(name).slice()]))
-  for (const { name } of network.outputs) network.outputGradient(name).set(someValues(network.output(name).length, -1, 1, name.length))
+  for (const { name, kind } of network.outputs) {
+    const { length } = network.output(name)
+    const skipped = kind === 'vector' ? 0 : (from * length) / (to - from)
+    network.outputGradient(name).set(someValues(skipped + length, -1, 1, name.length).subarray(skipped))
+  }
   const gradient = network.allocate()
-  network.backward(parameters, observations, batch, gradient)
+  network.backward(parameters, observations, to - from, gradient)
   const canonical = new Float32Array(network.parameterCount)
   network.read(gradient, canonical)
   return { outputs, gradient: canonical }

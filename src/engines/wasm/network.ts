@@ -4,12 +4,13 @@ import { requireLength } from '../../learn/maths/shapes.ts'
 import { layout } from '../../learn/networks/layout.ts'
 import type { NetworkSpec, Slice } from '../../ports/learner.ts'
 import type { Arena, Critics, EngineNetwork, Memory, NetworkOutput, OptimiserSpec, OptimiserState } from '../engine.ts'
-import type { Helper } from './kernels/helper.ts'
+import type { Helpers } from './kernels/helper.ts'
 import type { Kernels } from './kernels/load.ts'
 import type { Heap } from './kernels/memory.ts'
+import { partsOf } from './kernels/parts.ts'
 import { COEFFICIENTS, takeStep } from './optimisers.ts'
 import { addPacked, Packing, pack, unpack } from './packing.ts'
-import { KernelPasses, SPLIT_FROM, shape } from './passes.ts'
+import { KernelPasses, shape } from './passes.ts'
 import { RecurrentPasses } from './recurrent.ts'
 
 export interface WasmNetwork extends EngineNetwork {
@@ -43,8 +44,8 @@ export class KernelNetwork implements WasmNetwork {
   readonly #coefficients: Float32Array
   readonly #owned: number[] = []
 
-  /** `helper` gives a second thread that takes half of a large batch. */
-  constructor(spec: NetworkSpec, maxBatch: number, kernels: Kernels, heap: Heap, helper: (() => Helper) | null = null) {
+  /** `helpers` gives threads that take parts of large batches. */
+  constructor(spec: NetworkSpec, maxBatch: number, kernels: Kernels, heap: Heap, helpers: (() => Helpers) | null = null) {
     if (!Number.isSafeInteger(maxBatch) || maxBatch < 1) {
       throw shape(`A network needs room for a whole number of rows, at least 1, and was asked to take ${maxBatch}.`)
     }
@@ -60,7 +61,7 @@ export class KernelNetwork implements WasmNetwork {
     const options = {
       ...{ maxBatch, kernels: kernels.exports, heap, packing: this.#packing, coefficients: this.#coefficients },
       allocate: (bytes: number) => this.#allocate(bytes),
-      helper: maxBatch >= SPLIT_FROM && helper !== null ? helper() : null,
+      helpers: partsOf(maxBatch) > 1 && helpers !== null ? helpers() : null,
       address: (arena: Arena) => this.address(arena),
     }
     this.#acting = made.memory === null ? new KernelPasses(made, options, false) : new RecurrentPasses(made, made.memory, options)

@@ -7,17 +7,16 @@ import { requireLength } from '../../learn/maths/shapes.ts'
 import type { NetworkLayout } from '../../learn/networks/layout.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Arena, Critics, Memory, NetworkOutput } from '../engine.ts'
-import type { Helper } from './kernels/helper.ts'
+import type { Helpers } from './kernels/helper.ts'
+import { BLOCK_ALIGNMENT } from './kernels/limits.ts'
 import type { KernelExports } from './kernels/load.ts'
 import type { Heap } from './kernels/memory.ts'
+import { firstRowOf, partsOf } from './kernels/parts.ts'
 import type { Allocate, HeadBuffers } from './matrices.ts'
-import type { Packing } from './packing.ts'
+import { type Packing, roundUp } from './packing.ts'
 import { plan } from './plan.ts'
 import { type Program, STEP_WORDS, type Step, writeSteps } from './steps.ts'
 import type { WayToActions } from './to-actions.ts'
-
-/** Rows from which a batch is split over two threads: below, waking the other one costs more than it saves. */
-export const SPLIT_FROM = 1_024
 
 /** Steps in memory. */
 interface Loaded {
@@ -25,12 +24,12 @@ interface Loaded {
   readonly count: number
 }
 
-/** Where a pass runs: the steps that come first and once, then those of each chunk, in one thread or two. */
+/** Where a pass runs: the steps that come first and once, then those of each chunk. */
 interface Pass {
   readonly once: Loaded
   readonly perChunk: Loaded
-  /** For the other thread; null: there is none. */
-  readonly second: Loaded | null
+  /** Bytes from one thread's steps of a chunk to the next one's; null: its batches are not cut into parts. */
+  readonly helperStride: number | null
 }
 
 /** An output's buffers, with views of every batch size asked for so far: making a view anew for each call would feed the garbage collector. */
@@ -47,8 +46,8 @@ export interface PassOptions {
   readonly kernels: KernelExports
   readonly heap: Heap
   readonly allocate: Allocate
-  /** Takes half of a large batch; null: one thread does it all. */
-  readonly helper: Helper | null
+  /** Take parts of large batches; null: one thread does it all. */
+  readonly helpers: Helpers | null
   /** Parameters lie behind what it holds. */
   readonly packing: Packing
   /** What axpy reads its factor from. */
@@ -67,8 +66,9 @@ export class KernelPasses implements Critics {
   /** Where the parameters of these passes lie in an arena, in floats. */
   readonly #from: number
   readonly #size: number
-  /** The other thread's part of the gradient, or what nobody wants to know of one. */
-  readonly #secondGradient: number
+  /** Gradients of the parts after the first: one for each with helpers, else one for all in turn. Also what nobody wants to know of a gradient. */
+  readonly #partials: number
+  readonly #partialStride: number
   readonly #outputs = new Map<string, Output>()
   /** Batch of the last forward pass (0: none yet), and where its observations lie. */
   #batch = 0
@@ -76,20 +76,27 @@ export class KernelPasses implements Critics {
 
   /** `critics`: the last part of the input is an action, by which outputs can be differentiated. */
   constructor(layout: NetworkLayout, options: PassOptions, critics: boolean) {
-    const { maxBatch, heap, allocate, helper, packing } = options
+    const { maxBatch, heap, allocate, helpers, packing } = options
     this.#options = options
     this.#inputSize = layout.inputSize
     this.#from = packing.size
     const made = plan(layout, { maxBatch, allocate, memory: heap.memory, packing }, critics)
     this.#size = packing.size - this.#from
     this.#chunk = made.chunk
-    const forward = this.#load(made.forward.perChunk)
-    this.#forward = { once: this.#load(made.forward.once), perChunk: forward, second: helper === null ? null : forward }
-    this.#backward = { ...this.#pass(made.backward), second: helper === null ? null : this.#load(made.secondBackward()) }
+    this.#forward = { ...this.#pass(made.forward), helperStride: 0 }
+    const { once, perChunk } = made.backward
+    const ofHelpers = Array.from({ length: helpers?.count ?? 0 }, () => made.helperBackward()).flat()
+    this.#backward = {
+      once: this.#load(once),
+      perChunk: { ...this.#load([...perChunk, ...ofHelpers]), count: perChunk.length },
+      helperStride: perChunk.length * STEP_WORDS * 4,
+    }
     this.#toActions = made.toActions === null ? null : { ...this.#pass(made.toActions), actions: this.#actionOutput(made.toActions) }
     // Steps of a layer norm give both gradients at once.
     const isTwofold = made.toActions?.perChunk.some(({ kind }) => kind === 'normGradient') === true
-    this.#secondGradient = helper === null && !isTwofold ? 0 : allocate(packing.size * 4)
+    const partials = Math.max(Number(isTwofold), helpers === null ? Math.min(1, partsOf(maxBatch) - 1) : partsOf(maxBatch) - 1)
+    this.#partialStride = roundUp(packing.size * 4, BLOCK_ALIGNMENT)
+    this.#partials = partials === 0 ? 0 : allocate(partials * this.#partialStride)
     made.outputs.forEach((buffers, index) => {
       this.#outputs.set(buffers.name, { buffers, kind: layout.outputs[index]!.kind, views: [], gradientViews: [] })
     })
@@ -127,7 +134,7 @@ export class KernelPasses implements Critics {
     const pass = this.#toActions
     if (pass === null) throw shape('The network has no critics, so there are no actions to differentiate by.')
     this.#checkPaired(batch)
-    this.#run(pass, this.#options.address(parameters), this.#secondGradient, batch)
+    this.#run(pass, this.#options.address(parameters), this.#partials, batch)
     return this.#view(pass.actions, pass.actions.gradientViews, pass.actions.buffers.gradient)
   }
 
@@ -136,7 +143,7 @@ export class KernelPasses implements Critics {
   }
 
   #pass({ once, perChunk }: Program): Pass {
-    return { once: this.#load(once), perChunk: this.#load(perChunk), second: null }
+    return { once: this.#load(once), perChunk: this.#load(perChunk), helperStride: null }
   }
 
   #load(steps: readonly Step[]): Loaded {
@@ -146,32 +153,43 @@ export class KernelPasses implements Critics {
     return { address, count: steps.length }
   }
 
-  /** Walks a pass over the batch, split between two threads where that pays. */
-  #run({ once, perChunk, second }: Pass, parameters: number, gradient: number, batch: number): void {
-    const { kernels, helper, coefficients } = this.#options
-    const { run } = kernels
+  /** Walks a pass over the batch, part by part; helpers take some where that pays. */
+  #run(pass: Pass, parameters: number, gradient: number, batch: number): void {
+    const { kernels, helpers } = this.#options
+    const { once, perChunk, helperStride } = pass
     const chunk = this.#chunk
     const observations = this.#observations
-    run(once.address, once.count, 0, chunk, parameters, observations, gradient, 0, batch)
-    if (second === null || batch < SPLIT_FROM || helper === null) {
-      run(perChunk.address, 0, perChunk.count, chunk, parameters, observations, gradient, 0, batch)
-      return
+    kernels.run(once.address, once.count, 0, chunk, parameters, observations, gradient, 0, batch)
+    if (helperStride === null || partsOf(batch) === 1) {
+      kernels.run(perChunk.address, 0, perChunk.count, chunk, parameters, observations, gradient, 0, batch)
+    } else if (helpers === null) this.#runAlone(pass, parameters, gradient, batch)
+    else this.#runHelped(helpers, pass, parameters, gradient, batch)
+  }
+
+  #runAlone({ perChunk }: Pass, parameters: number, gradient: number, batch: number): void {
+    const chunk = this.#chunk
+    for (let part = 0; part < partsOf(batch); part++) {
+      const into = gradient === 0 || part === 0 ? gradient : this.#partials
+      const [begin, end] = [firstRowOf(part, batch, chunk), firstRowOf(part + 1, batch, chunk)]
+      this.#options.kernels.run(perChunk.address, 0, perChunk.count, chunk, parameters, this.#observations, into, begin, end)
+      if (into !== gradient) this.#add(gradient, into)
     }
-    // Whole chunks for the caller, who also does what comes before and after.
-    const middle = Math.floor(batch / 2 / chunk) * chunk
-    const secondGradient = gradient === 0 ? 0 : this.#secondGradient
-    // Where the other thread never came up the halves are still summed apart, so that its absence changes no bits.
-    const helped = helper.alive
-    if (helped) helper.start(second.address, 0, second.count, chunk, parameters, observations, secondGradient, middle, batch)
-    run(perChunk.address, 0, perChunk.count, chunk, parameters, observations, gradient, 0, middle)
-    if (!helped || !helper.finish()) {
-      run(second.address, 0, second.count, chunk, parameters, observations, secondGradient, middle, batch)
-    }
-    if (gradient !== 0) {
-      coefficients[0] = 1
-      const own = this.#from * 4
-      kernels.axpy(gradient + own, secondGradient + own, this.#size, coefficients.byteOffset)
-    }
+  }
+
+  #runHelped(helpers: Helpers, pass: Pass, parameters: number, gradient: number, batch: number): void {
+    helpers.timed(pass, batch, (shares) => {
+      if (!shares) return this.#runAlone(pass, parameters, gradient, batch)
+      const { address, count } = pass.perChunk
+      const [partials, stride] = [this.#partials, this.#partialStride]
+      helpers.share([address, pass.helperStride!, count, this.#chunk, parameters, this.#observations, gradient, partials, stride, batch])
+      if (gradient !== 0) for (let part = 1; part < partsOf(batch); part++) this.#add(gradient, partials + (part - 1) * stride)
+    })
+  }
+
+  #add(gradient: number, partial: number): void {
+    const { kernels, coefficients } = this.#options
+    coefficients[0] = 1
+    kernels.axpy(gradient + this.#from * 4, partial + this.#from * 4, this.#size, coefficients.byteOffset)
   }
 
   /** Where the observations lie in the memory: where they are, or where they are copied to. */

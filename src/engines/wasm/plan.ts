@@ -18,8 +18,8 @@ export interface Plan {
   readonly chunk: number
   readonly forward: Program
   readonly backward: Program
-  /** The steps of `backward` per chunk for another thread: the same, with gradients of activations in room of its own. */
-  secondBackward(): readonly Step[]
+  /** The steps of `backward` per chunk for one more thread: the same, with gradients of activations in room of its own. */
+  helperBackward(): readonly Step[]
   readonly outputs: readonly HeadBuffers[]
   /** Of critics; null elsewhere. */
   readonly toActions: WayToActions | null
@@ -79,7 +79,7 @@ class Planner {
       chunk: this.#chunk,
       forward: { once: this.#forwardOnce, perChunk: this.#forward },
       backward: { once: this.#backwardOnce, perChunk },
-      secondBackward: () => this.#matrices.twin(perChunk),
+      helperBackward: () => this.#matrices.twin(perChunk),
       outputs: this.#layout.outputs.map(({ name }) => this.#outputs.get(name)!),
       toActions: critics ? toActions(above, this.#backwardOnce, input, this.#layout.parts.at(-1)!.outputSize, this.#matrices) : null,
     }

@@ -11,9 +11,10 @@ import { requireLayers } from '../../learn/networks/layout.ts'
 import type { NetworkSpec } from '../../ports/learner.ts'
 import type { Engine, EngineOptions } from '../engine.ts'
 import { chooseKernels } from './builds.ts'
-import { Helper } from './kernels/helper.ts'
+import { Helpers } from './kernels/helper.ts'
 import type { KernelBuild } from './kernels/load.ts'
 import { createMemory, Heap } from './kernels/memory.ts'
+import { PARTS_MAX } from './kernels/parts.ts'
 import { KernelNetwork, type WasmNetwork } from './network.ts'
 
 export interface WasmEngine extends Engine {
@@ -33,16 +34,17 @@ export function createWasmEngine(options: WasmEngineOptions): WasmEngine {
   const memory = options.memory ?? createMemory()
   const { kernels, relaxed } = chooseKernels(memory, options)
   const heap = new Heap(memory)
-  let second: Helper | null = null
-  // Started for the first network that is large enough to have work for it.
-  const helper = (options.threads ?? 1) > 1 ? () => (second ??= new Helper(kernels, heap)) : null
+  const threads = Math.min(options.threads ?? 1, PARTS_MAX)
+  let started: Helpers | null = null
+  // Started for the first network that is large enough to have work for them.
+  const helpers = threads > 1 ? () => (started ??= new Helpers(kernels, heap, threads - 1)) : null
   return {
     name: relaxed ? 'wasm' : 'wasm deterministic',
     memory,
     kernels: kernels.build,
     build: (spec, maxBatch) => {
       requireLayers(spec, 'the engine wasm', 'use --engine tfjs')
-      return new KernelNetwork(spec, maxBatch, kernels, heap, helper)
+      return new KernelNetwork(spec, maxBatch, kernels, heap, helpers)
     },
   }
 }

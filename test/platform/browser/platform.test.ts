@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { tabPath } from '../../../src/platform/browser/path.ts'
 import { openStorage } from '../../../src/platform/browser/storage.ts'
 import { readFileSync } from '../../../src/platform/browser/substitutes/files.ts'
-import { Helper } from '../../../src/platform/browser/substitutes/kernel-helper.ts'
+import { Helpers } from '../../../src/platform/browser/substitutes/kernel-helper.ts'
 import { fetchKernels } from '../../../src/platform/browser/substitutes/kernels.ts'
 import * as lander from '../../../src/platform/browser/substitutes/lander.ts'
 import { gymEnvironment } from '../../../src/platform/browser/substitutes/python.ts'
@@ -30,7 +30,7 @@ test('what a tab cannot have is said with the way out', async (context) => {
   })
   assert.throws(() => readFileSync('level.txt'), { code: 'no_files', message: /level\.txt is a file, and a browser tab reads none/ })
   assert.throws(createTfjsEngine, { message: /trains a model that TensorFlow\.js runs, and the page has none/ })
-  assert.throws(() => new Helper(), { code: 'no_threads', message: 'A browser tab learns on one thread.' })
+  assert.throws(() => new Helpers(), { code: 'no_threads', message: 'A browser tab learns on one thread.' })
   context.mock.method(globalThis, 'fetch', async () => new Response(Uint8Array.of(1, 2, 3)))
   await assert.rejects(fetchKernels(), { message: /This browser has no WebAssembly with SIMD and threads/ })
 })

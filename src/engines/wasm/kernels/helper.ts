@@ -1,10 +1,11 @@
 /**
- * A second thread for large batches: it runs parts of programs (assembly/program.ts) on the same memory, with a kernel instance of its own.
+ * Helper threads for large batches: they run parts (parts.ts) of programs (assembly/program.ts) on the same memory, each with a kernel instance of
+ * its own.
  *
- * Work passes through a block of words in the memory. The caller writes the arguments and offers an order by its number in ORDER. The helper takes it
- * by changing the sign, works, and writes the number to DONE. When the caller comes back and the order is not taken, because the other core is busy,
- * the caller withdraws it and does the work itself. Both sides spin for SPINS turns, about 100 microseconds, before they sleep on an Atomic, because
- * a pass is often shorter than a wake-up. The helper ends with the thread that started it.
+ * Work passes through a block of words in the memory. The caller describes a pass and writes the number of its parts to OPEN. Every thread, the
+ * caller too, takes parts by counting that word down, and counts them in DONE. So the caller never waits for a helper that has not begun, and
+ * does everything itself where none comes up. All spin for SPINS turns, about 100 microseconds, before they sleep on an Atomic, because a pass is
+ * often shorter than a wake-up. Helpers end with the thread that started them.
  *
  * This module is its own worker entry, so that it means the same in the source tree and in the published package.
  */
@@ -13,19 +14,36 @@ import { GrapevineError } from '../../../util/errors.ts'
 import { HELPER_DEADLINE_MS, HELPER_START_MS } from './limits.ts'
 import { instantiate, type KernelExports, type Kernels } from './load.ts'
 import type { Heap } from './memory.ts'
+import { firstRowOf, partsOf } from './parts.ts'
+import { Payoff } from './payoff.ts'
 
 const SPINS = 20_000
-/** Order numbers begin again after this one. */
-const MOST_ORDERS = 1_000_000_000
 
-/** Places of the words; the arguments of `run` begin at ARGUMENTS. ORDER: n > 0 offered, -n taken, 0 withdrawn. */
-const ORDER = 0
-const DONE = 1
-const READY = 2
-const ARGUMENTS = 16
-const WORDS = 32
+/** Places of the words, OPEN and DONE in different cache lines; the numbers of a pass begin at PASS. */
+const OPEN = 0
+const DONE = 16
+/** Helpers that have started. */
+const READY = 17
+const PASS = 32
 
-type RunArguments = Parameters<KernelExports['run']>
+/** A pass over a batch; addresses and strides in bytes. */
+export type SharedPass = readonly [
+  /** The caller's steps; those of helper i, from 1, lie i strides behind them. */
+  steps: number,
+  stepsStride: number,
+  count: number,
+  chunk: number,
+  parameters: number,
+  observations: number,
+  /** Of the first part; 0 in a forward pass. */
+  gradient: number,
+  /** The gradient of the second part; those of the others follow in strides. */
+  partials: number,
+  partialStride: number,
+  batch: number,
+]
+
+const PASS_WORDS: SharedPass['length'] = 10
 
 interface HelperData {
   readonly helper: 'kernels'
@@ -33,58 +51,89 @@ interface HelperData {
   readonly module: WebAssembly.Module
   /** Address of the block of words. */
   readonly control: number
+  /** From 1. */
+  readonly thread: number
 }
 
-export class Helper {
-  readonly #words: Int32Array
-  #order = 0
-  /** null: not yet known. */
-  #alive: boolean | null = null
+export class Helpers {
+  readonly count: number
+  readonly #taker: PartTaker
+  readonly #payoffs = new WeakMap<object, Payoff>()
+  #awaited = false
 
-  constructor({ memory, module }: Kernels, heap: Heap) {
-    const control = heap.allocate(WORDS * 4)
-    this.#words = new Int32Array(memory.buffer, control, WORDS)
-    const data: HelperData = { helper: 'kernels', memory, module, control }
-    const worker = new Worker(new URL(import.meta.url), { workerData: data, name: 'kernels', stdout: false, stderr: false })
-    worker.on('error', () => {
-      this.#alive = false
-    })
-    worker.unref()
+  constructor({ memory, module, exports }: Kernels, heap: Heap, count: number) {
+    const control = heap.allocate((PASS + PASS_WORDS) * 4)
+    this.count = count
+    this.#taker = new PartTaker(exports, memory, control, 0)
+    for (let thread = 1; thread <= count; thread++) {
+      const data: HelperData = { helper: 'kernels', memory, module, control, thread }
+      const worker = new Worker(new URL(import.meta.url), { workerData: data, name: 'kernels', stdout: false, stderr: false })
+      // One that does not start takes no parts.
+      worker.on('error', () => undefined)
+      worker.unref()
+    }
   }
 
-  /** Whether the thread is there. The first call waits for its start, HELPER_START_MS at most: batches are split from the first on, or never. */
-  get alive(): boolean {
-    this.#alive ??= this.#words[READY] === 1 || Atomics.wait(this.#words, READY, 0, HELPER_START_MS) !== 'timed-out'
-    return this.#alive
+  /** Calls `work`, a pass of this `kind` over `batch` rows, with whether to share it. */
+  timed(kind: object, batch: number, work: (shares: boolean) => void): void {
+    // Timed before they are up, helpers would seem not to pay.
+    if (!this.#awaited) awaitWord(this.#taker.words, READY, (ready) => ready === this.count, HELPER_START_MS)
+    this.#awaited = true
+    const payoff = this.#payoffs.get(kind) ?? new Payoff()
+    this.#payoffs.set(kind, payoff)
+    const beganMs = performance.now()
+    work(payoff.shares)
+    payoff.note(batch, performance.now() - beganMs)
   }
 
-  /** Offers `run(...args)` (program.ts) to the other thread. */
-  start(...args: RunArguments): void {
-    for (let i = 0; i < args.length; i++) this.#words[ARGUMENTS + i] = args[i]!
-    this.#order = (this.#order % MOST_ORDERS) + 1
-    Atomics.store(this.#words, ORDER, this.#order)
-    Atomics.notify(this.#words, ORDER)
-  }
-
-  /**
-   * true: what was offered is done. false: the other thread had not begun, and will not, so the work is the caller's.
-   * Throws GrapevineError `helper_lost` when the other thread has begun and takes longer than any pass can.
-   */
-  finish(): boolean {
-    const words = this.#words
-    const order = this.#order
-    if (Atomics.compareExchange(words, ORDER, order, 0) === order) return false
-    if (awaitWord(words, DONE, (value) => value === order, HELPER_DEADLINE_MS)) return true
-    this.#alive = false
-    throw new GrapevineError(
-      'helper_lost',
-      'local',
-      `The second thread of the engine has not answered for ${HELPER_DEADLINE_MS / 1000} s; run with --threads 1 and report this.`,
-    )
+  /** Returns when all parts are done. Throws GrapevineError `helper_lost` when a helper has begun one and takes longer than any can. */
+  share(pass: SharedPass): void {
+    const { words, numbers } = this.#taker
+    const parts = partsOf(pass[9])
+    numbers.set(pass)
+    Atomics.store(words, DONE, 0)
+    Atomics.store(words, OPEN, parts)
+    Atomics.notify(words, OPEN, parts - 1)
+    this.#taker.takeAll()
+    if (awaitWord(words, DONE, (done) => done === parts, HELPER_DEADLINE_MS)) return
+    const message = `A thread of the engine has not answered for ${HELPER_DEADLINE_MS / 1000} s; run with --threads 1 and report this.`
+    throw new GrapevineError('helper_lost', 'local', message)
   }
 }
 
-/** Waits until `good` holds of the word; false after `deadlineMs` without a change. */
+/** One thread's view of the block of words. */
+class PartTaker {
+  readonly words: Int32Array
+  readonly numbers: Uint32Array
+  readonly #run: KernelExports['run']
+  readonly #thread: number
+
+  constructor({ run }: KernelExports, { buffer }: WebAssembly.Memory, control: number, thread: number) {
+    this.words = new Int32Array(buffer, control, PASS)
+    this.numbers = new Uint32Array(buffer, control + PASS * 4, PASS_WORDS)
+    this.#run = run
+    this.#thread = thread
+  }
+
+  /** Does parts until none is open. */
+  takeAll(): void {
+    const { words } = this
+    for (let open = Atomics.load(words, OPEN); open > 0; open = Atomics.load(words, OPEN)) {
+      if (Atomics.compareExchange(words, OPEN, open, open - 1) !== open) continue
+      // Only now: the pass stays as it is while one of its parts is taken.
+      const pass = this.numbers as unknown as SharedPass
+      const [steps, stepsStride, count, chunk, parameters, observations, gradient, partials, partialStride, batch] = pass
+      const parts = partsOf(batch)
+      const part = parts - open
+      const into = gradient === 0 || part === 0 ? gradient : partials + (part - 1) * partialStride
+      const [begin, end] = [firstRowOf(part, batch, chunk), firstRowOf(part + 1, batch, chunk)]
+      this.#run(steps + this.#thread * stepsStride, 0, count, chunk, parameters, observations, into, begin, end)
+      if (Atomics.add(words, DONE, 1) === parts - 1) Atomics.notify(words, DONE)
+    }
+  }
+}
+
+/** Waits until `good` holds of the word; false after `deadlineMs` without being woken. */
 function awaitWord(words: Int32Array, place: number, good: (value: number) => boolean, deadlineMs?: number): boolean {
   for (let i = 0; i < SPINS; i++) if (good(Atomics.load(words, place))) return true
   for (;;) {
@@ -94,20 +143,14 @@ function awaitWord(words: Int32Array, place: number, good: (value: number) => bo
   }
 }
 
-function serve({ memory, module, control }: HelperData): never {
-  const { run } = instantiate(module, memory)
-  const words = new Int32Array(memory.buffer, control, WORDS)
-  const args = words.subarray(ARGUMENTS, ARGUMENTS + run.length)
-  Atomics.store(words, READY, 1)
-  Atomics.notify(words, READY)
-  const offered = (value: number) => value > 0
+function serve({ memory, module, control, thread }: HelperData): never {
+  const taker = new PartTaker(instantiate(module, memory), memory, control, thread)
+  Atomics.add(taker.words, READY, 1)
+  Atomics.notify(taker.words, READY)
+  const isOpen = (open: number) => open > 0
   for (;;) {
-    awaitWord(words, ORDER, offered)
-    const order = Atomics.load(words, ORDER)
-    if (order <= 0 || Atomics.compareExchange(words, ORDER, order, -order) !== order) continue
-    run(...([...args] as RunArguments))
-    Atomics.store(words, DONE, order)
-    Atomics.notify(words, DONE)
+    awaitWord(taker.words, OPEN, isOpen)
+    taker.takeAll()
   }
 }
 
