@@ -29,6 +29,7 @@ const rooms = {
     members: ['run'],
     sharing: ['members', 'run'],
     averaging: ['members', 'run'],
+    common: ['sharing', 'averaging', 'members', 'run'],
     joining: ['sharing', 'averaging', 'members', 'run'],
   },
   learn: {

@@ -20,7 +20,7 @@ const FOUNDING: readonly [string, string][] = [
   ['--codec <name>', 'parameter encoding: f32, f16, int8, subset:0.1 (f32)'],
   ['--period <updates>', 'updates between averaging rounds, or auto'],
   ['--moments <policy>', 'optimiser moments after averaging: local, averaged, reset (local)'],
-  ['--outer <step>', 'outer momentum: nesterov, none (none)'],
+  ['--outer <step>', 'step after averaging: auto, nesterov, none (auto)'],
   ['--robust <rule>', 'robust aggregation: clip, median, trimmed, none (clip)'],
   ['--share-experience <x>', "use other peers' experience: up to 0.2, all, auto, none"],
   ['--init-from <file>', 'initial weights from an export or checkpoint'],

@@ -45,7 +45,9 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
             dataDir: daemon.dataDir ?? '',
             // With --continue the run may be an older one, for which it was decided otherwise.
             sharing:
-              ('found' in settings.run && status.steps === 0 ? choiceText(settings.run.found.sharing) : undefined) ?? status.cooperation,
+              ('found' in settings.run && status.steps === 0 && status.rounds === undefined
+                ? choiceText(settings.run.found.sharing)
+                : undefined) ?? status.cooperation,
             invitation: tokenToPaste(daemon),
             joinFlags: joinFlags(settings, status.environment),
             // The key of a private swarm in a tab's link goes to terminals only.

@@ -10,7 +10,7 @@ import { requireLength } from './maths/shapes.ts'
 /** What of a learner's core is called and paced: in a simulation without learning another one stands in. */
 export type PacedCore = Pick<
   LearnerCore,
-  | Exclude<keyof LearnerCalls, 'run' | 'hold'>
+  | Exclude<keyof LearnerCalls, keyof Pacer>
   | 'description'
   | 'hasTarget'
   | 'updates'
@@ -42,6 +42,8 @@ export abstract class CalledByName implements LearnerCalls {
   readonly policyMoves = this.#named('policyMoves')
   readonly offerExperience = this.#named('offerExperience')
   readonly takeExperience = this.#named('takeExperience')
+  readonly takeStart = this.#named('takeStart')
+  readonly release = this.#named('release')
   readonly adopt = this.#named('adopt')
   readonly saveState = this.#named('saveState')
   readonly restoreState = this.#named('restoreState')
@@ -58,6 +60,7 @@ export interface Pacer {
   holding(): boolean
   run(): void
   hold(): void
+  release(): void
 }
 
 export type Answers = { readonly [Name in CallName]: (...args: CallArguments<Name>) => CallAnswer<Name> }
@@ -93,6 +96,11 @@ export function answersOf(core: PacedCore, pacer: Pacer, allocate: (length: numb
     policyMoves: () => core.policyMoves(),
     offerExperience: (most) => core.offerExperience(most),
     takeExperience: (author, experience) => core.takeExperience(author, experience),
+    takeStart(start) {
+      requireLength('parameters', start.parameters, parameterCount)
+      core.takeStart(start)
+    },
+    release: () => pacer.release(),
     adopt(replica) {
       requireHolding(pacer)
       requireReplica(replica, parameterCount)

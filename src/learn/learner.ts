@@ -15,6 +15,7 @@ import type {
   PolicyMoves,
   Progress,
   Replica,
+  RoundStart,
   SaveOptions,
   SharedExperience,
 } from '../ports/learner.ts'
@@ -237,6 +238,16 @@ export class LearnerCore {
 
   policyMoves(): PolicyMoves | null {
     return this.#algorithm.policyMoves?.() ?? null
+  }
+
+  takeStart({ parameters, normalisers, scheduleSteps }: RoundStart): void {
+    this.#algorithm.network.write(this.#algorithm.parameters, parameters)
+    this.#adoptedSteps = scheduleSteps - this.steps
+    this.#adoptedNormalisers = []
+    for (const [i, moments] of this.#normalisers.entries()) {
+      moments.setOwn(normalisers[i]!)
+      moments.setOthers([])
+    }
   }
 
   /** Replaces the replica and takes up its place in the schedules. Optimiser moments stay; its normalisers count as another peer's. */

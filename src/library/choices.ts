@@ -27,8 +27,8 @@ export interface PeerFlags {
   readonly period?: 'auto' | number
   /** Optimiser moments after averaging: local, averaged, reset (local). */
   readonly moments?: 'local' | 'averaged' | 'reset'
-  /** Outer momentum: nesterov, none (none). */
-  readonly outer?: 'none' | 'nesterov'
+  /** Step after averaging: auto, nesterov, none (auto). */
+  readonly outer?: 'auto' | 'none' | 'nesterov'
   /** Robust aggregation: clip, median, trimmed, none (clip). */
   readonly robust?: 'clip' | 'none' | 'median' | 'trimmed'
   /** Use other peers' experience: up to 0.2, all, auto, none. */
@@ -141,8 +141,8 @@ export interface SimulationFlags {
   readonly robust?: 'clip' | 'none' | 'median' | 'trimmed'
   /** Optimiser moments after averaging: local, averaged, reset (local). */
   readonly moments?: 'local' | 'averaged' | 'reset'
-  /** Outer momentum: nesterov, none (none). */
-  readonly outer?: 'none' | 'nesterov'
+  /** Step after averaging: auto, nesterov, none (auto). */
+  readonly outer?: 'auto' | 'none' | 'nesterov'
   /** Use other peers' experience: up to 0.2, all, none. */
   readonly shareExperience?: string | number | 'auto'
   /** Off: averaging only (on). */

@@ -91,6 +91,11 @@ export interface PeerStatus {
   readonly swarm?: SwarmTotals
   readonly trusts?: TrustScope
   readonly cooperation?: string
+  /**
+   * Of its rounds with a common start: their peers, r, the common step over the mean change, and the share of its time that it waits. Null: it takes
+   * none at present; absent: its run has none.
+   */
+  readonly rounds?: Readonly<Record<'peers' | 'r' | 'factor' | 'waiting', number>> | null
   /** Share of its time that goes into environments, where peers collect rollouts together; absent: not known. */
   readonly collecting?: number
   /** What another machine would bring, in words; absent: not known. */

@@ -16,6 +16,7 @@ import type { LedgerEntry } from './averaging/exchange/ledger.ts'
 import { TOLD_REFUSALS } from './averaging/gate/limits.ts'
 import type { Mass } from './averaging/strategies/push-sum-mass.ts'
 import type { RoundOptions } from './averaging/strategies/strategy.ts'
+import { type CommonRounds, commonRoundsOf } from './common/rounds.ts'
 import { type EvaluationListener, Evaluations } from './evaluations.ts'
 import type { Adopted } from './joining/adopt.ts'
 import { Donor } from './joining/donor.ts'
@@ -70,6 +71,8 @@ export interface PeerOptions {
 
 export class Peer {
   readonly run: Run
+  /** Its rounds with a common start; null where it makes none. */
+  readonly commonRounds: CommonRounds | null
   readonly #context: PeerContext
   readonly #options: PeerOptions
   readonly #membership: Membership
@@ -135,9 +138,13 @@ export class Peer {
       driven: options.pace === 'driven',
       view: options.view,
       collectsAlone: () => this.collectsAlone !== null,
+      beside: () => this.commonRounds,
       onHeard: (author) => this.#membership.met(author),
       onUnreached: (id) => this.#membership.unreached(id),
     })
+    const { scaler } = this.#averaging
+    const driven = options.pace === 'driven'
+    this.commonRounds = commonRoundsOf({ ...context, scaler, view: () => this.#averaging.view(), minPeriodMs, driven })
     this.#training = new Training({ ...context, isReady: () => this.alive >= options.waitForPeers })
     this.#observer = observing ? new Observer(context) : null
     this.#staysAlone = participation(sharing, context.trusted.scope !== 'none') === 'alone'
@@ -169,6 +176,7 @@ export class Peer {
   async start(): Promise<void> {
     const driven = this.#options.pace === 'driven'
     if (this.#observer === null) this.#averaging.start()
+    this.commonRounds?.start()
     this.#donor.serve()
     this.#experience?.serve()
     if (this.#staysAlone && !this.observing) this.#options.emit(aloneWarning('untrusted'))
@@ -177,6 +185,7 @@ export class Peer {
     this.#loops = [...this.#membership.run(), this.#stats.run()]
     if (!driven) this.#loops.push(this.#averaging.run())
     if (!driven && this.#experience !== null) this.#loops.push(this.#experience.run())
+    if (!driven && this.commonRounds !== null) this.#loops.push(this.commonRounds.run())
     if (!driven && this.#observer !== null) this.#loops.push(this.#observer.run())
     for (const loop of this.#loops) loop.catch((error: unknown) => this.#loopFailed(error))
     this.#averaging.begin((await this.#context.snapshots.take()).parameters)
@@ -324,6 +333,7 @@ export class Peer {
   counters(): Readonly<Record<string, number>> {
     return {
       ...this.#averaging.counters(),
+      ...this.commonRounds?.counters(),
       ...this.#observer?.counters(),
       framesDropped: this.authors.dropped,
       messagesLate: this.authors.late,

@@ -1,6 +1,7 @@
 /** What a peer says of itself when asked: one plain, cloneable value. */
 import { graphNamed } from '../average/partners/graph.ts'
 import { sizeOfGraph } from '../average/partners/graph-text.ts'
+import { findAlgorithm } from '../learn/algorithms/registry.ts'
 import type { PeerStatus } from '../observe/events.ts'
 import type { Progress } from '../ports/learner.ts'
 import { algorithmOf, taskOf } from '../wire/manifest.ts'
@@ -9,8 +10,8 @@ import type { Author } from './members/authors.ts'
 import { trustAt } from './members/trust.ts'
 import type { Peer } from './peer.ts'
 import type { PeerPorts } from './run/run.ts'
-import { type PeerReason, type SharingMode, sharingOf } from './sharing/mode.ts'
-import { aloneForecastText, cooperationText, forecastText } from './sharing/texts.ts'
+import { hasRounds, type PeerReason, type SharingMode, sharingOf } from './sharing/mode.ts'
+import { agreeingText, aloneForecastText, cooperationText, forecastText, OUTSIDE_ROUNDS_TEXT, roundsText } from './sharing/texts.ts'
 
 /** `chosen`: the run's mode with its reason, where this peer has just created it. */
 export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock'>, uptimeMs: number, chosen?: SharingMode): PeerStatus {
@@ -57,7 +58,7 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
     episodes: progress.episodes,
     swarm: peer.swarm(),
     trusts: peer.trusted.scope,
-    cooperation: cooperationText(chosen ?? sharingOf(manifest), peer.collectsAlone),
+    ...cooperationOf(peer, chosen ?? sharingOf(manifest)),
     ...forecastOf(progress, 1 + peer.trusted.alive().length, peer.collectsAlone),
     paused: peer.paused,
     observing: peer.observing,
@@ -67,6 +68,19 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
     peers,
     counters: peer.counters(),
   }
+}
+
+function cooperationOf({ commonRounds, collectsAlone, run }: Peer, mode: SharingMode): Pick<PeerStatus, 'cooperation' | 'rounds'> {
+  if (commonRounds === null && hasRounds(run.manifest)) return { cooperation: OUTSIDE_ROUNDS_TEXT, rounds: null }
+  if (commonRounds === null) {
+    const algorithm = findAlgorithm(algorithmOf(run.manifest))
+    const agree = mode.kind === 'none' && algorithm?.changes === 'agree'
+    return { cooperation: agree ? agreeingText(algorithm.id) : cooperationText(mode, collectsAlone) }
+  }
+  const standing = commonRounds.standing()
+  if (standing.kind !== 'rounds') return { cooperation: roundsText(standing), rounds: null }
+  const { kind: _, ...rounds } = standing
+  return { cooperation: roundsText(standing), rounds }
 }
 
 function forecastOf({ collecting }: Progress, pooling: number, against: PeerReason | null): Pick<PeerStatus, 'collecting' | 'forecast'> {

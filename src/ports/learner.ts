@@ -317,6 +317,29 @@ export interface PolicyMoves {
   readonly common: number
 }
 
+/** What all peers of a round begin with. */
+export interface RoundStart {
+  readonly parameters: Float32Array
+  /** They replace all that the learner's normalisers know. */
+  readonly normalisers: readonly Normaliser[]
+  /** Environment steps behind the schedules. */
+  readonly scheduleSteps: number
+}
+
+/** A learner's work of one round; the arrays are the caller's. */
+export interface RoundWork {
+  /** The parameters before it, and after it. */
+  readonly start: Float32Array
+  readonly end: Float32Array
+  /** Environment steps that it made. */
+  readonly steps: number
+  /** Environment steps behind the schedules before it. */
+  readonly scheduleSteps: number
+  /** All that the normalisers know after it. */
+  readonly normalisers: readonly Normaliser[]
+  readonly moves: PolicyMoves | null
+}
+
 /** What a learner does between two updates, in the order of the calls. Arguments and answers are cloneable: a thread is told the name of a call. */
 export interface LearnerCalls {
   /** Starts or goes on collecting and updating. A fresh learner holds. */
@@ -348,6 +371,10 @@ export interface LearnerCalls {
    * this learner knows of rewards, and is not kept.
    */
   takeExperience(author: string, experience: SharedExperience): Promise<boolean>
+  /** Sets what the next round begins with, while the learner stands after `iterate`. The optimiser's moments stay. */
+  takeStart(start: RoundStart): Promise<void>
+  /** Ends what `iterate` began: the learner goes on at its own pace. */
+  release(): Promise<void>
   /** Replaces the replica (a joiner's first weights); its normalisers count as another peer's. Only while holding. */
   adopt(replica: Replica): Promise<void>
   /**
@@ -366,6 +393,11 @@ export interface Learner extends LearnerCalls {
   describe(): LearnerDescription
   /** Resolves once `updates` is reached, at once when the learner holds. */
   reach(updates: number, signal?: AbortSignal): Promise<Progress>
+  /**
+   * From the next update boundary on, makes so many iterations (0: none), and then stands, answering calls, until it is asked again or released.
+   * Null: it holds, or came to hold first, which releases it.
+   */
+  iterate(iterations: number): Promise<RoundWork | null>
   progress(): Progress
   /** The returned function unsubscribes. Called at most every 100 ms, and at once when `solved` is first set, a hold begins, or the learner fails. */
   onProgress(listener: (progress: Progress) => void): () => void

@@ -33,7 +33,7 @@ import { strategyNames } from './strategy-names.ts'
 import { asNumber, chosen, field, oneOf, shown, unknown, wholeNumber } from './values.ts'
 
 /** Nesterov momentum on what happens between mixes, or nothing. */
-const OUTER_STEPS = ['none', 'nesterov'] as const
+const OUTER_STEPS = ['auto', 'none', 'nesterov'] as const
 
 /** What a mix does to the optimiser's moments. */
 const MOMENTS = ['local', 'averaged', 'reset'] as const

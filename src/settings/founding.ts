@@ -27,7 +27,7 @@ import { SHARING_PERIOD_TIMES } from './limits.ts'
 import { memoryFaults } from './memory-choice.ts'
 import { TASK_ASSIGNMENTS } from './readers.ts'
 import { scaledFinals } from './schedules.ts'
-import { givenSharing, isAutoByDefault } from './sharing-request.ts'
+import { givenSharing, isAutoByDefault, type RoundsRequest, roundsRequest } from './sharing-request.ts'
 import { taskChoices } from './task-choices.ts'
 
 /** How the peers of a new run average, and what it is called. */
@@ -49,6 +49,8 @@ interface AveragingChoice {
   /** How many times smaller rollouts and batches get at most as the swarm grows; absent: they stay. */
   readonly shrink?: number | undefined
   readonly outer: OuterSettings
+  /** Whether rounds with a common start were `asked` for, or come by `default` where they suit the run; absent: it has none. */
+  readonly rounds?: RoundsRequest
   /** What a mix does to the optimiser's moments: nothing when absent. */
   readonly moments?: MomentsPolicy
   readonly seed: number
@@ -157,6 +159,7 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
     found: {
       ...task,
       ...averaging,
+      ...roundsRequest(given, assigned, definition, faults),
       ...shrinkOf(algorithm, assigned, shrink ?? 1, faults),
       horizonSteps: horizonSteps ?? until ?? base?.horizonSteps ?? 1,
       sharing,

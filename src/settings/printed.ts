@@ -3,6 +3,7 @@
  * stand, also where a person changed them; the schema of the settings judges them. What nobody gave (defaults that follow other settings, and the
  * section `derived`) is left out and derived again, so that the file grants nothing and flags beside it have their whole effect.
  */
+import { isPlainAveraging, type OuterSettings } from '../average/outer.ts'
 import { isRange } from '../envs/singles/varying.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
 import { ALGORITHMS } from '../learn/algorithms/registry.ts'
@@ -79,7 +80,8 @@ function hasOtherLayers(assigned: Assigned): boolean {
 function foundingOf(manifest: Map, settings: Map) {
   const { name, seed, wrappers, network, averaging, environment, algorithm, experience } = manifest
   const { strategy, codec, robust, partner, period, periodTarget, moments, outer, rate, shrink = 1, stretch } = mapOf(averaging)
-  const { learningRate, momentum } = mapOf(outer)
+  const isAuto = outer !== undefined && isPlainAveraging(mapOf(outer) as unknown as OuterSettings)
+  const { learningRate, momentum } = mapOf(isAuto ? {} : outer)
   const { rule = 'none', from, cap } = mapOf(rate)
   const { id: algo, hyperparameters, horizonSteps } = mapOf(algorithm)
   const [module] = listOf(settings.modules)
@@ -90,7 +92,7 @@ function foundingOf(manifest: Map, settings: Map) {
   return {
     ...{ env: mapOf(module).file ?? mapOf(environment).id, algo, name, seed, strategy, codec, robust, moments, ...served, expect: stretch },
     period: periodTarget === undefined ? period : 'auto',
-    outer: outer === undefined ? undefined : 'nesterov',
+    outer: outer === undefined ? undefined : isAuto ? 'auto' : 'nesterov',
     'share-experience': mapOf(experience).auto === true ? 'auto' : (mapOf(experience).share ?? unshared),
     set: {
       ...mapOf(hyperparameters),

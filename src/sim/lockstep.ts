@@ -3,7 +3,7 @@
  *
  * A step of `pairwise` with the partner rule `random` is n/2 exchanges, one after the other, each of a uniformly random pair. With the other rules it
  * is one exchange of each pair that the rule brings together. With every other strategy all peers make their round at once. Experience is shared
- * whenever its own number of updates is over, also within rounds.
+ * whenever its own number of updates is over, also within rounds. Peers that take rounds with a common start make one after each iteration.
  */
 import { matching, pairRuleNamed, partnerBy } from '../average/partners.ts'
 import type { PeerId } from '../ports/network.ts'
@@ -21,7 +21,7 @@ export async function lockstepSwarm(context: SwarmContext): Promise<Swarm> {
     loss: settings.loss,
     random: seededRandom(seed, 'loss'),
     delaySteps: settings.delayRounds === null ? null : { range: settings.delayRounds, random: seededRandom(seed, 'delay') },
-    carries: (topic) => topic.endsWith('/params'),
+    carries: (topic) => topic.endsWith('/params') || topic.endsWith('/rounds'),
   })
   let view: readonly PeerId[] = []
   const nodes = await populate(context, {
@@ -70,6 +70,7 @@ async function learn(
     const look = between === null ? to : at + Math.max(1, between.updates())
     const share = (Math.floor(at / period) + 1) * period
     const next = Math.min(to, look, share)
+    await commonRounds(clock, hub, nodes, next)
     await clock.during(Promise.all(nodes.map((node) => update(node, next))), Number.MAX_VALUE)
     if (next === share) await experience(clock, hub, nodes)
     if (next < to) between?.look(nodes)
@@ -82,6 +83,21 @@ async function experience(clock: VirtualClock, hub: LockstepHub, nodes: readonly
   hub.step()
   for (const { peer } of nodes) await clock.during(peer!.sampledLane!.offer(), STEP_LIMIT_MS)
   for (const { peer } of nodes) await clock.during(peer!.sampledLane!.pull(), STEP_LIMIT_MS)
+}
+
+/** Until all peers that take part in them have made the update with this number. */
+async function commonRounds(clock: VirtualClock, hub: LockstepHub, nodes: readonly SimulatedNode[], number: number): Promise<void> {
+  const round = async ({ learner, peer }: SimulatedNode) => {
+    await learner!.run()
+    const made = await peer!.commonRounds!.once()
+    await learner!.hold()
+    return made
+  }
+  for (let taking = nodes.filter(({ peer }) => peer!.commonRounds !== null); taking.some(({ core }) => core!.updates < number); ) {
+    hub.step()
+    const made = await clock.during(Promise.all(taking.map(round)), Number.MAX_VALUE)
+    taking = taking.filter((_, i) => made[i])
+  }
 }
 
 /** Up to the update with this number. */

@@ -8,6 +8,7 @@ import type { LedgerEntry } from '../peer/averaging/exchange/ledger.ts'
 import { joinRun } from '../peer/joining/join.ts'
 import { Peer, type PeerOptions } from '../peer/peer.ts'
 import { learnerSettings, type PeerPorts, type Run } from '../peer/run/run.ts'
+import { hasRounds } from '../peer/sharing/mode.ts'
 import type { Pace } from '../platform/inline/learner.ts'
 import { MemoryStorage } from '../platform/inline/storage.ts'
 import { inlineWorkers } from '../platform/inline/workers.ts'
@@ -184,6 +185,8 @@ export class SimulatedNode {
       knownAddresses,
       waitForPeers: 0,
       keepDeltas: true,
+      // An attacker takes no part in rounds with a common start, which are for trusted peers.
+      trust: this.honest || !hasRounds(run.manifest),
       emit: (event) => emit(this.index, event),
     })
     this.#takeUp(this.#nextCore!)

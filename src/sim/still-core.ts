@@ -4,7 +4,7 @@
  */
 import type { PacedCore } from '../learn/calls.ts'
 import { layout } from '../learn/networks/layout.ts'
-import type { LearnerDescription, LearnerSettings, LearnerState, Normaliser, Progress, Replica } from '../ports/learner.ts'
+import type { LearnerDescription, LearnerSettings, LearnerState, Normaliser, Progress, Replica, RoundStart } from '../ports/learner.ts'
 
 export class StillCore implements PacedCore {
   readonly description: LearnerDescription
@@ -73,6 +73,10 @@ export class StillCore implements PacedCore {
 
   takeExperience(): boolean {
     return false
+  }
+
+  takeStart({ parameters }: RoundStart): void {
+    this.#parameters.set(parameters)
   }
 
   adopt(replica: Replica): void {

@@ -40,3 +40,11 @@ export function credentialTopic(run: string): string {
 export function parameterTopic(run: string): string {
   return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/params`
 }
+
+/** Gossip topic of a run's rounds with a common start: see rounds/contribution.ts. Only peers that are ready for one subscribe. */
+export function roundTopic(run: string): string {
+  return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/rounds`
+}
+
+/** Contributions that are too large for gossip. */
+export const ROUND_PROTOCOL = `/grapevine/round/${PROTOCOL_VERSION[0]}`

@@ -29,6 +29,7 @@ function fixture(last: LastMix | null = null, codec = 'f32') {
     clock: { now: () => at.nowMs },
     run: { id: 'run', parameterCount: 2, normaliserSizes: [], manifest: { averaging: {} } },
     codec: codecNamed(codec, { run: 'run', slices: [2], moments: [] }),
+    isMate: () => false,
     clip: NO_CLIP,
     robust: 'none',
     rule: 'all',

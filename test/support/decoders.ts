@@ -22,6 +22,7 @@ import { SKETCH_BUCKETS } from '../../src/wire/limits.ts'
 import { decodeManifest, encodeManifest } from '../../src/wire/manifest.ts'
 import { decodeMissing, encodeMissing } from '../../src/wire/missing.ts'
 import { decodeReplica } from '../../src/wire/replica.ts'
+import { decodeRoundMessage, decodeRoundRequest, encodeRoundMessage, encodeRoundRequest } from '../../src/wire/rounds/contribution.ts'
 import { bodyDigest, decodeStateRequest, decodeStateResponse, encodeStateRequest, encodeStateResponse } from '../../src/wire/state.ts'
 import { BYTE_TRANSITIONS, CONTINUOUS_ROLLOUT, exampleOffer, ROLLOUT, TRANSITIONS } from './experience.ts'
 import { EXAMPLE_MANIFEST } from './manifest.ts'
@@ -58,6 +59,22 @@ export const DECODERS: readonly Decoder[] = [
     name: 'word of a missing peer',
     decode: decodeMissing,
     valid: [encodeMissing({ id: examplePeerId(1), incarnation: 2 })],
+    lengthsAt: [],
+    allowanceBytes: ALLOWANCE_BYTES,
+  },
+  {
+    name: 'contribution to a round',
+    decode: (bytes) => decodeRoundMessage(bytes, { parameterCount: PARAMETERS, normaliserSizes: [2] }),
+    valid: [null, { change: parameters, report: Float32Array.of(1), normalisers, start: parameters }].map((body) =>
+      encodeRoundMessage({ incarnation: 1, round: 2, steps: 3, scheduleSteps: 4, digest: 5, iterationMs: 6, waitMs: 7, body }),
+    ),
+    lengthsAt: [50, 51, 76, 85],
+    allowanceBytes: ALLOWANCE_BYTES,
+  },
+  {
+    name: 'request for a contribution',
+    decode: decodeRoundRequest,
+    valid: [encodeRoundRequest(3)],
     lengthsAt: [],
     allowanceBytes: ALLOWANCE_BYTES,
   },

@@ -31,7 +31,7 @@ export async function knownValues(program: Command): Promise<Values> {
     '--codec': ['f32', 'f16', 'int8', 'subset:'],
     '--period': ['auto'],
     '--moments': ['local', 'averaged', 'reset'],
-    '--outer': ['none', 'nesterov'],
+    '--outer': ['auto', 'none', 'nesterov'],
     '--metrics': ['tensorboard', 'csv'],
     '--format': ['safetensors', 'onnx', 'tfjs'],
     '--of': ['best', 'self', 'mean'],

@@ -19,7 +19,7 @@ const FLAGS: readonly [string, string][] = [
   ['--period <updates>', 'updates between averaging rounds'],
   ['--robust <rule>', 'robust aggregation: clip, median, trimmed, none (clip)'],
   ['--moments <policy>', 'optimiser moments after averaging: local, averaged, reset (local)'],
-  ['--outer <step>', 'outer momentum: nesterov, none (none)'],
+  ['--outer <step>', 'step after averaging: auto, nesterov, none (auto)'],
   ['--share-experience <x>', "use other peers' experience: up to 0.2, all, none"],
   ['--learning <on|off>', 'off: averaging only (on)'],
   ['--init <name>', 'shared, or independent: N(0,1) each (shared)'],

@@ -36,6 +36,8 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
     /** A run on an environment without a preset measures whether pooling pays, unless its creator chose. */
     readonly automatic?: true
   }
+  /** What its peers learn from the same start. Where that differs, they take rounds with a common start (`--outer auto`); absent: not measured. */
+  readonly changes?: 'differ' | 'agree'
   /** It can train a recurrent layer (GRU). */
   readonly recurrent?: true
   /** Its rollouts and batches can shrink as the swarm grows (`Algorithm.shrink`). */

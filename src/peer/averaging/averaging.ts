@@ -13,6 +13,7 @@ import type { PeerId } from '../../ports/network.ts'
 import { encodedFrameBytes } from '../../wire/frame.ts'
 import type { PeerContext } from '../members/context.ts'
 import { relayedPeers } from '../members/relayed.ts'
+import type { Beside } from './beside.ts'
 import { NO_CLIP, SelfCentredClip } from './clip.ts'
 import { Consensus, farApart } from './consensus.ts'
 import type { LedgerEntry } from './exchange/ledger.ts'
@@ -36,6 +37,8 @@ interface AveragingOptions extends PeerContext, Pick<GateOptions, 'strictQuotas'
   readonly keepDeltas: boolean
   /** Does it use only its own rollouts for now, in a run that leaves that to each peer? */
   readonly collectsAlone: () => boolean
+  /** Its rounds with a common start; null: it makes none. */
+  readonly beside: () => Beside | null
   /** A partner did not answer, or could not be connected to. */
   readonly onUnreached: (peer: PeerId) => void
   /** All peers that take part, this one included, sorted; when absent: those that are reached without a relay. */
@@ -43,13 +46,13 @@ interface AveragingOptions extends PeerContext, Pick<GateOptions, 'strictQuotas'
 }
 
 export class Averaging {
+  readonly scaler: Scaler
   readonly #options: AveragingOptions
   readonly #context: FrameContext
   readonly #clip: SelfCentredClip | null
   readonly #consensus: Consensus
   readonly #frames: OwnFrames
   readonly #gate: Gate
-  readonly #scaler: Scaler
   #strategy: RunningStrategy | null = null
   #rounds: Rounds | null = null
   /** The same array until the partners change, so that what a rule drew from it is drawn once. */
@@ -77,7 +80,7 @@ export class Averaging {
     this.#gate = new Gate({ ...options, ...this.#context, ownNorm: () => this.#frames.norm })
     const { averaging } = run.manifest
     const stretch = averaging.stretch ?? (strategy === broadcast.name ? options.stretch : undefined)
-    this.#scaler = new Scaler({
+    this.scaler = new Scaler({
       manifest: { ...run.manifest, averaging: { ...averaging, stretch } },
       learner,
       rounds: () => this.count,
@@ -89,10 +92,11 @@ export class Averaging {
 
   /** Subscribes and serves as the strategy needs. */
   start(): void {
-    const { run, authors, keepDeltas, driven, refuse, onFailure } = this.#options
+    const { run, authors, keepDeltas, driven, refuse, onFailure, beside } = this.#options
     const { averaging } = run.manifest
-    const [frames, consensus, gate, scaler] = [this.#frames, this.#consensus, this.#gate, this.#scaler]
-    const mixing = new Mixing({ ...this.#context, consensus, scaler, peers: () => this.view().length })
+    const [frames, consensus, gate, scaler] = [this.#frames, this.#consensus, this.#gate, this.scaler]
+    const mixing = new Mixing({ ...this.#context, consensus, scaler, peers: () => this.view().length, beside })
+    const mates = () => beside()?.mates() ?? []
     this.#strategy = strategyNamed(averaging.strategy).start({
       ...this.#context,
       clip: this.#clip ?? NO_CLIP,
@@ -100,6 +104,7 @@ export class Averaging {
       rule: averaging.partner,
       keepDeltas,
       view: () => this.view(),
+      isMate: (id) => mates().includes(id),
       epoch: () => this.epoch,
       partner: () => this.#partner(),
       ownFrame: (epoch = this.epoch) => frames.take(epoch),
@@ -110,7 +115,7 @@ export class Averaging {
       unreached: this.#options.onUnreached,
       apply(delta, own, mixed, within) {
         if (own.moved !== null) consensus.moved(own.moved / own.norm)
-        return mixing.apply(delta, own.snapshot, mixed, within)
+        return mixing.apply(delta, own, mixed, within)
       },
     })
     if (this.#strategy === null) return
@@ -122,6 +127,10 @@ export class Averaging {
       stretch: () => scaler.now().stretch,
       patienceMs: 'program' in run.manifest && averaging.strategy === broadcast.name ? PROGRAM_ROUND_MS : undefined,
       inCompany: () => this.view().length > 1,
+      isCovered: () => {
+        mixing.periodEnded()
+        return this.view().length === 1 + mates().length
+      },
       onAlone: () => scaler.mixed([]),
       ahead: () => (driven ? [] : authors.sample().flatMap((author) => author.ahead ?? [])),
     })
@@ -162,7 +171,7 @@ export class Averaging {
       roundsFailed: this.#rounds?.failed ?? 0,
       ...this.#strategy?.counters(),
       clipped: this.#clip?.clipped ?? 0,
-      period: this.#scaler.now().period,
+      period: this.scaler.now().period,
     }
   }
 

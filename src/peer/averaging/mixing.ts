@@ -1,16 +1,19 @@
 /**
  * Applying what was received: the delta to the replica, the authors' normalisers beside our own, and one `mix` event for each author.
  */
+import { sumOfSquares } from '../../average/distance.ts'
 import type { MixedMoments } from '../../average/moments.ts'
 import { isPlainAveraging, NO_OUTER_STEP } from '../../average/outer.ts'
+import { clipFactor } from '../../average/robust.ts'
 import { momentsPass, outerPass } from '../../average/threaded-passes.ts'
 import type { MomentMix, Moments, Normaliser } from '../../ports/learner.ts'
 import type { Author } from '../members/authors.ts'
 import type { PeerContext } from '../members/context.ts'
 import type { TakenSnapshot } from '../run/snapshots.ts'
+import { type Beside, mostBeside } from './beside.ts'
 import type { Consensus } from './consensus.ts'
 import { MAX_NORMALISER_AUTHORS, MOMENT_REACH, NORMALISER_AGE_MS } from './limits.ts'
-import type { FrameContext } from './own-frames.ts'
+import type { FrameContext, OwnFrame } from './own-frames.ts'
 import type { Scaler } from './scaler.ts'
 
 /** One author's share in a mix. */
@@ -38,27 +41,41 @@ interface MixingOptions extends FrameContext {
   readonly scaler: Scaler
   /** Peers of the swarm, this one included. */
   readonly peers: () => number
+  readonly beside: () => Beside | null
 }
 
 export class Mixing {
   readonly #options: MixingOptions
   #velocity: Float32Array | null = null
+  /** How far own updates in rounds with a common start led in the last period that had any. */
+  #ownMove = 0
 
   constructor(options: MixingOptions) {
     this.#options = options
   }
 
-  /** `own`: the snapshot that the delta was made of. `within`: the round is not over yet. */
-  async apply(delta: Float32Array, own: TakenSnapshot, mixed: readonly Mixed[], within = false): Promise<void> {
+  periodEnded(): void {
+    this.#ownMove = this.#options.beside()?.takeOwnMove() || this.#ownMove
+  }
+
+  /** `frame`: what the delta was made of. `within`: the round is not over yet. */
+  async apply(delta: Float32Array, frame: OwnFrame, mixed: readonly Mixed[], within = false): Promise<void> {
     const { learner, moves, consensus, scaler, peers, run } = this.#options
-    const whole = await this.#withOuterStep(delta, own)
-    await learner.mix(whole, await this.#momentMix(own, mixed))
+    const own = frame.snapshot
+    const beside = this.#options.beside()
+    const mates = beside?.mates().length ?? 0
+    const norms = mixed.map(({ distance }) => (distance ?? 0) * frame.norm)
+    const whole = mates === 0 ? await this.#withOuterStep(delta, own) : noLongerThan(delta, mostBeside(norms, mates, this.#ownMove))
+    const moments = await this.#momentMix(own, mixed)
+    const mix = () => learner.mix(whole, moments)
+    await (beside?.between(mix) ?? mix())
     await moves.mixed(own, whole, within)
     consensus.mixed(
       mixed.flatMap(({ distance }) => distance ?? []),
       peers(),
     )
-    await this.#mergeNormalisers(own.ownNormalisers, mixed)
+    // Mates agree on their normalisers in every round.
+    if (mates === 0) await this.#mergeNormalisers(own.ownNormalisers, mixed)
     await scaler.mixed(
       mixed.map(({ author }) => author.id),
       within,
@@ -117,6 +134,11 @@ export function tellMixed(
     stalenessMs: Math.round(nowMs - receivedAtMs),
     bytes,
   })
+}
+
+function noLongerThan(delta: Float32Array, most: number): Float32Array {
+  const factor = clipFactor(Math.sqrt(sumOfSquares(delta)), most)
+  return delta.map((value) => factor * value)
 }
 
 /** The same mean and variance, as if of at most `count` samples. */

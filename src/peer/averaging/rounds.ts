@@ -24,6 +24,8 @@ export interface RoundsOptions extends Pick<PeerContext, 'clock' | 'learner' | '
   readonly ahead: () => readonly number[]
   /** Is another peer there to average with? */
   readonly inCompany: () => boolean
+  /** Called as each round comes; true: all others are in rounds with a common start with this peer, which leaves nothing to average. */
+  readonly isCovered?: () => boolean
   /** A round came and no other peer was there. */
   readonly onAlone: () => Promise<void>
 }
@@ -102,11 +104,12 @@ export class Rounds {
   }
 
   async #round(options: RoundOptions): Promise<void> {
-    const { clock, inCompany, onAlone, ahead, strategy } = this.#options
+    const { clock, inCompany, isCovered, onAlone, ahead, strategy } = this.#options
     if (!inCompany()) return onAlone()
     this.count++
     this.#arrivedAtMs ??= clock.now() + ARRIVING_MS
     this.#shift = nextShift(this.#shift, ahead(), clock.now() < this.#arrivedAtMs)
+    if (isCovered?.()) return
     try {
       await strategy.round(options)
     } catch (error) {

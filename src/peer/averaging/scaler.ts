@@ -5,6 +5,7 @@
 import type { CommonStep } from '../../average/common/step.ts'
 import type { Learner } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
+import { hasRounds } from '../sharing/mode.ts'
 import { RATE_MEMORY_ROUNDS } from './limits.ts'
 import { type Measurements, type ScaledManifest, type Scaling, scaling } from './scaling.ts'
 
@@ -27,6 +28,7 @@ export class Scaler {
   /** What the learner was told last. */
   #rateFactor = 1
   #shrink = 1
+  #isInRounds = false
 
   constructor(options: ScalerOptions) {
     this.#options = options
@@ -43,16 +45,33 @@ export class Scaler {
     const { manifest, learner, present } = this.#options
     this.#shrink = this.now(present()).shrink
     // Also where it is 1: a checkpoint may have been written with more peers.
-    if (manifest.averaging.shrink !== undefined) await learner.setShrink(this.#shrink)
+    if (manifest.averaging.shrink !== undefined || hasRounds(manifest)) await learner.setShrink(this.#shrink)
   }
 
-  /** After a common step, before the learner goes on. `share`: the part of a full rollout that this peer's speed allows, in (0, 1]. */
-  async stepped(_step: CommonStep, share: number): Promise<void> {
+  /**
+   * After a round with a common start, before the learner goes on; `step` null: this peer took none with others. `work`: how many iterations the next
+   * round has time for, whole or not. Resolves with the number to make.
+   */
+  async stepped(_step: CommonStep | null, work: number): Promise<number> {
+    const iterations = Math.ceil(work)
+    this.#isInRounds = true
+    await this.#tell(iterations / work, 1, 1)
+    return iterations
+  }
+
+  /** Such rounds have ended: rate and rollout size follow the mixes again. */
+  async left(): Promise<void> {
+    this.#isInRounds = false
+    const { shrink, rateFactor } = this.now()
+    await this.#tell(shrink, shrink, rateFactor)
+  }
+
+  async #tell(shrink: number, batchShrink: number, rateFactor: number): Promise<void> {
     const { learner } = this.#options
-    if (this.#shrink !== 1 / share) await learner.setShrink(1 / share, 1)
-    if (this.#rateFactor !== 1) await learner.setRateFactor(1)
-    this.#shrink = 1 / share
-    this.#rateFactor = 1
+    if (this.#shrink !== shrink) await learner.setShrink(shrink, batchShrink)
+    if (this.#rateFactor !== rateFactor) await learner.setRateFactor(rateFactor)
+    this.#shrink = shrink
+    this.#rateFactor = rateFactor
   }
 
   /** After a mix with these authors; with none, after a round in which no other peer was there. `within` a round nothing rises. */
@@ -63,6 +82,7 @@ export class Scaler {
     for (const [author, round] of this.#lastMixed) {
       if (now - round >= RATE_MEMORY_ROUNDS || !isThere(author)) this.#lastMixed.delete(author)
     }
+    if (this.#isInRounds) return
     const { shrink, rateFactor } = this.now()
     const changes = (next: number, last: number) => next < last || (next > last && !within)
     if (changes(shrink, this.#shrink)) {

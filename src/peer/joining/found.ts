@@ -29,6 +29,7 @@ import { decodeManifest, encodeManifest, type Manifest } from '../../wire/manife
 import { PROTOCOL_VERSION } from '../../wire/protocol.ts'
 import { type AgreedPartners, resolveAveraging } from '../averaging/strategies/registry.ts'
 import { learnerSettings, type PeerPorts, type Run, runOf } from '../run/run.ts'
+import { takesRounds } from '../sharing/choice.ts'
 import { sharingField } from '../sharing/mode.ts'
 
 /** What the founder decides; the digest of the initial weights follows from it. */
@@ -44,7 +45,7 @@ export function planRun(founding: Founding, random: Random, self: PeerId, files:
   const partners = resolveAveraging(founding, { parameterCount, slices: slices.map(({ length }) => length), moments }, self)
   const listing = listFiles(environment, founding.environmentOptions, files)
   const plan: RunPlan = {
-    ...agreedBy(founding, partners, random),
+    ...agreedBy(founding, partners, random, takesRounds(founding, hyperparameters, parameterCount)),
     environment: {
       id: environment.id,
       version: listing?.version ?? environment.version,
@@ -63,8 +64,13 @@ export function planRun(founding: Founding, random: Random, self: PeerId, files:
   return withProtocol(plan)
 }
 
-/** What the manifests of all runs have. */
-export function agreedBy(founding: Founding | ProgramFounding, { strategy, partner, stretch }: AgreedPartners, random: Random) {
+/** What the manifests of all runs have. `rounds`: see `hasRounds`. */
+export function agreedBy(
+  founding: Founding | ProgramFounding,
+  { strategy, partner, stretch }: AgreedPartners,
+  random: Random,
+  rounds = false,
+) {
   return {
     protocol: PROTOCOL_VERSION,
     name: founding.name,
@@ -79,7 +85,7 @@ export function agreedBy(founding: Founding | ProgramFounding, { strategy, partn
       ...(founding.shrink === undefined ? {} : { shrink: founding.shrink }),
       ...(stretch === undefined ? {} : { stretch }),
       ...(founding.moments === undefined ? {} : { moments: founding.moments }),
-      ...(isPlainAveraging(founding.outer) ? {} : { outer: founding.outer }),
+      ...(isPlainAveraging(founding.outer) && !rounds ? {} : { outer: founding.outer }),
     },
     seed: founding.seed,
     nonce: nonce(random),

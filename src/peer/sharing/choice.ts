@@ -10,9 +10,15 @@ import type { Founding } from '../../settings/founding.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { isLoopback } from '../../util/addresses/address.ts'
 import { MAX_EXPERIENCE_BYTES } from '../../wire/limits.ts'
-import { LEAST_UNASKED_ROLLOUT_MS, LEAST_UNASKED_STEP_MS, MAX_SHARED_BYTES_PER_SECOND } from './limits.ts'
+import {
+  LEAST_ROUND_WORK,
+  LEAST_UNASKED_ROLLOUT_MS,
+  LEAST_UNASKED_STEP_MS,
+  MAX_SHARED_BYTES_PER_SECOND,
+  ROUNDS_TIMES_SOONER,
+} from './limits.ts'
 import type { RunReason, SharingMode } from './mode.ts'
-import { couldPay } from './worth.ts'
+import { couldPay, timesSooner } from './worth.ts'
 
 /** What one peer alone needs for its environment on this machine. */
 export interface TaskTimes {
@@ -51,6 +57,13 @@ export function withSharingBy(times: TaskTimes | null, settings: PeerSettings): 
   return decided(settings, run.found, { kind: 'pooled', when: 'auto', reason: { code: 'slow_steps', collecting: times.collecting } })
 }
 
+/** Whether a new run has rounds with a common start: by default where it shares no experience and an iteration outlasts a message. */
+export function takesRounds({ rounds, sharing }: Founding, hyperparameters: Founding['hyperparameters'], parameterCount: number): boolean {
+  const { environments, rolloutLength, epochs = 1 } = hyperparameters
+  const work = Number(environments) * Number(rolloutLength) * Number(epochs) * parameterCount
+  return rounds === 'asked' || (rounds === 'default' && sharing.kind === 'none' && work >= LEAST_ROUND_WORK)
+}
+
 function decided(settings: PeerSettings, { undecided, ...found }: Founding, sharing: SharingMode): PeerSettings {
   return { ...settings, run: { found: { ...found, ...(sharing.kind === 'pooled' ? undecided?.ifPooled : {}), sharing } } }
 }
@@ -63,9 +76,10 @@ function ruledOut(found: Founding, { networkModule }: PeerSettings): RunReason |
 }
 
 /** What speaks against pooling; null: nothing. */
-function against(times: TaskTimes, { undecided, hyperparameters }: Founding, { listen, mdns }: PeerSettings): RunReason | null {
+function against(times: TaskTimes, { undecided, hyperparameters, rounds }: Founding, { listen, mdns }: PeerSettings): RunReason | null {
   const { stepMs, collecting, bytesPerSecond, partBytes } = times
-  if (!couldPay(collecting)) return { code: 'slow_updates', stepMs }
+  const roundsGainMore = rounds !== undefined && undecided?.asked !== true && timesSooner(collecting, 1) < ROUNDS_TIMES_SOONER
+  if (!couldPay(collecting) || roundsGainMore) return { code: 'slow_updates', stepMs }
   const rolloutMs = stepMs * Number(hyperparameters.environments) * Number(hyperparameters.rolloutLength)
   if (undecided?.asked !== true && stepMs < LEAST_UNASKED_STEP_MS && rolloutMs < LEAST_UNASKED_ROLLOUT_MS)
     return { code: 'fast_steps', stepMs }

@@ -48,12 +48,33 @@ export const SHARING_WINDOW_MS = 10_000
 /** Windows in a row in which it did not, after which it is given up: longer than a peer needs to be missed, or to catch up. */
 export const POOR_WINDOWS = 3
 
+/** By how many poor rounds with a common start must outnumber good ones until a peer only averages: it finds its pace within twenty. */
+export const POOR_ROUNDS = 50
+
+/** Share of its time that a peer may wait in such rounds; they are sized for an eighth. */
+export const MOST_WAITING = 0.25
+
+/** Changes agree where r has come less than this share of the way from 1 to the number of peers: a longer step has next to nothing to gain. */
+export const AGREEING_SHARE = 0.1
+
+/** Weight of the last round in the r that is judged and shown. */
+export const R_WEIGHT = 0.1
+
+/**
+ * Samples times epochs times parameters of an iteration from which a new run has such rounds by default: about 10 ms of a core. A message between two
+ * processes takes a tenth of that.
+ */
+export const LEAST_ROUND_WORK = 20_000_000
+
 /** Windows until it is tried again, doubling from two minutes to half an hour: tries then take a sixtieth of the time. */
 export const FIRST_REST_WINDOWS = 12
 export const LAST_REST_WINDOWS = 180
 
 /** How many times sooner two peers must learn than one for `--share-experience auto` to have them pool rollouts: below, averaging does as much. */
 export const LEAST_TIMES_SOONER = 1.3
+
+/** How many times sooner two peers learn in rounds with a common start: where a run can have those, pooling must gain more. */
+export const ROUNDS_TIMES_SOONER = 1.6
 
 /** Milliseconds of a step from which peers pool rollouts by default: a rollout then takes half a second, far longer than its parts travel. */
 export const LEAST_UNASKED_STEP_MS = 0.5

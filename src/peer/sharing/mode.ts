@@ -2,6 +2,7 @@
  * How the peers of a run share experience: not at all, a sampled share, or pooled rollouts (always, or while that pays). This file alone reads and
  * writes the manifest's field for it. Reasons are codes; texts.ts puts them into words. Imports nothing of the peer, so that settings can name a mode.
  */
+import { isPlainAveraging } from '../../average/outer.ts'
 import { sharesAll } from '../../learn/sharing/sharing.ts'
 import type { TrustScope } from '../../observe/events.ts'
 import type { Manifest, ProgramManifest } from '../../wire/manifest.ts'
@@ -52,6 +53,25 @@ export function sharingField(mode: SharingMode): Pick<Manifest, 'experience'> {
   if (mode.kind === 'none') return {}
   return { experience: { share: shareOf(mode), ...(pools(mode, 'auto') ? { auto: true } : {}) } }
 }
+
+/**
+ * Whether the trusted peers of a run take rounds with a common start (`--outer auto`). Its manifest then has an outer step that does nothing: peers
+ * that know no such rounds average as without it, and no version wrote one before.
+ */
+export function hasRounds({ averaging: { outer } }: Pick<Manifest, 'averaging'>): boolean {
+  return outer !== undefined && isPlainAveraging(outer)
+}
+
+/** Why a peer of a run with such rounds only averages at present. */
+export type RoundsReason = 'changes_agree' | 'slow_link' | 'slow_peer' | 'unheard' | 'many_peers'
+
+/** What a peer of such a run does at present. `r`: of the policy's changes (average/common/step.ts); null: not measured. */
+export type RoundsStanding =
+  /** `waiting`: the share of its time. */
+  | { readonly kind: 'rounds'; readonly peers: number; readonly r: number; readonly factor: number; readonly waiting: number }
+  | { readonly kind: 'averages'; readonly reason: RoundsReason; readonly r: number | null }
+  /** No trusted peer is ready for rounds. */
+  | { readonly kind: 'ready' }
 
 export function pools(mode: SharingMode, when: 'always' | 'auto'): boolean {
   return mode.kind === 'pooled' && mode.when === when

@@ -1,7 +1,8 @@
 /** The reasons of mode.ts and the gain of worth.ts, in words. Nothing is decided here. */
 import type { PeerEvent } from '../../observe/events.ts'
+import { MAX_ROUND_PEERS } from '../../wire/rounds/limits.ts'
 import { LEAST_GAIN } from './limits.ts'
-import type { PeerReason, RunReason, SharingMode } from './mode.ts'
+import type { PeerReason, RoundsReason, RoundsStanding, RunReason, SharingMode } from './mode.ts'
 import { timesSooner } from './worth.ts'
 
 const ORDINALS = ['a second', 'a third', 'a fourth', 'a fifth', 'a sixth', 'a seventh', 'an eighth']
@@ -11,6 +12,19 @@ const PEER_REASONS: Readonly<Record<PeerReason, string>> = {
   slow_updates: 'updates take most of the time',
   late_rollouts: "too few of the other peers' rollouts arrive in time",
 }
+
+const ROUNDS_REASONS: Readonly<Record<RoundsReason, string>> = {
+  changes_agree: "the peers' changes are nearly the same, so a longer common step would gain nothing",
+  slow_link: "the other peers' changes take too long to arrive for iterations this short",
+  slow_peer: 'it is too slow to finish an iteration with the other peers',
+  unheard: "no other peer's changes arrive",
+  many_peers: `a round with a common start has at most ${MAX_ROUND_PEERS} peers`,
+}
+
+const STEPPING = 'take one common step after each iteration'
+
+/** Of a tab or an observer in a run with rounds with a common start. */
+export const OUTSIDE_ROUNDS_TEXT = `trusted daemons ${STEPPING}; this peer takes no part in that`
 
 const POOLING = 'trusted peers share rollouts, because environments take most of the time'
 
@@ -50,6 +64,23 @@ export function cooperationText(mode: SharingMode, against: PeerReason | null): 
   if (mode.kind === 'sampled') return `all peers share a sample of their experience (--share-experience ${mode.share})`
   if (mode.kind === 'none') return choiceText(mode) ?? 'peers average: the run was created without shared rollouts'
   return mode.when === 'auto' ? POOLING : 'trusted peers share rollouts (--share-experience all)'
+}
+
+/** The same in a run with rounds with a common start. */
+export function roundsText(standing: RoundsStanding): string {
+  if (standing.kind === 'ready') return `trusted peers learn from their own rollouts and ${STEPPING}; no other is ready for that yet`
+  if (standing.kind === 'averages') {
+    const measured = standing.reason === 'changes_agree' ? ` (r = ${standing.r?.toFixed(1)})` : ''
+    return `this peer averages for now: ${ROUNDS_REASONS[standing.reason]}${measured}`
+  }
+  const { peers, r, factor, waiting } = standing
+  const changes = r - 1 > (peers - 1) / 2 ? 'mostly differ' : 'mostly agree'
+  return `${peers} trusted peers ${STEPPING}, ${factor.toFixed(1)} times their mean change; their changes ${changes} (r = ${r.toFixed(1)} of ${peers}), and this peer waits ${Math.round(100 * waiting)} % of its time`
+}
+
+/** The same where an algorithm's peers are known to learn alike. */
+export function agreeingText(algorithm: string): string {
+  return `peers average: with ${algorithm} their changes mostly agree, so a longer common step would gain nothing`
 }
 
 function runReasonText(reason: RunReason): string {

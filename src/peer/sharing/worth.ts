@@ -1,10 +1,24 @@
 /**
- * `--share-experience auto` while a run goes on: whether this peer learns from other peers' rollouts, or uses only its own and averages. It stops
+ * What trusted peers do while a run goes on. With `--share-experience auto`: whether this peer learns from other peers' rollouts, or uses only its own and averages. It stops
  * taking their parts where these save it next to no time, because updates take the time or the link brings too few of them in time. It tries again
  * later, and whenever another peer does. Knows no clock: the caller says what happened in each window of time with other peers.
+ *
+ * With `--outer auto`: whether it takes rounds with a common start, or only averages, by r and by what the rounds cost in waiting.
  */
-import { FIRST_REST_WINDOWS, LAST_REST_WINDOWS, LEAST_GAIN, LEAST_TIMES_SOONER, POOR_WINDOWS } from './limits.ts'
-import type { PeerReason } from './mode.ts'
+import type { CommonStep } from '../../average/common/step.ts'
+import {
+  AGREEING_SHARE,
+  FIRST_REST_WINDOWS,
+  LAST_REST_WINDOWS,
+  LEAST_GAIN,
+  LEAST_TIMES_SOONER,
+  MOST_WAITING,
+  POOR_ROUNDS,
+  POOR_WINDOWS,
+  R_WEIGHT,
+  SHARING_WINDOW_MS,
+} from './limits.ts'
+import type { PeerReason, RoundsReason } from './mode.ts'
 
 export interface SharingWindow {
   /** Environment steps of this peer. */
@@ -52,6 +66,47 @@ export class SharingWorth {
     this.#windows = 0
     this.#restWindows = Math.min(LAST_REST_WINDOWS, 2 * this.#restWindows)
     this.against = null
+  }
+}
+
+export interface JudgedRound {
+  /** Null: this peer's change went into no step with others. */
+  readonly step: Pick<CommonStep, 'r' | 'peers'> | null
+  /** Other peers that take part. */
+  readonly heard: number
+  /** Share of its time that this peer has waited lately. */
+  readonly waiting: number
+  /** Whether it does as little in a round as a peer can. */
+  readonly isAtLeast: boolean
+}
+
+export class RoundsWorth {
+  /** Running mean of the policy's r; null before the first common step. */
+  r: number | null = null
+  /** By how many the poor rounds outnumber the good ones. */
+  #poorRounds = 0
+  #restWindows = FIRST_REST_WINDOWS
+  #rest: { readonly reason: RoundsReason; readonly untilMs: number } | null = null
+
+  /** Why this peer only averages; null: it takes part in rounds. */
+  against(nowMs: number): RoundsReason | null {
+    return this.#rest !== null && nowMs < this.#rest.untilMs ? this.#rest.reason : null
+  }
+
+  judge(round: JudgedRound, nowMs: number): void {
+    if (round.step !== null) this.r = this.r === null ? round.step.r : this.r + R_WEIGHT * (round.step.r - this.r)
+    const reason = this.#faultOf(round)
+    this.#poorRounds = Math.max(0, this.#poorRounds + (reason === null ? -1 : 1))
+    if (reason === null || this.#poorRounds < POOR_ROUNDS) return
+    this.#poorRounds = 0
+    this.#rest = { reason, untilMs: nowMs + this.#restWindows * SHARING_WINDOW_MS }
+    this.#restWindows = Math.min(LAST_REST_WINDOWS, 2 * this.#restWindows)
+  }
+
+  #faultOf({ step, heard, waiting, isAtLeast }: JudgedRound): RoundsReason | null {
+    if (step === null) return isAtLeast ? 'slow_peer' : heard === 0 ? 'unheard' : 'slow_link'
+    if (waiting > MOST_WAITING) return 'slow_link'
+    return this.r! - 1 < AGREEING_SHARE * (step.peers - 1) ? 'changes_agree' : null
   }
 }
 

@@ -1,6 +1,7 @@
 /**
  * The Learner port in the caller's own thread, paced by an injected clock: every update takes `updateMs` of its time, whatever it takes the
- * machine. The simulator runs peers this way on virtual time, so a slow peer is one with a larger `updateMs`.
+ * machine. The simulator runs peers this way on virtual time, so a slow peer is one with a larger `updateMs`. In rounds with a common start a
+ * shorter rollout takes its share of that time.
  */
 
 import {
@@ -13,10 +14,11 @@ import {
   type CallName,
   type PacedCore,
 } from '../../learn/calls.ts'
+import { Leash } from '../../learn/leash.ts'
 import { PROGRESS_INTERVAL_MS } from '../../learn/limits.ts'
 import type { StepPace } from '../../learn/step-pace.ts'
 import type { Clock } from '../../ports/clock.ts'
-import type { Learner, LearnerDescription, Progress } from '../../ports/learner.ts'
+import type { Learner, LearnerDescription, Progress, RoundWork } from '../../ports/learner.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
 export interface Pace {
@@ -32,6 +34,7 @@ export class InlineLearner extends CalledByName implements Learner {
   readonly failed: Promise<never>
   readonly #core: PacedCore
   readonly #answers: Answers
+  readonly #leash: Leash
   readonly #clock: Clock
   readonly #pace: Pace
   readonly #fail: (error: unknown) => void
@@ -41,6 +44,7 @@ export class InlineLearner extends CalledByName implements Learner {
   #stopped = false
   #cancel: () => void = () => undefined
   #sliceStartMs = 0
+  #shrink = 1
   #reportedAtMs = Number.NEGATIVE_INFINITY
   #solvedReported = false
 
@@ -54,7 +58,8 @@ export class InlineLearner extends CalledByName implements Learner {
     this.#core = core
     this.#clock = clock
     this.#pace = pace
-    const pacer = { holding: () => !this.#running, run: () => this.#begin(), hold: () => this.#halt() }
+    const pacer = { holding: () => !this.#running, run: () => this.#begin(), hold: () => this.#halt(), release: () => this.#release() }
+    this.#leash = new Leash(core)
     this.#answers = answersOf(core, pacer, (length) => new Float32Array(length))
   }
 
@@ -84,6 +89,15 @@ export class InlineLearner extends CalledByName implements Learner {
     })
   }
 
+  async iterate(iterations: number): Promise<RoundWork | null> {
+    this.#requireAlive()
+    if (!this.#running) return null
+    this.#cancel()
+    const work = new Promise<RoundWork | null>((settle) => this.#leash.order(iterations, settle))
+    this.#next()
+    return work
+  }
+
   progress(): Progress {
     return this.#core.progress(!this.#running, null)
   }
@@ -103,6 +117,7 @@ export class InlineLearner extends CalledByName implements Learner {
 
   protected override async call<Name extends CallName>(name: Name, args: CallArguments<Name>): Promise<CallAnswer<Name>> {
     this.#requireAlive()
+    if (name === 'setShrink') this.#shrink = args[0] as number
     return answer(this.#answers, name, args)
   }
 
@@ -114,6 +129,12 @@ export class InlineLearner extends CalledByName implements Learner {
     this.#next()
   }
 
+  #release(): void {
+    const { stands } = this.#leash
+    this.#leash.release()
+    if (stands) this.#next()
+  }
+
   #next(): void {
     const nowMs = this.#clock.now()
     this.#schedule(nowMs + (this.#pace.steps?.waitMs(nowMs, this.#core.steps) ?? 0))
@@ -121,8 +142,10 @@ export class InlineLearner extends CalledByName implements Learner {
 
   /** Plans the slice that begins at `startMs`: as long as allowed, but to the first update that somebody waits for, or as many as have had their time. */
   #schedule(startMs: number): void {
-    const { updateMs, sliceUpdates } = this.#pace
-    let updates = sliceUpdates
+    if (this.#leash.stands) return
+    const { isOn } = this.#leash
+    const updateMs = this.#pace.updateMs / (isOn ? this.#shrink : 1)
+    let updates = isOn ? 1 : this.#pace.sliceUpdates
     const due = updateMs === 0 ? 0 : Math.floor((this.#clock.now() - startMs) / updateMs)
     for (const waiter of this.#waiters) updates = Math.min(updates, Math.max(1, due, waiter.updates - this.#core.updates))
     this.#sliceStartMs = startMs
@@ -137,6 +160,7 @@ export class InlineLearner extends CalledByName implements Learner {
       this.#fail(error)
       return
     }
+    this.#leash.iterated()
     if (this.#core.exhausted) {
       this.#halt()
       return
@@ -148,6 +172,7 @@ export class InlineLearner extends CalledByName implements Learner {
 
   #halt(): void {
     this.#cancel()
+    this.#leash.release()
     if (!this.#running) return
     this.#running = false
     for (const waiter of [...this.#waiters]) waiter.settle()

@@ -14,6 +14,7 @@ export const ppo: AlgorithmDefinition<Hyperparameters> = {
   optimiser: adamSpec,
   actions: 'any',
   sharing: { pooled: true, automatic: true },
+  changes: 'differ',
   recurrent: true,
   shrinks: true,
   normalisation: 'running',

@@ -14,6 +14,7 @@ export const sac: AlgorithmDefinition<Hyperparameters> = {
   optimiser: adamSpec,
   actions: 'bounded',
   sharing: { sampled: 'replay', pooled: true },
+  changes: 'agree',
   needsWasm: true,
   // The entropy coefficient adapts to the scale of rewards.
   normalisation: 'deferred',

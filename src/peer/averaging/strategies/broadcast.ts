@@ -111,7 +111,7 @@ async function mix(context: StrategyContext, own: OwnFrame, { evenly, earlier, e
   const { authors, clock, clip, robust } = context
   const heard = heardBy(context)
   const pending = authors.takePending(clock.now(), MAX_FRAME_AGE_MS, except)
-  const received = heard === null ? pending : pending.filter(({ author }) => heard.includes(author.id))
+  const received = pending.filter(({ author: { id } }) => (heard?.includes(id) ?? true) && !context.isMate(id))
   const { mine } = own
   if (received.length === 0) {
     // What was mixed within the round that is over belongs to it.

@@ -19,7 +19,7 @@ export const pairwise: Strategy = {
     return {
       async round({ partner, delivered }) {
         if (partner !== undefined) {
-          await exchanges.propose(partner)
+          if (!context.isMate(partner)) await exchanges.propose(partner)
           return
         }
         const epoch = context.epoch()
@@ -43,6 +43,7 @@ async function propose(context: StrategyContext, exchanges: Exchanges, lockStep:
   if (choice.mutual && (lockStep ? choice.id < network.id : exchanges.turns.hasAnswered(choice.id, context.epoch()))) return
   const tried = new Set<PeerId>()
   for (let next: PeerId | null = choice.id; next !== null && tried.size <= FALLBACK_PARTNERS; ) {
+    if (context.isMate(next)) return
     tried.add(next)
     const proposal = await exchanges.propose(next, { paired: choice.mutual && !lockStep && next === choice.id, mayGoAside: !lockStep })
     if (lockStep || !['busy', 'absent', 'slow'].includes(proposal)) return

@@ -62,6 +62,8 @@ export interface StrategyContext extends Pick<FrameContext, SharedWithStrategies
   readonly robust: RobustRule
   /** All peers that take part and are there, this one included, sorted. */
   view(): readonly PeerId[]
+  /** Is it in rounds with a common start with this peer? Then there is nothing to average with it. */
+  isMate(peer: PeerId): boolean
   /** Own rounds so far, this one included. */
   epoch(): number
   /** The rule's choice for this round; null: none. `mutual`: where both have the same view and epoch, that peer's choice is this one. */

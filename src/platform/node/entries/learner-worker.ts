@@ -1,6 +1,7 @@
 /**
  * Entry of the learner thread: owns the replica, collects and updates, and between two updates does what the main thread asked for.
- * It never waits for the main thread; while it holds it sleeps on the mailbox. Progress goes out at most every 100 ms, and at once when
+ * While it holds, and between two rounds with a common start, it sleeps on the mailbox; else it never waits for the main thread.
+ * Progress goes out at most every 100 ms, and at once when
  * `solved` is first set, a hold begins, or the learner fails.
  *
  * An update may take minutes. So the thread leaves its state in shared memory between updates: before it answers a call, so that whatever the main
@@ -13,10 +14,11 @@ import { watchCalls } from '../../../envs/python/life/instances.ts'
 import { type Answers, answer, answersOf } from '../../../learn/calls.ts'
 import { CollectingTime } from '../../../learn/collecting-time.ts'
 import { createLearner, type LearnerCore } from '../../../learn/learner.ts'
+import { Leash } from '../../../learn/leash.ts'
 import { PROGRESS_INTERVAL_MS } from '../../../learn/limits.ts'
 import { isCollectedTogether } from '../../../learn/sharing/sharing.ts'
 import { StepPace } from '../../../learn/step-pace.ts'
-import type { LearnerState, Progress } from '../../../ports/learner.ts'
+import type { LearnerState, Progress, RoundWork } from '../../../ports/learner.ts'
 import { type LearningSide, learningSide } from '../agents/learning-side.ts'
 import { actorThreads } from '../learner/actor-threads.ts'
 import {
@@ -45,7 +47,7 @@ interface Waiter {
 }
 
 /** Calls after which the learner's state is another one. */
-const CHANGING: readonly ThreadCallName[] = ['mix', 'mergeNormalisers', 'adopt', 'restoreState']
+const CHANGING: readonly ThreadCallName[] = ['mix', 'mergeNormalisers', 'takeStart', 'adopt', 'restoreState']
 
 /** Calls whose answer is the learner's state, so that it need not be left beside it. */
 const TELLING: readonly ThreadCallName[] = ['snapshot', 'saveState']
@@ -53,6 +55,7 @@ const TELLING: readonly ThreadCallName[] = ['snapshot', 'saveState']
 class LearnerThread {
   readonly #core: LearnerCore
   readonly #answers: Answers
+  readonly #leash: Leash
   readonly #pace: StepPace
   readonly #watch: RolloutWatch
   readonly #agents: LearningSide | null
@@ -80,7 +83,8 @@ class LearnerThread {
     watch.onProgress = (steps) => this.#report(steps)
     const { experience } = core.description
     this.#together = experience !== undefined && isCollectedTogether(experience)
-    const pacer = { holding: () => this.#holding, run: () => this.#run(), hold: () => this.#hold() }
+    const pacer = { holding: () => this.#holding, run: () => this.#run(), hold: () => this.#hold(), release: () => this.#leash.release() }
+    this.#leash = new Leash(core)
     this.#answers = answersOf(core, pacer, sharedVector)
   }
 
@@ -96,12 +100,13 @@ class LearnerThread {
     standBehind(LEARNER_NICENESS)
     while (!this.#stopping) {
       if (Atomics.load(mailbox, MESSAGES) !== this.#handled) this.#drain()
-      else if (this.#holding) this.#rest()
+      else if (this.#holding || this.#leash.stands) this.#rest()
       else if (!this.#early()) {
         this.#agents?.tell()
         if (this.#together) this.#timedUpdate()
         else core.update()
         this.#changed = true
+        this.#leash.iterated()
         if (core.exhausted) this.#hold()
         else await this.#afterUpdate()
       }
@@ -164,6 +169,10 @@ class LearnerThread {
       this.#settleWaiters(this.#holding ? Number.POSITIVE_INFINITY : this.#core.updates)
       return
     }
+    if (name === 'iterate') {
+      this.#iterate(id, args[0])
+      return
+    }
     try {
       const value = answer(this.#answers, name, args)
       if (CHANGING.includes(name)) this.#changed = true
@@ -174,6 +183,15 @@ class LearnerThread {
     } catch (error) {
       post({ kind: 'refused', id, error: plainError(error) })
     }
+  }
+
+  #iterate(id: number, iterations: number): void {
+    const settle = (value: RoundWork | null) => {
+      const handedOver = value === null ? [] : [value.start, value.end].map(({ buffer }) => buffer as ArrayBuffer)
+      post({ kind: 'answer', id, value, progress: this.#progress() }, handedOver)
+    }
+    if (this.#holding) settle(null)
+    else this.#leash.order(iterations, settle)
   }
 
   #stop(): void {
@@ -191,6 +209,7 @@ class LearnerThread {
   #hold(): void {
     if (this.#holding) return
     this.#holding = true
+    this.#leash.release()
     this.#leave()
     this.#settleWaiters(Number.POSITIVE_INFINITY)
     this.#report()

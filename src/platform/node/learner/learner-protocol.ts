@@ -4,7 +4,7 @@
  */
 import type { MessagePort } from 'node:worker_threads'
 import type { KernelBuild } from '../../../engines/wasm/kernels/load.ts'
-import type { LearnerCalls, LearnerDescription, LearnerSettings, Progress } from '../../../ports/learner.ts'
+import type { Learner, LearnerCalls, LearnerDescription, LearnerSettings, Progress } from '../../../ports/learner.ts'
 import type { PlainError } from '../threads/thread-errors.ts'
 import type { SharedState } from './shared-state.ts'
 
@@ -18,8 +18,8 @@ export interface LearnerThreadData {
   readonly mailbox: Int32Array
 }
 
-/** What the thread is called for: whatever the port has answered between updates, and the wait for a number of updates. */
-export interface ThreadCalls extends LearnerCalls {
+/** What the thread is called for: whatever the port has answered between updates, and the waits for a number of updates and for a round's work. */
+export interface ThreadCalls extends LearnerCalls, Pick<Learner, 'iterate'> {
   reach(updates: number): Promise<Progress>
 }
 

@@ -98,6 +98,8 @@ class ThreadLearner extends CalledByName implements Learner {
     return this.#calls.make('reach', [updates], signal)
   }
 
+  readonly iterate: Learner['iterate'] = (iterations) => this.#calls.make('iterate', [iterations])
+
   progress(): Progress {
     return this.#progress
   }

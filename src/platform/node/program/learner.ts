@@ -190,6 +190,14 @@ export class ProgramLearner implements Learner {
     return null
   }
 
+  async iterate(): Promise<null> {
+    return null
+  }
+
+  async takeStart(): Promise<void> {}
+
+  async release(): Promise<void> {}
+
   async offerExperience(): Promise<null> {
     return null
   }

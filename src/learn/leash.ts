@@ -1,0 +1,63 @@
+/**
+ * Holds a learner to its peer's rounds (`Learner.iterate`): it makes the iterations that were asked for, hands in its work, and stands until it is
+ * asked again or released. Whoever paces the learner asks `stands` before each iteration and calls `iterated` after it.
+ */
+import type { RoundWork } from '../ports/learner.ts'
+import type { PacedCore } from './calls.ts'
+
+interface Order extends Pick<RoundWork, 'start' | 'scheduleSteps'> {
+  readonly stepsBefore: number
+  readonly settle: (work: RoundWork | null) => void
+}
+
+export class Leash {
+  readonly #core: PacedCore
+  /** Iterations left of this round; null: the learner goes at its own pace. */
+  #left: number | null = null
+  #order: Order | null = null
+
+  constructor(core: PacedCore) {
+    this.#core = core
+  }
+
+  get isOn(): boolean {
+    return this.#left !== null
+  }
+
+  get stands(): boolean {
+    return this.#left === 0
+  }
+
+  /** `settle` is called once: with the work, or with null where the learner is released first. */
+  order(iterations: number, settle: Order['settle']): void {
+    const { steps, scheduleSteps } = this.#core
+    this.release()
+    this.#order = { start: this.#parameters(), scheduleSteps, stepsBefore: steps, settle }
+    this.#left = iterations
+    if (iterations === 0) this.#handIn(this.#order)
+  }
+
+  iterated(): void {
+    if (this.#order !== null && (--this.#left! === 0 || this.#core.exhausted)) this.#handIn(this.#order)
+  }
+
+  release(): void {
+    this.#order?.settle(null)
+    this.#order = null
+    this.#left = null
+  }
+
+  #handIn({ settle, stepsBefore, ...before }: Order): void {
+    const core = this.#core
+    const steps = core.steps - stepsBefore
+    this.#order = null
+    this.#left = 0
+    settle({ ...before, end: this.#parameters(), steps, normalisers: core.normalisers().all, moves: steps > 0 ? core.policyMoves() : null })
+  }
+
+  #parameters(): Float32Array {
+    const parameters = new Float32Array(this.#core.description.parameterCount)
+    this.#core.snapshot({ parameters, target: null })
+    return parameters
+  }
+}

@@ -1,0 +1,102 @@
+/**
+ * What a peer has heard in rounds with a common start: who takes part (its mates), their last contributions, and whom it is worth waiting for. A mate
+ * that misses a deadline is not waited for until it is heard again, so one that is gone costs one deadline.
+ */
+import type { Clock } from '../../ports/clock.ts'
+import type { PeerId } from '../../ports/network.ts'
+import { within } from '../../util/deadline.ts'
+import type { RoundMessage, RoundNote } from '../../wire/rounds/contribution.ts'
+import { KEPT_CONTRIBUTIONS, MATE_ROUNDS } from './limits.ts'
+import type { Contributed } from './start.ts'
+
+export interface Arrived extends Contributed {
+  readonly atMs: number
+  readonly bytes: number
+}
+
+interface Mate {
+  /** Its newest. */
+  note: RoundNote
+  /** The last round of which nothing more will come. */
+  doneRound: number
+  contributions: readonly Arrived[]
+  /** Own rounds that have ended since it was heard. */
+  silentRounds: number
+  isMissed: boolean
+}
+
+export class Inbox {
+  readonly #clock: Clock
+  readonly #mates = new Map<PeerId, Mate>()
+  #onNews: () => void = () => undefined
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  mates(): readonly PeerId[] {
+    return [...this.#mates.keys()]
+  }
+
+  /** The newest of each mate. */
+  notes(): readonly RoundNote[] {
+    return [...this.#mates.values()].map(({ note }) => note)
+  }
+
+  /** The last round that a mate has contributed to. */
+  newestRound(): number {
+    return Math.max(0, ...this.notes().map(({ round, steps }) => (steps > 0 ? round : 0)))
+  }
+
+  contributions(round: number): readonly Arrived[] {
+    return [...this.#mates.values()].flatMap(({ contributions }) => contributions.filter((one) => one.round === round))
+  }
+
+  /** Since when half of the mates have contributed to `round`; null: fewer have. */
+  halfInAtMs(round: number): number | null {
+    const times = this.contributions(round).map(({ atMs }) => atMs)
+    return times.sort((a, b) => a - b)[Math.ceil(this.#mates.size / 2) - 1] ?? null
+  }
+
+  take(author: PeerId, { body, ...note }: RoundMessage, bytes: number): void {
+    const known = this.#mates.get(author)
+    if (known !== undefined && note.incarnation < known.note.incarnation) return
+    const mate =
+      known?.note.incarnation === note.incarnation ? known : { note, doneRound: 0, contributions: [], silentRounds: 0, isMissed: false }
+    this.#mates.set(author, mate)
+    if (note.round > mate.note.round) Object.assign(mate, { note, silentRounds: 0, isMissed: false })
+    if (body !== null || note.steps === 0) mate.doneRound = Math.max(mate.doneRound, note.round)
+    if (body !== null && mate.contributions.every(({ round }) => round !== note.round)) {
+      const all = [...mate.contributions, { ...note, body, author, bytes, atMs: this.#clock.now() }]
+      mate.contributions = all.sort((a, b) => a.round - b.round).slice(-KEPT_CONTRIBUTIONS)
+    }
+    this.#onNews()
+  }
+
+  /** Waits until all mates are done with `round`, for `ms` at most. Resolves with the number of those that were not. */
+  async gather(round: number, ms: number): Promise<number> {
+    const awaited = () => [...this.#mates.values()].filter(({ doneRound, isMissed }) => doneRound < round && !isMissed)
+    if (awaited().length > 0) {
+      const { promise, resolve } = Promise.withResolvers<void>()
+      this.#onNews = () => awaited().length === 0 && resolve()
+      await within(this.#clock, ms, promise)
+    }
+    const missed = awaited()
+    for (const mate of missed) mate.isMissed = true
+    return missed.length
+  }
+
+  /** An own round is over. */
+  ended(round: number): void {
+    for (const [id, mate] of this.#mates) {
+      mate.contributions = mate.contributions.filter((one) => one.round > round)
+      if (++mate.silentRounds > MATE_ROUNDS) this.#mates.delete(id)
+    }
+  }
+
+  /** Forgets all others. */
+  keep(peers: readonly PeerId[]): void {
+    for (const id of this.#mates.keys()) if (!peers.includes(id)) this.#mates.delete(id)
+    this.#onNews()
+  }
+}

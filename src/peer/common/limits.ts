@@ -1,0 +1,42 @@
+/** Limits of rounds with a common start: each with its unit and the reason for its value. */
+
+/** Share of a round's length that a peer waits for others beyond its end: twice the usual wait, which a forwarded message takes, stays within it. */
+export const DEADLINE_SHARE = 1 / 3
+
+/** A round lasts at least so many times the longest wait that a peer reports: waiting then takes an eighth of the time. */
+export const WAITS_PER_ROUND = 7
+
+/** Iterations in a round at most, where the link asks for longer ones: after more, the peers' changes are mostly the same. */
+export const MOST_WORK = 16
+
+/** The least part of an iteration that a slow or late peer makes, and the steps in which parts are counted. */
+export const LEAST_WORK = 1 / 8
+export const WORK_STEP = 1 / 16
+
+/** Work stays as it is while the wanted amount is within these times of it: each change allocates a rollout, and being late costs more than being early. */
+export const WORK_TOLERANCE = { below: 0.94, above: 1.1 } as const
+
+/** Weight of the last round in the running means of times: a peer follows a change of speed within a few rounds, and ignores one slow round. */
+export const TIME_WEIGHT = 0.2
+
+/** A measured time counts as at most so many times its running mean: a stall says little about the next round. */
+export const MOST_TIME_RISE = 2
+
+/** Own rounds for which a peer that was heard counts as taking part. */
+export const MATE_ROUNDS = 4
+
+/** Rounds' steps by which a start may lag behind the furthest and still be averaged with it; one that lags more is replaced. */
+export const LAG_ROUNDS = 2
+
+/** Largest contribution that goes through gossip, which keeps every message for seconds. Larger ones are announced there and pulled. */
+export const MAX_GOSSIP_CONTRIBUTION_BYTES = 262_144
+
+/** Contributions that are kept of each peer, and of our own for those who pull them: a peer is at most one round ahead of one that it waits for. */
+export const KEPT_CONTRIBUTIONS = 2
+
+/** Milliseconds that pulling a contribution may take, and how often it is tried: the round's deadline comes sooner. */
+export const PULL_TIMEOUT_MS = 60_000
+export const PULL_ATTEMPTS = 2
+
+/** Milliseconds between two looks for trusted peers that are ready for rounds. */
+export const LOOK_PERIOD_MS = 100

@@ -1,0 +1,241 @@
+/**
+ * Rounds with a common start, among trusted peers that are ready for them. In each round a peer
+ *
+ *   1. has its learner work for as long as the others do (pace.ts),
+ *   2. publishes its change (post.ts); if the others have gone on without it, it passes instead, and its change is dropped,
+ *   3. waits for theirs, up to a deadline (inbox.ts),
+ *   4. and sets its replica to what all of them compute (start.ts).
+ *
+ * Nobody leads: a peer follows the highest round that it hears of. While anything is amiss, contributions carry their starts, from which
+ * differences heal and late peers catch up. With no such peer there, or where rounds do not pay (sharing/worth.ts), the learner goes at its own pace.
+ */
+import { Contributor } from '../../average/common/contributor.ts'
+import { type CommonStep, type ParameterGroup, parameterGroups } from '../../average/common/step.ts'
+import { squaredDistance, sumOfSquares } from '../../average/distance.ts'
+import type { RoundWork } from '../../ports/learner.ts'
+import type { PeerId } from '../../ports/network.ts'
+import { MAX_ROUND_PEERS } from '../../wire/rounds/limits.ts'
+import type { Beside } from '../averaging/beside.ts'
+import { tellMixed } from '../averaging/mixing.ts'
+import type { Scaler } from '../averaging/scaler.ts'
+import type { PeerContext } from '../members/context.ts'
+import { hasRounds, type RoundsStanding } from '../sharing/mode.ts'
+import { RoundsWorth } from '../sharing/worth.ts'
+import { type Arrived, Inbox } from './inbox.ts'
+import { LOOK_PERIOD_MS } from './limits.ts'
+import { RoundPace } from './pace.ts'
+import { Post } from './post.ts'
+import { type Contributed, digestOf, type NextRound, nextRound } from './start.ts'
+
+/** What `mix` events name as strategy. */
+const STRATEGY = 'rounds'
+
+interface CommonRoundsOptions extends PeerContext {
+  readonly scaler: Scaler
+  /** All peers that take part in the run and are reached directly, this one included. */
+  readonly view: () => readonly PeerId[]
+  readonly minPeriodMs: number
+  /** Rounds come only when `once` is called, on all peers at the same time. */
+  readonly driven: boolean
+}
+
+/** Null in a run without such rounds, and for a peer that only observes. */
+export function commonRoundsOf(options: CommonRoundsOptions): CommonRounds | null {
+  return hasRounds(options.run.manifest) && !options.observing ? new CommonRounds(options) : null
+}
+
+export class CommonRounds implements Beside {
+  readonly #options: CommonRoundsOptions
+  readonly #groups: readonly ParameterGroup[]
+  readonly #contributor: Contributor
+  readonly #inbox: Inbox
+  readonly #post: Post
+  readonly #worth = new RoundsWorth()
+  readonly #counts = { commonRounds: 0, commonLate: 0, commonMissed: 0, commonWaitMs: 0 }
+  /** Null while the learner goes at its own pace. */
+  #pace: RoundPace | null = null
+  #turn: Promise<unknown> = Promise.resolve()
+  #round = 0
+  #iterations = 1
+  /** Digest of the start that, for all this peer knows, all its mates have; null: some may have another. */
+  #agreed: number | null = null
+  #step: CommonStep | null = null
+  /** How long after the others this peer began the round under way. */
+  #lateMs = 0
+  #ownSquares = 0
+  #toldAtMs = Number.NEGATIVE_INFINITY
+
+  constructor(options: CommonRoundsOptions) {
+    this.#options = options
+    this.#groups = parameterGroups(options.learner.describe().slices)
+    this.#contributor = new Contributor(this.#groups)
+    this.#inbox = new Inbox(options.clock)
+    this.#post = new Post({ ...options, onMessage: (author, message, bytes) => this.#inbox.take(author, message, bytes) })
+  }
+
+  start(): void {
+    this.#post.serve()
+    if (this.#options.driven) this.#post.listen(this.#isWilling())
+  }
+
+  async run(): Promise<void> {
+    const { clock, signal, onFailure } = this.#options
+    while (!signal.aborted) {
+      const goesOn = await this.once().catch(async (error: unknown) => {
+        onFailure(error)
+        await this.#leave()
+        return false
+      })
+      if (!goesOn) await clock.sleep(LOOK_PERIOD_MS, signal)
+    }
+  }
+
+  /** One round. False: there is none to take part in, and the learner goes at its own pace. */
+  once(): Promise<boolean> {
+    return this.between(async () => {
+      const isReady = !this.#options.learner.progress().holding && this.#isWilling()
+      this.#post.listen(isReady)
+      const made = isReady && this.#post.ready().length > 0 && (await this.#make())
+      if (!made) await this.#leave()
+      return made
+    })
+  }
+
+  between<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#turn.then(work)
+    this.#turn = done.catch(() => undefined)
+    return done
+  }
+
+  mates(): readonly PeerId[] {
+    return this.#pace === null ? [] : this.#inbox.mates()
+  }
+
+  takeOwnMove(): number {
+    const move = Math.sqrt(this.#ownSquares)
+    this.#ownSquares = 0
+    return move
+  }
+
+  standing(): RoundsStanding {
+    const [step, pace] = [this.#step, this.#pace]
+    const peers = 1 + this.#inbox.notes().length
+    if (step !== null && pace !== null)
+      return { kind: 'rounds', peers, r: this.#worth.r ?? step.r, factor: step.factor, waiting: pace.waiting }
+    const reason = this.#post.trusted().length >= MAX_ROUND_PEERS ? 'many_peers' : this.#worth.against(this.#options.clock.now())
+    return reason === null ? { kind: 'ready' } : { kind: 'averages', reason, r: this.#worth.r }
+  }
+
+  counters(): Readonly<Record<string, number>> {
+    return { ...this.#counts, commonWaitMs: Math.round(this.#counts.commonWaitMs) }
+  }
+
+  #isWilling(): boolean {
+    const trusted = this.#post.trusted().length
+    return trusted > 0 && trusted < MAX_ROUND_PEERS && this.#worth.against(this.#options.clock.now()) === null
+  }
+
+  /** False: the learner holds. */
+  async #make(): Promise<boolean> {
+    const { learner, clock, driven } = this.#options
+    // The iteration under way belongs to no round.
+    if (this.#pace === null && (await learner.iterate(0)) === null) return false
+    this.#pace ??= new RoundPace()
+    const pace = this.#pace
+    const beganAtMs = clock.now()
+    const work = await learner.iterate(this.#iterations)
+    if (work === null) return false
+    const endedAtMs = clock.now()
+    pace.worked(endedAtMs - beganAtMs)
+    this.#ownSquares += squaredDistance(work.start, work.end)
+
+    const { own, isLate } = await this.#contribute(work, pace)
+    // Peers in lock step end at the same instant, one after the other.
+    if (driven) await clock.sleep(0)
+    // One that is early waits for the planned end as well, or it would leave all others behind.
+    const earlyMs = Math.max(0, beganAtMs - this.#lateMs + pace.roundMs - endedAtMs)
+    const missed = await this.#inbox.gather(own.round, Math.min(earlyMs, pace.deadlineMs / 2) + pace.deadlineMs)
+    const waitedMs = clock.now() - endedAtMs
+    pace.waited(waitedMs)
+    this.#counts.commonWaitMs += waitedMs
+    this.#counts.commonMissed += missed
+    this.#counts.commonLate += Number(isLate)
+
+    const theirs = this.#inbox.contributions(own.round)
+    const all = [...theirs, ...(isLate ? [] : [own])].sort((a, b) => (a.author < b.author ? -1 : 1))
+    const next = all.length === 0 || this.mates().length === 0 ? null : nextRound(this.#groups, all, work.start, own.digest)
+    // They went on at once, or after waiting a deadline for this peer.
+    const theirEndMs = isLate ? (this.#inbox.halfInAtMs(own.round) ?? endedAtMs) + pace.deadlineMs / 2 : clock.now()
+    this.#lateMs = Math.max(0, clock.now() - theirEndMs)
+    const isTogether = next !== null && next.counted.length > 1 && next.counted.includes(own)
+    const isPerfect = isTogether && theirs.length === this.#inbox.notes().length && theirs.every(({ digest }) => digest === own.digest)
+    this.#contributor.took(next?.counted.includes(own) ? next.step : null)
+    await this.#goOn(next, isTogether ? next.step : null, pace)
+    this.#agreed = isPerfect ? digestOf(next.start.parameters) : null
+    if (next !== null) this.#tell(theirs, own, work)
+    this.#inbox.ended(own.round)
+    return true
+  }
+
+  /** Publishes the change of `work`, or that this peer passes. */
+  async #contribute(work: RoundWork, pace: RoundPace): Promise<{ readonly own: Contributed; readonly isLate: boolean }> {
+    const { network, clock, incarnation } = this.#options
+    this.#inbox.keep(this.#post.ready())
+    const round = Math.max(this.#round + 1, this.#inbox.newestRound())
+    const { scheduleSteps, normalisers } = work
+    const isBehind = this.#inbox.notes().some((note) => note.round === round && note.scheduleSteps > scheduleSteps)
+    const isOverdue = clock.now() - (this.#inbox.halfInAtMs(round) ?? clock.now()) > pace.deadlineMs
+    const isLate = work.steps === 0 || (round > this.#round + 1 ? isBehind : isOverdue)
+    const digest = digestOf(work.start)
+    const isAgreed = digest === this.#agreed && this.#inbox.notes().every((note) => note.round < round || note.digest === digest)
+    const { change, report, steps } = this.#contributor.contribute(work.start, work.end, work.steps, work.moves)
+    const body = { change, report, normalisers, start: isAgreed ? null : work.start }
+    const note = { round, steps, scheduleSteps, digest, ...pace.times }
+    this.#round = round
+    await this.#post.publish(isLate ? { ...note, steps: 0, body: null } : { ...note, body })
+    return { own: { ...note, body, author: network.id, incarnation }, isLate }
+  }
+
+  /** Tells the learner what the next round begins with and how much to do in it. `next` null: it goes on from where it is. `step` null: it took none with others. */
+  async #goOn(next: NextRound | null, step: CommonStep | null, pace: RoundPace): Promise<void> {
+    const { learner, scaler, clock, onFailure } = this.#options
+    if (step !== null) {
+      this.#step = step
+      this.#counts.commonRounds++
+    }
+    const heard = this.#inbox.notes()
+    this.#worth.judge({ step, heard: heard.length, waiting: pace.waiting, isAtLeast: pace.isAtLeast }, clock.now())
+    pace.plan(heard, this.#lateMs)
+    // Calls are served in their order, and waiting for the answer would keep the learner standing for longer.
+    if (next !== null) learner.takeStart(next.start).catch(onFailure)
+    this.#iterations = await scaler.stepped(step, pace.work)
+  }
+
+  /** The learner goes on at its own pace. */
+  async #leave(): Promise<void> {
+    const { learner, scaler } = this.#options
+    if (this.#pace === null) return
+    this.#pace = null
+    this.#step = null
+    this.#agreed = null
+    this.#iterations = 1
+    this.#lateMs = 0
+    this.#inbox.keep([])
+    this.#contributor.took(null)
+    await scaler.left()
+    await learner.release()
+  }
+
+  /** One `mix` event for each mate, no more often than ordinary averaging tells of its own. */
+  #tell(theirs: readonly Arrived[], own: Contributed, { end }: RoundWork): void {
+    const { clock, authors, minPeriodMs } = this.#options
+    if (clock.now() - this.#toldAtMs < minPeriodMs) return
+    this.#toldAtMs = clock.now()
+    const norm = Math.sqrt(sumOfSquares(end))
+    for (const { author: id, body, bytes, atMs } of theirs) {
+      const author = authors.hear(id, atMs)
+      const distance = norm === 0 ? null : Math.sqrt(squaredDistance(body.change, own.body.change)) / norm
+      tellMixed({ author, version: author.beacon?.version ?? 0, distance, bytes, receivedAtMs: atMs }, STRATEGY, this.#options)
+    }
+  }
+}
