@@ -37,3 +37,7 @@ export const MAX_GIF_FRAMES = 2_000
 
 /** Milliseconds that one stage of \`envs --check\` may take: Python alone may need a minute to import what an environment is made of. */
 export const CHECK_STAGE_MS = 90_000
+
+/** Episodes of `eval` and their seed, unless others are given, and of `export --of swarm`: the mean is then known to a tenth of the deviation. */
+export const EVAL_EPISODES = 100
+export const EVAL_SEED = 1

@@ -20,7 +20,7 @@ export function addSavedArguments(command: Command): Command {
       (value: string, before: readonly string[] = []) => [...before, value],
     )
     .option('--network <module>', 'the module of its network, if that is a custom model')
-    .addOption(new Option('--of <replica>', 'of a data folder: best, self or mean (best)').default('best'))
+    .addOption(new Option('--of <replica>', 'of a data folder: best, self, mean or swarm (best)').default('best'))
 }
 
 /** What `--env` and `--set` say; a module is registered. Throws what loading it throws. */
@@ -46,7 +46,7 @@ export async function environmentChoice(
  */
 export async function savedPolicy(path: string, of: string, choice: EnvironmentChoice, err: Pick<Output, 'write'>): Promise<SavedPolicy> {
   const which = REPLICAS.find((name) => name === of)
-  if (which === undefined) throw new GrapevineError('usage', 'local', `--of must be ${REPLICAS.join(', ')}, not "${of}".`)
+  if (which === undefined) throw new GrapevineError('usage', 'local', `--of must be ${REPLICAS.join(', ')}, swarm, not "${of}".`)
   const { askDaemon } = await import('../platform/node/control.ts')
   // A running daemon first saves what it has learned since its last checkpoint.
   await askDaemon(path, 'checkpoint').catch((error: unknown) => {

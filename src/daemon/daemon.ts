@@ -57,6 +57,7 @@ import { controlCommands, type Keys } from './control/control-commands.ts'
 import { invitation } from './control/inviting.ts'
 import type { Doorkeeper } from './control/keeping-out.ts'
 import { meet } from './control/meeting.ts'
+import { keepPolicies, type PolicyKeeping } from './control/policies.ts'
 import { type Dashboard, openDashboard } from './dashboard.ts'
 import { watchFolder } from './emptied-folder.ts'
 import { warnOfEnvironment } from './environment-warnings.ts'
@@ -219,13 +220,14 @@ class Daemon implements PeerDaemon {
     const stored = await loadAddresses(storage, run.id)
     signal.throwIfAborted()
     const knownAddresses = [...new Set([...('join' in settings.run ? settings.run.join : []), ...stored])]
+    const name = settings.peerName ?? hostname()
     const peer = new Peer(run, ports, {
       incarnation,
       minPeriodMs: settings.minPeriodMs,
       knownAddresses,
       waitForPeers: settings.waitForPeers,
       trust: trustsAll(settings, secret, stored),
-      credential: { secret, name: settings.peerName ?? hostname() },
+      credential: { secret, name },
       strictQuotas: settings.strictQuotas,
       observing: settings.observe,
       evaluation: evaluationOf(run, settings, network.id),
@@ -245,15 +247,17 @@ class Daemon implements PeerDaemon {
       emit: this.#emit,
     })
     if (this.#link !== null) this.#link.save = () => keeper.checkpoint()
+    const policies = await keepPolicies({ peer, ports, secret, current: () => keeper.current() }, name, settings.swarmKey)
     this.#life.closers.push(() => keeper.giveUp())
     this.#life.closers.push(async () => {
       // What a learner that failed holds is nothing to go on from. Saving and the goodbye do not wait for each other: time is short.
-      await Promise.all([keeper.end(this.#life.failure === null || learnerIsWell(this.#life.failure.error)), peer.stop()])
+      const isWell = this.#life.failure === null || learnerIsWell(this.#life.failure.error)
+      await Promise.all([keeper.end(isWell), policies.stop(), peer.stop()])
     })
     await this.#beginRecord(record, peer, incarnation)
     const door = { peer, network, bans }
     this.#invite = () => invitation(door, settings.swarmKey !== null && 'hex' in settings.swarmKey, swarmKey, secret)
-    await this.#serveControl(folder, door, keeper, { swarmKey, secret })
+    await this.#serveControl(folder, door, keeper, { swarmKey, secret }, policies)
     signal.throwIfAborted()
     this.#writeMetrics(peer, storage)
     await this.#serveDashboard(door, keeper, storage, ports)
@@ -376,7 +380,7 @@ class Daemon implements PeerDaemon {
     return watchMemory(limitBytes, (usedBytes) => this.#fail(outOfMemory(usedBytes, limitBytes), 'out of memory'))
   }
 
-  async #serveControl(dataDir: string, door: Doorkeeper, keeper: Keeper, keys: Keys): Promise<void> {
+  async #serveControl(dataDir: string, door: Doorkeeper, keeper: Keeper, keys: Keys, policies: PolicyKeeping): Promise<void> {
     const commands = controlCommands(door, keys, {
       status: () => this.status(),
       // The answer goes out first; the asker then waits for the folder's lock to be free.
@@ -386,7 +390,7 @@ class Daemon implements PeerDaemon {
       meet: (address) => meet(door.peer.run, this.#ports!, address),
       checkpoint: () => keeper.checkpoint(),
     })
-    const control = await serveControl(dataDir, { ...commands, ...agentCommands(this.#settings.modules) })
+    const control = await serveControl(dataDir, { ...commands, policies: policies.command, ...agentCommands(this.#settings.modules) })
     this.#life.closers.push(() => control.close())
   }
 

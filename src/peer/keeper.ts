@@ -8,7 +8,7 @@ import { replicaState, savedCounters } from '../learn/state.ts'
 import type { PeerEvent } from '../observe/events.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { saveAddresses } from '../store/addresses.ts'
-import { type CheckpointFacts, checkpointFile, type Evaluated } from '../store/checkpoint-file.ts'
+import { type Checkpoint, type CheckpointFacts, checkpointFile, type Evaluated } from '../store/checkpoint-file.ts'
 import { CheckpointWriter } from '../store/checkpoints.ts'
 import { messageOf } from '../util/errors.ts'
 import type { EvaluatedReplica } from './evaluations.ts'
@@ -56,6 +56,14 @@ export class Keeper {
   /** Saves now, after whatever is being saved; never rejects: what fails is told as a warning. */
   checkpoint(): Promise<void> {
     return this.#checkpoint(false)
+  }
+
+  /** What a checkpoint would hold now. */
+  async current(replay = false): Promise<Checkpoint> {
+    const { learner, environment, manifestBytes } = this.#options.run
+    const state = await learner.saveState({ replay }, this.#ending.signal)
+    const returnMean = savedReturnMean(state, environment?.threshold ?? null) ?? learner.progress().returnMean
+    return { facts: this.#facts(savedCounters(state), returnMean, null), manifestBytes, state }
   }
 
   #checkpoint(isLast: boolean): Promise<void> {
@@ -132,17 +140,13 @@ export class Keeper {
 
   /** Never rejects. */
   async #save(isLast: boolean): Promise<void> {
-    const { run, ports, settings, pathOf, emit } = this.#options
+    const { ports, settings, pathOf, emit } = this.#options
     try {
-      const state = await run.learner.saveState({ replay: settings.checkpointReplay }, this.#ending.signal)
-      const facts = this.#facts(
-        savedCounters(state),
-        savedReturnMean(state, run.environment?.threshold ?? null) ?? run.learner.progress().returnMean,
-        null,
-      )
+      const checkpoint = await this.current(settings.checkpointReplay)
+      const { facts } = checkpoint
       const standing = `${facts.version} ${facts.steps}`
       if (standing === this.#saved) return
-      const bytes = await ports.workers.compute.sealTensors(checkpointFile({ facts, manifestBytes: run.manifestBytes, state }))
+      const bytes = await ports.workers.compute.sealTensors(checkpointFile(checkpoint))
       const name = await this.#writer.write(bytes, facts)
       this.#saved = standing
       emit({ event: 'checkpoint', path: pathOf(name) })

@@ -11,7 +11,7 @@ import type { Importance } from '../ports/play.ts'
 import type { PolicyFile } from '../ports/policy.ts'
 import { Explainer } from './explain.ts'
 
-interface PolicyEvaluation extends Evaluation {
+export interface PolicyEvaluation extends Evaluation {
   /** Whether actions were drawn, rather than the likeliest taken, or those worth most. */
   readonly sampled: boolean
 }

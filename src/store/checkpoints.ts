@@ -122,7 +122,7 @@ export class CheckpointWriter {
  * Mean return of an evaluation or, without one, of many episodes of training. The two compare: training explores, so its returns promise no more than
  * an evaluation would find.
  */
-function scoreOf({ evaluation, returnMean, episodes }: CheckpointFacts): number | null {
+export function scoreOf({ evaluation, returnMean, episodes }: CheckpointFacts): number | null {
   if (evaluation !== null) return evaluation.mean
   return episodes < SCORED_EPISODES ? null : returnMean
 }

@@ -26,6 +26,8 @@ import { examplePeerId } from './peer-ids.ts'
 export interface VirtualPeer {
   readonly peer: Peer
   readonly network: Network
+  readonly ports: PeerPorts
+  readonly keeper: Keeper
   readonly events: PeerEvent[]
   /** Events of one kind. */
   of<K extends PeerEvent['event']>(kind: K): Extract<PeerEvent, { event: K }>[]
@@ -142,6 +144,8 @@ export class VirtualSwarm {
     return {
       peer,
       network,
+      ports,
+      keeper,
       events,
       of: <K extends PeerEvent['event']>(kind: K) =>
         events.filter((event): event is Extract<PeerEvent, { event: K }> => event.event === kind),

@@ -9,7 +9,7 @@ import type { PolicyFile } from '../../ports/policy.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
 import type { Output } from '../io.ts'
-import { GIF_FRAME_MS, GIF_PIXELS, MAX_EVAL_EPISODES, MAX_GIF_FRAMES } from '../limits.ts'
+import { EVAL_EPISODES, EVAL_SEED, GIF_FRAME_MS, GIF_PIXELS, MAX_EVAL_EPISODES, MAX_GIF_FRAMES } from '../limits.ts'
 import { addSavedArguments, environmentChoice, hinted, reportedPlay, savedPolicy, wholeFlag } from '../saved.ts'
 
 interface Flags {
@@ -28,8 +28,8 @@ interface Flags {
 export const addEval: AddCommand = (program, { io }, finish) => {
   const command = addSavedArguments(program.command('eval'))
     .description('Evaluate a trained policy and report its episode returns.')
-    .option('--episodes <n>', 'number of episodes (100)', '100')
-    .option('--seed <n>', 'seed of environments and actions (1)', '1')
+    .option('--episodes <n>', `number of episodes (${EVAL_EPISODES})`, String(EVAL_EPISODES))
+    .option('--seed <n>', `seed of environments and actions (${EVAL_SEED})`, String(EVAL_SEED))
     .option('--deterministic', 'use greedy actions instead of sampling')
     .option('--gif <file>', 'write an animation of the first episode')
     .option('--explain', 'rank observation features by the return lost when each is shuffled')
@@ -43,7 +43,9 @@ export const addEval: AddCommand = (program, { io }, finish) => {
     const seed = wholeFlag('--seed', flags.seed, 0, 4_294_967_295)
     const deterministic = flags.deterministic === true
     const choice = await environmentChoice(env, set, io.err)
-    const { played: policy, differences } = await reportedPlay(await savedPolicy(path, of, choice, io.err), choice, io.err)
+    const play = { episodes, deterministic, seed }
+    const swarm = of === 'swarm' ? await (await import('../swarm-best.ts')).bestOfSwarm(path, choice, network ?? null, play, io.err) : null
+    const { played: policy, differences } = swarm ?? (await reportedPlay(await savedPolicy(path, of, choice, io.err), choice, io.err))
     const [{ createEngine }, { evaluatePolicy }, { registerSavedNetwork }] = await Promise.all([
       import('../../engines/create.ts'),
       import('../../policies/evaluate-policy.ts'),
@@ -51,10 +53,9 @@ export const addEval: AddCommand = (program, { io }, finish) => {
     ])
     await warnOfStatistics(policy, io.err)
     const engine = await createEngine(await registerSavedNetwork(policy.facts.network, network ?? null), { deterministic: true })
-    const { returns, lengths, mean, deviation, sampled } = await hinted(() =>
-      interruptible(() => evaluatePolicy(policy, engine, { episodes, deterministic, seed })),
-    )
-    const parts = explain === true ? await explained(policy, engine, { episodes, deterministic, seed }) : null
+    const { returns, lengths, mean, deviation, sampled } =
+      swarm?.evaluation ?? (await hinted(() => interruptible(() => evaluatePolicy(policy, engine, play))))
+    const parts = explain === true ? await explained(policy, engine, play) : null
     if (gif !== undefined) await writeGif(policy, engine, { deterministic, seed }, gif)
     const { environment, algorithm, version } = policy.facts
     const actions = sampled ? 'sampled' : 'likeliest'
@@ -68,10 +69,11 @@ export const addEval: AddCommand = (program, { io }, finish) => {
       mean,
       deviation,
       ...(differences.length === 0 ? {} : { differences }),
+      ...(swarm === null ? {} : { peers: swarm.peers }),
     }
     const text = `${harmless(environment.id)}, version ${version}, from ${policy.from}: mean return ${shownMean(mean)} ± ${shownMean(deviation)} over ${episodes} episodes with ${sampled ? 'sampled actions' : 'greedy actions'}`
     const all = { ...report, returns: [...returns], lengths: [...lengths], ...(parts === null ? {} : { parts }) }
-    io.out.write(json ? `${JSON.stringify(all)}\n` : `${text}\n${parts === null ? '' : ranking(parts)}`)
+    io.out.write(json ? `${JSON.stringify(all)}\n` : `${swarm?.table ?? ''}${text}\n${parts === null ? '' : ranking(parts)}`)
     finish(DONE)
   })
 }

@@ -5,6 +5,7 @@ import type { WhichReplica } from '../../policies/files/saved-policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
+import { EVAL_EPISODES, EVAL_SEED } from '../limits.ts'
 import { addSavedArguments, environmentChoice, reportedPlay, savedPolicy } from '../saved.ts'
 
 interface Flags {
@@ -33,19 +34,31 @@ export const addExport: AddCommand = (program, { io }, finish) => {
     if (chosen === undefined) throw new GrapevineError('usage', 'local', `--format must be ${EXPORT_FORMATS.join(', ')}, not "${format}".`)
     if (out === undefined) throw new GrapevineError('usage', 'local', 'export needs --out: the file to write (for tfjs, the folder).')
     const choice = await environmentChoice(env, set, io.err)
-    const policy = await savedPolicy(path, of, choice, io.err).catch(async (error: unknown) => {
-      if (!(error instanceof GrapevineError && error.code === 'program_learns') || chosen !== 'safetensors') throw error
-      // Such a run has no policy that can be run here, and parameters all the same.
-      const { exportParameters } = await import('../../platform/node/program/export.ts')
-      const { task, ...rest } = await exportParameters(path, of as WhichReplica, out)
-      const told = { out, format, from: rest.from, environment: task, version: rest.version, returnMean: rest.returnMean, evaluation: null }
-      io.out.write(
-        json
-          ? `${JSON.stringify(told)}\n`
-          : `wrote ${harmless(out)}: the parameters of ${harmless(task)}, version ${rest.version}, from ${rest.from}\n`,
-      )
-      return null
-    })
+    const play = { episodes: EVAL_EPISODES, deterministic: false, seed: EVAL_SEED }
+    const swarm = of === 'swarm' ? await (await import('../swarm-best.ts')).bestOfSwarm(path, choice, network ?? null, play, io.err) : null
+    const policy =
+      swarm?.policy ??
+      (await savedPolicy(path, of, choice, io.err).catch(async (error: unknown) => {
+        if (!(error instanceof GrapevineError && error.code === 'program_learns') || chosen !== 'safetensors') throw error
+        // Such a run has no policy that can be run here, and parameters all the same.
+        const { exportParameters } = await import('../../platform/node/program/export.ts')
+        const { task, ...rest } = await exportParameters(path, of as WhichReplica, out)
+        const told = {
+          out,
+          format,
+          from: rest.from,
+          environment: task,
+          version: rest.version,
+          returnMean: rest.returnMean,
+          evaluation: null,
+        }
+        io.out.write(
+          json
+            ? `${JSON.stringify(told)}\n`
+            : `wrote ${harmless(out)}: the parameters of ${harmless(task)}, version ${rest.version}, from ${rest.from}\n`,
+        )
+        return null
+      }))
     if (policy === null) return finish(DONE)
     const { facts } = policy
     const undescribed = facts.network.own !== undefined && facts.graph === undefined
@@ -54,8 +67,9 @@ export const addExport: AddCommand = (program, { io }, finish) => {
       ? await (await import('../../platform/node/modules/own-network.ts')).registerSavedNetwork(facts.network, network ?? null)
       : null
     // An export holds all that another format needs, so it is converted without its environment.
-    const here = policy.checkpoint !== null || of === 'mean' ? await reportedPlay(policy, choice, io.err) : null
-    const { evaluation, lacking } = await exportPolicy(policy, chosen, out, { engine, played: of === 'mean' ? here!.played : null })
+    const here = swarm ?? (policy.checkpoint !== null || of === 'mean' ? await reportedPlay(policy, choice, io.err) : null)
+    const { evaluation: ofMean, lacking } = await exportPolicy(policy, chosen, out, { engine, played: of === 'mean' ? here!.played : null })
+    const evaluation = swarm === null ? ofMean : { mean: swarm.evaluation.mean, episodes: play.episodes }
     const differences = here?.differences ?? []
     if (lacking !== null) io.err.write(`grapevine: ${lacking}\n`)
     const { environment, version, returnMean } = facts
@@ -68,12 +82,13 @@ export const addExport: AddCommand = (program, { io }, finish) => {
       returnMean,
       evaluation,
       ...(differences.length === 0 ? {} : { differences }),
+      ...(swarm === null ? {} : { peers: swarm.peers }),
     }
     const tested = evaluation === null ? '' : `; mean return ${mean(evaluation.mean)} over ${evaluation.episodes} episodes`
     io.out.write(
       json
         ? `${JSON.stringify(report)}\n`
-        : `wrote ${harmless(out)}: ${harmless(environment.id)}, version ${version}, from ${policy.from}${tested}\n`,
+        : `${swarm?.table ?? ''}wrote ${harmless(out)}: ${harmless(environment.id)}, version ${version}, from ${policy.from}${tested}\n`,
     )
     finish(DONE)
   })

@@ -145,6 +145,6 @@ export async function adopt(snapshot: Downloaded, run: Run, ports: PeerPorts, ch
 }
 
 /** Parameters, perhaps a target, and normalisers. */
-export function maxBodyBytes(run: Run): number {
+export function maxBodyBytes(run: Pick<Run, 'parameterCount'>): number {
   return 2 * 4 * run.parameterCount + REPLICA_OVERHEAD_BYTES
 }

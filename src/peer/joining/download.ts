@@ -27,6 +27,8 @@ import {
 export interface DownloadPorts {
   readonly network: Network
   readonly clock: Clock
+  /** Another protocol that serves bodies in the same messages. */
+  readonly protocol?: string
 }
 
 /** The manifest's bytes as that peer has them. */
@@ -61,21 +63,29 @@ export async function requestOffer(
 ): Promise<Offer> {
   const untilMs = ports.clock.now() + patienceMs
   for (;;) {
-    const answer = await ask(ports, peer, { kind: 'snapshot' }, signal, freezeMs(maxBodyBytes))
-    if (answer.kind === 'offer') {
-      if (answer.offer.bodyBytes > maxBodyBytes) {
-        throw new GrapevineError(
-          'too_large',
-          'peer',
-          `Peer ${peer} offers a snapshot of ${answer.offer.bodyBytes} bytes where the model needs at most ${maxBodyBytes}.`,
-        )
-      }
-      return answer.offer
+    try {
+      return await askForOffer(ports, peer, encodeStateRequest({ kind: 'snapshot' }), maxBodyBytes, signal)
+    } catch (error) {
+      if (!(error instanceof GrapevineError && error.code === 'busy')) throw error
     }
-    if (answer.kind !== 'error' || answer.code !== 'busy') throw unexpected(peer, answer)
     if (ports.clock.now() >= untilMs) throw new GrapevineError('busy', 'peer', `Peer ${peer} serves others.`)
     await ports.clock.sleep(BUSY_RETRY_MS, signal)
   }
+}
+
+/** The offer with which `peer` answers `request`. Throws the code of its refusal, or `too_large`. */
+export async function askForOffer(
+  ports: DownloadPorts,
+  peer: PeerId,
+  request: Uint8Array,
+  maxBodyBytes: number,
+  signal: AbortSignal,
+): Promise<Offer> {
+  const answer = await ask(ports, peer, request, signal, freezeMs(maxBodyBytes))
+  if (answer.kind !== 'offer') throw unexpected(peer, answer)
+  if (answer.offer.bodyBytes <= maxBodyBytes) return answer.offer
+  const message = `Peer ${peer} offers a snapshot of ${answer.offer.bodyBytes} bytes where the model needs at most ${maxBodyBytes}.`
+  throw new GrapevineError('too_large', 'peer', message)
 }
 
 /** The body of `offer`, whole and verified; tells the donor that it may let go. */
@@ -210,9 +220,15 @@ async function* verified(chunks: AsyncIterable<Uint8Array>, offer: Offer, peer: 
   }
 }
 
-async function ask(ports: DownloadPorts, peer: PeerId, request: StateRequest, signal: AbortSignal, workMs = 0): Promise<StateResponse> {
-  const body = encodeStateRequest(request)
-  const bytes = await ports.network.request(peer, STATE_PROTOCOL, body, {
+async function ask(
+  ports: DownloadPorts,
+  peer: PeerId,
+  request: StateRequest | Uint8Array,
+  signal: AbortSignal,
+  workMs = 0,
+): Promise<StateResponse> {
+  const body = request instanceof Uint8Array ? request : encodeStateRequest(request)
+  const bytes = await ports.network.request(peer, ports.protocol ?? STATE_PROTOCOL, body, {
     maxResponseBytes: MAX_RESPONSE_BYTES,
     timeoutMs: REQUEST_TIMEOUT_MS + workMs,
     workMs,

@@ -25,7 +25,18 @@ import {
 } from './limits.ts'
 import { isRunning } from './processes.ts'
 
-export type ControlCommand = 'status' | 'stop' | 'pause' | 'resume' | 'invite' | 'meet' | 'peers' | 'ban' | 'unban' | 'checkpoint'
+export type ControlCommand =
+  | 'status'
+  | 'stop'
+  | 'pause'
+  | 'resume'
+  | 'invite'
+  | 'meet'
+  | 'peers'
+  | 'ban'
+  | 'unban'
+  | 'checkpoint'
+  | 'policies'
 
 /** A whole request: the command and what it takes, not judged yet. */
 export type ControlRequest = Readonly<Record<string, unknown>>

@@ -18,6 +18,7 @@ import { type LoadedCheckpoint, listCheckpoints, loadBest, loadCheckpoint } from
 import { decodeSafetensors } from '../../store/formats/safetensors.ts'
 import { sealIn } from '../../store/formats/seal.ts'
 import { decodePolicy, isPolicy, requireDigest } from '../../store/policy-file.ts'
+import { checkedPolicy, type KnownPeer, loadRoster, policyName, shapeOf } from '../../store/swarm-policies.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { sha256Hex } from '../../util/sha256.ts'
 import { decodeManifest, requireOwn } from '../../wire/manifest.ts'
@@ -50,6 +51,35 @@ export async function loadSavedPolicy(path: string, of: WhichReplica, choice: En
     return { ...policy, from: path, checkpoint: null, damaged: [] }
   }
   return fromCheckpoint(checkpointAt(path, bytes), path, choice)
+}
+
+/** A trusted peer that a data folder knows. `problem`: why the policy that is kept of it cannot be used. */
+interface KeptPolicy extends KnownPeer {
+  readonly policy: SavedPolicy | null
+  readonly problem: string | null
+}
+
+/** What the data folder at `path` keeps of the trusted peers of the run that was saved last, and the name of its own peer. */
+export async function loadKeptPolicies(
+  path: string,
+  choice: EnvironmentChoice,
+): Promise<{ readonly name: string | null; readonly peers: readonly KeptPolicy[] }> {
+  const storage = folderStorage(resolve(path))
+  const own = await loadCheckpoint(storage, path)
+  const roster = await loadRoster(storage, own.facts.run)
+  const peers: KeptPolicy[] = []
+  for (const peer of roster.peers) {
+    const name = policyName(own.facts.run, peer.id)
+    const bytes = peer.fetchedAtUnixSeconds === null ? null : await storage.read(name)
+    try {
+      const policy = bytes === null ? null : fromCheckpoint(checkedPolicy(bytes, shapeOf(own)), name, choice)
+      peers.push({ ...peer, policy, problem: null })
+    } catch (error) {
+      if (!(error instanceof GrapevineError && error.code === 'bad_checkpoint')) throw error
+      peers.push({ ...peer, policy: null, problem: `${name} cannot be used: ${error.data.problem}` })
+    }
+  }
+  return { name: roster.name, peers }
 }
 
 /** Throws `bad_policy` where an export is damaged. */

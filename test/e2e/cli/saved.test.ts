@@ -155,7 +155,7 @@ test('bad input gets one sentence and its exit code', async () => {
     [['export', data], 2, /^grapevine: export needs --out/],
     [['export', data, '--out', at('x'), '--format', 'h5'], 2, /^grapevine: --format must be safetensors, onnx, tfjs, not "h5"\.$/],
     [['export', data, '--out', folder], 1, /^grapevine: Cannot write gv-\S+ in \S+: .*directory.*\.$/],
-    [['eval', data, '--of', 'first'], 2, /^grapevine: --of must be best, self, mean, not "first"\.$/],
+    [['eval', data, '--of', 'first'], 2, /^grapevine: --of must be best, self, mean, swarm, not "first"\.$/],
     [['eval', data, '--episodes', '0'], 2, /^grapevine: --episodes must be a whole number from 1 to 1000000, not "0"\.$/],
     [['eval', at('nowhere')], 1, /^grapevine: There is nothing at .*nowhere; name a data folder/],
     [

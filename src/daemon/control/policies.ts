@@ -1,0 +1,40 @@
+/** A daemon's part in `--of swarm`: it keeps its trusted peers' best policies, and fetches them when the command line asks. */
+import { resolve } from 'node:path'
+import type { Fetched } from '../../peer/policies/kept.ts'
+import { SwarmPolicies, type SwarmPoliciesOptions } from '../../peer/policies/policies.ts'
+import { CONTROL_TIMEOUT_MS } from '../../platform/node/limits.ts'
+import type { PeerSettings } from '../../settings/settings.ts'
+import { loadRoster } from '../../store/swarm-policies.ts'
+import { within } from '../../util/deadline.ts'
+
+export interface PolicyKeeping {
+  /** A fetch may take longer than an answer: then `fetched` is null, and the asker asks `again`, which waits for the same fetch. */
+  readonly command: (request: { readonly again?: unknown }) => Promise<{ readonly fetched: Fetched | null }>
+  stop(): Promise<void>
+}
+
+/** Nothing is served or kept in the run of a training loop, whose policy nothing here can play. */
+export async function keepPolicies(
+  options: Omit<SwarmPoliciesOptions, 'roster'>,
+  name: string,
+  swarmKey: PeerSettings['swarmKey'],
+): Promise<PolicyKeeping> {
+  const { peer, ports } = options
+  if ('program' in peer.run.manifest) return { command: async () => ({ fetched: {} }), stop: async () => undefined }
+  const swarmKeyFile = swarmKey !== null && 'file' in swarmKey ? resolve(swarmKey.file) : null
+  const policies = new SwarmPolicies({ ...options, roster: { ...(await loadRoster(ports.storage, peer.run.id)), name, swarmKeyFile } })
+  policies.start()
+  let fetching: Promise<Fetched> | null = null
+  return {
+    async command({ again }) {
+      if (again !== true || fetching === null) fetching = policies.fetchAll()
+      let fetched: Fetched | null = null
+      const done = fetching.then((all) => {
+        fetched = all
+      })
+      await within(ports.clock, CONTROL_TIMEOUT_MS / 2, done)
+      return { fetched }
+    },
+    stop: () => policies.stop(),
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * Brings the trusted peers' best policies in a data folder up to date (peer/policies). The folder's daemon does it where one runs; else this process
+ * holds the folder for a moment, and dials the peers that it lists with the folder's identity, secret and swarm key. It listens on no port.
+ */
+import { resolve } from 'node:path'
+import { type Fetched, KeptPolicies } from '../peer/policies/kept.ts'
+import { systemClock } from '../platform/node/clock.ts'
+import { askDaemon } from '../platform/node/control.ts'
+import { systemLog } from '../platform/node/log.ts'
+import { systemRandom } from '../platform/node/random.ts'
+import { folderStorage } from '../platform/node/storage.ts'
+import { loadCheckpoint } from '../store/checkpoints.ts'
+import { openDataFolder } from '../store/data-folder.ts'
+import { loadIdentity } from '../store/identity.ts'
+import { lockHolder } from '../store/lock.ts'
+import { loadRunSecret } from '../store/run-secret.ts'
+import { loadRoster, shapeOf } from '../store/swarm-policies.ts'
+import { createSwarm } from '../swarm/host.ts'
+import { messageOf } from '../util/errors.ts'
+import { encodeCredential } from '../wire/credential.ts'
+import { swarmKeyOf } from './control/access-files.ts'
+
+export interface SwarmFetch {
+  readonly fetched: Fetched
+  /** Why no peer was asked, in a sentence; null: all were. */
+  readonly failure: string | null
+}
+
+/** Never rejects. */
+export async function fetchSwarmPolicies(folder: string): Promise<SwarmFetch> {
+  try {
+    return { fetched: await ((await lockHolder(resolve(folder))) === null ? visit(folder) : askToFetch(folder)), failure: null }
+  } catch (error) {
+    return { fetched: {}, failure: messageOf(error) }
+  }
+}
+
+/** See control/policies.ts. */
+async function askToFetch(folder: string): Promise<Fetched> {
+  for (let again = false; ; again = true) {
+    const { fetched } = (await askDaemon(folder, 'policies', { again })) as { readonly fetched: Fetched | null }
+    if (fetched !== null) return fetched
+  }
+}
+
+async function visit(path: string): Promise<Fetched> {
+  const own = await loadCheckpoint(folderStorage(resolve(path)), path)
+  const { run, peer: author } = own.facts
+  const roster = await loadRoster(folderStorage(resolve(path)), run)
+  if (roster.peers.length === 0) return {}
+  const swarmKey = await swarmKeyOf(roster.swarmKeyFile === null ? null : { file: roster.swarmKeyFile })
+  const folder = await openDataFolder(path)
+  try {
+    const storage = folderStorage(folder.path, undefined, folder.verify)
+    const secret = await loadRunSecret(storage, run)
+    const credential = encodeCredential({ incarnation: 0, trustsAll: false, name: null }, { run, author, secret })
+    const ports = { clock: systemClock, random: systemRandom, log: systemLog({ level: 'error', json: true }) }
+    const identitySeed = await loadIdentity(storage, systemRandom)
+    const network = createSwarm({ ...ports, identitySeed, listen: [], announce: [], mdns: false, swarmKey })
+    const { signal } = new AbortController()
+    try {
+      await network.start(signal)
+      const kept = new KeptPolicies({ ports: { ...ports, network, storage }, run, shape: shapeOf(own), roster, credential, signal })
+      return await kept.fetch(kept.ids)
+    } finally {
+      await network.stop()
+    }
+  } finally {
+    await folder.release()
+  }
+}

@@ -1,0 +1,145 @@
+/** Fetches the best policies of trusted peers into the data folder (store/swarm-policies.ts). A peer that fails costs its own policy, within a deadline. */
+import type { PeerId } from '../../ports/network.ts'
+import { checkedPolicy, type KnownPeer, type PolicyShape, policyName, type Roster, saveRoster } from '../../store/swarm-policies.ts'
+import { joined } from '../../util/bytes.ts'
+import { withDeadline } from '../../util/deadline.ts'
+import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { maxBodyBytes } from '../joining/adopt.ts'
+import { askForOffer, downloadBody, freezeMs } from '../joining/download.ts'
+import { ANSWER_TIMEOUT_MS } from '../joining/limits.ts'
+import { reachPeer } from '../members/reach-peer.ts'
+import type { PeerPorts } from '../run/run.ts'
+import { FETCHES_AT_ONCE, MAX_KEPT_PEERS } from './limits.ts'
+import { BEST, POLICY_PROTOCOL } from './protocol.ts'
+
+/** For each peer that was asked: why its policy was not fetched, as a clause; null: it was. */
+export type Fetched = Readonly<Record<PeerId, string | null>>
+
+export interface KeptOptions {
+  readonly ports: Pick<PeerPorts, 'network' | 'clock' | 'storage'>
+  /** Run id, hex. */
+  readonly run: string
+  readonly shape: PolicyShape
+  readonly roster: Roster
+  /** Empty where the others hear this peer's by gossip. */
+  readonly credential: Uint8Array
+  readonly signal: AbortSignal
+}
+
+/** By the code of the error. */
+const PROBLEMS: Readonly<Record<string, string>> = {
+  refused: 'it does not answer',
+  timeout: 'it does not answer',
+  reset: 'it broke off, or its version of Grapevine serves no policies',
+  wrong_peer: 'it does not answer',
+  swarm_key: 'its swarm key is not known here',
+  not_admitted: 'it does not admit this peer',
+}
+
+export class KeptPolicies {
+  readonly #options: KeptOptions
+  /** The one that was alive last comes last. */
+  readonly #peers: Map<PeerId, KnownPeer>
+  /** The last fetch from each peer, while it is under way. */
+  readonly #fetching = new Map<PeerId, Promise<string | null>>()
+  #saved: { readonly text: string; readonly written: Promise<void> } | null = null
+  /** Downloaded so far. */
+  bytes = 0
+
+  constructor(options: KeptOptions) {
+    this.#options = options
+    this.#peers = new Map(options.roster.peers.map((peer) => [peer.id, peer]))
+  }
+
+  get ids(): readonly PeerId[] {
+    return [...this.#peers.keys()]
+  }
+
+  /** These are alive and trusted now; the longest gone make room for them. Fails with `storage`. */
+  async note(alive: readonly Omit<KnownPeer, 'fetchedAtUnixSeconds'>[]): Promise<void> {
+    const { ports, run } = this.#options
+    for (const { id, name, addresses } of alive.slice(0, MAX_KEPT_PEERS)) {
+      const known = this.#peers.get(id)
+      this.#peers.delete(id)
+      const where = addresses.length > 0 ? addresses : (known?.addresses ?? [])
+      this.#peers.set(id, {
+        id,
+        name: name ?? known?.name ?? null,
+        addresses: where,
+        fetchedAtUnixSeconds: known?.fetchedAtUnixSeconds ?? null,
+      })
+    }
+    const dropped = this.ids.slice(0, -MAX_KEPT_PEERS)
+    for (const id of dropped) this.#peers.delete(id)
+    await Promise.all([this.#save(), ...dropped.map((id) => ports.storage.remove(policyName(run, id)))])
+  }
+
+  /** Of those among `ids` that are known; dials those that are not connected. Never rejects. */
+  async fetch(ids: readonly PeerId[]): Promise<Fetched> {
+    const waiting = ids.filter((id) => this.#peers.has(id))
+    const fetched: Record<PeerId, string | null> = {}
+    const work = async () => {
+      for (let id = waiting.pop(); id !== undefined; id = waiting.pop()) fetched[id] = await this.#inTurn(id)
+    }
+    await Promise.all(Array.from({ length: FETCHES_AT_ONCE }, work))
+    return fetched
+  }
+
+  /** After the fetch that is under way, whose policy may be older; if that one fails, so does this. */
+  #inTurn(id: PeerId): Promise<string | null> {
+    const turn = (this.#fetching.get(id) ?? Promise.resolve(null)).then(
+      (problem) => problem ?? this.#download(id).then(() => null, problemOf),
+    )
+    this.#fetching.set(id, turn)
+    return turn.finally(() => this.#fetching.get(id) === turn && this.#fetching.delete(id))
+  }
+
+  async #download(id: PeerId): Promise<void> {
+    const { ports, run, shape, credential, signal } = this.#options
+    const { network, clock, storage } = ports
+    const over = { network, clock, protocol: POLICY_PROTOCOL }
+    const maxBytes = maxBodyBytes(shape) + 2 * shape.manifestBytes.length + normaliserBytes(shape)
+    const late = new GrapevineError('timeout', 'peer', `Peer ${id} does not answer.`)
+    const offer = await withDeadline(clock, ANSWER_TIMEOUT_MS + freezeMs(maxBytes), signal, late, async (inTime) => {
+      const isConnected = network.peers().some((peer) => peer.id === id)
+      const { addresses = [] } = this.#peers.get(id) ?? {}
+      if (!isConnected && addresses.length === 0) throw late
+      if (!isConnected) await reachPeer({ network, clock, signal: inTime }, addresses)
+      return askForOffer(over, id, joined([Uint8Array.of(BEST), credential]), maxBytes, inTime)
+    })
+    const bytes = await downloadBody(over, id, offer, signal)
+    this.bytes += bytes.length
+    checkedPolicy(bytes, shape)
+    signal.throwIfAborted()
+    await storage.write(policyName(run, id), bytes)
+    const known = this.#peers.get(id)
+    if (known !== undefined) this.#peers.set(id, { ...known, fetchedAtUnixSeconds: clock.unixSeconds() })
+    await this.#save()
+  }
+
+  /** Settles when the list as it is now is stored. */
+  #save(): Promise<void> {
+    const { ports, run, roster } = this.#options
+    const peers = [...this.#peers.values()]
+    const text = JSON.stringify(peers)
+    if (text === this.#saved?.text || peers.length === 0) return this.#saved?.written ?? Promise.resolve()
+    const written = saveRoster(ports.storage, run, { ...roster, peers })
+    this.#saved = { text, written }
+    written.catch(() => {
+      this.#saved = null
+    })
+    return written
+  }
+}
+
+/** Four arrays of doubles each. */
+function normaliserBytes({ normaliserSizes }: PolicyShape): number {
+  return normaliserSizes.reduce((sum, size) => sum + 4 * size * Float64Array.BYTES_PER_ELEMENT, 0)
+}
+
+function problemOf(error: unknown): string {
+  if (!(error instanceof GrapevineError)) return messageOf(error)
+  if (error.code === 'refused' && error.fault === 'peer') return 'it does not trust this peer'
+  if (error.code === 'bad_checkpoint') return `its policy cannot be used: ${error.data.problem}`
+  return PROBLEMS[error.code] ?? error.message.replace(/\.$/, '')
+}

@@ -1,0 +1,110 @@
+/**
+ * The best policies of a swarm, for `--of swarm`. A running peer serves its own to trusted peers and keeps theirs: it fetches them every minute, when
+ * it is asked to, when one of them stops, and when it stops itself. So its data folder has them after everything has stopped, in whatever order.
+ */
+import type { PeerId } from '../../ports/network.ts'
+import type { Checkpoint } from '../../store/checkpoint-file.ts'
+import { bestName, readCheckpoint, scoreOf } from '../../store/checkpoints.ts'
+import { digitsOf } from '../../store/numbered-files.ts'
+import type { Roster } from '../../store/swarm-policies.ts'
+import { within } from '../../util/deadline.ts'
+import { messageOf } from '../../util/errors.ts'
+import { MAX_RESPONSE_BYTES } from '../../wire/limits.ts'
+import type { Peer } from '../peer.ts'
+import type { PeerPorts } from '../run/run.ts'
+import { type Fetched, KeptPolicies } from './kept.ts'
+import { FETCH_BYTES_PER_SECOND, FETCH_PERIOD_MS, HANDOVER_MS } from './limits.ts'
+import { LEAVING, POLICY_PROTOCOL } from './protocol.ts'
+import { PolicyServer } from './server.ts'
+
+export interface SwarmPoliciesOptions {
+  readonly peer: Pick<Peer, 'run' | 'trusted' | 'authors'>
+  readonly ports: PeerPorts
+  readonly secret: Uint8Array | null
+  /** As the data folder has it, with this peer's present name and swarm key. */
+  readonly roster: Roster
+  /** What a checkpoint would hold now. */
+  readonly current: () => Promise<Checkpoint>
+}
+
+export class SwarmPolicies {
+  readonly #options: SwarmPoliciesOptions
+  readonly #kept: KeptPolicies
+  readonly #server: PolicyServer
+  readonly #ending = new AbortController()
+
+  constructor(options: SwarmPoliciesOptions) {
+    const { peer, ports, secret, roster } = options
+    const { run, trusted } = peer
+    this.#options = options
+    this.#kept = new KeptPolicies({ ports, run: run.id, shape: run, roster, credential: new Uint8Array(), signal: this.#ending.signal })
+    this.#server = new PolicyServer({
+      ...{ ports, run: run.id, secret },
+      isTrusted: (id) => trusted.has(id),
+      best: () => this.#best(),
+      onLeaving: (id) => this.#kept.fetch([id]),
+    })
+  }
+
+  start(): void {
+    this.#server.serve()
+    const release = this.#options.peer.trusted.onChange(() => this.#note())
+    this.#ending.signal.addEventListener('abort', release)
+    this.#note()
+    // It ends by the abort.
+    this.#fetchNowAndThen().catch(() => undefined)
+  }
+
+  /** From every trusted peer that is or was in the run. Never rejects. */
+  fetchAll(): Promise<Fetched> {
+    this.#note()
+    return this.#kept.fetch(this.#kept.ids)
+  }
+
+  /** Exchanges policies with the connected trusted peers for HANDOVER_MS at most, while the learner and the network are still there. */
+  async stop(): Promise<void> {
+    const { network, clock } = this.#options.ports
+    const { signal } = this.#ending
+    const others = this.#connected()
+    this.#server.expire()
+    const limits = { maxResponseBytes: MAX_RESPONSE_BYTES, timeoutMs: HANDOVER_MS, signal }
+    const told = others.map((id) => network.request(id, POLICY_PROTOCOL, Uint8Array.of(LEAVING), limits))
+    await within(clock, HANDOVER_MS, Promise.allSettled([this.#kept.fetch(others), ...told]))
+    this.#ending.abort()
+  }
+
+  async #fetchNowAndThen(): Promise<never> {
+    for (let waitMs = FETCH_PERIOD_MS; ; ) {
+      await this.#options.ports.clock.sleep(waitMs, this.#ending.signal)
+      const before = this.#kept.bytes
+      this.#note()
+      await this.#kept.fetch(this.#connected())
+      waitMs = Math.max(FETCH_PERIOD_MS, (1_000 * (this.#kept.bytes - before)) / FETCH_BYTES_PER_SECOND)
+    }
+  }
+
+  #connected(): readonly PeerId[] {
+    const { peer, ports } = this.#options
+    const direct = new Set(ports.network.peers().flatMap(({ id, relayed }) => (relayed ? [] : [id])))
+    return peer.trusted.alive().filter((id) => direct.has(id))
+  }
+
+  #note(): void {
+    const { peer, ports } = this.#options
+    const { trusted, authors } = peer
+    const alive = trusted
+      .alive()
+      .map((id) => ({ id, name: trusted.nameOf(id), addresses: [...(authors.get(id)?.beacon?.addresses ?? [])] }))
+    // A data folder that cannot be written is reported with the next checkpoint.
+    this.#kept.note(alive).catch((error: unknown) => ports.log.info('the trusted peers could not be stored', { reason: messageOf(error) }))
+  }
+
+  /** What `--of best` would take after a checkpoint now, without writing one. */
+  async #best(): Promise<Checkpoint> {
+    const { peer, ports, current } = this.#options
+    const digits = digitsOf(peer.run.id)
+    const [now, { checkpoint: stored }] = await Promise.all([current(), readCheckpoint(ports.storage, bestName(digits), digits)])
+    const score = ({ facts }: Checkpoint) => scoreOf(facts) ?? Number.NEGATIVE_INFINITY
+    return stored !== null && score(stored) > score(now) ? stored : now
+  }
+}

@@ -1,0 +1,88 @@
+/** Gives this peer's best policy to trusted peers (protocol.ts). It holds one copy, which all who download at the same time share. */
+import type { PeerId } from '../../ports/network.ts'
+import { type Checkpoint, checkpointFile } from '../../store/checkpoint-file.ts'
+import { actingState } from '../../store/swarm-policies.ts'
+import { equalBytes } from '../../util/bytes.ts'
+import { decodeCredential } from '../../wire/credential.ts'
+import { MAX_CREDENTIAL_BYTES } from '../../wire/limits.ts'
+import { bodyDigest, chunkBytes, decodeStateRequest, encodeStateResponse, type Offer, type StateResponse } from '../../wire/state.ts'
+import type { PeerPorts } from '../run/run.ts'
+import { OFFER_KEPT_MS } from './limits.ts'
+import { BEST, LEAVING, POLICY_PROTOCOL } from './protocol.ts'
+
+export interface PolicyServerOptions {
+  readonly ports: Pick<PeerPorts, 'network' | 'clock' | 'workers'>
+  /** Run id, hex. */
+  readonly run: string
+  readonly secret: Uint8Array | null
+  readonly isTrusted: (peer: PeerId) => boolean
+  readonly best: () => Promise<Checkpoint>
+  /** Settles when the policy of a peer that is leaving has been fetched, or cannot be. */
+  readonly onLeaving: (peer: PeerId) => Promise<unknown>
+}
+
+const REFUSED: StateResponse = { kind: 'error', code: 'refused' }
+
+export class PolicyServer {
+  readonly #options: PolicyServerOptions
+  #held: Promise<{ readonly offer: Offer; readonly body: Uint8Array }> | null = null
+  #keptUntilMs = 0
+
+  constructor(options: PolicyServerOptions) {
+    this.#options = options
+  }
+
+  serve(): void {
+    this.#options.ports.network.serve(POLICY_PROTOCOL, 1 + MAX_CREDENTIAL_BYTES, async (peer, bytes) =>
+      encodeStateResponse(await this.#answer(peer, bytes)),
+    )
+  }
+
+  /** The next offer is made anew, whoever is downloading. */
+  expire(): void {
+    this.#held = null
+  }
+
+  /** A request that cannot be read throws, which resets its stream. */
+  async #answer(peer: PeerId, bytes: Uint8Array): Promise<StateResponse> {
+    const { isTrusted, onLeaving } = this.#options
+    if (bytes[0] === BEST) return isTrusted(peer) || this.#proves(peer, bytes.subarray(1)) ? this.#offer() : REFUSED
+    if (bytes[0] === LEAVING) return isTrusted(peer) ? onLeaving(peer).then(() => ({ kind: 'done' })) : REFUSED
+    const request = decodeStateRequest(bytes)
+    if (request.kind === 'done') return { kind: 'done' }
+    if (request.kind !== 'range') return REFUSED
+    // Only a peer that got the offer knows the digest that names the body.
+    const held = await this.#held
+    if (held === null || !equalBytes(held.offer.body, request.body)) return { kind: 'error', code: 'gone' }
+    this.#keep()
+    return { kind: 'range', bytes: held.body.subarray(request.offset, request.offset + request.length) }
+  }
+
+  #proves(author: PeerId, credential: Uint8Array): boolean {
+    const { run, secret } = this.#options
+    return credential.length > 0 && decodeCredential(credential, { run, author, secret }).proof === 'right'
+  }
+
+  async #offer(): Promise<StateResponse> {
+    if (this.#held === null || this.#options.ports.clock.now() >= this.#keptUntilMs) {
+      this.#keptUntilMs = Number.POSITIVE_INFINITY
+      this.#held = this.#seal().finally(() => this.#keep())
+    }
+    return { kind: 'offer', offer: (await this.#held).offer }
+  }
+
+  #keep(): void {
+    this.#keptUntilMs = this.#options.ports.clock.now() + OFFER_KEPT_MS
+  }
+
+  async #seal(): Promise<{ readonly offer: Offer; readonly body: Uint8Array }> {
+    const { compute } = this.#options.ports.workers
+    const best = await this.#options.best()
+    const parameterDigest = await compute.digest(best.state.parameters as Float32Array)
+    const body = await compute.sealTensors(checkpointFile({ ...best, state: actingState(best.state) }))
+    const chunks = await compute.chunkDigests(body, chunkBytes(body.length))
+    const { version, steps } = best.facts
+    const named = { body: bodyDigest(body.length, chunks), bodyBytes: body.length, chunks, parameterDigest }
+    return { offer: { ...named, version, steps, epoch: 0, sequence: 0 }, body }
+  }
+}

@@ -1,0 +1,106 @@
+/** Trusted peers keep each other's best policies, on virtual time. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { KeptPolicies } from '../../src/peer/policies/kept.ts'
+import { FETCH_PERIOD_MS, HANDOVER_MS } from '../../src/peer/policies/limits.ts'
+import { SwarmPolicies } from '../../src/peer/policies/policies.ts'
+import { MemoryStorage } from '../../src/platform/inline/storage.ts'
+import { type Checkpoint, decodeCheckpoint } from '../../src/store/checkpoint-file.ts'
+import { loadRoster, policyName } from '../../src/store/swarm-policies.ts'
+import { encodeCredential } from '../../src/wire/credential.ts'
+import { examplePeerId } from '../support/peer-ids.ts'
+import { type VirtualPeer, VirtualSwarm } from '../support/virtual-swarm.ts'
+
+const secret = new Uint8Array(16).fill(7)
+const roster = { name: null, swarmKeyFile: null, peers: [] }
+const SLOW = { updateMs: 2_000, sliceUpdates: 1 }
+
+/** Three peers of a run with normalisers; the last has no secret. `change` is applied to what a peer serves. */
+async function three() {
+  const swarm = new VirtualSwarm()
+  const add = async (name: string, own: Uint8Array | null, first?: VirtualPeer) => {
+    const how = first === undefined ? { wrappers: [{ id: 'normaliseObservations', options: {} }] } : { join: first.network.addresses() }
+    const member = await swarm.add({ ...SLOW, ...how, credential: { secret: own, name } })
+    const { peer, ports, keeper } = member
+    const served = { change: async (checkpoint: Checkpoint) => checkpoint }
+    const policies = new SwarmPolicies({ peer, ports, secret: own, roster, current: async () => served.change(await keeper.current()) })
+    policies.start()
+    const keptOf = async ({ network }: VirtualPeer) => {
+      const bytes = await ports.storage.read(policyName(peer.run.id, network.id))
+      return bytes === null ? null : decodeCheckpoint(bytes)
+    }
+    return { ...member, id: member.network.id, served, policies, keptOf }
+  }
+  const a = await add('a', secret)
+  const [b, guest] = [await add('b', secret, a), await add('guest', null, a)]
+  await swarm.clock.run(5_000)
+  return { swarm, a, b, guest }
+}
+
+test('policies are fetched every minute and when either peer stops, among trusted peers only', async () => {
+  const { swarm, a, b, guest } = await three()
+  const known = async () => (await loadRoster(a.ports.storage, a.peer.run.id)).peers
+  assert.deepEqual(await known(), [{ id: b.id, name: 'b', addresses: b.network.addresses(), fetchedAtUnixSeconds: null }])
+  await swarm.clock.run(FETCH_PERIOD_MS)
+  const early = (await a.keptOf(b))!
+  assert.deepEqual(Object.keys(early.state).sort(), [0, 1, 2, 3, 4].map((part) => `normaliser/0/${part}`).concat('parameters'))
+  assert.deepEqual([await a.keptOf(guest), await guest.keptOf(a)], [null, null])
+
+  await swarm.clock.run(10_000)
+  await swarm.during(Promise.all([a.peer.pause(), b.peer.pause()]))
+  await swarm.during(Promise.all([b.policies.stop(), b.peer.stop()]))
+  const [ofA, ofB] = await swarm.during(Promise.all([a.keeper.current(), b.keeper.current()]))
+  assert.ok(ofB.facts.version > early.facts.version)
+  assert.deepEqual(
+    [(await a.keptOf(b))!.state.parameters, (await b.keptOf(a))!.state.parameters],
+    [ofB.state.parameters, ofA.state.parameters],
+  )
+  await b.leave()
+  await swarm.clock.run(100)
+  assert.deepEqual(await swarm.during(a.policies.fetchAll()), { [b.id]: 'it does not answer' })
+  assert.ok((await known())[0]!.fetchedAtUnixSeconds !== null)
+})
+
+test('a peer that is not running proves the secret when it asks; without it, it is refused', async () => {
+  const { swarm, a } = await three()
+  const { run } = a.peer
+  const visit = async (number: number, own: Uint8Array | null) => {
+    const network = swarm.hub.join(examplePeerId(number))
+    const { signal } = new AbortController()
+    await swarm.during(network.start(signal))
+    const kept = new KeptPolicies({
+      ...{ ports: { network, clock: swarm.clock, storage: new MemoryStorage() }, run: run.id, shape: run, signal },
+      roster: { ...roster, peers: [{ id: a.id, name: 'a', addresses: [...a.network.addresses()], fetchedAtUnixSeconds: null }] },
+      credential: encodeCredential({ incarnation: 0, trustsAll: true, name: null }, { run: run.id, author: network.id, secret: own }),
+    })
+    return (await swarm.during(kept.fetch([a.id])))[a.id]
+  }
+  const refused = 'it does not trust this peer'
+  assert.deepEqual([await visit(7, secret), await visit(8, new Uint8Array(16)), await visit(9, null)], [null, refused, refused])
+})
+
+test('a policy that does not fit, or never comes, costs one fetch and leaves the kept one', async () => {
+  const { swarm, a, b } = await three()
+  assert.deepEqual(await swarm.during(a.policies.fetchAll()), { [b.id]: null })
+  const good = await a.keptOf(b)
+  const withParameters = (change: (parameters: Float32Array) => Float32Array) => async (checkpoint: Checkpoint) => ({
+    ...checkpoint,
+    state: { ...checkpoint.state, parameters: change(checkpoint.state.parameters as Float32Array) },
+  })
+  const cases: readonly (readonly [typeof b.served.change, RegExp])[] = [
+    [withParameters((parameters) => parameters.fill(Number.NaN, 3, 4)), /not finite/],
+    [withParameters((parameters) => parameters.slice(1)), /do not fit/],
+    [withParameters(() => new Float32Array(400_000)), /needs at most/],
+    [async (checkpoint) => ({ ...checkpoint, manifestBytes: checkpoint.manifestBytes.subarray(1) }), /another run/],
+    [() => new Promise(() => undefined), /does not answer/],
+  ]
+  for (const [change, problem] of cases) {
+    b.served.change = change
+    await swarm.clock.run(3_000)
+    assert.match((await swarm.during(a.policies.fetchAll()))[b.id]!, problem)
+    assert.deepEqual(await a.keptOf(b), good)
+  }
+  const beganMs = swarm.clock.now()
+  await swarm.during(a.policies.stop())
+  assert.equal(swarm.clock.now() - beganMs, HANDOVER_MS)
+})
