@@ -117,6 +117,7 @@ export function createPeer(choices: PeerChoices = {}): Peer {
         modules: task === null ? [] : [task.module],
         networkModule,
         cores: availableCores(),
+        variables: process.env,
         randomSeed,
       }),
     )

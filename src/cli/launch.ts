@@ -50,9 +50,12 @@ export async function launch(command: 'start' | 'join', flags: PeerFlags, { io, 
     program,
     faults,
     cores: availableCores(),
+    variables: io.env,
     randomSeed: systemRandom.uint32(),
   })
-  const settings = await withSharingChosen(await withOwnNetwork(await withSurvey(resolved), tryNetwork), timeTask)
+  const planned = await withOwnNetwork(await withSurvey(resolved), tryNetwork)
+  // At a rendezvous only the creator's machine is timed.
+  const settings = planned.rendezvous === undefined || flags.dryRun ? await withSharingChosen(planned, timeTask) : planned
   if (flags.dryRun) {
     const { dryRun } = await import('./dry-run.ts')
     io.out.write(dryRun(settings, { flags: onLine, file }, flags.json))

@@ -25,6 +25,7 @@ const FOUNDING: readonly [string, string][] = [
   ['--share-experience <x>', "use other peers' experience: up to 0.2, all, auto, none"],
   ['--init-from <file>', 'initial weights from an export or checkpoint'],
   ['--name <text>', 'name of the run'],
+  ['--rendezvous <addr>', 'same command on all machines: meet at HOST:PORT, or auto'],
   ['--resume [folder|run]', 'resume the last run of a data folder, or a named run'],
 ]
 
@@ -178,6 +179,7 @@ function flagFault(command: Command, word: string): string {
     return `${word} comes after a bare --, where nothing is a flag; leave that -- out.`
   }
   if (name === '--resume') return '--resume goes with start; grapevine start --resume finds the swarm by itself.'
+  if (name === '--rendezvous') return '--rendezvous goes with start, on every machine: it decides itself who joins.'
   if (FOUNDING.some(([flags]) => flags.startsWith(`${name} `))) return `${name} is decided by the run that you join; leave it out.`
   return unknownFlag(command, name)
 }

@@ -12,6 +12,7 @@ import { sourceOf } from '../envs/source.ts'
 import { newToken } from '../observe/dashboard/guard.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { MetricFiles } from '../observe/metrics/metric-files.ts'
+import { withOwnNetwork } from '../peer/joining/found.ts'
 import { obtainRun } from '../peer/joining/obtain.ts'
 import { storeOnceConfirmed, trustsAll } from '../peer/joining/secret.ts'
 import { Keeper } from '../peer/keeper.ts'
@@ -43,7 +44,7 @@ import type { Storage } from '../ports/storage.ts'
 import { resumeCommand } from '../settings/machines/commands.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { loadAddresses } from '../store/addresses.ts'
-import { type DataFolder, openDataFolder, requireFolder } from '../store/data-folder.ts'
+import { type DataFolder, openDataFolder, openSharedFolder, requireFolder } from '../store/data-folder.ts'
 import { loadIdentity } from '../store/identity.ts'
 import { nextIncarnation } from '../store/incarnation.ts'
 import { loadPort, savePort } from '../store/port.ts'
@@ -69,6 +70,7 @@ import { watchSize } from './outgrown.ts'
 import { withPort } from './process/free-port.ts'
 import { Life } from './process/life.ts'
 import { identityInUse, isFolderLost, learnerIsWell, outOfMemory, watchUntil } from './process/reasons-to-leave.ts'
+import { meetAtRendezvous } from './process/rendezvous.ts'
 import { RecordKeeper } from './record-keeper.ts'
 import { serveTabs, type Tabs, tabLink } from './tabs.ts'
 
@@ -107,7 +109,7 @@ export function createPeer(settings: PeerSettings, overrides: DaemonOverrides = 
 
 class Daemon implements PeerDaemon {
   readonly #life: Life
-  readonly #settings: PeerSettings
+  #settings: PeerSettings
   readonly #log: Log
   readonly #listeners: Listeners
   readonly #startedAtMs = systemClock.now()
@@ -188,7 +190,10 @@ class Daemon implements PeerDaemon {
   }
 
   async #start(signal: AbortSignal): Promise<void> {
-    const settings = await withSurvey(this.#settings)
+    const given = this.#settings
+    const planned = 'found' in given.run ? await withOwnNetwork(await withSurvey(given), tryNetwork) : given
+    const settings = await meetAtRendezvous(planned, { clock: systemClock, closers: this.#life.closers, warn: this.#warn, signal })
+    this.#settings = settings
     const owned = await this.#openFolder(signal)
     const { path: folder, verify } = owned
     const storage = folderStorage(folder, undefined, verify)
@@ -205,7 +210,6 @@ class Daemon implements PeerDaemon {
       ports,
       folder,
       readWeights: readInitialWeights,
-      tryNetwork,
       timeTask,
       signal,
       warn: this.#warn,
@@ -301,7 +305,7 @@ class Daemon implements PeerDaemon {
     const { run, dataDir } = this.#settings
     signal.throwIfAborted()
     if ('resume' in run) await requireFolder(dataDir)
-    const folder = await openDataFolder(dataDir)
+    const folder = await ('proposed' in run && dataDir !== null ? openSharedFolder(dataDir) : openDataFolder(dataDir))
     this.#life.closers.push(() => folder.release())
     void folder.lost.then((error) => this.#fail(error, 'data folder lost'))
     this.#dataDir = folder.path

@@ -53,3 +53,15 @@ export const RETURN_HISTORY_WINDOWS = 256
 
 /** Environments of a peer with an epsilon for each, below which peers explore too differently for their returns to be compared. */
 export const COMPARABLE_EPSILONS = 8
+
+/** How long a peer waits for the creator at `--rendezvous`: a scheduler may still be pulling its image. */
+export const RENDEZVOUS_MS = 900_000
+
+/** Processes of one job start within seconds of each other, so a longer wait is reported. */
+export const RENDEZVOUS_PATIENCE_MS = 15_000
+
+/** Between two attempts: short beside the start of a peer. */
+export const RENDEZVOUS_POLL_MS = 250
+
+/** For one attempt, where a firewall drops it. */
+export const RENDEZVOUS_CONNECT_MS = 3_000

@@ -37,6 +37,8 @@ export interface PeerFlags {
   readonly initFrom?: string
   /** Name of the run. */
   readonly name?: string
+  /** Same command on all machines: meet at HOST:PORT, or auto. */
+  readonly rendezvous?: string
   /** Resume the last run of a data folder, or a named run. */
   readonly resume?: string | boolean
   /** A hyperparameter, or env.OPTION; repeatable. */

@@ -99,6 +99,7 @@ const localShape = {
   listen: field((value) => addresses(value, 'listen')),
   announce: field((value) => ofOneHost(addresses(value, 'dial'))),
   lan: field(yesOrNo),
+  rendezvous: field((value) => (typeof value === 'string' ? { value } : { fault: `must be HOST:PORT or auto, not ${shown(value)}` })),
   browsers: field(yesOrNo),
   'no-mdns': field(yesOrNo),
   metrics: field(readMetrics),

@@ -131,6 +131,7 @@ function localOf(settings: Map, inPython: boolean) {
       'eval-every': evalEvery,
       'init-from': initFrom,
     },
+    rendezvous: mapOf(settings.rendezvous).address,
     ...{ cores: settings.cores, include: some(settings.include), exclude: some(settings.exclude) },
     ...{ observe, 'checkpoint-replay': checkpointReplay, continue: continues },
     ...(http === null

@@ -14,10 +14,12 @@ import type { JoinTarget } from './join-words.ts'
  * invitation names the run's id as well, and may carry its secret (hex), which nothing may print.
  */
 export type RunChoice =
-  | { readonly found: Founding }
-  | { readonly program: ProgramFounding }
+  | ProposedRun
   | { readonly resume: true; readonly runDigits?: string }
-  | { readonly join: readonly string[]; readonly runId?: string; readonly secret?: string }
+  | { readonly join: readonly string[]; readonly runId?: string; readonly secret?: string; readonly proposed?: ProposedRun }
+
+/** A run to create. A joiner has one at a rendezvous, where it would have created it had it come first. */
+export type ProposedRun = { readonly found: Founding } | { readonly program: ProgramFounding }
 
 export function chooseRun(
   sources: {
@@ -38,6 +40,7 @@ export function chooseRun(
   const namesTask = (sources.modules ?? []).some(({ file }) => namedSource(file)?.inPython)
   if (sources.command === 'join') {
     if (resumes) faults.add('usage', '--resume goes with start; grapevine start --resume finds the swarm by itself.')
+    if (given.rendezvous !== undefined) faults.add('usage', '--rendezvous goes with start, on every machine: it decides itself who joins.')
     return join(target, assigned, namesTask, faults)
   }
   if (resumes) return resume(given, assigned, namesTask, faults)

@@ -28,6 +28,7 @@ import {
   MAX_STEPS_PER_SECOND,
 } from './limits.ts'
 import { typedFlags } from './machines/commands.ts'
+import { type Rendezvous, rendezvousOf, type Variables } from './machines/rendezvous.ts'
 import { underOurNames } from './other-names.ts'
 import { chooseRun, isRunDigits, type RunChoice } from './run-choice.ts'
 
@@ -53,6 +54,8 @@ export interface PeerSettings {
   readonly networkModule: OwnModule | null
   /** The user's program that learns in the place of a learner of ours; null: none does. */
   readonly program: ProgramOffer | null
+  /** Where the peers of a scheduler's job meet; absent: `run` alone says how this peer comes to its run. */
+  readonly rendezvous?: Rendezvous
   /** null: the first free default folder. */
   readonly dataDir: string | null
   /** What trusted peers call this one; absent: its host's name. */
@@ -138,6 +141,8 @@ export interface SettingsSources {
   readonly faults?: readonly Fault[]
   /** Cores that this process may use, from which the default of `--cores` follows; absent: one. */
   readonly cores?: number
+  /** Of the process, for `--rendezvous auto`. */
+  readonly variables?: Variables
   /** The seed of a new run for which none is given. */
   readonly randomSeed: number
 }
@@ -203,8 +208,9 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
     )
   if (given.observe === true) refuseLearning(sources.command, given, faults)
   if (sources.program != null) refuseOwnLearner(given, assigned, faults)
+  const rendezvous = sources.command === 'start' ? rendezvousOf(given, sources.variables ?? {}, faults) : null
   const lan = given.lan === true
-  const listen = given.listen ?? defaultListen(lan)
+  const listen = given.listen ?? defaultListen(lan || rendezvous?.lan === true)
   if (given.upnp === true && listen.every(isLoopback))
     faults.add('usage', '--upnp needs --lan or --listen: a router opens no port of an address that is for this machine only.')
   const isKnown = given['swarm-key'] !== undefined || target.swarmKey !== null || given.allow !== undefined
@@ -221,6 +227,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
     program: sources.program ?? null,
     dataDir: given['data-dir'] ?? (typeof given.resume === 'string' && !isRunDigits(given.resume) ? given.resume : null),
     ...(given['peer-name'] === undefined ? {} : { peerName: given['peer-name'] }),
+    ...(rendezvous === null ? {} : { rendezvous }),
     listen,
     announce: given.announce ?? [],
     mdns: lan && given['no-mdns'] !== true,

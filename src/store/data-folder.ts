@@ -20,20 +20,25 @@ export function homeFolder(): string {
 }
 
 /** Fails with `data_dir_in_use` or `data_dir`. `home` is the user's home folder. */
-export async function openDataFolder(named: string | null, home = homeFolder()): Promise<DataFolder> {
+export function openDataFolder(named: string | null, home = homeFolder()): Promise<DataFolder> {
   if (named !== null) return open(resolve(named))
+  return openFirstFree((number) => defaultFolder(home, number), `default data folders in ${join(home, '.grapevine')}`)
+}
+
+/** For peers that were all given the same folder: that one, or where it is in use the first free one of `peers/2`, `peers/3`, ... in it. */
+export function openSharedFolder(named: string): Promise<DataFolder> {
+  return openFirstFree((number) => (number === 1 ? resolve(named) : resolve(named, 'peers', `${number}`)), `data folders in ${named}`)
+}
+
+async function openFirstFree(numbered: (number: number) => string, what: string): Promise<DataFolder> {
   for (let number = 1; number <= MAX_DEFAULT_FOLDERS; number++) {
     try {
-      return await open(defaultFolder(home, number))
+      return await open(numbered(number))
     } catch (error) {
       if (!(error instanceof GrapevineError && error.code === 'data_dir_in_use')) throw error
     }
   }
-  throw new GrapevineError(
-    'data_dir',
-    'local',
-    `All ${MAX_DEFAULT_FOLDERS} default data folders in ${join(home, '.grapevine')} are in use; choose one with --data-dir.`,
-  )
+  throw new GrapevineError('data_dir', 'local', `All ${MAX_DEFAULT_FOLDERS} ${what} are in use; choose one with --data-dir.`)
 }
 
 /** Fails with `data_dir` unless the folder, where one is named, is there: what is to be read is not made. */

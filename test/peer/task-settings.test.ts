@@ -89,15 +89,16 @@ test('what --dry-run printed is a settings file that founds the same run', () =>
     { env: 'LunarLander-v3', strategy: 'server', period: 'auto', outer: 'nesterov', http: '[::1]:9000', 'max-memory': '1GiB' },
     { env: 'CartPole-v1', algo: 'apex', 'share-experience': 0.1, moments: 'averaged', metrics: 'csv', seed: 5, name: 'x', until: 'solved' },
     { env: 'MinAtar/Breakout-v0', algo: 'ppo', preset: 'swarm', 'no-http': true, nice: 3, 'eval-every': 10_000, 'checkpoint-replay': true },
+    { rendezvous: 'head:4001', 'swarm-key': 'swarm.key' },
     { env: 'CartPole-v1', continue: true, until: 'solved,steps=100k' },
   ]
   for (const flags of cases) {
     const { settings, manifest } = resolve({ seed: 3, ...flags })
-    const { run: _, ...local } = settings
+    const { run: _, typed: _typed, ...local } = settings
     const printed = parse(stringify({ manifest, settings: local }, { aliasDuplicateObjects: false }))
     const again = resolve({}, settingsIn(printed))
     assert.deepEqual(again.manifest, manifest)
-    const { run: __, ...localAgain } = again.settings
+    const { run: __, typed: _typedAgain, ...localAgain } = again.settings
     assert.deepEqual(localAgain, local)
   }
   assert.deepEqual(settingsIn({ env: 'CartPole-v1' }), { env: 'CartPole-v1' })

@@ -9,7 +9,7 @@ export async function withPort(listen: readonly string[], port: number | null): 
   return listen.map((address) => address.replace(/\/tcp\/0$/, `/tcp/${port}`))
 }
 
-function isFree(host: string, port: number): Promise<boolean> {
+export function isFree(host: string, port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const server = createServer()
     server.once('error', () => resolve(false))

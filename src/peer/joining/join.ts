@@ -22,7 +22,15 @@ import { checkCompatible } from './compatible.ts'
 import { DonorCheck, FAR_DONOR, farDonor } from './donor-check.ts'
 import { downloadManifest, freezeMs, requestOffer } from './download.ts'
 import { isAnswer, knock } from './knock.ts'
-import { ANSWER_TIMEOUT_MS, CATCH_UP_TIMEOUT_MS, DIRECT_POLL_MS, DIRECT_TIMEOUT_MS, NO_RUN_MS, NO_RUN_RETRY_MS } from './limits.ts'
+import {
+  ANSWER_TIMEOUT_MS,
+  CATCH_UP_TIMEOUT_MS,
+  CREATING_MS,
+  DIRECT_POLL_MS,
+  DIRECT_TIMEOUT_MS,
+  NO_RUN_MS,
+  NO_RUN_RETRY_MS,
+} from './limits.ts'
 import { programRun } from './program-run.ts'
 
 export interface JoinedRun extends Adopted {
@@ -117,6 +125,20 @@ async function firstOf<T>(
     others.abort()
     await Promise.allSettled(attempts)
     unlink()
+  }
+}
+
+/** The manifest at `addresses`, for as long as a peer listens there that is still creating its run. */
+export async function awaitManifest(addresses: readonly string[], ports: PeerPorts, signal: AbortSignal): Promise<Uint8Array> {
+  const untilMs = ports.clock.now() + CREATING_MS
+  for (;;) {
+    try {
+      return (await findRun(addresses, null, ports, signal)).manifestBytes
+    } catch (error) {
+      const isCreating = error instanceof GrapevineError && (error.code === 'no_run' || error.code === 'timeout')
+      if (!isCreating || ports.clock.now() >= untilMs) throw error
+      await ports.clock.sleep(NO_RUN_RETRY_MS, signal)
+    }
   }
 }
 

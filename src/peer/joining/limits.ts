@@ -70,3 +70,6 @@ export const REPLICA_OVERHEAD_BYTES = 1_048_576
 
 /** A busy donor gets this long before another one is asked; serving a small model takes less. */
 export const BUSY_PATIENCE_MS = 2_000
+
+/** How long the creator at a rendezvous may take from listening to having a run: it starts its simulators and times them meanwhile. */
+export const CREATING_MS = 300_000

@@ -3,7 +3,7 @@ import type { Network, PeerId } from '../../ports/network.ts'
 import type { Storage } from '../../ports/storage.ts'
 import type { InitialWeights } from '../../ports/tensors.ts'
 import { resumeCommand } from '../../settings/machines/commands.ts'
-import type { RunChoice } from '../../settings/run-choice.ts'
+import type { ProposedRun, RunChoice } from '../../settings/run-choice.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { storedRun } from '../../store/addresses.ts'
 import type { Checkpoint } from '../../store/checkpoint-file.ts'
@@ -11,15 +11,17 @@ import { loadCheckpoint } from '../../store/checkpoints.ts'
 import { digitsOf } from '../../store/numbered-files.ts'
 import { isLoopback, readAddress } from '../../util/addresses/address.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
-import { decodeManifest, taskOf } from '../../wire/manifest.ts'
+import { decodeManifest, runId, taskOf } from '../../wire/manifest.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
 import { type TimeTask, withSharingChosen } from '../sharing/choice.ts'
 import { NO_SHARING, type SharingMode } from '../sharing/mode.ts'
 import type { Adopted } from './adopt.ts'
-import { foundRun, initialiseFrom, type NetworkTrial, withOwnNetwork } from './found.ts'
-import { joinRun } from './join.ts'
+import { checkCompatible } from './compatible.ts'
+import { foundRun, initialiseFrom } from './found.ts'
+import { awaitManifest, joinRun } from './join.ts'
 import { memoryWarning } from './memory-need.ts'
 import { foundProgramRun } from './program-run.ts'
+import { requireProposed } from './proposed.ts'
 import { resumeRun } from './resume.ts'
 import { createSecret, knownSecret, storeInvitedSecret } from './secret.ts'
 
@@ -30,7 +32,6 @@ interface Obtaining {
   readonly folder: string
   /** What `--init-from` names. */
   readonly readWeights: (path: string) => Promise<InitialWeights>
-  readonly tryNetwork: NetworkTrial
   readonly timeTask: TimeTask
   readonly signal: AbortSignal
   readonly warn: (code: string, message: string) => void
@@ -54,9 +55,9 @@ export async function obtainRun(obtaining: Obtaining): Promise<Obtained & { read
   return { ...obtained, secret: secret ?? (obtained.chosen === undefined ? null : await createSecret(id, ports)) }
 }
 
-async function obtain({ settings, ports, folder, readWeights, tryNetwork, timeTask, signal, warn }: Obtaining): Promise<Obtained> {
+async function obtain({ settings, ports, folder, readWeights, timeTask, signal, warn }: Obtaining): Promise<Obtained> {
   const stored = 'resume' in settings.run ? null : await storedCheckpoint(ports.storage, folder, settings, settings.program?.run)
-  if ('resume' in settings.run || (settings.continues && stored !== null)) {
+  if ('resume' in settings.run || (stored !== null && isContinued(stored, settings))) {
     const { run, caughtUp } = await resumeRun(settings, ports, folder, signal, warn)
     return { run, joined: caughtUp }
   }
@@ -74,20 +75,60 @@ async function obtain({ settings, ports, folder, readWeights, tryNetwork, timeTa
   if ('found' in choice) {
     // Read first: what is wrong with it is told before anything is built.
     const weights = settings.initFrom === null ? null : await readWeights(settings.initFrom)
-    const { run: chosen } = await withSharingChosen(await withOwnNetwork(settings, tryNetwork), timeTask)
+    const { run: chosen } = await withSharingChosen(settings, timeTask)
     const found = 'found' in chosen ? chosen.found : choice.found
     const run = await foundRun(settings, found, ports)
     if (weights !== null) await initialiseFrom(run, weights, settings.initFrom ?? '', warn)
     return created(run, found.sharing)
   }
-  const { run, joined } = await joinOrGoOn(choice, { settings, ports, folder, signal, warn })
+  const context = { settings, ports, folder, signal, warn }
+  const { run, joined } = await (choice.proposed === undefined
+    ? joinOrGoOn(choice, context)
+    : joinProposed(choice.join, choice.proposed, stored, context))
   if (stored !== null && stored.facts.run !== run.id) warn('run_left', leftBehind(stored, folder, settings))
+  return { run, joined }
+}
+
+type Context = Pick<Obtaining, 'settings' | 'ports' | 'folder' | 'signal' | 'warn'>
+
+/** At a rendezvous the creator continues the run that its command describes, and a joiner the one that it finds there. */
+function isContinued({ manifestBytes }: Checkpoint, settings: PeerSettings): boolean {
+  const { run, rendezvous, continues } = settings
+  if ('proposed' in run) return false
+  if (continues || rendezvous === undefined || !('found' in run || 'program' in run)) return continues
+  const manifest = decodeManifest(manifestBytes)
+  try {
+    requireProposed(manifest, run, settings)
+    checkCompatible(manifest, settings, true)
+    return true
+  } catch (error) {
+    if (error instanceof GrapevineError && error.code === 'cannot_join') return false
+    throw error
+  }
+}
+
+async function joinProposed(
+  addresses: readonly string[],
+  proposed: ProposedRun,
+  stored: Checkpoint | null,
+  { settings, ports, folder, signal, warn }: Context,
+): Promise<{ run: Run; joined: Adopted | null }> {
+  const manifestBytes = await awaitManifest(addresses, ports, signal)
+  requireProposed(decodeManifest(manifestBytes), proposed, settings)
+  const id = runId(manifestBytes)
+  // The user of this machine has named the same environment.
+  const own = { ...settings, allowPython: true, run: { join: addresses, runId: id } }
+  if (stored?.facts.run === id) {
+    const { run, caughtUp } = await resumeRun(own, ports, folder, signal, warn)
+    return { run, joined: caughtUp }
+  }
+  const { run, ...joined } = await joinRun(addresses, own, ports, signal, warn)
   return { run, joined }
 }
 
 async function joinOrGoOn(
   choice: Extract<RunChoice, { readonly join: unknown }>,
-  { settings, ports, folder, signal, warn }: Pick<Obtaining, 'settings' | 'ports' | 'folder' | 'signal' | 'warn'>,
+  { settings, ports, folder, signal, warn }: Context,
 ): Promise<{ run: Run; joined: Adopted | null }> {
   try {
     const { run, ...joined } = await joinRun(choice.join, settings, ports, signal, warn)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import math
+import os
 import time
 import warnings
 from collections.abc import Iterable, Mapping, Sequence
@@ -96,6 +97,8 @@ class Swarm:
         essential: Mapping[str, object] | None = None,
         normalisers: Sequence[SharedMoments] = (),
         lan: bool = False,
+        rendezvous: str | None = None,
+        swarm_key: str | os.PathLike[str] | None = None,
         data_dir: str | None = None,
         flags: Sequence[str] = (),
         every: float | None = None,
@@ -108,6 +111,8 @@ class Swarm:
         essential: settings that all peers of a run must have alike, such as {"gamma": 0.99}
         normalisers: whose statistics are shared
         lan: lets other machines of the local network find this one
+        rendezvous: "HOST:PORT" or "auto", the same in every process of a job: one creates or continues the run, the others join it
+        swarm_key: the file of a private swarm's key, which a rendezvous beyond this machine needs
         data_dir: where checkpoints are kept; a run that lies there goes on, unless `join` names one
         flags: more flags of `grapevine start` or `grapevine join`
         every: seconds between two exchanges with the daemon at least; unless given, 2 for 100,000 parameters, and from 0.05 to 5
@@ -117,6 +122,10 @@ class Swarm:
         self._normalisers = list(normalisers)
         self._every = _every_for(self._parameters.size) if every is None else every
         self._flags = [*(["--lan"] if lan else []), *flags]
+        if rendezvous is not None:
+            self._flags += ["--rendezvous", rendezvous]
+        if swarm_key is not None:
+            self._flags += ["--swarm-key", os.fspath(swarm_key)]
         self._first = ["join", join] if join else ["start"]
         digest, self._essential_alike = digests(essential or {})
         self._spec = {

@@ -1,0 +1,53 @@
+# Four peers as an indexed Job. The image is that of the Dockerfile beside this file, in a registry that the cluster reaches.
+#
+#   grapevine keygen
+#   kubectl create secret generic grapevine --from-file=swarm.key
+#   kubectl apply -f scripts/deploy/kubernetes-job.yaml
+#
+# `--rendezvous auto` means pod 0, so the Job, its Service and the pods' subdomain must have one name.
+apiVersion: v1
+kind: Service
+metadata: { name: grapevine }
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: { job-name: grapevine }
+---
+# Holds the run: a pod that is replaced resumes from it, and `grapevine export` reads it afterwards.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: grapevine }
+spec:
+  accessModes: [ReadWriteMany]
+  resources: { requests: { storage: 1Gi } }
+---
+apiVersion: batch/v1
+kind: Job
+metadata: { name: grapevine }
+spec:
+  completionMode: Indexed
+  completions: 4
+  parallelism: 4
+  template:
+    spec:
+      subdomain: grapevine
+      restartPolicy: OnFailure
+      securityContext: { fsGroup: 1000 }
+      containers:
+        - name: peer
+          image: grapevine
+          args:
+            - start
+            - --env=LunarLander-v3
+            - --until=minutes=30
+            - --rendezvous=auto
+            - --swarm-key=/key/swarm.key
+            - --data-dir=/data/run
+            - --no-http
+          resources: { limits: { cpu: '2', memory: 2Gi } }
+          volumeMounts:
+            - { name: key, mountPath: /key, readOnly: true }
+            - { name: data, mountPath: /data }
+      volumes:
+        - { name: key, secret: { secretName: grapevine, defaultMode: 0400 } }
+        - { name: data, persistentVolumeClaim: { claimName: grapevine } }

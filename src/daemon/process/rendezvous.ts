@@ -1,0 +1,83 @@
+/**
+ * `--rendezvous`: decides whether this process creates the run or joins it. The one that can bind the address creates; the others wait until it
+ * listens. The address is claimed by a UDP socket that reads nothing, because the TCP port is bound only much later, by libp2p.
+ *
+ * Fails with `timeout` where nobody has taken the address after RENDEZVOUS_MS.
+ */
+import { createSocket } from 'node:dgram'
+import { lookup } from 'node:dns/promises'
+import { connect, isIP } from 'node:net'
+import type { Clock } from '../../ports/clock.ts'
+import type { Rendezvous } from '../../settings/machines/rendezvous.ts'
+import { defaultListen, type PeerSettings } from '../../settings/settings.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { RENDEZVOUS_CONNECT_MS, RENDEZVOUS_MS, RENDEZVOUS_PATIENCE_MS, RENDEZVOUS_POLL_MS } from '../limits.ts'
+import type { Closers } from './closers.ts'
+import { isFree } from './free-port.ts'
+
+interface Meeting {
+  readonly clock: Pick<Clock, 'now' | 'sleep'>
+  /** Gets what releases the address. */
+  readonly closers: Pick<Closers, 'push'>
+  readonly warn: (code: string, message: string) => void
+  readonly signal: AbortSignal
+}
+
+/** The settings of the creator, which listens at the address, or of a joiner. Without a rendezvous they stay as they are. */
+export async function meetAtRendezvous(settings: PeerSettings, { clock, closers, warn, signal }: Meeting): Promise<PeerSettings> {
+  const { rendezvous, run } = settings
+  if (rendezvous === undefined) return settings
+  const { host, port, address } = rendezvous
+  const beganMs = clock.now()
+  let isTold = false
+  for (;;) {
+    const claimed = await claim(rendezvous)
+    if (claimed !== null) {
+      closers.push(claimed.release)
+      const isDefault = String(settings.listen) === String(defaultListen(rendezvous.lan))
+      const others = isDefault ? [] : settings.listen.filter((own) => !own.endsWith(`/tcp/${port}`))
+      return { ...settings, listen: [claimed.listen, ...others] }
+    }
+    if (!('found' in run || 'program' in run)) return settings
+    if (await answers(rendezvous, signal)) return { ...settings, run: { join: [address], proposed: run } }
+    const waitedMs = clock.now() - beganMs
+    const what = `${host}:${port} is no free address of this machine, and no peer listens there`
+    const check = 'check that one of the processes runs on that host, and that no firewall blocks the port'
+    if (waitedMs >= RENDEZVOUS_MS)
+      throw new GrapevineError('timeout', 'network', `${what} after ${RENDEZVOUS_MS / 60_000} minutes; ${check}.`)
+    if (waitedMs >= RENDEZVOUS_PATIENCE_MS && !isTold) {
+      isTold = true
+      warn('rendezvous_waits', `${what} yet. This peer waits up to ${RENDEZVOUS_MS / 60_000} minutes; ${check}.`)
+    }
+    await clock.sleep(RENDEZVOUS_POLL_MS, signal)
+  }
+}
+
+/** null: the address is another machine's or another process's, or its name is not known yet, as that of a pod which is still starting. */
+async function claim({ host, port }: Rendezvous): Promise<{ readonly listen: string; release(): void } | null> {
+  const found = await lookup(host, { order: 'ipv4first' }).catch(() => null)
+  if (found === null) return null
+  const socket = createSocket(found.family === 6 ? 'udp6' : 'udp4')
+  const isBound = await new Promise<boolean>((resolve) => {
+    socket.on('error', () => resolve(false))
+    socket.bind({ address: found.address, port, exclusive: true }, () => resolve(true))
+  })
+  // A machine may know its own name as a loopback address, while the others reach it by that name.
+  const ip = isIP(host) !== 0 ? host : found.family === 6 ? '::' : '0.0.0.0'
+  if (isBound && (await isFree(ip, port))) return { listen: `/ip${found.family}/${ip}/tcp/${port}`, release: () => void socket.close() }
+  socket.close()
+  return null
+}
+
+function answers({ host, port }: Rendezvous, signal: AbortSignal): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect({ host, port, signal, timeout: RENDEZVOUS_CONNECT_MS })
+    const end = (answer: boolean) => () => {
+      // A connection to a port of this machine that nobody listens on can be given that very port, and meet itself.
+      const isItself = socket.localPort === port && socket.localAddress === socket.remoteAddress
+      socket.destroy()
+      resolve(answer && !isItself)
+    }
+    socket.once('connect', end(true)).once('timeout', end(false)).on('error', end(false))
+  })
+}

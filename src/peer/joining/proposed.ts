@@ -1,0 +1,81 @@
+/** Peers that meet at a rendezvous are all started with the settings of a new run. Is a run that exists the one that they describe? */
+import type { ProposedRun } from '../../settings/run-choice.ts'
+import type { PeerSettings } from '../../settings/settings.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { seededRandom } from '../../util/random.ts'
+import type { RunManifest } from '../../wire/manifest.ts'
+import { planRun } from './found.ts'
+import { planProgramRun } from './program-run.ts'
+
+/** More differences than these are counted, not listed. */
+const SHOWN_DIFFERENCES = 6
+
+/** Values longer than this, such as a network, are not printed. */
+const SHOWN_CHARACTERS = 60
+
+type Own = Pick<PeerSettings, 'include' | 'exclude' | 'rendezvous'>
+
+/** Throws `cannot_join`, naming the settings that differ. */
+export function requireProposed(manifest: RunManifest, proposed: ProposedRun, settings: Own): void {
+  const found = differences(manifest, proposed, settings)
+  if (found.length === 0) return
+  const more = found.length > SHOWN_DIFFERENCES ? [`${found.length - SHOWN_DIFFERENCES} more differ`] : []
+  const listed = [...found.slice(0, SHOWN_DIFFERENCES), ...more].join(', ')
+  const message = `Cannot take part in the run at the rendezvous, which has other settings: ${listed}. Start every process with the same command, and give each job its own port.`
+  throw new GrapevineError('cannot_join', 'local', message, { field: found[0]!.split(' ')[0] })
+}
+
+/** As "learningRate is 0.001 there and 0.01 here". Files and a training loop's model are compared where any run is joined. */
+function differences(manifest: RunManifest, proposed: ProposedRun, settings: Own): string[] {
+  const theirs = settingsOf(manifest)
+  const [ours, ...alternatives] = plansOf(proposed, manifest, settings).map(settingsOf) as [Settings, ...Settings[]]
+  const names = [...new Set([...Object.keys(ours), ...Object.keys(theirs)])].filter(
+    (name) =>
+      (name !== '--seed' || settings.rendezvous?.seeded === true) && [ours, ...alternatives].every((own) => own[name] !== theirs[name]),
+  )
+  // All else follows from these.
+  const causes = names.filter((name) => name === '--env' || name === '--algo')
+  return (causes.length > 0 ? causes : names).map((name) => {
+    const [there = 'not set', here = 'not set'] = [theirs[name], ours[name]]
+    return Math.max(there.length, here.length) > SHOWN_CHARACTERS ? `${name} differs` : `${name} is ${there} there and ${here} here`
+  })
+}
+
+/** What this peer would have created. Where that depends on the speed of the creator's machine, each outcome. */
+function plansOf(proposed: ProposedRun, { averaging }: RunManifest, settings: Own): Plan[] {
+  const random = seededRandom(0, 'nonce')
+  // The creator is the server unless another is named.
+  const creator = averaging.partner
+  if ('program' in proposed) return [planProgramRun(proposed.program, random, creator)]
+  const { found } = proposed
+  const pooled = found.undecided === undefined ? [] : [{ ...found, ...found.undecided.ifPooled, sharing: POOLED }]
+  return [found, ...pooled].map((founding) => planRun(founding, random, creator, settings))
+}
+
+const POOLED = { kind: 'pooled', when: 'auto' } as const
+
+type Plan = ReturnType<typeof planRun> | ReturnType<typeof planProgramRun>
+
+/** By the name that a person sets them with, as text. */
+type Settings = Readonly<Record<string, string | undefined>>
+
+function settingsOf(plan: Plan): Settings {
+  const prefixed = (prefix: string, values: object) => Object.entries(values).map(([name, value]) => [prefix + name, value] as const)
+  const learned =
+    'program' in plan
+      ? []
+      : [
+          ...Object.entries({ '--env': plan.environment.id, '--algo': plan.algorithm.id, horizonSteps: plan.algorithm.horizonSteps }),
+          ...prefixed('', plan.algorithm.hyperparameters),
+          ...prefixed('env.', plan.environment.options),
+          ...Object.entries({ 'the network': plan.network, 'the list of wrappers': plan.wrappers, '--share-experience': plan.experience }),
+        ]
+  const all = [...learned, ...prefixed('averaging.', plan.averaging), ['--name', plan.name], ['--seed', plan.seed]] as const
+  return Object.fromEntries(all.map(([name, value]) => [name, typeof value === 'string' ? value : JSON.stringify(value, sortedKeys)]))
+}
+
+/** A manifest's keys are in the order of its encoding. */
+function sortedKeys(_: string, value: unknown): unknown {
+  if (value === null || typeof value !== 'object' || Array.isArray(value)) return value
+  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+}

@@ -1,0 +1,60 @@
+/** The address of `--rendezvous`: as it was given, or from the variables of a scheduler. Pure: nothing is looked up. */
+import { isLoopback, readAddress } from '../../util/addresses/address.ts'
+import type { Faults } from '../faults.ts'
+import type { GivenSettings } from '../flags.ts'
+
+export interface Rendezvous {
+  /** A name or an IP address. */
+  readonly host: string
+  readonly port: number
+  /** The same as a multiaddr. */
+  readonly address: string
+  /** Whether the peers must listen beyond this machine to reach each other. */
+  readonly lan: boolean
+  /** Whether the run's seed was given. One that was drawn differs between the processes and is not compared. */
+  readonly seeded: boolean
+}
+
+export type Variables = Readonly<Record<string, string | undefined>>
+
+/** Ports that `auto` chooses from: above those of services, and below those that Linux gives to outgoing connections. */
+const FIRST_AUTO_PORT = 20_000
+const AUTO_PORTS = 10_000
+
+/** null: none was asked for, or a fault was added. */
+export function rendezvousOf(given: GivenSettings, variables: Variables, faults: Faults): Rendezvous | null {
+  if (given.rendezvous === undefined) return null
+  const refuse = (why: string) => {
+    faults.add('usage', `--rendezvous ${why}`)
+    return null
+  }
+  const text = given.rendezvous === 'auto' ? scheduled(variables) : given.rendezvous
+  if (text === null)
+    return refuse('auto found no scheduler: neither MASTER_ADDR, SLURM_JOB_NODELIST nor JOB_COMPLETION_INDEX is set; give HOST:PORT.')
+  const read = readAddress(text.replace(/^localhost:/i, '127.0.0.1:'), 'dial')
+  if ('fault' in read) return refuse(`needs HOST:PORT or auto, and "${text}" is no address: ${read.fault}`)
+  if (read.peer !== null) return refuse('needs HOST:PORT without a peer id, since any of the processes may take the address.')
+  const lan = !isLoopback(read.target)
+  if (lan && given['swarm-key'] === undefined && given.allow === undefined && given.trust !== true)
+    return refuse(`${text} lets anybody on that network into the run; create a key with grapevine keygen, and add --swarm-key FILE.`)
+  const [, , host, , port] = read.target.split('/')
+  return { host: host!, port: Number(port), address: read.target, seeded: given.seed !== undefined, lan }
+}
+
+/** HOST:PORT of the first machine of this job; null outside of one. */
+function scheduled(variables: Variables): string | null {
+  const { MASTER_ADDR, MASTER_PORT, SLURM_JOB_ID, JOB_COMPLETION_INDEX, HOSTNAME } = variables
+  const port = FIRST_AUTO_PORT + ((Number(SLURM_JOB_ID) || 0) % AUTO_PORTS)
+  // torchrun's own store listens on MASTER_PORT.
+  if (MASTER_ADDR) return `${MASTER_ADDR.includes(':') ? `[${MASTER_ADDR}]` : MASTER_ADDR}:${MASTER_PORT ? Number(MASTER_PORT) + 1 : port}`
+  const nodes = variables.SLURM_STEP_NODELIST || variables.SLURM_JOB_NODELIST || variables.SLURM_NODELIST
+  if (nodes) return `${firstNode(nodes)}:${port}`
+  // The pods of an indexed Job are called JOB-INDEX, and found through a headless Service of the Job's name.
+  const job = JOB_COMPLETION_INDEX ? /^(.+)-\d+$/.exec(HOSTNAME ?? '')?.[1] : undefined
+  return job === undefined ? null : `${job}-0.${job}:${port}`
+}
+
+/** Of a SLURM host list, such as `gpu[03-05,7],cpu1`. */
+function firstNode(list: string): string {
+  return list.replace(/\[(\d+)[^\]]*\]/g, '$1').split(',')[0]!
+}

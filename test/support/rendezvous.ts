@@ -1,0 +1,53 @@
+/** One command started several times with --rendezvous, for its test and its benchmark. */
+
+import { mkdtempSync, rmSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { TestDaemon } from './daemon.ts'
+
+/** Generous: the machines that run this are slow and busy. */
+const DEADLINE_MS = 90_000
+
+/** Below the ports of outgoing connections, so that it stays free. */
+export async function freePort(): Promise<number> {
+  for (let port = 20_000 + (process.pid % 9_000); ; port++) {
+    const server = createServer()
+    const isFree = await new Promise((resolve) => {
+      server.once('error', () => resolve(false)).listen(port, '127.0.0.1', () => server.close(() => resolve(true)))
+    })
+    if (isFree) return port
+  }
+}
+
+/** The processes of one job, which share a data folder. */
+export class Job {
+  readonly dataDir = mkdtempSync(join(tmpdir(), 'grapevine-job-'))
+  readonly #daemons: TestDaemon[] = []
+
+  /** Starts a peer after each of `delaysMs`, all with the same words, and waits until each sees all others. */
+  start(words: readonly string[], delaysMs: readonly number[]) {
+    return Promise.all(
+      delaysMs.map(async (delayMs) => {
+        await sleep(delayMs)
+        const daemon = TestDaemon.spawn({ after: () => undefined }, words, { dataDir: this.dataDir, stepsPerSecond: 500 })
+        this.#daemons.push(daemon)
+        const { run, peer, addresses } = await daemon.event('listening', DEADLINE_MS)
+        await daemon.event('stats', DEADLINE_MS, ({ peers }) => peers === delaysMs.length - 1)
+        return { daemon, run, peer, addresses }
+      }),
+    )
+  }
+
+  /** As a scheduler ends a job. */
+  async stop(): Promise<void> {
+    for (const daemon of this.#daemons) daemon.signal('SIGTERM')
+    await Promise.all(this.#daemons.splice(0).map(({ ended }) => ended))
+  }
+
+  async remove(): Promise<void> {
+    await Promise.all(this.#daemons.map((daemon) => daemon.kill()))
+    rmSync(this.dataDir, { recursive: true, force: true })
+  }
+}
