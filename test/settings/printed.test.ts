@@ -39,6 +39,8 @@ test('it prints the same again', async () => {
     '--algo ppo --set learningRate=0.0007 --set finalClipRange=0.3 --set memory=8',
     '--env Pendulum-v1 --algo sac --swarm-key key --max-memory 1.3GiB',
     '--strategy pairwise --expect 100 --engine tfjs --no-http',
+    '--env LunarLander-v3',
+    '--env LunarLander-v3 --outer none',
     '--set env.length=1.0..2',
     `--resume --set env.python=(1,'a\\\\b',{'c':None}) --set env.processes='5'`,
     '--resume 0123abcd --data-dir somewhere',
