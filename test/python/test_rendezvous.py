@@ -5,10 +5,9 @@ import socket
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
+import grapevine
 import numpy as np
 from peers import WithPeers
-
-import grapevine
 
 
 class Rendezvous(WithPeers):
