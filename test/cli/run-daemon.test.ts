@@ -6,6 +6,7 @@ import { type RunOptions, runDaemon } from '../../src/cli/run-daemon.ts'
 import { type PeerSettings, resolveSettings } from '../../src/settings/settings.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
+import { encodeInvitation } from '../../src/wire/invitation.ts'
 import { FakeDaemon, type FakeIo, fakeIo, listening } from './fake.ts'
 
 function settings(until?: string): PeerSettings {
@@ -179,4 +180,18 @@ test('the line to paste brings the module of an environment of one’s own', asy
   daemon.stopped.resolve()
   await daemon.stop()
   assert.equal(await code, 0)
+})
+
+test("the line to paste has the token with the run's secret, also in a pipe, and an address where there is no secret", async () => {
+  const plain = { run: 'ab'.repeat(32), addresses: ['/ip4/10.0.0.1/tcp/1'], swarmKey: null }
+  const token = encodeInvitation({ ...plain, secret: new Uint8Array(16) })
+  for (const [invitation, word] of [
+    [token, token],
+    [encodeInvitation(plain), '/ip4/127.0.0.1/tcp/4001/p2p/12D3KooWself'],
+  ]) {
+    const { daemon, io, clock } = session({ json: false })
+    Object.assign(daemon, { invitation }).started.resolve()
+    await clock.run(1)
+    assert.ok(io.written.out.endsWith(`Paste this to join:\n  grapevine join ${word}\n`), io.written.out)
+  }
 })

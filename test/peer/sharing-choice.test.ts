@@ -84,12 +84,6 @@ test('so does a run on the local network, with the presets of Python environment
   assert.equal((await chosen({ ...SLOW, bytesPerSecond: 1e6 }, { ...unasked, env: 'MountainCar-v0' })).sharing.kind, 'pooled')
   const found = await chosen(SLOW, { ...unasked, env: 'MountainCar-v0' })
   assert.equal(isAutoByDefault({ ...found, environment: 'gym:Hopper-v5' }, {}), true)
-  // 2,048 steps of 0.3 ms are a long rollout, and 1,024 are not.
-  const kindWith = async (rolloutLength: number) => {
-    const set = ['environments=8', `rolloutLength=${rolloutLength}`]
-    return (await chosen({ ...SLOW, stepMs: 0.3 }, { ...unasked, env: 'MountainCar-v0', set })).sharing.kind
-  }
-  assert.deepEqual([await kindWith(256), await kindWith(128)], ['pooled', 'none'])
   const { id } = declareAgent({ observationSpace: { kind: 'box', shape: [2], low: -1, high: 1 }, actionSpace: { kind: 'discrete', n: 2 } })
   assert.deepEqual((await chosen(null, { ...unasked, env: id })).sharing, { kind: 'pooled', when: 'auto', reason: { code: 'driven' } })
 })

@@ -1,7 +1,7 @@
 /** Names for a person to tell peers by. */
 import type { PeerId } from '../../ports/network.ts'
 
-/** Characters of its id that follow a name which several peers have: two of a hundred such peers share them once in 2,000 swarms. */
+/** Characters of its id that follow a name which several peers have: among a hundred such peers, two have the same in one swarm of 2,000. */
 const ID_CHARACTERS = 4
 
 /** By peer, without those that have none. A name that several have is followed by the end of each one's id, the same on every peer that shows it. */

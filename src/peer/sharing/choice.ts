@@ -10,13 +10,7 @@ import type { Founding } from '../../settings/founding.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { isLoopback } from '../../util/addresses/address.ts'
 import { MAX_EXPERIENCE_BYTES } from '../../wire/limits.ts'
-import {
-  LEAST_ROUND_WORK,
-  LEAST_UNASKED_ROLLOUT_MS,
-  LEAST_UNASKED_STEP_MS,
-  MAX_SHARED_BYTES_PER_SECOND,
-  ROUNDS_TIMES_SOONER,
-} from './limits.ts'
+import { LEAST_ROUND_WORK, LEAST_UNASKED_STEP_MS, MAX_SHARED_BYTES_PER_SECOND, ROUNDS_TIMES_SOONER } from './limits.ts'
 import type { RunReason, SharingMode } from './mode.ts'
 import { couldPay, timesSooner } from './worth.ts'
 
@@ -76,13 +70,11 @@ function ruledOut(found: Founding, { networkModule }: PeerSettings): RunReason |
 }
 
 /** What speaks against pooling; null: nothing. */
-function against(times: TaskTimes, { undecided, hyperparameters, rounds }: Founding, { listen, mdns }: PeerSettings): RunReason | null {
+function against(times: TaskTimes, { undecided, rounds }: Founding, { listen, mdns }: PeerSettings): RunReason | null {
   const { stepMs, collecting, bytesPerSecond, partBytes } = times
   const roundsGainMore = rounds !== undefined && undecided?.asked !== true && timesSooner(collecting, 1) < ROUNDS_TIMES_SOONER
   if (!couldPay(collecting) || roundsGainMore) return { code: 'slow_updates', stepMs }
-  const rolloutMs = stepMs * Number(hyperparameters.environments) * Number(hyperparameters.rolloutLength)
-  if (undecided?.asked !== true && stepMs < LEAST_UNASKED_STEP_MS && rolloutMs < LEAST_UNASKED_ROLLOUT_MS)
-    return { code: 'fast_steps', stepMs }
+  if (undecided?.asked !== true && stepMs < LEAST_UNASKED_STEP_MS) return { code: 'fast_steps', stepMs }
   if (partBytes > MAX_EXPERIENCE_BYTES) return { code: 'large_observations' }
   const fits = listen.every(isLoopback) || bytesPerSecond <= MAX_SHARED_BYTES_PER_SECOND[mdns ? 'lan' : 'internet']
   return fits ? null : { code: 'bandwidth', bytesPerSecond }

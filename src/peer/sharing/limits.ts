@@ -79,9 +79,6 @@ export const ROUNDS_TIMES_SOONER = 1.6
 /** Milliseconds of a step from which peers pool rollouts by default: a rollout then takes half a second, far longer than its parts travel. */
 export const LEAST_UNASKED_STEP_MS = 0.5
 
-/** Faster steps do too where a rollout takes so many milliseconds nevertheless, as the long ones of MuJoCo's presets can. */
-export const LEAST_UNASKED_ROLLOUT_MS = 500
-
 /**
  * Bytes a second to each other peer that `--share-experience auto` expects of a link between machines: 2 Mbit/s, four of which fit a home's upstream,
  * and with `--lan` 20 Mbit/s, four of which fit 100 Mbit/s Ethernet.

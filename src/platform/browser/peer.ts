@@ -131,6 +131,8 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
     knownAddresses: invited.addresses,
     waitForPeers: 0,
     trust: settings.trust,
+    // It forwards the credentials of others.
+    credential: { secret: null, name: null },
     adopted,
     onUsurped: () => leave('While this tab slept, another one replaced it; reload the page to take part as one more peer.'),
     emit,

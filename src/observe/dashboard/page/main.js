@@ -90,7 +90,9 @@ function show(standing) {
     standing.peers.length === 0
       ? 'No other peers yet; share the invite token below.'
       : `${alive.length} alive, ${standing.links.filter(({ a, b }) => a === standing.peer || b === standing.peer).length} connected to this peer`
-  for (const text of [standing.cooperation, standing.forecast]) if (text !== undefined) byId('swarm-line').textContent += ` · ${text}`
+  // Where this peer shares no rollouts, the forecast would repeat the reason.
+  for (const text of [standing.cooperation, standing.collecting === undefined ? undefined : standing.forecast])
+    if (text !== undefined) byId('swarm-line').textContent += ` · ${text}`
   swarm.show(standing)
   curves.show(standing)
   showPeers(standing)
