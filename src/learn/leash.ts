@@ -5,18 +5,23 @@
 import type { RoundWork } from '../ports/learner.ts'
 import type { PacedCore } from './calls.ts'
 
+export type LeashedCore = Pick<
+  PacedCore,
+  'description' | 'steps' | 'scheduleSteps' | 'exhausted' | 'snapshot' | 'normalisers' | 'policyMoves'
+>
+
 interface Order extends Pick<RoundWork, 'start' | 'scheduleSteps'> {
   readonly stepsBefore: number
   readonly settle: (work: RoundWork | null) => void
 }
 
 export class Leash {
-  readonly #core: PacedCore
+  readonly #core: LeashedCore
   /** Iterations left of this round; null: the learner goes at its own pace. */
   #left: number | null = null
   #order: Order | null = null
 
-  constructor(core: PacedCore) {
+  constructor(core: LeashedCore) {
     this.#core = core
   }
 

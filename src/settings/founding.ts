@@ -206,7 +206,11 @@ export function foundProgram(
     name: program.task,
   } as const
   const shrink = wholeAssignment('shrink', assigned, 1, MAX_SHRINK, faults) ?? PROGRAM_SHRINK
-  return { program: { ...averagingChoice(given, assigned, randomSeed, faults, defaults), ...(shrink > 1 ? { shrink } : {}), program } }
+  // Whether a loop can take part in them shows when it runs.
+  const rounds = roundsRequest(given, assigned, { id: program.task, changes: 'differ' }, faults)
+  return {
+    program: { ...averagingChoice(given, assigned, randomSeed, faults, defaults), ...rounds, ...(shrink > 1 ? { shrink } : {}), program },
+  }
 }
 
 /** What the run has where nothing else is given. `target`: of --period auto. */

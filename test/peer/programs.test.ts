@@ -133,3 +133,17 @@ for (const [rollout, seconds, strategy] of [
     )
     await swarm.during(Promise.all([one.peer.stop(), two.peer.stop()]))
   })
+
+test('programs that do not mark iterations average in a run with rounds, and say why', async () => {
+  const swarm = new VirtualSwarm()
+  const one = await start(swarm, 1, [])
+  const two = await start(swarm, 2, one.network.addresses())
+  for (let i = 0; i < 5; i++) {
+    await swarm.clock.run(2_000)
+    one.program.update(() => 0.01)
+    two.program.update(() => -0.01)
+  }
+  assert.deepEqual(one.peer.commonRounds!.standing(), { kind: 'averages', reason: 'no_iterations', r: null })
+  assert.ok(one.events.some((event) => event.event === 'mix' && event.strategy === 'broadcast'))
+  await swarm.during(Promise.all([one.peer.stop(), two.peer.stop()]))
+})

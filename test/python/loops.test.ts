@@ -11,3 +11,5 @@ test('an optimiser takes part by itself, and a checkpoint loads back into its lo
 test('statistics that peers share are those of all samples, each counted once', { skip }, () => runPython('test_moments'))
 
 test('loops that are started together with one rendezvous make one run', { skip }, () => runPython('test_rendezvous'))
+
+test('loops that mark their iterations take rounds with a common start', { skip }, () => runPython('test_rounds'))

@@ -55,6 +55,8 @@ export class CommonRounds implements Beside {
   /** Null while the learner goes at its own pace. */
   #pace: RoundPace | null = null
   #turn: Promise<unknown> = Promise.resolve()
+  /** The learner would not begin a round when it was last asked. */
+  #declines = false
   #round = 0
   #iterations = 1
   /** Digest of the start that, for all this peer knows, all its mates have; null: some may have another. */
@@ -123,6 +125,8 @@ export class CommonRounds implements Beside {
     if (step !== null && pace !== null)
       return { kind: 'rounds', peers, r: this.#worth.r ?? step.r, factor: step.factor, waiting: pace.waiting }
     const reason = this.#post.trusted().length >= MAX_ROUND_PEERS ? 'many_peers' : this.#worth.against(this.#options.clock.now())
+    if (reason === null && this.#declines && 'program' in this.#options.run.manifest)
+      return { kind: 'averages', reason: 'no_iterations', r: null }
     return reason === null ? { kind: 'ready' } : { kind: 'averages', reason, r: this.#worth.r }
   }
 
@@ -135,11 +139,12 @@ export class CommonRounds implements Beside {
     return trusted > 0 && trusted < MAX_ROUND_PEERS && this.#worth.against(this.#options.clock.now()) === null
   }
 
-  /** False: the learner holds. */
+  /** False: the learner holds, or makes no iterations. */
   async #make(): Promise<boolean> {
     const { learner, clock, driven } = this.#options
     // The iteration under way belongs to no round.
-    if (this.#pace === null && (await learner.iterate(0)) === null) return false
+    this.#declines = this.#pace === null && (await learner.iterate(0)) === null
+    if (this.#declines) return false
     this.#pace ??= new RoundPace()
     const pace = this.#pace
     const beganAtMs = clock.now()

@@ -21,7 +21,7 @@ export function planProgramRun(founding: ProgramFounding, random: Random, self: 
   const slices = programSlices(program).map(({ length }) => length)
   const parameterCount = slices.reduce((sum, length) => sum + length, 0)
   const averaging = resolveAveraging(founding, { parameterCount, slices, moments: [] }, self)
-  return { ...agreedBy(founding, averaging, random), program }
+  return { ...agreedBy(founding, averaging, random, founding.rounds !== undefined), program }
 }
 
 export function foundProgramRun(founding: ProgramFounding, ports: PeerPorts): Promise<Run> {

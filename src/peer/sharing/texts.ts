@@ -18,6 +18,7 @@ const ROUNDS_REASONS: Readonly<Record<RoundsReason, string>> = {
   slow_link: "the other peers' changes take too long to arrive for iterations this short",
   slow_peer: 'it is too slow to finish an iteration with the other peers',
   unheard: "no other peer's changes arrive",
+  no_iterations: 'a common step needs a training loop that calls updated() once after each rollout, with its steps',
   many_peers: `a round with a common start has at most ${MAX_ROUND_PEERS} peers`,
 }
 

@@ -25,6 +25,11 @@ ANSWER_SECONDS = 1.0
 #: Seconds between two calls of `updated` below which the next one takes the answer, instead of waiting for it.
 QUICK_SECONDS = 1.0
 
+#: Steps and seconds from which what comes between two calls of `updated` is an iteration, after which trusted peers take a common step. With fewer
+#: steps a loop learns from a replay buffer, or peers learn too little; in less time the messages of a round would take longer than the iteration.
+ITERATION_STEPS = 64
+ITERATION_SECONDS = 0.01
+
 #: A daemon that owes an answer for so long hangs, and another one takes its place.
 HANGING_SECONDS = 60.0
 
@@ -121,6 +126,10 @@ class Swarm:
         self._patience = PATIENCE_SECONDS_PER_PARAMETER * self._parameters.size
         self._normalisers = list(normalisers)
         self._every = _every_for(self._parameters.size) if every is None else every
+        # A longer step would overshoot the running statistics that buffers hold.
+        self._takes_rounds = every is None and not any(entry.is_buffer for entry in self._parameters.entries.values())
+        #: Calls of `updated` in a row that ended an iteration; the daemon is in a round; what `shrink` was rounded down by.
+        self._iterations, self._waits, self._finer = 0, False, 1.0
         self._flags = [*(["--lan"] if lan else []), *flags]
         if rendezvous is not None:
             self._flags += ["--rendezvous", rendezvous]
@@ -172,6 +181,8 @@ class Swarm:
     def updated(self, steps: int | None = None, returns: Iterable[float] = ()) -> bool:
         """To be called after each update of the parameters, or after each optimiser's step. True: something of others was added to them.
 
+        Where each call ends an iteration on a rollout of `steps`, trusted peers wait here for each other, briefly, and take one common step.
+
         steps: environment steps made since the last call
         returns: of the episodes that have ended since
         """
@@ -180,7 +191,9 @@ class Swarm:
             self._steps += int(steps)
         self._returns.extend(returns)
         before, self._called = self._called, time.perf_counter()
-        if self._called < self._due:
+        is_iteration = self._takes_rounds and (steps or 0) >= ITERATION_STEPS and self._called - before >= ITERATION_SECONDS
+        self._iterations = self._iterations + 1 if is_iteration else 0
+        if self._called < self._due and not self._waits:
             return False
         return self._boundary(is_quick=self._called - before < QUICK_SECONDS)
 
@@ -195,7 +208,7 @@ class Swarm:
             self._save(mixes=False)
         finally:
             self._line = None
-            self._begun = self._asked = self._held = self._saving = self.alive = False
+            self._begun = self._asked = self._held = self._saving = self._waits = self.alive = False
             line.close(LEAVING_SECONDS + self._patience)
 
     def __enter__(self) -> Swarm:
@@ -251,7 +264,7 @@ class Swarm:
             return False
         try:
             paused = self._exchange(self._line, is_quick)
-            self._spent += time.perf_counter() - self._called - paused
+            self._spent += 0.0 if self._waits else time.perf_counter() - self._called - paused
             if self._asked:
                 # The next call looks for the answer.
                 self._due = 0.0
@@ -274,11 +287,11 @@ class Swarm:
         paused = time.perf_counter() - began
         if self._asked and time.perf_counter() - self._asked_at > HANGING_SECONDS + self._patience:
             raise EOFError
-        if owed or not self._begun:
+        if self._asked or (owed and not self._waits) or not self._begun:
             return paused
         self._tell(line)
         # A loop that comes again soon does not wait for the answer; one that collects for a while begins with what others know.
-        until = time.perf_counter() + (0.0 if is_quick else ANSWER_SECONDS)
+        until = time.perf_counter() + (HANGING_SECONDS if self._waits else 0.0 if is_quick else ANSWER_SECONDS)
         while self._asked and time.perf_counter() < until:
             self._hear(max(0.0, until - time.perf_counter()))
         return paused
@@ -288,7 +301,8 @@ class Swarm:
         line, self._line = self._line, None
         assert line is not None
         had_run, self.alive, self.peers, self.rate, self.shrink = self._begun, False, 0, 1.0, 1
-        self._begun = self._asked = self._held = self._saving = False
+        self._begun = self._asked = self._held = self._saving = self._waits = False
+        self._finer = 1.0
         error, self._error = self._error, None
         if error is not None and error["code"] == "program":
             line.close()
@@ -337,6 +351,7 @@ class Swarm:
                 "updates": max(least, self.updates - updates),
                 "steps": self._steps - steps,
                 "save": save,
+                "iteration": not save and self._iterations >= max(2, self.updates - updates),
                 "returns": [float(each) for each in self._returns if math.isfinite(each)],
                 "normalisers": [each._told() for each in self._normalisers],
             }
@@ -355,9 +370,10 @@ class Swarm:
         if "answer" in message:
             answer = message["answer"]
             self._asked = False
-            self.rate, self.shrink = answer["rate"], answer["shrink"]
+            self.rate, self.shrink = answer["rate"], 1 << int(math.log2(answer["shrink"]))
+            self._finer, self._waits = answer["shrink"] / self.shrink, answer.get("waits", False)
             if mixes and answer["mixes"] > 0:
-                self._parameters.add(line.theirs)
+                (self._parameters.set if answer.get("taken") else self._parameters.add)(line.theirs)
                 self.mixes += answer["mixes"]
             take(self._normalisers, answer)
         elif "begin" in message:

@@ -119,7 +119,7 @@ class Swarm(BaseCallback):
 
     def _on_rollout_end(self) -> None:
         if self._rollouts is not None and self.swarm is not None:
-            self._rollouts.plan(self.swarm.shrink)
+            self._rollouts.plan(self.swarm.shrink * self.swarm._finer)
 
     def _on_training_end(self) -> None:
         self._updated()
@@ -176,10 +176,10 @@ class _Rollouts:
         """A2C makes one update of a few steps anyway, and the buffer of a recurrent policy has a fixed length."""
         return hasattr(model, "n_epochs") and not hasattr(model.rollout_buffer, "hidden_state_shape")
 
-    def plan(self, shrink: int) -> None:
+    def plan(self, shrink: float) -> None:
         """The next rollout is up to `shrink` times shorter, and a minibatch at least."""
         least = math.ceil(self._model.batch_size / self._model.n_envs)
-        self._model.n_steps = min(self._whole, max(least, self._whole // shrink))
+        self._model.n_steps = min(self._whole, max(least, int(self._whole / shrink)))
 
     def begin(self) -> int:
         """Fits the buffer to the rollout that begins, and returns its length. `learn` has read it, so the model has its own again."""

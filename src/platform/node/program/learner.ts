@@ -1,19 +1,32 @@
 /**
  * The Learner port for a program of the user's. At its update boundaries the program leaves its parameters in the shared memory and is answered at once:
  * from then on its replica is what it left plus what it was handed. In between, the replica is that of the last boundary plus the mixes since, so that
- * neither side ever waits for the other.
+ * neither side waits for the other, except in rounds with a common start (rounds.ts).
  */
 import { z } from 'zod'
 import { RunningMoments } from '../../../envs/wrappers/moments.ts'
 import { Episodes } from '../../../learn/collect/episodes.ts'
+import type { LeashedCore } from '../../../learn/leash.ts'
 import { programSlices } from '../../../learn/networks/slices.ts'
 import { restoreFields, type StateFields, saveFields } from '../../../learn/state.ts'
-import type { Learner, LearnerDescription, LearnerState, Normaliser, Progress, Replica, Slice, Snapshot } from '../../../ports/learner.ts'
+import type {
+  Learner,
+  LearnerDescription,
+  LearnerState,
+  Normaliser,
+  Progress,
+  Replica,
+  RoundStart,
+  RoundWork,
+  Slice,
+  Snapshot,
+} from '../../../ports/learner.ts'
 import type { ProgramOffer, ProgramSpec } from '../../../ports/program.ts'
 import { allocateFloats } from '../../../util/memory.ts'
 import { arrange } from './arrangement.ts'
 import type { ProgramLine, ToldMoments } from './link.ts'
 import { faultOfValues, refused } from './offer.ts'
+import { ProgramRounds } from './rounds.ts'
 
 /** Of a line that is not understood. */
 const SHOWN_CHARACTERS = 100
@@ -24,6 +37,7 @@ const boundary = z.object({
   steps: count,
   returns: z.array(z.number()),
   save: z.boolean().optional(),
+  iteration: z.boolean().optional(),
   normalisers: z.array(z.object({ count, mean: z.array(z.number()), m2: z.array(z.number().nonnegative()) })),
 })
 
@@ -47,6 +61,7 @@ export class ProgramLearner implements Learner {
   readonly #lent: Float32Array
   readonly #normalisers: readonly RunningMoments[]
   readonly #episodes: Episodes
+  readonly #rounds: ProgramRounds
   readonly #listeners = new Set<(progress: Progress) => void>()
   #waiters: readonly Waiter[] = []
   #mixes = 0
@@ -55,6 +70,8 @@ export class ProgramLearner implements Learner {
   #updates = 0
   #adopted = { version: 0, steps: 0 }
   #isNewsOfOthers = false
+  /** A round has replaced what the program's own normalisers know. */
+  #isNewsOfOwn = false
   /** The program's parameters are not those of the replica. */
   #isTaken = false
   #isRestored = false
@@ -79,6 +96,7 @@ export class ProgramLearner implements Learner {
     this.#lent = allocateFloats(this.#replica.length)
     this.#normalisers = offer.spec.normalisers.map((values) => new RunningMoments(values))
     this.#episodes = new Episodes(0, threshold)
+    this.#rounds = new ProgramRounds(this.#leashed(), (waits, waited) => this.#answer(waits, waited))
     link.onLine((line) => this.#take(line))
   }
 
@@ -101,7 +119,7 @@ export class ProgramLearner implements Learner {
         steps: this.#episodes.steps,
         updates: this.#updates,
         taken: this.#isTaken,
-        ...(this.#isRestored ? { own: this.#normalisers.map((moments) => told(moments.own())) } : {}),
+        ...(this.#isRestored ? this.#own() : {}),
         ...this.#news(),
       },
     })
@@ -110,6 +128,7 @@ export class ProgramLearner implements Learner {
   async hold(): Promise<void> {
     if (this.#begun && !this.#holding) this.#link.say({ hold: true })
     this.#holding = true
+    this.#rounds.release()
     this.#settle(Number.POSITIVE_INFINITY)
     this.#tell()
   }
@@ -190,13 +209,23 @@ export class ProgramLearner implements Learner {
     return null
   }
 
-  async iterate(): Promise<null> {
-    return null
+  async iterate(iterations: number): Promise<RoundWork | null> {
+    return this.#holding ? null : this.#rounds.iterate(iterations)
   }
 
-  async takeStart(): Promise<void> {}
+  async takeStart({ parameters, normalisers, scheduleSteps }: RoundStart): Promise<void> {
+    for (let i = 0; i < parameters.length; i++) this.#pending[i]! += parameters[i]! - this.#replica[i]!
+    this.#replica.set(parameters)
+    this.#mixes++
+    this.#adopted.steps = scheduleSteps - this.#episodes.steps
+    for (const [i, moments] of this.#normalisers.entries()) moments.setOwn(normalisers[i]!)
+    this.#isNewsOfOwn = true
+    await this.mergeNormalisers([])
+  }
 
-  async release(): Promise<void> {}
+  async release(): Promise<void> {
+    this.#rounds.release()
+  }
 
   async offerExperience(): Promise<null> {
     return null
@@ -228,8 +257,26 @@ export class ProgramLearner implements Learner {
   }
 
   async stop(): Promise<void> {
+    this.#rounds.release()
     this.#settle(Number.POSITIVE_INFINITY)
     this.#listeners.clear()
+  }
+
+  #leashed(): LeashedCore {
+    const [episodes, adoptedSteps] = [this.#episodes, () => this.#adopted.steps]
+    return {
+      description: this.describe(),
+      exhausted: false,
+      get steps() {
+        return episodes.steps
+      },
+      get scheduleSteps() {
+        return adoptedSteps() + episodes.steps
+      },
+      snapshot: ({ parameters }) => parameters.set(this.#replica),
+      normalisers: () => ({ own: [], all: this.#normalisers.map((moments) => moments.all()) }),
+      policyMoves: () => null,
+    }
   }
 
   #state(fields: StateFields): void {
@@ -263,7 +310,7 @@ export class ProgramLearner implements Learner {
     const values = this.#link.memory.read()
     const fault = faultOfValues(values, this.#slices)
     if (fault !== null) throw refused(fault)
-    const { updates, steps, returns, normalisers, save } = said.data
+    const { updates, steps, returns, normalisers, save, iteration = false } = said.data
     for (const [i, { count: samples, mean, m2 }] of normalisers.entries())
       this.#normalisers[i]?.setOwn({ count: samples, mean: Float64Array.from(mean), m2: Float64Array.from(m2) })
     const [pending, replica] = [this.#pending, this.#replica]
@@ -272,19 +319,25 @@ export class ProgramLearner implements Learner {
     this.#updates += updates
     this.#episodes.steps += steps
     for (const each of returns) this.#episodes.recordFinished(each, 0)
-    this.#answer()
+    this.#rounds.boundary(iteration)
     this.#settle(this.#updates)
     this.#tell()
     if (save === true) void Promise.resolve(this.#link.save?.()).then(() => this.#link.say({ saved: true }))
   }
 
-  #answer(): void {
+  #answer(waits: boolean, waited: boolean): void {
     if (this.#mixes > 0) {
-      this.#link.memory.hand(this.#pending)
+      this.#link.memory.hand(waited ? this.#replica : this.#pending)
       this.#pending.fill(0)
     }
-    this.#link.say({ answer: { mixes: this.#mixes, rate: this.#rateFactor, shrink: this.#shrink, ...this.#news() } })
+    const round = { ...(waits ? { waits } : {}), ...(waited ? { taken: waited } : {}), ...(this.#isNewsOfOwn ? this.#own() : {}) }
+    this.#link.say({ answer: { mixes: this.#mixes, rate: this.#rateFactor, shrink: this.#shrink, ...round, ...this.#news() } })
+    this.#isNewsOfOwn = false
     this.#mixes = 0
+  }
+
+  #own(): { readonly own: readonly ToldMoments[] } {
+    return { own: this.#normalisers.map((moments) => told(moments.own())) }
   }
 
   #news(): { readonly others?: readonly ToldMoments[] } {

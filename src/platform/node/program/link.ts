@@ -13,7 +13,8 @@
  *   {"stopped": "why"}          this daemon leaves; a program that hears nothing of it starts another one
  * and the program at its update boundaries, never twice without an answer in between,
  *   {"updates": 3, "steps": 2048, "returns": [21.5], "normalisers": [...]}      all since the last one; its parameters are in the memory
- * With "save": true the program asks for a checkpoint of them.
+ * With "save": true the program asks for a checkpoint of them. With "iteration": true it has just learned from a whole rollout, and can take
+ * part in rounds with a common start.
  */
 import { once } from 'node:events'
 import { rm, rmdir } from 'node:fs/promises'
@@ -62,8 +63,14 @@ export interface Answer extends Others {
   readonly mixes: number
   /** Factor for the learning rate. */
   readonly rate: number
-  /** How many times shorter its rollouts may be. */
+  /** How many times shorter its rollouts may be; in rounds with a common start it need not be whole. */
   readonly shrink: number
+  /** In such rounds: the next boundary comes with the next iteration, and waits for its answer. */
+  readonly waits?: true
+  /** The program takes over what is in the memory instead of adding it. */
+  readonly taken?: true
+  /** Replaces what its normalisers have seen. */
+  readonly own?: readonly ToldMoments[]
 }
 
 export type Said =
