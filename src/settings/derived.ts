@@ -4,8 +4,8 @@
  */
 import { type Assigned, earlyAssignments } from './assignments.ts'
 import { flagsOf } from './given.ts'
+import { schedulesOf } from './hyperparameters.ts'
 import { yesOrNo } from './readers.ts'
-import { schedulesOf } from './schedules.ts'
 import type { PeerSettings } from './settings.ts'
 
 export interface Derived {

@@ -8,7 +8,6 @@ import { foundingOptions } from '../envs/python/tasks/atari.ts'
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
 import { algorithmNamed, algorithmsWith, DEFAULT_ALGORITHM, FIRST_DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
-import { withDefaults } from '../learn/algorithms/rules.ts'
 import { requireRolloutFits } from '../learn/footprint.ts'
 import { hyperparameterFaults, hyperparameterRules } from '../learn/hyperparameters.ts'
 import { hyperparameterMeant } from '../learn/other-names.ts'
@@ -23,10 +22,10 @@ import type { RateRule } from '../wire/manifest.ts'
 import { type Assigned, assignedBetween, ENVIRONMENT_PREFIX, environmentOptions, OWN_ASSIGNMENTS, wholeAssignment } from './assignments.ts'
 import { type Faults, hint } from './faults.ts'
 import type { GivenSettings } from './flags.ts'
+import { overPreset } from './hyperparameters.ts'
 import { SHARING_PERIOD_TIMES } from './limits.ts'
 import { memoryFaults } from './memory-choice.ts'
 import { TASK_ASSIGNMENTS } from './readers.ts'
-import { scaledFinals } from './schedules.ts'
 import { givenSharing, isAutoByDefault, type RoundsRequest, roundsRequest } from './sharing-request.ts'
 import { taskChoices } from './task-choices.ts'
 
@@ -119,8 +118,7 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
   const sharing = givenSharing(given)
   const base = faults.has('env') || faults.has('algo') ? undefined : faults.try(() => preset(algorithm, environment, given.preset))
   const definition = algorithmNamed(algorithm)
-  const tuned = base?.hyperparameters ?? {}
-  const hyperparameters = withDefaults(definition.hyperparameters, { ...tuned, ...own, ...scaledFinals(algorithm, tuned, own) })
+  const hyperparameters = overPreset(algorithm, base?.hyperparameters ?? {}, own)
   if (sharing.kind !== 'none' && base !== undefined) {
     const fault = sharingFault(algorithm, hyperparameters, shareOf(sharing))
     if (fault !== null) faults.add('usage', fault)

@@ -9,8 +9,7 @@ import { namedSource, sourceOf } from '../envs/source.ts'
 import { ALGORITHMS } from '../learn/algorithms/registry.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { type Assigned, earlyOptions } from './assignments.ts'
-import { underOurNames } from './other-names.ts'
-import { scaledFinals, schedulesOf } from './schedules.ts'
+import { scaledFinals, schedulesOf, underOurNames } from './hyperparameters.ts'
 import { defaultEngine, defaultListen } from './settings.ts'
 
 type Map = Readonly<Record<string, unknown>>

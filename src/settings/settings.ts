@@ -18,6 +18,7 @@ import { type Fault, Faults } from './faults.ts'
 import { actorCount, defaultCores, engineThreads, type GivenSettings } from './flags.ts'
 import { DEFAULT_ENVIRONMENT } from './founding.ts'
 import { readGiven } from './given.ts'
+import { underOurNames } from './hyperparameters.ts'
 import { readJoinWords } from './join-words.ts'
 import {
   DEFAULT_CHECKPOINT_SECONDS,
@@ -29,7 +30,6 @@ import {
 } from './limits.ts'
 import { typedFlags } from './machines/commands.ts'
 import { type Rendezvous, rendezvousOf, type Variables } from './machines/rendezvous.ts'
-import { underOurNames } from './other-names.ts'
 import { chooseRun, isRunDigits, type RunChoice } from './run-choice.ts'
 
 export type Until =

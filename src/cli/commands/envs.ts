@@ -74,7 +74,7 @@ async function checkTask(
     import('../checked-files.ts'),
   ])
   const { DEFAULT_ALGORITHM } = await import('../../learn/algorithms/registry.ts')
-  const { underOurNames } = await import('../../settings/other-names.ts')
+  const { underOurNames } = await import('../../settings/hyperparameters.ts')
   const { environments } = underOurNames(DEFAULT_ALGORITHM, earlyAssignments([sets]))
   if (environments !== undefined && !(Number.isInteger(environments) && Number(environments) >= 1))
     throw new GrapevineError(

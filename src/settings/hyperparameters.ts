@@ -1,0 +1,69 @@
+/**
+ * From `--set` to the complete hyperparameters of a new run: other libraries' names become ours, and what was given goes over the preset and the
+ * defaults. Their ranges are checked by learn/hyperparameters.ts.
+ */
+
+import { algorithmNamed } from '../learn/algorithms/registry.ts'
+import { withDefaults } from '../learn/algorithms/rules.ts'
+import type { HyperValue } from '../ports/learner.ts'
+import type { Assigned } from './assignments.ts'
+import type { Faults } from './faults.ts'
+
+/** Significant digits of a scaled value: more than a float32 holds, and without the rounding noise of the division. */
+const SCALED_DIGITS = 12
+
+/**
+ * Translates Stable-Baselines3's and CleanRL's names, so that a manifest holds ours only. A name whose meaning differs is a fault that says what to
+ * set instead; so are two names of one hyperparameter with different values. Without `faults`, these are left out silently. `assigned` comes from one
+ * source: a flag overrides a file under any name.
+ */
+export function underOurNames(algorithm: string, assigned: Assigned, faults?: Faults): Assigned {
+  const { hyperparameters: rules, unmatched = [] } = algorithmNamed(algorithm)
+  const translated = new Map<string, { readonly typed: string; readonly value: HyperValue }>()
+  for (const [typed, given] of Object.entries(assigned)) {
+    // CleanRL's command line writes its names with hyphens.
+    const theirs = Object.hasOwn(rules, typed) ? null : typed.replaceAll('-', '_')
+    const instead = unmatched.find(({ names }) => theirs !== null && names.includes(theirs))
+    if (instead !== undefined) {
+      faults?.add('hyperparameter', `"${typed}" (--set) has no counterpart with the same meaning in ${algorithm}: ${instead.about}.`)
+      continue
+    }
+    const [name, rule] = Object.entries(rules).find(([, { sb3, cleanRl }]) => sb3 === theirs || cleanRl === theirs) ?? [typed]
+    const values = rule?.theirValues ?? {}
+    const value = Object.hasOwn(values, String(given)) ? values[String(given)]! : given
+    const before = translated.get(name)
+    if (before === undefined) translated.set(name, { typed, value })
+    else if (before.value !== value) {
+      const both = `${before.typed}=${assigned[before.typed]} and ${typed}=${given}`
+      faults?.add('hyperparameter', `${both} (--set) give the hyperparameter ${name} two different values; keep one of them.`)
+    }
+  }
+  return Object.fromEntries([...translated].map(([name, { value }]) => [name, value]))
+}
+
+/** All hyperparameters of the algorithm. */
+export function overPreset(algorithm: string, preset: Assigned, given: Assigned): Assigned {
+  return withDefaults(algorithmNamed(algorithm).hyperparameters, { ...preset, ...given, ...scaledFinals(algorithm, preset, given) })
+}
+
+/** Hyperparameters that go linearly from a first to a final value, such as `learningRate` and `finalLearningRate`. */
+export function schedulesOf(algorithm: string): readonly (readonly [first: string, final: string])[] {
+  const rules = algorithmNamed(algorithm).hyperparameters
+  return Object.keys(rules)
+    .map((name) => [name, `final${name[0]!.toUpperCase()}${name.slice(1)}`] as const)
+    .filter(([, final]) => final in rules)
+}
+
+/** The final values for the first ones that are `given` alone, in the ratios of `base` (or of the defaults) and within their ranges, so that a schedule keeps its shape. */
+export function scaledFinals(algorithm: string, base: Assigned, given: Assigned): Assigned {
+  const rules = algorithmNamed(algorithm).hyperparameters
+  const finals: Record<string, number> = {}
+  for (const [first, final] of schedulesOf(algorithm)) {
+    const [value, rule] = [given[first], rules[final]!]
+    if (typeof value !== 'number' || final in given || rule.kind !== 'number') continue
+    const [from, to] = [Number(base[first] ?? rules[first]!.initial), Number(base[final] ?? rule.initial)]
+    const scaled = from === to ? value : value === from ? to : Number(((value * to) / from).toPrecision(SCALED_DIGITS))
+    finals[final] = Math.min(Math.max(scaled, rule.min), rule.max)
+  }
+  return finals
+}
