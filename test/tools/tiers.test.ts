@@ -24,12 +24,16 @@ test('every test module in Python is run by a test file', () => {
   )
 })
 
-test('npm has a script for each tier, and CI calls it', () => {
+test('npm has a script for each tier, and CI runs each of its files once', () => {
   const { scripts } = JSON.parse(read('package.json'))
   for (const tier of TIERS) {
     const script = tier === 'quick' ? 'test' : `test:${tier}`
     assert.match(scripts[script], new RegExp(`scripts/test\\.ts ${tier}$`))
-    assert.match(read('.ci/run'), new RegExp(`^for tier in .*(?<= )${script}[ ;]`, 'm'))
+    const calls = [...read('.ci/run').matchAll(new RegExp(`^ *tier \\w+ ${script}((?: \\S+)*)$`, 'gm'))].map(([, parts]) =>
+      parts!.trim().split(' '),
+    )
+    const run = calls.flatMap((parts) => filesOf(tier).filter((path) => parts.some((part) => path.includes(part))))
+    assert.deepEqual(run.sort(), filesOf(tier).sort())
   }
 })
 
