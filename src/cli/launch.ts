@@ -2,6 +2,7 @@
 import { setPriority } from 'node:os'
 import { needsTyping } from '../envs/python/tasks/arguments.ts'
 import { isKnownTask } from '../envs/python/tasks/choose.ts'
+import { timeDescribedTasks } from '../envs/python/tasks/description.ts'
 import { withOwnNetwork } from '../peer/joining/found.ts'
 import { withSharingChosen } from '../peer/sharing/choice.ts'
 import { systemClock } from '../platform/node/clock.ts'
@@ -32,6 +33,7 @@ export async function launch(command: 'start' | 'join', flags: PeerFlags, { io, 
   const file = await readConfig(flags.config, onLine.set, note).catch(told(faults, ['env', 'algo'], onLine))
   const env = onLine.env ?? valueIn(file?.values, 'env')
   const options = earlyOptions([valueIn(file?.values, 'set'), onLine.set])
+  if (!flags.dryRun) timeDescribedTasks()
   const own = await ownEnvironment(env, options).catch(told(faults, ['env']))
   const network = onLine.network ?? valueIn(file?.values, 'network')
   const networkModule = await readNetwork(network).catch(told(faults, ['network']))

@@ -51,7 +51,7 @@ const LOCAL: readonly [string, string][] = [
   ['--network <module>', 'a custom tf.LayersModel: ./my-model.ts (tfjs)'],
   ['--cores <n>', 'cores for environment workers and kernels (all but one)'],
   ['--actors <n>', 'actor threads beside the learner: a number or auto (0)'],
-  ['--threads <n>', 'threads for batches of 1024 or more: 1, 2 or auto (1)'],
+  ['--threads <n>', 'threads for batches of 1024 or more: 1 to 16 (auto)'],
   ['--deterministic', 'make a single peer reproducible from its seed'],
   ['--allow-python', 'allow joining runs with a Python environment (gym:...)'],
   ['--swarm-key <file>', 'take part in a private swarm, with its key (keygen)'],

@@ -268,7 +268,8 @@ class Daemon implements PeerDaemon {
     signal.throwIfAborted()
     const http = this.#dashboard?.url ?? null
     const browsers = this.#openTabs(door, swarmKey)
-    this.#emit({ event: 'listening', addresses: network.addresses(), peer: network.id, run: run.id, http, ...browsers })
+    const { machine } = run.learner.describe()
+    this.#emit({ event: 'listening', addresses: network.addresses(), peer: network.id, run: run.id, http, ...browsers, machine })
     this.#link?.say({
       ready: { run: run.id, addresses: network.addresses(), invitation: this.invitation, dashboard: http, dataDir: folder },
     })

@@ -5,8 +5,8 @@ import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { mean, shortId } from '../observe/format.ts'
 import type { Run } from '../peer/run/run.ts'
 import type { Clock } from '../ports/clock.ts'
-import type { Learner, Progress } from '../ports/learner.ts'
-import { algorithmOf, type RunManifest } from '../wire/manifest.ts'
+import type { Progress } from '../ports/learner.ts'
+import { algorithmOf } from '../wire/manifest.ts'
 import { COMPARABLE_EPSILONS, ENDLESS_STEPS } from './limits.ts'
 import { oddReturns, type ReturnHistory, withReadings } from './odd-returns.ts'
 
@@ -19,12 +19,14 @@ const MAX_CAUSES = 20
  * the watch.
  */
 export function watchActors(
-  { learner, manifest }: { readonly learner: Learner; readonly manifest: RunManifest },
+  { learner, manifest, environment }: Pick<Run, 'learner' | 'manifest'> & Partial<Pick<Run, 'environment'>>,
   actors: number,
   emit: (event: PeerEvent) => void,
 ): () => void {
   const id = algorithmOf(manifest)
-  if (actors > 0 && findAlgorithm(id)?.loadActor === undefined) {
+  // Then they are the workers of a module.
+  const areWorkers = environment?.inThreads !== undefined && environment.makeVector === undefined
+  if (actors > 0 && !areWorkers && findAlgorithm(id)?.loadActor === undefined) {
     const message = `${id} steps its environments in the learner's own thread; --actors ${actors} changes nothing.`
     emit({ event: 'warning', code: 'actors_unused', message })
   }

@@ -2,6 +2,7 @@
  * The environment contract: Gymnasium's, in TypeScript, plus a vector form that writes into arrays of the caller and allocates nothing per step.
  * Observations are row-major Float32Array; a discrete action is a number, a continuous one a Float32Array (float32 before use).
  */
+import type { StepCost } from '../ports/machine.ts'
 import type { FileSource } from './files/used.ts'
 import type { NumberOption } from './options.ts'
 import type { Picture } from './picture.ts'
@@ -228,6 +229,8 @@ export interface EnvironmentSpec {
   readonly drawn?: Readonly<Record<string, unknown>> | undefined
   /** Wrappers inside it whose running statistics nobody saves; absent: none is known. */
   readonly unsaved?: readonly { readonly name: string; readonly of: 'observations' | 'rewards' }[] | undefined
+  /** What a step costs here, of an environment in Python that was timed when it was described. */
+  readonly stepCost?: StepCost | null
   /** Numbers that it takes as options, by name; absent: it has none, or does not tell. */
   readonly options?: Readonly<Record<string, NumberOption>>
   /** What a custom environment is made of; absent: it is built in, or a program registered it. */

@@ -27,6 +27,7 @@ import { type ActorThreads, NO_FAULTS } from './collect/actors.ts'
 import { makeEnvironments, type StepWatch, watchedEnvironments } from './collect/environments.ts'
 import { resolveHyperparameters } from './hyperparameters.ts'
 import { MAX_BAD_UPDATES } from './limits.ts'
+import { mostShrink, widened } from './machine/widening.ts'
 import { initialParameters } from './networks/initialise.ts'
 import { mixMoments, readMoments } from './networks/moments.ts'
 import { momentKinds } from './networks/optimisers.ts'
@@ -48,6 +49,7 @@ export class LearnerCore {
   readonly #algorithm: Algorithm
   readonly #normalisers: readonly RunningMoments[]
   readonly #untilSteps: number | null
+  readonly #mostShrink: number
   readonly #faults: NonNullable<Progress['actors']>
   #updates = 0
   #badUpdates = 0
@@ -77,6 +79,7 @@ export class LearnerCore {
     this.#normalisers = normalisers
     this.#faults = faults
     this.#untilSteps = settings.untilSteps
+    this.#mostShrink = mostShrink(settings)
     this.hasTarget = target !== null
     this.#resetMoments = settings.moments === 'reset'
     const experience = algorithm.sharing?.format
@@ -85,6 +88,7 @@ export class LearnerCore {
       slices: network.slices,
       parameterCount: network.parameterCount,
       engine: engineName,
+      ...(settings.machine && { machine: settings.machine }),
       ...(moments.length === 0 ? {} : { moments }),
       ...(experience === undefined ? {} : { experience }),
     }
@@ -233,7 +237,7 @@ export class LearnerCore {
 
   /** Algorithms without rollouts of some length have nothing to shrink. */
   setShrink(times: number, batchTimes = times): void {
-    this.#algorithm.shrink?.(times, batchTimes)
+    this.#algorithm.shrink?.(Math.min(times, this.#mostShrink), batchTimes)
   }
 
   policyMoves(): PolicyMoves | null {
@@ -327,7 +331,7 @@ export async function createLearner(
     return watch === undefined ? made : watchedEnvironments(made, watch)
   }
   const { id } = settings.algorithm
-  const hyperparameters = resolveHyperparameters(id, settings.algorithm.hyperparameters)
+  const hyperparameters = widened(id, resolveHyperparameters(id, settings.algorithm.hyperparameters), settings.machine?.widening)
   if (settings.experienceShare) requireSharing(id, hyperparameters, settings.experienceShare)
   const { load, optimiser } = algorithmNamed(id)
   const complete = { ...settings.algorithm, hyperparameters }

@@ -85,9 +85,6 @@ export const GATE_PATIENCE_SLEEPS = 25
 /** Milliseconds that A3C's threads update freely between two looks of the learner at requests, schedules and finished episodes. */
 export const FREE_RUN_MS = 10
 
-/** Most threads of one engine: halves of a batch are the only split that was measured to pay. */
-export const MAX_ENGINE_THREADS = 2
-
 /** Most actor threads of one learner: what large machines have cores for. */
 export const MAX_ACTORS = 256
 
@@ -135,3 +132,9 @@ export const MAX_CATCH_UP_MS = 1_000
 
 /** Seeds of environments are 32-bit words, and rows add their number. */
 export const MAX_ENVIRONMENT_SEED = 2_147_483_648
+
+/** Steps by which workers of an off-policy algorithm may get ahead of a slow one: more would leave actors further behind the policy than threads are. */
+export const AHEAD_STEPS = 64
+
+/** Bytes of the rollouts that workers have gone on with while a slow one finishes: bounds them where observations are images. */
+export const AHEAD_BYTES = 64 * 1_048_576

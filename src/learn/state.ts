@@ -15,8 +15,8 @@ import { MAX_ENVIRONMENT_SEED } from './limits.ts'
 export interface StateFields {
   /** Whether a saved state is being restored. */
   readonly restoring: boolean
-  /** Whether the saved state that is being restored has this field; false while saving. */
-  has(name: string): boolean
+  /** Whether the saved state that is being restored has this field, with `length` elements where that is given; false while saving. */
+  has(name: string, length?: number): boolean
   /** The elements of `array`, whose length stays. */
   array(name: string, array: StateArray): void
   /** `length` numbers that lie elsewhere in another order. */
@@ -104,8 +104,9 @@ class RestoringFields implements StateFields {
     this.#prefix = prefix
   }
 
-  has(name: string): boolean {
-    return this.#saved[this.#prefix + name] !== undefined
+  has(name: string, length?: number): boolean {
+    const saved = this.#saved[this.#prefix + name]
+    return saved !== undefined && saved.length === (length ?? saved.length)
   }
 
   array(name: string, array: StateArray): void {

@@ -77,7 +77,7 @@ export interface PeerFlags {
   readonly cores?: number
   /** Actor threads beside the learner: a number or auto (0). */
   readonly actors?: number | 'auto'
-  /** Threads for batches of 1024 or more: 1, 2 or auto (1). */
+  /** Threads for batches of 1024 or more: 1 to 16 (auto). */
   readonly threads?: number | 'auto'
   /** Make a single peer reproducible from its seed. */
   readonly deterministic?: boolean

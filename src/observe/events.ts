@@ -1,6 +1,8 @@
 /**
  * The event lines of a daemon: a contract (one JSON object per line with `--json`). Unknown numbers are null.
  */
+import type { MachineUse } from '../ports/machine.ts'
+
 export type PeerState = 'connecting' | 'alive' | 'silent' | 'left' | 'banned'
 
 /** Whom a peer trusts. `invited`: those that prove the run's secret. `none`: it has no secret itself. */
@@ -23,6 +25,8 @@ export type PeerEvent =
       readonly http: string | null
       /** The link with which a browser takes part; absent: none can. */
       readonly browsers?: string
+      /** As of PeerStatus. */
+      readonly machine?: MachineUse | undefined
     }
   /** Holds the swarm's weights now. `digest`: SHA-256 (hex) of the parameters, equal to the donor's `served`. */
   | { readonly event: 'joined'; readonly run: string; readonly from: string; readonly version: number; readonly digest: string }
@@ -82,6 +86,8 @@ export interface PeerStatus {
   /** Size of the graph that peers average along, as in "4 peers and 4 edges"; absent: they use none. */
   readonly graph?: string
   readonly engine: string
+  /** What it uses of its machine, and what limits its speed; absent: it steps no environments. */
+  readonly machine?: MachineUse | undefined
   readonly steps: number
   readonly updates: number
   readonly stepsPerSecond: number | null

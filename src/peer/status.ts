@@ -16,6 +16,7 @@ import { agreeingText, aloneForecastText, cooperationText, forecastText, OUTSIDE
 /** `chosen`: the run's mode with its reason, where this peer has just created it. */
 export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock'>, uptimeMs: number, chosen?: SharingMode): PeerStatus {
   const { manifest, learner, id } = peer.run
+  const { engine, machine } = learner.describe()
   const progress = learner.progress()
   const nowMs = ports.clock.now()
   const connected = new Map(ports.network.peers().map((other) => [other.id, other]))
@@ -50,7 +51,8 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
     algorithm: algorithmOf(manifest),
     strategy: manifest.averaging.strategy,
     ...graphOf(manifest.averaging.partner),
-    engine: learner.describe().engine,
+    engine,
+    ...(machine && { machine }),
     steps: progress.steps,
     updates: progress.updates,
     stepsPerSecond: peer.stepsPerSecond,

@@ -3,7 +3,7 @@
  * (daemon) or inline on virtual time (simulator). All parameter vectors that pass here are canonical: slices in the order of
  * `LearnerDescription.slices`, row-major, no padding.
  */
-import type { MachinePlan } from './machine.ts'
+import type { Chosen, MachineUse } from './machine.ts'
 
 export type Activation = 'tanh' | 'relu' | 'silu' | 'linear'
 
@@ -101,10 +101,11 @@ export interface LearnerSettings {
   readonly actorSeed: number
   readonly engine: EngineName
   readonly deterministic: boolean
-  /** `--cores`; absent: one. */
+  /** `--cores`; absent: nothing is planned. */
   readonly cores?: number
+  readonly chosen?: readonly Chosen[]
   /** How it uses them, which the Workers port of a daemon plans; absent: environments are stepped as their options say. */
-  readonly machine?: MachinePlan
+  readonly machine?: MachineUse
   readonly threads: number
   /** Threads that act beside the learner's own; 0: environments are stepped inside it. Some algorithms have no use for them. */
   readonly actors: number
@@ -130,6 +131,7 @@ export interface LearnerDescription {
   readonly slices: readonly Slice[]
   readonly parameterCount: number
   readonly engine: string
+  readonly machine?: MachineUse
   /** The optimiser's moments that snapshots bring along and mixes average; absent: none. */
   readonly moments?: readonly MomentKind[]
   /** How what it experienced is laid out for others; absent where it shares nothing. */

@@ -11,10 +11,14 @@ export interface StepCost {
 }
 
 /**
- * What set the number of workers. `unmeasured`: the environment is built in, or cannot be timed; `fast_steps`: an exchange with a worker would cost as
- * much as it saves; `given`: the user; `environments`: there is one for each environment; `updates`: more would gain little, as updates take longer.
+ * What limits the speed. `unmeasured`: the environment is built in, or steps where no worker can; `fast_steps`: an exchange with another worker would
+ * cost as much as it saves; `given`: the user's number of workers; `environments`: each has a worker; `updates`: they take longer than collecting;
+ * `pace`: `maxStepsPerSecond`; `refused`: the environment could not be created in more workers or instances.
  */
-export type MachineReason = 'unmeasured' | 'fast_steps' | 'given' | 'cores' | 'memory' | 'environments' | 'updates'
+export type MachineReason = 'unmeasured' | 'fast_steps' | 'given' | 'cores' | 'memory' | 'environments' | 'updates' | 'pace' | 'refused'
+
+/** Numbers that the user chose, and that a plan leaves as they are. */
+export type Chosen = 'actors' | 'threads' | 'environments'
 
 export interface MachinePlan {
   /** `--cores` */
@@ -23,11 +27,16 @@ export interface MachinePlan {
   readonly workers: number
   /** Environments of that vector here: the manifest's, `widening` times. */
   readonly environments: number
-  /** Rollouts keep their size, so each environment's stretch of them is this many times shorter. */
+  /** On-policy rollouts keep their size, so each environment's stretch of them is this many times shorter. */
   readonly widening: number
   /** Threads of the kernels. */
   readonly threads: number
   readonly reason: MachineReason
   /** What was measured; null: nothing. */
   readonly step: StepCost | null
+}
+
+export interface MachineUse extends MachinePlan {
+  /** The plan in a sentence, without its full stop. */
+  readonly summary: string
 }

@@ -35,7 +35,7 @@ export function derivedOf({ run, trust, cores, actors, threads }: PeerSettings, 
     ...(trust && !('value' in said && said.value) ? { trust } : {}),
     ...(given.cores === undefined ? { cores } : {}),
     ...(given.actors === 'auto' ? { actors } : {}),
-    ...(given.threads === 'auto' ? { threads } : {}),
+    ...((given.threads ?? 'auto') === 'auto' ? { threads } : {}),
   }
   if (!('found' in run)) return local
   const { algorithm, hyperparameters: values } = run.found

@@ -5,11 +5,11 @@
  */
 import { z } from 'zod'
 import { ROBUST_RULES } from '../average/combine.ts'
-import { ENGINE_NAMES } from '../engines/capabilities.ts'
+import { ENGINE_NAMES, usefulThreads } from '../engines/capabilities.ts'
 import { environmentMeant, listEnvironments } from '../envs/registry.ts'
 import { gymnasiumId, sourceOf } from '../envs/source.ts'
 import { ALGORITHMS, algorithmsWith } from '../learn/algorithms/registry.ts'
-import { MAX_ACTORS, MAX_ENGINE_THREADS } from '../learn/limits.ts'
+import { MAX_ACTORS } from '../learn/limits.ts'
 import { peerIdBytes } from '../util/addresses/peer-id.ts'
 import { nearest } from '../util/nearest.ts'
 import { readSet } from './assignments.ts'
@@ -37,6 +37,9 @@ const OUTER_STEPS = ['auto', 'none', 'nesterov'] as const
 
 /** What a mix does to the optimiser's moments. */
 const MOMENTS = ['local', 'averaged', 'reset'] as const
+
+/** The kernels split no batch into more parts. */
+const MAX_ENGINE_THREADS = usefulThreads(Number.MAX_SAFE_INTEGER)
 
 /** Below 0 needs a right that few have. */
 const MAX_NICENESS = 19
@@ -161,8 +164,7 @@ export function actorCount({ actors, deterministic }: GivenSettings, cores: numb
   return deterministic === true && actors !== undefined && actors > 0 ? 'not deterministic' : (actors ?? 0)
 }
 
-/** Threads of the engine: `auto` is one more where a core is left for it, but not where the same curve is wanted on machines of any size. */
-export function engineThreads({ threads, deterministic }: GivenSettings, actors: number, cores: number): number {
-  if (threads !== 'auto') return threads ?? 1
-  return deterministic === true ? 1 : Math.min(MAX_ENGINE_THREADS, Math.max(1, cores - actors))
+/** Threads of the engine at most: unless a number is given, the cores that actor threads leave. The plan starts those that the run's batches can use. */
+export function engineThreads({ threads }: GivenSettings, actors: number, cores: number): number {
+  return typeof threads === 'number' ? threads : Math.min(MAX_ENGINE_THREADS, Math.max(1, cores - actors))
 }

@@ -7,6 +7,7 @@ import { isPlainAveraging, type OuterSettings } from '../average/outer.ts'
 import { isRange } from '../envs/singles/varying.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
 import { ALGORITHMS } from '../learn/algorithms/registry.ts'
+import { preset } from '../learn/presets.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { type Assigned, earlyOptions } from './assignments.ts'
 import { scaledFinals, schedulesOf, underOurNames } from './hyperparameters.ts'
@@ -49,6 +50,7 @@ function asGiven(settings: Map, { derived: listed, join }: Map): Map {
     ...settings,
     ...(trust === true && derived.trust === true ? { trust: null } : {}),
     ...(cores === derived.cores ? { cores: null } : {}),
+    ...(actors === 0 && !listOf(settings.chosen).includes('actors') ? { actors: null } : {}),
     ...(actors !== undefined && actors === derived.actors ? { actors: 'auto' } : {}),
     ...(threads !== undefined && threads === derived.threads ? { threads: 'auto' } : {}),
     ...(String(listen) === String(defaultListen(mdns === true)) ? { listen: null } : {}),
@@ -95,6 +97,7 @@ function foundingOf(manifest: Map, settings: Map) {
     'share-experience': mapOf(experience).auto === true ? 'auto' : (mapOf(experience).share ?? unshared),
     set: {
       ...mapOf(hyperparameters),
+      ...(isDefaultCount(manifest, settings) ? { environments: undefined } : {}),
       ...{ horizonSteps, wrappers, consensusTarget: periodTarget, outerLearningRate: learningRate, outerMomentum: momentum },
       ...{ rateRule: rule, rateFrom: from, rateCap: cap, shrink },
       ...environmentSet(mapOf(environment).options, isInPython(manifest)),
@@ -102,6 +105,14 @@ function foundingOf(manifest: Map, settings: Map) {
       network: mapOf(network).own === undefined ? network : undefined,
     },
   }
+}
+
+/** Whether nobody chose the printed number of environments: a peer may then run more. */
+function isDefaultCount({ algorithm, environment }: Map, { chosen }: Map): boolean {
+  const { id, hyperparameters } = mapOf(algorithm)
+  const known = ALGORITHMS.find((name) => name === id)
+  if (known === undefined || listOf(chosen).includes('environments')) return false
+  return mapOf(hyperparameters).environments === preset(known, String(mapOf(environment).id)).hyperparameters.environments
 }
 
 function localOf(settings: Map, inPython: boolean) {

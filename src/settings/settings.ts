@@ -10,6 +10,7 @@ import { namedSource } from '../envs/source.ts'
 import { defaultAlgorithm } from '../learn/presets.ts'
 import type { MetricFile } from '../observe/metrics/metric-files.ts'
 import type { EngineName, OwnModule } from '../ports/learner.ts'
+import type { Chosen } from '../ports/machine.ts'
 import type { ProgramOffer } from '../ports/program.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import type { Flags } from '../util/shell/command.ts'
@@ -70,7 +71,8 @@ export interface PeerSettings {
   readonly deterministic: boolean
   /** Cores that environment workers and kernel threads may keep busy. */
   readonly cores: number
-  /** Threads of the engine over which large batches are split. */
+  readonly chosen: readonly Chosen[]
+  /** Threads of the engine over which large batches are split; unless they are `chosen`, at most. */
   readonly threads: number
   /** Threads that act beside the learner's; 0: none. */
   readonly actors: number
@@ -193,8 +195,8 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const actors = actorCount(given, threadCores)
   if (actors === 'not deterministic') faults.add('usage', '--deterministic needs --actors 0: threads differ in their order each time.')
   const engine = given.engine ?? defaultEngine(given.network !== undefined)
-  if (!ENGINES[engine].threads && given.threads === 2)
-    faults.add('usage', `--threads 2 needs --engine ${engineWith('threads')}: ${engine} has threads of its own.`)
+  if (!ENGINES[engine].threads && typeof given.threads === 'number' && given.threads > 1)
+    faults.add('usage', `--threads ${given.threads} needs --engine ${engineWith('threads')}: ${engine} has threads of its own.`)
   if (given.network !== undefined && !ENGINES[engine].customModels)
     faults.add('usage', `--network needs --engine ${OWN_MODEL_ENGINE}, which is its default: a custom model runs on TensorFlow.js alone.`)
   if (given.network !== undefined && typeof actors === 'number' && actors > 0)
@@ -235,7 +237,11 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
     engine,
     deterministic: given.deterministic === true,
     cores,
-    threads: engineThreads(given, actors === 'not deterministic' ? 0 : actors, threadCores),
+    chosen: [
+      ...(['actors', 'threads'] as const).filter((name) => typeof given[name] === 'number'),
+      ...('environments' in assigned ? (['environments'] as const) : []),
+    ],
+    threads: engineThreads(given, actors === 'not deterministic' ? 0 : actors, ENGINES[engine].threads ? threadCores : 1),
     actors: actors === 'not deterministic' ? 0 : actors,
     // Who names the task has allowed it.
     allowPython: given['allow-python'] === true || (sources.modules ?? []).some(({ file }) => namedSource(file)?.inPython),

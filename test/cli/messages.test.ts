@@ -38,7 +38,7 @@ describe('one sentence for each wrong value', () => {
     ['start --set gamma', '--set must be KEY=VALUE, not "gamma".'],
     ['start --metrics excel', '--metrics names no file of metrics known here: "excel"; choose one of tensorboard, csv.'],
     ['start --nice 20', '--nice must be a whole number from 0 to 19, not "20".'],
-    ['start --threads 3', '--threads must be a whole number from 1 to 2, or auto, not "3".'],
+    ['start --threads 17', '--threads must be a whole number from 1 to 16, or auto, not "17".'],
     [
       'start --announce 0.0.0.0:4001',
       '--announce must be an address that leads others here, and /ip4/0.0.0.0/tcp/4001 stands for every interface; write that of one.',

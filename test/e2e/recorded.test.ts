@@ -63,7 +63,7 @@ const CASES = [
 ]
 
 /** What follows from the machine. */
-const LOCAL = ['cores', 'threads', 'actors', 'memoryLimitBytes']
+const LOCAL = ['cores', 'chosen', 'threads', 'actors', 'memoryLimitBytes']
 
 async function lastLine(words: string) {
   const { code, out, err } = await said(words.split(' ').map((word) => FILES[word] ?? word))

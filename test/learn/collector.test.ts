@@ -1,221 +1,205 @@
-/**
- * An actor's environments in two halves: while one steps, the policy acts in the other. Time is virtual: what a step takes passes beside the caller
- * between `begin` and `step`, what acting takes passes for both.
- */
+/** Collecting from lanes that step at their own pace, and with more environments than the manifest's. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { EngineNetwork } from '../../src/engines/engine.ts'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
-import { registerEnv } from '../../src/envs/registry.ts'
-import type { VectorEnvironment } from '../../src/envs/types.ts'
-import { type WrapperUse, wrapVector } from '../../src/envs/wrappers/wrap.ts'
-import { Collector, experienceShape, type RolloutPolicy, rowsOf } from '../../src/learn/collect/collector.ts'
-import { overlappingEnvironments } from '../../src/learn/collect/environments.ts'
+import type { WrapperUse } from '../../src/envs/wrappers/wrap.ts'
+import { Collector, experienceShape } from '../../src/learn/collect/collector.ts'
+import { makeEnvironments } from '../../src/learn/collect/environments.ts'
+import { Episodes } from '../../src/learn/collect/episodes.ts'
 import { epsilonGreedyPolicy } from '../../src/learn/collect/epsilon-greedy-policy.ts'
 import { Experience } from '../../src/learn/collect/experience.ts'
 import { samplingPolicy } from '../../src/learn/collect/sampling-policy.ts'
-import type { NetworkSpec } from '../../src/ports/learner.ts'
+import { createLearner, type LearnerCore } from '../../src/learn/learner.ts'
+import { wideningsOf } from '../../src/learn/machine/widening.ts'
+import { preset, presetNetwork } from '../../src/learn/presets.ts'
+import type { HyperValue, LearnerSettings, NetworkSpec, SharedRollout } from '../../src/ports/learner.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { someParameters } from '../support/networks.ts'
+import { assertClose } from './helpers.ts'
+import { LaneWorld, type StepMs } from './lanes.ts'
 import { toySettings } from './toy.ts'
 
-const STEPS = 12
-const OBSERVED = { kind: 'box', shape: [2], low: Float32Array.of(-9, -9), high: Float32Array.of(9, 9) } as const
-const LIVE = { index: 0, restarts: 0, stopped: false, beat() {}, tell() {}, rest() {} }
-
-/** What happens, in order, and when: a clock that steps and acting move. */
-class World {
-  nowMs = 0
-  readonly events: string[] = []
-  /** How long the step takes that begins now. */
-  stepMs: () => number
-
-  constructor(stepMs: () => number) {
-    this.stepMs = stepMs
-  }
-
-  /**
-   * Rows of episodes of 3 and 4 steps, in turn, that show their seed and how often they acted with 1; longer ones are truncated. `overlapping` ones begin
-   * early; all take `stepMs` a step.
-   */
-  vector(name: string, count: number, overlapping: boolean): VectorEnvironment {
-    const [seeds, ages, sums] = [new Float32Array(count), new Int32Array(count), new Float32Array(count)]
-    let readyMs: number | null = null
-    const show = (row: number, to: Float32Array) => to.set([seeds[row]! / 1_000_000, sums[row]! / 4], 2 * row)
-    const begin = () => {
-      this.events.push(`begin ${name}`)
-      readyMs = this.nowMs + this.stepMs()
-    }
-    return {
-      ...{ count, observationSpace: OBSERVED, actionSpace: { kind: 'discrete', n: 2 } },
-      reset(seed, observations) {
-        for (let row = 0; row < count; row++) {
-          seeds[row] = (seed ?? 0) + row
-          show(row, observations)
-        }
-      },
-      ...(overlapping ? { begin } : {}),
-      step: (actions, out) => {
-        if (readyMs === null) begin()
-        this.nowMs = Math.max(this.nowMs, readyMs!)
-        readyMs = null
-        this.events.push(`step ${name}`)
-        for (let row = 0; row < count; row++) {
-          sums[row]! += actions[row]!
-          const length = seeds[row]! % 2 === 0 ? 3 : 4
-          const over = ++ages[row]! === length
-          out.rewards[row] = sums[row]!
-          out.terminated[row] = over && length === 3 ? 1 : 0
-          out.truncated[row] = over && length === 4 ? 1 : 0
-          if (over) {
-            show(row, out.finalObservations)
-            ages[row] = sums[row] = 0
-          }
-          show(row, out.observations)
-        }
-      },
-      close() {},
-    }
-  }
-}
-
-/** Acts at random; takes 10 ms for each row. */
-function actor(world: World): RolloutPolicy {
-  const random = seededRandom(1)
-  return {
-    act({ actions }, { first }) {
-      world.events.push(`act ${first}`)
-      world.nowMs += 10 * actions.length
-      for (let row = 0; row < actions.length; row++) actions[row] = random.below(2)
-    },
-    executable: (actions) => actions,
-  }
-}
-
-function collected(world: World, sizes: readonly number[], overlapping: boolean, uses: readonly WrapperUse[] = []) {
-  const environments = sizes.map((count, i) => wrapVector(world.vector('ab'[i]!, count, overlapping), uses))
-  const network = { spec: {} } as EngineNetwork
-  const collector = new Collector({ environments, network, random: seededRandom(0), seed: 1000 }, () => actor(world))
-  const into = new Experience({ ...experienceShape(environments[0]!, STEPS), environments: rowsOf(environments) })
-  collector.collect({ data: new Float32Array(0) }, 1, into)
-  return into
-}
-
-test('one half steps while the policy acts in the other, in the same order whatever takes longer', () => {
-  const order = ['act 0', 'begin a', 'act 2', 'begin b']
-  for (let t = 1; t < STEPS; t++) order.push('step a', 'act 0', 'begin a', 'step b', 'act 2', 'begin b')
-  order.push('step a', 'step b')
-  for (const stepMs of [0, 5, 20, 500]) {
-    const world = new World(() => stepMs)
-    collected(world, [2, 2], true)
-    assert.deepEqual(world.events, order)
-  }
-})
-
-test('in half the time, where stepping and acting each take 10 ms for a row', () => {
-  const [whole, halves] = [new World(() => 40), new World(() => 20)]
-  collected(whole, [4], false)
-  collected(halves, [2, 2], true)
-  assert.equal(whole.nowMs, STEPS * (40 + 40))
-  // One acts first and the other steps last, with nothing beside.
-  assert.equal(halves.nowMs, STEPS * 40 + 20)
-})
-
-test('what is collected does not depend on how long steps take, and is what one vector gives', () => {
-  const expected = collected(new World(() => 40), [4], false)
-  assert.ok(expected.truncated.includes(1) && expected.terminated.includes(1))
-  const random = seededRandom(5)
-  for (const stepMs of [() => 0, () => 500, () => random.below(100)]) {
-    same(collected(new World(stepMs), [2, 2], true), expected)
-    same(collected(new World(stepMs), [3, 1], true), expected)
-  }
-})
-
-for (const id of ['episodeStatistics', 'frameStack']) {
-  test(`steps begin early through ${id}`, () => {
-    const world = new World(() => 40)
-    collected(world, [2, 2], true, [{ id, options: {} }])
-    assert.ok(world.events.indexOf('begin b') < world.events.indexOf('step a'))
-  })
-}
-
-test('a wrapper that draws its changes of actions steps as ever', () => {
-  const environment = wrapVector(new World(() => 40).vector('a', 2, true), [{ id: 'stickyActions', options: {} }])
-  assert.equal(environment.begin, undefined)
-})
-
+const STEPS = 6
 const hidden = { kind: 'dense', units: 8, activation: 'tanh' } as const
 const head = (name: string, size: number) => ({ name, layers: [], size, gain: 1 })
 const policySpec: NetworkSpec = { input: [2], torso: [hidden], heads: [head('logits', 2), head('value', 1)], vectors: [] }
 const qSpec: NetworkSpec = { input: [2], torso: [hidden], heads: [head('value', 1), head('advantage', 2)], vectors: [] }
 
-for (const [kind, spec] of [
-  ['policy', policySpec],
-  ['recurrent policy', { ...policySpec, memory: 8 }],
-  ['Q values', qSpec],
+function jitter(): StepMs {
+  const random = seededRandom(5)
+  return () => (random.below(10) === 0 ? 100 : 1)
+}
+
+/** Five rollouts of 8 environments; in lock step where `ahead` is null. */
+function collected(world: LaneWorld, spec: NetworkSpec, ahead: number | null, wrappers: readonly WrapperUse[] = []) {
+  const environment = makeEnvironments(toySettings(world.id, {}, { network: spec, wrappers, deterministic: ahead === null }), 8)
+  const network = createWasmEngine({ deterministic: true }).build(spec, 8)
+  const parameters = network.allocate()
+  network.write(parameters, someParameters(spec, 2))
+  const qValues = spec.heads[0]!.name === 'value'
+  const episodes = new Episodes(8, null)
+  const options = { environment, network, random: seededRandom(3), seed: 0, episodes }
+  const collector = new Collector(options, qValues ? (acting) => epsilonGreedyPolicy(acting, new Float64Array(8)) : samplingPolicy)
+  const rollouts = Array.from({ length: 5 }, (_, version) => {
+    const into = new Experience({ ...experienceShape(environment, STEPS, spec), qValues })
+    collector.collect(parameters, version, into, ahead ?? 0)
+    assert.equal(episodes.steps, (version + 1) * STEPS * 8)
+    return into
+  })
+  return { rollouts, episodes, environment }
+}
+
+const SEEN = ['observations', 'lastObservations', 'terminated', 'truncated', 'finalObservations', 'memory', 'fresh'] as const
+const frames = [{ id: 'frameStack', options: { frames: 2 } }]
+
+for (const [kind, spec, wrappers, fields] of [
+  ['a recurrent policy', { ...policySpec, memory: 8 }, [], SEEN],
+  ['greedy actions on stacked frames', { ...qSpec, input: [4] }, frames, [...SEEN, 'actions', 'rewards']],
 ] as const) {
-  test(`actors by ${kind}: two halves collect what one vector does`, () => {
-    const collect = (sizes: readonly number[], overlapping: boolean) => {
-      const world = new World(() => 40)
-      const environments = sizes.map((count, i) => wrapVector(world.vector('ab'[i]!, count, overlapping), []))
-      const network = createWasmEngine({ deterministic: true }).build(spec, 8)
-      const parameters = network.allocate()
-      network.write(parameters, someParameters(spec, 2))
-      const random = seededRandom(3)
-      const epsilons = Float64Array.from({ length: 8 }, (_, row) => row / 10)
-      const options = { environments, network, random, seed: 1000 }
-      const collector = new Collector(options, spec === qSpec ? (acting) => epsilonGreedyPolicy(acting, epsilons) : samplingPolicy)
-      const into = new Experience({ ...experienceShape(environments[0]!, STEPS, spec), environments: 8, qValues: spec === qSpec })
-      collector.collect(parameters, 1, into)
-      assert.equal(into.fresh, true)
-      collector.collect(parameters, 2, into)
-      assert.equal(into.fresh, false)
-      return into
+  test(`lanes collect what lock step does, however long their steps take: ${kind}`, () => {
+    const expected = collected(new LaneWorld(3, jitter()), spec, null, wrappers)
+    for (const ahead of [0, 3]) {
+      const found = collected(new LaneWorld(3, jitter()), spec, ahead, wrappers)
+      for (const [i, rollout] of found.rollouts.entries()) {
+        const finals = rollout.finalRows.length
+        for (const { finalObservations, finalQ, shape } of [rollout, expected.rollouts[i]!]) {
+          finalObservations.fill(0, finals * shape.observationSize)
+          finalQ.fill(0, finals)
+        }
+        for (const name of fields) assert.deepEqual(rollout[name], expected.rollouts[i]![name], `${name} of rollout ${i}`)
+        assertClose(rollout.finalQ, expected.rollouts[i]!.finalQ)
+        assert.deepEqual([...rollout.rewards], [...rollout.actions])
+      }
+      assert.equal(found.episodes.finished, expected.episodes.finished)
+      // A rollout that was begun early says so.
+      assert.deepEqual(found.rollouts.at(-1)!.version < 4, ahead > 0)
     }
-    same(collect([4, 4], true), collect([8], false))
   })
 }
 
-test('an actor halves environments that can begin early, and their processes, and no others', () => {
-  const made: [number, unknown][] = []
-  for (const overlapping of [true, false]) {
-    registerEnv(`gym:Parts/${overlapping}`, {
-      make: () => assert.fail('only vectors are made here'),
-      makeVector(count, options) {
-        made.push([count, options.processes])
-        return new World(() => 0).vector('a', count, overlapping)
-      },
-    })
-  }
-  const parts = (id: string, count: number, options = {}) =>
-    overlappingEnvironments({ ...toySettings(id), environment: { id, options } }, count, LIVE).map((part) => part.count)
-  assert.deepEqual(parts('gym:Parts/true', 5, { processes: 3 }), [3, 2])
-  assert.deepEqual(made, [
-    [5, 3],
-    [3, 2],
-    [2, 2],
-  ])
-  assert.deepEqual(parts('gym:Parts/true', 1), [1])
-  assert.deepEqual(parts('gym:Parts/false', 5), [5])
+test('the normalisers of all lanes count into the same statistics', () => {
+  const wrappers = [{ id: 'normaliseObservations', options: {} }]
+  const [lanes, lockStep] = [0, null].map((ahead) => collected(new LaneWorld(4, jitter()), policySpec, ahead, wrappers).environment.moments)
+  assert.equal(lanes![0]!.own().count, (5 * STEPS + 1) * 8)
+  assert.ok(Math.abs(lanes![0]!.own().mean[1]! - lockStep![0]!.own().mean[1]!) < 1e-9)
 })
 
-function same(found: Experience, expected: Experience): void {
-  for (const name of [
-    'observations',
-    'lastObservations',
-    'actions',
-    'logProbs',
-    'rewards',
-    'rawRewards',
-    'terminated',
-    'truncated',
-    'memory',
-  ] as const)
-    assert.deepEqual(found[name], expected[name], name)
-  assert.deepEqual(found.finalObservations, expected.finalObservations)
-  assert.deepEqual(found.finalQ, expected.finalQ)
-  assert.deepEqual(
-    found.steps.map(({ bestQ, actionQ }) => [bestQ, actionQ]),
-    expected.steps.map(({ bestQ, actionQ }) => [bestQ, actionQ]),
-  )
+test('wrappers that lanes cannot have keep the environments in lock step', () => {
+  const settings = toySettings(new LaneWorld(2, jitter()).id, {}, { network: policySpec, deterministic: false })
+  assert.equal(makeEnvironments(settings, 4).split?.vectors.length, 2)
+  assert.equal(makeEnvironments({ ...settings, wrappers: [{ id: 'stickyActions', options: {} }] }, 4).split, undefined)
+})
+
+const BOX = { kind: 'box', shape: [1], low: Float32Array.of(-1), high: Float32Array.of(1) } as const
+const QUICK = { ppo: { epochs: 1, batchSize: 1_024 }, apex: { learningStarts: 1e6 }, sac: { learningStarts: 1e6 }, impala: {} }
+
+function settingsOf(id: keyof typeof QUICK, world: LaneWorld, changes: Partial<LearnerSettings> = {}, widening = 1): LearnerSettings {
+  const hyperparameters: Record<string, HyperValue> = { ...preset(id, world.id).hyperparameters, ...QUICK[id] }
+  const machine = {
+    cores: 2,
+    workers: 8,
+    environments: 8 * widening,
+    widening,
+    threads: 1,
+    reason: 'cores',
+    step: null,
+    summary: '',
+  } as const
+  return {
+    ...toySettings(world.id),
+    algorithm: { id, hyperparameters, horizonSteps: 10_000 },
+    network: presetNetwork(id, { torso: id === 'ppo' ? [] : [hidden], head: [] }, world.id, {}),
+    ...{ deterministic: false, machine, ...changes },
+  }
 }
+
+function train(learner: LearnerCore, steps: number): void {
+  while (learner.steps < steps) learner.update()
+}
+
+for (const [id, changes, widening] of [
+  ['ppo', {}, 1],
+  ['ppo', { experienceShare: 1 }, 1],
+  ['impala', {}, 1],
+  ['apex', {}, 1],
+  ['sac', {}, 8],
+] as const) {
+  test(`${id} ${JSON.stringify(changes)}: a step that is now and then 100 times slower holds up no other lane`, async () => {
+    const tookMs = async (deterministic: boolean) => {
+      const world = new LaneWorld(8, jitter(), id === 'sac' ? BOX : undefined)
+      const learner = await createLearner(settingsOf(id, world, { ...changes, deterministic }, widening))
+      train(learner, 2_048)
+      return world.nowMs
+    }
+    // A lane needs 11 ms a step, and the slowest of eight 57.
+    const [lanes, lockStep] = [await tookMs(false), await tookMs(true)]
+    assert.ok(lanes < lockStep / 3, `${lanes} ms against ${lockStep} ms`)
+  })
+}
+
+test("a peer with more environments shares parts in the manifest's format, and alone learns only from its current policy", async () => {
+  const make = (widening: number) => createLearner(settingsOf('ppo', new LaneWorld(8, jitter()), { experienceShare: 1 }, widening))
+  const [wide, usual] = [await make(4), await make(1)]
+  assert.deepEqual(wide.description.experience, usual.description.experience)
+  for (let iteration = 0; iteration < 2; iteration++) {
+    while (wide.updates === iteration) wide.update()
+    assert.equal(wide.steps, (iteration + 1) * 1_024)
+    const parts = Array.from({ length: 32 }, () => wide.offerExperience(1) as SharedRollout)
+    assert.deepEqual(new Set(parts.map(({ part }) => part!.steps)), new Set([iteration * 1_024]))
+    for (const [i, { observations, truncated, finalObservations }] of parts.entries()) {
+      const rows = [...truncated.keys()].map((row) => (8 * (i % 4) + (row % 8)) / 8)
+      assert.deepEqual([...observations.filter((_, at) => at % 2 === 0)], rows)
+      assert.deepEqual(
+        [...finalObservations.filter((_, at) => at % 2 === 0)],
+        rows.filter((_, row) => truncated[row] === 1),
+      )
+    }
+    for (const part of parts) assert.ok(usual.takeExperience('wide', part))
+    usual.update()
+    assert.deepEqual([usual.updates, usual.steps], [iteration + 1, 0])
+  }
+})
+
+for (const id of ['ppo', 'apex'] as const) {
+  test(`${id} resumes with another number of environments, also where rollouts have shrunk`, async () => {
+    const make = (widening: number) => createLearner(settingsOf(id, new LaneWorld(8, jitter()), {}, widening))
+    let saved = await make(1)
+    saved.setShrink(3)
+    for (const widening of [2, 4, 1]) {
+      train(saved, saved.steps + 300)
+      const resumed = await make(widening)
+      resumed.restoreState(saved.saveState({ replay: true }))
+      assert.equal(resumed.steps, saved.steps)
+      saved = resumed
+    }
+  })
+}
+
+test('rollouts keep their size with more environments, and shrink only to stretches of 16 steps', async () => {
+  const learner = await createLearner(settingsOf('ppo', new LaneWorld(8, jitter()), {}, 4))
+  learner.update()
+  assert.equal(learner.steps, 1_024)
+  learner.setShrink(8)
+  learner.update()
+  assert.equal(learner.steps, 1_024 + 32 * 16)
+})
+
+test("the manifest's number of environments stays where it matters", () => {
+  const world = new LaneWorld(1, jitter())
+  const usual = settingsOf('ppo', world)
+  const given = (values: object) => ({
+    algorithm: { ...usual.algorithm, hyperparameters: { ...usual.algorithm.hyperparameters, ...values } },
+  })
+  assert.deepEqual(wideningsOf(usual), [1, 2, 4])
+  assert.deepEqual(wideningsOf({ ...usual, ...given({ rolloutLength: 130 }) }), [1, 2])
+  assert.deepEqual(wideningsOf(settingsOf('apex', world)), [1, 2, 4, 8])
+  assert.deepEqual(wideningsOf(settingsOf('impala', world)), [1])
+  for (const changes of [
+    { deterministic: true },
+    { chosen: ['environments'] as const },
+    given({ environments: 1 }),
+    { network: { ...usual.network, memory: 8 } },
+    { environment: { id: world.id, options: { port: '{index+5000}' } } },
+  ])
+    assert.deepEqual(wideningsOf({ ...usual, ...changes }), [1], JSON.stringify(changes))
+})

@@ -1,11 +1,21 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { stepCostOf } from '../../src/envs/step-cost.ts'
 import { planMachine, type Workload } from '../../src/learn/machine/plan.ts'
 
 const MIB = 1_048_576
 const waiting = { stepMs: 2.1, cpuMs: 0.04, workerBytes: 40 * MIB }
 const computing = { ...waiting, cpuMs: 2.1 }
-const usual = { cores: 2, memoryBytes: 8_192 * MIB, updateMs: 0.02, environments: 8, widenings: [1, 2, 4], given: { threads: 1 } }
+const usual = {
+  cores: 2,
+  memoryBytes: 8_192 * MIB,
+  updateMs: 0.02,
+  environments: 8,
+  widenings: [1, 2, 4],
+  batch: 64,
+  kernelCores: 2,
+  given: {},
+}
 
 const CASES: readonly (readonly [string, Partial<Workload>, workers: number, environments: number, reason: string])[] = [
   ['what is not measured', { cores: 64 }, 1, 8, 'unmeasured'],
@@ -22,8 +32,9 @@ const CASES: readonly (readonly [string, Partial<Workload>, workers: number, env
   ['waiting, where the run has to keep its environments', { step: waiting, widenings: [1] }, 8, 8, 'environments'],
   ['large workers', { step: { ...waiting, workerBytes: 2_000 * MIB } }, 4, 8, 'memory'],
   ['workers larger than all memory', { step: { ...waiting, workerBytes: 9_000 * MIB } }, 1, 8, 'memory'],
-  ['two given workers', { step: waiting, given: { workers: 2, threads: 1 } }, 2, 8, 'given'],
-  ['more given workers than environments', { given: { workers: 20, threads: 1 } }, 16, 16, 'given'],
+  ['a limit on the steps a second', { step: waiting, given: { maxStepsPerSecond: 100 } }, 1, 8, 'pace'],
+  ['two given workers', { step: waiting, given: { workers: 2 } }, 2, 8, 'given'],
+  ['more given workers than environments', { given: { workers: 20 } }, 16, 16, 'given'],
 ]
 
 for (const [name, workload, ...expected] of CASES) {
@@ -32,3 +43,26 @@ for (const [name, workload, ...expected] of CASES) {
     assert.deepEqual([workers, environments, reason], expected)
   })
 }
+
+test('kernel threads follow the batch and the cores, unless they are given', () => {
+  const threads = (workload: Partial<Workload>) => planMachine({ ...usual, step: null, ...workload }).threads
+  assert.equal(threads({ kernelCores: 16 }), 1)
+  assert.equal(threads({ batch: 2_048 }), 2)
+  assert.equal(threads({ batch: 2_048, kernelCores: 16 }), 8)
+  assert.equal(threads({ given: { threads: 3 } }), 3)
+})
+
+test('a step costs its mean without the slowest one, and its share of the quickest reset', () => {
+  const steps = [
+    [500, 500],
+    [2, 0.5],
+    [4, 1.5],
+  ] as const
+  const resets = [
+    [900, 900],
+    [400, 0],
+  ] as const
+  assert.deepEqual(stepCostOf({ steps, resets, episodes: 0, workerBytes: 7 }, 100), { stepMs: 7, cpuMs: 1, workerBytes: 7 })
+  assert.equal(stepCostOf({ steps, resets, episodes: 3, workerBytes: 7 }, 100)?.stepMs, 403)
+  assert.equal(stepCostOf({ steps: [], resets, episodes: 0, workerBytes: 7 }, null), null)
+})

@@ -184,7 +184,7 @@ test('rollouts carry the masks of what was seen, and of final observations; expl
   const parameters = network.allocate()
   network.write(parameters, someParameters(spec, 5))
   const epsilons = Float64Array.of(1, 1, 0, 0)
-  const collector = new Collector({ environments: [environment], network, random: seededRandom(1), seed: 0 }, (options) =>
+  const collector = new Collector({ environment, network, random: seededRandom(1), seed: 0 }, (options) =>
     epsilonGreedyPolicy(options, epsilons),
   )
   const experience = new Experience({ ...experienceShape(environment, 600), qValues: true })
@@ -232,11 +232,7 @@ test('an actor of IMPALA scores its actions among those that were allowed', asyn
   // All logits are 0.
   const parameters = network.allocate()
   const experience = new Experience(experienceShape(environment, 50))
-  new Collector({ environments: [environment], network, random: seededRandom(2), seed: 0 }, samplingPolicy).collect(
-    parameters,
-    0,
-    experience,
-  )
+  new Collector({ environment, network, random: seededRandom(2), seed: 0 }, samplingPolicy).collect(parameters, 0, experience)
   const { masks, logProbs } = experience
   const allowed = Array.from(logProbs, (_, row) => masks!.subarray(3 * row, 3 * row + 3).reduce((sum, flag) => sum + flag, 0))
   assert.deepEqual([...new Set(allowed)].sort(), [1, 2])

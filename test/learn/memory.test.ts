@@ -147,7 +147,7 @@ test('what follows a truncated episode is valued by what was seen in it', async 
 
   const acting = environment()
   const experience = new Experience(experienceShape(acting, 8, spec))
-  new Collector({ environments: [acting], network: built, random, seed: 0 }, samplingPolicy).collect(parameters, 0, experience)
+  new Collector({ environment: acting, network: built, random, seed: 0 }, samplingPolicy).collect(parameters, 0, experience)
   const { last, finals } = Sequences.of(built, 24)!.ends(parameters, experience)
   built.forward(parameters, experience.finalObservations.subarray(0, 12), 6, finals)
   for (const value of built.output('value')) assert.ok(Math.abs(value - expected) < 1e-6, `${value} and not ${expected}`)

@@ -181,15 +181,15 @@ test("actor threads: none unless asked for, as many as asked for, or one for eac
   assert.deepEqual(faults({ flags: { actors: 'many' } }).lines, ['--actors must be a whole number from 0 to 256, or auto, not "many".'])
 })
 
-test('threads of the engine: one unless asked for, auto takes a second core where actors leave one', () => {
+test('threads of the engine: as many as asked for, or at most the cores that actors leave', () => {
   assert.equal(resolve().threads, 1)
   assert.equal(resolve({ flags: { threads: '2', deterministic: true } }).threads, 2)
-  assert.equal(resolve({ flags: { threads: 'auto' }, cores: 8 }).threads, 2)
-  assert.equal(resolve({ flags: { threads: 'auto' }, cores: 1 }).threads, 1)
-  assert.equal(resolve({ flags: { threads: 'auto', actors: 'auto' }, cores: 8 }).threads, 1)
-  assert.equal(resolve({ flags: { threads: 'auto', deterministic: true }, cores: 8 }).threads, 1)
+  assert.equal(resolve({ cores: 8 }).threads, 7)
+  assert.equal(resolve({ flags: { threads: 'auto', cores: 3 }, cores: 8 }).threads, 3)
+  assert.equal(resolve({ flags: { actors: 'auto' }, cores: 8 }).threads, 1)
+  assert.equal(resolve({ flags: { engine: 'tfjs' }, cores: 8 }).threads, 1)
   assert.equal(resolve({ file: file({ threads: 2 }) }).threads, 2)
-  assert.deepEqual(faults({ flags: { threads: '3' } }).lines, ['--threads must be a whole number from 1 to 2, or auto, not "3".'])
+  assert.deepEqual(faults({ flags: { threads: '17' } }).lines, ['--threads must be a whole number from 1 to 16, or auto, not "17".'])
   assert.deepEqual(faults({ flags: { threads: '2', engine: 'tfjs' } }).lines, [
     '--threads 2 needs --engine wasm: tfjs has threads of its own.',
   ])

@@ -14,7 +14,7 @@ export function blankObservation({ low, high }: BoxSpace, rows = 1): Float32Arra
 }
 
 /** Makes the step of each absent agent what `TeamStep` promises: terminated, not truncated, and without a final observation. */
-export function endAbsentSteps({ absent }: TeamRows, { terminated, truncated, finalObservations }: VectorBuffers): void {
+export function endAbsentSteps({ absent }: Pick<TeamRows, 'absent'>, { terminated, truncated, finalObservations }: VectorBuffers): void {
   const width = finalObservations.length / absent.length
   for (let row = 0; row < absent.length; row++) {
     if (absent[row] === 0) continue

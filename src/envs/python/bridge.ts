@@ -1,6 +1,6 @@
 /**
  * The calling side of a bridged environment: synchronous requests to a thread that owns the Python children. The caller sleeps on an Atomic
- * until the answer lies in shared memory; a step may be begun before, and goes on while the caller does other things; a thread that stays silent beyond every deadline of its children throws `bridge_lost`.
+ * until the answer lies in shared memory; a step may be begun before, in each lane by itself, and goes on while the caller does other things; a thread that stays silent beyond every deadline of its children throws `bridge_lost`.
  * Python starts with the first reset. `close` leaves neither child nor thread behind; an exit without it closes them, too.
  */
 import { writeSync } from 'node:fs'
@@ -16,17 +16,18 @@ import { claimIndex, moved, openInProcess, releaseIndex } from './life/threads.t
 import { LEAVE_WATCH_MS, THREAD_START_TIMEOUT_MS, WORKER_GRACE_MS } from './limits.ts'
 import {
   ANSWERED,
+  type BridgeMessage,
   type BridgeNotice,
   type BridgePlan,
   type BridgeRequest,
   type BridgeThreadData,
   BUSY,
-  currentSlot,
   type Drawn,
   type LanePlan,
+  PIPE,
   PULSE,
-  pipeOf,
   READY,
+  SLOT,
   STATE,
   TOLD,
   WRITING,
@@ -63,11 +64,18 @@ export class Bridge {
   /** Ends the thread once it is started. */
   #end = (): void => undefined
   #closing = false
-  #requests = 0
+  /** Of each lane: how many it was given. */
+  readonly #requests: Int32Array
+  /** Of each lane, 1: a step was begun, and nobody has waited for its answer yet. */
+  readonly #begun: Uint8Array
+  /** The lane that `next` gave last. */
+  #turn = 0
+  /** The word TOLD when notices were read last. */
+  #told = 0
+  /** Whether a request of all lanes has been answered. */
+  #answered = false
   /** What was drawn last. */
   #drawn: Drawn | null = null
-  /** A step that was begun and whose answer nobody has waited for yet. */
-  #begun: Asked | null = null
   /** Why no request is taken any more. */
   #over: GrapevineError | null = null
 
@@ -80,6 +88,8 @@ export class Bridge {
     this.actions = description.action.kind === 'discrete' ? new Int32Array(shared, 0, numbers) : new Float32Array(shared, 0, numbers)
     this.#answers = lanes.map((lane) => [answerOf(plan, lane, 0), answerOf(plan, lane, 1)])
     this.#frames = lanes.map(({ layout }) => newFrame(KIND.step, layout.count * plan.actionBytesPerRow))
+    this.#requests = new Int32Array(lanes.length)
+    this.#begun = new Uint8Array(lanes.length)
     this.#patienceMs = Math.max(options.startTimeoutMs, options.stepTimeoutMs, CLOSE_TIMEOUT_MS) + WORKER_GRACE_MS
   }
 
@@ -92,19 +102,56 @@ export class Bridge {
 
   /** Begins a step of every row with `actions`, which stay as they are until `step`. */
   begin(): void {
-    this.#begun ??= this.#beginStep()
+    for (let lane = 0; lane < this.lanes; lane++) this.beginLane(lane)
   }
 
   /** Whether a step has begun. */
   get stepping(): boolean {
-    return this.#begun !== null
+    return this.#begun.includes(1)
   }
 
   /** The step of every row with `actions` that was begun, or one that begins now. */
   step(): void {
-    const asked = this.#begun ?? this.#beginStep()
-    this.#begun = null
-    this.#receive(asked)
+    this.begin()
+    this.#begun.fill(0)
+    this.#receive()
+  }
+
+  /** Begins a step of the rows of one lane, unless it has. The actions are written to its child at once where that is ready; else the thread sees to it. */
+  beginLane(lane: number): void {
+    if (this.#begun[lane] === 1) return
+    const { lanes, shared, actionBytesPerRow } = this.#plan
+    const { first, layout, words } = lanes[lane]!
+    Atomics.store(words, WRITING, 1)
+    const isReady = this.#over === null && Atomics.compareExchange(words, STATE, READY, BUSY) === READY
+    if (isReady) {
+      const frame = this.#frames[lane]!
+      setSequence(frame, ++this.#requests[lane]! >>> 0)
+      frame.set(new Uint8Array(shared, first * actionBytesPerRow, layout.count * actionBytesPerRow), HEADER_BYTES)
+      writeWhole(Atomics.load(words, PIPE), frame)
+    }
+    Atomics.store(words, WRITING, 0)
+    if (!isReady) this.#send({ lane, request: 'step' })
+    this.#begun[lane] = 1
+  }
+
+  /** A lane whose step was begun and is answered, the first after the one given last; waits for one. */
+  next(): number {
+    for (;;) {
+      const pulse = Atomics.load(this.#plan.control, PULSE)
+      for (let i = 0; i < this.lanes; i++) {
+        this.#turn = (this.#turn + 1) % this.lanes
+        if (this.#begun[this.#turn] === 1 && this.#hasAnswered(this.#turn)) return this.#turn
+      }
+      this.#awaitPulse(pulse, this.#patienceMs)
+    }
+  }
+
+  /** Waits for the step that was begun in one lane. */
+  finishLane(lane: number): void {
+    this.#begun[lane] = 0
+    this.#awaitAnswer(lane)
+    this.#hear()
   }
 
   /** What a row looks like now. Throws `no_picture` where that cannot be seen. */
@@ -118,7 +165,7 @@ export class Bridge {
 
   /** What the lane answered last; valid until the next request. */
   answer(lane: number): LaneAnswer {
-    return this.#answers[lane]![currentSlot(this.#plan, lane)]
+    return this.#answers[lane]![Atomics.load(this.#plan.lanes[lane]!.words, SLOT)]!
   }
 
   get lanes(): number {
@@ -132,7 +179,7 @@ export class Bridge {
   }
 
   #tryClose(): void {
-    this.#begun = null
+    this.#begun.fill(0)
     this.#closing = true
     try {
       this.#ask('close')
@@ -142,55 +189,50 @@ export class Bridge {
     }
   }
 
+  /** Of all lanes. */
   #ask(request: BridgeRequest): void {
-    if (this.#begun !== null) this.step()
-    this.#receive(this.#send(request))
+    if (this.stepping) this.step()
+    for (let lane = 0; lane < this.lanes; lane++) this.#send({ lane, request })
+    this.#receive()
   }
 
-  /** Writes the actions to the children at once, where all are ready for it; else the thread sees to the step. */
-  #beginStep(): Asked {
-    const { control, lanes, shared, actionBytesPerRow } = this.#plan
-    Atomics.store(control, WRITING, 1)
-    if (this.#over !== null || Atomics.compareExchange(control, STATE, READY, BUSY) !== READY) {
-      Atomics.store(control, WRITING, 0)
-      return this.#send('step')
-    }
-    const toldBefore = Atomics.load(control, TOLD)
-    const number = ++this.#requests | 0
-    for (const [index, { first, layout }] of lanes.entries()) {
-      const frame = this.#frames[index]!
-      setSequence(frame, number >>> 0)
-      frame.set(new Uint8Array(shared, first * actionBytesPerRow, layout.count * actionBytesPerRow), HEADER_BYTES)
-      writeWhole(pipeOf(this.#plan, index), frame)
-    }
-    Atomics.store(control, WRITING, 0)
-    return { number, toldBefore }
-  }
-
-  #send(request: BridgeRequest): Asked {
+  #send(message: BridgeMessage): void {
     if (this.#over !== null) throw this.#over
     this.#thread ??= this.#start()
-    const toldBefore = Atomics.load(this.#plan.control, TOLD)
-    const number = ++this.#requests | 0
-    this.#thread.port.postMessage(request)
-    return { number, toldBefore }
+    this.#requests[message.lane]!++
+    this.#thread.port.postMessage(message)
   }
 
-  /** Waits for the answer. */
-  #receive({ number, toldBefore }: Asked): void {
-    const { control } = this.#plan
+  /** Waits for the answers of all lanes. */
+  #receive(): void {
+    for (let lane = 0; lane < this.lanes; lane++) this.#awaitAnswer(lane)
+    this.#hear()
+    this.#answered = true
+  }
+
+  #hasAnswered(lane: number): boolean {
+    return Atomics.load(this.#plan.lanes[lane]!.words, ANSWERED) === this.#requests[lane]
+  }
+
+  #awaitAnswer(lane: number): void {
     for (;;) {
-      const pulse = Atomics.load(control, PULSE)
-      if (Atomics.load(control, ANSWERED) === number) break
+      const pulse = Atomics.load(this.#plan.control, PULSE)
+      if (this.#hasAnswered(lane)) return
       this.#awaitPulse(pulse, this.#patienceMs)
     }
-    if (Atomics.load(control, TOLD) === toldBefore) return
+  }
+
+  /** Passes on what was told meanwhile, and throws a failure among it. */
+  #hear(): void {
+    const told = Atomics.load(this.#plan.control, TOLD)
+    if (told === this.#told) return
+    this.#told = told
     const failure = this.#readNotices()
     if (failure === null) return
     const { making, id } = failure.data
     const isAlone = this.#plan.count === this.#plan.description.agents && openInProcess() <= 1
     // One instance was created when the environment was described.
-    throw this.#giveUp(making === undefined || isAlone || this.#requests > 1 ? failure : besideOthers(String(id), String(making)))
+    throw this.#giveUp(making === undefined || isAlone || this.#answered ? failure : besideOthers(String(id), String(making)))
   }
 
   #start(): Thread {
@@ -237,12 +279,6 @@ export class Bridge {
     this.close()
     return error
   }
-}
-
-/** A request under way: its number, and how much had been told before it. */
-interface Asked {
-  readonly number: number
-  readonly toldBefore: number
 }
 
 function warn(message: string): void {

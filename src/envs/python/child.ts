@@ -17,6 +17,7 @@ import { ANSWER_BUFFER_BYTES, LAST_WORDS_CHARACTERS, LAST_WORDS_MS, PICTURE_BYTE
 import { makePipe } from './pipe.ts'
 import type { Drawn } from './plan.ts'
 import { readInto } from './read-into.ts'
+import type { BridgeOptions } from './tasks/options.ts'
 import { ending, refused, slowStart, startFailure } from './tasks/refusals.ts'
 
 /** The process is lost; `message` continues "it ...". */
@@ -91,7 +92,13 @@ export class PythonChild {
    * `id` is how the person named the task, for messages; `onFault` hears of lost episodes before the answer that shows them. What the task prints is
    * shown where it is the person's own.
    */
-  constructor(id: string, python: string, isOwn: boolean, onFault: (fault: RowFault) => void, steps: Steps) {
+  constructor(
+    id: string,
+    { python, processes, separateRandom }: BridgeOptions,
+    isOwn: boolean,
+    onFault: (fault: RowFault) => void,
+    steps: Steps,
+  ) {
     this.#id = id
     this.#python = python
     this.#onFault = onFault
@@ -99,7 +106,9 @@ export class PythonChild {
     const pipe = makePipe()
     this.#requests = pipe?.writeEnd ?? null
     const mark = newMark()
-    this.#process = spawn(python, [SCRIPT], { stdio: [pipe?.readEnd ?? 'pipe', 'pipe', 'pipe'], ...spawnOptions(mark) }) as Process
+    // Sums over several threads round otherwise, so a run that must not depend on its number of workers has one everywhere.
+    const how = spawnOptions(mark, processes > 1 || separateRandom)
+    this.#process = spawn(python, [SCRIPT], { stdio: [pipe?.readEnd ?? 'pipe', 'pipe', 'pipe'], ...how }) as Process
     this.#warden = new Warden(mark, this.#process.pid)
     if (pipe !== null) closeSync(pipe.readEnd)
     const { stdin, stdout, stderr } = this.#process

@@ -3,6 +3,7 @@
  * their lives and deaths are hidden behind the same synchronous calls as everywhere.
  */
 import { GrapevineError } from '../../util/errors.ts'
+import { stepCostOf } from '../step-cost.ts'
 import type { EnvironmentSpec } from '../types.ts'
 import { type BridgePlan, planBridge } from './plan.ts'
 import { BridgeSingle } from './single.ts'
@@ -62,6 +63,10 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
     },
     get unsaved() {
       return facts().unsaved
+    },
+    get stepCost() {
+      const { times, maxEpisodeSteps } = facts()
+      return times ? stepCostOf(times, maxEpisodeSteps) : null
     },
     get drawn() {
       return facts().draws ? { render_mode: DRAWING } : undefined

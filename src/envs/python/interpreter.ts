@@ -9,9 +9,14 @@ import { countOpen } from './life/threads.ts'
 import { HAS_WARDENS, newMark, Warden } from './life/warden.ts'
 import { CLOSE_BEGIN_MS, INTERRUPT_AFTER_MS, TEXT_BYTES_MAX } from './limits.ts'
 
-export function spawnOptions(mark: string) {
+/** NumPy and PyTorch start a thread for each core, in every process, unless these say otherwise. */
+const ONE_THREAD = { OMP_NUM_THREADS: '1', OPENBLAS_NUM_THREADS: '1', MKL_NUM_THREADS: '1' }
+
+/** `oneThread`: for one of several workers. What the user has set wins. */
+export function spawnOptions(mark: string, oneThread = false) {
+  const threads = oneThread && !Object.keys(ONE_THREAD).some((name) => name in process.env) ? ONE_THREAD : {}
   // With a random hash seed the order of a set of strings differs between two runs of one --seed.
-  const env = { PYTHONHASHSEED: '0', ...process.env, [mark]: '1', GRAPEVINE_CLOSE_SECONDS: String(CLOSE_TIMEOUT_MS / 1_000) }
+  const env = { PYTHONHASHSEED: '0', ...threads, ...process.env, [mark]: '1', GRAPEVINE_CLOSE_SECONDS: String(CLOSE_TIMEOUT_MS / 1_000) }
   return { env, detached: HAS_WARDENS, windowsHide: true }
 }
 

@@ -15,7 +15,7 @@ import {
 import { ChildFailure, PythonChild } from './child.ts'
 import { endLost, finalsAgree, HEADER_BYTES, KIND, keepRow, newFrame, renderFrame, resetFrame } from './frames.ts'
 import { FAILURES_MAX, RECOVERED_STEPS } from './limits.ts'
-import { ANSWERED, type BridgePlan, BUSY, currentSlot, type Drawn, flipSlot, type LanePlan, STATE, setPipe, WRITING } from './plan.ts'
+import { ANSWERED, type BridgePlan, BUSY, type Drawn, type LanePlan, PIPE, SLOT, STATE, WRITING } from './plan.ts'
 import { wordsOf } from './tasks/names.ts'
 
 const NONSENSE = 'answered with flags that make no sense'
@@ -23,7 +23,7 @@ const NONSENSE = 'answered with flags that make no sense'
 /** Odd and far from every small multiple: seeds of restarts do not meet those of neighbouring rows. */
 const SEED_STRIDE = 0x9e3779b1
 
-/** What a lane tells the thread that has them all. */
+/** What a lane tells its server. */
 export interface LaneOwner {
   /** A sentence for each lost episode, and before a child is started again. */
   lost(message: string): void
@@ -37,7 +37,6 @@ export interface LaneOwner {
 
 export class Lane {
   readonly #plan: BridgePlan
-  readonly #index: number
   readonly #lane: LanePlan
   readonly #owner: LaneOwner
   readonly #slots: readonly [Uint8Array, Uint8Array]
@@ -63,7 +62,6 @@ export class Lane {
     const lane = plan.lanes[index]!
     const { count, maxBytes } = lane.layout
     this.#plan = plan
-    this.#index = index
     this.#lane = lane
     this.#owner = owner
     const slot = (at: number) => new Uint8Array(plan.shared, at, maxBytes)
@@ -96,7 +94,7 @@ export class Lane {
       else if (fresh) this.#keepUnflagged(own)
     })
     this.#begun = true
-    flipSlot(this.#plan, this.#index)
+    Atomics.xor(this.#lane.words, SLOT, 1)
   }
 
   /** Whether the caller may write the next step to the child itself. */
@@ -131,7 +129,7 @@ export class Lane {
       this.#lost = false
     })
     this.#goodSteps++
-    flipSlot(this.#plan, this.#index)
+    Atomics.xor(this.#lane.words, SLOT, 1)
   }
 
   /** What a row of the vector looks like; null: it is another lane's. */
@@ -149,11 +147,11 @@ export class Lane {
   }
 
   get #next(): Uint8Array {
-    return this.#slots[1 - currentSlot(this.#plan, this.#index)]!
+    return this.#slots[1 - Atomics.load(this.#lane.words, SLOT)]!
   }
 
   get #last(): Uint8Array {
-    return this.#slots[currentSlot(this.#plan, this.#index)]!
+    return this.#slots[Atomics.load(this.#lane.words, SLOT)]!
   }
 
   /** Starts the child unless it runs; true when it was started and its rows have not begun. */
@@ -163,14 +161,14 @@ export class Lane {
     const { observation, action, mask, agents } = description
     this.#child = new PythonChild(
       wordsOf(task),
-      options.python,
+      options,
       'file' in task || 'module' in task,
       ({ row, reason }) =>
         this.#owner.lost(`Environment ${this.#lane.first + row} of ${id} ${reason}; it was recreated and its episode was cut.`),
       {
         target: (sequence) => {
-          const number = (Atomics.load(this.#plan.control, ANSWERED) + 1) | 0
-          return Atomics.load(this.#plan.control, STATE) === BUSY && sequence === number >>> 0
+          const number = (Atomics.load(this.#lane.words, ANSWERED) + 1) | 0
+          return Atomics.load(this.#lane.words, STATE) === BUSY && sequence === number >>> 0
             ? { into: this.#next, layout: this.#lane.layout }
             : null
         },
@@ -179,7 +177,7 @@ export class Lane {
         alive: () => this.#owner.alive(),
       },
     )
-    if (this.#child.requests !== null) setPipe(this.#plan, this.#index, this.#child.requests)
+    if (this.#child.requests !== null) Atomics.store(this.#lane.words, PIPE, this.#child.requests)
     const request = {
       task,
       arguments: options.arguments,
@@ -187,7 +185,9 @@ export class Lane {
       maxEpisodeSteps,
       autoreset,
       indexed: this.#indexed,
-      seed: this.#freshSeeds(true)[0],
+      // What a module draws when it is imported is part of the task, and so the same in all children.
+      seed: this.#seeds[0]! - this.#lane.first / agents,
+      seeds: this.#freshSeeds(true),
       separateRandom: options.separateRandom,
       mask,
       faults: {
@@ -216,7 +216,7 @@ export class Lane {
     }
     if (endLost(layout, next, this.#last, autoreset, false) > 0) this.#failures = 0
     this.#goodSteps++
-    flipSlot(this.#plan, this.#index)
+    Atomics.xor(this.#lane.words, SLOT, 1)
     this.#owner.stepped()
   }
 
@@ -246,7 +246,7 @@ export class Lane {
     const { first, layout } = this.#lane
     const pid = this.#child?.pid
     // The caller may still be writing to it.
-    while (Atomics.load(this.#plan.control, WRITING) === 1) await new Promise((resolve) => setTimeout(resolve, 1))
+    while (Atomics.load(this.#lane.words, WRITING) === 1) await new Promise((resolve) => setTimeout(resolve, 1))
     await this.#child?.stop(true)
     this.#child = null
     if (this.#closed) throw new ChildFailure(reason)

@@ -1,6 +1,6 @@
 /**
  * What the thread that makes a bridged environment and the thread that owns its children share: one block of control words, one block with
- * the actions and the answers, and a port for everything rare. Requests are one at a time, but that `close` may come
+ * the actions and the answers, and a port for everything rare. A lane takes one request at a time, but that `close` may come
  * in the middle of another; the caller sleeps on the word PULSE.
  */
 import type { MessagePort } from 'node:worker_threads'
@@ -14,22 +14,32 @@ import type { BridgeOptions } from './tasks/options.ts'
 
 /** Control words. PULSE changes whenever there is news: an answer, or a child that is started again (its deadline begins anew). */
 export const PULSE = 0
-/** Requests answered so far, modulo 2^32. */
-export const ANSWERED = 1
 /** Changes with everything that is told on the port: a failure, an episode that was lost, a child that was started again, a picture. */
-export const TOLD = 2
+export const TOLD = 1
+const CONTROL_WORDS = 2
+
+/** Words of each lane. Requests answered so far, modulo 2^32. */
+export const ANSWERED = 0
 /**
- * Who begins the next step. READY: the caller may write it to the children itself, which makes the word BUSY until all have answered; SLOW: it asks the
- * thread, as for everything else, because a child has to be started first, or has no pipe that the caller could write to.
+ * Who begins the next step. READY: the caller may write it to the child itself, which makes the word BUSY until that has answered; SLOW: it asks the
+ * thread, as for everything else, because the child has to be started first, or has no pipe that the caller could write to.
  */
-export const STATE = 3
+export const STATE = 1
 export const SLOW = 0
 export const READY = 1
 export const BUSY = 2
-/** 1 while the caller writes to the children, whose pipes are not closed meanwhile. */
-export const WRITING = 4
-/** From here on two words for each lane: which of its two slots holds the last answer, and where steps are written. */
-const LANES = 5
+/** 1 while the caller writes to the child, whose pipe is not closed meanwhile. */
+export const WRITING = 2
+/** Which of its two slots holds the last answer. */
+export const SLOT = 3
+/** The file descriptor to which steps are written. */
+export const PIPE = 4
+const LANE_WORDS = 5
+
+export interface BridgeMessage {
+  readonly lane: number
+  readonly request: BridgeRequest
+}
 
 export type BridgeRequest =
   | 'step'
@@ -56,6 +66,7 @@ export interface LanePlan {
   readonly layout: RowsLayout
   /** Where its two slots begin; answers take turns, so that the last one stays whole while the next arrives. */
   readonly slots: readonly [number, number]
+  readonly words: Int32Array
 }
 
 export interface BridgePlan {
@@ -100,7 +111,7 @@ export function planBridge(
     const layout = rowsLayout(agents * Math.floor(((index + 1) * worlds) / processes) - first, description)
     const slots = [at, at + padded(layout.maxBytes)] as const
     at += 2 * padded(layout.maxBytes)
-    return { first, layout, slots }
+    return { first, layout, slots, words: sharedWords(LANE_WORDS) }
   })
   if (at > SHARED_BYTES_MAX)
     throw new GrapevineError(
@@ -109,24 +120,9 @@ export function planBridge(
       `${count} rows of ${id} would need ${Math.ceil(at / 1_048_576)} MiB of shared memory, but the bridge takes at most ${SHARED_BYTES_MAX / 1_048_576}; use fewer rows.`,
       { id, count },
     )
-  const control = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT * (LANES + 2 * processes)))
-  return { ...facts, count, control, shared: new SharedArrayBuffer(at), actionBytesPerRow, lanes }
+  return { ...facts, count, control: sharedWords(CONTROL_WORDS), shared: new SharedArrayBuffer(at), actionBytesPerRow, lanes }
 }
 
-/** The slot (0 or 1) of a lane that holds its last answer. */
-export function currentSlot(plan: BridgePlan, lane: number): 0 | 1 {
-  return Atomics.load(plan.control, LANES + 2 * lane) as 0 | 1
-}
-
-export function flipSlot(plan: BridgePlan, lane: number): void {
-  Atomics.xor(plan.control, LANES + 2 * lane, 1)
-}
-
-/** The file descriptor of a lane's child. */
-export function pipeOf(plan: BridgePlan, lane: number): number {
-  return Atomics.load(plan.control, LANES + 2 * lane + 1)
-}
-
-export function setPipe(plan: BridgePlan, lane: number, descriptor: number): void {
-  Atomics.store(plan.control, LANES + 2 * lane + 1, descriptor)
+function sharedWords(count: number): Int32Array {
+  return new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT * count))
 }

@@ -1,12 +1,13 @@
 /**
- * The bridge's thread: takes the caller's requests one at a time (`close` at any time), has the lanes answer them, and wakes the caller. Steps that the
- * caller wrote to the children itself are only watched here, and made up for where a child is lost.
+ * The bridge's thread: takes the caller's requests, one at a time for each lane (`close` at any time), has the lane answer them, and wakes the caller.
+ * Steps that the caller wrote to a child itself are only watched here, and made up for where the child is lost.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { Lane } from './lane.ts'
 import { STEP_WATCH_MS } from './limits.ts'
 import {
   ANSWERED,
+  type BridgeMessage,
   type BridgeNotice,
   type BridgePlan,
   type BridgeRequest,
@@ -20,106 +21,95 @@ import {
   TOLD,
 } from './plan.ts'
 
-/** Serves until `close`, after which nothing keeps the thread alive. */
+/** Serves until every lane is closed, after which nothing keeps the thread alive. */
 export function serveBridge({ plan, indices, port }: BridgeThreadData): void {
-  const server = new Server(plan, indices, (notice) => port.postMessage(notice))
-  port.on('message', async (request: BridgeRequest) => {
-    await server.answer(request)
-    if (request === 'close') port.close()
+  const servers = plan.lanes.map((_, lane) => new Server(plan, lane, indices, (notice) => port.postMessage(notice)))
+  let open = servers.length
+  port.on('message', async ({ lane, request }: BridgeMessage) => {
+    await servers[lane]!.answer(request)
+    if (request === 'close' && --open === 0) port.close()
   })
   // The caller waits for this sign of life before its first request.
-  server.pulse()
+  pulse(plan)
 }
 
+function pulse({ control }: BridgePlan): void {
+  Atomics.add(control, PULSE, 1)
+  Atomics.notify(control, PULSE)
+}
+
+/** Of one lane. */
 class Server {
   readonly #plan: BridgePlan
+  readonly #words: Int32Array
   readonly #post: (notice: BridgeNotice) => void
-  readonly #lanes: readonly Lane[]
-  /** Lanes that have not answered the step that the caller wrote, or will write next. */
-  readonly #open = new Set<Lane>()
-  /** When a call of an instance of each lane last began. */
-  readonly #aliveAtMs = new Map<Lane, number>()
-  /** Lanes that are starting another child, whose requests have deadlines of their own. */
-  readonly #mending = new Set<Lane>()
+  readonly #lane: Lane
   readonly #watch: NodeJS.Timeout
+  /** When a call of an instance last began. */
+  #aliveAtMs = 0
+  /** Whether another child is being started, whose requests have deadlines of their own. */
+  #mending = false
   #closing = false
 
-  constructor(plan: BridgePlan, indices: readonly number[], post: (notice: BridgeNotice) => void) {
+  constructor(plan: BridgePlan, index: number, indices: readonly number[], post: (notice: BridgeNotice) => void) {
     this.#plan = plan
+    this.#words = plan.lanes[index]!.words
     this.#post = post
-    this.#lanes = plan.lanes.map((_, index) => {
-      const lane: Lane = new Lane(plan, index, indices, {
-        lost: (message) => {
-          this.#tell({ kind: 'lost', message })
-          this.pulse()
-        },
-        stepped: () => this.#settle(lane),
-        broken: (error) => void this.#mend(lane, error),
-        alive: () => {
-          this.#aliveAtMs.set(lane, performance.now())
-          this.pulse()
-        },
-      })
-      return lane
+    this.#lane = new Lane(plan, index, indices, {
+      lost: (message) => {
+        this.#tell({ kind: 'lost', message })
+        pulse(plan)
+      },
+      stepped: () => this.#settle(),
+      broken: (error) => void this.#mend(error),
+      alive: () => {
+        this.#aliveAtMs = performance.now()
+        pulse(plan)
+      },
     })
     this.#watch = this.#watchSteps()
   }
 
-  pulse(): void {
-    Atomics.add(this.#plan.control, PULSE, 1)
-    Atomics.notify(this.#plan.control, PULSE)
-  }
-
   async answer(request: BridgeRequest): Promise<void> {
-    const { control } = this.#plan
     if (request === 'close') {
       this.#closing = true
       clearInterval(this.#watch)
       // A step that the caller wrote ends here, too.
-      if (Atomics.load(control, STATE) === BUSY) Atomics.add(control, ANSWERED, 1)
+      if (Atomics.load(this.#words, STATE) === BUSY) Atomics.add(this.#words, ANSWERED, 1)
     }
-    // Every lane finishes, so that none is still writing when the caller goes on.
-    const results = await Promise.allSettled(this.#lanes.map((lane) => perform(lane, request)))
-    for (const result of results) {
-      if (result.status === 'fulfilled' && result.value !== null) this.#tell({ kind: 'drawn', drawn: result.value })
+    try {
+      const drawn = await perform(this.#lane, request)
+      if (drawn !== null) this.#tell({ kind: 'drawn', drawn })
+      this.#finish()
+    } catch (error) {
+      this.#finish(error)
     }
-    const failure = results.find((result) => result.status === 'rejected')
-    this.#finish(failure?.reason)
   }
 
-  /** The step that the caller wrote is over for this lane. */
-  #settle(lane: Lane, failure?: unknown): void {
-    if (this.#closing || !this.#open.delete(lane)) return
-    if (failure !== undefined) this.#fail(failure)
-    if (this.#open.size === 0) this.#finish()
+  /** The step that the caller wrote is over. */
+  #settle(failure?: unknown): void {
+    if (!this.#closing) this.#finish(failure)
   }
 
-  /** A child is lost: in a step that the caller wrote, or between two. */
-  async #mend(lane: Lane, error: Error): Promise<void> {
-    const { control } = this.#plan
-    if (Atomics.compareExchange(control, STATE, READY, SLOW) !== BUSY || !this.#open.has(lane)) return
-    this.#mending.add(lane)
-    const failure = await lane.step(error).then(
+  /** The child is lost: in a step that the caller wrote, or between two. */
+  async #mend(error: Error): Promise<void> {
+    if (Atomics.compareExchange(this.#words, STATE, READY, SLOW) !== BUSY || this.#mending) return
+    this.#mending = true
+    const failure = await this.#lane.step(error).then(
       () => undefined,
       (reason: unknown) => reason,
     )
-    this.#mending.delete(lane)
-    this.#settle(lane, failure)
+    this.#mending = false
+    this.#settle(failure)
   }
 
-  /** Wakes the caller; all lanes have done what was asked. */
+  /** Wakes the caller; the lane has done what was asked. */
   #finish(failure?: unknown): void {
-    if (failure !== undefined) this.#fail(failure)
-    for (const lane of this.#lanes) this.#open.add(lane)
-    const isReady = !this.#closing && this.#lanes.every((lane) => lane.isReady)
-    Atomics.store(this.#plan.control, STATE, isReady ? READY : SLOW)
-    Atomics.add(this.#plan.control, ANSWERED, 1)
-    this.pulse()
-  }
-
-  #fail(error: unknown): void {
     // What closing cut short has not failed.
-    if (!this.#closing) this.#tell(failed(error))
+    if (failure !== undefined && !this.#closing) this.#tell(failed(failure))
+    Atomics.store(this.#words, STATE, !this.#closing && this.#lane.isReady ? READY : SLOW)
+    Atomics.add(this.#words, ANSWERED, 1)
+    pulse(this.#plan)
   }
 
   #tell(notice: BridgeNotice): void {
@@ -127,24 +117,19 @@ class Server {
     Atomics.add(this.#plan.control, TOLD, 1)
   }
 
-  /** Ends children that do not answer a step of the caller's in time. */
+  /** Ends a child that does not answer a step of the caller's in time. */
   #watchSteps(): NodeJS.Timeout {
-    const { control, options } = this.#plan
+    const { stepTimeoutMs } = this.#plan.options
     let step = 0
     let sinceMs = 0
     const look = () => {
-      const now = Atomics.load(control, ANSWERED)
-      if (Atomics.load(control, STATE) !== BUSY || now !== step) {
+      const now = Atomics.load(this.#words, ANSWERED)
+      if (Atomics.load(this.#words, STATE) !== BUSY || now !== step) {
         step = now
         sinceMs = performance.now()
-        return
-      }
-      for (const lane of this.#open) {
-        if (this.#mending.has(lane)) continue
-        if (performance.now() - Math.max(sinceMs, this.#aliveAtMs.get(lane) ?? 0) > options.stepTimeoutMs) lane.late()
-      }
+      } else if (!this.#mending && performance.now() - Math.max(sinceMs, this.#aliveAtMs) > stepTimeoutMs) this.#lane.late()
     }
-    return setInterval(look, Math.min(STEP_WATCH_MS, options.stepTimeoutMs / 4))
+    return setInterval(look, Math.min(STEP_WATCH_MS, stepTimeoutMs / 4))
   }
 }
 

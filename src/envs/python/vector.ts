@@ -3,8 +3,8 @@ import { GrapevineError } from '../../util/errors.ts'
 import { endAbsentSteps, teamRows } from '../agents/team-rows.ts'
 import type { Picture } from '../picture.ts'
 import { checkActions, sizeOf } from '../spaces.ts'
-import type { ActionMasks, BoxSpace, Space, TeamRows, VectorBuffers, VectorEnvironment } from '../types.ts'
-import { Bridge } from './bridge.ts'
+import type { ActionMasks, BoxSpace, Lanes, Space, TeamRows, VectorBuffers, VectorEnvironment } from '../types.ts'
+import { Bridge, type LaneAnswer } from './bridge.ts'
 import type { BridgePlan } from './plan.ts'
 import { actionSpaceOf, observationSpaceOf } from './tasks/description.ts'
 import { DRAWING } from './tasks/options.ts'
@@ -15,6 +15,7 @@ export class BridgeVector implements VectorEnvironment {
   readonly actionSpace: Space
   readonly actionMasks?: ActionMasks
   readonly team?: TeamRows
+  readonly lanes?: Lanes
   /** Where it was made for pictures. */
   readonly render?: (row: number) => Picture
   readonly #bridge: Bridge
@@ -31,6 +32,7 @@ export class BridgeVector implements VectorEnvironment {
     if (plan.description.agents > 1) this.team = teamRows(plan.description.agents, plan.count)
     const flags = plan.count * plan.lanes[0]!.layout.choices
     if (flags > 0) this.actionMasks = { observations: new Uint8Array(flags), finalObservations: new Uint8Array(flags) }
+    if (plan.lanes.length > 1) this.lanes = this.#lanesOf(plan)
   }
 
   reset(seed: number | null, observations: Float32Array): void {
@@ -38,7 +40,7 @@ export class BridgeVector implements VectorEnvironment {
     // Never seeded, row i starts as if seeded with i, as in every other environment.
     this.#bridge.reset(seed ?? (this.#begun ? null : 0), null)
     this.#begun = true
-    this.#read(observations)
+    for (let lane = 0; lane < this.#bridge.lanes; lane++) this.#read(this.#bridge.answer(lane), observations, 0)
   }
 
   restart(flags: Uint8Array, observations: Float32Array): void {
@@ -75,39 +77,59 @@ export class BridgeVector implements VectorEnvironment {
     this.#checkLength('rewards', Math.min(rewards.length, terminated.length, truncated.length), this.count)
     if (!this.#bridge.stepping) this.begin(actions)
     this.#bridge.step()
-    const { team } = this
-    if (team !== undefined) for (let row = 0; row < this.count; row++) team.absent[row] = 1 - team.present[row]!
-    this.#read(observations)
-    const masks = this.actionMasks?.finalObservations
-    for (let lane = 0; lane < this.#bridge.lanes; lane++) {
-      const answer = this.#bridge.answer(lane)
-      rewards.set(answer.rewards, answer.first)
-      terminated.set(answer.terminated, answer.first)
-      truncated.set(answer.truncated, answer.first)
-      team?.over.set(answer.over, answer.first)
-      let ended = 0
-      for (let i = 0, row = answer.first; i < answer.count; i++, row++) {
-        if ((terminated[row]! | truncated[row]!) === 0) continue
-        finalObservations.set(answer.finals.subarray(ended * width, (ended + 1) * width), row * width)
-        masks?.set(rowOf(answer.finalMasks, i, answer.count), (row * masks.length) / this.count)
-        ended++
-      }
-    }
-    if (team !== undefined) endAbsentSteps(team, out)
+    for (let lane = 0; lane < this.#bridge.lanes; lane++) this.#readStep(this.#bridge.answer(lane), out, 0)
+    if (this.team !== undefined) endAbsentSteps(this.team, out)
   }
 
   close(): void {
     this.#bridge.close()
   }
 
-  /** The observations that all lanes answered last, and their masks. */
-  #read(observations: Float32Array): void {
-    for (let lane = 0; lane < this.#bridge.lanes; lane++) {
-      const answer = this.#bridge.answer(lane)
-      observations.set(answer.observations, answer.first * this.#width)
-      this.team?.present.set(answer.present, answer.first)
-      this.actionMasks?.observations.set(answer.masks, (answer.first * answer.masks.length) / answer.count)
+  #lanesOf({ lanes }: BridgePlan): Lanes {
+    const bridge = this.#bridge
+    return {
+      counts: lanes.map(({ layout }) => layout.count),
+      begin: (lane, actions) => {
+        const { first, layout } = lanes[lane]!
+        checkActions(this.actionSpace, actions, layout.count)
+        bridge.actions.set(actions, (first * actions.length) / layout.count)
+        bridge.beginLane(lane)
+      },
+      next: () => bridge.next(),
+      finish: (lane, out) => {
+        bridge.finishLane(lane)
+        const answer = bridge.answer(lane)
+        const { first, count } = answer
+        this.#readStep(answer, out, first)
+        if (this.team !== undefined) endAbsentSteps({ absent: this.team.absent.subarray(first, first + count) }, out)
+      },
     }
+  }
+
+  /** The step of one lane; `from`: the row of the vector with which `out` begins. */
+  #readStep(answer: LaneAnswer, out: VectorBuffers, from: number): void {
+    const { first, count, width, terminated, truncated } = answer
+    const { team } = this
+    const at = first - from
+    if (team !== undefined) for (let row = first; row < first + count; row++) team.absent[row] = 1 - team.present[row]!
+    team?.over.set(answer.over, first)
+    this.#read(answer, out.observations, from)
+    out.rewards.set(answer.rewards, at)
+    out.terminated.set(terminated, at)
+    out.truncated.set(truncated, at)
+    const masks = this.actionMasks?.finalObservations
+    for (let i = 0, ended = 0; i < count; i++) {
+      if ((terminated[i]! | truncated[i]!) === 0) continue
+      out.finalObservations.set(answer.finals.subarray(ended * width, ++ended * width), (at + i) * width)
+      masks?.set(rowOf(answer.finalMasks, i, count), ((first + i) * masks.length) / this.count)
+    }
+  }
+
+  /** The observations that a lane answered last, and their masks. */
+  #read(answer: LaneAnswer, observations: Float32Array, from: number): void {
+    observations.set(answer.observations, (answer.first - from) * this.#width)
+    this.team?.present.set(answer.present, answer.first)
+    this.actionMasks?.observations.set(answer.masks, (answer.first * answer.masks.length) / answer.count)
   }
 
   #requireBegun(): void {

@@ -8,8 +8,13 @@ import { changingObservations, overlay } from './layer.ts'
 import { type WrappedVector, type WrapperUse, wrapVector } from './wrap.ts'
 
 /** `wrapVector` for a network whose input has the shape `input`. */
-export function wrapFor(input: readonly number[], environment: VectorEnvironment, uses: readonly WrapperUse[]): WrappedVector {
-  return wrapVector(readsChannelsFirst(input, environment.observationSpace) ? channelsFirst(environment) : environment, uses)
+export function wrapFor(
+  input: readonly number[],
+  environment: VectorEnvironment,
+  uses: readonly WrapperUse[],
+  shared?: WrappedVector['moments'],
+): WrappedVector {
+  return wrapVector(readsChannelsFirst(input, environment.observationSpace) ? channelsFirst(environment) : environment, uses, shared)
 }
 
 /** Stacked frames lie side by side, so that only the last length of the input may be a multiple. */

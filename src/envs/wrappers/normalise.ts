@@ -17,7 +17,7 @@ type Options = Readonly<Record<string, unknown>>
  * Each observation is counted before it is normalised; final observations are normalised but not counted. Of several parts, pictures and
  * what lies between 0 and 1 anyway are left alone.
  */
-export function normaliseObservations(inner: VectorEnvironment, options: Options): Layer {
+export function normaliseObservations(inner: VectorEnvironment, options: Options, shared?: RunningMoments): Layer {
   const { clip, epsilon } = readOptions('normaliseObservations', options, { clip: 10, epsilon: 1e-8 })
   requirePositive('normaliseObservations', { clip, epsilon })
   const { count } = inner
@@ -25,7 +25,7 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
   const width = sizeOf(observationSpace)
   const spans = normalisedSpans(observationSpace)
   const size = spans.reduce((sum, span) => sum + span.size, 0)
-  const moments = new RunningMoments(size)
+  const moments = shared ?? new RunningMoments(size)
   const mean = new Float64Array(size)
   const scale = new Float64Array(size)
   /** What is counted of some of the rows, one after the other. */
@@ -91,13 +91,13 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
  * Rewards over the running deviation of the discounted return (`gamma` 0.99), clipped to +-`clip` (10); the mean is left alone, so that
  * no reward changes its sign. `epsilon` (1e-8) is added to the variance.
  */
-export function normaliseRewards(inner: VectorEnvironment, options: Options): Layer {
+export function normaliseRewards(inner: VectorEnvironment, options: Options, shared?: RunningMoments): Layer {
   const { gamma, clip, epsilon } = readOptions('normaliseRewards', options, { gamma: 0.99, clip: 10, epsilon: 1e-8 })
   requirePositive('normaliseRewards', { clip, epsilon })
   if (gamma < 0 || gamma > 1)
     throw new GrapevineError('option', 'local', `Option "gamma" of normaliseRewards must lie in 0 to 1, but it is ${gamma}.`)
   const { count } = inner
-  const moments = new RunningMoments(1)
+  const moments = shared ?? new RunningMoments(1)
   const returns = new Float64Array(count)
   const rawRewards = new Float32Array(count)
   const mean = new Float64Array(1)

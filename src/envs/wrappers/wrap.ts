@@ -20,7 +20,11 @@ export interface WrapperUse {
   readonly options: Readonly<Record<string, unknown>>
 }
 
-type Wrap = (inner: VectorEnvironment, options: Readonly<Record<string, unknown>>) => Layer & { readonly statistics?: EpisodeStatistics }
+type Wrap = (
+  inner: VectorEnvironment,
+  options: Readonly<Record<string, unknown>>,
+  shared?: RunningMoments,
+) => Layer & { readonly statistics?: EpisodeStatistics }
 
 const wrappers: Readonly<Record<string, Wrap>> = {
   timeLimit: limitSteps,
@@ -52,15 +56,22 @@ export function wrapperIds(): string[] {
   return Object.keys(wrappers)
 }
 
-/** Throws `unknown_wrapper` for an id that is none, `option` or `wrapper` for one that does not suit the environment. */
-export function wrapVector(environment: VectorEnvironment, uses: readonly WrapperUse[]): WrappedVector {
+/**
+ * Throws `unknown_wrapper` for an id that is none, `option` or `wrapper` for one that does not suit the environment. `shared`: the moments of
+ * another vector in the same wrappers, which this one's normalisers count into.
+ */
+export function wrapVector(
+  environment: VectorEnvironment,
+  uses: readonly WrapperUse[],
+  shared: readonly RunningMoments[] = [],
+): WrappedVector {
   const moments: RunningMoments[] = []
   let wrapped = environment
   let rawRewards: Float32Array | null = null
   let statistics: EpisodeStatistics | null = null
   let scaling: Scaling | null = null
   for (const { id, options } of uses) {
-    const layer = findWrapper(id)(wrapped, options)
+    const layer = findWrapper(id)(wrapped, options, shared[moments.length])
     if (layer.environment.observationSpace !== wrapped.observationSpace) scaling = layer.scaling ?? null
     wrapped = layer.environment
     if (layer.moments !== undefined) moments.push(layer.moments)

@@ -42,6 +42,11 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
   readonly recurrent?: true
   /** Its rollouts and batches can shrink as the swarm grows (`Algorithm.shrink`). */
   readonly shrinks?: true
+  /**
+   * How a peer may run more environments than the manifest's; absent: it may not. `rollouts`: with a shorter `rolloutLength`, so that rollouts keep
+   * their size. `replay`: without more ado, since updates follow the steps.
+   */
+  readonly widens?: 'rollouts' | 'replay'
   /** Its network needs the engine wasm and the built-in layers: neither `--engine tfjs` nor `--network`. */
   readonly needsWasm?: true
   /**

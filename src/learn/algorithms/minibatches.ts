@@ -81,7 +81,8 @@ export class Minibatches {
 
   state(fields: StateFields): void {
     randomField(fields, 'random', this.#random)
-    fields.array('order', this.#order)
+    // A shrunk rollout is rounded to whole steps of all environments, whose number differs from machine to machine.
+    if (!fields.restoring || fields.has('order', this.#order.length)) fields.array('order', this.#order)
   }
 
   /** Gathers minibatch `index` of the epoch, 0 <= index < count. */

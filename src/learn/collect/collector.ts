@@ -2,21 +2,23 @@
  * The one loop that steps environments for training. It fills an `Experience` with T steps under a `RolloutPolicy`, and handles action masks,
  * recurrent state, absent agents and final observations for every algorithm. Episodes continue across rollouts. Nothing is allocated per step.
  *
- * With several vectors, each steps in its own processes while the policy acts in the others. They act, and draw random numbers, in a fixed
- * order, however long their steps take.
+ * Where the environments are split into lanes, each makes its T steps at its own pace, and the policy acts in one while the others step. A lane that
+ * is done may go on with the next rollouts, as far as the caller allows, while a slow one finishes. The order of random draws then depends on timing.
  */
 
 import type { Arena, EngineNetwork } from '../../engines/engine.ts'
 import { sizeOf } from '../../envs/spaces.ts'
-import type { TeamStep, VectorBuffers } from '../../envs/types.ts'
+import type { TeamStep } from '../../envs/types.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { NetworkSpec } from '../../ports/learner.ts'
 import type { SeededRandom } from '../../util/random.ts'
+import { AHEAD_BYTES, MAX_ENVIRONMENT_SEED } from '../limits.ts'
 import { maskSize } from '../maths/masks.ts'
 import type { Actions } from '../networks/heads/head.ts'
 import { Remembered } from '../networks/memory.ts'
 import { environmentFields, randomField, type StateFields } from '../state.ts'
-import type { Experience, ExperienceShape, ExperienceStep } from './experience.ts'
+import { Experience, type ExperienceShape, type ExperienceStep } from './experience.ts'
+import type { TrainingVector } from './lanes.ts'
 
 /** Counts steps and episodes: one call per step of all environments. */
 export interface EpisodeRecord {
@@ -24,21 +26,20 @@ export interface EpisodeRecord {
 }
 
 export interface CollectorOptions {
-  /** Vectors with the same spaces, side by side. */
-  readonly environments: readonly WrappedVector[]
+  readonly environment: TrainingVector
   /** Takes at least as many rows as there are environments. */
   readonly network: EngineNetwork
   readonly random: SeededRandom
   /** Row i of the environments is seeded with `seed` + i. */
   readonly seed: number
-  /** Receives each step of a single vector as it happens. Absent: the reader of the rollout counts. */
+  /** Receives each step once all environments have made it. Absent: the reader of the rollout counts. */
   readonly episodes?: EpisodeRecord
 }
 
-/** The vector whose turn it is, and the rollout that is being collected. */
+/** The lane whose turn it is, or all environments, and the rollout that it writes to. */
 export interface Turn {
   readonly environment: WrappedVector
-  /** Rows of the vectors before it. */
+  /** Rows of the lanes before it. */
   readonly first: number
   /** Recurrent state of its rows; null: the network has none. */
   readonly remembered: Remembered | null
@@ -59,137 +60,180 @@ export interface RolloutPolicy {
 interface Part extends Turn {
   into: Experience
   parameters: Arena
-  /** Its rows of `into`. */
-  steps: readonly ExperienceStep[]
-  /** Where the next rollout begins [rows, d]. */
+  /** Steps that it has made since the start of the rollout that is asked for. */
+  at: number
+  /** Whether it has acted in step `at`. */
+  stepping: boolean
+  /** Where its next rollout begins [rows, d]. */
   readonly current: Float32Array
 }
 
 export class Collector {
+  readonly #options: CollectorOptions
   readonly #parts: readonly Part[]
   readonly #policy: RolloutPolicy
-  readonly #random: SeededRandom
-  readonly #episodes: EpisodeRecord | undefined
+  /** The rollout that is asked for, then those that lanes have gone on with. */
+  readonly #open: Experience[] = []
+  readonly #spare: Experience[] = []
   #fresh = true
 
   /** Resets all environments. */
   constructor(options: CollectorOptions, createPolicy: (options: CollectorOptions) => RolloutPolicy) {
-    const { environments, network, random, seed, episodes } = options
+    const { environment: whole, network, seed } = options
+    this.#options = options
     this.#policy = createPolicy(options)
-    this.#random = random
-    this.#episodes = episodes
-    this.#parts = environments.map((environment, i) => {
-      const first = rowsOf(environments.slice(0, i))
-      const current = new Float32Array(environment.count * environment.observationSpace.low.length)
-      environment.reset(seed + first, current)
-      // `collect` sets the last three before anything reads them.
-      return {
-        environment,
-        first,
-        current,
-        remembered: Remembered.of(network, environment.count),
-        into: null!,
-        parameters: null!,
-        steps: [],
-      }
+    let end = 0
+    this.#parts = (whole.split?.vectors ?? [whole]).map((environment) => {
+      const { count, observationSpace } = environment
+      const current = new Float32Array(count * observationSpace.low.length)
+      end += count
+      // `collect` sets the last two before anything reads them.
+      const turn = { environment, first: end - count, remembered: Remembered.of(network, count), into: null!, parameters: null! }
+      return { ...turn, current, at: 0, stepping: false }
     })
+    this.#reset(seed)
   }
 
-  /** Recurrent state of the first vector, where the next rollout begins; null: the network has none. */
-  get remembered(): Remembered | null {
-    return this.#parts[0]!.remembered
+  /** Recurrent state of all rows where the next rollout begins, as a copy; undefined: the network has none. */
+  get memory(): { readonly states: Float32Array } | undefined {
+    if (this.#parts[0]!.remembered === null) return undefined
+    const units = this.#options.network.spec.memory!
+    const states = new Float32Array(this.#options.environment.count * units)
+    for (const { remembered, first } of this.#parts) states.set(remembered!.states, first * units)
+    return { states }
   }
 
-  /** Fills `into` with the next steps under `parameters`, the policy after `version` updates. */
-  collect(parameters: Arena, version: number, into: Experience): void {
+  /**
+   * Fills `into` with the next steps under `parameters`, the policy after `version` updates. `ahead`: rollouts of the same shape that lanes may go on
+   * with meanwhile; the next calls return those, with the version under which they were begun.
+   */
+  collect(parameters: Arena, version: number, into: Experience, ahead = 0): void {
+    const { split } = this.#options.environment
     const parts = this.#parts
-    into.version = version
-    into.fresh = this.#fresh
-    this.#fresh = false
+    const length = into.steps.length
+    const limit = length * (split === undefined ? 1 : 1 + Math.min(ahead, Math.floor(AHEAD_BYTES / into.bytes.length)))
+    this.#take(into, version)
     for (const part of parts) {
-      part.into = into
       part.parameters = parameters
-      part.steps = into.rows(part.first, part.environment.count)
-      part.steps[0]!.observations.set(part.current)
-      if (part.remembered !== null) into.memory.set(part.remembered.states, part.first * into.shape.memory!)
-      this.#act(part, part.steps[0]!)
+      if (!part.stepping && part.at < limit) this.#act(part, version)
     }
-    let finals = 0
-    for (let t = 0; t < into.steps.length; t++) {
-      for (const part of parts) {
-        const step = part.steps[t]!
-        finals = this.#step(part, step, into.shape.values === true ? 0 : finals)
-        if (t + 1 < part.steps.length) this.#act(part, part.steps[t + 1]!)
-        else part.current.set(step.out.observations)
-      }
+    for (let done = this.#record(0); done < length; ) {
+      const part = parts[split?.next() ?? 0]!
+      this.#step(part)
+      done = this.#record(done)
+      if (part.at < limit) this.#act(part, version)
     }
+    if (split !== undefined) into.sortFinals()
+    for (const part of parts) part.at -= length
+    this.#open.shift()
   }
 
-  /** Where the next rollout begins; false where the environments were reset instead. */
+  /** Where the next rollout begins; false where the environments were reset instead, as lanes always are. */
   state(fields: StateFields): boolean {
-    randomField(fields, 'random', this.#random)
-    let continues = true
-    // Several vectors live in other processes and cannot be saved, so their field names never collide.
-    for (const { environment, current, remembered } of this.#parts) {
-      if (!environmentFields(fields, environment, current, this.#random)) {
-        continues = false
-        if (fields.restoring) remembered?.clear()
-      } else if (remembered !== null) fields.array('memory', remembered.states)
-    }
-    if (fields.restoring) this.#fresh = !continues
+    const { environment, random } = this.#options
+    const { current, remembered } = this.#parts[0]!
+    randomField(fields, 'random', random)
+    const continues = environment.split === undefined && environmentFields(fields, environment, current, random)
+    if (continues && remembered !== null) fields.array('memory', remembered.states)
+    if (!fields.restoring) return continues
+    if (environment.split !== undefined) this.#reset(random.below(MAX_ENVIRONMENT_SEED))
+    if (!continues) for (const part of this.#parts) part.remembered?.clear()
+    this.#fresh = !continues
     return continues
   }
 
   close(): void {
-    for (const { environment } of this.#parts) environment.close()
+    this.#options.environment.close()
   }
 
-  #act(part: Part, step: ExperienceStep): void {
-    step.masks?.set(part.environment.actionMasks!.observations)
+  #reset(seed: number): void {
+    this.#options.environment.split?.reset(seed)
+    for (const { environment, first, current } of this.#parts) environment.reset(seed + first, current)
+  }
+
+  /** Makes `into` the first open rollout, with the steps that lanes have made of it already. */
+  #take(into: Experience, version: number): void {
+    const [begun] = this.#open
+    this.#open[0] = into
+    if (begun === undefined) into.begin(version, this.#fresh)
+    else {
+      into.copy(begun)
+      this.#spare.push(begun)
+    }
+    this.#fresh = false
+  }
+
+  /** Records the steps of the first open rollout, from `from` on, that all have made; returns how many those are in all. */
+  #record(from: number): number {
+    const { steps } = this.#open[0]!
+    let done = steps.length
+    for (const { at } of this.#parts) done = Math.min(done, at)
+    for (let t = from; t < done; t++) {
+      const { rawRewards, out, team } = steps[t]!
+      this.#options.episodes?.record(rawRewards, out.terminated, out.truncated, team)
+    }
+    return done
+  }
+
+  /** Where step `at` of the part is written, in `part.into` from now on. */
+  #stepOf(part: Part): ExperienceStep {
+    const { length } = this.#open[0]!.steps
+    part.into = this.#open[Math.floor(part.at / length)]!
+    return part.into.rows(part.first, part.environment.count)[part.at % length]!
+  }
+
+  #act(part: Part, version: number): void {
+    const { environment, first, remembered, at } = part
+    const { shape } = this.#open[0]!
+    if (at === this.#open.length * shape.steps) {
+      const next = this.#spare.pop() ?? new Experience(shape)
+      next.begin(version, false)
+      this.#open.push(next)
+    }
+    const step = this.#stepOf(part)
+    if (at % shape.steps === 0) {
+      step.observations.set(part.current)
+      if (remembered !== null) part.into.memory.set(remembered.states, first * shape.memory!)
+    }
+    step.masks?.set(environment.actionMasks!.observations)
     this.#policy.act(step, part)
-    if (this.#parts.length > 1) part.environment.begin?.(this.#policy.executable(step.actions))
+    part.stepping = true
+    if (environment !== this.#options.environment) environment.begin!(this.#policy.executable(step.actions))
   }
 
-  /** `finals`: how many final observations the rollout holds; returns how many it holds afterwards. */
-  #step(part: Part, step: ExperienceStep, finals: number): number {
-    const { environment, remembered, into } = part
+  #step(part: Part): void {
+    const step = this.#stepOf(part)
+    const { environment, remembered, into, first } = part
     const { out, rawRewards, team } = step
+    const { steps, environments, values } = into.shape
     environment.step(this.#policy.executable(step.actions), out)
     rawRewards.set(environment.rawRewards ?? out.rewards)
     team?.absent.set(environment.team!.absent)
     team?.over.set(environment.team!.over)
-    this.#episodes?.record(rawRewards, out.terminated, out.truncated, team)
-    const kept = keepFinals(out, environment, into, finals)
-    if (kept > finals) this.#policy.bootstrap?.(step, part, finals, kept)
+    const before = into.finalRows.length
+    keepFinals(step, environment, into, (part.at % steps) * environments + first)
+    if (into.finalRows.length > before) {
+      this.#policy.bootstrap?.(step, part, before, into.finalRows.length)
+      if (values === true) into.finalRows.length = 0
+    }
     remembered?.forget(out.terminated, out.truncated)
-    return kept
+    part.stepping = false
+    if (++part.at % steps === 0) part.current.set(out.observations)
   }
 }
 
-/** Packs the final observations of the rows truncated in this step, and their masks, behind the `count` there are; returns the new count. */
-function keepFinals(
-  { truncated, finalObservations }: VectorBuffers,
-  { actionMasks }: WrappedVector,
-  into: Experience,
-  count: number,
-): number {
-  let kept = count
-  for (let row = 0; row < truncated.length; row++) {
-    if (truncated[row] !== 1) continue
-    copyRow(finalObservations, row, into.finalObservations, kept, into.shape.observationSize)
-    if (into.finalMasks !== null) copyRow(actionMasks!.finalObservations, row, into.finalMasks, kept, into.shape.maskSize!)
-    kept++
+/** Packs the final observations of the rows truncated in this step, and their masks, behind those there are. `first`: the step's row in `into`. */
+function keepFinals({ out }: ExperienceStep, { actionMasks }: WrappedVector, into: Experience, first: number): void {
+  for (let row = 0; row < out.truncated.length; row++) {
+    if (out.truncated[row] !== 1) continue
+    const place = into.finalRows.push(first + row) - 1
+    copyRow(out.finalObservations, row, into.finalObservations, place, into.shape.observationSize)
+    if (into.finalMasks !== null) copyRow(actionMasks!.finalObservations, row, into.finalMasks, place, into.shape.maskSize!)
   }
-  return kept
 }
 
 function copyRow<T extends Float32Array | Uint8Array>(from: T, row: number, into: T, to: number, width: number): void {
   for (let i = 0; i < width; i++) into[to * width + i] = from[row * width + i]!
-}
-
-/** Rows of all vectors together. */
-export function rowsOf(environments: readonly WrappedVector[]): number {
-  return environments.reduce((sum, { count }) => sum + count, 0)
 }
 
 /** The shape of rollouts of `steps` steps of `environment`; `network`: whose memory they begin with. */

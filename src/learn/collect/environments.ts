@@ -7,14 +7,27 @@ import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { LearnerSettings } from '../../ports/learner.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { ActorLife } from './actors.ts'
+import { splitOf, type TrainingVector } from './lanes.ts'
 
-/** `count` of them as one vector; with `faults`, those that throw are made anew. Throws GrapevineErrors of the registry and the wrappers, and `network_mismatch`. */
-export function makeEnvironments(settings: LearnerSettings, count: number, faults?: FaultTeller): WrappedVector {
-  const { id, options } = settings.environment
-  const { input } = settings.network
-  const made = wrapFor(input, makeVectorEnv(id, count, options, faults), settings.wrappers)
+/**
+ * `count` of them as one vector; with `faults`, those that throw are made anew. Throws GrapevineErrors of the registry and the wrappers, and
+ * `network_mismatch`. Where several workers step them, they are split into lanes, unless the same curve is wanted twice.
+ */
+export function makeEnvironments(settings: LearnerSettings, count: number, faults?: FaultTeller): TrainingVector {
+  const { environment, network, wrappers, machine, deterministic } = settings
+  const { id, options } = environment
+  const { input } = network
+  const inner = makeVectorEnv(id, count, options, faults, machine?.workers)
+  const made = wrapFor(input, inner, wrappers)
   const { shape } = made.observationSpace
-  if (shape.length === input.length && shape.every((size, i) => size === input[i])) return made
+  if (shape.length === input.length && shape.every((size, i) => size === input[i])) {
+    // A lane cannot restart single rows, which timeLimit needs.
+    if (inner.lanes !== undefined && made.begin !== undefined && !deterministic && !wrappers.some((use) => use.id === 'timeLimit'))
+      return { ...made, split: splitOf(inner, inner.lanes, made, (lane) => wrapFor(input, lane, wrappers, made.moments)) }
+    // A checkpoint holds the manifest's environments or none.
+    const { saveState: _, ...unsaved } = made
+    return (machine?.widening ?? 1) > 1 ? unsaved : made
+  }
   made.close()
   throw new GrapevineError(
     'network_mismatch',
@@ -25,30 +38,9 @@ export function makeEnvironments(settings: LearnerSettings, count: number, fault
 }
 
 /** The same for an actor thread: each step is a sign of life. `first`: number of the first of them in their thread. */
-export function livingEnvironments(settings: LearnerSettings, count: number, life: ActorLife, first = 0): WrappedVector {
-  const environment = makeEnvironments(settings, count, { first, tell: (message) => life.tell(message) })
-  return {
-    ...environment,
-    step(actions, out) {
-      environment.step(actions, out)
-      life.beat()
-    },
-  }
-}
-
-/**
- * The same as two vectors, half of the environments each, where their steps can begin early: while one half steps, in processes of its own (half of the
- * option `processes`, rounded up), the policy can act in the other. Else they are one vector.
- */
-export function overlappingEnvironments(settings: LearnerSettings, count: number, life: ActorLife): readonly WrappedVector[] {
-  const whole = livingEnvironments(settings, count, life)
-  if (whole.begin === undefined || count < 2) return [whole]
-  whole.close()
-  const { id, options } = settings.environment
-  const { processes } = options
-  const halved = typeof processes === 'number' ? { ...options, processes: Math.ceil(processes / 2) } : options
-  const half = (size: number, first: number) => livingEnvironments({ ...settings, environment: { id, options: halved } }, size, life, first)
-  return [half(Math.ceil(count / 2), 0), half(Math.floor(count / 2), Math.ceil(count / 2))]
+export function livingEnvironments(settings: LearnerSettings, count: number, life: ActorLife): TrainingVector {
+  const environment = makeEnvironments(settings, count, { first: 0, tell: (message) => life.tell(message) })
+  return watchedEnvironments(environment, { begin: () => undefined, end: () => life.beat() })
 }
 
 /** Hears when environments are at work, so that whoever cannot look into their thread sees how far they are. */
@@ -61,24 +53,40 @@ export interface StepWatch {
   end(steps: number): void
 }
 
-export function watchedEnvironments(environment: WrappedVector, watch: StepWatch): WrappedVector {
-  return {
-    ...environment,
-    reset(seed, observations) {
-      watch.begin()
-      try {
-        environment.reset(seed, observations)
-      } finally {
-        watch.end(0)
-      }
-    },
-    step(actions, out) {
-      watch.begin()
-      try {
-        environment.step(actions, out)
-      } finally {
-        watch.end(environment.count)
-      }
-    },
+export function watchedEnvironments(environment: TrainingVector, watch: Omit<StepWatch, 'stepped'>): TrainingVector {
+  const { count, split } = environment
+  const watched = (call: () => void, steps: number): void => {
+    watch.begin()
+    try {
+      call()
+    } finally {
+      watch.end(steps)
+    }
   }
+  if (split === undefined) {
+    return {
+      ...environment,
+      reset: (seed, observations) => watched(() => environment.reset(seed, observations), 0),
+      step: (actions, out) => watched(() => environment.step(actions, out), count),
+    }
+  }
+  // As in the collector, a step counts once all lanes have made it.
+  const made = split.vectors.map(() => 0)
+  let all = 0
+  const next = (): number => {
+    const before = all
+    watch.begin()
+    try {
+      const lane = split.next()
+      if (made[lane]!++ === all && !made.includes(all)) all++
+      return lane
+    } finally {
+      watch.end((all - before) * count)
+    }
+  }
+  // A lane that is overdue may be given although it is not done.
+  const vectors = split.vectors.map(
+    (lane): WrappedVector => ({ ...lane, step: (actions, out) => watched(() => lane.step(actions, out), 0) }),
+  )
+  return { ...environment, split: { vectors, next, reset: (seed) => watched(() => split.reset(seed), 0) } }
 }

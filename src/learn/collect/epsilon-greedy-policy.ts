@@ -9,11 +9,11 @@ import { forbid } from '../maths/masks.ts'
 import { bestAction, duelingValues } from '../maths/q-losses.ts'
 import { prefix } from '../networks/heads/head.ts'
 import { requireDiscrete } from '../networks/networks.ts'
-import { type CollectorOptions, type RolloutPolicy, rowsOf } from './collector.ts'
+import type { CollectorOptions, RolloutPolicy } from './collector.ts'
 
-export function epsilonGreedyPolicy({ environments, network, random }: CollectorOptions, epsilons: Float64Array): RolloutPolicy {
-  const width = requireDiscrete(environments[0]!.actionSpace)
-  const room = new Float32Array(rowsOf(environments) * width)
+export function epsilonGreedyPolicy({ environment: all, network, random }: CollectorOptions, epsilons: Float64Array): RolloutPolicy {
+  const width = requireDiscrete(all.actionSpace)
+  const room = new Float32Array(all.count * width)
   /** Q values [rows, actions]; minus infinity for masked actions. */
   const evaluate = (parameters: Arena, observations: Float32Array, masks: Uint8Array | null, rows: number): Float32Array => {
     const q = prefix(room, rows * width)

@@ -85,6 +85,10 @@ export class Experience {
   /** What the actor's network remembered at the start [B, units]; empty without a memory. */
   readonly memory: Float32Array
   readonly steps: readonly ExperienceStep[]
+  /** All of it. */
+  readonly bytes: Uint8Array
+  /** While it is written: the row of each final observation. */
+  finalRows: number[] = []
   readonly #head: Float64Array
   /** As of TeamStep [T * B]. */
   readonly #over: Uint8Array | null
@@ -105,6 +109,7 @@ export class Experience {
     }
     this.shape = shape
     this.firstRow = firstRow
+    this.bytes = new Uint8Array(buffer, offset, experienceBytes(shape))
     this.#head = new Float64Array(buffer, at, 2)
     at += HEAD_FLOATS * Float32Array.BYTES_PER_ELEMENT
     const observations = floats((rows + count) * width)
@@ -173,17 +178,34 @@ export class Experience {
     return this.#head[0]!
   }
 
-  set version(version: number) {
-    this.#head[0] = version
-  }
-
   /** Whether the environments were new or started again, so that no episode goes on from an earlier rollout. */
   get fresh(): boolean {
     return this.#head[1] === 1
   }
 
-  set fresh(fresh: boolean) {
+  /** Another rollout is written here from now on. */
+  begin(version: number, fresh: boolean): void {
+    this.#head[0] = version
     this.#head[1] = fresh ? 1 : 0
+    this.finalRows.length = 0
+  }
+
+  /** Becomes `other`, which has the same shape. */
+  copy(other: Experience): void {
+    this.bytes.set(other.bytes)
+    this.finalRows = other.finalRows.slice()
+  }
+
+  /** Brings final observations that were written in any order into that of their rows. */
+  sortFinals(): void {
+    const { finalRows: rows, shape } = this
+    const order = [...rows.keys()].sort((one, other) => rows[one]! - rows[other]!)
+    for (const values of [this.finalObservations, this.finalQ, this.finalMasks]) {
+      if (values === null || values.length === 0) continue
+      const width = values.length / (shape.steps * shape.environments)
+      const before = values.slice(0, rows.length * width)
+      for (const [to, from] of order.entries()) values.set(before.subarray(from * width, (from + 1) * width), to * width)
+    }
   }
 }
 

@@ -4,6 +4,7 @@
  */
 
 import type { Arena, EngineNetwork } from '../../engines/engine.ts'
+import { AHEAD_STEPS } from '../limits.ts'
 import { arenaField, type StateFields } from '../state.ts'
 import type { Collector } from './collector.ts'
 import { Experience, type ExperienceShape, type ExperienceSource } from './experience.ts'
@@ -38,7 +39,7 @@ export class InlineActors implements ExperienceSource {
   take(): Experience | null {
     if (this.#policies.length === 0) return null
     const version = Math.max(this.#first ?? 0, this.#version - this.#policies.length + 1)
-    this.#collector.collect(this.#policy(version), version, this.#experience)
+    this.#collector.collect(this.#policy(version), version, this.#experience, Math.floor(AHEAD_STEPS / this.#experience.steps.length))
     return this.#experience
   }
 

@@ -4,13 +4,13 @@
  */
 
 import type { Arena, EngineNetwork, Memory } from '../../engines/engine.ts'
-import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { SeededRandom } from '../../util/random.ts'
 import { discountsOf, generalisedAdvantages, type Trajectory } from '../maths/returns.ts'
 import type { Actions, PolicyHead } from '../networks/heads/head.ts'
 import type { StateFields } from '../state.ts'
 import { Collector, type CollectorOptions, type EpisodeRecord, experienceShape, type RolloutPolicy } from './collector.ts'
 import { Experience } from './experience.ts'
+import type { TrainingVector } from './lanes.ts'
 import { samplingPolicy } from './sampling-policy.ts'
 
 /** What the network remembered when a rollout of so many steps began, and where in it episodes begin. */
@@ -49,7 +49,7 @@ export interface RolloutSource {
 }
 
 export interface RolloutOptions {
-  readonly environment: WrappedVector
+  readonly environment: TrainingVector
   readonly network: EngineNetwork
   readonly policy: PolicyHead
   readonly episodes: EpisodeRecord
@@ -86,10 +86,7 @@ export class Rollout implements RolloutSource {
     const recurrent = network.spec.memory !== undefined
     this.#options = options
     this.#experience = experience
-    this.#collector =
-      before === null
-        ? new Collector({ ...options, environments: [environment] }, (acting) => valuingPolicy(acting, policy, recurrent))
-        : before.#collector
+    this.#collector = before === null ? new Collector(options, (acting) => valuingPolicy(acting, policy, recurrent)) : before.#collector
     this.trajectory = {
       steps: length,
       environments: environment.count,
@@ -118,7 +115,7 @@ export class Rollout implements RolloutSource {
     this.#collector.collect(parameters, 0, this.#experience)
     discountsOf(terminated, gamma, discounts)
     if (this.memory !== null) for (let i = 0; i < beforeLast; i++) this.memory.begins[i + count] = terminated[i]! | truncated[i]!
-    network.forward(parameters, lastObservations, count, this.#collector.remembered?.ahead())
+    network.forward(parameters, lastObservations, count, this.#collector.memory)
     const last = network.output('value')
     for (let i = 0; i < this.rows; i++) {
       if (truncated[i] !== 1) nextValues[i] = i < beforeLast ? values[i + count]! : last[i - beforeLast]!

@@ -2,12 +2,12 @@
 
 import type { PolicyHead } from '../networks/heads/head.ts'
 import { createPolicyHead, forbidChoices } from '../networks/policy-head.ts'
-import { type CollectorOptions, type RolloutPolicy, rowsOf } from './collector.ts'
+import type { CollectorOptions, RolloutPolicy } from './collector.ts'
 
 /** `scores`: whether it records the log-probabilities of its actions. */
 export function samplingPolicy(
-  { environments, network, random }: CollectorOptions,
-  head: PolicyHead = createPolicyHead(network, environments[0]!.actionSpace, rowsOf(environments)),
+  { environment: all, network, random }: CollectorOptions,
+  head: PolicyHead = createPolicyHead(network, all.actionSpace, all.count),
   scores = true,
 ): RolloutPolicy {
   return {

@@ -1,24 +1,25 @@
 /** SAC's rollout policy: samples from a squashed Gaussian. Before the first update it acts uniformly at random, so the replay buffer covers all actions. */
 
+import { prefix } from '../networks/heads/head.ts'
 import { SquashedHead } from '../networks/heads/squashed.ts'
 import { requireBounds } from '../networks/networks.ts'
 import type { CollectorOptions, RolloutPolicy } from './collector.ts'
 
-/** For a single vector of environments. */
-export function squashedPolicy({ environments, network, random }: CollectorOptions): RolloutPolicy {
-  const { actionSpace, count, observationSpace, scaling } = environments[0]!
+export function squashedPolicy({ environment: all, network, random }: CollectorOptions): RolloutPolicy {
+  const { actionSpace, count, observationSpace, scaling } = all
   const { low, high } = requireBounds(actionSpace)
   const head = new SquashedHead(network, low, high)
   // The rollout keeps observations unscaled.
-  const scaled = new Float32Array(count * observationSpace.low.length)
+  const room = new Float32Array(count * observationSpace.low.length)
   return {
     act({ observations, actions }, { environment, into, parameters }) {
       if (environment.taken !== undefined) environment.taken(actions)
       else if (into.version === 0) for (let i = 0; i < actions.length; i++) actions[i] = 2 * random.uniform() - 1
       else {
+        const scaled = prefix(room, observations.length)
         scaled.set(observations)
         scaling?.apply(scaled)
-        network.forward(parameters, scaled, count)
+        network.forward(parameters, scaled, environment.count)
         head.sample(random, actions)
       }
     },

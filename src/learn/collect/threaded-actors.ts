@@ -12,7 +12,7 @@ import { seededRandom } from '../../util/random.ts'
 import { MAX_ENVIRONMENT_SEED } from '../limits.ts'
 import { type ActorJob, type ActorLife, type ActorThreads, NO_FAULTS, type RunningActors } from './actors.ts'
 import { Collector, type CollectorOptions, type RolloutPolicy } from './collector.ts'
-import { overlappingEnvironments } from './environments.ts'
+import { livingEnvironments } from './environments.ts'
 import type { Experience, ExperienceShape, ExperienceSource } from './experience.ts'
 import { ARRIVALS, ExperienceRing, ringBytes, SHARED_WORDS } from './threads/experience-ring.ts'
 import { PolicySlots, policySlotBuffer, policySlotCount } from './threads/policy-slots.ts'
@@ -115,12 +115,11 @@ export function actOn(
   let network: WasmNetwork | null = null
   let begun = 0
   return () => {
-    const environments = overlappingEnvironments(settings, plan.environments, life)
+    const environment = livingEnvironments(settings, plan.environments, life)
     try {
-      const rows = environments.reduce((sum, { count }) => sum + count, 0)
-      network ??= engine.build(settings.network, rows)
+      network ??= engine.build(settings.network, environment.count)
       const built = network
-      const shape = { ...plan.shape(environments[0]!), environments: rows }
+      const shape = plan.shape(environment)
       const slots = new PolicySlots(
         addresses.map((address) => built.attach(address)),
         policies!,
@@ -129,10 +128,10 @@ export function actOn(
       const key = ['actor', life.index, life.restarts, begun++] as const
       const random = seededRandom(settings.actorSeed, ...key)
       const seed = random.below(MAX_ENVIRONMENT_SEED)
-      const collector = new Collector({ environments, network, random, seed }, (options) => plan.policy(options, life.index))
+      const collector = new Collector({ environment, network, random, seed }, (options) => plan.policy(options, life.index))
       while (!life.stopped) step(collector, ring, slots, life)
     } finally {
-      for (const environment of environments) environment.close()
+      environment.close()
     }
   }
 }

@@ -12,8 +12,8 @@ export const WORKER_SHARE_MS = 0.2
 /** Most workers of one vector: what a Python bridge takes. */
 export const MAX_WORKERS = 128
 
-/** Most times the manifest's environments that a peer runs: beyond it few episodes end early in a run, and a replay buffer holds only their beginnings. */
-export const MAX_WIDENING = 8
+/** Times the manifest's environments that a peer may run: with more, few episodes end early in a run, and a replay buffer holds only their beginnings. */
+export const WIDENINGS = [1, 2, 4, 8]
 
 /** Steps of each environment in a widened rollout at least: with lambda 0.95, generalised advantages have 86% of their weight within them. */
 export const MIN_STRETCH_STEPS = 32
@@ -26,3 +26,6 @@ export const WIDENING_GAIN = 1.25
 
 /** Bytes of all workers up to which an environment that mostly waits gets more of them than the manifest has environments: the peer stays below 1 GB. */
 export const WAITING_WORKERS_BYTES = 672 * 1_048_576
+
+/** How many times the workers that `maxStepsPerSecond` needs are started: updates take time too, and workers come in whole numbers. */
+export const PACE_HEADROOM = 4

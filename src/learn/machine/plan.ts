@@ -3,8 +3,17 @@
  * Collecting and updating take turns, so workers and kernel threads may each use all of `cores`. A worker that waits counts as the part of a core
  * that it keeps busy.
  */
+import { usefulThreads } from '../../engines/capabilities.ts'
 import type { MachinePlan, MachineReason, StepCost } from '../../ports/machine.ts'
-import { EXCHANGE_CPU_MS, MAX_WORKERS, WAITING_WORKERS_BYTES, WIDENING_GAIN, WORKER_SHARE_MS, WORKER_STEP_MS } from './limits.ts'
+import {
+  EXCHANGE_CPU_MS,
+  MAX_WORKERS,
+  PACE_HEADROOM,
+  WAITING_WORKERS_BYTES,
+  WIDENING_GAIN,
+  WORKER_SHARE_MS,
+  WORKER_STEP_MS,
+} from './limits.ts'
 
 export interface Workload {
   readonly cores: number
@@ -12,20 +21,33 @@ export interface Workload {
   readonly memoryBytes: number
   /** null: not measured. */
   readonly step: StepCost | null
-  /** Milliseconds of updates for each environment step; 0 where it was not measured. */
+  /** Milliseconds of updates in one thread for each environment step; 0 where it was not measured. */
   readonly updateMs: number
+  /** Samples of an update. */
+  readonly batch: number
+  /** Cores that actor threads leave to the kernels; 1 where the engine has no threads. */
+  readonly kernelCores: number
   /** The manifest's. */
   readonly environments: number
   /** How many times as many the run can use, ascending from 1. */
   readonly widenings: readonly number[]
   /** What the user chose, which wins. */
-  readonly given: { readonly workers?: number; readonly threads: number }
+  readonly given: {
+    readonly workers?: number | undefined
+    readonly threads?: number | undefined
+    readonly maxStepsPerSecond?: number | undefined
+  }
 }
 
 export function planMachine(workload: Workload): MachinePlan {
-  const { cores, step, given, environments } = workload
-  const { workers, widening, reason } = planWorkers(workload)
-  return { cores, workers, environments: widening * environments, widening, threads: given.threads, reason, step }
+  const { cores, step, given, environments, batch, kernelCores } = workload
+  const threads = given.threads ?? Math.min(kernelCores, usefulThreads(batch))
+  const updateMs = workload.updateMs / Math.min(threads, usefulThreads(batch))
+  const { workers, widening, reason } = planWorkers({ ...workload, updateMs })
+  const collectMs = (step?.stepMs ?? 0) / workers
+  const isPaced = 1_000 / (given.maxStepsPerSecond ?? Number.POSITIVE_INFINITY) > collectMs + updateMs
+  const limit = isPaced ? 'pace' : paysForWorkers(step) && updateMs > collectMs ? 'updates' : reason
+  return { cores, workers, environments: widening * environments, widening, threads, reason: limit, step }
 }
 
 /** Whether steps that cost so much go to workers. */
@@ -52,8 +74,7 @@ function planWorkers(workload: Workload): Workers {
   const isBetter = (next: Spread, best: Spread) => best.collectMs + updateMs >= WIDENING_GAIN * (next.collectMs + updateMs)
   const best = options.reduce((chosen, next) => (isBetter(next, chosen) ? next : chosen))
   const wider = options[options.indexOf(best) + 1]
-  if (best.reason !== 'environments' || wider === undefined) return best
-  return { ...best, reason: updateMs > best.collectMs || wider.reason === 'environments' ? 'updates' : wider.reason }
+  return best.reason === 'environments' && wider !== undefined ? { ...best, reason: wider.reason } : best
 }
 
 interface Spread extends Workers {
@@ -62,7 +83,7 @@ interface Spread extends Workers {
 }
 
 /** The fewest workers that step `widening` times the manifest's environments as fast as this machine can. */
-function spread({ cores, memoryBytes, environments }: Workload, step: StepCost, widening: number): Spread {
+function spread({ cores, memoryBytes, environments, given }: Workload, step: StepCost, widening: number): Spread {
   const { stepMs, cpuMs, workerBytes } = step
   const count = widening * environments
   const modest = mostlyWaits(step) ? Math.max(environments, WAITING_WORKERS_BYTES / workerBytes) : count
@@ -70,6 +91,7 @@ function spread({ cores, memoryBytes, environments }: Workload, step: StepCost, 
     ['environments', Math.min(count, MAX_WORKERS)],
     ['cores', Math.max(cores, (cores * stepMs) / (cpuMs + EXCHANGE_CPU_MS))],
     ['memory', Math.min(modest, memoryBytes / workerBytes)],
+    ['pace', (PACE_HEADROOM * stepMs * (given.maxStepsPerSecond ?? Number.POSITIVE_INFINITY)) / 1_000],
     ['fast_steps', (count * stepMs) / WORKER_SHARE_MS],
   ]
   const [reason, most] = bounds.reduce((lowest, bound) => (bound[1] < lowest[1] ? bound : lowest))

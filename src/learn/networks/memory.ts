@@ -38,9 +38,8 @@ export class Remembered implements Memory {
     }
   }
 
-  /** For a look at what follows, which changes nothing here: the states of the rows with a flag, one after the other; of all without flags. */
-  ahead(flags?: Uint8Array): Memory {
-    if (flags === undefined) return { states: this.states }
+  /** For a look at what follows, which changes nothing here: the states of the rows with a flag, one after the other. */
+  ahead(flags: Uint8Array): Memory {
     const units = this.#units
     const rows = [...flags.keys()].filter((row) => flags[row] === 1)
     const states = new Float32Array(rows.length * units)

@@ -29,6 +29,10 @@ export class Parts {
     this.#options = options
   }
 
+  get waiting(): number {
+    return this.#waiting.length
+  }
+
   add(part: Part): void {
     this.#waiting.push(part)
     if (this.#waiting.length <= (this.#options.maxLag + SPARE_WAITING_ROLLOUTS) * this.#options.count) return

@@ -22,8 +22,7 @@ import type { StateFields } from '../state.ts'
 import { goesOn, type Part, Parts } from './parts.ts'
 import { arePlausible, forgetOldest, formatOf, largestReward, type Sharing, sharedRollout, sharesAll } from './sharing.ts'
 
-interface SharedRolloutsOptions extends Omit<CollectorOptions, 'environments'> {
-  readonly environment: CollectorOptions['environments'][number]
+interface SharedRolloutsOptions extends CollectorOptions {
   readonly episodes: EpisodeRecord
   /** Steps of each environment in a rollout. */
   readonly length: number
@@ -33,6 +32,9 @@ interface SharedRolloutsOptions extends Omit<CollectorOptions, 'environments'> {
   /** Iterations since the policy of a part acted, after which it is dropped. */
   readonly maxLag: number
 }
+
+/** Between the numbers of parts of two groups of environments: no group ever counts as far. */
+const GROUP_NUMBERS = 1e12
 
 export class SharedRollouts implements RolloutSource, Sharing {
   readonly format: RolloutFormat
@@ -51,6 +53,10 @@ export class SharedRollouts implements RolloutSource, Sharing {
   readonly #id: number
   /** Where the environments write. */
   readonly #experience: Experience
+  /** How many times the manifest's environments these are. Each such group makes parts of its own, so that all peers' parts look alike. */
+  readonly #groups: number
+  /** Steps of one part. */
+  readonly #partRows: number
   readonly #parts: Parts
   /** As long as a rollout that has not shrunk. */
   readonly #room: Pick<SharedRollouts, 'rows' | 'observations' | 'actions' | 'masks' | 'absent' | 'logProbs'>
@@ -70,20 +76,23 @@ export class SharedRollouts implements RolloutSource, Sharing {
 
   /** Null where the run shares no rollouts. */
   static of(settings: LearnerSettings, options: SharedRolloutsOptions): SharedRollouts | null {
-    return sharesAll(settings.experienceShare) ? new SharedRollouts(options, settings.actorSeed) : null
+    return sharesAll(settings.experienceShare) ? new SharedRollouts(options, settings.actorSeed, settings.machine?.widening) : null
   }
 
-  constructor(options: SharedRolloutsOptions, actorSeed: number) {
-    const { environment, length, maxLag } = options
-    const steps = stepsOfPart(length, environment.count)
+  constructor(options: SharedRolloutsOptions, actorSeed: number, groups = 1) {
+    const { environment, maxLag } = options
+    const length = options.length * groups
+    const steps = stepsOfPart(length, environment.count / groups)
     const count = length / steps
-    const shape = experienceShape(environment, steps)
+    const shape = { ...experienceShape(environment, steps), environments: environment.count / groups }
     const { environments, observationSize, actionWidth, discrete, maskSize = 0 } = shape
     const rows = length * environments
     this.#options = options
-    this.#collector = new Collector({ ...options, environments: [environment] }, samplingPolicy)
+    this.#collector = new Collector(options, samplingPolicy)
     this.#id = seededRandom(actorSeed, 'collector').uint32()
-    this.#experience = new Experience(shape)
+    this.#experience = new Experience(experienceShape(environment, steps))
+    this.#groups = groups
+    this.#partRows = steps * environments
     this.#parts = new Parts({ count, rows, maxLag })
     this.format = { ...formatOf(shape, environment.actionSpace), parts: environment.moments.map(({ size }) => size) }
     this.rows = rows
@@ -116,7 +125,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
   /** Rollouts have so many times fewer parts from now on, one at least: for a peer that averages instead of taking those of others. */
   shrink(times: number): void {
     const { rows, observations, actions, masks, absent, logProbs } = this.#room
-    this.rows = Math.max(1, Math.round(this.#trajectories.length / times)) * this.#experience.rewards.length
+    this.rows = Math.max(1, Math.round(this.#trajectories.length / times)) * this.#partRows
     const first = <T extends Actions | Uint8Array>(values: T) => values.subarray(0, (values.length / rows) * this.rows) as T
     this.observations = first(observations)
     this.actions = first(actions)
@@ -128,7 +137,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
 
   collect(parameters: Arena, steps: number): boolean {
     this.othersSteps = 0
-    const chosen = this.#parts.take(steps, this.rows / this.#experience.rewards.length)
+    const chosen = this.#parts.take(steps, this.rows / this.#partRows)
     // What others made meanwhile arrives between two calls.
     if (chosen === null) {
       this.#collectPart(parameters, steps)
@@ -143,7 +152,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
   }
 
   estimate(lambda: number, advantages: Float32Array, returns: Float32Array): void {
-    const size = this.#experience.rewards.length
+    const size = this.#partRows
     for (let i = this.#chosen.length - 1; i >= 0; i--) {
       if (!goesOn(this.#chosen[i]!, this.#chosen[i + 1])) this.#ahead.fill(0)
       const of = (values: Float32Array) => values.subarray(i * size, (i + 1) * size)
@@ -174,8 +183,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
   }
 
   describe(statistics: Record<string, number>): void {
-    const others = this.#chosen.filter(({ part }) => part.collector !== this.#id)
-    statistics['train/foreign_share'] = others.length / Math.max(1, this.#chosen.length)
+    statistics['train/foreign_share'] = this.#foreignShare
     statistics['train/foreign_dropped'] = this.#parts.dropped
   }
 
@@ -188,19 +196,29 @@ export class SharedRollouts implements RolloutSource, Sharing {
     this.#collector.close()
   }
 
+  get #foreignShare(): number {
+    return this.#chosen.filter(({ part }) => part.collector !== this.#id).length / Math.max(1, this.#chosen.length)
+  }
+
   #collectPart(parameters: Arena, steps: number): void {
     const experience = this.#experience
     const { moments } = this.#options.environment
     this.#mergeNormalisers(moments)
-    this.#collector.collect(parameters, 0, experience)
+    // Workers get ahead of a slow one only as far as this rollout is likely to need their steps.
+    const missing = Math.ceil((this.rows / this.#partRows - this.#parts.waiting) / this.#groups)
+    this.#collector.collect(parameters, steps, experience, Math.floor((missing - 1) * (1 - this.#foreignShare)))
     this.#largestReward = largestReward(experience.rewards, this.#largestReward)
     // Episodes that began anew are no continuation of the part before.
     this.#number += experience.fresh ? 2 : 1
     const normalisers = moments.map((each) => each.own())
-    const part = { ...sharedRollout(experience), part: { collector: this.#id, number: this.#number, steps, normalisers } }
-    this.#parts.add(part)
-    this.#unshown.push(part)
-    if (this.#unshown.length > this.#trajectories.length) this.#unshown.shift()
+    const { environments } = this.format
+    for (let group = 0; group < this.#groups; group++) {
+      const place = { collector: this.#id, number: this.#number + group * GROUP_NUMBERS, steps: experience.version, normalisers }
+      const part = { ...sharedRollout(experience, group * environments, environments), part: place }
+      this.#parts.add(part)
+      this.#unshown.push(part)
+      if (this.#unshown.length > this.#trajectories.length) this.#unshown.shift()
+    }
     this.othersSteps -= experience.rewards.length
   }
 

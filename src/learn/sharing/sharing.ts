@@ -9,6 +9,7 @@ import type { ExperienceFormat, RolloutFormat, SharedExperience, SharedRollout }
 import { GrapevineError } from '../../util/errors.ts'
 import type { Experience, ExperienceShape } from '../collect/experience.ts'
 import { MAX_AUTHOR_SHARE, MAX_FOREIGN_AUTHORS, MAX_FOREIGN_SHARE, MAX_REWARD_RATIO } from '../limits.ts'
+import type { Actions } from '../networks/heads/head.ts'
 
 export interface Sharing {
   readonly format: ExperienceFormat
@@ -32,23 +33,39 @@ export function formatOf(shape: ExperienceShape, actionSpace: Space): RolloutFor
   }
 }
 
-/** A copy of what others need to learn from a rollout. */
-export function sharedRollout(experience: Experience): SharedRollout {
+/** A copy of what others need to learn from a rollout: of its `count` environments from number `first` on. */
+export function sharedRollout(experience: Experience, first = 0, count = experience.shape.environments): SharedRollout {
   const { observations, lastObservations, actions, masks, logProbs, rewards, terminated, truncated, finalObservations, shape } = experience
-  let finals = 0
-  for (const flag of truncated) finals += flag
+  const { environments, observationSize } = shape
+  const own = <T extends Actions | Uint8Array>(values: T, steps = shape.steps): T => {
+    const width = values.length / (steps * environments)
+    const copy = values.slice(0, steps * count * width) as T
+    for (let t = 0, from = first; t < steps && count < environments; t++, from += environments)
+      copy.set(values.subarray(from * width, (from + count) * width), t * count * width)
+    return copy
+  }
+  const cut = own(truncated)
+  const finals = new Float32Array(cut.reduce((sum, flag) => sum + flag, 0) * observationSize)
+  for (let row = 0, from = 0, to = 0; to < finals.length; row++) {
+    if (truncated[row] !== 1) continue
+    from += observationSize
+    if (row % environments < first || row % environments >= first + count) continue
+    finals.set(finalObservations.subarray(from - observationSize, from), to)
+    to += observationSize
+  }
+  const absent = experience.absent && own(experience.absent)
   return {
     kind: 'rollout',
-    observations: observations.slice(),
-    lastObservations: lastObservations.slice(),
-    actions: actions.slice(),
-    logProbs: logProbs.slice(),
-    rewards: rewards.slice(),
-    terminated: terminated.slice(),
-    truncated: truncated.slice(),
-    finalObservations: finalObservations.slice(0, finals * shape.observationSize),
-    ...(masks === null ? {} : { masks: masks.slice() }),
-    ...(experience.absent?.includes(1) ? { absent: experience.absent.slice() } : {}),
+    observations: own(observations),
+    lastObservations: own(lastObservations, 1),
+    actions: own(actions),
+    logProbs: own(logProbs),
+    rewards: own(rewards),
+    terminated: own(terminated),
+    truncated: cut,
+    finalObservations: finals,
+    ...(masks === null ? {} : { masks: own(masks) }),
+    ...(absent?.includes(1) ? { absent } : {}),
   }
 }
 

@@ -28,6 +28,7 @@ export function statusText(status: PeerStatus): string[] {
     ...status.addresses.map((address, i): [string, string] => [i === 0 ? 'addresses' : '', address]),
     ...reach(status),
     ['up', duration(status.uptimeSeconds)],
+    ...row('machine', status.machine?.summary),
     ...row('forecast', status.forecast),
     ['others', `${count(alive)} alive of ${count(status.peers.length)} known`],
   ]

@@ -44,6 +44,8 @@ export interface Greeting {
   readonly command: 'start' | 'join'
   /** How its peers collect experience, and what another machine would bring; absent: not known. */
   readonly sharing?: string | undefined
+  /** What it uses of this machine, and what limits its speed; absent: not known. */
+  readonly machine?: PeerStatus['machine']
   /** Size of the graph that peers average along; absent: they use none. */
   readonly graph?: string
   /** Absent: it learns. */
@@ -65,6 +67,7 @@ export function greeting(facts: Greeting): string[] {
     ...facts.addresses.map((address, i) => `  ${i === 0 ? 'addresses' : '         '}    ${address}`),
     `  open to      ${reach}`,
     ...(facts.trusts === undefined ? [] : [`  trusts       ${TRUSTS[facts.trusts]}`]),
+    ...(facts.machine === undefined ? [] : [`  machine      ${facts.machine.summary}`]),
     ...(facts.sharing === undefined ? [] : [`  sharing      ${facts.sharing}`]),
     ...(facts.graph === undefined ? [] : [`  graph        ${facts.graph}`]),
     ...dashboardLines(facts),

@@ -95,7 +95,8 @@ export function learnerSettings(
     actorSeed: seededRandom(manifest.seed, 'actor', settings.deterministic && !joined ? 'deterministic' : self).uint32(),
     engine: settings.engine,
     deterministic: settings.deterministic,
-    cores: settings.cores,
+    // An observer steps no environment.
+    ...(settings.observe ? {} : { cores: settings.cores, chosen: settings.chosen }),
     threads: settings.threads,
     actors: settings.actors,
     maxStepsPerSecond: settings.maxStepsPerSecond,

@@ -28,6 +28,7 @@ export function tabSettings({ addresses, run }: Invitation): PeerSettings {
     engine: 'wasm',
     deterministic: false,
     cores: 1,
+    chosen: [],
     threads: 1,
     actors: 0,
     allowPython: false,

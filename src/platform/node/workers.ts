@@ -14,6 +14,7 @@ import type { Workers } from '../../ports/workers.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { systemClock } from './clock.ts'
 import { startLearnerThread } from './learner/learner-thread.ts'
+import { startPlanned } from './learner/planned.ts'
 import { raiseLearnerThread } from './learner/watched-thread.ts'
 import { defaultMemoryLimit } from './memory-watchdog.ts'
 import { registerOwn } from './modules/own-network.ts'
@@ -43,7 +44,9 @@ export function threadWorkers({
     memoryBytes: defaultMemoryLimit(),
     learner(settings) {
       const isInline = isCustomAlgorithm(settings.algorithm.id) || livesHereOnly(settings)
-      const learner = isInline ? inlineLearner(settings) : startLearnerThread(settings, stopping.signal, nextThread())
+      const learner = startPlanned(settings, (planned) =>
+        isInline ? inlineLearner(planned) : startLearnerThread(planned, stopping.signal, nextThread()),
+      )
       learners.push(learner)
       return learner
     },

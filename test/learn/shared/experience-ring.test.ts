@@ -11,8 +11,7 @@ const sharedWords = () => new Int32Array(new SharedArrayBuffer(SHARED_WORDS * 4)
 test('the parts of a rollout fill its bytes without overlap, step by step', () => {
   const buffer = new ArrayBuffer(experienceBytes(SHAPE) + 16)
   const experience = new Experience(SHAPE, 4, buffer, 8)
-  experience.version = 3_000_000_000
-  experience.fresh = true
+  experience.begin(3_000_000_000, true)
   const parts = [
     experience.observations,
     experience.lastObservations,
@@ -58,7 +57,7 @@ test('rollouts come out in the order in which they went in, and a full ring take
   const write = () => {
     const experience = actor.next()
     if (experience === null) return false
-    experience.version = written++
+    experience.begin(written++, false)
     actor.commit()
     return true
   }

@@ -1,10 +1,12 @@
 """Steps environments in Python for Grapevine.
 
-`bridge.py --describe` reads one JSON request from standard input and prints what the task is like as JSON.
+`bridge.py --describe` reads one JSON request from standard input and prints what the task is like as JSON; where the request is
+`timed`, a second line follows with what its steps and resets cost.
 `bridge.py` answers frames on its standard input with frames on its standard output until the input ends; what the environments print
 goes to standard error. A frame is a header of four little-endian 32-bit words (MAGIC, kind, sequence, length of the payload) and the payload:
 
-    OPEN   JSON: task, arguments, count (of worlds), indexed (each world's own arguments), seed, separateRandom,
+    OPEN   JSON: task, arguments, count (of worlds), indexed (each world's own arguments), seed (of the import), seeds (of each
+           world's constructor), separateRandom,
            maxEpisodeSteps (null: none), autoreset, mask, faults (how many are borne)                       -> READY, JSON: the spaces
     RESET  flags u8[w] padded to 8, seeds u64[w] (all ones: the stream goes on), JSON                       -> ROWS
     STEP   actions i32[n] or f32[n, a]                                                                      -> ROWS
@@ -35,7 +37,7 @@ sys.dont_write_bytecode, WRITES = True, sys.dont_write_bytecode
 if not sys.path or os.path.realpath(sys.path[0]) != HERE:
     sys.path.insert(0, HERE)
 import grapevine_bridge.tasks as tasks  # noqa: E402
-from grapevine_bridge.chance import SeparateGlobals  # noqa: E402
+from grapevine_bridge.chance import SeparateGlobals, seed_globals  # noqa: E402
 from grapevine_bridge.instances import Leave, instances  # noqa: E402
 from grapevine_bridge.files import FileWatch  # noqa: E402
 from grapevine_bridge.refusal import Refusal  # noqa: E402
@@ -102,10 +104,10 @@ class Pipes:
 def open_task(request):
     """The task, and what can be imported only where Gymnasium is."""
     task = tasks.load(request["task"], request.get("seed", 0))
-    from grapevine_bridge import form, rows
+    from grapevine_bridge import form, rows, timing
 
     sys.dont_write_bytecode = WRITES
-    return task, form, rows
+    return task, form, rows, timing
 
 
 def reset(rows, payload):
@@ -135,8 +137,12 @@ def serve(pipes):
                 continue
             else:
                 request = json.loads(payload)
-                task, _, rows_module = open_task(request)
-                instances.on_turn = SeparateGlobals() if request["separateRandom"] else None
+                task, _, rows_module, _ = open_task(request)
+                seeds = [None if seed == request["seed"] else seed for seed in request["seeds"]]
+                if request["separateRandom"]:
+                    instances.on_turn = SeparateGlobals(seeds)
+                elif seeds[0] is not None:
+                    seed_globals(seeds[0])
                 rows = rows_module.Rows(task, request, HEADER.size)
                 pipes.write_json(READY, sequence, rows.form.described())
                 continue
@@ -156,13 +162,18 @@ def describe_once(pipes):
     request = json.loads(pipes.reader.read())
     watch = FileWatch()
     try:
-        task, form, _ = open_task(request)
-        answer = {"description": form.describe(task, request["arguments"])}
+        task, form, _, timing = open_task(request)
+        stopwatch = timing.Stopwatch()
+        description, found = form.describe(task, request["arguments"], stopwatch)
+        answer = {"description": description}
         answer["description"]["unsaved"] = [one for env in instances.all() for one in unsaved_statistics(env)]
         answer["description"]["files"] = watch.report(request["task"])
     except Refusal as refusal:
         answer = {"refusal": refusal.json}
     pipes.write(json.dumps(answer).encode())
+    # After the answer, which stands even if a step ends this process.
+    if request.get("timed") and "description" in answer:
+        pipes.write(b"\n" + json.dumps(stopwatch.measure(found)).encode())
 
 
 def leave_with_parent():

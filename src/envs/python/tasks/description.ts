@@ -7,6 +7,7 @@ import { GrapevineError } from '../../../util/errors.ts'
 import type { UsedFiles } from '../../files/used.ts'
 import { withIndex } from '../../indexed.ts'
 import { OBSERVATION_NUMBERS_MAX } from '../../limits.ts'
+import type { CallTimes } from '../../step-cost.ts'
 import type { BoxSpace, ObservationPart, Space } from '../../types.ts'
 import { runDescribe } from '../interpreter.ts'
 import { claimIndex, releaseIndex } from '../life/threads.ts'
@@ -43,6 +44,8 @@ export interface Description extends Form {
   /** null: it is installed as a package. */
   readonly files?: UsedFiles | null
   readonly actionNames: readonly string[] | null
+  /** What its calls took on this machine; null: timing failed; absent: it was not timed. */
+  readonly times?: CallTimes | null
   /** Whether it gives pictures. */
   readonly draws: boolean
   /** Wrappers inside it that keep running statistics; absent: none. */
@@ -65,11 +68,14 @@ function known(): Readonly<Record<string, Description>> {
 }
 
 function keyOf(task: PythonTask, { python, arguments: given }: BridgeOptions): string {
-  return JSON.stringify([python, requestOf(task, given)])
+  return JSON.stringify([python, task, given])
 }
 
-function requestOf(task: PythonTask, given: Readonly<Record<string, unknown>>): string {
-  return JSON.stringify({ task, arguments: given })
+let timed = false
+
+/** For a thread that is about to train: the instances that it describes from now on also make some steps, which are timed. Others are described again. */
+export function timeDescribedTasks(): void {
+  timed = true
 }
 
 /** Whether Python was asked already. */
@@ -81,16 +87,21 @@ export function isDescribed(task: PythonTask, options: BridgeOptions): boolean {
 export function describe(task: PythonTask, options: BridgeOptions, id = wordsOf(task)): Description {
   const key = keyOf(task, options)
   const found = known()[key]
-  if (found !== undefined) return found
+  if (found !== undefined && (!timed || found.times !== undefined)) return found
   const index = claimIndex()
   let ran: ReturnType<typeof runDescribe>
   try {
-    ran = runDescribe(options.python, requestOf(task, withIndex(options.arguments, index)), options.startTimeoutMs)
+    ran = runDescribe(
+      options.python,
+      JSON.stringify({ task, arguments: withIndex(options.arguments, index), timed }),
+      options.startTimeoutMs,
+    )
   } finally {
     releaseIndex(index)
   }
   const { error, stdout, stderr, status, signal } = ran
-  const answer = parsed(stdout)
+  const [first = '', second = ''] = stdout.split('\n')
+  const answer = parsed(first)
   const failure = error !== undefined && 'code' in error ? error.code : undefined
   // A child that ended before it read its request (EPIPE) did start: what it said and how it ended tells more. One that answered ran out of time closing.
   if (error !== undefined && failure !== 'EPIPE' && answer === null) {
@@ -98,7 +109,7 @@ export function describe(task: PythonTask, options: BridgeOptions, id = wordsOf(
   }
   if (answer === null) throw badAnswer(id, options.python, status, signal, stderr)
   if ('refusal' in answer) throw refused(id, options.python, answer.refusal)
-  const description = readDescription(id, answer.description)
+  const description = { ...readDescription(id, answer.description), ...(timed ? { times: timesIn(second) } : {}) }
   setEnvironmentData(SHARED, { ...known(), [key]: description })
   return description
 }
@@ -140,6 +151,14 @@ function parsed(text: string): { readonly description: unknown } | { readonly re
   try {
     const value: unknown = JSON.parse(text)
     return typeof value === 'object' && value !== null && ('description' in value || 'refusal' in value) ? value : null
+  } catch {
+    return null
+  }
+}
+
+function timesIn(line: string): CallTimes | null {
+  try {
+    return JSON.parse(line)
   } catch {
     return null
   }

@@ -16,7 +16,7 @@ export interface BridgeOptions {
   readonly startTimeoutMs: number
   /** How long one step or reset of one instance may take before the child counts as hung. */
   readonly stepTimeoutMs: number
-  /** For checks: each instance has its own state of Python's global random generators. */
+  /** For checks and `--deterministic`: each instance has its own state of Python's global random generators. */
   readonly separateRandom: boolean
   /** Keyword arguments of the environment. */
   readonly arguments: Readonly<Record<string, Argument>>

@@ -18,6 +18,7 @@ export const a2c: AlgorithmDefinition<Hyperparameters> = {
   normalisation: 'running',
   // Measured with 8 peers on CartPole: about five times as sensitive as PPO.
   consensus: { target: 0.03, danger: 0.1 },
+  widens: 'rollouts',
   statistics: [
     'train/policy_loss',
     'train/value_loss',

@@ -1,7 +1,7 @@
 /** What an actor thread of Ape-X collects. */
 import type { LearnerSettings } from '../../../ports/learner.ts'
 import type { ActorLoop } from '../../collect/actors.ts'
-import { experienceShape, rowsOf } from '../../collect/collector.ts'
+import { experienceShape } from '../../collect/collector.ts'
 import { epsilonGreedyPolicy } from '../../collect/epsilon-greedy-policy.ts'
 import { type ActorPlan, actOn } from '../../collect/threaded-actors.ts'
 import { THREAD_ROLLOUT_STEPS } from '../../limits.ts'
@@ -19,8 +19,8 @@ function plan({ algorithm, actorSeed }: LearnerSettings, actors: number): ActorP
     environments,
     shape: (environment) => ({ ...experienceShape(environment, Math.max(rolloutLength, THREAD_ROLLOUT_STEPS)), qValues: true }),
     policy(options, index) {
-      const count = rowsOf(options.environments)
-      const all = ladder(actors * count, actorSeed, own, options.environments[0]!.team?.agents)
+      const { count, team } = options.environment
+      const all = ladder(actors * count, actorSeed, own, team?.agents)
       return epsilonGreedyPolicy(options, all.subarray(index * count, (index + 1) * count))
     },
   }

@@ -80,7 +80,7 @@ export class ApeX implements Algorithm {
     if (threads === null) {
       this.network = engine.build(settings.network, Math.max(rows, count))
       const random = seededRandom(settings.actorSeed, 'actions')
-      const acting = { environments: [environment], network: this.network, random, seed: settings.actorSeed }
+      const acting = { environment, network: this.network, random, seed: settings.actorSeed }
       const collector = new Collector(acting, (options) => epsilonGreedyPolicy(options, epsilons))
       this.#source = new InlineActors(collector, shape)
     } else {

@@ -18,6 +18,7 @@ export const apex: AlgorithmDefinition<Hyperparameters> = {
   sharing: { sampled: 'replay', pooled: true },
   // Taken to be like PPO.
   consensus: { target: 0.15, danger: 0.5 },
+  widens: 'replay',
   statistics: [
     ...['rollout/exploration_rate', 'train/loss', 'losses/q_values', 'train/td_error', 'actors/restarts', 'actors/waits'],
     ...['replay/size', 'replay/foreign_size', 'replay/foreign_share', 'replay/sample_age'],

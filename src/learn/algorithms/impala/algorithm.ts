@@ -264,6 +264,6 @@ function inlineActors(
   network: EngineNetwork,
 ): ExperienceSource {
   const random = seededRandom(settings.actorSeed, 'actions')
-  const collector = new Collector({ environments: [environment], network, random, seed: settings.actorSeed }, samplingPolicy)
+  const collector = new Collector({ environment, network, random, seed: settings.actorSeed }, samplingPolicy)
   return new InlineActors(collector, experienceShape(environment, rolloutLength, settings.network), { lag: inlineLag, network })
 }

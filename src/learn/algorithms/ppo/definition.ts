@@ -20,6 +20,7 @@ export const ppo: AlgorithmDefinition<Hyperparameters> = {
   normalisation: 'running',
   // Measured with 8 peers on CartPole: unaffected up to 0.15, worse beyond 0.25 to 0.3, and no better than one peer from 0.7.
   consensus: { target: 0.15, danger: 0.5 },
+  widens: 'rollouts',
   statistics: [
     ...['train/loss', 'train/policy_gradient_loss', 'train/value_loss', 'train/entropy_loss', 'train/explained_variance', 'train/std'],
     ...['train/approx_kl', 'train/clip_fraction', 'train/clip_range', 'train/epochs', 'train/foreign_dropped', 'train/foreign_share'],

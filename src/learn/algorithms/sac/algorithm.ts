@@ -83,10 +83,7 @@ export class SAC implements Algorithm {
     this.update = makeUpdateStep(this.network, this.parameters)
     this.episodes = new Episodes(count, settings.threshold)
     const random = seededRandom(settings.actorSeed, 'actions')
-    const collector = new Collector(
-      { environments: [environment], network: this.network, random, seed: settings.actorSeed },
-      squashedPolicy,
-    )
+    const collector = new Collector({ environment, network: this.network, random, seed: settings.actorSeed }, squashedPolicy)
     this.#source = new InlineActors(collector, experienceShape(environment, own.rolloutLength))
     this.#draws = seededRandom(settings.actorSeed, 'replay')
     const { episodes } = this

@@ -20,6 +20,7 @@ export const sac: AlgorithmDefinition<Hyperparameters> = {
   normalisation: 'deferred',
   // Taken to be like PPO; 4 peers on Pendulum are unaffected at 0.1.
   consensus: { target: 0.15, danger: 0.5 },
+  widens: 'replay',
   statistics: [
     ...['train/actor_loss', 'train/critic_loss', 'train/ent_coef', 'train/entropy_loss'],
     ...['replay/size', 'replay/foreign_size', 'replay/foreign_share', 'replay/sample_age'],

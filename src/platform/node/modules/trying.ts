@@ -12,11 +12,13 @@ import { forMs, type Survey, surveyEnvironment } from '../../../envs/module/surv
 import { findEnvironment, makeEnv, makeVectorEnv } from '../../../envs/registry.ts'
 import { sourceOf } from '../../../envs/source.ts'
 import { choicesOf } from '../../../envs/spaces.ts'
+import { type CallTime, stepCostOf } from '../../../envs/step-cost.ts'
 import type { VectorBuffers } from '../../../envs/types.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
 import { seededRandom } from '../../../util/random.ts'
 import type { Stage, Trial } from '../threads/trial-protocol.ts'
 import { packagesOf } from './sources.ts'
+import { timedVector } from './timed.ts'
 
 export interface Trying {
   /** What --env was. */
@@ -35,8 +37,9 @@ const CHECK_ROWS = 8
 /** As a run would begin: a fault that a run survives is none here. */
 export function tryOut(id: string, trying: Trying): Trial {
   try {
-    const { masked, stepMs } = stepped(id, trying, 1, TRIAL_STEPS)
-    return { id, problems: [], masked, stepMs }
+    const { masked, stepMs, times } = stepped(id, trying, 1, TRIAL_STEPS)
+    const { maxEpisodeSteps } = findEnvironment(id, trying.options)
+    return { id, problems: [], masked, stepMs, cost: stepCostOf(times, maxEpisodeSteps) }
   } catch (error) {
     return { id, problems: [problemOf(error, trying.path)], masked: false }
   }
@@ -105,7 +108,8 @@ function stepped(id: string, { options, enter }: Trying, rows: number, steps: nu
       return inTime()
     }
     const bounds = new BoundsWatch(vector)
-    const sample = sampleVector(vector, {
+    const timed = timedVector(vector)
+    const sample = sampleVector(timed.vector, {
       seed: SEED,
       random: seededRandom(SEED, 'trial'),
       steps,
@@ -114,13 +118,15 @@ function stepped(id: string, { options, enter }: Trying, rows: number, steps: nu
       hear: (out) => bounds.hear(out),
     })
     const { actionSpace, observationSpace, actionMasks, count } = vector
+    const times = timed.times()
     return {
       sample,
       actionSpace,
       observationSpace,
       outside: bounds.outside,
       masked: actionMasks !== undefined,
-      stepMs: sample.stepMs / count,
+      stepMs: medianMs(times.steps) / count,
+      times,
     }
   } finally {
     vector.close()
@@ -177,6 +183,10 @@ function uncovered(path: string): string[] {
   const names = packagesOf(path)
   if (names.length === 0) return []
   return [`Peers compare the files of this environment, but not ${names.join(', ')}, which it imports: let all have the same.`]
+}
+
+function medianMs(times: readonly CallTime[]): number {
+  return times.map(([wallMs]) => wallMs).sort((one, other) => one - other)[Math.floor(times.length / 2)]!
 }
 
 function mean(values: readonly number[]): number | null {

@@ -1,10 +1,10 @@
-/** How long the steps of a task take on this machine, and the updates of its learner: tried for a moment before a run is founded. */
+/** How long the steps of a task take on this machine, and the updates of its learner: tried for a moment before a learner starts. */
 
 import { createEngine } from '../../../engines/create.ts'
 import { type Holder, requireFits } from '../../../learn/footprint.ts'
 import { stepsOfPart } from '../../../learn/sharing/shared-rollouts.ts'
 import { planTask, type Task } from '../../../learn/task-plan.ts'
-import type { NetworkSpec, OwnModule } from '../../../ports/learner.ts'
+import type { LearnerSettings, NetworkSpec, OwnModule } from '../../../ports/learner.ts'
 import { TIMED_UPDATES } from '../limits.ts'
 import { defaultMemoryLimit } from '../memory-watchdog.ts'
 import { stepMsOf } from './trial.ts'
@@ -14,6 +14,9 @@ const STEP_BYTES = 16
 
 /** A part is at most so many times as large as its steps: it also has the observations that follow, masks, and what normalisers know. */
 const PART_ROOM = 3
+
+/** Samples of a batch that are timed for the plan of workers: a large network then holds up the main thread only briefly. */
+const TIMED_ROWS = 32
 
 type Sizes = {
   readonly environments: number
@@ -34,10 +37,7 @@ export async function timeTask(
   if (stepMs === null) return null
   const own = hyperparameters as Sizes
   const rows = own.environments * own.rolloutLength
-  const { batchSize = rows, epochs = 1, updatesPerStep } = own
-  // A replay memory has batches of any size.
-  const batch = updatesPerStep === undefined ? Math.min(batchSize, rows) : batchSize
-  const updates = updatesPerStep === undefined ? epochs * Math.ceil(rows / batch) : rows * updatesPerStep
+  const { batch, updates } = updatesOf(own)
   const updatesMs = updates * (await timeUpdate(network, batch))
   const rolloutMs = rows * stepMs
   const stepBytes = Float32Array.BYTES_PER_ELEMENT * sizeOf(network.input) + STEP_BYTES
@@ -46,8 +46,29 @@ export async function timeTask(
     collecting: rolloutMs / (rolloutMs + updatesMs),
     bytesPerSecond: (1_000 * rows * stepBytes) / (rolloutMs + updatesMs),
     partBytes:
-      updatesPerStep === undefined ? PART_ROOM * stepsOfPart(own.rolloutLength, own.environments) * own.environments * stepBytes : 0,
+      own.updatesPerStep === undefined ? PART_ROOM * stepsOfPart(own.rolloutLength, own.environments) * own.environments * stepBytes : 0,
   }
+}
+
+/** Milliseconds of updates for each environment step, in one thread; 0 where another engine than wasm makes them. */
+export async function updateMsPerStep({ algorithm, network, engine }: LearnerSettings): Promise<number> {
+  if (engine !== 'wasm') return 0
+  const own = algorithm.hyperparameters as Sizes
+  const { batch, updates } = updatesOf(own)
+  const timed = Math.min(batch, TIMED_ROWS)
+  const updateMs = (await timeUpdate({ ...network, memory: undefined }, timed)) * (batch / timed)
+  return (updates * updateMs) / (own.environments * own.rolloutLength)
+}
+
+/** The optimiser steps of one rollout, and the samples of each. */
+export function updatesOf(hyperparameters: object): { readonly batch: number; readonly updates: number } {
+  const own = hyperparameters as Sizes
+  const rows = own.environments * own.rolloutLength
+  const { batchSize = rows, epochs = 1, updatesPerStep } = own
+  // A replay buffer has batches of any size.
+  if (updatesPerStep !== undefined) return { batch: batchSize, updates: rows * updatesPerStep }
+  const batch = Math.min(batchSize, rows)
+  return { batch, updates: epochs * Math.ceil(rows / batch) }
 }
 
 /** Milliseconds of one optimiser step on `batch` samples. */

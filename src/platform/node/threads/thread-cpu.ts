@@ -10,10 +10,18 @@ export function threadCpuMs(): number | null {
     const { user, system } = threadCpuUsage()
     return (user + system) / 1000
   }
+  return scheduledMs(0)
+}
+
+/** Milliseconds in which the calling thread was ready to run and had no core; 0 where the kernel does not tell. */
+export function threadQueuedMs(): number {
+  return scheduledMs(1) ?? 0
+}
+
+/** Field 0 is the time on a core and field 1 that in its queue, in nanoseconds; `thread-self` is whoever reads. */
+function scheduledMs(field: 0 | 1): number | null {
   try {
-    // The first field is the time on a processor in nanoseconds; `thread-self` is whoever reads.
-    const [onCpu] = readFileSync('/proc/thread-self/schedstat', 'latin1').split(' ')
-    return Number(onCpu) / 1e6
+    return Number(readFileSync('/proc/thread-self/schedstat', 'latin1').split(' ')[field]) / 1e6
   } catch {
     return null
   }

@@ -1,5 +1,6 @@
 /** What a trial finds, and the shared words that say how far its thread has come. */
 import type { Surveying } from '../../../envs/module/survey.ts'
+import type { StepCost } from '../../../ports/machine.ts'
 
 /** How far a trial has come, as a shared word counts: `load` is ours, the rest the module's. */
 export const STAGES = ['load', 'import', 'make', 'reset', 'step', 'check', 'build', 'pass'] as const
@@ -26,6 +27,8 @@ export interface Trial {
   readonly masked: boolean
   /** Milliseconds of one step, of a trial that made some and is not full. */
   readonly stepMs?: number
+  /** Of the same trial. */
+  readonly cost?: StepCost | null
   /** What random actions led to; of a full trial that could step. Means are null where no episode ended. */
   readonly seen?: {
     readonly stepMs: number

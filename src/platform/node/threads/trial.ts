@@ -5,6 +5,7 @@
 import { resolve as absolute } from 'node:path'
 import type { Survey } from '../../../envs/module/survey.ts'
 import type { NetworkSpec, OwnModule } from '../../../ports/learner.ts'
+import type { StepCost } from '../../../ports/machine.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import type { NetworkTrialCalls } from '../entries/network-trial-worker.ts'
 import type { TrialCalls } from '../entries/trial-worker.ts'
@@ -56,17 +57,24 @@ async function triedEnvironment<T extends Trial | Survey>(
   job: Job<TrialCalls, T>,
 ): Promise<T> {
   const found = await tried('trial-worker', 'environment_module', `The module ${path} cannot serve as an environment`, limitMs, job)
-  last = { what: nameOf(path, options), stepMs: found.stepMs }
+  const what = nameOf(path, options)
+  last = { ...(last?.what === what ? last : {}), what, stepMs: found.stepMs, ...('cost' in found ? { cost: found.cost } : {}) }
   return found
 }
 
-/** The last trial that came to an end: a start tries a module before it asks how long its steps take. */
-let last: { readonly what: string; readonly stepMs: number | undefined } | null = null
+/** The last trials that came to an end: a start tries a module before it asks how long its steps take. */
+let last: ({ readonly what: string; readonly stepMs: number | undefined } & Pick<Trial, 'cost'>) | null = null
 
 /** Milliseconds of one step of what --env names, which is tried unless it just was; null where it fails, whatever the reason. */
 export async function stepMsOf(path: string, options: Readonly<Record<string, unknown>>): Promise<number | null> {
   const trial = last?.what === nameOf(path, options) ? last : await tryModule(path, false, undefined, options).catch(() => null)
   return trial?.stepMs ?? null
+}
+
+/** The same of a module, with the CPU time. */
+export async function stepCostOfModule(path: string, options: Readonly<Record<string, unknown>>): Promise<StepCost | null> {
+  const isKnown = last?.what === nameOf(path, options) && last.cost !== undefined
+  return (isKnown ? last : await tryModule(path, false, undefined, options).catch(() => null))?.cost ?? null
 }
 
 function nameOf(path: string, options: Readonly<Record<string, unknown>>): string {

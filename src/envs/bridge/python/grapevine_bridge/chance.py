@@ -18,15 +18,21 @@ def seed_globals(seed: int) -> None:
 
 
 class SeparateGlobals:
-    """Gives each instance its own state of the global generators. Too slow for training; a check uses it to tell shared chance from a shared world."""
+    """Gives each instance its own state of the global generators, so that it draws the same whichever instances share its process.
 
-    def __init__(self) -> None:
+    It costs some 30 microseconds a step. `seeds`: of each instance's first draws; None: they follow those of the import.
+    """
+
+    def __init__(self, seeds: list[int | None]) -> None:
+        self._seeds = seeds
         self._states: dict[int, tuple[Any, Any, Any]] = {}
         self._current: int | None = None
 
     def __call__(self, at: int) -> None:
         import numpy
 
+        if at == self._current:
+            return
         torch = sys.modules.get("torch")
         if self._current is not None:
             self._states[self._current] = (random.getstate(), numpy.random.get_state(), torch and torch.get_rng_state())
@@ -37,3 +43,5 @@ class SeparateGlobals:
             numpy.random.set_state(of_numpy)
             if torch is not None and of_torch is not None:
                 torch.set_rng_state(of_torch)
+        elif (seed := self._seeds[at]) is not None:
+            seed_globals(seed)

@@ -156,9 +156,10 @@ def masks_come_later(world):
     return False
 
 
-def describe(task, arguments):
-    """Everything, of an environment made for it."""
+def describe(task, arguments, stopwatch):
+    """Everything, of an environment made for it, and its form."""
     world = make_world(task, arguments, None)
+    stopwatch.attach(world)
     form = Form(world, None)
     mask = found_mask(world, form)
     form = Form(world, mask) if mask else form
@@ -172,4 +173,4 @@ def describe(task, arguments):
         "release": release_of(task.module) if task.module else None,
         "actionNames": names_of(world.env, form.actions),
         "draws": "rgb_array" in modes,
-    }
+    }, form

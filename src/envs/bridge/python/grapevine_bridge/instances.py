@@ -77,12 +77,12 @@ class Instances:
             _, env = self._open.popitem()
             self.alive()
             try:
-                _set_alarm(seconds, late)
+                set_alarm(seconds, late)
                 getattr(env, "close", lambda: None)()
             except (Exception, SystemExit) as error:  # noqa: BLE001
                 print(f"close() of the environment {reason_of(error)}", file=sys.stderr)
             finally:
-                _set_alarm(0, late)
+                set_alarm(0, late)
 
     def all(self) -> list[Any]:
         return list(self._open.values())
@@ -97,7 +97,7 @@ def _identity(env: Any) -> int:
     return id(getattr(env, "unwrapped", env))
 
 
-def _set_alarm(seconds: float, handler: Callable[..., None]) -> None:
+def set_alarm(seconds: float, handler: Callable[..., None]) -> None:
     if sys.platform != "win32":
         signal.signal(signal.SIGALRM, handler)
         signal.setitimer(signal.ITIMER_REAL, seconds)

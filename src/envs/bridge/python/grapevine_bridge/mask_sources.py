@@ -77,3 +77,8 @@ def may_give_masks(env: Any) -> bool:
 
 def _is_library(env: Any) -> bool:
     return type(env).__module__.startswith(("gymnasium.", "pettingzoo.utils."))
+
+
+def mask_of(source: str, world: Any, agent: int, observation: Any, info: Any) -> Any:
+    """The mask of an agent as the environment gives it. `source`: "method", "observation" or "info"."""
+    return world.masker()(agent) if source == "method" else ((observation if source == "observation" else info) or {}).get(MASK)

@@ -12,7 +12,7 @@ import numpy
 from .chance import seed_globals
 from .form import Form, make_world
 from .instances import instances
-from .mask_sources import MASK, says_mask
+from .mask_sources import MASK, mask_of, says_mask
 from .observations import require_numbers, surely_numbers
 from .refusal import Refusal, Trouble, reason_of
 from .rewards import reward_of
@@ -295,7 +295,7 @@ class Rows:
                 self.told_of_masks = True
                 print(LATE_MASKS, file=sys.stderr)
             return
-        mask = world.masker()(row % self.agents) if source == "method" else ((observation if source == "observation" else info) or {}).get(MASK)
+        mask = mask_of(source, world, row % self.agents, observation, info)
         self.masks[row] = self.form.actions.masks.allowed(mask, over)
 
     def require_numbers(self, at):

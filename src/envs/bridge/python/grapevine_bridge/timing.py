@@ -1,0 +1,129 @@
+"""What steps and resets of the instance that is described cost: wall time, CPU time, and the memory of this process.
+
+Actions are random among those that the masks allow. Timing ends at the first exception, which training reports, and a call that takes too long is
+interrupted. Time spent waiting for a core is left out where the kernel tells it, so that a busy machine does not look like a waiting environment.
+"""
+
+from __future__ import annotations
+
+import os
+import sys
+import time
+from collections.abc import Callable
+from typing import Any
+
+import numpy
+
+from .instances import set_alarm
+from .mask_sources import mask_of
+
+# Steps that are timed, and seconds after which no further one begins: enough for a mean, and little beside the start of Python.
+STEPS_MAX = 200
+STEPS_S = 0.1
+# Steps that are timed however long they take: the first often compiles or connects.
+STEPS_MIN = 2
+# Seconds of a first reset above which it is not repeated.
+RESET_S = 0.25
+# Seconds after which timing is interrupted.
+PATIENCE_S = 3.0
+
+
+class _Late(BaseException):
+    """No Exception, so that the environment does not catch it."""
+
+
+class Stopwatch:
+    """Times the calls of the world that it is attached to, as [wall, CPU] in milliseconds."""
+
+    def __init__(self) -> None:
+        self._steps: list[list[float]] = []
+        self._resets: list[list[float]] = []
+        self._episodes = 0
+        self._world: Any = None
+        # Observations, infos, and whether the episode is over, as of the last call.
+        self._seen: tuple[Any, Any, bool] = ([], [], True)
+
+    def attach(self, world: Any) -> None:
+        self._world = world
+        world.reset = self._timed(world.reset, self._resets)
+        world.play = self._timed(world.play, self._steps)
+
+    def measure(self, form: Any) -> dict[str, Any]:
+        """Plays on from where the description left the world."""
+
+        def late(*_: object) -> None:
+            raise _Late
+
+        try:
+            try:
+                set_alarm(PATIENCE_S, late)
+                self._play(form)
+            finally:
+                set_alarm(0, late)
+        except (Exception, SystemExit, _Late):  # noqa: BLE001, S110
+            pass
+        return {"steps": self._steps, "resets": self._resets, "episodes": self._episodes, "workerBytes": _resident_bytes()}
+
+    def _play(self, form: Any) -> None:
+        world, random = self._world, numpy.random.default_rng(0)
+        resets_quickly = self._resets[0][0] <= 1000 * RESET_S
+        end = time.monotonic() + STEPS_S
+        while len(self._steps) < STEPS_MIN or (len(self._steps) < STEPS_MAX and time.monotonic() < end):
+            if self._seen[2]:
+                if not resets_quickly:
+                    return
+                world.reset(None, None)
+            rows = [self._action(form, agent, random) for agent in range(world.agents)]
+            world.play(form.actions.read(numpy.array(rows, "<i4" if form.actions.is_discrete else "<f4").tobytes(), world.agents))
+        # The first one often loads what later ones find.
+        if resets_quickly and len(self._resets) == 1:
+            world.reset(None, None)
+
+    def _action(self, form: Any, agent: int, random: numpy.random.Generator) -> list[float]:
+        observations, infos, _ = self._seen
+        is_masked = form.mask is not None and self._world.present[agent]
+        flags = form.actions.masks.allowed(mask_of(form.mask, self._world, agent, observations[agent], infos[agent]) if is_masked else None)
+        row: list[float] = []
+        for count in form.actions.choices:
+            row.append(random.choice(numpy.flatnonzero(flags[:count])))
+            flags = flags[count:]
+        for leaf in form.actions.numbers:
+            row.extend(numpy.clip(random.uniform(-1, 1, leaf.size), leaf.low, leaf.high))
+        return row
+
+    def _timed(self, call: Callable[..., Any], times: list[list[float]]) -> Callable[..., Any]:
+        def timed(*arguments: Any) -> Any:
+            queued, cpu, wall = _queued_s(), time.process_time(), time.perf_counter()
+            try:
+                answer = call(*arguments)
+            finally:
+                wall, cpu = time.perf_counter() - wall, time.process_time() - cpu
+                wall = max(min(wall, cpu), wall - (_queued_s() - queued))
+                times.append([1000 * wall, 1000 * cpu])
+            self._seen = (answer[0], answer[1], len(answer) > 2 and bool(answer[2]))
+            self._episodes += self._seen[2]
+            return answer
+
+        return timed
+
+
+def _proc_field(path: str, index: int) -> int | None:
+    try:
+        with open(path, "rb") as file:
+            return int(file.read().split()[index])
+    except (OSError, IndexError, ValueError):
+        return None
+
+
+def _queued_s() -> float:
+    return (_proc_field("/proc/thread-self/schedstat", 1) or 0) / 1e9
+
+
+def _resident_bytes() -> int | None:
+    if sys.platform == "darwin":
+        import resource
+
+        return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+    # Linux's ru_maxrss begins with that of the parent.
+    pages = _proc_field("/proc/self/statm", 1)
+    return None if pages is None else pages * os.sysconf("SC_PAGE_SIZE")

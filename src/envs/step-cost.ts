@@ -1,0 +1,32 @@
+/** From the times of some steps and resets of one instance to what a step costs in training. */
+import type { StepCost } from '../ports/machine.ts'
+
+/** Wall time without waiting for a core, and CPU time, in milliseconds. */
+export type CallTime = readonly [wallMs: number, cpuMs: number]
+
+export interface CallTimes {
+  /** In their order. */
+  readonly steps: readonly CallTime[]
+  readonly resets: readonly CallTime[]
+  /** Episodes that ended in those steps. */
+  readonly episodes: number
+  /** null: not known. */
+  readonly workerBytes: number | null
+}
+
+/** Steps of an episode where none was seen to end and there is no time limit: that of the classic control tasks. */
+const USUAL_EPISODE_STEPS = 200
+
+/** Memory of a worker where the system does not tell: Python with NumPy and Gymnasium; a thread takes less. */
+const USUAL_WORKER_BYTES = 40 * 1_048_576
+
+/** The slowest step and all resets but the quickest are left out: they compile, connect or collect garbage once. null: no step was made. */
+export function stepCostOf({ steps, resets, episodes, workerBytes }: CallTimes, maxEpisodeSteps: number | null): StepCost | null {
+  if (steps.length === 0) return null
+  const byWall = (times: readonly CallTime[]) => times.toSorted((one, other) => one[0] - other[0])
+  const usual = byWall(steps).slice(0, Math.max(1, steps.length - 1))
+  const [reset = [0, 0]] = byWall(resets)
+  const episodeSteps = episodes > 0 ? steps.length / episodes : (maxEpisodeSteps ?? USUAL_EPISODE_STEPS)
+  const each = (of: 0 | 1) => usual.reduce((sum, time) => sum + time[of], 0) / usual.length + reset[of] / episodeSteps
+  return { stepMs: each(0), cpuMs: Math.min(each(0), each(1)), workerBytes: workerBytes ?? USUAL_WORKER_BYTES }
+}

@@ -1,0 +1,55 @@
+/**
+ * The lanes of a vector (`Lanes`) as wrapped vectors of their own, which the collector steps each at its own pace. What wrappers keep for each row is
+ * the lane's; normalisers count into the statistics of the whole vector.
+ */
+import type { Lanes, VectorEnvironment } from '../../envs/types.ts'
+import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
+
+export interface Split {
+  /** Neighbouring rows each, in order; all have `begin`. A reset of one shows where `reset` left its rows. */
+  readonly vectors: readonly WrappedVector[]
+  /** Begins new episodes in all at once; row i is seeded with `seed` + i. */
+  reset(seed: number): void
+  /** As of Lanes. */
+  next(): number
+}
+
+/** What a collector steps: the lanes of `split` where there is one, and then never the vector itself. */
+export interface TrainingVector extends WrappedVector {
+  readonly split?: Split
+}
+
+/** `whole`: `inner` in its wrappers. `wrap` puts the same around a lane. */
+export function splitOf(
+  inner: VectorEnvironment,
+  lanes: Lanes,
+  whole: WrappedVector,
+  wrap: (lane: VectorEnvironment) => WrappedVector,
+): Split {
+  const { count: all, observationSpace, actionSpace, actionMasks: masks, team } = inner
+  const begun = new Float32Array(all * observationSpace.low.length)
+  let end = 0
+  const vectors = lanes.counts.map((count, lane) => {
+    const first = end
+    end += count
+    const own = <T extends Float32Array | Uint8Array>(values: T) =>
+      values.subarray((values.length / all) * first, (values.length / all) * (first + count)) as T
+    return wrap({
+      ...{ count, observationSpace, actionSpace },
+      actionMasks: masks && { observations: own(masks.observations), finalObservations: own(masks.finalObservations) },
+      team: team && { agents: team.agents, present: own(team.present), absent: own(team.absent), over: own(team.over) },
+      reset: (_, observations) => observations.set(own(begun)),
+      begin: (actions) => lanes.begin(lane, actions),
+      step: (_, out) => lanes.finish(lane, out),
+      close: () => undefined,
+    })
+  })
+  return {
+    vectors,
+    reset(seed) {
+      for (const { scaling } of vectors) if (scaling !== null) scaling.deferred = whole.scaling!.deferred
+      inner.reset(seed, begun)
+    },
+    next: () => lanes.next(),
+  }
+}
