@@ -92,7 +92,7 @@ export class Averaging {
 
   /** Subscribes and serves as the strategy needs. */
   start(): void {
-    const { run, authors, keepDeltas, driven, refuse, onFailure, beside } = this.#options
+    const { run, network, authors, keepDeltas, driven, refuse, onFailure, beside } = this.#options
     const { averaging } = run.manifest
     const [frames, consensus, gate, scaler] = [this.#frames, this.#consensus, this.#gate, this.scaler]
     const mixing = new Mixing({ ...this.#context, consensus, scaler, peers: () => this.view().length, beside })
@@ -129,7 +129,7 @@ export class Averaging {
       inCompany: () => this.view().length > 1,
       isCovered: () => {
         mixing.periodEnded()
-        return this.view().length === 1 + mates().length
+        return this.view().every((id) => id === network.id || mates().includes(id))
       },
       onAlone: () => scaler.mixed([]),
       ahead: () => (driven ? [] : authors.sample().flatMap((author) => author.ahead ?? [])),

@@ -46,7 +46,7 @@ export class RoundPace {
   }
 
   waited(ms: number): void {
-    this.#waitMs = followed(this.#waitMs, ms)
+    this.#waitMs = followed(this.#waitMs, Math.min(ms, this.roundMs))
   }
 
   /** Sizes the next round, which this peer begins `lateMs` after the `others`. */

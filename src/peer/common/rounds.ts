@@ -80,7 +80,14 @@ export class CommonRounds implements Beside {
     if (this.#options.driven) this.#post.listen(this.#isWilling())
   }
 
+  /** Resolves as soon as the peer stops: the iteration under way may take minutes. */
   async run(): Promise<void> {
+    const { signal } = this.#options
+    await Promise.race([this.#loop(), new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }))])
+    this.#inbox.keep([])
+  }
+
+  async #loop(): Promise<void> {
     const { clock, signal, onFailure } = this.#options
     while (!signal.aborted) {
       const goesOn = await this.once().catch(async (error: unknown) => {
@@ -141,7 +148,7 @@ export class CommonRounds implements Beside {
 
   /** False: the learner holds, or makes no iterations. */
   async #make(): Promise<boolean> {
-    const { learner, clock, driven } = this.#options
+    const { learner, clock, driven, signal } = this.#options
     // The iteration under way belongs to no round.
     this.#declines = this.#pace === null && (await learner.iterate(0)) === null
     if (this.#declines) return false
@@ -149,7 +156,7 @@ export class CommonRounds implements Beside {
     const pace = this.#pace
     const beganAtMs = clock.now()
     const work = await learner.iterate(this.#iterations)
-    if (work === null) return false
+    if (work === null || signal.aborted) return false
     const endedAtMs = clock.now()
     pace.worked(endedAtMs - beganAtMs)
     this.#ownSquares += squaredDistance(work.start, work.end)

@@ -125,7 +125,7 @@ class LearnerThread {
   }
 
   #rest(): void {
-    this.#agents?.rest(true)
+    this.#agents?.rest(this.#holding)
     Atomics.wait(mailbox, MESSAGES, this.#handled)
     this.#agents?.rest(false)
   }
