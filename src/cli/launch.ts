@@ -33,7 +33,7 @@ export async function launch(command: 'start' | 'join', flags: PeerFlags, { io, 
   const file = await readConfig(flags.config, onLine.set, note).catch(told(faults, ['env', 'algo'], onLine))
   const env = onLine.env ?? valueIn(file?.values, 'env')
   const options = earlyOptions([valueIn(file?.values, 'set'), onLine.set])
-  if (!flags.dryRun) timeDescribedTasks()
+  timeDescribedTasks()
   const own = await ownEnvironment(env, options).catch(told(faults, ['env']))
   const network = onLine.network ?? valueIn(file?.values, 'network')
   const networkModule = await readNetwork(network).catch(told(faults, ['network']))

@@ -3,9 +3,8 @@
  * Environments in Python were timed when they were described, and modules when they were tried, so that measuring creates no instance of its own.
  * Where the environment cannot be created as planned, it is created with the manifest's number of instances, and then in a single worker.
  */
-import { timeDescribedTasks } from '../../../envs/python/tasks/description.ts'
 import { SEPARATE_RANDOM } from '../../../envs/python/tasks/options.ts'
-import { findEnvironment, stepsInThreads } from '../../../envs/registry.ts'
+import { stepsInThreads } from '../../../envs/registry.ts'
 import { sourceOf } from '../../../envs/source.ts'
 import { algorithmNamed } from '../../../learn/algorithms/registry.ts'
 import { paysForWorkers, planMachine, type Workload } from '../../../learn/machine/plan.ts'
@@ -15,7 +14,7 @@ import type { Learner, LearnerSettings } from '../../../ports/learner.ts'
 import type { MachinePlan, StepCost } from '../../../ports/machine.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { defaultMemoryLimit } from '../memory-watchdog.ts'
-import { updateMsPerStep, updatesOf } from '../threads/task-times.ts'
+import { pythonStepCost, updateMsPerStep, updatesOf } from '../threads/task-times.ts'
 import { stepCostOfModule, surveyModule } from '../threads/trial.ts'
 
 /** Share of a peer's memory that its workers may take; the rest is for the learner, its replay buffer and evaluations. */
@@ -64,9 +63,8 @@ async function workloadOf(settings: LearnerSettings, cores: number): Promise<Wor
 }
 
 async function stepCostOf({ environment: { id, options }, modules: [module] }: LearnerSettings): Promise<StepCost | null> {
-  if (!sourceOf(id).inPython) return module !== undefined && stepsInThreads(id, options) ? stepCostOfModule(module.file, options) : null
-  timeDescribedTasks()
-  return findEnvironment(id, options).stepCost ?? null
+  if (sourceOf(id).inPython) return pythonStepCost(id, options)
+  return module !== undefined && stepsInThreads(id, options) ? stepCostOfModule(module.file, options) : null
 }
 
 /** Of one vector: `env.processes` in Python, `--actors` for a module. */

@@ -1,10 +1,14 @@
 /** How long the steps of a task take on this machine, and the updates of its learner: tried for a moment before a learner starts. */
 
 import { createEngine } from '../../../engines/create.ts'
+import { timeDescribedTasks } from '../../../envs/python/tasks/description.ts'
+import { findEnvironment } from '../../../envs/registry.ts'
+import { sourceOf } from '../../../envs/source.ts'
 import { type Holder, requireFits } from '../../../learn/footprint.ts'
 import { stepsOfPart } from '../../../learn/sharing/shared-rollouts.ts'
 import { planTask, type Task } from '../../../learn/task-plan.ts'
 import type { LearnerSettings, NetworkSpec, OwnModule } from '../../../ports/learner.ts'
+import type { StepCost } from '../../../ports/machine.ts'
 import { TIMED_UPDATES } from '../limits.ts'
 import { defaultMemoryLimit } from '../memory-watchdog.ts'
 import { stepMsOf } from './trial.ts'
@@ -33,7 +37,10 @@ export async function timeTask(
 ): Promise<{ readonly stepMs: number; readonly collecting: number; readonly bytesPerSecond: number; readonly partBytes: number } | null> {
   const { hyperparameters, network } = planTask(task)
   requireFits({ algorithm: { id: task.algorithm, hyperparameters }, network }, settings, defaultMemoryLimit())
-  const stepMs = await stepMsOf(settings.modules[0]?.file ?? task.environment, task.environmentOptions)
+  const { environment: id, environmentOptions: options } = task
+  const stepMs = sourceOf(id).inPython
+    ? (pythonStepCost(id, options)?.stepMs ?? null)
+    : await stepMsOf(settings.modules[0]?.file ?? id, options)
   if (stepMs === null) return null
   const own = hyperparameters as Sizes
   const rows = own.environments * own.rolloutLength
@@ -48,6 +55,12 @@ export async function timeTask(
     partBytes:
       own.updatesPerStep === undefined ? PART_ROOM * stepsOfPart(own.rolloutLength, own.environments) * own.environments * stepBytes : 0,
   }
+}
+
+/** As Python timed it, without the way there and back. */
+export function pythonStepCost(id: string, options: Task['environmentOptions']): StepCost | null {
+  timeDescribedTasks()
+  return findEnvironment(id, options).stepCost ?? null
 }
 
 /** Milliseconds of updates for each environment step, in one thread; 0 where another engine than wasm makes them. */
