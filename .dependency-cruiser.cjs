@@ -19,6 +19,7 @@ const allowed = {
   'platform/node': [...core, 'peer/joining', 'policies', 'store', 'platform/inline'],
   'platform/browser': [...core, 'peer', 'settings', 'policies', 'store', 'observe', 'swarm', 'platform'],
   daemon: [...core, 'peer', 'settings', 'policies', 'store', 'observe', 'swarm', 'platform'],
+  launch: [...core, 'daemon', 'settings', 'store', 'observe', 'platform/node'],
   sim: [...core, 'peer', 'settings', 'observe', 'platform/inline'],
 }
 /** The rooms of a folder, each with the rooms below it that it may import, and the files beside the rooms that all may import. */

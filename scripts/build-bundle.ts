@@ -46,6 +46,9 @@ const THREAD_ENTRIES = 'platform/node/entries'
 /** Loaded by its URL, beside the entries of threads: it is one itself. */
 const BY_URL = ['engines/wasm/kernels/helper']
 
+/** One module by itself: a launcher sends it to hosts that have no file of the package yet. */
+const AGENT = 'launch/host/agent'
+
 /** Fills `lib` from the modules `entries` (paths in src without their extension) and every thread's. */
 export async function bundle(lib: string, entries: readonly string[]): Promise<void> {
   const threads = readdirSync(join(src, THREAD_ENTRIES)).filter((name) => name.endsWith('-worker.ts'))
@@ -71,7 +74,8 @@ export async function bundle(lib: string, entries: readonly string[]): Promise<v
     format: 'cjs',
     outfile: join(lib, TFJS_FOLDER, 'tfjs.cjs'),
   })
-  for (const { path, text } of tfjs.outputFiles) write(path, text)
+  const agent = await bundled({ entryPoints: [join(src, `${AGENT}.ts`)], format: 'cjs', outfile: join(lib, `${AGENT}.cjs`) })
+  for (const { path, text } of [...tfjs.outputFiles, ...agent.outputFiles]) write(path, text)
   copyFileSync(join(dirname(require.resolve('@tensorflow/tfjs-backend-wasm')), TFJS_BINARY), join(lib, TFJS_FOLDER, TFJS_BINARY))
   mkdirSync(join(lib, 'observe/uplot'), { recursive: true })
   for (const name of PLOTS_FILES) copyFileSync(plotsFile(name), join(lib, 'observe/uplot', name))

@@ -1,7 +1,8 @@
 /**
  * `npm run build [-- FOLDER]`, also npm's prepare step: makes FOLDER (default dist) the publishable package: JavaScript, types and data files in lib/,
  * and a package.json with `engines` and without anything that only development needs. `npm pack ./dist` then makes the tarball. `--no-types` leaves the
- * declarations out, for the wheel. Exits with code 1 when a step fails.
+ * declarations out, for the wheel; `--no-prebuild` takes the kernels and the tab as they are in src, for the hosts of a clone.
+ * Exits with code 1 when a step fails.
  *
  * lib/ takes the place of src/, so that a path relative to a module (../../package.json) means the same in both trees. What this tree's own
  * package.json exports lies in dist, too, so that a git URL or a clone beside a project can be installed: Node runs no TypeScript of packages.
@@ -15,7 +16,7 @@ import { bundle } from './build-bundle.ts'
 
 const root = join(import.meta.dirname, '..')
 const { values, positionals } = parseArgs({
-  options: { types: { type: 'boolean', default: true } },
+  options: { types: { type: 'boolean', default: true }, prebuild: { type: 'boolean', default: true } },
   allowNegative: true,
   allowPositionals: true,
 })
@@ -30,8 +31,7 @@ const ENTRIES = [
 ] as const
 
 rmSync(out, { recursive: true, force: true })
-run(join(root, 'scripts/build-kernels.ts'))
-run(join(root, 'scripts/build-tab.ts'))
+if (values.prebuild) for (const script of ['build-kernels.ts', 'build-tab.ts']) run(join(root, 'scripts', script))
 const modules = ENTRIES.map(([, module]) => module)
 if (values.types) await writeTypes()
 await bundle(join(out, 'lib'), [...modules, 'cli/main'])

@@ -19,6 +19,7 @@ const SHAPES: Readonly<Record<string, string>> = {
   scenario: 'readonly Readonly<Record<string, unknown>>[]',
   include: 'string | readonly string[]',
   exclude: 'string | readonly string[]',
+  hosts: 'string | readonly string[]',
   listen: 'string | readonly string[]',
   announce: 'string | readonly string[]',
   http: 'string | number | false',

@@ -9,7 +9,8 @@ import { exactConsensusDistance } from './average/distance.ts'
 import { outerStep } from './average/outer.ts'
 import { matching, ringNeighbours } from './average/partners.ts'
 import { clipFactor } from './average/robust.ts'
-import { createPeer as createDaemon } from './daemon/daemon.ts'
+import { createPeer as createLoneDaemon, type PeerDaemon } from './daemon/daemon.ts'
+import { Launcher } from './launch/launcher.ts'
 import { COMMON } from './learn/algorithms/rules.ts'
 import { Episodes } from './learn/collect/episodes.ts'
 import { Rollout } from './learn/collect/rollout.ts'
@@ -29,7 +30,7 @@ import { type Peer, ProgramPeer } from './library/peer.ts'
 import type { AgentTask } from './platform/node/agents/task.ts'
 import { availableCores } from './platform/node/cores.ts'
 import { readNetworkModule } from './platform/node/modules/own-network.ts'
-import { resolveSettings } from './settings/settings.ts'
+import { type PeerSettings, resolveSettings } from './settings/settings.ts'
 import { requireSimulation, resolveSimulation } from './sim/options.ts'
 import { runSimulation, type SimulationHooks, type SimulationResult, type SimulationSummary } from './sim/simulate.ts'
 import { GrapevineError } from './util/errors.ts'
@@ -122,6 +123,10 @@ export function createPeer(choices: PeerChoices = {}): Peer {
       }),
     )
   return new ProgramPeer(create, networkModule?.file ?? null, flags.env !== undefined)
+}
+
+function createDaemon(settings: PeerSettings): PeerDaemon {
+  return settings.hosts === undefined ? createLoneDaemon(settings) : new Launcher(settings, {}, { command: process.env.GRAPEVINE_SSH })
 }
 
 /**

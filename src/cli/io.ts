@@ -2,6 +2,7 @@
  * The process as the commands see it, so that tests can put another in its place. Writing never waits. Lines that a slow reader does not take are
  * kept up to a bound, then dropped and counted. A reader that is gone is reported once.
  */
+import type { SshOptions } from '../launch/ssh.ts'
 import { MAX_UNREAD_BYTES } from './limits.ts'
 
 export interface Output {
@@ -24,6 +25,11 @@ export interface Io {
   onLeave(listener: (why: 'SIGINT' | 'SIGTERM' | 'SIGHUP' | 'pipe') => void): () => void
   /** Ends the process at once. */
   exit(code: number): void
+}
+
+/** ssh asks its questions on the terminal itself; a person is there to answer where the log goes to one. */
+export function sshOptions({ env, err }: Io): SshOptions {
+  return { command: env.GRAPEVINE_SSH, interactive: err.isTerminal }
 }
 
 /** `takeOver` is called when signals get a listener for the first time, so that the launcher stops handling them. */

@@ -3,6 +3,7 @@ import { setPriority } from 'node:os'
 import { needsTyping } from '../envs/python/tasks/arguments.ts'
 import { isKnownTask } from '../envs/python/tasks/choose.ts'
 import { timeDescribedTasks } from '../envs/python/tasks/description.ts'
+import { withHostsFiles } from '../launch/hosts-file.ts'
 import { withOwnNetwork } from '../peer/joining/found.ts'
 import { withSharingChosen } from '../peer/sharing/choice.ts'
 import { systemClock } from '../platform/node/clock.ts'
@@ -20,11 +21,12 @@ import { resolveSettings } from '../settings/settings.ts'
 import type { Context } from './command.ts'
 import type { ConfigFile } from './config-file.ts'
 import { DONE } from './exit.ts'
+import { type Io, sshOptions } from './io.ts'
 import { ownEnvironment } from './own-environment.ts'
 import { type GraphNote, graphNote, withPartnerGraph } from './partner-graph.ts'
 import type { PeerFlags } from './peer-options.ts'
 import { programOf } from './program-words.ts'
-import { runDaemon } from './run-daemon.ts'
+import { type CreateDaemon, runDaemon } from './run-daemon.ts'
 
 export async function launch(command: 'start' | 'join', flags: PeerFlags, { io, version }: Context): Promise<number> {
   const faults = [...flags.faults]
@@ -39,7 +41,8 @@ export async function launch(command: 'start' | 'join', flags: PeerFlags, { io, 
   const networkModule = await readNetwork(network).catch(told(faults, ['network']))
   const program = await readProgram(onLine.program).catch(told(faults, ['program']))
   const founds = command === 'start' && (onLine.resume ?? valueIn(file?.values, 'resume') ?? false) === false
-  const given = (await withPartnerGraph(onLine, note).catch(told(faults, ['partner']))) ?? onLine
+  const withGraph = (await withPartnerGraph(onLine, note).catch(told(faults, ['partner']))) ?? onLine
+  const given = (await withHostsFiles(withGraph).catch(told(faults, ['hosts']))) ?? withGraph
   const resolved = resolveSettings({
     command,
     addresses: flags.words,
@@ -66,15 +69,20 @@ export async function launch(command: 'start' | 'join', flags: PeerFlags, { io, 
   // Threads take over the priority of the one that starts them.
   if (settings.nice !== null) setPriority(settings.nice)
   // Loaded only now: libp2p and its parts take longer than everything else here.
-  const { createPeer } = await import('../daemon/daemon.ts')
-  return runDaemon(createPeer, settings, { ...flags, command, version, program: programOf(io) }, io, systemClock)
+  const create = settings.hosts === undefined ? (await import('../daemon/daemon.ts')).createPeer : await launcher(io)
+  return runDaemon(create, settings, { ...flags, command, version, program: programOf(io) }, io, systemClock)
+}
+
+async function launcher(io: Io): Promise<CreateDaemon> {
+  const { Launcher } = await import('../launch/launcher.ts')
+  return (settings, overrides) => new Launcher(settings, overrides, sshOptions(io))
 }
 
 /** Most daemons start without such a file, and need no YAML parser. */
 async function readConfig(path: string | null, set: unknown, note: GraphNote): Promise<ConfigFile | null> {
   if (path === null) return null
   const file = await (await import('./config-file.ts')).readConfigFile(path, earlyAssignments([set]), note)
-  return { ...file, values: withSetParsed(file.values) }
+  return { ...file, values: withSetParsed(await withHostsFiles(file.values)) }
 }
 
 /** The schema of the settings refuses a value that is no text. */

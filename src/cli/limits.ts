@@ -9,6 +9,9 @@ export const MAX_RESULTS_BYTES = 500 * 1_048_576
 /** The live line on a terminal is redrawn once in this many milliseconds: four times a second look smooth and cost nothing. */
 export const LIVE_PERIOD_MS = 250
 
+/** Peers in the live table of a launcher: with its head and the live line it fits a terminal of 24 lines, and only what fits can be redrawn. */
+export const LIVE_ROWS = 20
+
 /** Off a terminal, one line of progress per this many milliseconds. */
 export const PLAIN_PERIOD_MS = 5_000
 

@@ -4,6 +4,7 @@
  */
 import { type Command, Option } from 'commander'
 import type { Fault } from '../settings/faults.ts'
+import { HOSTS_GO_WITH_START } from '../settings/machines/hosts.ts'
 import { readAddress } from '../util/addresses/address.ts'
 import { looksLikeInvitation, withoutTokens } from '../wire/invitation.ts'
 import { unknownFlag } from './unknown-flag.ts'
@@ -28,6 +29,9 @@ const FOUNDING: readonly [string, string][] = [
   ['--rendezvous <addr>', 'same command on all machines: meet at HOST:PORT, or auto'],
   ['--resume [folder|run]', 'resume the last run of a data folder, or a named run'],
 ]
+
+/** Of `start` alone, also where it resumes. */
+const LAUNCHING: readonly [string, string][] = [['--hosts <list|file>', 'also start peers over ssh: a,b:4,localhost:2']]
 
 const JOINING: readonly [string, string][] = [['--env <module>', "the run's environment, if it is a custom one"]]
 
@@ -74,10 +78,10 @@ const LOCAL: readonly [string, string][] = [
 ]
 
 /** What `--help` shows. */
-const COMMON = ['--env', '--algo', '--set', '--data-dir', '--lan', '--until', '--json', '--dry-run', '--help-all']
+const COMMON = ['--env', '--algo', '--set', '--data-dir', '--hosts', '--lan', '--until', '--json', '--dry-run', '--help-all']
 
 /** Flags that may come more than once. */
-const REPEATABLE = ['--set', '--include', '--exclude', '--listen', '--announce', '--until']
+const REPEATABLE = ['--set', '--include', '--exclude', '--hosts', '--listen', '--announce', '--until']
 
 /** These flags say how this command prints, and are no settings of the daemon. */
 const OF_THE_LINE = ['config', 'quiet', 'verbose', 'json', 'dry-run', 'help-all']
@@ -97,7 +101,7 @@ export interface PeerFlags {
 }
 
 export function addPeerOptions(command: Command, founding: boolean): void {
-  for (const [flags, description] of founding ? [...FOUNDING, ...LOCAL] : [...JOINING, ...LOCAL]) {
+  for (const [flags, description] of founding ? [...FOUNDING, ...LAUNCHING, ...LOCAL] : [...JOINING, ...LOCAL]) {
     const option = new Option(flags, description)
     if (REPEATABLE.includes(option.long ?? '')) {
       option.argParser((value: string, before: readonly string[] | undefined) => [...(before ?? []), value])
@@ -180,6 +184,7 @@ function flagFault(command: Command, word: string): string {
   }
   if (name === '--resume') return '--resume goes with start; grapevine start --resume finds the swarm by itself.'
   if (name === '--rendezvous') return '--rendezvous goes with start, on every machine: it decides itself who joins.'
+  if (name === '--hosts') return HOSTS_GO_WITH_START
   if (FOUNDING.some(([flags]) => flags.startsWith(`${name} `))) return `${name} is decided by the run that you join; leave it out.`
   return unknownFlag(command, name)
 }

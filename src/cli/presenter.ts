@@ -1,13 +1,14 @@
 /**
- * How the events of a daemon are shown: JSON lines for a program, a line that updates on a terminal, a plain line every 5 s elsewhere. Log lines pass
- * through here, too, so that they do not run into the live line.
+ * How the events of a daemon are shown: JSON lines for a program, a line that updates on a terminal, a plain line every 5 s elsewhere; the table
+ * of a launcher stands above that line. Log lines pass through here, too, so that they do not run into it.
  */
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
+import { type HostRow, hostsText } from '../observe/terminal/hosts-text.ts'
 import { Sparkline } from '../observe/terminal/sparkline.ts'
 import { eventLine, type LiveStatus, liveLine, liveStatus, paint, plainLine, solvedLine } from '../observe/terminal/terminal.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Io } from './io.ts'
-import { LIVE_PERIOD_MS, PLAIN_PERIOD_MS, SPARKLINE_WIDTH } from './limits.ts'
+import { LIVE_PERIOD_MS, LIVE_ROWS, PLAIN_PERIOD_MS, SPARKLINE_WIDTH } from './limits.ts'
 import { withProgram } from './program-words.ts'
 
 export interface Presenter {
@@ -25,6 +26,8 @@ export interface TextOptions {
   readonly program: string
   /** How the daemon stands; null while it does not run. */
   readonly status: () => PeerStatus | null
+  /** The peers that it launches. */
+  readonly launched?: () => readonly HostRow[]
   /** What is said when the daemon is ready. */
   readonly greeting: (status: PeerStatus) => readonly string[]
   /** What follows `solved`. */
@@ -51,6 +54,7 @@ export function jsonPresenter(io: Io): Presenter {
 }
 
 const CLEAR_LINE = '\r\u001b[2K'
+const CLEAR_LINE_ABOVE = '\u001b[1A\u001b[2K'
 
 export function textPresenter(io: Io, clock: Clock, options: TextOptions): Presenter {
   const { good, bad, dim } = paint(io.out.isTerminal && (io.env.NO_COLOR ?? '') === '')
@@ -59,10 +63,13 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
   let cancel = () => {}
   let last: LiveStatus | null = null
   let shownSteps = 0
+  /** Off a terminal, the table is printed again when a state in it has changed. */
+  let shownStates = ''
 
+  const clear = () => CLEAR_LINE + CLEAR_LINE_ABOVE.repeat(live.split('\n').length - 1)
   /** Writes above the live line. */
   const print = (text: string, output = io.out) => {
-    if (live !== '') io.out.write(CLEAR_LINE)
+    if (live !== '') io.out.write(clear())
     output.write(text)
     if (live !== '') io.out.write(dim(live))
   }
@@ -70,11 +77,18 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
     const status = options.status()
     if (status !== null) {
       const standing = liveStatus(status)
+      const launched = options.launched?.() ?? []
+      const table = launched.length === 0 ? [] : hostsText(status, launched, io.out.isTerminal ? LIVE_ROWS : undefined)
       if (io.out.isTerminal) {
         if (status.returnMean !== null) curve.add(status.returnMean)
-        live = liveLine(standing, String(curve), io.out.columns - 1)
-        io.out.write(CLEAR_LINE + dim(live))
+        const cleared = clear()
+        const width = io.out.columns - 1
+        live = [...table.map((line) => line.slice(0, width)), liveLine(standing, String(curve), width)].join('\n')
+        io.out.write(cleared + dim(live))
       } else {
+        const states = String(table.map((line) => line.split(/ {2,}/, 2)))
+        if (states !== shownStates) for (const line of table) io.out.write(`${line}\n`)
+        shownStates = states
         io.out.write(`${plainLine(standing)}\n`)
         shownSteps = standing.steps
       }
@@ -110,6 +124,10 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
         case 'warning':
         case 'error':
           print(`${bad(withProgram(eventLine(event) ?? '', options.program))}\n`)
+          break
+        case 'host':
+          if (event.state === 'failed' || event.state === 'disconnected') print(`${bad(eventLine(event) ?? '')}\n`)
+          else if (!options.quiet) print(`${eventLine(event)}\n`)
           break
         case 'stats':
           last = event

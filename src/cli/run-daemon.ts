@@ -1,9 +1,12 @@
 /**
  * Runs one daemon in the foreground, from start to exit: shows its events, leaves on a signal (Ctrl-C) within 2 s and at once on a second one.
+ * Ctrl-C first stops the peers that it launched, and has time for that; they outlive every other signal.
  * Returns the exit code. Throws what goes wrong before the daemon can report it itself.
  */
 
 import type { DaemonOverrides, PeerDaemon } from '../daemon/daemon.ts'
+import type { Launcher } from '../launch/launcher.ts'
+import { HOSTS_STOP_MS } from '../launch/limits.ts'
 import type { PeerStatus } from '../observe/events.ts'
 import { greeting } from '../observe/terminal/terminal.ts'
 import { choiceText } from '../peer/sharing/texts.ts'
@@ -28,7 +31,10 @@ export interface RunOptions {
   readonly program: string
 }
 
-export type CreateDaemon = (settings: PeerSettings, overrides: DaemonOverrides) => PeerDaemon
+export type CreateDaemon = (
+  settings: PeerSettings,
+  overrides: DaemonOverrides,
+) => PeerDaemon & Partial<Pick<Launcher, 'settings' | 'rows' | 'detach'>>
 
 export async function runDaemon(create: CreateDaemon, settings: PeerSettings, options: RunOptions, io: Io, clock: Clock): Promise<number> {
   const presenter = options.json
@@ -37,6 +43,7 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
         quiet: options.quiet,
         program: options.program,
         status: () => statusOf(daemon),
+        launched: () => daemon.rows ?? [],
         greeting: (status) =>
           greeting({
             ...options,
@@ -49,7 +56,7 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
                 ? choiceText(settings.run.found.sharing)
                 : undefined) ?? status.cooperation,
             invitation: tokenToPaste(daemon),
-            joinFlags: joinFlags(settings, status.environment),
+            joinFlags: joinFlags(daemon.settings ?? settings, status.environment),
             // The key of a private swarm in a tab's link goes to terminals only.
             tabLink: io.out.isTerminal ? (daemon.tabLink ?? null) : null,
             // The token goes to terminals only, because a log would keep it.
@@ -63,6 +70,7 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
   let firstSignalMs: number | null = null
   /** The daemon hangs while it stops, and cannot report its end itself. */
   const leaveBehind = () => {
+    daemon.detach?.()
     presenter.event({ event: 'stopped', reason: 'interrupted', steps: statusOf(daemon)?.steps ?? 0 })
     io.exit(DONE)
   }
@@ -75,9 +83,11 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
     io.onLeave((why) => {
       if (firstSignalMs === null) {
         firstSignalMs = clock.now()
-        releases.push(clock.after(LEAVE_MS, leaveBehind))
+        if (why !== 'SIGINT') daemon.detach?.()
+        releases.push(clock.after(LEAVE_MS + (why === 'SIGINT' && settings.hosts !== undefined ? HOSTS_STOP_MS : 0), leaveBehind))
         leaving.abort()
       } else if (why !== 'pipe' && why !== 'SIGHUP' && clock.now() - firstSignalMs > SAME_SIGNAL_MS) {
+        daemon.detach?.()
         io.exit(FAILURE)
       }
     }),

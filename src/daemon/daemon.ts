@@ -101,6 +101,8 @@ export interface PeerDaemon {
 
 export interface DaemonOverrides {
   readonly log?: Log
+  /** Called in the place of `stop` when a goal is reached or a command asks for it. `all`: peers that were launched are meant too. */
+  readonly end?: (reason: string, all: boolean) => void
 }
 
 export function createPeer(settings: PeerSettings, overrides: DaemonOverrides = {}): PeerDaemon {
@@ -111,6 +113,7 @@ class Daemon implements PeerDaemon {
   readonly #life: Life
   #settings: PeerSettings
   readonly #log: Log
+  readonly #end: NonNullable<DaemonOverrides['end']>
   readonly #listeners: Listeners
   readonly #startedAtMs = systemClock.now()
   #dataDir: string | null = null
@@ -135,6 +138,7 @@ class Daemon implements PeerDaemon {
   constructor(settings: PeerSettings, overrides: DaemonOverrides) {
     this.#settings = settings
     this.#log = overrides.log ?? systemLog({ level: 'warn', json: true })
+    this.#end = overrides.end ?? ((reason) => void this.stop(reason))
     this.#listeners = new Listeners(this.#log)
     this.#life = new Life(systemClock, this.#log)
   }
@@ -289,7 +293,7 @@ class Daemon implements PeerDaemon {
     const compared = { status: () => this.status(), clock: ports.clock, emit: this.#emit }
     this.#life.closers.push(watchReturns(run, { ...compared, on: (listener) => this.on(listener) }))
     this.#life.closers.push(peer.onEvaluated((evaluated) => keeper.evaluated(evaluated)))
-    this.#life.closers.push(watchUntil(settings.until, systemClock, peer, (reason) => void this.stop(reason)))
+    this.#life.closers.push(watchUntil(settings.until, systemClock, peer, (reason) => this.#end(reason, true)))
   }
 
   /** What the event that says so tells of it: the link, without the key of a private swarm. */
@@ -389,8 +393,8 @@ class Daemon implements PeerDaemon {
     const commands = controlCommands(door, keys, {
       status: () => this.status(),
       // The answer goes out first; the asker then waits for the folder's lock to be free.
-      stop: () => {
-        systemClock.after(10, () => void this.stop('asked to stop'))
+      stop: (all) => {
+        systemClock.after(10, () => this.#end('asked to stop', all))
       },
       meet: (address) => meet(door.peer.run, this.#ports!, address),
       checkpoint: () => keeper.checkpoint(),
@@ -421,7 +425,7 @@ class Daemon implements PeerDaemon {
     const observed = observedPeer(door, ports, this.#settings, {
       status: () => this.status(),
       on: (listener) => this.on(listener),
-      stop: () => void this.stop('asked to stop'),
+      stop: () => this.#end('asked to stop', false),
       checkpoint: () => keeper.checkpoint(),
       watch:
         settings === null || sourceOf(settings.environment.id).kind === 'program'

@@ -34,6 +34,12 @@ export function withIndex(options: Options, index: number): Options {
   }) as Options
 }
 
+/** With every N larger by `more`: for another peer of the same machine. */
+export function withOffset(options: Options, more: number): Options {
+  if (more === 0) return options
+  return mapText(options, (text) => text.replace(ANYWHERE, (_, offset = '0') => `{index+${Number(offset) + more}}`)) as Options
+}
+
 /** Whether two values differ in nothing but their N, which each peer may choose: two peers on one machine need other ports. */
 export function sameButOffsets(a: unknown, b: unknown): boolean {
   const plain = (value: unknown) => JSON.stringify(mapText(value, (text) => text.replace(ANYWHERE, '{index}')))

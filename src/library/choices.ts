@@ -41,6 +41,8 @@ export interface PeerFlags {
   readonly rendezvous?: string
   /** Resume the last run of a data folder, or a named run. */
   readonly resume?: string | boolean
+  /** Also start peers over ssh: a,b:4,localhost:2. */
+  readonly hosts?: string | readonly string[]
   /** A hyperparameter, or env.OPTION; repeatable. */
   readonly set?: Readonly<Record<string, unknown>> | readonly string[]
   /** Also compare this file or folder with other peers'; repeatable. */

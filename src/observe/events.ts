@@ -63,12 +63,22 @@ export type PeerEvent =
       readonly stochastic: number | null
       readonly episodes: number
     }
+  | HostEvent
   | { readonly event: 'refused'; readonly peer: string; readonly code: string }
   | { readonly event: 'warning'; readonly code: string; readonly message: string }
   | { readonly event: 'checkpoint'; readonly path: string }
   | { readonly event: 'solved'; readonly steps: number; readonly seconds: number; readonly returnMean: number }
   | { readonly event: 'stopped'; readonly reason: string; readonly steps: number }
   | { readonly event: 'error'; readonly code: string; readonly message: string }
+
+/** Of a host of `--hosts`. `peers`: the ids of those that run there; `message`: what happened, and for a failure its cause and the fix. */
+export interface HostEvent {
+  readonly event: 'host'
+  readonly host: string
+  readonly state: 'copying' | 'running' | 'stopped' | 'failed' | 'disconnected'
+  readonly peers: readonly string[]
+  readonly message: string
+}
 
 /** What `status` prints and the library's `status()` returns. */
 export interface PeerStatus {

@@ -14,6 +14,7 @@ import { peerIdBytes } from '../util/addresses/peer-id.ts'
 import { nearest } from '../util/nearest.ts'
 import { readSet } from './assignments.ts'
 import { MAX_CORES, MAX_EXPECTED_PEERS, MAX_PERIOD_UPDATES, MAX_WAIT_FOR_PEERS } from './limits.ts'
+import { readHosts } from './machines/hosts.ts'
 import {
   addresses,
   ofOneHost,
@@ -101,6 +102,7 @@ const localShape = {
   ),
   listen: field((value) => addresses(value, 'listen')),
   announce: field((value) => ofOneHost(addresses(value, 'dial'))),
+  hosts: field(readHosts),
   lan: field(yesOrNo),
   rendezvous: field((value) => (typeof value === 'string' ? { value } : { fault: `must be HOST:PORT or auto, not ${shown(value)}` })),
   browsers: field(yesOrNo),

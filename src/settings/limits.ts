@@ -55,3 +55,6 @@ export const MAX_MEMORY_UNITS = 4_096
 
 /** Most cores of `--cores`: no machine has more, so more is a mistyped number. */
 export const MAX_CORES = 4_096
+
+/** Peers on one host of `--hosts`: each takes about 200 MB, and a larger number is more likely a port. */
+export const MAX_PEERS_PER_HOST = 256

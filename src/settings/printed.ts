@@ -11,6 +11,7 @@ import { preset } from '../learn/presets.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { type Assigned, earlyOptions } from './assignments.ts'
 import { scaledFinals, schedulesOf, underOurNames } from './hyperparameters.ts'
+import { type Host, hasRemote } from './machines/hosts.ts'
 import { defaultEngine, defaultListen } from './settings.ts'
 
 type Map = Readonly<Record<string, unknown>>
@@ -53,7 +54,7 @@ function asGiven(settings: Map, { derived: listed, join }: Map): Map {
     ...(actors === 0 && !listOf(settings.chosen).includes('actors') ? { actors: null } : {}),
     ...(actors !== undefined && actors === derived.actors ? { actors: 'auto' } : {}),
     ...(threads !== undefined && threads === derived.threads ? { threads: 'auto' } : {}),
-    ...(String(listen) === String(defaultListen(mdns === true)) ? { listen: null } : {}),
+    ...(String(listen) === String(defaultListen(mdns === true || hasRemote(listOf(settings.hosts) as Host[]))) ? { listen: null } : {}),
     ...(engine === defaultEngine(isMap(networkModule)) ? { engine: null } : {}),
     ...(namesPython ? { allowPython: null } : {}),
   }
@@ -115,7 +116,8 @@ function isDefaultCount({ algorithm, environment }: Map, { chosen }: Map): boole
   return mapOf(hyperparameters).environments === preset(known, String(mapOf(environment).id)).hyperparameters.environments
 }
 
-function localOf(settings: Map, inPython: boolean) {
+/** The settings of a peer under the names of their flags. */
+export function localOf(settings: Map, inPython: boolean) {
   const { networkModule, dataDir, listen, announce, mdns, engine, deterministic, threads, actors, allowPython, swarmKey } = settings
   const { allow, strictQuotas, trust, relay, browsers, upnp, nice, metrics, http, until, threshold, evalEvery, initFrom, observe } =
     settings
@@ -143,7 +145,7 @@ function localOf(settings: Map, inPython: boolean) {
     },
     rendezvous: mapOf(settings.rendezvous).address,
     ...{ cores: settings.cores, include: some(settings.include), exclude: some(settings.exclude) },
-    ...{ observe, 'checkpoint-replay': checkpointReplay, continue: continues },
+    ...{ hosts: settings.hosts, observe, 'checkpoint-replay': checkpointReplay, continue: continues },
     ...(http === null
       ? { 'no-http': true }
       : { http: host === undefined ? undefined : `${/:/.test(String(host)) ? `[${host}]` : host}:${port}` }),
@@ -162,7 +164,7 @@ function isInPython({ environment }: Map): boolean {
 }
 
 /** As `--set env.NAME=VALUE` takes them. `inPython`: text is read as a literal of Python's where it is one. */
-function environmentSet(options: unknown, inPython: boolean): Map {
+export function environmentSet(options: unknown, inPython: boolean): Map {
   const typed = (value: unknown): unknown => {
     if (isRange(value))
       return [value.drawnFrom, value.drawnTo].map((end) => (value.whole || !/^-?\d+$/.test(String(end)) ? end : `${end}.0`)).join('..')

@@ -31,6 +31,7 @@ import {
 } from './limits.ts'
 import { typedFlags } from './machines/commands.ts'
 import { type Rendezvous, rendezvousOf, type Variables } from './machines/rendezvous.ts'
+import { coresOfEach, type Host, hasRemote, isLocal, refuseWithHosts } from './machines/hosts.ts'
 import { chooseRun, isRunDigits, type RunChoice } from './run-choice.ts'
 
 export type Until =
@@ -61,6 +62,8 @@ export interface PeerSettings {
   readonly dataDir: string | null
   /** What trusted peers call this one; absent: its host's name. */
   readonly peerName?: string
+  /** Where further peers are launched; absent: nowhere. */
+  readonly hosts?: readonly Host[]
   /** Multiaddrs to listen on. */
   readonly listen: readonly string[]
   readonly announce: readonly string[]
@@ -190,7 +193,10 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const maxStepsPerSecond = wholeAssignment('maxStepsPerSecond', assigned, 1, MAX_STEPS_PER_SECOND, faults) ?? null
   // Threads that act are of no use to an observer, and cannot run a model of one's own.
   const isAgents = (sources.modules ?? []).some(({ file: module }) => namedSource(module)?.kind === 'program')
-  const cores = given.cores ?? defaultCores(sources.cores ?? 1)
+  const hosts = given.hosts?.map((host) => (given.cores === undefined ? host : { cores: given.cores, ...host }))
+  if (hosts !== undefined) refuseWithHosts(sources.command, given.allow !== undefined, isAgents || sources.program != null, faults)
+  const beside = hosts?.find(isLocal)?.peers
+  const cores = given.cores ?? (beside === undefined ? defaultCores(sources.cores ?? 1) : coresOfEach(sources.cores ?? 1, beside + 1))
   const threadCores = given.observe === true || given.network !== undefined || isAgents ? 1 : cores
   const actors = actorCount(given, threadCores)
   if (actors === 'not deterministic') faults.add('usage', '--deterministic needs --actors 0: threads differ in their order each time.')
@@ -212,10 +218,10 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   if (sources.program != null) refuseOwnLearner(given, assigned, faults)
   const rendezvous = sources.command === 'start' ? rendezvousOf(given, sources.variables ?? {}, faults) : null
   const lan = given.lan === true
-  const listen = given.listen ?? defaultListen(lan || rendezvous?.lan === true)
+  const listen = given.listen ?? defaultListen(lan || rendezvous?.lan === true || hasRemote(hosts))
   if (given.upnp === true && listen.every(isLoopback))
     faults.add('usage', '--upnp needs --lan or --listen: a router opens no port of an address that is for this machine only.')
-  const isKnown = given['swarm-key'] !== undefined || target.swarmKey !== null || given.allow !== undefined
+  const isKnown = given['swarm-key'] !== undefined || target.swarmKey !== null || given.allow !== undefined || hasRemote(hosts)
   const trust = given.trust === true || isKnown || [...listen, ...target.addresses].every(isLoopback)
   faults.throwAny()
   return deepFreeze({
@@ -230,6 +236,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
     dataDir: given['data-dir'] ?? (typeof given.resume === 'string' && !isRunDigits(given.resume) ? given.resume : null),
     ...(given['peer-name'] === undefined ? {} : { peerName: given['peer-name'] }),
     ...(rendezvous === null ? {} : { rendezvous }),
+    ...(hosts === undefined ? {} : { hosts }),
     listen,
     announce: given.announce ?? [],
     mdns: lan && given['no-mdns'] !== true,

@@ -58,9 +58,8 @@ export async function requireFolder(named: string | null): Promise<void> {
 export async function findDaemon(named: string | null, home = homeFolder()): Promise<string> {
   if (named !== null) return resolve(named)
   const base = join(home, '.grapevine')
-  const names = (await readdir(base).catch(() => [])).filter((name) => /^default(-\d+)?$/.test(name))
   const folders: string[] = []
-  for (const name of names.sort()) if ((await lockHolder(join(base, name))) !== null) folders.push(join(base, name))
+  for (const folder of await defaultFolders(home)) if ((await lockHolder(folder)) !== null) folders.push(folder)
   if (folders.length > 1) {
     throw new GrapevineError(
       'several_daemons',
@@ -78,6 +77,19 @@ export async function findDaemon(named: string | null, home = homeFolder()): Pro
     )
   }
   return folder
+}
+
+/** Those that exist. */
+export async function defaultFolders(home = homeFolder()): Promise<string[]> {
+  const names = await readdir(join(home, '.grapevine')).catch(() => [])
+  return names.sort().flatMap((name) => (/^default(-\d+)?$/.test(name) ? [join(home, '.grapevine', name)] : []))
+}
+
+/** The one that a daemon would take now; it is not made. */
+export async function freeDefaultFolder(home = homeFolder()): Promise<string> {
+  let number = 1
+  while (number < MAX_DEFAULT_FOLDERS && (await lockHolder(defaultFolder(home, number))) !== null) number++
+  return defaultFolder(home, number)
 }
 
 async function open(path: string): Promise<DataFolder> {

@@ -7,7 +7,7 @@ export const addStart: AddCommand = (program, context, finish) => {
   addPeerOptions(command, true)
   command.addHelpText(
     'after',
-    examples('grapevine start', 'grapevine start --lan --until solved', 'grapevine start --set learningRate=0.001 --json'),
+    examples('grapevine start', 'grapevine start --lan --until solved', 'grapevine start --env ./my_env.py --hosts a,b'),
   )
   command.action(async () => {
     const { launch } = await import('../launch.ts')

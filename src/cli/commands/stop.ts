@@ -1,20 +1,43 @@
-/** `grapevine stop`: asks the daemon of a data folder to leave and waits until it is gone. */
+/** `grapevine stop`: asks the daemon of a data folder to leave and waits until it is gone; with --all, the peers that it launched too. */
+import type { HostEvent } from '../../observe/events.ts'
+import { harmless } from '../../observe/format.ts'
 import { stopDaemon } from '../../platform/node/control.ts'
 import { findDaemon } from '../../store/data-folder.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
+import { type Io, sshOptions } from '../io.ts'
+import { programOf, withProgram } from '../program-words.ts'
 
 export const addStop: AddCommand = (program, { io }, finish) => {
   const command = program
     .command('stop')
     .description('Stop a running daemon and wait until it has exited.')
+    .option('--all', 'also stop the peers that it launched with --hosts')
     .option('--data-dir <folder>', "the peer's data folder (the default folder in use)")
     .option('--json', 'print one JSON object')
-    .addHelpText('after', examples('grapevine stop', 'grapevine stop --data-dir ./peer-2'))
-  command.action(async ({ dataDir, json }: { dataDir?: string; json?: boolean }) => {
-    const folder = await findDaemon(dataDir ?? null)
-    await stopDaemon(folder)
-    io.out.write(json ? `${JSON.stringify({ stopped: folder })}\n` : `stopped the daemon in ${folder}\n`)
+    .addHelpText('after', examples('grapevine stop', 'grapevine stop --all --data-dir ./run'))
+  command.action(async ({ all, dataDir = null, json = false }: { all?: boolean; dataDir?: string | null; json?: boolean }) => {
+    await (all ? stopEverywhere : stopHere)(dataDir, json, io)
     finish(DONE)
   })
+}
+
+async function stopHere(dataDir: string | null, json: boolean, io: Io): Promise<void> {
+  const folder = await findDaemon(dataDir)
+  await stopDaemon(folder)
+  io.out.write(json ? `${JSON.stringify({ stopped: folder })}\n` : `stopped the daemon in ${folder}\n`)
+  const { HostRecord } = await import('../../launch/record.ts')
+  const running = (await HostRecord.load(folder)).stillRunning(dataDir ?? folder)
+  if (running !== null) io.err.write(`grapevine: ${withProgram(harmless(running), programOf(io))}\n`)
+}
+
+async function stopEverywhere(dataDir: string | null, json: boolean, io: Io): Promise<void> {
+  const { stopAll } = await import('../../launch/stop-all.ts')
+  const tellFailure = ({ host, state, message }: HostEvent) => {
+    if (state === 'failed') io.err.write(`host ${harmless(host)}: ${harmless(message)}\n`)
+  }
+  const { folder, daemon, hosts } = await stopAll(dataDir, sshOptions(io), tellFailure)
+  const stopped = [...(daemon ? [`the daemon in ${folder}`] : []), ...(hosts.length > 0 ? [`the peers on ${hosts.join(', ')}`] : [])]
+  const text = stopped.length === 0 ? `nothing that ${folder} launched is running` : `stopped ${stopped.join(' and ')}`
+  io.out.write(`${json ? JSON.stringify({ stopped: folder, hosts }) : harmless(text)}\n`)
 }

@@ -14,7 +14,8 @@ export interface Keys {
 /** What the daemon around the peer adds. */
 interface Daemon {
   readonly status: () => PeerStatus
-  readonly stop: () => void
+  /** `all`: with the peers that it launched. */
+  readonly stop: (all: boolean) => void
   readonly meet: (address: unknown) => Promise<unknown>
   /** Settles when it is written, or a warning has said why not. */
   readonly checkpoint: () => Promise<void>
@@ -34,7 +35,7 @@ export function controlCommands(
     peers: () => listPeers(door),
     ban: (request) => banPeer(door, request),
     unban: (request) => unbanPeer(door, request),
-    stop,
+    stop: ({ all }) => stop(all === true),
     checkpoint,
   }
 }

@@ -21,6 +21,10 @@ export interface Listing {
   readonly named: string | null
   /** Whether it is the named file alone, for which the version is enough: such a run needs no list, and stays open to released peers. */
   readonly isSingle: boolean
+  /** Where names begin, the path of each file by name, and the names of what `--include` gave. */
+  readonly folder: string
+  readonly paths: ReadonlyMap<string, string>
+  readonly included: readonly string[]
 }
 
 /**
@@ -52,7 +56,8 @@ export function listFiles(
 
   // The most specific path decides: a file can be included from an excluded folder, and the other way round.
   const counts = (name: string) => name === named || depthIn([...excluded, ...excludedByRun], name) < Math.max(0, depthIn(included, name))
-  const all = [...paths].filter(([name]) => counts(name)).map(([name, path]) => [name, digestOf(name, path)] as const)
+  const counted = new Map([...paths].filter(([name]) => counts(name)))
+  const all = [...counted].map(([name, path]) => [name, digestOf(name, path)] as const)
   const files = {
     digests: folded(all, sources, named),
     ...(included.length === 0 ? {} : { included: included.map(printableName) }),
@@ -61,7 +66,8 @@ export function listFiles(
   const others = files.digests.filter(([name]) => name !== named)
   const own = environment.version.replace(/\+[0-9a-f]+$/, '')
   const version = used === null ? environment.version : others.length === 0 ? own : `${own}+${listDigest(others)}`
-  return { version, files, named, isSingle: used !== null && others.length + included.length + excluded.length === 0 }
+  const isSingle = used !== null && others.length + included.length + excluded.length === 0
+  return { version, files, named, isSingle, folder, paths: counted, included }
 }
 
 /** The digest that stands for a file that an argument names; with `earlierForm`, that of EARLIER_FORMS which a release may have written. */

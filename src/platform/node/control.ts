@@ -148,18 +148,21 @@ export async function askDaemon(dataDir: string, command: ControlCommand, takes:
   }
 }
 
-/** Asks the daemon to stop and waits until its process is gone or, where it is part of a longer program, its folder is free. */
-export async function stopDaemon(dataDir: string): Promise<void> {
+/**
+ * Asks the daemon to stop and waits until its process is gone or, where it is part of a longer program, its folder is free. `all`: it first stops the
+ * peers that it launched, for which it gets `extraMs`.
+ */
+export async function stopDaemon(dataDir: string, { all = false, extraMs = 0 } = {}): Promise<void> {
   const holder = await lockHolder(dataDir)
-  await askDaemon(dataDir, 'stop')
-  const deadlineMs = performance.now() + STOP_WAIT_MS
+  await askDaemon(dataDir, 'stop', { all })
+  const deadlineMs = performance.now() + STOP_WAIT_MS + extraMs
   while ((await lockHolder(dataDir)) !== null) {
     if (performance.now() > deadlineMs) {
       const pid = holder?.pid
       throw new GrapevineError(
         'timeout',
         'local',
-        `The daemon in ${dataDir} is still there after ${STOP_WAIT_MS / 1000} s; end process ${pid}.`,
+        `The daemon in ${dataDir} is still there after ${(STOP_WAIT_MS + extraMs) / 1000} s; end process ${pid}.`,
       )
     }
     await wait(STOP_POLL_MS)

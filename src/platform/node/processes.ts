@@ -41,8 +41,12 @@ export function distance(a: Place, b: Place): 'here' | 'near' | 'elsewhere' {
   return (a.boot !== null && a.boot === b.boot) || a.host === b.host ? 'near' : 'elsewhere'
 }
 
-export async function ownName(): Promise<ProcessName> {
-  return { pid: process.pid, began: await beganAt(process.pid) }
+export function ownName(): Promise<ProcessName> {
+  return nameOf(process.pid)
+}
+
+export async function nameOf(pid: number): Promise<ProcessName> {
+  return { pid, began: await beganAt(pid) }
 }
 
 /** Is this very process still running? Where the system does not tell when it began, any process with that id counts. */

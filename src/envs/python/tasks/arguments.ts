@@ -109,10 +109,20 @@ function differs(id: string, name: string, how: string): GrapevineError {
 
 /** The same, but for files, which are told by what they hold. */
 function shown(value: Argument, earlierForm?: number): Argument {
-  if (Array.isArray(value)) return value.map((one) => shown(one, earlierForm))
+  return mapFiles(value, (_, digest) => digest, earlierForm)
+}
+
+/** The options with what `change` makes of each path that the manifest has as a digest. */
+export function withFileArguments(options: Options, change: (path: string) => string): Options {
+  return { ...options, ...(mapFiles(shared(options) as Argument, change) as Options) }
+}
+
+function mapFiles(value: Argument, change: (path: string, digest: string) => string, earlierForm?: number): Argument {
+  if (Array.isArray(value)) return value.map((one) => mapFiles(one, change, earlierForm))
   if (value !== null && typeof value === 'object')
-    return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, shown(one, earlierForm)]))
-  return typeof value === 'string' && /[./\\]/.test(value) ? (digestOf(value, earlierForm) ?? value) : value
+    return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, mapFiles(one, change, earlierForm)]))
+  const digest = typeof value === 'string' && /[./\\]/.test(value) ? digestOf(value, earlierForm) : null
+  return digest === null ? value : change(value as string, digest)
 }
 
 /** null: no file has this name here, or none that a task reads its settings from. */

@@ -1,0 +1,97 @@
+/**
+ * Calls between the launcher and its agent on a host, over the two streams of ssh: one JSON object per line, in order. Lines that are none are
+ * skipped, since a login script may print at any time. When the input ends, every open and later call rejects with the reason given to `end`.
+ */
+import { once } from 'node:events'
+import type { Writable } from 'node:stream'
+import { GrapevineError, messageOf } from '../util/errors.ts'
+
+/** The methods of `Served`, from the other end. */
+export type Calls<Served> = <Name extends keyof Served & string>(
+  name: Name,
+  ...args: Served[Name] extends (...args: infer Args) => unknown ? Args : never
+) => Promise<Served[Name] extends (...args: never) => infer Result ? Awaited<Result> : never>
+
+interface Message {
+  readonly id?: number
+  readonly call?: string
+  readonly args?: readonly unknown[]
+  readonly result?: unknown
+  readonly failure?: string
+}
+
+export class Channel {
+  readonly #output: Writable
+  readonly #served: object
+  readonly #open = new Map<number, PromiseWithResolvers<unknown>>()
+  readonly #ended = new AbortController()
+  #next = 0
+
+  /** `served`: whose methods the other end may call. */
+  constructor(output: Writable, served: object) {
+    this.#output = output
+    this.#served = served
+  }
+
+  /** Rejects with `host_failed` and the message of what the method threw. */
+  async call(call: string, ...args: readonly unknown[]): Promise<unknown> {
+    this.#ended.signal.throwIfAborted()
+    const [id, answer] = [this.#next++, Promise.withResolvers<unknown>()]
+    this.#open.set(id, answer)
+    this.#send({ id, call, args })
+    return answer.promise
+  }
+
+  /** A call without an answer. */
+  tell(call: string, ...args: readonly unknown[]): void {
+    this.#send({ call, args })
+  }
+
+  /** Resolves when the output takes more, or never will. */
+  async drained(): Promise<void> {
+    if (this.#output.writableNeedDrain) await once(this.#output, 'drain', { signal: this.#ended.signal }).catch(() => undefined)
+  }
+
+  take(line: string): void {
+    const { id, call, args = [], result, failure } = parsed(line)
+    if (call !== undefined) {
+      void this.#answer(call, args).then((answer) => id === undefined || this.#send({ id, ...answer }))
+      return
+    }
+    const answer = this.#open.get(id ?? -1)
+    this.#open.delete(id ?? -1)
+    if (failure === undefined) answer?.resolve(result)
+    else answer?.reject(hostFailure(failure))
+  }
+
+  end(reason: Error): void {
+    this.#ended.abort(reason)
+    for (const { reject } of this.#open.values()) reject(reason)
+    this.#open.clear()
+  }
+
+  async #answer(call: string, args: readonly unknown[]): Promise<Message> {
+    try {
+      return { result: await Reflect.apply(Reflect.get(this.#served, call), this.#served, args) }
+    } catch (error) {
+      return { failure: messageOf(error) }
+    }
+  }
+
+  #send(message: Message): void {
+    if (!this.#ended.signal.aborted) this.#output.write(`${JSON.stringify(message)}\n`)
+  }
+}
+
+/** `cause` follows the name of the host in one line, and ends with the fix. */
+export function hostFailure(cause: string): GrapevineError {
+  return new GrapevineError('host_failed', 'network', cause)
+}
+
+function parsed(line: string): Message {
+  try {
+    return Object(JSON.parse(line))
+  } catch {
+    return {}
+  }
+}

@@ -1,0 +1,54 @@
+/** The data folder of a launcher. It is known before the daemon opens it, because it says which peers an earlier launcher left running. */
+
+import { randomBytes } from 'node:crypto'
+import { mkdir, writeFile } from 'node:fs/promises'
+import { join, resolve } from 'node:path'
+import { swarmKeyOf } from '../daemon/control/access-files.ts'
+import { hasRemote } from '../settings/machines/hosts.ts'
+import type { PeerSettings } from '../settings/settings.ts'
+import { defaultFolders, freeDefaultFolder } from '../store/data-folder.ts'
+import { encodeSwarmKey } from '../store/formats/swarm-key.ts'
+import { isLoopback } from '../util/addresses/address.ts'
+import { GrapevineError, messageOf } from '../util/errors.ts'
+import { SWARM_KEY_BYTES } from '../wire/limits.ts'
+import { HostRecord } from './record.ts'
+
+/** Whether the command takes the place of a launcher that still runs in its folder. */
+export function takesOver({ run, continues, initFrom }: PeerSettings): boolean {
+  return continues || initFrom !== null || 'resume' in run
+}
+
+/** The one named, else the default folder of the launcher to take over, else the first free one. Absolute. */
+export async function launcherFolder(settings: PeerSettings): Promise<string> {
+  if (settings.dataDir !== null) return resolve(settings.dataDir)
+  const names = new Set(settings.hosts?.map(({ name }) => name))
+  const earlier = takesOver(settings) ? await launchingFolders() : []
+  return earlier.find(({ record }) => record.hosts.some(({ name }) => names.has(name)))?.folder ?? freeDefaultFolder()
+}
+
+/** The default folders whose peers may be running on hosts. */
+export async function launchingFolders(): Promise<{ readonly folder: string; readonly record: HostRecord }[]> {
+  const all = await Promise.all((await defaultFolders()).map(async (folder) => ({ folder, record: await HostRecord.load(folder) })))
+  return all.filter(({ record }) => record.hosts.length > 0)
+}
+
+/** The settings with the key that closes a swarm of several machines: the user's, or one that the folder keeps for all its runs. */
+export async function withSwarmKey(settings: PeerSettings, folder: string): Promise<PeerSettings> {
+  if (settings.swarmKey !== null || settings.listen.every(isLoopback) || !hasRemote(settings.hosts)) return settings
+  const file = join(settings.dataDir ?? folder, 'swarm.key')
+  try {
+    await mkdir(folder, { recursive: true, mode: 0o700 })
+    await writeFile(file, encodeSwarmKey(randomBytes(SWARM_KEY_BYTES)), { mode: 0o600, flag: 'wx' })
+  } catch (error) {
+    const isThere = (error as NodeJS.ErrnoException).code === 'EEXIST'
+    const message = `Cannot use the data folder ${folder}: ${messageOf(error)}; choose another with --data-dir.`
+    if (!isThere) throw new GrapevineError('data_dir', 'local', message, { folder })
+  }
+  return { ...settings, swarmKey: { file } }
+}
+
+/** As the file on a host holds it; null: the swarm has none. */
+export async function swarmKeyText({ swarmKey }: PeerSettings): Promise<string | null> {
+  const key = await swarmKeyOf(swarmKey)
+  return key === null ? null : new TextDecoder().decode(encodeSwarmKey(key))
+}

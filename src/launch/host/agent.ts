@@ -1,0 +1,23 @@
+/**
+ * Entry of the agent, which the launcher sends over ssh as one module (../login.ts). It serves a HostAgent on its standard streams, listens for nobody
+ * else, and ends with the connection. The peers that it started continue.
+ */
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { homeFolder } from '../../store/data-folder.ts'
+import { Channel } from '../channel.ts'
+import { HostAgent } from './host.ts'
+
+const agent: HostAgent = new HostAgent(join(homeFolder(), '.grapevine', 'hosts'), {
+  ended: (...args) => channel.tell('ended', ...args),
+  carry: (...args) => channel.tell('carry', ...args),
+})
+const channel: Channel = new Channel(process.stdout, agent)
+const leave = () => void agent.close().finally(() => process.exit())
+
+createInterface({ input: process.stdin })
+  .on('line', (line) => channel.take(line))
+  .on('close', leave)
+process.stdout.on('error', leave)
+for (const signal of ['SIGHUP', 'SIGTERM']) process.on(signal, leave)
+channel.tell('ready')

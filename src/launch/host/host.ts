@@ -1,0 +1,191 @@
+/**
+ * What a launcher can do on one host: copy trees, check that the environment works, start and stop peers. On another machine the agent serves these
+ * methods over ssh; for localhost the launcher calls them itself. Arguments and results are JSON. Peers lie in BASE/OWNER/RUN-NUMBER, so no run's
+ * folder is ever used for another.
+ */
+import { execFile } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync } from 'node:fs'
+import { readdir } from 'node:fs/promises'
+import { type AddressInfo, createServer, type Server } from 'node:net'
+import { delimiter, join, resolve } from 'node:path'
+import { askDaemon } from '../../platform/node/control.ts'
+import { availableCores } from '../../platform/node/cores.ts'
+import { homeFolder } from '../../store/data-folder.ts'
+import { firstReachable } from '../reach.ts'
+import type { TreeFile } from '../tree.ts'
+import { type Carry, Tunnel } from '../tunnel.ts'
+import { type Command, ensurePeer, stopPeer, untilReady } from './process.ts'
+import { Trees } from './trees.ts'
+
+/** What a host says without being asked. */
+export interface HostNews {
+  /** A peer that was ready has ended; `cause` null: in good order. */
+  ended(peer: number, cause: string | null): void
+  carry: Carry
+}
+
+/** Where a peer runs in the environment's tree: paths with forward slashes. */
+export interface Layout {
+  readonly cwd: string
+  /** For PYTHONPATH; null: none is needed. */
+  readonly importRoot: string | null
+}
+
+export interface StartJob {
+  /** The folder of one launcher's peers on this host. */
+  readonly owner: string
+  readonly run: string
+  /** Of the launcher. */
+  readonly address: string
+  /** The text of its file; null: the swarm has none. */
+  readonly swarmKey: string | null
+  /** The settings of each peer. */
+  readonly peers: readonly object[]
+}
+
+export type Started =
+  | { readonly id: string; readonly addresses: readonly string[]; readonly adopted: boolean }
+  /** It ended before it was ready; null: in good order. */
+  | { readonly cause: string | null }
+
+/** Hex digits of a run's id in the name of a folder. */
+const RUN_DIGITS = 12
+
+export class HostAgent {
+  readonly #base: string
+  readonly #news: HostNews
+  readonly #trees: Trees
+  readonly #tunnel: Tunnel
+  readonly #closing = new AbortController()
+  #command: Command | null
+  #server: Server | null = null
+  #folders: readonly string[] = []
+  /** Settles when all processes that were asked for exist, and can be found. */
+  #spawned: Promise<unknown> = Promise.resolve()
+
+  /** `command`: null where it comes with the trees. */
+  constructor(base: string, news: HostNews, command: Command | null = null) {
+    this.#base = base
+    this.#news = news
+    this.#command = command
+    this.#trees = new Trees(base)
+    this.#tunnel = new Tunnel(news.carry)
+  }
+
+  /** `client`: the launcher's address as sshd sees it. */
+  facts(): { readonly home: string; readonly cores: number; readonly client: string | null } {
+    return { home: homeFolder(), cores: availableCores(), client: process.env.SSH_CONNECTION?.split(' ')[0] ?? null }
+  }
+
+  /** Resolves with the digests of the files to send. */
+  offer(grapevine: readonly TreeFile[], environment: readonly TreeFile[]): Promise<string[]> {
+    return this.#trees.offer([grapevine, environment]).catch(this.#cannotCopy)
+  }
+
+  receive(digest: string, base64: string): void {
+    this.#trees.receive(digest, base64)
+  }
+
+  /** Keeps the trees if a peer with `flags` can make its environment from them, and throws that peer's error otherwise. null: nothing can be missing. */
+  async install(layout: Layout, flags: object | null): Promise<void> {
+    const draft = commandIn(await this.#trees.assemble().catch(this.#cannotCopy), layout)
+    if (flags !== null) await check(draft, await this.#trees.scratch('settings.json', JSON.stringify(flags)), this.#closing.signal)
+    this.#command = commandIn(await this.#trees.commit().catch(this.#cannotCopy), layout)
+  }
+
+  reach(addresses: readonly string[]): Promise<string | null> {
+    return firstReachable(addresses)
+  }
+
+  /** Resolves with the loopback port that leads to the launcher. */
+  async openTunnel(): Promise<number> {
+    const server = createServer({ noDelay: true }, (socket) => this.#tunnel.add(socket))
+    this.#server = server
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    return (server.address() as AddressInfo).port
+  }
+
+  carry(connection: number, base64: string | null): void {
+    this.#tunnel.take(connection, base64)
+  }
+
+  closeTunnel(): void {
+    this.#server?.close()
+    this.#tunnel.close()
+  }
+
+  /** Afterwards the owner has these peers here and no others. Those that run already are left alone. `replaced`: how many were stopped. */
+  async start({ owner, run, address, swarmKey, peers }: StartJob): Promise<{ readonly replaced: number; readonly peers: Started[] }> {
+    const folders = peers.map((_, i) => join(this.#base, owner, `${run.slice(0, RUN_DIGITS)}-${i + 1}`))
+    this.#folders = folders
+    const stopping = this.#stopBut(owner, folders)
+    const spawning = folders.map((folder, i) =>
+      stopping.then(() => ensurePeer(folder, this.#command!, { address, swarmKey, flags: peers[i]! })),
+    )
+    this.#spawned = Promise.allSettled(spawning)
+    const started = spawning.map(async (spawned, i): Promise<Started> => {
+      const peer = await spawned
+      const status = await untilReady(folders[i]!, peer)
+      if (status === null) return { cause: await peer.ended }
+      void peer.ended.then((cause) => this.#news.ended(i, cause))
+      return { id: status.peer, addresses: status.addresses, adopted: peer.adopted }
+    })
+    return { peers: await Promise.all(started), replaced: await stopping }
+  }
+
+  /** Introduces a peer of the last `start` to another one, if one of its addresses leads there. */
+  async meet(peer: number, addresses: readonly string[]): Promise<void> {
+    const address = await firstReachable(addresses)
+    if (address !== null) await askDaemon(this.#folders[peer]!, 'meet', { address })
+  }
+
+  /** Resolves with how many peers ran. */
+  async stop(owner: string): Promise<number> {
+    await this.#spawned
+    return this.#stopBut(owner, [])
+  }
+
+  /** Leaves the peers running, and nothing else. */
+  async close(): Promise<void> {
+    this.#closing.abort()
+    this.closeTunnel()
+    await this.#spawned
+    await this.#trees.discard()
+  }
+
+  async #stopBut(owner: string, kept: readonly string[]): Promise<number> {
+    const names = await readdir(join(this.#base, owner)).catch(() => [])
+    const folders = names.map((name) => join(this.#base, owner, name)).filter((folder) => !kept.includes(folder))
+    return (await Promise.all(folders.map(stopPeer))).filter(Boolean).length
+  }
+
+  readonly #cannotCopy = (error: NodeJS.ErrnoException): never => {
+    throw error.code === undefined
+      ? error
+      : new Error(`cannot write to ${this.#base} (${error.code}); make room there, or make it writable`)
+  }
+}
+
+function commandIn([grapevine, environment]: readonly string[], { cwd, importRoot }: Layout): Command {
+  const { PYTHONPATH } = process.env
+  const roots = importRoot === null ? [] : [resolve(environment!, importRoot), ...(PYTHONPATH ? [PYTHONPATH] : [])]
+  mkdirSync(resolve(environment!, cwd), { recursive: true })
+  return {
+    program: join(grapevine!, 'lib/cli/grapevine.cjs'),
+    cwd: resolve(environment!, cwd),
+    env: { ...process.env, ...(roots.length === 0 ? {} : { PYTHONPATH: roots.join(delimiter) }) },
+  }
+}
+
+/** A dry run makes and resets the environment, and dials nobody. */
+function check({ program, cwd, env }: Command, settings: string, signal: AbortSignal): Promise<void> {
+  const words = [program, 'join', '127.0.0.1:1', '--config', settings, '--dry-run']
+  return new Promise((done, fail) => {
+    execFile(process.execPath, words, { cwd, env, signal, maxBuffer: Number.POSITIVE_INFINITY }, (error, _, stderr) => {
+      const said = /^grapevine(?: failed)?: (.*)/m.exec(stderr)?.[1] ?? (stderr.trim().split('\n').at(-1) || error?.message)
+      if (error === null) done()
+      else fail(new Error(said))
+    })
+  })
+}

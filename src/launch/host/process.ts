@@ -1,0 +1,120 @@
+/**
+ * The process of a launched peer: `grapevine join` in a session of its own, so that it outlives whoever started it. Its data folder also holds its
+ * settings and the swarm key, which only the user reads, what it prints (`peer.log`), and the name of the process, by which any later agent finds it.
+ */
+import { spawn } from 'node:child_process'
+import { closeSync, existsSync, fstatSync, mkdirSync, openSync, writeFileSync } from 'node:fs'
+import { readFile, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as wait } from 'node:timers/promises'
+import type { PeerStatus } from '../../observe/events.ts'
+import { askDaemon } from '../../platform/node/control.ts'
+import { isRunning, nameOf, type ProcessName } from '../../platform/node/processes.ts'
+import { KEPT_OUTPUT_CHARACTERS, PEER_STOP_MS, POLL_MS, WATCH_MS } from '../limits.ts'
+
+/** How Grapevine is started on this host. */
+export interface Command {
+  /** The path of grapevine.cjs. */
+  readonly program: string
+  readonly cwd: string
+  readonly env: NodeJS.ProcessEnv
+}
+
+interface Launched extends ProcessName {
+  /** Bytes that its log had before it began. */
+  readonly logFrom: number
+}
+
+const PROCESS_FILE = 'process.json'
+const LOG_FILE = 'peer.log'
+
+export interface PeerProcess {
+  /** It ran before this agent came. */
+  readonly adopted: boolean
+  /** Resolves with why it failed, or with null where it reached its goal or was stopped. */
+  readonly ended: Promise<string | null>
+}
+
+/** The peer that runs in `folder`, or a new one, which resumes where the folder has a checkpoint. `swarmKey`: the text of its file. */
+export async function ensurePeer(
+  folder: string,
+  { program, cwd, env }: Command,
+  job: { readonly address: string; readonly flags: object; readonly swarmKey: string | null },
+): Promise<PeerProcess> {
+  const running = await runningIn(folder)
+  if (running !== null) return { adopted: true, ended: untilGone(running, WATCH_MS).then(() => causeOfEnd(folder, running, null)) }
+  mkdirSync(folder, { recursive: true, mode: 0o700 })
+  const secret = (name: string, text: string) => {
+    writeFileSync(join(folder, name), text, { mode: 0o600 })
+    return join(folder, name)
+  }
+  const key = job.swarmKey === null ? {} : { 'swarm-key': secret('swarm.key', job.swarmKey) }
+  const settings = secret('settings.json', JSON.stringify({ ...job.flags, ...key }, null, 2))
+  const log = openSync(join(folder, LOG_FILE), 'a', 0o600)
+  const logFrom = fstatSync(log).size
+  const words = [program, 'join', job.address, '--config', settings, '--data-dir', folder, '--continue', '--quiet']
+  const child = spawn(process.execPath, words, { cwd, env, detached: true, windowsHide: true, stdio: ['ignore', log, log] })
+  closeSync(log)
+  const exit = new Promise<string | null>((resolve) => {
+    child.on('error', (error) => resolve(error.message)).on('exit', (_, signal) => resolve(signal))
+  })
+  child.unref()
+  if (child.pid === undefined) throw new Error(`its process could not be started (${await exit})`)
+  const launched = { ...(await nameOf(child.pid)), logFrom }
+  await writeFile(join(folder, PROCESS_FILE), JSON.stringify(launched))
+  return { adopted: false, ended: exit.then((signal) => causeOfEnd(folder, launched, signal)) }
+}
+
+/** Resolves with its status once it has its run, or with null where it ends before. */
+export async function untilReady(folder: string, { ended }: PeerProcess): Promise<PeerStatus | null> {
+  for (let isOver = false; !isOver; isOver = await Promise.race([ended.then(() => true), wait(POLL_MS, false)])) {
+    const status = await askDaemon(folder, 'status').catch(() => null)
+    if (status !== null) return status as PeerStatus
+  }
+  return null
+}
+
+/** Resolves when no peer runs in `folder`, with whether one did. */
+export async function stopPeer(folder: string): Promise<boolean> {
+  const running = await runningIn(folder)
+  if (running === null) return false
+  // On Windows every signal kills.
+  if (process.platform === 'win32') await askDaemon(folder, 'stop').catch(() => undefined)
+  else signal(running, 'SIGTERM')
+  const deadline = setTimeout(() => signal(running, 'SIGKILL'), PEER_STOP_MS)
+  await untilGone(running, POLL_MS)
+  clearTimeout(deadline)
+  await rm(join(folder, PROCESS_FILE), { force: true })
+  return true
+}
+
+function signal({ pid }: ProcessName, name: NodeJS.Signals): void {
+  try {
+    process.kill(pid, name)
+  } catch {
+    // It has just ended.
+  }
+}
+
+async function runningIn(folder: string): Promise<Launched | null> {
+  const launched: Launched | null = await readFile(join(folder, PROCESS_FILE), 'utf8')
+    .then(JSON.parse)
+    .catch(() => null)
+  // Without the time at which it began, the id may be another process's by now.
+  const isKnown = launched !== null && (launched.began !== null || process.platform === 'win32')
+  return isKnown && (await isRunning(launched)) ? launched : null
+}
+
+async function untilGone(name: ProcessName, periodMs: number): Promise<void> {
+  while (await isRunning(name)) await wait(periodMs, undefined, { ref: false })
+}
+
+/** A peer that leaves in good order prints no error and gives its folder back. */
+async function causeOfEnd(folder: string, { logFrom }: Launched, signalName: string | null): Promise<string | null> {
+  const log = join(folder, LOG_FILE)
+  const printed = (await readFile(log).catch(() => Buffer.alloc(0))).subarray(logFrom).toString().slice(-KEPT_OUTPUT_CHARACTERS)
+  const error = [...printed.matchAll(/^(?:error|grapevine|grapevine failed): (.*)/gm)].at(-1)?.[1]
+  if (error !== undefined) return error
+  if (signalName === null && !existsSync(join(folder, 'lock'))) return null
+  return `its process ${signalName === null ? 'ended without warning' : `was killed by ${signalName}`}; its output is in ${log}`
+}

@@ -1,0 +1,273 @@
+/**
+ * One host, as its launcher sees it: prepared (connected, copied to, checked), started, stopped. One connection serves all of that. No method throws:
+ * whatever goes wrong is one `host` event with the cause and the fix.
+ */
+import { createReadStream } from 'node:fs'
+import { join, posix } from 'node:path'
+import type { HostEvent } from '../observe/events.ts'
+import { compact, plural } from '../observe/format.ts'
+import type { HostRow } from '../observe/terminal/hosts-text.ts'
+import { systemClock } from '../platform/node/clock.ts'
+import { MAX_NAME_LENGTH } from '../settings/limits.ts'
+import { coresOfEach, type Host, isLocal } from '../settings/machines/hosts.ts'
+import { isLoopback, peerOf } from '../util/addresses/address.ts'
+import { within } from '../util/deadline.ts'
+import { messageOf } from '../util/errors.ts'
+import type { Calls } from './channel.ts'
+import { HostAgent, type HostNews, type Started } from './host/host.ts'
+import { CHUNK_BYTES, HOST_STOP_MS, MEET_ATTEMPTS } from './limits.ts'
+import { PROGRAM } from './package.ts'
+import { connectTo, firstReachable, outward } from './reach.ts'
+import type { HostRecord } from './record.ts'
+import type { Link, Ssh } from './ssh.ts'
+import type { Task } from './task.ts'
+import type { SourceFile } from './tree.ts'
+import { Tunnel } from './tunnel.ts'
+
+/** What all hosts of one data folder share. */
+export interface HostContext {
+  readonly folder: string
+  readonly record: HostRecord
+  readonly ssh: Ssh
+  readonly emit: (event: HostEvent) => void
+}
+
+/** The run that peers are to join. */
+export interface Joining {
+  readonly run: string
+  /** Of the launcher. */
+  readonly addresses: readonly string[]
+  /** The text of its file; null: the swarm has none. */
+  readonly swarmKey: string | null
+  /** Has the launcher dial a peer. */
+  readonly meet: (address: string) => Promise<unknown>
+  /** Addresses of each peer that is up on any host, in the order in which they came. */
+  readonly others: (readonly string[])[]
+}
+
+export class LaunchedHost {
+  readonly host: Host
+  readonly #context: HostContext
+  /** Ends what is being prepared or started. */
+  readonly #leaving = new AbortController()
+  readonly #tunnel = new Tunnel((...args) => void this.#link?.tell('carry', ...args))
+  readonly #peers: { -readonly [Field in keyof HostRow]: HostRow[Field] }[]
+  #link: Link | null = null
+  #facts: ReturnType<HostAgent['facts']> | null = null
+  /** Where the tunnel leads. */
+  #launcher = ''
+
+  constructor(host: Host, context: HostContext) {
+    this.host = host
+    this.#context = context
+    const plain = host.name.replace(/^(ssh:\/\/)?(.*@)?/, '').slice(0, MAX_NAME_LENGTH - '-999'.length) || 'host'
+    const nameOf = (i: number) => (host.peers === 1 && !isLocal(host) ? plain : `${plain}-${i + 1}`)
+    this.#peers = Array.from({ length: host.peers }, (_, i) => ({ name: nameOf(i), id: null, state: 'connecting' }))
+  }
+
+  get rows(): readonly HostRow[] {
+    return this.#peers
+  }
+
+  /** Resolves with whether peers can be started. `files`: of the environment. */
+  prepare(task: Task, files: () => Promise<readonly SourceFile[]>): Promise<boolean> {
+    return this.#attempt(async () => {
+      const link = await this.#connect(this.#leaving.signal)
+      this.#facts = await link.call('facts')
+      if (isLocal(this.host)) return true
+      await this.#copy(link, (await this.#context.ssh.package()).files, await files())
+      this.#setAll('checking')
+      await link.call('install', task.layout, task.needsCheck ? this.#flags(task, 0) : null)
+      return true
+    })
+  }
+
+  /** Resolves with whether a peer of this host has come into the run. */
+  start(task: Task, joining: Joining): Promise<boolean> {
+    return this.#attempt(async () => {
+      const { host } = this
+      const { record } = this.#context
+      const link = this.#link!
+      this.#setAll('starting')
+      const { address, tunnelled } = await this.#wayToLauncher(link, joining.addresses)
+      await record.add(host)
+      this.#leaving.signal.throwIfAborted()
+      const job = { ...{ owner: record.ownerOn(host), run: joining.run, swarmKey: joining.swarmKey }, address }
+      const { peers, replaced } = await link.call('start', { ...job, peers: this.#peers.map((_, i) => this.#flags(task, i)) })
+      this.#leaving.signal.throwIfAborted()
+      void link.ended.then((cause) => this.#lose(link, cause))
+      const ready = peers.flatMap((peer, number) => ('id' in peer ? [{ ...peer, number }] : []))
+      const staysTunnelled = tunnelled && !(await this.#dialInstead(link, ready, joining))
+      // Peers must know each other before the launcher is gone; heartbeats spread the rest.
+      for (const { number, addresses, adopted } of ready) {
+        const known = [...(adopted ? [[address]] : []), ...joining.others.slice(-1)]
+        for (const other of known) link.call('meet', number, other).catch(() => undefined)
+        joining.others.push(outward(addresses))
+      }
+      this.#report(peers, replaced, staysTunnelled)
+      return peers.some((peer) => 'id' in peer || peer.cause === null)
+    })
+  }
+
+  /** Stops this data folder's peers there, also those of earlier launchers. */
+  async stop(): Promise<void> {
+    const { record } = this.#context
+    this.#leaving.abort()
+    const stopping = async (link: Link) => {
+      let count: number | null = null
+      const answered = link.call('stop', record.ownerOn(this.host)).then((stopped) => {
+        count = stopped
+      })
+      await within(systemClock, HOST_STOP_MS, Promise.allSettled([answered]))
+      return count
+    }
+    try {
+      if (!record.hosts.some(({ name }) => name === this.host.name)) return
+      // A connection may be dead without having ended yet.
+      const count = (this.#link === null ? null : await stopping(this.#link)) ?? (await stopping(await this.#connect()))
+      if (count === null) throw new Error(`it did not answer within ${HOST_STOP_MS / 1_000} s`)
+      await record.remove(this.host)
+      this.#setAll('stopped')
+      this.#tell('stopped', count === 0 ? 'no peer was running' : `stopped ${plural(count, 'peer')}`)
+    } catch (error) {
+      this.#tell('failed', `its peers were not stopped: ${messageOf(error)}`)
+    } finally {
+      await this.close()
+    }
+  }
+
+  /** Hangs up, and leaves the peers running. */
+  async close(): Promise<void> {
+    this.#leaving.abort()
+    this.#tunnel.close()
+    const link = this.#link
+    this.#link = null
+    await link?.close()
+  }
+
+  async #attempt(work: () => Promise<boolean>): Promise<boolean> {
+    try {
+      return await work()
+    } catch (error) {
+      if (this.#leaving.signal.aborted) return false
+      this.#setAll('failed')
+      this.#tell('failed', withPythonHint(messageOf(error)))
+      await this.close()
+      return false
+    }
+  }
+
+  async #connect(signal = new AbortController().signal): Promise<Link> {
+    const news: HostNews = {
+      ended: (number, cause) => this.#ended(number, cause),
+      carry: (connection, base64) => this.#tunnel.take(connection, base64, () => connectTo(this.#launcher)),
+    }
+    const { folder, ssh } = this.#context
+    void this.#link?.close()
+    this.#link = isLocal(this.host) ? localLink(folder, news) : await ssh.connect(this.host, news, signal)
+    return this.#link
+  }
+
+  async #copy(link: Link, ...trees: [readonly SourceFile[], readonly SourceFile[]]): Promise<void> {
+    const listed = (files: readonly SourceFile[]) => files.map(({ name, digest, executable }) => ({ name, digest, executable }))
+    const digests = await link.call('offer', listed(trees[0]), listed(trees[1]))
+    const byDigest = new Map(trees.flat().map((file) => [file.digest, file]))
+    const missing = digests.map((digest) => byDigest.get(digest)!)
+    if (missing.length === 0) return
+    this.#setAll('copying')
+    const bytes = missing.reduce((sum, file) => sum + file.bytes, 0)
+    this.#tell('copying', `copying ${plural(missing.length, 'file')} (${compact(bytes).replace(/[kMG]?$/, ' $&B')})`)
+    for (const { path, digest } of missing) {
+      for await (const chunk of createReadStream(path, { highWaterMark: CHUNK_BYTES, signal: this.#leaving.signal }))
+        await link.tell('receive', digest, chunk.toString('base64'))
+    }
+  }
+
+  #flags(task: Task, number: number): object {
+    const { peers, python, cores } = this.host
+    const { home, cores: available } = this.#facts!
+    // The launcher is the first peer of this machine.
+    const before = isLocal(this.host) ? 1 : 0
+    const share = cores ?? (before + peers > 1 ? coresOfEach(available, before + peers) : undefined)
+    const inHome = python?.startsWith('~/') || (before === 0 && python?.includes('/'))
+    const command = inHome ? posix.resolve(home, python!.replace(/^~\//, '')) : python
+    return { ...task.flags(before + number, command), 'peer-name': this.#peers[number]!.name, cores: share }
+  }
+
+  /** The address from which ssh came is tried first: the launcher may have many. */
+  async #wayToLauncher(link: Link, addresses: readonly string[]): Promise<{ readonly address: string; readonly tunnelled: boolean }> {
+    this.#launcher = addresses.find(isLoopback) ?? addresses[0]!
+    if (isLocal(this.host)) return { address: this.#launcher, tunnelled: false }
+    const isSeen = (address: string) => Number(address.split('/')[2] === this.#facts!.client)
+    const likeliestFirst = outward(addresses).toSorted((a, b) => isSeen(b) - isSeen(a))
+    const address = await link.call('reach', likeliestFirst)
+    if (address !== null) return { address, tunnelled: false }
+    return { address: `/ip4/127.0.0.1/tcp/${await link.call('openTunnel')}/p2p/${peerOf(this.#launcher)}`, tunnelled: true }
+  }
+
+  /** Closes the tunnel where the launcher can dial all peers of the host; resolves with whether it did. */
+  async #dialInstead(link: Link, peers: readonly { readonly addresses: readonly string[] }[], { meet }: Joining): Promise<boolean> {
+    const ways = await Promise.all(peers.map(({ addresses }) => firstReachable(outward(addresses).filter((one) => !isLoopback(one)))))
+    if (ways.includes(null)) return false
+    this.#tunnel.close()
+    await link.call('closeTunnel')
+    const dial = (address: string, left: number): Promise<unknown> => meet(address).catch(() => left > 1 && dial(address, left - 1))
+    await Promise.all(ways.map((address) => dial(address!, MEET_ATTEMPTS)))
+    return true
+  }
+
+  #report(peers: readonly Started[], replaced: number, tunnelled: boolean): void {
+    for (const [i, peer] of peers.entries()) {
+      const row = this.#peers[i]!
+      if ('id' in peer) row.id = peer.id
+      if (row.state === 'starting') row.state = 'id' in peer ? 'running' : peer.cause === null ? 'stopped' : 'failed'
+    }
+    const ready = peers.filter((peer) => 'id' in peer)
+    const adopted = ready.filter((peer) => peer.adopted).length
+    const clauses = [
+      ...(ready.length > adopted ? [`started ${plural(ready.length - adopted, 'peer')}`] : []),
+      ...(adopted > 0 ? [`${plural(adopted, 'peer')} already running`] : []),
+      ...(replaced > 0 ? [`stopped ${plural(replaced, 'earlier peer')}`] : []),
+      ...(tunnelled ? ['linked through ssh, because neither side can dial the other'] : []),
+    ]
+    if (ready.length > 0) this.#tell('running', clauses.join(', '))
+    const causes = peers.flatMap((peer) => ('cause' in peer && peer.cause !== null ? [peer.cause] : []))
+    if (causes.length > 0) this.#tell('failed', `${plural(causes.length, 'peer')} failed to start: ${withPythonHint(causes[0]!)}`)
+  }
+
+  #ended(number: number, cause: string | null): void {
+    if (this.#leaving.signal.aborted) return
+    const peer = this.#peers[number]!
+    peer.state = cause === null ? 'stopped' : 'failed'
+    const what = cause === null ? 'has stopped' : `failed: ${cause.replace(/\.$/, '')}; the same command with --continue restarts it`
+    this.#tell(peer.state, `peer ${peer.name} ${what}`)
+  }
+
+  #lose(link: Link, cause: string): void {
+    if (this.#link !== link || this.#leaving.signal.aborted) return
+    this.#link = null
+    this.#tunnel.close()
+    this.#tell('disconnected', `${cause}; its peers continue if it is up, and the same command with --continue restarts them if not`)
+  }
+
+  #setAll(state: HostRow['state']): void {
+    for (const peer of this.#peers) peer.state = state
+  }
+
+  #tell(state: HostEvent['state'], message: string): void {
+    const peers = this.#peers.flatMap(({ id, state: own }) => (id !== null && own === 'running' ? [id] : []))
+    this.#context.emit({ event: 'host', host: this.host.name, state, peers, message })
+  }
+}
+
+/** This machine has Grapevine and the environment where the launcher has them. */
+function localLink(folder: string, news: HostNews): Link {
+  const agent = new HostAgent(join(folder, 'hosts'), news, { program: PROGRAM, cwd: process.cwd(), env: process.env })
+  const call = (async (name, ...args) => Reflect.apply(agent[name], agent, args)) as Calls<HostAgent>
+  return { call, tell: async () => undefined, ended: new Promise(() => undefined), close: () => agent.close() }
+}
+
+function withPythonHint(cause: string): string {
+  const isOfPython = /does not have;|needs Python|is missing in|needs gymnasium/.test(cause)
+  return isOfPython ? `${cause.replace(/\.$/, '')} (or name another Python with python= in a hosts file)` : cause
+}

@@ -1,0 +1,222 @@
+/**
+ * A daemon that also launches peers on the hosts of its settings. It is a peer like any other, and they do not depend on it.
+ *
+ *   1. All hosts are prepared at once. Without a usable one nothing starts: `no_hosts`.
+ *   2. With the first, an earlier launcher of the data folder is stopped, and the daemon creates or resumes the run.
+ *   3. Each host that is ready stops this folder's peers of other runs, and starts those that are missing.
+ *
+ * `stop`, `stop --all` and a goal that is reached stop the launched peers too. After `detach`, a plain `stop` command or a failure, they continue.
+ */
+import { createPeer, type DaemonOverrides, type PeerDaemon } from '../daemon/daemon.ts'
+import { Listeners } from '../daemon/listeners.ts'
+import type { HostEvent, PeerEvent, PeerStatus } from '../observe/events.ts'
+import type { HostRow } from '../observe/terminal/hosts-text.ts'
+import { askDaemon, stopDaemon } from '../platform/node/control.ts'
+import { systemLog } from '../platform/node/log.ts'
+import type { Host } from '../settings/machines/hosts.ts'
+import type { PeerSettings } from '../settings/settings.ts'
+import { openDataFolder } from '../store/data-folder.ts'
+import { lockHolder } from '../store/lock.ts'
+import { GrapevineError } from '../util/errors.ts'
+import { launcherFolder, swarmKeyText, takesOver, withSwarmKey } from './folder.ts'
+import { type HostContext, type Joining, LaunchedHost } from './launched-host.ts'
+import { HostRecord } from './record.ts'
+import { Ssh, type SshOptions } from './ssh.ts'
+import { taskOf } from './task.ts'
+import { type SourceFile, sourceFiles } from './tree.ts'
+
+export class Launcher implements PeerDaemon {
+  readonly #overrides: DaemonOverrides
+  readonly #ssh: Ssh
+  readonly #listeners: Listeners
+  readonly #finish = Promise.withResolvers<{ readonly reason: string }>()
+  readonly #leaving = new AbortController()
+  /** The last failure of each host. */
+  readonly #failures = new Map<string, string>()
+  #settings: PeerSettings
+  #context: HostContext | null = null
+  #hosts: readonly LaunchedHost[] = []
+  /** Hosts of an earlier launcher that this one does not name. */
+  #former: readonly LaunchedHost[] = []
+  #daemon: PeerDaemon | null = null
+  /** Whether the folder's peers are this launcher's to stop: its run has begun, and it has not detached. */
+  #ownsPeers = false
+  #starting: Promise<void> | null = null
+  #stopping: Promise<void> | null = null
+
+  constructor(settings: PeerSettings, overrides: DaemonOverrides, ssh: SshOptions) {
+    this.#settings = settings
+    this.#overrides = overrides
+    this.#ssh = new Ssh(ssh)
+    this.#listeners = new Listeners(overrides.log ?? systemLog({ level: 'warn', json: true }))
+    this.finished.catch(() => undefined)
+  }
+
+  get finished(): Promise<{ readonly reason: string }> {
+    return this.#finish.promise
+  }
+
+  /** With the swarm key, once there is one. */
+  get settings(): PeerSettings {
+    return this.#settings
+  }
+
+  get rows(): readonly HostRow[] {
+    return this.#hosts.flatMap(({ rows }) => rows)
+  }
+
+  get dataDir(): string | null {
+    return this.#daemon?.dataDir ?? null
+  }
+
+  get dashboard(): PeerDaemon['dashboard'] {
+    return this.#daemon?.dashboard ?? null
+  }
+
+  get tabLink(): string | null {
+    return this.#daemon?.tabLink ?? null
+  }
+
+  get events(): AsyncIterable<PeerEvent> {
+    return this.#listeners.stream()
+  }
+
+  on(listener: (event: PeerEvent) => void): () => void {
+    return this.#listeners.add(listener)
+  }
+
+  status(): PeerStatus {
+    if (this.#daemon !== null) return this.#daemon.status()
+    throw new GrapevineError('not_running', 'local', 'This peer is not running: await start() first.')
+  }
+
+  /** Resolves when every host has started its peers or failed, or when the run has ended before. */
+  start(signal: AbortSignal = new AbortController().signal): Promise<void> {
+    const interrupt = () => {
+      this.#leaving.abort(signal.reason)
+      void this.stop('interrupted')
+    }
+    if (signal.aborted) interrupt()
+    signal.addEventListener('abort', interrupt)
+    this.#starting ??= this.#start().catch(async (error: unknown) => {
+      if (this.#stopping === null) this.#stopping = this.#abandon(error)
+      await this.#stopping
+      throw error
+    })
+    return this.#starting.finally(() => signal.removeEventListener('abort', interrupt))
+  }
+
+  stop(reason = 'stopped'): Promise<void> {
+    this.#stopping ??= this.#stop(reason)
+    return this.#stopping
+  }
+
+  /** The launched peers will outlive this one; a warning says how to stop them. */
+  detach(): void {
+    if (this.#ownsPeers) this.#warnOfRunning()
+    this.#ownsPeers = false
+  }
+
+  async #start(): Promise<void> {
+    const { signal } = this.#leaving
+    const folder = await launcherFolder(this.#settings)
+    const before = await HostRecord.load(folder)
+    const isHeld = (await lockHolder(folder)) !== null
+    // Throws who holds it.
+    if (isHeld && !(before.exists && takesOver(this.#settings))) await (await openDataFolder(this.#settings.dataDir ?? folder)).release()
+    const task = await taskOf(this.#settings, folder)
+    signal.throwIfAborted()
+    const context = { folder, record: before, ssh: this.#ssh, emit: this.#emit }
+    const named: readonly Host[] = this.#settings.hosts ?? []
+    this.#context = context
+    this.#hosts = named.map((host) => new LaunchedHost(withPython(host, this.#settings), context))
+    this.#former = before.hosts
+      .filter(({ name }) => !named.some((host) => host.name === name))
+      .map((host) => new LaunchedHost(host, context))
+    let files: Promise<readonly SourceFile[]> | undefined
+    const prepared = this.#hosts.map((host) => host.prepare(task, () => (files ??= sourceFiles(task.paths))))
+    const isAnyUsable = await Promise.any(prepared.map(async (usable) => (await usable) || Promise.reject())).catch(() => false)
+    await this.#ssh.questions
+    signal.throwIfAborted()
+    if (!isAnyUsable) throw this.#noHosts()
+
+    if (isHeld && (await lockHolder(folder)) !== null) await stopDaemon(folder)
+    const joining = await this.#startDaemon(folder)
+    const replacing = joining.isNew ? this.#former.map((host) => host.stop()) : []
+    const started = await Promise.all(this.#hosts.map(async (host, i) => (await prepared[i]) && host.start(task, joining)))
+    await Promise.all(replacing)
+    if (!started.includes(true) && this.#stopping === null) throw this.#noHosts()
+  }
+
+  async #startDaemon(folder: string): Promise<Joining & { readonly isNew: boolean }> {
+    const { signal } = this.#leaving
+    this.#settings = await withSwarmKey(this.#settings, folder)
+    const swarmKey = await swarmKeyText(this.#settings)
+    signal.throwIfAborted()
+    const end = (reason: string, withPeers: boolean) => {
+      if (!withPeers) this.detach()
+      void this.stop(reason)
+    }
+    const daemon = createPeer({ ...this.#settings, dataDir: this.#settings.dataDir ?? folder }, { ...this.#overrides, end })
+    this.#daemon = daemon
+    // The end is told once the hosts have had their say.
+    daemon.on((event) => (event.event === 'stopped' ? end(event.reason, false) : this.#listeners.tell(event)))
+    await daemon.start(signal)
+    this.#ownsPeers = this.#stopping === null
+    const { run, addresses } = daemon.status()
+    const meet = (address: string) => askDaemon(folder, 'meet', { address })
+    return { run, addresses, swarmKey, meet, others: [], isNew: 'found' in this.#settings.run && !this.#settings.continues }
+  }
+
+  async #stop(reason: string): Promise<void> {
+    const daemon = this.#daemon
+    // A daemon that tells of its own end is in the middle of it.
+    await Promise.resolve()
+    await this.#leaveHosts()
+    await daemon?.stop(reason)
+    this.#listeners.tellLast({ event: 'stopped', reason, steps: stepsOf(daemon) })
+    this.#finish.resolve(daemon?.finished ?? { reason })
+  }
+
+  /** After a start that failed. */
+  async #abandon(error: unknown): Promise<void> {
+    await this.#leaveHosts()
+    await this.#daemon?.stop('failed')
+    this.#finish.reject(error)
+  }
+
+  async #leaveHosts(): Promise<void> {
+    const hosts = [...this.#hosts, ...this.#former]
+    if (!this.#ownsPeers) this.#leaving.abort(new GrapevineError('stopped', 'local', 'This peer was stopped.'))
+    await Promise.all(hosts.map((host) => (this.#ownsPeers ? host.stop() : host.close())))
+    this.detach()
+  }
+
+  readonly #emit = (event: HostEvent) => {
+    if (event.state === 'failed') this.#failures.set(event.host, event.message)
+    this.#listeners.tell(event)
+  }
+
+  #warnOfRunning(): void {
+    const message = this.#context!.record.stillRunning(this.#settings.dataDir ?? this.#context!.folder)
+    if (message !== null) this.#listeners.tell({ event: 'warning', code: 'hosts_running', message })
+  }
+
+  #noHosts(): GrapevineError {
+    const message = 'No host can be used, so no run was started; fix what was reported for each, or leave --hosts out to train here alone.'
+    return new GrapevineError('no_hosts', 'network', message, { hosts: Object.fromEntries(this.#failures) })
+  }
+}
+
+/** Its Python may bring its Node. */
+function withPython(host: Host, { environmentOptions: { python } }: PeerSettings): Host {
+  return host.python === undefined && typeof python === 'string' ? { ...host, python } : host
+}
+
+function stepsOf(daemon: PeerDaemon | null): number {
+  try {
+    return daemon?.status().steps ?? 0
+  } catch {
+    return 0
+  }
+}

@@ -1,0 +1,63 @@
+/**
+ * This version of Grapevine as hosts get it: the built package, whose code the launcher itself runs. A clone runs its sources, and its dist may be
+ * older, so they are built into node_modules/.cache, once for each state of them.
+ */
+import { execFile } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { GrapevineError, messageOf } from '../util/errors.ts'
+import { BUILD_KEPT_MS } from './limits.ts'
+import { pathsBelow, type SourceFile, sourceFiles, treeId } from './tree.ts'
+
+export interface Package {
+  readonly files: readonly SourceFile[]
+  /** The code of host/agent.ts as one CommonJS module. */
+  readonly agent: string
+}
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url))
+const AGENT = 'lib/launch/host/agent.cjs'
+
+/** The command of this version on this machine. */
+export const PROGRAM = fileURLToPath(new URL('../cli/grapevine.cjs', import.meta.url))
+
+/** Declarations and the page for browsers are of no use to a launched peer. */
+const UNUSED = /\.d\.ts$|\/platform\/browser\/built\//
+
+/** Throws `build` where a clone cannot be built. */
+export async function ownPackage(): Promise<Package> {
+  const root = import.meta.url.endsWith('.ts') ? await built() : ROOT
+  const paths = (await pathsBelow(root, 'lib')).filter(([name]) => !UNUSED.test(name))
+  const files = await sourceFiles(new Map([...paths, ['package.json', join(root, 'package.json')]]))
+  return { files, agent: await readFile(join(root, AGENT), 'utf8') }
+}
+
+async function built(): Promise<string> {
+  const inputs = ['package.json', 'package-lock.json', 'scripts/build.ts', 'scripts/build-bundle.ts']
+  const sources = (await pathsBelow(ROOT, 'src')).filter(([name]) => !UNUSED.test(name))
+  const cache = join(ROOT, 'node_modules/.cache/grapevine-hosts')
+  const folder = join(cache, treeId(await sourceFiles(new Map([...sources, ...inputs.map((name) => [name, join(ROOT, name)] as const)]))))
+  if (existsSync(folder)) return folder
+  try {
+    await mkdir(cache, { recursive: true })
+    await removeOld(cache)
+    const draft = await mkdtemp(`${folder}-`)
+    await promisify(execFile)(process.execPath, [join(ROOT, 'scripts/build.ts'), draft, '--no-types', '--no-prebuild'])
+    // Another launcher may have been quicker.
+    await rename(draft, folder).catch(() => rm(draft, { recursive: true }))
+    return folder
+  } catch (error) {
+    const reason = messageOf(error).trim().split('\n').at(-1)
+    throw new GrapevineError('build', 'local', `Cannot build Grapevine for the hosts (${reason}); run npm ci in ${ROOT}.`)
+  }
+}
+
+async function removeOld(cache: string): Promise<void> {
+  for (const name of await readdir(cache)) {
+    const { mtimeMs = 0 } = await stat(join(cache, name)).catch(() => ({}) as { mtimeMs?: number })
+    if (Date.now() - mtimeMs > BUILD_KEPT_MS) await rm(join(cache, name), { recursive: true, force: true })
+  }
+}

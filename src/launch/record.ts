@@ -1,0 +1,75 @@
+/**
+ * `hosts.json` in the launcher's data folder: the hosts on which its peers may be running. A host is entered before its first peer starts, and removed
+ * once it has said that all have stopped, so whoever comes after a killed launcher finds them all.
+ */
+import { hostname } from 'node:os'
+import { folderStorage } from '../platform/node/storage.ts'
+import type { Storage } from '../ports/storage.ts'
+import { type Host, readHost } from '../settings/machines/hosts.ts'
+import { GrapevineError } from '../util/errors.ts'
+import { commandLine } from '../util/shell/command.ts'
+import { shortDigest } from './tree.ts'
+
+const FILE = 'hosts.json'
+
+export class HostRecord {
+  /** Whether this folder has ever launched peers. */
+  readonly exists: boolean
+  readonly #storage: Storage
+  /** Tells this folder's peers from others on a host. It stays when the folder is moved, and is the same again after the folder was deleted. */
+  readonly #id: string
+  readonly #hosts: Map<string, Host>
+
+  private constructor(folder: string, stored: { readonly id: string; readonly hosts: readonly Host[] } | null) {
+    this.exists = stored !== null
+    this.#storage = folderStorage(folder)
+    this.#id = stored?.id ?? shortDigest(`${hostname()} ${folder}`)
+    this.#hosts = new Map(stored?.hosts.map((host) => [host.name, host]))
+  }
+
+  /** Of an absolute `folder`. Throws `data_dir` where the file is damaged. */
+  static async load(folder: string): Promise<HostRecord> {
+    const bytes = await folderStorage(folder).read(FILE)
+    if (bytes === null) return new HostRecord(folder, null)
+    try {
+      const stored = JSON.parse(new TextDecoder().decode(bytes))
+      if (/^\w+$/.test(stored.id) && stored.hosts.every((host: unknown) => 'value' in readHost(host))) return new HostRecord(folder, stored)
+    } catch {
+      // Said below.
+    }
+    const message = `The file ${FILE} in ${folder} is damaged; delete it. Starting on the same hosts again then finds their peers.`
+    throw new GrapevineError('data_dir', 'local', message, { folder })
+  }
+
+  get hosts(): readonly Host[] {
+    return [...this.#hosts.values()]
+  }
+
+  /** The name of the folder of this launcher's peers on a host. Hosts may share a home folder, so it tells them apart too. */
+  ownerOn({ name }: Host): string {
+    return `${name.replace(/[^\w.]+/g, '_').slice(0, NAME_CHARACTERS)}-${shortDigest(`${this.#id} ${name}`)}`
+  }
+
+  /** A sentence for the user, with `folder` as it was typed; null: no host is left. */
+  stillRunning(folder: string): string | null {
+    if (this.#hosts.size === 0) return null
+    const names = [...this.#hosts.keys()].join(', ')
+    return `The peers on ${names} were not stopped; to stop them: ${commandLine(['stop'], { all: true, 'data-dir': folder })}`
+  }
+
+  add(host: Host): Promise<void> {
+    this.#hosts.set(host.name, host)
+    return this.#save()
+  }
+
+  async remove({ name }: Host): Promise<void> {
+    if (this.#hosts.delete(name)) await this.#save()
+  }
+
+  #save(): Promise<void> {
+    return this.#storage.write(FILE, new TextEncoder().encode(`${JSON.stringify({ id: this.#id, hosts: this.hosts }, null, 2)}\n`))
+  }
+}
+
+/** Of a host's name in a folder's: enough to recognise it. */
+const NAME_CHARACTERS = 16

@@ -1,0 +1,180 @@
+/**
+ * One connection to the agent on a host, over the system's ssh with the user's config, agent and known hosts, or over the command in GRAPEVINE_SSH.
+ * All hosts are first tried at once and without questions. In a terminal, those that want a password or a host key confirmed are then tried one at
+ * a time. Ctrl-C does not reach ssh: the connection is needed to stop the peers. Fails with `host_failed`.
+ */
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { createInterface } from 'node:readline'
+import { systemClock } from '../platform/node/clock.ts'
+import type { Host } from '../settings/machines/hosts.ts'
+import { within } from '../util/deadline.ts'
+import { quoted } from '../util/shell/quoted.ts'
+import { type Calls, Channel, hostFailure } from './channel.ts'
+import type { HostAgent, HostNews } from './host/host.ts'
+import { ALIVE_QUESTIONS, ALIVE_SECONDS, CONNECT_SECONDS, HANG_UP_MS, KEPT_OUTPUT_CHARACTERS, LOGIN_MS } from './limits.ts'
+import { type FailedLogin, lastLine, loginCause, loginScript, needsAnswer, REMOTE_COMMAND, stageIn } from './login.ts'
+import { ownPackage, type Package } from './package.ts'
+
+/** To a HostAgent. */
+export interface Link {
+  readonly call: Calls<HostAgent>
+  /** A call without an answer; resolves when the connection takes more. */
+  tell(name: 'receive' | 'carry', ...args: readonly unknown[]): Promise<void>
+  /** Resolves with the cause when the connection has ended. */
+  readonly ended: Promise<string>
+  close(): Promise<void>
+}
+
+export interface SshOptions {
+  /** Absent: ssh. */
+  readonly command?: string | undefined
+  /** Whether ssh may ask the user. */
+  readonly interactive?: boolean
+}
+
+/** What OpenSSH refuses in a name since 9.6, because earlier versions hand it to the shell of a ProxyCommand. */
+const UNSAFE_FOR_SSH = /[\s'`"$\\;&<>|(){}]/
+
+export class Ssh {
+  readonly #options: SshOptions
+  #package: Promise<Package> | null = null
+  #questions: Promise<unknown> = Promise.resolve()
+
+  constructor(options: SshOptions) {
+    this.#options = options
+  }
+
+  /** Settles when the questions that are open now have been answered. */
+  get questions(): Promise<unknown> {
+    return this.#questions
+  }
+
+  package(): Promise<Package> {
+    this.#package ??= ownPackage()
+    return this.#package
+  }
+
+  /** `signal` ends the login, and not the link. */
+  async connect(host: Host, news: HostNews, signal: AbortSignal): Promise<Link> {
+    const { command, interactive = false } = this.#options
+    if (/(^|@)-/.test(host.name) || (!command && UNSAFE_FOR_SSH.test(host.name)))
+      throw hostFailure('ssh takes no such host name; correct it, or give the host a plain name in ~/.ssh/config')
+    const attempt = async (asks: boolean) => {
+      signal.throwIfAborted()
+      const session = new Session(spawnSsh(command || 'ssh', host.name, asks), news, !asks)
+      return session.login(host, () => this.package(), asks ? null : LOGIN_MS, signal)
+    }
+    let outcome = await attempt(false)
+    if ('stages' in outcome && interactive && needsAnswer(outcome)) {
+      const asked = this.#questions.then(() => attempt(true))
+      this.#questions = asked.catch(() => undefined)
+      outcome = await asked
+    }
+    signal.throwIfAborted()
+    if ('stages' in outcome) throw hostFailure(loginCause(outcome, quoted(host.name), host.node))
+    return outcome
+  }
+}
+
+/** `command` is a path, or words for the shell as in git's GIT_SSH_COMMAND. Without questions it has no terminal at all, nor has a jump host's ssh. */
+function spawnSsh(command: string, host: string, asks: boolean): ChildProcessWithoutNullStreams {
+  const options = [
+    ...(asks ? [] : ['BatchMode=yes']),
+    ...[`ConnectTimeout=${CONNECT_SECONDS}`, `ServerAliveInterval=${ALIVE_SECONDS}`, `ServerAliveCountMax=${ALIVE_QUESTIONS}`],
+    // What the user's config sets up for a login of their own.
+    ...['RequestTTY=no', 'RemoteCommand=none', 'ClearAllForwardings=yes', 'Compression=yes'],
+  ]
+  const words = [...options.flatMap((option) => ['-o', option]), host, REMOTE_COMMAND]
+  if (process.platform === 'win32') return spawn(command, words, { windowsHide: true })
+  const script = `trap '' INT; exec ${existsSync(command) && command.includes('/') ? quoted(command) : command} "$@"`
+  return spawn('/bin/sh', ['-c', script, 'grapevine-ssh', ...words], { detached: !asks })
+}
+
+class Session implements Link {
+  readonly ended: Promise<string>
+  readonly #child: ChildProcessWithoutNullStreams
+  readonly #leadsGroup: boolean
+  readonly #channel: Channel
+  readonly #stages: string[] = []
+  readonly #hasNode = Promise.withResolvers<true>()
+  readonly #isReady = Promise.withResolvers<true>()
+  #stderr = ''
+
+  constructor(child: ChildProcessWithoutNullStreams, news: HostNews, leadsGroup: boolean) {
+    this.#child = child
+    this.#leadsGroup = leadsGroup && process.platform !== 'win32'
+    this.#channel = new Channel(child.stdin, { ...news, ready: () => this.#isReady.resolve(true) })
+    const keep = (text: string) => {
+      this.#stderr = (this.#stderr + text).slice(-KEPT_OUTPUT_CHARACTERS)
+    }
+    child.stdin.on('error', () => undefined)
+    child.stderr.setEncoding('utf8').on('data', keep)
+    createInterface({ input: child.stdout }).on('line', (line) => this.#take(line))
+    const exit = new Promise((resolve) => child.on('exit', resolve).on('error', (error) => resolve(keep(error.message))))
+    const closed = new Promise((resolve) => child.on('close', resolve))
+    // The master of a shared connection keeps the pipes open.
+    this.ended = exit.then(() => within(systemClock, HANG_UP_MS / 10, closed)).then(() => this.#end())
+  }
+
+  readonly call = ((name, ...args) => this.#channel.call(name, ...args)) as Calls<HostAgent>
+
+  tell(name: string, ...args: readonly unknown[]): Promise<void> {
+    this.#channel.tell(name, ...args)
+    return this.#channel.drained()
+  }
+
+  /** `limitMs` holds until Node runs; a clone may take longer to build the agent. */
+  async login(host: Host, own: () => Promise<Package>, limitMs: number | null, signal: AbortSignal): Promise<Link | FailedLogin> {
+    const giveUp = () => this.#kill()
+    const cancel = limitMs === null ? () => {} : systemClock.after(limitMs, giveUp)
+    const reaches = (stage: Promise<unknown>) => Promise.race([stage.then(() => true), this.ended.then(() => false)])
+    signal.addEventListener('abort', giveUp)
+    try {
+      this.#child.stdin.write(loginScript(host))
+      if (await reaches(this.#hasNode.promise)) {
+        cancel()
+        await reaches(own().then(({ agent }) => this.#child.stdin.write(`${Buffer.from(agent).toString('base64')}\n`)))
+        if (await reaches(this.#isReady.promise)) return this
+      }
+      return { stages: this.#stages, stderr: this.#stderr, code: this.#child.exitCode }
+    } catch (error) {
+      giveUp()
+      throw error
+    } finally {
+      cancel()
+      signal.removeEventListener('abort', giveUp)
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#child.stdin.end()
+    await within(systemClock, HANG_UP_MS, this.ended)
+    this.#kill()
+    await this.ended
+  }
+
+  #take(line: string): void {
+    const stage = stageIn(line)
+    if (stage === null) this.#channel.take(line)
+    else this.#stages.push(stage)
+    if (stage === 'node') this.#hasNode.resolve(true)
+  }
+
+  /** With what it started for a jump host. */
+  #kill(): void {
+    const { pid, exitCode, signalCode } = this.#child
+    if (pid !== undefined && exitCode === null && signalCode === null) process.kill(this.#leadsGroup ? -pid : pid, 'SIGKILL')
+  }
+
+  #end(): string {
+    const said = this.#child.exitCode === SSH_FAILED ? lastLine(this.#stderr) : ''
+    const cause = `the connection was lost${said === '' ? '' : ` (${said})`}`
+    this.#channel.end(hostFailure(cause))
+    for (const stream of [this.#child.stdin, this.#child.stdout, this.#child.stderr]) stream.destroy()
+    return cause
+  }
+}
+
+/** The exit code of ssh's own errors. */
+const SSH_FAILED = 255

@@ -1,0 +1,42 @@
+/** `stop --all`: stops the daemon of a data folder and the peers that it launched, whether or not that daemon still runs. */
+import type { HostEvent } from '../observe/events.ts'
+import { stopDaemon } from '../platform/node/control.ts'
+import { findDaemon } from '../store/data-folder.ts'
+import { lockHolder } from '../store/lock.ts'
+import { GrapevineError } from '../util/errors.ts'
+import { launchingFolders } from './folder.ts'
+import { LaunchedHost } from './launched-host.ts'
+import { HOSTS_STOP_MS } from './limits.ts'
+import { HostRecord } from './record.ts'
+import { Ssh, type SshOptions } from './ssh.ts'
+
+export interface StoppedAll {
+  readonly folder: string
+  /** Whether a daemon ran in the folder. */
+  readonly daemon: boolean
+  /** Names of the hosts on which nothing runs any more. */
+  readonly hosts: readonly string[]
+}
+
+/** `emit` is told of each host that had to be connected to. Throws `hosts_running` where one could not be, and what `stop` throws. */
+export async function stopAll(named: string | null, ssh: SshOptions, emit: (event: HostEvent) => void): Promise<StoppedAll> {
+  const folder = named === null ? await defaultFolder() : await findDaemon(named)
+  const before = await HostRecord.load(folder)
+  const daemon = (await lockHolder(folder)) !== null
+  // A launcher stops its peers itself, over the connections that it has. One that does not answer must not keep them running.
+  const asking = daemon || !before.exists ? stopDaemon(folder, { all: true, extraMs: HOSTS_STOP_MS }) : Promise.resolve()
+  await asking.catch(() => undefined)
+  const context = { folder, record: await HostRecord.load(folder), ssh: new Ssh(ssh), emit }
+  await Promise.all(context.record.hosts.map((host) => new LaunchedHost(host, context).stop()))
+  await asking
+  const message = context.record.stillRunning(named ?? folder)
+  if (message !== null) throw new GrapevineError('hosts_running', 'local', message)
+  return { folder, daemon, hosts: before.hosts.map(({ name }) => name) }
+}
+
+async function defaultFolder(): Promise<string> {
+  const folders = (await launchingFolders()).map(({ folder }) => folder)
+  if (folders.length < 2) return folders[0] ?? findDaemon(null)
+  const message = `${folders.length} data folders have launched peers; say which with --data-dir: ${folders.join(', ')}.`
+  throw new GrapevineError('several_daemons', 'local', message, { folders })
+}

@@ -1,0 +1,120 @@
+/**
+ * What a launched peer is given: the environment's files, and its settings. The files keep their places relative to each other and to the folder in
+ * which the command was typed, so that relative paths mean the same on every host. Throws `usage` for an environment that no file or id names.
+ */
+import { realpathSync } from 'node:fs'
+import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
+import { listFiles } from '../envs/files/listing.ts'
+import { withOffset } from '../envs/indexed.ts'
+import { optionsHere, withFileArguments } from '../envs/python/tasks/arguments.ts'
+import { findEnvironment } from '../envs/registry.ts'
+import { namedSource, sourceOf } from '../envs/source.ts'
+import { modulesOf } from '../platform/node/modules/sources.ts'
+import { folderStorage } from '../platform/node/storage.ts'
+import { environmentSet, localOf } from '../settings/printed.ts'
+import type { PeerSettings } from '../settings/settings.ts'
+import { loadCheckpoint } from '../store/checkpoints.ts'
+import { isLoopback } from '../util/addresses/address.ts'
+import { GrapevineError } from '../util/errors.ts'
+import { decodeManifest, requireOwn } from '../wire/manifest.ts'
+import type { Layout } from './host/host.ts'
+import { INDEX_STRIDE } from './limits.ts'
+import { slashed } from './tree.ts'
+
+type Options = Readonly<Record<string, unknown>>
+
+export interface Task {
+  /** Of the environment's tree: paths on this machine, by name. */
+  readonly paths: ReadonlyMap<string, string>
+  readonly layout: Layout
+  /** Whether a host may lack something that it needs. */
+  readonly needsCheck: boolean
+  /** The settings of the peer with this number among those of its machine, counted from 0. */
+  flags(number: number, python: string | undefined): Options
+}
+
+/** The settings that mean the same on every machine. */
+const PASSED_ON = [
+  'engine',
+  'actors',
+  'nice',
+  'metrics',
+  'until',
+  'threshold',
+  'eval-every',
+  'max-memory',
+  'checkpoint-replay',
+  'strict-quotas',
+  'trust',
+]
+
+/** `folder`: the data folder, which may hold the run. */
+export async function taskOf(settings: PeerSettings, folder: string): Promise<Task> {
+  const { id, options, excluded } = await environmentOf(settings, folder)
+  const [module] = settings.modules
+  const { inPython, joinFlag } = sourceOf(id)
+  if (module === undefined && joinFlag === '--env') {
+    const message = `--hosts copies the environment's files, and no file is named for ${id}; name its module with --env.`
+    throw new GrapevineError('usage', 'local', message)
+  }
+  const listing = listFiles(findEnvironment(id, options), options, settings, excluded)
+  const cwd = process.cwd()
+  const fromCwd = (path: string) => slashed(isAbsolute(relative(cwd, path)) ? path : `.${sep}${relative(cwd, path)}`)
+  /** Paths of files by where they belong, which differs for a Python module that is imported from outside the environment's folder. */
+  const places = new Map([...(listing?.paths ?? [])].map(([name, path]) => [resolve(listing!.folder, name), path]))
+  const passed = inPython
+    ? withFileArguments(options, (path) => {
+        places.set(resolve(path), resolve(path))
+        return isAbsolute(path) ? fromCwd(path) : path
+      })
+    : options
+  const network = settings.networkModule === null ? null : realpathSync(settings.networkModule.file)
+  for (const path of network === null ? [] : modulesOf(network)) places.set(path, path)
+
+  const byId = module === undefined || namedSource(module.file)?.kind === 'python-id'
+  const root = commonFolder([cwd, listing?.folder ?? cwd, ...[...places.keys()].map((place) => dirname(place))])
+  const nameOf = (path: string) => slashed(relative(root, path))
+  const local = localOf({ ...settings, environmentOptions: {} }, false)
+  const shared = {
+    ...Object.fromEntries(Object.entries(local).filter(([name]) => PASSED_ON.includes(name))),
+    ...(byId ? (inPython ? { env: module?.file ?? id } : {}) : { env: fromCwd(resolve(listing!.folder, listing!.named!)) }),
+    ...(network === null ? {} : { network: fromCwd(network) }),
+    ...(settings.include.length === 0 ? {} : { include: listing!.included.map((name) => fromCwd(resolve(listing!.folder, name))) }),
+    ...(settings.listen.every(isLoopback) ? {} : { lan: true, 'no-mdns': true }),
+    'no-http': true,
+  }
+  return {
+    paths: new Map([...places].map(([place, path]) => [nameOf(place), path])),
+    layout: { cwd: nameOf(cwd), importRoot: byId && listing?.named != null ? nameOf(listing.folder) : null },
+    needsCheck: 'env' in shared || network !== null,
+    flags(number, python) {
+      const moved = withOffset(passed, number * INDEX_STRIDE)
+      // Outside of Python a joiner takes all other options from the manifest.
+      const own = inPython ? { ...moved, ...(python === undefined ? {} : { python }) } : differing(moved, passed)
+      return { ...shared, set: { ...local.set, ...environmentSet(own, inPython) } }
+    },
+  }
+}
+
+/** Of the run that the launcher will create or resume. */
+async function environmentOf({ run, continues, environmentOptions }: PeerSettings, folder: string) {
+  const digits = 'resume' in run ? run.runDigits : undefined
+  const loading = async () => ('found' in run && !continues ? null : loadCheckpoint(folderStorage(folder), folder, digits))
+  const stored = await loading().catch((error: unknown) => {
+    if ('found' in run && error instanceof GrapevineError && error.code === 'no_checkpoint') return null
+    throw error
+  })
+  if (stored === null) return { id: 'found' in run ? run.found.environment : '', options: environmentOptions, excluded: [] }
+  const { environment } = requireOwn(decodeManifest(stored.manifestBytes))
+  return { id: environment.id, options: optionsHere(environment, environmentOptions), excluded: environment.files?.excluded ?? [] }
+}
+
+function differing(options: Options, from: Options): Options {
+  return Object.fromEntries(Object.entries(options).filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(from[name])))
+}
+
+function commonFolder([first = '', ...others]: readonly string[]): string {
+  let folder = first
+  for (const other of others) while (folder !== dirname(folder) && !join(other, sep).startsWith(join(folder, sep))) folder = dirname(folder)
+  return folder
+}

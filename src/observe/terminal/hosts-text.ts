@@ -1,0 +1,37 @@
+/** The one table of a run that was started with `--hosts`: the launcher, the peers that it launched, and whoever else has joined. */
+import type { PeerStatus } from '../events.ts'
+import { count, harmless, mean, shortId } from '../format.ts'
+import { table } from './status-text.ts'
+
+/** A launched peer, as its host reports it. */
+export interface HostRow {
+  readonly name: string
+  /** null: it has not come into the run. */
+  readonly id: string | null
+  readonly state: 'connecting' | 'copying' | 'checking' | 'starting' | 'running' | 'stopped' | 'failed'
+}
+
+/** With at most `most` rows of peers. What a running peer does is taken from its heartbeats, which show whether it takes part. */
+export function hostsText(status: PeerStatus, launched: readonly HostRow[], most = Number.POSITIVE_INFINITY): string[] {
+  type Heard = PeerStatus['peers'][number]
+  const stateOf = (heard?: Heard) => (heard === undefined || heard.state === 'connecting' ? 'joining' : HEARD[heard.state])
+  const row = (name: string, state: string, figures?: Pick<Heard, 'steps' | 'returnMean'>) => [
+    harmless(name),
+    state,
+    count(figures?.steps ?? null),
+    mean(figures?.returnMean ?? null),
+  ]
+  const others = status.peers.filter(({ id, state }) => state === 'alive' && !launched.some((peer) => peer.id === id))
+  const rows = [
+    row('this peer', status.paused ? 'paused' : 'running', status),
+    ...launched.map(({ name, id, state }) => {
+      const heard = status.peers.find((peer) => peer.id === id)
+      return row(name, state === 'running' ? stateOf(heard) : state, heard)
+    }),
+    ...others.map((heard) => row(shortId(heard.id), stateOf(heard), heard)),
+  ]
+  const more = rows.length > most ? [`and ${count(rows.length - most)} more; grapevine status lists all`] : []
+  return [...table([['PEER', 'STATE', 'STEPS', 'RETURN'], ...rows.slice(0, most)], [false, false, true, true]), ...more]
+}
+
+const HEARD = { alive: 'running', silent: 'silent', left: 'left', banned: 'banned' } as const

@@ -1,0 +1,95 @@
+/**
+ * The setting `hosts`: machines on which `start` launches peers. An entry is `[USER@]HOST[:PEERS] [python=PATH] [node=PATH] [cores=N]`, or a map
+ * with these fields. Entries of one host add up, as in the node files of schedulers. A name is data for ssh; nothing is looked up here.
+ */
+import type { Faults } from '../faults.ts'
+import { MAX_CORES, MAX_PEERS_PER_HOST } from '../limits.ts'
+import { type Read, shown, wholeNumber } from '../values.ts'
+
+export interface Host {
+  /** As ssh takes it. */
+  readonly name: string
+  readonly peers: number
+  /** Commands on that host; absent: `env.python`, and the first Node that is found. */
+  readonly python?: string
+  readonly node?: string
+  /** Of each of its peers; absent: they divide the host's. */
+  readonly cores?: number
+}
+
+/** This machine, which needs no ssh. */
+const LOCALHOST = 'localhost'
+
+const FIELDS = ['python', 'node', 'cores']
+
+export const HOSTS_GO_WITH_START = '--hosts goes with start; to add hosts to a run that you have joined, give it with start --resume.'
+
+export function isLocal({ name }: Pick<Host, 'name'>): boolean {
+  return name === LOCALHOST
+}
+
+/** Whether some are other machines: the launcher then listens on the network, unless `--listen` says otherwise, and closes its swarm with a key. */
+export function hasRemote(hosts: readonly Host[] = []): boolean {
+  return !hosts.every(isLocal)
+}
+
+/** Of each of `peers` that share a machine. */
+export function coresOfEach(available: number, peers: number): number {
+  return Math.max(1, Math.floor(available / peers))
+}
+
+/** What cannot go with hosts. `isDriven`: a program steps the environment or learns. */
+export function refuseWithHosts(command: 'start' | 'join', hasAllowList: boolean, isDriven: boolean, faults: Faults): void {
+  if (command === 'join') faults.add('usage', HOSTS_GO_WITH_START)
+  if (hasAllowList)
+    faults.add('usage', '--allow cannot list the peers that --hosts will launch; leave it out, since a swarm key closes the run.')
+  if (isDriven)
+    faults.add('usage', '--hosts starts Grapevine on each host, and cannot start your program; start it on each machine yourself.')
+}
+
+/** Text with commas between the entries, or a list of such texts and of maps. */
+export function readHosts(value: unknown): Read<readonly Host[]> {
+  const entries = [value].flat().flatMap((one: unknown) => (typeof one === 'string' ? one.split(',') : [one]))
+  const hosts = new Map<string, Host>()
+  for (const entry of entries) {
+    const read = readHost(entry)
+    if ('fault' in read) return read
+    const { name, peers } = read.value
+    const before = hosts.get(name)
+    const merged = { ...read.value, ...before, peers: peers + (before?.peers ?? 0) }
+    if (JSON.stringify({ ...merged, ...read.value, peers: merged.peers }) !== JSON.stringify(merged))
+      return { fault: `names ${shown(name)} twice with different settings; keep one of the entries` }
+    if (merged.peers > MAX_PEERS_PER_HOST) return { fault: `asks for more than ${MAX_PEERS_PER_HOST} peers on ${shown(name)}` }
+    hosts.set(name, merged)
+  }
+  return hosts.size === 0 ? { fault: 'names no host; write them as a,b:4' } : { value: [...hosts.values()] }
+}
+
+export function readHost(entry: unknown): Read<Host> {
+  const { name, peers = 1, ...fields } = typeof entry === 'string' ? fieldsOf(entry.trim()) : (Object(entry) as Record<string, unknown>)
+  if (typeof name !== 'string' || name === '' || /\p{C}/u.test(name))
+    return { fault: `has an entry without a host name: ${shown(entry)}; write them as a,b:4` }
+  const count = wholeNumber(peers, 1, MAX_PEERS_PER_HOST)
+  if ('fault' in count)
+    return { fault: `has ${shown(entry)}, whose number of peers ${count.fault}; for a port of ssh write ssh://${name}:PORT` }
+  const host: Record<string, unknown> = { name, peers: count.value }
+  for (const [field, value] of Object.entries(fields)) {
+    if (!FIELDS.includes(field)) return { fault: `has ${shown(field)} for ${shown(name)}; a host takes ${FIELDS.join('=, ')}=` }
+    const read = field === 'cores' ? wholeNumber(value, 1, MAX_CORES) : readCommand(value)
+    if ('fault' in read) return { fault: `has ${field}= for ${shown(name)}, which ${read.fault}` }
+    host[field] = read.value
+  }
+  return { value: host as unknown as Host }
+}
+
+function readCommand(value: unknown): Read<string> {
+  return typeof value === 'string' && /^\P{C}+$/u.test(value) ? { value } : { fault: `must be a path, not ${shown(value)}` }
+}
+
+function fieldsOf(text: string): Record<string, unknown> {
+  const [target = '', ...rest] = text.split(/\s+(?=\w+=)/)
+  // The colons of a bare IPv6 address, and the port of an ssh:// address, count no peers.
+  const [, name = target, peers] = /^(ssh:\/\/.*:\d+|[^:]*|[^:]*\[.*\]):([^:/]*)$/.exec(target) ?? []
+  const fields = rest.map((field) => /^(\w+)=(["']?)(.*)\2$/s.exec(field)!).map(([, key, , value]) => [key, value])
+  return { ...Object.fromEntries(fields), name: name.replace(/^([^:]*)\[(.*:.*)\]$/, '$1$2'), peers }
+}
