@@ -12,6 +12,7 @@ import { copyFileSync, cpSync, readFileSync, rmSync, writeFileSync } from 'node:
 import { createRequire } from 'node:module'
 import { dirname, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { BUILT_FROM, sourcesId } from '../src/launch/package.ts'
 import { bundle } from './build-bundle.ts'
 
 const root = join(import.meta.dirname, '..')
@@ -32,6 +33,7 @@ const ENTRIES = [
 
 rmSync(out, { recursive: true, force: true })
 if (values.prebuild) for (const script of ['build-kernels.ts', 'build-tab.ts']) run(join(root, 'scripts', script))
+const builtFrom = await sourcesId()
 const modules = ENTRIES.map(([, module]) => module)
 if (values.types) await writeTypes()
 await bundle(join(out, 'lib'), [...modules, 'cli/main'])
@@ -48,6 +50,8 @@ cpSync(join(root, 'src'), join(out, 'lib'), {
 })
 writePackage()
 for (const name of ['README.md', 'LICENSE']) copyFileSync(join(root, name), join(out, name))
+// Last, so that only a whole build says so.
+writeFileSync(join(out, BUILT_FROM), builtFrom)
 
 async function writeTypes(): Promise<void> {
   const compiler = dirname(createRequire(import.meta.url).resolve('@typescript/native/package.json'))

@@ -1,6 +1,6 @@
 /**
- * This version of Grapevine as hosts get it: the built package, whose code the launcher itself runs. A clone runs its sources, and its dist may be
- * older, so they are built into node_modules/.cache, once for each state of them.
+ * This version of Grapevine as hosts get it: the built package, whose code the launcher itself runs. A clone runs its sources: where its dist was
+ * built from others, they are built into node_modules/.cache, once for each state of them.
  */
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -8,7 +8,7 @@ import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat } from 'node:fs/pro
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { GrapevineError, messageOf } from '../util/errors.ts'
+import { messageOf } from '../util/errors.ts'
 import { BUILD_KEPT_MS } from './limits.ts'
 import { pathsBelow, type SourceFile, sourceFiles, treeId } from './tree.ts'
 
@@ -25,9 +25,9 @@ const AGENT = 'lib/launch/host/agent.cjs'
 export const PROGRAM = fileURLToPath(new URL('../cli/grapevine.cjs', import.meta.url))
 
 /** Declarations and the page for browsers are of no use to a launched peer. */
-const UNUSED = /\.d\.ts$|\/platform\/browser\/built\//
+const UNUSED = /\.d\.ts$|\/built-from$|\/platform\/browser\/built\//
 
-/** Throws `build` where a clone cannot be built. */
+/** Throws where a clone cannot be built. */
 export async function ownPackage(): Promise<Package> {
   const root = import.meta.url.endsWith('.ts') ? await built() : ROOT
   const paths = (await pathsBelow(root, 'lib')).filter(([name]) => !UNUSED.test(name))
@@ -35,23 +35,33 @@ export async function ownPackage(): Promise<Package> {
   return { files, agent: await readFile(join(root, AGENT), 'utf8') }
 }
 
-async function built(): Promise<string> {
+/** In a built package: the file that holds the `sourcesId` of what it was built from. */
+export const BUILT_FROM = 'lib/launch/built-from'
+
+/** Of a clone: changes with everything that a build reads. */
+export async function sourcesId(): Promise<string> {
   const inputs = ['package.json', 'package-lock.json', 'scripts/build.ts', 'scripts/build-bundle.ts']
   const sources = (await pathsBelow(ROOT, 'src')).filter(([name]) => !UNUSED.test(name))
+  return treeId(await sourceFiles(new Map([...sources, ...inputs.map((name) => [name, join(ROOT, name)] as const)])))
+}
+
+async function built(): Promise<string> {
+  const id = await sourcesId()
+  if ((await readFile(join(ROOT, 'dist', BUILT_FROM), 'utf8').catch(() => null)) === id) return join(ROOT, 'dist')
   const cache = join(ROOT, 'node_modules/.cache/grapevine-hosts')
-  const folder = join(cache, treeId(await sourceFiles(new Map([...sources, ...inputs.map((name) => [name, join(ROOT, name)] as const)]))))
+  const folder = join(cache, id)
   if (existsSync(folder)) return folder
   try {
     await mkdir(cache, { recursive: true })
     await removeOld(cache)
     const draft = await mkdtemp(`${folder}-`)
-    await promisify(execFile)(process.execPath, [join(ROOT, 'scripts/build.ts'), draft, '--no-types', '--no-prebuild'])
+    await promisify(execFile)(process.execPath, ['scripts/build.ts', draft, '--no-types', '--no-prebuild'], { cwd: ROOT })
     // Another launcher may have been quicker.
     await rename(draft, folder).catch(() => rm(draft, { recursive: true }))
     return folder
   } catch (error) {
-    const reason = messageOf(error).trim().split('\n').at(-1)
-    throw new GrapevineError('build', 'local', `Cannot build Grapevine for the hosts (${reason}); run npm ci in ${ROOT}.`)
+    const reason = /^.*(?:ERROR|Error \[).*/m.exec(messageOf(error))?.[0] ?? messageOf(error).split('\n')[0]
+    throw new Error(`this clone of Grapevine cannot be built for it (${reason}); run npm ci in ${ROOT}`)
   }
 }
 
