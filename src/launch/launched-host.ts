@@ -15,6 +15,7 @@ import { within } from '../util/deadline.ts'
 import { messageOf } from '../util/errors.ts'
 import type { Calls } from './channel.ts'
 import { HostAgent, type HostNews, type Started } from './host/host.ts'
+import type { Admission } from './host/process.ts'
 import { CHUNK_BYTES, HOST_STOP_MS, MEET_ATTEMPTS } from './limits.ts'
 import { PROGRAM } from './package.ts'
 import { connectTo, firstReachable, outward } from './reach.ts'
@@ -34,11 +35,9 @@ export interface HostContext {
 
 /** The run that peers are to join. */
 export interface Joining {
-  readonly run: string
+  readonly admission: Omit<Admission, 'address'>
   /** Of the launcher. */
   readonly addresses: readonly string[]
-  /** The text of its file; null: the swarm has none. */
-  readonly swarmKey: string | null
   /** Has the launcher dial a peer. */
   readonly meet: (address: string) => Promise<unknown>
   /** Addresses of each peer that is up on any host, in the order in which they came. */
@@ -92,8 +91,8 @@ export class LaunchedHost {
       const { address, tunnelled } = await this.#wayToLauncher(link, joining.addresses)
       await record.add(host)
       this.#leaving.signal.throwIfAborted()
-      const job = { ...{ owner: record.ownerOn(host), run: joining.run, swarmKey: joining.swarmKey }, address }
-      const { peers, replaced } = await link.call('start', { ...job, peers: this.#peers.map((_, i) => this.#flags(task, i)) })
+      const settings = this.#peers.map((_, i) => this.#flags(task, i))
+      const { peers, replaced } = await link.call('start', record.ownerOn(host), { ...joining.admission, address }, settings)
       this.#leaving.signal.throwIfAborted()
       void link.ended.then((cause) => this.#lose(link, cause))
       const ready = peers.flatMap((peer, number) => ('id' in peer ? [{ ...peer, number }] : []))

@@ -13,10 +13,12 @@ import type { HostEvent, PeerEvent, PeerStatus } from '../observe/events.ts'
 import type { HostRow } from '../observe/terminal/hosts-text.ts'
 import { askDaemon, stopDaemon } from '../platform/node/control.ts'
 import { systemLog } from '../platform/node/log.ts'
+import { folderStorage } from '../platform/node/storage.ts'
 import type { Host } from '../settings/machines/hosts.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { openDataFolder } from '../store/data-folder.ts'
 import { lockHolder } from '../store/lock.ts'
+import { loadRunSecret } from '../store/run-secret.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { launcherFolder, swarmKeyText, takesOver, withSwarmKey } from './folder.ts'
 import { type HostContext, type Joining, LaunchedHost } from './launched-host.ts'
@@ -75,6 +77,10 @@ export class Launcher implements PeerDaemon {
 
   get tabLink(): string | null {
     return this.#daemon?.tabLink ?? null
+  }
+
+  get invitation(): string | null {
+    return this.#daemon?.invitation ?? null
   }
 
   get events(): AsyncIterable<PeerEvent> {
@@ -142,13 +148,13 @@ export class Launcher implements PeerDaemon {
 
     if (isHeld && (await lockHolder(folder)) !== null) await stopDaemon(folder)
     const joining = await this.#startDaemon(folder)
-    const replacing = joining.isNew ? this.#former.map((host) => host.stop()) : []
+    const replacing = 'found' in this.#settings.run && !this.#settings.continues ? this.#former.map((host) => host.stop()) : []
     const started = await Promise.all(this.#hosts.map(async (host, i) => (await prepared[i]) && host.start(task, joining)))
     await Promise.all(replacing)
     if (!started.includes(true) && this.#stopping === null) throw this.#noHosts()
   }
 
-  async #startDaemon(folder: string): Promise<Joining & { readonly isNew: boolean }> {
+  async #startDaemon(folder: string): Promise<Joining> {
     const { signal } = this.#leaving
     this.#settings = await withSwarmKey(this.#settings, folder)
     const swarmKey = await swarmKeyText(this.#settings)
@@ -165,7 +171,9 @@ export class Launcher implements PeerDaemon {
     this.#ownsPeers = this.#stopping === null
     const { run, addresses } = daemon.status()
     const meet = (address: string) => askDaemon(folder, 'meet', { address })
-    return { run, addresses, swarmKey, meet, others: [], isNew: 'found' in this.#settings.run && !this.#settings.continues }
+    const secret = await loadRunSecret(folderStorage(folder), run)
+    const admission = { run, swarmKey, secret: secret === null ? null : Buffer.from(secret).toString('hex') }
+    return { admission, addresses, meet, others: [] }
   }
 
   async #stop(reason: string): Promise<void> {

@@ -15,7 +15,7 @@ import { homeFolder } from '../../store/data-folder.ts'
 import { firstReachable } from '../reach.ts'
 import type { TreeFile } from '../tree.ts'
 import { type Carry, Tunnel } from '../tunnel.ts'
-import { type Command, ensurePeer, stopPeer, untilReady } from './process.ts'
+import { type Admission, type Command, ensurePeer, stopPeer, untilReady } from './process.ts'
 import { Trees } from './trees.ts'
 
 /** What a host says without being asked. */
@@ -30,18 +30,6 @@ export interface Layout {
   readonly cwd: string
   /** For PYTHONPATH; null: none is needed. */
   readonly importRoot: string | null
-}
-
-export interface StartJob {
-  /** The folder of one launcher's peers on this host. */
-  readonly owner: string
-  readonly run: string
-  /** Of the launcher. */
-  readonly address: string
-  /** The text of its file; null: the swarm has none. */
-  readonly swarmKey: string | null
-  /** The settings of each peer. */
-  readonly peers: readonly object[]
 }
 
 export type Started =
@@ -115,14 +103,19 @@ export class HostAgent {
     this.#tunnel.close()
   }
 
-  /** Afterwards the owner has these peers here and no others. Those that run already are left alone. `replaced`: how many were stopped. */
-  async start({ owner, run, address, swarmKey, peers }: StartJob): Promise<{ readonly replaced: number; readonly peers: Started[] }> {
-    const folders = peers.map((_, i) => join(this.#base, owner, `${run.slice(0, RUN_DIGITS)}-${i + 1}`))
+  /**
+   * `owner`: the folder of one launcher's peers on this host; `peers`: the settings of each. Those that run already are left alone, and the owner's
+   * others are stopped: `replaced` counts them.
+   */
+  async start(
+    owner: string,
+    admission: Admission,
+    peers: readonly object[],
+  ): Promise<{ readonly replaced: number; readonly peers: Started[] }> {
+    const folders = peers.map((_, i) => join(this.#base, owner, `${admission.run.slice(0, RUN_DIGITS)}-${i + 1}`))
     this.#folders = folders
     const stopping = this.#stopBut(owner, folders)
-    const spawning = folders.map((folder, i) =>
-      stopping.then(() => ensurePeer(folder, this.#command!, { address, swarmKey, flags: peers[i]! })),
-    )
+    const spawning = folders.map((folder, i) => stopping.then(() => ensurePeer(folder, this.#command!, admission, peers[i]!)))
     this.#spawned = Promise.allSettled(spawning)
     const started = spawning.map(async (spawned, i): Promise<Started> => {
       const peer = await spawned

@@ -1,6 +1,6 @@
 /**
  * The process of a launched peer: `grapevine join` in a session of its own, so that it outlives whoever started it. Its data folder also holds its
- * settings and the swarm key, which only the user reads, what it prints (`peer.log`), and the name of the process, by which any later agent finds it.
+ * settings and secrets, which only the user reads, what it prints (`peer.log`), and the name of the process, by which any later agent finds it.
  */
 import { spawn } from 'node:child_process'
 import { closeSync, existsSync, fstatSync, mkdirSync, openSync, writeFileSync } from 'node:fs'
@@ -10,6 +10,8 @@ import { setTimeout as wait } from 'node:timers/promises'
 import type { PeerStatus } from '../../observe/events.ts'
 import { askDaemon } from '../../platform/node/control.ts'
 import { isRunning, nameOf, type ProcessName } from '../../platform/node/processes.ts'
+import { folderStorage } from '../../platform/node/storage.ts'
+import { saveRunSecret } from '../../store/run-secret.ts'
 import { KEPT_OUTPUT_CHARACTERS, PEER_STOP_MS, POLL_MS, WATCH_MS } from '../limits.ts'
 
 /** How Grapevine is started on this host. */
@@ -18,6 +20,17 @@ export interface Command {
   readonly program: string
   readonly cwd: string
   readonly env: NodeJS.ProcessEnv
+}
+
+/** What lets a peer into the run, as a trusted one. */
+export interface Admission {
+  readonly run: string
+  /** Of the launcher. */
+  readonly address: string
+  /** The text of its file; null: the swarm has none. */
+  readonly swarmKey: string | null
+  /** In hex; null: the run has none. */
+  readonly secret: string | null
 }
 
 interface Launched extends ProcessName {
@@ -35,21 +48,18 @@ export interface PeerProcess {
   readonly ended: Promise<string | null>
 }
 
-/** The peer that runs in `folder`, or a new one, which resumes where the folder has a checkpoint. `swarmKey`: the text of its file. */
-export async function ensurePeer(
-  folder: string,
-  { program, cwd, env }: Command,
-  job: { readonly address: string; readonly flags: object; readonly swarmKey: string | null },
-): Promise<PeerProcess> {
+/** The peer that runs in `folder`, or a new one, which resumes where the folder has a checkpoint. */
+export async function ensurePeer(folder: string, { program, cwd, env }: Command, job: Admission, flags: object): Promise<PeerProcess> {
   const running = await runningIn(folder)
   if (running !== null) return { adopted: true, ended: untilGone(running, WATCH_MS).then(() => causeOfEnd(folder, running, null)) }
   mkdirSync(folder, { recursive: true, mode: 0o700 })
-  const secret = (name: string, text: string) => {
+  const privateFile = (name: string, text: string) => {
     writeFileSync(join(folder, name), text, { mode: 0o600 })
     return join(folder, name)
   }
-  const key = job.swarmKey === null ? {} : { 'swarm-key': secret('swarm.key', job.swarmKey) }
-  const settings = secret('settings.json', JSON.stringify({ ...job.flags, ...key }, null, 2))
+  const key = job.swarmKey === null ? {} : { 'swarm-key': privateFile('swarm.key', job.swarmKey) }
+  const settings = privateFile('settings.json', JSON.stringify({ ...flags, ...key }, null, 2))
+  if (job.secret !== null) await saveRunSecret(folderStorage(folder), job.run, Buffer.from(job.secret, 'hex'))
   const log = openSync(join(folder, LOG_FILE), 'a', 0o600)
   const logFrom = fstatSync(log).size
   const words = [program, 'join', job.address, '--config', settings, '--data-dir', folder, '--continue', '--quiet']

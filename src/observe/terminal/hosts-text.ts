@@ -1,6 +1,6 @@
 /** The one table of a run that was started with `--hosts`: the launcher, the peers that it launched, and whoever else has joined. */
 import type { PeerStatus } from '../events.ts'
-import { count, harmless, mean, shortId } from '../format.ts'
+import { count, harmless, mean, peerLabel } from '../format.ts'
 import { table } from './status-text.ts'
 
 /** A launched peer, as its host reports it. */
@@ -28,7 +28,7 @@ export function hostsText(status: PeerStatus, launched: readonly HostRow[], most
       const heard = status.peers.find((peer) => peer.id === id)
       return row(name, state === 'running' ? stateOf(heard) : state, heard)
     }),
-    ...others.map((heard) => row(shortId(heard.id), stateOf(heard), heard)),
+    ...others.map((heard) => row(peerLabel(heard), stateOf(heard), heard)),
   ]
   const more = rows.length > most ? [`and ${count(rows.length - most)} more; grapevine status lists all`] : []
   return [...table([['PEER', 'STATE', 'STEPS', 'RETURN'], ...rows.slice(0, most)], [false, false, true, true]), ...more]
