@@ -76,7 +76,7 @@ export async function taskOf(settings: PeerSettings, folder: string): Promise<Ta
   const nameOf = (path: string) => slashed(relative(root, path))
   const local = localOf({ ...settings, environmentOptions: {} }, false)
   const shared = {
-    ...Object.fromEntries(Object.entries(local).filter(([name]) => PASSED_ON.includes(name))),
+    ...Object.fromEntries(Object.entries(local).filter(([name, value]) => PASSED_ON.includes(name) && !(name === 'actors' && value === 0))),
     ...(byId ? (inPython ? { env: module?.file ?? id } : {}) : { env: fromCwd(resolve(listing!.folder, listing!.named!)) }),
     ...(network === null ? {} : { network: fromCwd(network) }),
     ...(settings.include.length === 0 ? {} : { include: listing!.included.map((name) => fromCwd(resolve(listing!.folder, name))) }),
