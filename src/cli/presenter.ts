@@ -127,7 +127,7 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
           break
         case 'host':
           if (event.state === 'failed' || event.state === 'disconnected') print(`${bad(eventLine(event) ?? '')}\n`)
-          else if (!options.quiet) print(`${eventLine(event)}\n`)
+          else if (!options.quiet && (event.state !== 'copying' || io.out.isTerminal)) print(`${eventLine(event)}\n`)
           break
         case 'stats':
           last = event

@@ -55,6 +55,8 @@ export class LaunchedHost {
   #facts: ReturnType<HostAgent['facts']> | null = null
   /** Where the tunnel leads. */
   #launcher = ''
+  #copied = 0
+  #stopping: Promise<void> | null = null
 
   constructor(host: Host, context: HostContext) {
     this.host = host
@@ -89,6 +91,7 @@ export class LaunchedHost {
       const link = this.#link!
       this.#setAll('starting')
       const { address, tunnelled } = await this.#wayToLauncher(link, joining.addresses)
+      this.#leaving.signal.throwIfAborted()
       await record.add(host)
       this.#leaving.signal.throwIfAborted()
       const settings = this.#peers.map((_, i) => this.#flags(task, i))
@@ -104,12 +107,25 @@ export class LaunchedHost {
         joining.others.push(outward(addresses))
       }
       this.#report(peers, replaced, staysTunnelled)
+      await this.#forgetIfIdle()
       return peers.some((peer) => 'id' in peer || peer.cause === null)
     })
   }
 
+  /** Whether the agent ran there. */
+  get wasReached(): boolean {
+    return this.#facts !== null
+  }
+
   /** Stops this data folder's peers there, also those of earlier launchers. */
-  async stop(): Promise<void> {
+  stop(): Promise<void> {
+    this.#stopping ??= this.#stop().finally(() => {
+      this.#stopping = null
+    })
+    return this.#stopping
+  }
+
+  async #stop(): Promise<void> {
     const { record } = this.#context
     this.#leaving.abort()
     const stopping = async (link: Link) => {
@@ -126,7 +142,7 @@ export class LaunchedHost {
       const count = (this.#link === null ? null : await stopping(this.#link)) ?? (await stopping(await this.#connect()))
       if (count === null) throw new Error(`it did not answer within ${HOST_STOP_MS / 1_000} s`)
       await record.remove(this.host)
-      this.#setAll('stopped')
+      for (const peer of this.#peers) if (peer.state !== 'failed') peer.state = 'stopped'
       this.#tell('stopped', count === 0 ? 'no peer was running' : `stopped ${plural(count, 'peer')}`)
     } catch (error) {
       this.#tell('failed', `its peers were not stopped: ${messageOf(error)}`)
@@ -172,6 +188,7 @@ export class LaunchedHost {
     const digests = await link.call('offer', listed(trees[0]), listed(trees[1]))
     const byDigest = new Map(trees.flat().map((file) => [file.digest, file]))
     const missing = digests.map((digest) => byDigest.get(digest)!)
+    this.#copied = missing.length
     if (missing.length === 0) return
     this.#setAll('copying')
     const bytes = missing.reduce((sum, file) => sum + file.bytes, 0)
@@ -224,6 +241,7 @@ export class LaunchedHost {
     const ready = peers.filter((peer) => 'id' in peer)
     const adopted = ready.filter((peer) => peer.adopted).length
     const clauses = [
+      ...(this.#copied > 0 ? [`copied ${plural(this.#copied, 'file')}`] : []),
       ...(ready.length > adopted ? [`started ${plural(ready.length - adopted, 'peer')}`] : []),
       ...(adopted > 0 ? [`${plural(adopted, 'peer')} already running`] : []),
       ...(replaced > 0 ? [`stopped ${plural(replaced, 'earlier peer')}`] : []),
@@ -240,6 +258,12 @@ export class LaunchedHost {
     peer.state = cause === null ? 'stopped' : 'failed'
     const what = cause === null ? 'has stopped' : `failed: ${cause.replace(/\.$/, '')}; the same command with --continue restarts it`
     this.#tell(peer.state, `peer ${peer.name} ${what}`)
+    this.#forgetIfIdle().catch(() => undefined)
+  }
+
+  /** Nobody needs to stop a host whose peers have all ended. */
+  async #forgetIfIdle(): Promise<void> {
+    if (this.#peers.every(({ state }) => state === 'stopped' || state === 'failed')) await this.#context.record.remove(this.host)
   }
 
   #lose(link: Link, cause: string): void {

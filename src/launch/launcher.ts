@@ -7,6 +7,7 @@
  *
  * `stop`, `stop --all` and a goal that is reached stop the launched peers too. After `detach`, a plain `stop` command or a failure, they continue.
  */
+import { resolve } from 'node:path'
 import { createPeer, type DaemonOverrides, type PeerDaemon } from '../daemon/daemon.ts'
 import { Listeners } from '../daemon/listeners.ts'
 import type { HostEvent, PeerEvent, PeerStatus } from '../observe/events.ts'
@@ -41,8 +42,9 @@ export class Launcher implements PeerDaemon {
   /** Hosts of an earlier launcher that this one does not name. */
   #former: readonly LaunchedHost[] = []
   #daemon: PeerDaemon | null = null
-  /** Whether the folder's peers are this launcher's to stop: its run has begun, and it has not detached. */
+  /** Whether the folder's peers are this launcher's to stop: it has a usable host, and has not detached. */
   #ownsPeers = false
+  #steps = 0
   #starting: Promise<void> | null = null
   #stopping: Promise<void> | null = null
 
@@ -119,7 +121,7 @@ export class Launcher implements PeerDaemon {
 
   /** The launched peers will outlive this one; a warning says how to stop them. */
   detach(): void {
-    if (this.#ownsPeers) this.#warnOfRunning()
+    if (this.#ownsPeers) this.#warnOfRunning(this.#context!.record, this.#settings.dataDir ?? this.#context!.folder)
     this.#ownsPeers = false
   }
 
@@ -146,10 +148,18 @@ export class Launcher implements PeerDaemon {
     signal.throwIfAborted()
     if (!isAnyUsable) throw this.#noHosts()
 
+    this.#ownsPeers = true
     if (isHeld && (await lockHolder(folder)) !== null) await stopDaemon(folder)
     const joining = await this.#startDaemon(folder)
-    const replacing = 'found' in this.#settings.run && !this.#settings.continues ? this.#former.map((host) => host.stop()) : []
-    const started = await Promise.all(this.#hosts.map(async (host, i) => (await prepared[i]) && host.start(task, joining)))
+    const isNewRun = 'found' in this.#settings.run && !this.#settings.continues
+    const start = async (host: LaunchedHost, i: number) => {
+      if (await prepared[i]) return host.start(task, joining)
+      // It cannot take the new run, and must not keep the old one.
+      if (isNewRun && host.wasReached && this.#ownsPeers) await host.stop()
+      return false
+    }
+    const replacing = isNewRun && this.#ownsPeers ? this.#former.map((host) => host.stop()) : []
+    const started = await Promise.all(this.#hosts.map(start))
     await Promise.all(replacing)
     if (!started.includes(true) && this.#stopping === null) throw this.#noHosts()
   }
@@ -165,10 +175,14 @@ export class Launcher implements PeerDaemon {
     }
     const daemon = createPeer({ ...this.#settings, dataDir: this.#settings.dataDir ?? folder }, { ...this.#overrides, end })
     this.#daemon = daemon
-    // The end is told once the hosts have had their say.
-    daemon.on((event) => (event.event === 'stopped' ? end(event.reason, false) : this.#listeners.tell(event)))
+    daemon.on((event) => {
+      if (event.event !== 'stopped') return this.#listeners.tell(event)
+      // Where it has failed, this is the first news of its end.
+      this.#steps = event.steps
+      end(event.reason, false)
+    })
     await daemon.start(signal)
-    this.#ownsPeers = this.#stopping === null
+    await this.#warnOfSource(folder)
     const { run, addresses } = daemon.status()
     const meet = (address: string) => askDaemon(folder, 'meet', { address })
     const secret = await loadRunSecret(folderStorage(folder), run)
@@ -177,17 +191,15 @@ export class Launcher implements PeerDaemon {
   }
 
   async #stop(reason: string): Promise<void> {
-    const daemon = this.#daemon
-    // A daemon that tells of its own end is in the middle of it.
-    await Promise.resolve()
     await this.#leaveHosts()
-    await daemon?.stop(reason)
-    this.#listeners.tellLast({ event: 'stopped', reason, steps: stepsOf(daemon) })
-    this.#finish.resolve(daemon?.finished ?? { reason })
+    await this.#daemon?.stop(reason)
+    this.#listeners.tellLast({ event: 'stopped', reason, steps: this.#steps })
+    this.#finish.resolve(this.#daemon?.finished ?? { reason })
   }
 
-  /** After a start that failed. */
+  /** A start that failed leaves the peers of an earlier launcher as they are. */
   async #abandon(error: unknown): Promise<void> {
+    this.detach()
     await this.#leaveHosts()
     await this.#daemon?.stop('failed')
     this.#finish.reject(error)
@@ -195,7 +207,7 @@ export class Launcher implements PeerDaemon {
 
   async #leaveHosts(): Promise<void> {
     const hosts = [...this.#hosts, ...this.#former]
-    if (!this.#ownsPeers) this.#leaving.abort(new GrapevineError('stopped', 'local', 'This peer was stopped.'))
+    this.#leaving.abort(new GrapevineError('stopped', 'local', 'This peer was stopped.'))
     await Promise.all(hosts.map((host) => (this.#ownsPeers ? host.stop() : host.close())))
     this.detach()
   }
@@ -205,13 +217,20 @@ export class Launcher implements PeerDaemon {
     this.#listeners.tell(event)
   }
 
-  #warnOfRunning(): void {
-    const message = this.#context!.record.stillRunning(this.#settings.dataDir ?? this.#context!.folder)
+  /** A run that begins with the weights of another data folder does not replace that folder's peers. */
+  async #warnOfSource(folder: string): Promise<void> {
+    const { initFrom } = this.#settings
+    const source = initFrom === null || resolve(initFrom) === folder ? null : await HostRecord.load(resolve(initFrom)).catch(() => null)
+    if (source !== null) this.#warnOfRunning(source, initFrom!)
+  }
+
+  #warnOfRunning(record: HostRecord, folder: string): void {
+    const message = record.stillRunning(folder)
     if (message !== null) this.#listeners.tell({ event: 'warning', code: 'hosts_running', message })
   }
 
   #noHosts(): GrapevineError {
-    const message = 'No host can be used, so no run was started; fix what was reported for each, or leave --hosts out to train here alone.'
+    const message = 'No host can be used; fix what was reported for each, or leave --hosts out to train here alone.'
     return new GrapevineError('no_hosts', 'network', message, { hosts: Object.fromEntries(this.#failures) })
   }
 }
@@ -219,12 +238,4 @@ export class Launcher implements PeerDaemon {
 /** Its Python may bring its Node. */
 function withPython(host: Host, { environmentOptions: { python } }: PeerSettings): Host {
   return host.python === undefined && typeof python === 'string' ? { ...host, python } : host
-}
-
-function stepsOf(daemon: PeerDaemon | null): number {
-  try {
-    return daemon?.status().steps ?? 0
-  } catch {
-    return 0
-  }
 }

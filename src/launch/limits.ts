@@ -35,8 +35,8 @@ export const PEER_STOP_MS = 5_000
 /** Milliseconds that a connected host has for stopping its peers, also those that it has to kill. */
 export const HOST_STOP_MS = PEER_STOP_MS + 3_000
 
-/** Milliseconds for stopping all hosts, where some must be connected to again. */
-export const HOSTS_STOP_MS = LOGIN_MS + HOST_STOP_MS
+/** Milliseconds for stopping all hosts, where a connection turns out to be dead and is made again. */
+export const HOSTS_STOP_MS = LOGIN_MS + 2 * HOST_STOP_MS
 
 /** Milliseconds that ssh has to end by itself after its input has, while the host removes what it did not need. */
 export const HANG_UP_MS = 2_000

@@ -1,12 +1,12 @@
 /**
- * What happens on a host before the agent runs, and why it may fail. The remote command is the one word `sh`, which every login shell understands.
+ * What happens on a host before the agent runs, and why it may fail. The remote command is the one word `/bin/sh`, which every login shell understands.
  * Its input is a script that finds a Node and starts it with a loader, and the loader's input is the agent. So no command line holds anything of the
  * user's, and the host needs no other program. Each stage prints a marked line, among whatever login scripts print.
  */
 import type { Host } from '../settings/machines/hosts.ts'
 import { LOGIN_MS, OLDEST_NODE } from './limits.ts'
 
-export const REMOTE_COMMAND = 'sh'
+export const REMOTE_COMMAND = '/bin/sh'
 
 const MARK = 'grapevine-host:'
 
@@ -89,7 +89,7 @@ export function loginCause({ stages, stderr, code }: FailedLogin, name: string, 
   if (UNKNOWN_KEY.test(stderr)) return `its host key is not known; log in once with \`ssh ${name}\` to accept it`
   if (WANTS_PASSWORD.test(stderr))
     return `ssh cannot log in without a password (${said}); install your key with \`ssh-copy-id ${name}\`, or load it with ssh-add`
-  if (code === COMMAND_NOT_FOUND) return `ssh, or sh on the host, was not found (${said}); install OpenSSH, or set GRAPEVINE_SSH`
+  if (code === COMMAND_NOT_FOUND) return `ssh, or /bin/sh on the host, was not found (${said}); install OpenSSH, or set GRAPEVINE_SSH`
   const why = code === null ? `no answer within ${LOGIN_MS / 1_000} s` : said || `ssh exited with code ${code}`
   return `unreachable (${why}); check its name, that it is up, and that \`ssh ${name}\` logs in without questions`
 }

@@ -71,6 +71,7 @@ export class Ssh {
       this.#questions = asked.catch(() => undefined)
       outcome = await asked
     }
+    if (signal.aborted && 'close' in outcome) await outcome.close()
     signal.throwIfAborted()
     if ('stages' in outcome) throw hostFailure(loginCause(outcome, quoted(host.name), host.node))
     return outcome

@@ -7,6 +7,7 @@ import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
 import { listFiles } from '../envs/files/listing.ts'
 import { withOffset } from '../envs/indexed.ts'
 import { optionsHere, withFileArguments } from '../envs/python/tasks/arguments.ts'
+import { isOwnTask } from '../envs/python/tasks/names.ts'
 import { findEnvironment } from '../envs/registry.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
 import { modulesOf } from '../platform/node/modules/sources.ts'
@@ -36,7 +37,6 @@ export interface Task {
 /** The settings that mean the same on every machine. */
 const PASSED_ON = [
   'engine',
-  'actors',
   'nice',
   'metrics',
   'until',
@@ -50,10 +50,10 @@ const PASSED_ON = [
 
 /** `folder`: the data folder, which may hold the run. */
 export async function taskOf(settings: PeerSettings, folder: string): Promise<Task> {
-  const { id, options, excluded } = await environmentOf(settings, folder)
+  const { id, options, excluded, isOwn } = await environmentOf(settings, folder)
   const [module] = settings.modules
   const { inPython, joinFlag } = sourceOf(id)
-  if (module === undefined && joinFlag === '--env') {
+  if (module === undefined && (isOwn || joinFlag === '--env')) {
     const message = `--hosts copies the environment's files, and no file is named for ${id}; name its module with --env.`
     throw new GrapevineError('usage', 'local', message)
   }
@@ -76,8 +76,9 @@ export async function taskOf(settings: PeerSettings, folder: string): Promise<Ta
   const nameOf = (path: string) => slashed(relative(root, path))
   const local = localOf({ ...settings, environmentOptions: {} }, false)
   const shared = {
-    ...Object.fromEntries(Object.entries(local).filter(([name, value]) => PASSED_ON.includes(name) && !(name === 'actors' && value === 0))),
+    ...Object.fromEntries(Object.entries(local).filter(([name]) => PASSED_ON.includes(name))),
     ...(byId ? (inPython ? { env: module?.file ?? id } : {}) : { env: fromCwd(resolve(listing!.folder, listing!.named!)) }),
+    ...(settings.actors === 0 ? {} : { actors: settings.actors }),
     ...(network === null ? {} : { network: fromCwd(network) }),
     ...(settings.include.length === 0 ? {} : { include: listing!.included.map((name) => fromCwd(resolve(listing!.folder, name))) }),
     ...(settings.listen.every(isLoopback) ? {} : { lan: true, 'no-mdns': true }),
@@ -104,9 +105,10 @@ async function environmentOf({ run, continues, environmentOptions }: PeerSetting
     if ('found' in run && error instanceof GrapevineError && error.code === 'no_checkpoint') return null
     throw error
   })
-  if (stored === null) return { id: 'found' in run ? run.found.environment : '', options: environmentOptions, excluded: [] }
+  if (stored === null) return { id: 'found' in run ? run.found.environment : '', options: environmentOptions, excluded: [], isOwn: false }
   const { environment } = requireOwn(decodeManifest(stored.manifestBytes))
-  return { id: environment.id, options: optionsHere(environment, environmentOptions), excluded: environment.files?.excluded ?? [] }
+  const { id, version, files } = environment
+  return { id, options: optionsHere(environment, environmentOptions), excluded: files?.excluded ?? [], isOwn: isOwnTask(id, version) }
 }
 
 function differing(options: Options, from: Options): Options {

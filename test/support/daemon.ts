@@ -58,7 +58,7 @@ export class TestDaemon {
     })
   }
 
-  /** `grapevine ARGS --json` with a fresh data folder, unless `dataDir` is one; `before`: what runs it, such as a network namespace; `node` is another Node; `launcher` is another grapevine.cjs than the source tree's; `stepsPerSecond`: at most, null for as many as it can. */
+  /** `grapevine ARGS --json` with a fresh data folder, unless `dataDir` is one; `before`: what runs it, such as a network namespace; `node` is another Node; `launcher` is another grapevine.cjs than the source tree's; `stepsPerSecond`: at most, null for as many as it can; `env`: further variables. */
   static spawn(
     context: Pick<TestContext, 'after'>,
     args: readonly string[],
@@ -68,6 +68,8 @@ export class TestDaemon {
       before = [] as readonly string[],
       node = process.execPath,
       stepsPerSecond = STEPS_PER_SECOND as number | null,
+      env = {} as NodeJS.ProcessEnv,
+      cwd = process.cwd(),
     } = {},
   ): TestDaemon {
     const until = args.includes('--until') ? [] : ['--until', `minutes=${ORPHAN_MINUTES}`]
@@ -75,6 +77,8 @@ export class TestDaemon {
     const [program = node, ...words] = [...before, node]
     const child = spawn(program, [...words, launcher, ...args, '--json', '--data-dir', dataDir, ...until, ...pace], {
       stdio: ['ignore', 'pipe', 'pipe'],
+      env: { ...process.env, ...env },
+      cwd,
     })
     running.add(child)
     const daemon = new TestDaemon(`grapevine ${args.join(' ')}`, child, dataDir)

@@ -3,9 +3,11 @@
  * settings and secrets, which only the user reads, what it prints (`peer.log`), and the name of the process, by which any later agent finds it.
  */
 import { spawn } from 'node:child_process'
-import { closeSync, existsSync, fstatSync, mkdirSync, openSync, writeFileSync } from 'node:fs'
-import { readFile, rm, writeFile } from 'node:fs/promises'
+import { once } from 'node:events'
+import { closeSync, createReadStream, existsSync, fstatSync, mkdirSync, openSync, writeFileSync } from 'node:fs'
+import { readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { setTimeout as wait } from 'node:timers/promises'
 import type { PeerStatus } from '../../observe/events.ts'
 import { askDaemon } from '../../platform/node/control.ts'
@@ -41,6 +43,9 @@ interface Launched extends ProcessName {
 const PROCESS_FILE = 'process.json'
 const LOG_FILE = 'peer.log'
 
+/** Done, and ended unsolved. */
+const GOOD_EXIT_CODES = [0, 4]
+
 export interface PeerProcess {
   /** It ran before this agent came. */
   readonly adopted: boolean
@@ -53,8 +58,8 @@ export async function ensurePeer(folder: string, { program, cwd, env }: Command,
   const running = await runningIn(folder)
   if (running !== null) return { adopted: true, ended: untilGone(running, WATCH_MS).then(() => causeOfEnd(folder, running, null)) }
   mkdirSync(folder, { recursive: true, mode: 0o700 })
-  const privateFile = (name: string, text: string) => {
-    writeFileSync(join(folder, name), text, { mode: 0o600 })
+  const privateFile = (name: string, content: string) => {
+    writeFileSync(join(folder, name), content, { mode: 0o600 })
     return join(folder, name)
   }
   const key = job.swarmKey === null ? {} : { 'swarm-key': privateFile('swarm.key', job.swarmKey) }
@@ -65,14 +70,12 @@ export async function ensurePeer(folder: string, { program, cwd, env }: Command,
   const words = [program, 'join', job.address, '--config', settings, '--data-dir', folder, '--continue', '--quiet']
   const child = spawn(process.execPath, words, { cwd, env, detached: true, windowsHide: true, stdio: ['ignore', log, log] })
   closeSync(log)
-  const exit = new Promise<string | null>((resolve) => {
-    child.on('error', (error) => resolve(error.message)).on('exit', (_, signal) => resolve(signal))
-  })
+  if (child.pid === undefined) throw new Error(`its process could not be started (${(await once(child, 'error'))[0]})`)
+  const exit = once(child, 'exit')
   child.unref()
-  if (child.pid === undefined) throw new Error(`its process could not be started (${await exit})`)
   const launched = { ...(await nameOf(child.pid)), logFrom }
   await writeFile(join(folder, PROCESS_FILE), JSON.stringify(launched))
-  return { adopted: false, ended: exit.then((signal) => causeOfEnd(folder, launched, signal)) }
+  return { adopted: false, ended: exit.then(([code, signalName]) => causeOfEnd(folder, launched, code ?? signalName)) }
 }
 
 /** Resolves with its status once it has its run, or with null where it ends before. */
@@ -119,12 +122,19 @@ async function untilGone(name: ProcessName, periodMs: number): Promise<void> {
   while (await isRunning(name)) await wait(periodMs, undefined, { ref: false })
 }
 
-/** A peer that leaves in good order prints no error and gives its folder back. */
-async function causeOfEnd(folder: string, { logFrom }: Launched, signalName: string | null): Promise<string | null> {
+/** `exit`: how the process ended, where this agent started it; null: only its folder tells, which a peer gives back when it leaves in good order. */
+async function causeOfEnd(folder: string, { logFrom }: Launched, exit: number | string | null): Promise<string | null> {
+  if (typeof exit === 'number' && GOOD_EXIT_CODES.includes(exit)) return null
   const log = join(folder, LOG_FILE)
-  const printed = (await readFile(log).catch(() => Buffer.alloc(0))).subarray(logFrom).toString().slice(-KEPT_OUTPUT_CHARACTERS)
+  const printed = await endOfLog(log, logFrom).catch(() => '')
   const error = [...printed.matchAll(/^(?:error|grapevine|grapevine failed): (.*)/gm)].at(-1)?.[1]
-  if (error !== undefined) return error
-  if (signalName === null && !existsSync(join(folder, 'lock'))) return null
-  return `its process ${signalName === null ? 'ended without warning' : `was killed by ${signalName}`}; its output is in ${log}`
+  if (error !== undefined && typeof exit !== 'string') return error
+  if (exit === null && !existsSync(join(folder, 'lock'))) return null
+  const how = exit === null ? 'ended without warning' : typeof exit === 'string' ? `was killed by ${exit}` : `exited with code ${exit}`
+  return `its process ${how}; its output is in ${log}`
+}
+
+async function endOfLog(path: string, from: number): Promise<string> {
+  const start = Math.max(from, (await stat(path)).size - KEPT_OUTPUT_CHARACTERS)
+  return text(createReadStream(path, { start }))
 }

@@ -69,6 +69,8 @@ export function readHost(entry: unknown): Read<Host> {
   const { name, peers = 1, ...fields } = typeof entry === 'string' ? fieldsOf(entry.trim()) : (Object(entry) as Record<string, unknown>)
   if (typeof name !== 'string' || name === '' || /\p{C}/u.test(name))
     return { fault: `has an entry without a host name: ${shown(entry)}; write them as a,b:4` }
+  if (/^\.{0,2}\//.test(name))
+    return { fault: `has the path ${shown(name)} where a host is expected; give the entries of that file as a list` }
   const count = wholeNumber(peers, 1, MAX_PEERS_PER_HOST)
   if ('fault' in count)
     return { fault: `has ${shown(entry)}, whose number of peers ${count.fault}; for a port of ssh write ssh://${name}:PORT` }

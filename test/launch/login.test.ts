@@ -1,0 +1,64 @@
+/** How a host's Node is found, and the one line for a host that cannot be logged in to. */
+import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { loginCause, loginScript } from '../../src/launch/login.ts'
+import { Ssh } from '../../src/launch/ssh.ts'
+import { FakeHosts, program } from '../support/hosts.ts'
+
+const NO_NEWS = { ended: () => undefined, carry: () => undefined }
+const node = (version: string, name = version) => `#!/bin/sh\nif [ "$1" = --version ]; then echo ${version}; else echo "runs ${name}"; fi\n`
+
+test('Node is taken from the PATH, the Python package, a version manager or node=, whichever is new enough', (context) => {
+  const home = new FakeHosts(context).add('a')
+  const started = (host = {}) => {
+    const { stdout } = spawnSync('/bin/sh', { input: loginScript(host), env: { HOME: home, PATH: join(home, 'bin') }, encoding: 'utf8' })
+    return /^runs (.*)/m.exec(stdout)?.[1]
+  }
+  program(join(home, 'bin/node'), node('v20.1.0'))
+  program(join(home, '.nvm/versions/node/v18.0.0/bin/node'), node('v18.0.0'))
+  assert.equal(started(), undefined)
+  program(join(home, '.nvm/versions/node/v24.0.0/bin/node'), node('v24.0.0', 'nvm'))
+  assert.equal(started(), 'nvm')
+  const odd = `it's "$(touch made)"`
+  program(join(home, odd, 'python'), '#!/bin/sh\necho "$HOME/wheel/node"\n')
+  program(join(home, 'wheel/node'), node('v22.0.0', 'wheel'))
+  assert.equal(started({ python: `~/${odd}/python` }), 'wheel')
+  assert.equal(existsSync(join(home, 'made')), false)
+  program(join(home, 'bin/node'), node('v22.0.0', 'path'))
+  assert.equal(started(), 'path')
+  assert.equal(started({ node: 'wheel/node' }), 'wheel')
+})
+
+test('a host that cannot be used gives its cause and the fix', async (context) => {
+  const hosts = new FakeHosts(context)
+  const refusing = (said: string) => `echo '${said}' >&2; exit 255`
+  hosts.add('password', refusing('me@password: Permission denied (publickey,password).'))
+  hosts.add('new', refusing('Host key verification failed.'))
+  hosts.add('bare', 'PATH=/nowhere')
+  program(join(hosts.add('old', 'PATH=$HOME'), 'node'), node('v18.19.0'))
+  const causes: Record<string, RegExp> = {
+    'my $(host)': /^unreachable \(ssh: Could not resolve hostname my \$\(host\): .*that `ssh 'my \$\(host\)'` logs in/,
+    password: /^ssh cannot log in without a password .* `ssh-copy-id password`/,
+    new: /^its host key is not known; log in once with `ssh new`/,
+    bare: /^no Node was found; install Node 22 or newer or the Python package/,
+    old: /^its Node v18.19.0 is too old; install Node 22/,
+    '-oProxyCommand=x': /^ssh takes no such host name/,
+  }
+  const ssh = new Ssh({ command: hosts.ssh })
+  const connect = (name: string, through = ssh) => through.connect({ name, peers: 1 }, NO_NEWS, new AbortController().signal)
+  for (const [name, message] of Object.entries(causes)) await assert.rejects(connect(name), { code: 'host_failed', message })
+  assert.equal(hosts.calls.length, 5)
+  assert.ok(hosts.calls.every((call) => call.startsWith('-o BatchMode=yes ') && call.endsWith(' /bin/sh')))
+  await assert.rejects(connect('a', new Ssh({ command: 'no-such-ssh -q' })), { message: /was not found .*; install OpenSSH/ })
+  assert.match(loginCause({ stages: [], stderr: '', code: null }, 'a'), /^unreachable \(no answer within 13 s\)/)
+
+  // In a terminal, ssh gets a second attempt in which it may ask.
+  await assert.rejects(connect('password', new Ssh({ command: hosts.ssh, interactive: true })), { message: causes.password })
+  assert.deepEqual(
+    hosts.calls.slice(5).map((call) => call.includes('BatchMode')),
+    [true, false],
+  )
+})

@@ -1,0 +1,85 @@
+/** `--hosts` as a list, a file, a field of a settings file and a part of a dry run; and what follows from it for the launcher. */
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { dryRun } from '../../src/cli/dry-run.ts'
+import { withHostsFiles } from '../../src/launch/hosts-file.ts'
+import { readHosts } from '../../src/settings/machines/hosts.ts'
+import { settingsIn } from '../../src/settings/printed.ts'
+import { resolveSettings } from '../../src/settings/settings.ts'
+import { FakeHosts } from '../support/hosts.ts'
+
+function settingsOf(flags: Record<string, unknown>, values?: unknown) {
+  const file = values === undefined ? null : { path: 'run.yaml', values }
+  return resolveSettings({ command: 'start', addresses: [], flags, file, cores: 12, randomSeed: 1 })
+}
+
+test('entries name a host as ssh does, with a number of peers, and add up', () => {
+  const entries = ['a, me@b:4,a', 'fe80::1', 'me@[::1]:2', 'ssh://c:2222', 'ssh://d:2222:3', "it's $(x):2 python='/my env/python' cores=3"]
+  assert.deepEqual(readHosts(entries), {
+    value: [
+      { name: 'a', peers: 2 },
+      { name: 'me@b', peers: 4 },
+      { name: 'fe80::1', peers: 1 },
+      { name: 'me@::1', peers: 2 },
+      { name: 'ssh://c:2222', peers: 1 },
+      { name: 'ssh://d:2222', peers: 3 },
+      { name: "it's $(x)", peers: 2, python: '/my env/python', cores: 3 },
+    ],
+  })
+})
+
+test('a wrong entry, and what cannot go with hosts, is refused with the way out', () => {
+  const refused: [Record<string, unknown>, RegExp][] = [
+    [{ hosts: 'a,,b' }, /--hosts has an entry without a host name/],
+    [{ hosts: [] }, /names no host/],
+    [{ hosts: 'a:0' }, /number of peers must be a whole number from 1 to 256/],
+    [{ hosts: 'a:2222' }, /for a port of ssh write ssh:\/\/a:PORT/],
+    [{ hosts: 'a:200,a:200' }, /more than 256 peers on "a"/],
+    [{ hosts: 'a slots=4' }, /has "slots" for "a"; a host takes python=, node=, cores=/],
+    [{ hosts: 'a python=' }, /python= for "a", which must be a path/],
+    [{ hosts: 'a python=x,a python=y' }, /names "a" twice with different settings/],
+    [{ hosts: './hosts' }, /give the entries of that file as a list/],
+    [{ hosts: 'a', allow: 'friends' }, /--allow cannot list the peers that --hosts will launch/],
+  ]
+  for (const [flags, message] of refused) assert.throws(() => settingsOf(flags), { code: 'usage', message })
+  const joining = { command: 'join', addresses: ['127.0.0.1:1'], flags: { hosts: 'a' }, file: null, randomSeed: 1 } as const
+  assert.throws(() => resolveSettings(joining), { message: /--hosts goes with start/ })
+})
+
+test('a hosts file has comments and fields, and its faults name the line', async (context) => {
+  const path = join(new FakeHosts(context).root, 'hosts')
+  writeFileSync(path, '# the lab\r\na:2\tpython=~/a,b/python  # fast\r\n\r\nb\r\n')
+  assert.deepEqual(await withHostsFiles({ hosts: [path, 'c'] }), {
+    hosts: [{ name: 'a', peers: 2, python: '~/a,b/python' }, { name: 'b', peers: 1 }, 'c'],
+  })
+  writeFileSync(path, 'a\nb:many\n')
+  await assert.rejects(withHostsFiles({ hosts: path }), { code: 'usage', message: /^Line 2 of .* \(--hosts\) has "b:many"/ })
+  await assert.rejects(withHostsFiles({ hosts: 'missing-hosts.txt' }), { message: /^Cannot read the hosts in missing-hosts.txt/ })
+})
+
+test('other hosts make the launcher listen on the network, and localhost divides the cores', () => {
+  const facts = (flags: Record<string, unknown>) => {
+    const { listen, mdns, trust, cores } = settingsOf(flags)
+    return [listen[0], mdns, trust, cores]
+  }
+  assert.deepEqual(facts({ hosts: 'a' }), ['/ip4/0.0.0.0/tcp/0', false, true, 11])
+  assert.deepEqual(facts({ hosts: 'a', listen: '127.0.0.1:0' }), ['/ip4/127.0.0.1/tcp/0', false, true, 11])
+  assert.deepEqual(facts({ hosts: 'localhost:3' }), ['/ip4/127.0.0.1/tcp/0', false, true, 3])
+  assert.deepEqual(facts({ hosts: 'localhost', lan: true }), ['/ip4/0.0.0.0/tcp/0', true, false, 6])
+  assert.deepEqual(
+    settingsOf({ hosts: 'a,b cores=8', cores: 2 }).hosts?.map(({ cores }) => cores),
+    [2, 8],
+  )
+})
+
+test('a dry run with hosts is a settings file, which opens nothing once they are taken out', () => {
+  const flags = { hosts: 'a:2 python=/opt/python,localhost' }
+  const printed = JSON.parse(dryRun(settingsOf(flags), { flags, file: null }, true))
+  assert.deepEqual(settingsOf({}, settingsIn(printed)).hosts, settingsOf(flags).hosts)
+  assert.deepEqual(settingsOf({ hosts: 'localhost' }, settingsIn(printed)).listen, ['/ip4/127.0.0.1/tcp/0'])
+  delete printed.settings.hosts
+  const alone = settingsOf({}, settingsIn(printed))
+  assert.ok(!alone.trust || alone.listen.every((address) => address.includes('127.0.0.1')))
+})

@@ -1,0 +1,112 @@
+/** `--hosts` over a real sshd in each of three network namespaces, each with an empty home folder (skipped without root or OpenSSH). */
+import assert from 'node:assert/strict'
+import { execFile, execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { type TestContext, test } from 'node:test'
+import { promisify } from 'node:util'
+import type { PeerStatus } from '../../src/observe/events.ts'
+import { askDaemon } from '../../src/platform/node/control.ts'
+import { readInitialWeights } from '../../src/policies/files/initial-weights.ts'
+import { quoted } from '../../src/util/shell/quoted.ts'
+import { withoutGymnasium } from '../envs/bridge/support.ts'
+import { TestDaemon } from '../support/daemon.ts'
+import { eventually, FakeHosts, peersIn, processesIn } from '../support/hosts.ts'
+import { NatNetwork } from '../support/nat.ts'
+
+const DEADLINE_MS = 180_000
+const SSHD = '/usr/sbin/sshd'
+const PROGRAM = join(import.meta.dirname, '../../src/cli/grapevine.cjs')
+const NAMES = ['a', 'b', 'c']
+const skip = NatNetwork.missing() ?? (existsSync(SSHD) ? withoutGymnasium() : 'needs the server of OpenSSH')
+
+/** Resolves with the command that logs in to them. */
+async function startServers(context: TestContext, network: NatNetwork, hosts: FakeHosts): Promise<string> {
+  const inRoot = (name: string) => join(hosts.root, name)
+  for (const key of ['host-key', 'user-key']) execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', inRoot(key)])
+  // Where sshd confines what it runs before a login.
+  mkdirSync('/run/sshd', { recursive: true })
+  const entries = NAMES.map(async (name) => {
+    const { before, host } = network.open()
+    mkdirSync(hosts.home(name), { recursive: true })
+    const options = [`HostKey "${inRoot('host-key')}"`, `AuthorizedKeysFile "${inRoot('user-key.pub')}"`, 'StrictModes no', 'PidFile none']
+    const variables = `SetEnv "HOME=${hosts.home(name)}" "PATH=${dirname(process.execPath)}:${process.env.PATH}"`
+    writeFileSync(inRoot(`sshd-${name}`), [...options, variables, `ListenAddress ${host}`, ''].join('\n'))
+    const server = spawn(before[0]!, [...before.slice(1), SSHD, '-D', '-e', '-f', inRoot(`sshd-${name}`)])
+    context.after(() => void server.kill())
+    assert.match(String(await once(server.stderr, 'data')), /listening/)
+    server.stderr.resume()
+    return `Host ${name}\n  HostName ${host}\n`
+  })
+  writeFileSync(inRoot('known-hosts'), `* ${readFileSync(inRoot('host-key.pub'), 'utf8')}`)
+  const all = `Host *\n  IdentityFile "${inRoot('user-key')}"\n  UserKnownHostsFile "${inRoot('known-hosts')}"\n  CheckHostIP no\n`
+  writeFileSync(inRoot('config'), [...(await Promise.all(entries)), all].join(''))
+  return `ssh -F ${quoted(inRoot('config'))}`
+}
+
+test('one command each trains courier on three hosts, restarts one, moves all to an edit, stops them, and exports', {
+  skip,
+}, async (context) => {
+  const [network, hosts] = [new NatNetwork(), new FakeHosts(context)]
+  context.after(() => network.remove())
+  const env = { GRAPEVINE_SSH: await startServers(context, network, hosts) }
+  const [office, laptop] = [network.open(), network.behindNat('port')]
+  const cwd = join(hosts.root, 'project')
+  const dataDir = join(cwd, 'run')
+  cpSync(join(import.meta.dirname, '../support/courier'), cwd, { recursive: true })
+  const start = async ({ before }: typeof office, ...more: readonly string[]) => {
+    const args = ['start', '--env', './courier.py', '--set', 'env.processes=1', '--hosts', NAMES.join(), ...more]
+    const daemon = TestDaemon.spawn(context, args, { before, cwd, dataDir, env, stepsPerSecond: null })
+    const settled = NAMES.map((name) => daemon.event('host', DEADLINE_MS, ({ host, state }) => host === name && state !== 'copying'))
+    return { daemon, said: (await Promise.all(settled)).map(({ message }) => message) }
+  }
+  const grapevine = (...args: readonly string[]) =>
+    promisify(execFile)(laptop.before[0]!, [...laptop.before.slice(1), process.execPath, PROGRAM, ...args], {
+      cwd,
+      env: { ...process.env, ...env },
+    })
+  const peerOn = (name: string) => peersIn(hosts.home(name))[0]!
+  const statusOn = async (name: string) => (await askDaemon(peerOn(name).dataDir, 'status')) as PeerStatus
+  const partners = ({ peers }: PeerStatus) =>
+    peers.filter(({ state, connected, trusted, steps }) => state === 'alive' && connected && trusted && steps)
+  const trainsWithAll = (daemon: TestDaemon) => daemon.status(DEADLINE_MS, (now) => partners(now).length === NAMES.length)
+
+  const first = await start(office)
+  for (const said of first.said) assert.match(said, /^copied \d+ files, started 1 peer$/)
+  const { run } = await trainsWithAll(first.daemon)
+  const key = readFileSync(join(dataDir, 'swarm.key'), 'utf8').slice(-64)
+  assert.ok(!JSON.stringify([processesIn(hosts.root), first.daemon.events]).includes(key))
+
+  // The hosts go on together without the launcher.
+  await first.daemon.kill()
+  const mixesWithB = async () => (await statusOn('a')).peers.find(({ name }) => name === 'b')?.mixes ?? 0
+  const before = await mixesWithB()
+  await eventually('a averages with b', DEADLINE_MS, async () => (await mixesWithB()) > before)
+
+  // No host can dial the launcher where it comes back.
+  process.kill(peerOn('c').pid, 'SIGKILL')
+  const second = await start(laptop, '--continue')
+  assert.deepEqual(second.said, ['1 peer already running', '1 peer already running', 'started 1 peer'])
+  assert.equal((await trainsWithAll(second.daemon)).run, run)
+
+  writeFileSync(join(cwd, 'tariff.py'), readFileSync(join(cwd, 'tariff.py'), 'utf8').replace('0.005', '0.006'))
+  // Without a learning rate to speak of, the weights stay those that the run began with.
+  await askDaemon(dataDir, 'pause')
+  const third = await start(laptop, '--init-from', 'run', '--set', 'learningRate=1e-12')
+  for (const said of third.said) assert.equal(said, 'copied 1 file, started 1 peer, stopped 1 earlier peer')
+  const next = await trainsWithAll(third.daemon)
+  assert.notEqual(next.run, run)
+  for (const name of NAMES) assert.deepEqual([peersIn(hosts.home(name)).length, (await statusOn(name)).run], [1, next.run])
+  assert.match(
+    third.daemon.all('warning').find(({ code }) => code === 'init_from')!.message,
+    /begins with the weights in run, .*tariff\.py/,
+  )
+
+  assert.match((await grapevine('stop', '--all', '--data-dir', 'run')).stdout, /and the peers on a, b, c\n$/)
+  assert.equal((await third.daemon.ended).code, 0)
+  await eventually('no process is left', 10_000, () => processesIn(join(hosts.root, 'homes')).length === 0)
+
+  await grapevine('export', 'run', '--env', './courier.py', '--out', 'policy.safetensors')
+  assert.ok(Object.keys((await readInitialWeights(join(cwd, 'policy.safetensors'))).tensors).length > 0)
+})
