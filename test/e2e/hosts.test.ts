@@ -114,10 +114,10 @@ test('SIGTERM leaves the peers running, and stop --all says which hosts it could
   await untilGone()
 })
 
-test("in the library, the launcher's goal ends the launched peers too", { skip }, async (context) => {
+test("in the library, the launcher's goal ends the launched peers too, also one that hangs", { skip }, async (context) => {
   const { dataDir, hosts, untilGone } = setUp(context)
-  await using peer = createPeer({ hosts: 'localhost', dataDir, until: 'steps=2000', set: { maxStepsPerSecond: 1_000 } })
-  // Its own goal is out of reach while it is paused.
+  const peer = createPeer({ hosts: 'localhost', dataDir, until: 'steps=2000', set: { maxStepsPerSecond: 1_000 } })
+  context.after(() => peer.stop())
   peer.once('listening', () => void peer.pause())
   const states: string[] = []
   peer.on('host', ({ state }) => states.push(state))

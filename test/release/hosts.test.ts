@@ -91,9 +91,7 @@ test('one command each trains courier on three hosts, restarts one, moves all to
   assert.equal((await trainsWithAll(second.daemon)).run, run)
 
   writeFileSync(join(cwd, 'tariff.py'), readFileSync(join(cwd, 'tariff.py'), 'utf8').replace('0.005', '0.006'))
-  // Without a learning rate to speak of, the weights stay those that the run began with.
-  await askDaemon(dataDir, 'pause')
-  const third = await start(laptop, '--init-from', 'run', '--set', 'learningRate=1e-12')
+  const third = await start(laptop, '--init-from', 'run')
   for (const said of third.said) assert.equal(said, 'copied 1 file, started 1 peer, stopped 1 earlier peer')
   const next = await trainsWithAll(third.daemon)
   assert.notEqual(next.run, run)
