@@ -18,6 +18,7 @@ const skip = process.platform === 'linux' ? false : 'finds processes in /proc'
 function setUp(context: TestContext) {
   const hosts = new FakeHosts(context)
   const cwd = join(hosts.root, 'project')
+  mkdirSync(cwd)
   const dataDir = join(cwd, 'run')
   const write = (name: string, text: string) => {
     mkdirSync(dirname(join(cwd, name)), { recursive: true })
