@@ -10,6 +10,7 @@
 import { resolve } from 'node:path'
 import { createPeer, type DaemonOverrides, type PeerDaemon } from '../daemon/daemon.ts'
 import { Listeners } from '../daemon/listeners.ts'
+import { fetchSwarmPolicies } from '../daemon/swarm-policies.ts'
 import type { HostEvent, PeerEvent, PeerStatus } from '../observe/events.ts'
 import type { HostRow } from '../observe/terminal/hosts-text.ts'
 import { askDaemon, stopDaemon } from '../platform/node/control.ts'
@@ -191,6 +192,8 @@ export class Launcher implements PeerDaemon {
   }
 
   async #stop(reason: string): Promise<void> {
+    // Peers hand their best policies over as they stop, but not a large one. Ctrl-C does not wait for those.
+    if (this.#ownsPeers && this.dataDir !== null && reason !== 'interrupted') await fetchSwarmPolicies(this.dataDir)
     await this.#leaveHosts()
     await this.#daemon?.stop(reason)
     this.#listeners.tellLast({ event: 'stopped', reason, steps: this.#steps })

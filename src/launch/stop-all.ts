@@ -1,4 +1,5 @@
-/** `stop --all`: stops the daemon of a data folder and the peers that it launched, whether or not that daemon still runs. */
+/** `stop --all`: stops the daemon of a data folder and the peers that it launched, whether or not that daemon still runs. Their best policies are kept. */
+import { fetchSwarmPolicies } from '../daemon/swarm-policies.ts'
 import type { HostEvent } from '../observe/events.ts'
 import { stopDaemon } from '../platform/node/control.ts'
 import { findDaemon } from '../store/data-folder.ts'
@@ -27,6 +28,7 @@ export async function stopAll(named: string | null, ssh: SshOptions, emit: (even
   const asking = daemon || !before.exists ? stopDaemon(folder, { all: true, extraMs: HOSTS_STOP_MS }) : Promise.resolve()
   await asking.catch(() => undefined)
   const context = { folder, record: await HostRecord.load(folder), ssh: new Ssh(ssh), emit }
+  if (!daemon && before.hosts.length > 0) await fetchSwarmPolicies(folder)
   await Promise.all(context.record.hosts.map((host) => new LaunchedHost(host, context).stop()))
   await asking
   const message = context.record.stillRunning(named ?? folder)

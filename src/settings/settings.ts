@@ -30,8 +30,8 @@ import {
   MAX_STEPS_PER_SECOND,
 } from './limits.ts'
 import { typedFlags } from './machines/commands.ts'
-import { type Rendezvous, rendezvousOf, type Variables } from './machines/rendezvous.ts'
 import { coresOfEach, type Host, hasRemote, isLocal, refuseWithHosts } from './machines/hosts.ts'
+import { type Rendezvous, rendezvousOf, type Variables } from './machines/rendezvous.ts'
 import { chooseRun, isRunDigits, type RunChoice } from './run-choice.ts'
 
 export type Until =
@@ -194,7 +194,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   // Threads that act are of no use to an observer, and cannot run a model of one's own.
   const isAgents = (sources.modules ?? []).some(({ file: module }) => namedSource(module)?.kind === 'program')
   const hosts = given.hosts?.map((host) => (given.cores === undefined ? host : { cores: given.cores, ...host }))
-  if (hosts !== undefined) refuseWithHosts(sources.command, given.allow !== undefined, isAgents || sources.program != null, faults)
+  if (hosts !== undefined) refuseWithHosts(sources.command, given, isAgents || sources.program != null, faults)
   const beside = hosts?.find(isLocal)?.peers
   const cores = given.cores ?? (beside === undefined ? defaultCores(sources.cores ?? 1) : coresOfEach(sources.cores ?? 1, beside + 1))
   const threadCores = given.observe === true || given.network !== undefined || isAgents ? 1 : cores

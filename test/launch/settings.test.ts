@@ -41,6 +41,7 @@ test('a wrong entry, and what cannot go with hosts, is refused with the way out'
     [{ hosts: 'a python=' }, /python= for "a", which must be a path/],
     [{ hosts: 'a python=x,a python=y' }, /names "a" twice with different settings/],
     [{ hosts: './hosts' }, /give the entries of that file as a list/],
+    [{ hosts: 'a', rendezvous: '127.0.0.1:4001' }, /with --rendezvous a scheduler does/],
     [{ hosts: 'a', allow: 'friends' }, /--allow cannot list the peers that --hosts will launch/],
   ]
   for (const [flags, message] of refused) assert.throws(() => settingsOf(flags), { code: 'usage', message })

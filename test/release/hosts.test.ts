@@ -105,6 +105,7 @@ test('one command each trains courier on three hosts, restarts one, moves all to
   assert.equal((await third.daemon.ended).code, 0)
   await eventually('no process is left', 10_000, () => processesIn(join(hosts.root, 'homes')).length === 0)
 
-  await grapevine('export', 'run', '--env', './courier.py', '--out', 'policy.safetensors')
+  const exported = await grapevine('export', 'run', '--of', 'swarm', '--env', './courier.py', '--out', 'policy.safetensors')
+  context.diagnostic(exported.stdout + exported.stderr)
   assert.ok(Object.keys((await readInitialWeights(join(cwd, 'policy.safetensors'))).tensors).length > 0)
 })

@@ -39,9 +39,16 @@ export function coresOfEach(available: number, peers: number): number {
 }
 
 /** What cannot go with hosts. `isDriven`: a program steps the environment or learns. */
-export function refuseWithHosts(command: 'start' | 'join', hasAllowList: boolean, isDriven: boolean, faults: Faults): void {
+export function refuseWithHosts(
+  command: 'start' | 'join',
+  given: { readonly allow?: unknown; readonly rendezvous?: unknown },
+  isDriven: boolean,
+  faults: Faults,
+): void {
   if (command === 'join') faults.add('usage', HOSTS_GO_WITH_START)
-  if (hasAllowList)
+  if (given.rendezvous !== undefined)
+    faults.add('usage', '--hosts starts the peers itself, and with --rendezvous a scheduler does; leave one of the two out.')
+  if (given.allow !== undefined)
     faults.add('usage', '--allow cannot list the peers that --hosts will launch; leave it out, since a swarm key closes the run.')
   if (isDriven)
     faults.add('usage', '--hosts starts Grapevine on each host, and cannot start your program; start it on each machine yourself.')
