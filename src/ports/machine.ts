@@ -13,9 +13,20 @@ export interface StepCost {
 /**
  * What limits the speed. `unmeasured`: the environment is built in, or steps where no worker can; `fast_steps`: an exchange with another worker would
  * cost as much as it saves; `given`: the user's number of workers; `environments`: each has a worker; `updates`: they take longer than collecting;
- * `pace`: `maxStepsPerSecond`; `refused`: the environment could not be created in more workers or instances.
+ * `pace`: `maxStepsPerSecond`; `refused`: the environment could not be created in more workers or instances; `shared_state`: a module's
+ * instances depend on each other, and `--deterministic` wants the same curve on any machine.
  */
-export type MachineReason = 'unmeasured' | 'fast_steps' | 'given' | 'cores' | 'memory' | 'environments' | 'updates' | 'pace' | 'refused'
+export type MachineReason =
+  | 'unmeasured'
+  | 'fast_steps'
+  | 'given'
+  | 'cores'
+  | 'memory'
+  | 'environments'
+  | 'updates'
+  | 'pace'
+  | 'refused'
+  | 'shared_state'
 
 /** Numbers that the user chose, and that a plan leaves as they are. */
 export type Chosen = 'actors' | 'threads' | 'environments'

@@ -26,6 +26,7 @@ export function summaryOf(plan: MachinePlan, { environment, maxStepsPerSecond }:
     updates: 'the updates',
     pace: `maxStepsPerSecond=${maxStepsPerSecond}`,
     refused: 'the environment, which failed in more workers or instances',
+    shared_state: 'one thread, which --deterministic needs as the instances share state or draw without a seed',
   }
   return `${several(vectors * environments, 'environment')}${cost} in ${where}${kernels}; the speed is limited by ${limits[plan.reason]}`
 }

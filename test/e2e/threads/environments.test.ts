@@ -1,14 +1,18 @@
 /** The instances of a module in worker threads, against the same instances in one thread. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { allocateActions, allocateBuffers } from '../../../src/envs/buffers.ts'
 import { makeVectorEnv, stepsInThreads } from '../../../src/envs/registry.ts'
 import type { VectorEnvironment } from '../../../src/envs/types.ts'
+import { startLearnerThread } from '../../../src/platform/node/learner/learner-thread.ts'
+import { startPlanned } from '../../../src/platform/node/learner/planned.ts'
 import { loadOwnModule } from '../../../src/platform/node/modules/own-module.ts'
+import type { LearnerSettings } from '../../../src/ports/learner.ts'
 import { passPrintsOn } from '../../../src/util/prints.ts'
+import { faultySettings } from '../../support/faulty.ts'
 import { assertAllEnded, livesIn, running, simulator, until } from '../../support/simulators.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'grapevine-workers-'))
@@ -117,4 +121,46 @@ test('closing in the middle of a step closes every instance, and ends the proces
   assert.deepEqual([closed.length, peak.toSorted()], [4, ['10', '7', '8', '9']])
   await until(() => running(made).length === 0)
   assertAllEnded(log)
+})
+
+function inWorkers(settings: LearnerSettings, workers: number): LearnerSettings {
+  const environments = Number(settings.algorithm.hyperparameters.environments)
+  return { ...settings, machine: { cores: 2, workers, environments, widening: 1, threads: 1, reason: 'given', step: null, summary: '' } }
+}
+
+test('an instance that hangs in a worker is reported, and the learner goes on', async () => {
+  const hanging = faultySettings('a2c', { faults: new Int32Array(new SharedArrayBuffer(4)).fill(1), hangs: true })
+  const learner = await startLearnerThread(inWorkers({ ...hanging, deterministic: true }, 2), undefined, undefined, 2_000)
+  await learner.run()
+  const { actors } = await learner.reach(50)
+  await learner.stop()
+  assert.match(actors!.lastFault!, /^Test\/Faulty-v0 did not come back from a step for 2 s/)
+})
+
+test('with --deterministic, instances that share their module stay in one thread', async () => {
+  const file = join(folder, 'shared.mjs')
+  const source = `let chance = 0
+    const box = { kind: 'box', shape: [2], low: 0, high: 9 }
+    const seen = () => ({ observation: [++chance % 10, 0], reward: 0, terminated: false, truncated: false })
+    export const make = () => ({ observationSpace: box, actionSpace: { kind: 'discrete', n: 3 }, step: seen, reset: ({ seed = 0 }) => seen(chance = seed) })`
+  writeFileSync(file, source)
+  const { id, module } = await loadOwnModule(file)
+  const settings = {
+    ...faultySettings('a2c', {}, 2),
+    modules: [module],
+    environment: { id, options: {} },
+    cores: 2,
+    chosen: ['actors'],
+  } as const
+  const planned: unknown[] = []
+  for (const deterministic of [true, false]) {
+    await startPlanned({ ...settings, deterministic }, async ({ machine }) => {
+      planned.push([machine!.workers, machine!.reason])
+      return null as never
+    })
+  }
+  assert.deepEqual(planned, [
+    [1, 'shared_state'],
+    [2, 'given'],
+  ])
 })

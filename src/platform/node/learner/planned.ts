@@ -31,6 +31,9 @@ export async function startPlanned(settings: LearnerSettings, start: (planned: L
   const workload = await workloadOf(settings, cores)
   const narrow = planMachine({ ...workload, widenings: [1] })
   const wide = planMachine(workload)
+  // What a module's instances share, they share by thread, so the curve would depend on their number.
+  if (settings.deterministic && narrow.workers > 1 && !sourceOf(settings.environment.id).inPython && !(await bearsCompany(settings)))
+    return start(withPlan(settings, { ...narrow, workers: 1, reason: 'shared_state' }))
   const mayWiden = wide.widening > 1 && (workload.environments > 1 || (await bearsCompany(settings)))
   const refused = (plan: MachinePlan): MachinePlan => ({ ...plan, reason: 'refused' })
   const plans = mayWiden ? [wide, refused(narrow)] : [narrow]
