@@ -160,6 +160,8 @@ class Session implements Link {
     if (stage === null) this.#channel.take(line)
     else this.#stages.push(stage)
     if (stage === 'node') this.#hasNode.resolve(true)
+    // A wrapper around ssh may wait for the end of its input.
+    if (stage === 'none') this.#child.stdin.end()
   }
 
   /** With what it started for a jump host. */

@@ -78,7 +78,9 @@ export async function taskOf(settings: PeerSettings, folder: string): Promise<Ta
   const shared = {
     ...Object.fromEntries(Object.entries(local).filter(([name]) => PASSED_ON.includes(name))),
     ...(byId ? (inPython ? { env: module?.file ?? id } : {}) : { env: fromCwd(resolve(listing!.folder, listing!.named!)) }),
-    ...(settings.actors === 0 ? {} : { actors: settings.actors }),
+    // What `auto` came to here is each host's to decide.
+    actors: settings.chosen.includes('actors') ? settings.actors : settings.actors > 0 ? 'auto' : undefined,
+    threads: settings.chosen.includes('threads') ? settings.threads : undefined,
     ...(network === null ? {} : { network: fromCwd(network) }),
     ...(settings.include.length === 0 ? {} : { include: listing!.included.map((name) => fromCwd(resolve(listing!.folder, name))) }),
     ...(settings.listen.every(isLoopback) ? {} : { lan: true, 'no-mdns': true }),

@@ -49,8 +49,8 @@ export class HostAgent {
   #command: Command | null
   #server: Server | null = null
   #folders: readonly string[] = []
-  /** Settles when all processes that were asked for exist, and can be found. */
-  #spawned: Promise<unknown> = Promise.resolve()
+  /** Settles when no copy is being written, and all processes that were asked for exist and can be found. */
+  #settled: Promise<unknown> = Promise.resolve()
 
   /** `command`: null where it comes with the trees. */
   constructor(base: string, news: HostNews, command: Command | null = null) {
@@ -68,7 +68,7 @@ export class HostAgent {
 
   /** Resolves with the digests of the files to send. */
   offer(grapevine: readonly TreeFile[], environment: readonly TreeFile[]): Promise<string[]> {
-    return this.#trees.offer([grapevine, environment]).catch(this.#cannotCopy)
+    return this.#track(this.#trees.offer([grapevine, environment]).catch(this.#cannotCopy))
   }
 
   receive(digest: string, base64: string): void {
@@ -76,7 +76,11 @@ export class HostAgent {
   }
 
   /** Keeps the trees if a peer with `flags` can make its environment from them, and throws that peer's error otherwise. null: nothing can be missing. */
-  async install(layout: Layout, flags: object | null): Promise<void> {
+  install(layout: Layout, flags: object | null): Promise<void> {
+    return this.#track(this.#install(layout, flags))
+  }
+
+  async #install(layout: Layout, flags: object | null): Promise<void> {
     const draft = commandIn(await this.#trees.assemble().catch(this.#cannotCopy), layout)
     if (flags !== null) await check(draft, await this.#trees.scratch('settings.json', JSON.stringify(flags)), this.#closing.signal)
     this.#command = commandIn(await this.#trees.commit().catch(this.#cannotCopy), layout)
@@ -116,7 +120,7 @@ export class HostAgent {
     this.#folders = folders
     const stopping = this.#stopBut(owner, folders)
     const spawning = folders.map((folder, i) => stopping.then(() => ensurePeer(folder, this.#command!, admission, peers[i]!)))
-    this.#spawned = Promise.allSettled(spawning)
+    this.#track(Promise.allSettled(spawning))
     const started = spawning.map(async (spawned, i): Promise<Started> => {
       const peer = await spawned
       const status = await untilReady(folders[i]!, peer)
@@ -135,7 +139,8 @@ export class HostAgent {
 
   /** Resolves with how many peers ran. */
   async stop(owner: string): Promise<number> {
-    await this.#spawned
+    this.#closing.abort()
+    await this.#settled
     return this.#stopBut(owner, [])
   }
 
@@ -143,8 +148,13 @@ export class HostAgent {
   async close(): Promise<void> {
     this.#closing.abort()
     this.closeTunnel()
-    await this.#spawned
+    await this.#settled
     await this.#trees.discard()
+  }
+
+  #track<T>(work: Promise<T>): Promise<T> {
+    this.#settled = Promise.allSettled([this.#settled, work])
+    return work
   }
 
   async #stopBut(owner: string, kept: readonly string[]): Promise<number> {

@@ -10,7 +10,7 @@ import type { Manifest, RunManifest } from '../../wire/manifest.ts'
 import type { PeerSettings } from '../settings.ts'
 
 export type CommandSettings = Pick<PeerSettings, 'run' | 'modules' | 'environmentOptions' | 'include' | 'exclude' | 'networkModule'> &
-  Pick<PeerSettings, 'dataDir' | 'listen' | 'mdns' | 'swarmKey' | 'allow' | 'trust' | 'typed'>
+  Pick<PeerSettings, 'dataDir' | 'listen' | 'mdns' | 'swarmKey' | 'allow' | 'trust' | 'typed' | 'hosts'>
 
 /** What follows the address or invite token, on any machine that has the same files. Quoted. */
 export function joinFlags(settings: CommandSettings, environment: string): string[] {
@@ -33,7 +33,7 @@ export function resumeCommand(settings: CommandSettings, folder: string, manifes
   return commandLine(['start'], { resume: digits ?? true, 'data-dir': folder, ...files, ...ownAccessFlags(settings) })
 }
 
-/** Creates a run like this one that begins with the weights in `folder`. */
+/** Creates a run like this one that begins with the weights in `folder`. A launcher keeps its folder, and so replaces the run on its hosts. */
 export function successorCommand(settings: CommandSettings, manifest: Manifest, folder: string, more: Flags = {}): string {
   const { environment, algorithm } = manifest
   const { resume: _, continue: __, ...typed } = settings.typed ?? {}
@@ -42,7 +42,7 @@ export function successorCommand(settings: CommandSettings, manifest: Manifest, 
     ...{ env, algo: algorithm.id, ...files, ...ownAccessFlags(settings), ...typed },
     // A peer that joined or resumed was not told the run's arguments.
     ...{ set: withSets(settings, setsOfOptions(environment.options, !('found' in settings.run))), ...more },
-    ...{ 'init-from': folder, 'data-dir': `${folder.replace(/(?<=.)[/\\]+$/, '')}-2` },
+    ...{ 'init-from': folder, 'data-dir': settings.hosts === undefined ? `${folder.replace(/(?<=.)[/\\]+$/, '')}-2` : folder },
   })
 }
 
