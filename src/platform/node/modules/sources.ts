@@ -44,12 +44,11 @@ export function packagesOf(file: string): readonly string[] {
  * `require` in `step` does.
  */
 export function modulesOf(file: string): readonly string[] {
-  const loaded = reachedFrom(urlOf(file))
-  const modules = new Set(loaded)
+  const modules = new Set(reachedFrom(urlOf(file)))
   for (const url of modules) {
     if (!/\.[cm]?[jt]s$/.test(url)) continue
     const source = readFileSync(fileURLToPath(url), 'utf8').replace(/^\s*(\/\/|\/?\*).*$/gm, '')
-    for (const [, specifier] of source.matchAll(loaded.has(url) ? LATER_IMPORT : ANY_IMPORT)) {
+    for (const [, specifier] of source.matchAll(imports.has(url) ? LATER_IMPORT : ANY_IMPORT)) {
       const path = fileURLToPath(new URL(written(specifier!, url), url))
       if (statSync(path, { throwIfNoEntry: false })?.isFile() && !isGrapevines(path)) modules.add(urlOf(path))
     }
