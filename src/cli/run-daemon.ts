@@ -17,6 +17,7 @@ import type { PeerSettings, Until } from '../settings/settings.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { decodeInvitation } from '../wire/invitation.ts'
 import { DONE, exitCodeOf, FAILURE, UNSOLVED } from './exit.ts'
+import { idleCoresText } from './idle-cores.ts'
 import type { Io } from './io.ts'
 import { LEAVE_MS, SAME_SIGNAL_MS } from './limits.ts'
 import { jsonPresenter, type Presenter, textPresenter } from './presenter.ts'
@@ -55,6 +56,7 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
               ('found' in settings.run && status.steps === 0 && status.rounds === undefined
                 ? choiceText(settings.run.found.sharing)
                 : undefined) ?? status.cooperation,
+            idleCores: idleCoresText(status, settings),
             invitation: tokenToPaste(daemon),
             joinFlags: joinFlags(daemon.settings ?? settings, status.environment),
             // The key of a private swarm in a tab's link goes to terminals only.

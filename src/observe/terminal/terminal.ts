@@ -46,6 +46,8 @@ export interface Greeting {
   readonly sharing?: string | undefined
   /** What it uses of this machine, and what limits its speed; absent: not known. */
   readonly machine?: PeerStatus['machine']
+  /** How to use the cores that it leaves idle; absent: there are none. */
+  readonly idleCores?: string | undefined
   /** Size of the graph that peers average along; absent: they use none. */
   readonly graph?: string
   /** Absent: it learns. */
@@ -68,6 +70,7 @@ export function greeting(facts: Greeting): string[] {
     `  open to      ${reach}`,
     ...(facts.trusts === undefined ? [] : [`  trusts       ${TRUSTS[facts.trusts]}`]),
     ...(facts.machine === undefined ? [] : [`  machine      ${facts.machine.summary}`]),
+    ...(facts.idleCores === undefined ? [] : [`  idle cores   ${facts.idleCores}`]),
     ...(facts.sharing === undefined ? [] : [`  sharing      ${facts.sharing}`]),
     ...(facts.graph === undefined ? [] : [`  graph        ${facts.graph}`]),
     ...dashboardLines(facts),
