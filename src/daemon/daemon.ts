@@ -255,7 +255,7 @@ class Daemon implements PeerDaemon {
       emit: this.#emit,
     })
     if (this.#link !== null) this.#link.save = () => keeper.checkpoint()
-    const policies = await keepPolicies({ peer, ports, secret, current: () => keeper.current() }, name, settings.swarmKey)
+    const policies = await keepPolicies({ peer, ports, secret, keeper }, name, settings.swarmKey)
     this.#life.closers.push(() => keeper.giveUp())
     this.#life.closers.push(async () => {
       // What a learner that failed holds is nothing to go on from. Saving and the goodbye do not wait for each other: time is short.

@@ -6,6 +6,7 @@
 import { savedReturnMean } from '../learn/collect/episodes.ts'
 import { replicaState, savedCounters } from '../learn/state.ts'
 import type { PeerEvent } from '../observe/events.ts'
+import type { Replica } from '../ports/learner.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { saveAddresses } from '../store/addresses.ts'
 import { type Checkpoint, type CheckpointFacts, checkpointFile, type Evaluated } from '../store/checkpoint-file.ts'
@@ -58,14 +59,6 @@ export class Keeper {
     return this.#checkpoint(false)
   }
 
-  /** What a checkpoint would hold now. */
-  async current(replay = false): Promise<Checkpoint> {
-    const { learner, environment, manifestBytes } = this.#options.run
-    const state = await learner.saveState({ replay }, this.#ending.signal)
-    const returnMean = savedReturnMean(state, environment?.threshold ?? null) ?? learner.progress().returnMean
-    return { facts: this.#facts(savedCounters(state), returnMean, null), manifestBytes, state }
-  }
-
   #checkpoint(isLast: boolean): Promise<void> {
     this.#turn = this.#turn.then(() => this.#save(isLast))
     return this.#turn
@@ -74,19 +67,20 @@ export class Keeper {
   /** Keeps an evaluated replica where it is as good as every one before; never rejects. */
   async evaluated({ replica, steps, best }: EvaluatedReplica): Promise<void> {
     if (best === null || !Number.isFinite(best.deterministic)) return
-    const { run, ports } = this.#options
     try {
-      const progress = run.learner.progress()
-      const facts = this.#facts(
-        { version: replica.version, steps, updates: progress.updates, episodes: progress.episodes },
-        progress.returnMean,
-        { mean: best.deterministic, episodes: best.episodes },
-      )
-      const file = checkpointFile({ facts, manifestBytes: run.manifestBytes, state: replicaState(replica) })
-      await this.#writer.keepBest(await ports.workers.compute.sealTensors(file), facts)
+      const checkpoint = this.ofReplica(replica, steps, { mean: best.deterministic, episodes: best.episodes })
+      await this.#writer.keepBest(await this.#options.ports.workers.compute.sealTensors(checkpointFile(checkpoint)), checkpoint.facts)
     } catch (error) {
       this.#warn('checkpoint_failed', `The best replica could not be kept: ${messageOf(error)}`)
     }
+  }
+
+  /** A checkpoint that holds a copy of `replica` and nothing else, with the learner's present progress. */
+  ofReplica(replica: Replica, steps: number, evaluation: Evaluated | null): Checkpoint {
+    const { learner, manifestBytes } = this.#options.run
+    const { updates, episodes, returnMean } = learner.progress()
+    const facts = this.#facts({ version: replica.version, steps, updates, episodes }, returnMean, evaluation)
+    return { facts, manifestBytes, state: replicaState(replica) }
   }
 
   /** Ends what `start` began; `save`: with a last checkpoint. Nothing is written afterwards. */
@@ -140,13 +134,17 @@ export class Keeper {
 
   /** Never rejects. */
   async #save(isLast: boolean): Promise<void> {
-    const { ports, settings, pathOf, emit } = this.#options
+    const { run, ports, settings, pathOf, emit } = this.#options
     try {
-      const checkpoint = await this.current(settings.checkpointReplay)
-      const { facts } = checkpoint
+      const state = await run.learner.saveState({ replay: settings.checkpointReplay }, this.#ending.signal)
+      const facts = this.#facts(
+        savedCounters(state),
+        savedReturnMean(state, run.environment?.threshold ?? null) ?? run.learner.progress().returnMean,
+        null,
+      )
       const standing = `${facts.version} ${facts.steps}`
       if (standing === this.#saved) return
-      const bytes = await ports.workers.compute.sealTensors(checkpointFile(checkpoint))
+      const bytes = await ports.workers.compute.sealTensors(checkpointFile({ facts, manifestBytes: run.manifestBytes, state }))
       const name = await this.#writer.write(bytes, facts)
       this.#saved = standing
       emit({ event: 'checkpoint', path: pathOf(name) })

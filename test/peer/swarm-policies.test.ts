@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { KeptPolicies } from '../../src/peer/policies/kept.ts'
-import { FETCH_PERIOD_MS, HANDOVER_MS } from '../../src/peer/policies/limits.ts'
+import { FETCH_PERIOD_MS, FIRST_FETCH_MS, HANDOVER_MS } from '../../src/peer/policies/limits.ts'
 import { SwarmPolicies } from '../../src/peer/policies/policies.ts'
 import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import { type Checkpoint, decodeCheckpoint } from '../../src/store/checkpoint-file.ts'
@@ -22,8 +22,14 @@ async function three() {
     const how = first === undefined ? { wrappers: [{ id: 'normaliseObservations', options: {} }] } : { join: first.network.addresses() }
     const member = await swarm.add({ ...SLOW, ...how, credential: { secret: own, name } })
     const { peer, ports, keeper } = member
-    const served = { change: async (checkpoint: Checkpoint) => checkpoint }
-    const policies = new SwarmPolicies({ peer, ports, secret: own, roster, current: async () => served.change(await keeper.current()) })
+    const served = { change: (checkpoint: Checkpoint) => checkpoint }
+    const policies = new SwarmPolicies({
+      peer,
+      ports,
+      secret: own,
+      roster,
+      keeper: { ofReplica: (...what) => served.change(keeper.ofReplica(...what)) },
+    })
     policies.start()
     const keptOf = async ({ network }: VirtualPeer) => {
       const bytes = await ports.storage.read(policyName(peer.run.id, network.id))
@@ -37,24 +43,24 @@ async function three() {
   return { swarm, a, b, guest }
 }
 
-test('policies are fetched every minute and when either peer stops, among trusted peers only', async () => {
+test('policies are fetched early, every minute and when either peer stops, among trusted peers only', async () => {
   const { swarm, a, b, guest } = await three()
   const known = async () => (await loadRoster(a.ports.storage, a.peer.run.id)).peers
   assert.deepEqual(await known(), [{ id: b.id, name: 'b', addresses: b.network.addresses(), fetchedAtUnixSeconds: null }])
+  await swarm.clock.run(FIRST_FETCH_MS)
+  const first = (await a.keptOf(b))!
   await swarm.clock.run(FETCH_PERIOD_MS)
   const early = (await a.keptOf(b))!
+  assert.ok(early.facts.version > first.facts.version)
   assert.deepEqual(Object.keys(early.state).sort(), [0, 1, 2, 3, 4].map((part) => `normaliser/0/${part}`).concat('parameters'))
   assert.deepEqual([await a.keptOf(guest), await guest.keptOf(a)], [null, null])
 
   await swarm.clock.run(10_000)
   await swarm.during(Promise.all([a.peer.pause(), b.peer.pause()]))
   await swarm.during(Promise.all([b.policies.stop(), b.peer.stop()]))
-  const [ofA, ofB] = await swarm.during(Promise.all([a.keeper.current(), b.keeper.current()]))
-  assert.ok(ofB.facts.version > early.facts.version)
-  assert.deepEqual(
-    [(await a.keptOf(b))!.state.parameters, (await b.keptOf(a))!.state.parameters],
-    [ofB.state.parameters, ofA.state.parameters],
-  )
+  const [ofA, ofB] = await swarm.during(Promise.all([a.peer.run.learner.snapshot(), b.peer.run.learner.snapshot()]))
+  assert.ok(ofB.version > early.facts.version)
+  assert.deepEqual([(await a.keptOf(b))!.state.parameters, (await b.keptOf(a))!.state.parameters], [ofB.parameters, ofA.parameters])
   await b.leave()
   await swarm.clock.run(100)
   assert.deepEqual(await swarm.during(a.policies.fetchAll()), { [b.id]: 'it does not answer' })
@@ -82,8 +88,9 @@ test('a peer that is not running proves the secret when it asks; without it, it 
 test('a policy that does not fit, or never comes, costs one fetch and leaves the kept one', async () => {
   const { swarm, a, b } = await three()
   assert.deepEqual(await swarm.during(a.policies.fetchAll()), { [b.id]: null })
+  await swarm.clock.run(FIRST_FETCH_MS)
   const good = await a.keptOf(b)
-  const withParameters = (change: (parameters: Float32Array) => Float32Array) => async (checkpoint: Checkpoint) => ({
+  const withParameters = (change: (parameters: Float32Array) => Float32Array) => (checkpoint: Checkpoint) => ({
     ...checkpoint,
     state: { ...checkpoint.state, parameters: change(checkpoint.state.parameters as Float32Array) },
   })
@@ -91,8 +98,7 @@ test('a policy that does not fit, or never comes, costs one fetch and leaves the
     [withParameters((parameters) => parameters.fill(Number.NaN, 3, 4)), /not finite/],
     [withParameters((parameters) => parameters.slice(1)), /do not fit/],
     [withParameters(() => new Float32Array(400_000)), /needs at most/],
-    [async (checkpoint) => ({ ...checkpoint, manifestBytes: checkpoint.manifestBytes.subarray(1) }), /another run/],
-    [() => new Promise(() => undefined), /does not answer/],
+    [(checkpoint) => ({ ...checkpoint, manifestBytes: checkpoint.manifestBytes.subarray(1) }), /another run/],
   ]
   for (const [change, problem] of cases) {
     b.served.change = change
@@ -100,6 +106,9 @@ test('a policy that does not fit, or never comes, costs one fetch and leaves the
     assert.match((await swarm.during(a.policies.fetchAll()))[b.id]!, problem)
     assert.deepEqual(await a.keptOf(b), good)
   }
+  b.peer.recentSnapshot = () => new Promise(() => undefined)
+  await swarm.clock.run(3_000)
+  assert.deepEqual(await swarm.during(a.policies.fetchAll()), { [b.id]: 'it does not answer' })
   const beganMs = swarm.clock.now()
   await swarm.during(a.policies.stop())
   assert.equal(swarm.clock.now() - beganMs, HANDOVER_MS)

@@ -26,12 +26,14 @@ export interface KeptOptions {
   readonly signal: AbortSignal
 }
 
+const SILENT = 'it does not answer'
+
 /** By the code of the error. */
 const PROBLEMS: Readonly<Record<string, string>> = {
-  refused: 'it does not answer',
-  timeout: 'it does not answer',
+  refused: SILENT,
+  timeout: SILENT,
   reset: 'it broke off, or its version of Grapevine serves no policies',
-  wrong_peer: 'it does not answer',
+  wrong_peer: SILENT,
   swarm_key: 'its swarm key is not known here',
   not_admitted: 'it does not admit this peer',
 }
@@ -85,10 +87,10 @@ export class KeptPolicies {
     return fetched
   }
 
-  /** After the fetch that is under way, whose policy may be older; if that one fails, so does this. */
+  /** After the fetch that is under way, whose policy may be older; a peer that was silent to that one is not waited for twice. */
   #inTurn(id: PeerId): Promise<string | null> {
-    const turn = (this.#fetching.get(id) ?? Promise.resolve(null)).then(
-      (problem) => problem ?? this.#download(id).then(() => null, problemOf),
+    const turn = (this.#fetching.get(id) ?? Promise.resolve(null)).then((problem) =>
+      problem === SILENT ? problem : this.#download(id).then(() => null, problemOf),
     )
     this.#fetching.set(id, turn)
     return turn.finally(() => this.#fetching.get(id) === turn && this.#fetching.delete(id))

@@ -6,6 +6,9 @@ export const MAX_KEPT_PEERS = 64
 /** Milliseconds between two fetches that nobody asked for, at least: as between checkpoints, so a crash loses as little of others as of this peer. */
 export const FETCH_PERIOD_MS = 60_000
 
+/** Milliseconds within which a new peer's policy is first fetched, so that a short run has one even where the handover is missed. */
+export const FIRST_FETCH_MS = 10_000
+
 /** Bytes a second that those fetches take on average, at most: under a hundredth of a 100 Mbit/s link. */
 export const FETCH_BYTES_PER_SECOND = 100_000
 

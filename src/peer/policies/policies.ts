@@ -1,6 +1,6 @@
 /**
- * The best policies of a swarm, for `--of swarm`. A running peer serves its own to trusted peers and keeps theirs: it fetches them every minute, when
- * it is asked to, when one of them stops, and when it stops itself. So its data folder has them after everything has stopped, in whatever order.
+ * The best policies of a swarm, for `--of swarm`. A running peer serves its own to trusted peers and keeps theirs. It fetches them soon after a peer
+ * came, every minute, when it is asked to, and when either of the two stops. So its data folder has them after all have stopped, in whatever order.
  */
 import type { PeerId } from '../../ports/network.ts'
 import type { Checkpoint } from '../../store/checkpoint-file.ts'
@@ -10,21 +10,21 @@ import type { Roster } from '../../store/swarm-policies.ts'
 import { within } from '../../util/deadline.ts'
 import { messageOf } from '../../util/errors.ts'
 import { MAX_RESPONSE_BYTES } from '../../wire/limits.ts'
+import type { Keeper } from '../keeper.ts'
 import type { Peer } from '../peer.ts'
 import type { PeerPorts } from '../run/run.ts'
 import { type Fetched, KeptPolicies } from './kept.ts'
-import { FETCH_BYTES_PER_SECOND, FETCH_PERIOD_MS, HANDOVER_MS } from './limits.ts'
+import { FETCH_BYTES_PER_SECOND, FETCH_PERIOD_MS, FIRST_FETCH_MS, HANDOVER_MS } from './limits.ts'
 import { LEAVING, POLICY_PROTOCOL } from './protocol.ts'
 import { PolicyServer } from './server.ts'
 
 export interface SwarmPoliciesOptions {
-  readonly peer: Pick<Peer, 'run' | 'trusted' | 'authors'>
+  readonly peer: Pick<Peer, 'run' | 'trusted' | 'authors' | 'recentSnapshot'>
   readonly ports: PeerPorts
   readonly secret: Uint8Array | null
   /** As the data folder has it, with this peer's present name and swarm key. */
   readonly roster: Roster
-  /** What a checkpoint would hold now. */
-  readonly current: () => Promise<Checkpoint>
+  readonly keeper: Pick<Keeper, 'ofReplica'>
 }
 
 export class SwarmPolicies {
@@ -74,12 +74,18 @@ export class SwarmPolicies {
   }
 
   async #fetchNowAndThen(): Promise<never> {
-    for (let waitMs = FETCH_PERIOD_MS; ; ) {
-      await this.#options.ports.clock.sleep(waitMs, this.#ending.signal)
+    const { clock } = this.#options.ports
+    let asked: readonly PeerId[] = []
+    for (let askedAtMs = clock.now(), restMs = FIRST_FETCH_MS; ; ) {
+      await clock.sleep(restMs, this.#ending.signal)
+      const connected = this.#connected()
+      const isDue = clock.now() - askedAtMs >= FETCH_PERIOD_MS
       const before = this.#kept.bytes
       this.#note()
-      await this.#kept.fetch(this.#connected())
-      waitMs = Math.max(FETCH_PERIOD_MS, (1_000 * (this.#kept.bytes - before)) / FETCH_BYTES_PER_SECOND)
+      await this.#kept.fetch(isDue ? connected : connected.filter((id) => !asked.includes(id)))
+      asked = connected
+      if (isDue) askedAtMs = clock.now()
+      restMs = Math.max(FIRST_FETCH_MS, (1_000 * (this.#kept.bytes - before)) / FETCH_BYTES_PER_SECOND)
     }
   }
 
@@ -101,9 +107,13 @@ export class SwarmPolicies {
 
   /** What `--of best` would take after a checkpoint now, without writing one. */
   async #best(): Promise<Checkpoint> {
-    const { peer, ports, current } = this.#options
+    const { peer, ports, keeper } = this.#options
     const digits = digitsOf(peer.run.id)
-    const [now, { checkpoint: stored }] = await Promise.all([current(), readCheckpoint(ports.storage, bestName(digits), digits)])
+    const [replica, { checkpoint: stored }] = await Promise.all([
+      peer.recentSnapshot(0),
+      readCheckpoint(ports.storage, bestName(digits), digits),
+    ])
+    const now = keeper.ofReplica(replica, peer.run.learner.progress().steps, null)
     const score = ({ facts }: Checkpoint) => scoreOf(facts) ?? Number.NEGATIVE_INFINITY
     return stored !== null && score(stored) > score(now) ? stored : now
   }
