@@ -4,7 +4,8 @@
  */
 import { parseArgs } from 'node:util'
 import { seededRandom } from '../../src/util/random.ts'
-import { freePort, Job } from '../../test/support/rendezvous.ts'
+import { freePort } from '../../test/support/free-port.ts'
+import { Job } from '../../test/support/rendezvous.ts'
 import { numberOf } from '../usage.ts'
 
 const MOST_DELAY_MS = 300

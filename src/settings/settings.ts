@@ -13,7 +13,7 @@ import type { EngineName, OwnModule } from '../ports/learner.ts'
 import type { Chosen } from '../ports/machine.ts'
 import type { ProgramOffer } from '../ports/program.ts'
 import { isLoopback } from '../util/addresses/address.ts'
-import type { Flags } from '../util/shell/command.ts'
+import { type Flags, typedFlags } from '../util/shell/command.ts'
 import { type Assigned, environmentOptions, wholeAssignment } from './assignments.ts'
 import { type Fault, Faults } from './faults.ts'
 import { actorCount, defaultCores, engineThreads, type GivenSettings } from './flags.ts'
@@ -29,7 +29,6 @@ import {
   MAX_MIN_PERIOD_MS,
   MAX_STEPS_PER_SECOND,
 } from './limits.ts'
-import { typedFlags } from './machines/commands.ts'
 import { coresOfEach, type Host, hasRemote, isLocal, refuseWithHosts } from './machines/hosts.ts'
 import { type Rendezvous, rendezvousOf, type Variables } from './machines/rendezvous.ts'
 import { chooseRun, isRunDigits, type RunChoice } from './run-choice.ts'

@@ -4,7 +4,8 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { createPeer } from '../../src/index.ts'
-import { freePort, Job } from '../support/rendezvous.ts'
+import { freePort } from '../support/free-port.ts'
+import { Job } from '../support/rendezvous.ts'
 
 test('three at once make one run; other settings are named; started again they continue it, and another command does not', async (context) => {
   const port = await freePort()

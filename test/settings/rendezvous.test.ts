@@ -7,7 +7,7 @@ import { requireProposed } from '../../src/peer/joining/proposed.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { decodeManifest, encodeManifest } from '../../src/wire/manifest.ts'
-import { freePort } from '../support/rendezvous.ts'
+import { freePort } from '../support/free-port.ts'
 
 const given = (flags: object, variables = {}, randomSeed = 1) =>
   resolveSettings({ command: 'start', addresses: [], flags: { ...flags }, file: null, variables, randomSeed })

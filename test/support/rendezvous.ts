@@ -1,7 +1,6 @@
 /** One command started several times with --rendezvous, for its test and its benchmark. */
 
 import { mkdtempSync, rmSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -9,17 +8,6 @@ import { TestDaemon } from './daemon.ts'
 
 /** Generous: the machines that run this are slow and busy. */
 const DEADLINE_MS = 90_000
-
-/** Below the ports of outgoing connections, so that it stays free. */
-export async function freePort(): Promise<number> {
-  for (let port = 20_000 + (process.pid % 9_000); ; port++) {
-    const server = createServer()
-    const isFree = await new Promise((resolve) => {
-      server.once('error', () => resolve(false)).listen(port, '127.0.0.1', () => server.close(() => resolve(true)))
-    })
-    if (isFree) return port
-  }
-}
 
 /** The processes of one job, which share a data folder. */
 export class Job {

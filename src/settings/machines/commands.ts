@@ -55,17 +55,6 @@ export function againWith(settings: CommandSettings, flags: Flags): string {
   return `\`${commandLine(command, { ...typed, resume, 'data-dir': dataDir ?? undefined, ...flags, set: withSets(settings, flags.set) })}\``
 }
 
-/** Flags as a command line or a program gave them, as text. */
-export function typedFlags(given: Readonly<Record<string, unknown>>): Flags {
-  const text = (value: unknown) => (typeof value === 'string' ? value : JSON.stringify(value))
-  const typed = (value: unknown) => {
-    if (typeof value === 'boolean') return value
-    if (Array.isArray(value)) return value.map(text)
-    return typeof value === 'object' ? Object.entries(value ?? {}).map(([name, one]) => `${name}=${text(one)}`) : text(value)
-  }
-  return Object.fromEntries(Object.entries(given).flatMap(([name, value]) => (value === undefined ? [] : [[name, typed(value)]])))
-}
-
 /** What was typed with `--set`, and those of `more` that name something else. */
 function withSets({ typed }: CommandSettings, more: Flags[string]): string[] {
   const [given, added] = [typed?.set, more].map((sets) => [sets ?? []].flat().map(String)) as [string[], string[]]

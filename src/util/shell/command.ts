@@ -16,3 +16,14 @@ export function flagWords(flags: Flags): string[] {
 export function commandLine(words: readonly string[], flags: Flags = {}): string {
   return ['grapevine', ...words.map((word) => quoted(word)), ...flagWords(flags)].join(' ')
 }
+
+/** Flags as a command line or a program gave them, as text. */
+export function typedFlags(given: Readonly<Record<string, unknown>>): Flags {
+  const text = (value: unknown) => (typeof value === 'string' ? value : JSON.stringify(value))
+  const typed = (value: unknown) => {
+    if (typeof value === 'boolean') return value
+    if (Array.isArray(value)) return value.map(text)
+    return typeof value === 'object' ? Object.entries(value ?? {}).map(([name, one]) => `${name}=${text(one)}`) : text(value)
+  }
+  return Object.fromEntries(Object.entries(given).flatMap(([name, value]) => (value === undefined ? [] : [[name, typed(value)]])))
+}
