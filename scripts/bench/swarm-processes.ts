@@ -31,9 +31,6 @@ const JUDGE = join(import.meta.dirname, 'swarm/judge.ts')
 /** A swarm that is not complete by then, or does not train, has failed. */
 const PATIENCE_MS = 120_000
 
-/** Of a peer that is held to no pace, in a task whose steps take some milliseconds. */
-const LEAST_STEPS_PER_SECOND = 50
-
 export interface Outcome {
   readonly nodes: number
   readonly seed: number
@@ -114,15 +111,12 @@ export function processesTable(outcomes: readonly Outcome[], counts: readonly nu
   return [columns, columns.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n')
 }
 
-/**
- * One swarm of daemons, from the start to the steps at which its founder held the threshold. `stepsPerSecond` null: as many as they can make; `judged`:
- * the environment in which replicas are evaluated, where it is another one.
- */
-export async function real(cell: Cell, stepsPerSecond: number | null, judged = cell.env) {
+/** One swarm of daemons, from the start to the steps at which its founder held the threshold. */
+async function real(cell: Cell, stepsPerSecond: number) {
   const { algo, env, nodes, seed, flags, steps, evalEvery, threshold } = cell
   const endings: (() => Promise<void>)[] = []
   const context = { after: (ending: () => Promise<void>) => endings.push(ending) } as never
-  const limitMs = PATIENCE_MS + (1_500 * steps) / (stepsPerSecond ?? LEAST_STEPS_PER_SECOND)
+  const limitMs = PATIENCE_MS + (1_500 * steps) / stepsPerSecond
   const own = [
     ...['--no-http', '--wait-for-peers', `${nodes - 1}`, '--until', `minutes=${Math.ceil((PATIENCE_MS + limitMs) / 60_000)}`],
     ...['--set', 'minPeriodMs=0'],
@@ -148,7 +142,7 @@ export async function real(cell: Cell, stepsPerSecond: number | null, judged = c
     // It rejects where the threshold was held before that.
     stopped.catch(() => undefined)
     const returns = new Sustained(threshold!)
-    const judge = startJudge({ ...cell, env: judged }, founder.dataDir)
+    const judge = startJudge(cell, founder.dataDir)
     endings.push(judge.stop)
     let [held, reached, atMs]: [number | null, number, number] = [null, 0, begunMs]
     for (let index = 0; held === null && reached < steps; index++) {

@@ -1,0 +1,63 @@
+/** A peer uses its machine: real daemons choose their workers. How much sooner they learn is measured by `npm run bench -- machines`. */
+import assert from 'node:assert/strict'
+import { join } from 'node:path'
+import { describe, type TestContext, test } from 'node:test'
+import { folder, withoutGymnasium } from '../envs/bridge/support.ts'
+import { TestDaemon } from '../support/daemon.ts'
+import { processTree, residentBytes } from '../support/process-tree.ts'
+
+const PATIENCE_MS = 180_000
+const COURIER = ['--env', join(import.meta.dirname, '../support/courier/courier.py')]
+const DRAWING = ['--env', join(import.meta.dirname, '../envs/bridge/workers.py')]
+const COMPUTING = ['--env', join(import.meta.dirname, '../../scripts/bench/machines/computing.ts')]
+
+async function started(context: TestContext, words: readonly string[], dataDir = folder(context)) {
+  const daemon = TestDaemon.spawn(context, [...words, '--no-http'], { stepsPerSecond: null, dataDir })
+  const { machine, addresses } = await daemon.event('listening', PATIENCE_MS)
+  return { daemon, machine: machine!, address: addresses[0]! }
+}
+
+test('a module that computes gets a thread for each core, on a joiner too, unless --actors says otherwise', async (context) => {
+  const creator = await started(context, ['start', ...COMPUTING, '--actors', '0', '--wait-for-peers', '2'])
+  assert.match(creator.machine.summary, /^8 environments \([\d.]+ ms a step\) in the learner's thread; /)
+  const { daemon, machine } = await started(context, ['join', creator.address, ...COMPUTING, '--cores', '2'])
+  assert.match(machine.summary, /^8 environments \([\d.]+ ms a step\) in 2 worker threads; the speed is limited by 2 cores \(--cores\)$/)
+  await daemon.status(PATIENCE_MS, ({ episodes }) => episodes > 0)
+})
+
+describe('in Python', { skip: withoutGymnasium() }, () => {
+  test('courier gets more processes than cores and stays below 1 GB, learns, and resumes with fewer', async (context) => {
+    const { daemon, machine } = await started(context, ['start', ...COURIER, '--cores', '2', '--seed', '1', '--threshold', '0.8'])
+    assert.ok(machine.workers >= 5, machine.summary)
+    const { steps } = await daemon.event('solved', PATIENCE_MS)
+    assert.equal(processTree(daemon.pid).filter(({ command }) => command.includes('bridge.py')).length, machine.workers)
+    assert.ok(residentBytes(daemon.pid) < 1e9, `${residentBytes(daemon.pid)} bytes`)
+    assert.deepEqual((await daemon.status(PATIENCE_MS)).machine, machine)
+    assert.equal(await daemon.terminate(), 0)
+
+    const resumed = await started(context, ['start', '--resume', ...COURIER, '--set', 'env.processes=2'], daemon.dataDir)
+    assert.deepEqual([resumed.machine.workers, resumed.machine.environments], [2, 8])
+    const { updates } = await resumed.daemon.status(PATIENCE_MS)
+    assert.ok((await resumed.daemon.status(PATIENCE_MS, (status) => status.updates > updates)).steps > steps)
+  })
+
+  test('--deterministic gives the same run with any number of workers, also where chance is global', async (context) => {
+    const outcome = async (processes: number) => {
+      const short = ['--set', 'rolloutLength=16', '--until', 'steps=512', '--set', `env.processes=${processes}`]
+      const { daemon, machine } = await started(context, ['start', ...DRAWING, '--deterministic', ...short])
+      await daemon.ended
+      const { steps, episodes, returnMean } = daemon.all('stats').at(-1)!
+      assert.deepEqual([machine.workers, steps, typeof returnMean], [processes, 512, 'number'])
+      return { episodes, returnMean }
+    }
+    const [one, three] = await Promise.all([outcome(1), outcome(3)])
+    assert.deepEqual(three, one)
+  })
+
+  test('an environment that cannot be in two processes trains in one, and says so', async (context) => {
+    const own = ['--set', 'env.step_s=0.001', '--set', `env.lock=${join(folder(context), 'lock')}`, '--set', 'environments=2']
+    const { daemon, machine } = await started(context, ['start', ...DRAWING, ...own])
+    assert.match(machine.summary, /^2 environments .* in 1 Python process; the speed is limited by the environment, which failed/)
+    await daemon.status(PATIENCE_MS, ({ episodes }) => episodes > 0)
+  })
+})

@@ -1,0 +1,88 @@
+/** Python processes as lanes, and the timing of their steps. Skipped, and said so, where python3 lacks Gymnasium; never in CI. */
+import assert from 'node:assert/strict'
+import { rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, test } from 'node:test'
+import { allocateBuffers } from '../../../src/envs/buffers.ts'
+import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
+import { makeVectorEnv } from '../../../src/envs/registry.ts'
+import { mostlyWaits, paysForWorkers } from '../../../src/learn/machine/plan.ts'
+import { pythonStepCost } from '../../../src/platform/node/threads/task-times.ts'
+import { buffers, children, folder, withoutGymnasium } from './support.ts'
+
+const idOf = (file: string, options: Readonly<Record<string, unknown>>) => chooseTask(join(import.meta.dirname, file), options).id
+
+describe('lanes', { skip: withoutGymnasium() }, () => {
+  test("CartPole's steps are too fast for workers, and one that sleeps counts as waiting", () => {
+    assert.equal(paysForWorkers(pythonStepCost('gym:CartPole-v1', {})), false)
+    const options = { step_s: 0.005 }
+    const cost = pythonStepCost(idOf('workers.py', options), options)!
+    assert.ok(cost.stepMs > 4 && mostlyWaits(cost) && cost.workerBytes > 10e6, JSON.stringify(cost))
+  })
+
+  test('a lane that is held up, or whose process is killed, holds up no other', (context) => {
+    const gate = join(folder(context), 'gate')
+    const options = { gate, processes: 2 }
+    const faults: string[] = []
+    const vector = makeVectorEnv(idOf('workers.py', options), 2, options, { first: 0, tell: (fault) => faults.push(fault) })
+    context.after(() => vector.close())
+    const [lanes, out] = [vector.lanes!, buffers(1, 3)]
+    vector.reset(1, new Float32Array(6))
+    writeFileSync(gate, '')
+    lanes.begin(0, Int32Array.of(1))
+    for (let step = 0; step < 20; step++) {
+      lanes.begin(1, Int32Array.of(0))
+      assert.equal(lanes.next(), 1)
+      lanes.finish(1, out)
+    }
+    for (const pid of children()) process.kill(pid, 'SIGKILL')
+    rmSync(gate)
+    assert.equal(lanes.next(), 0)
+    lanes.finish(0, out)
+    assert.deepEqual([out.truncated[0], faults.length], [1, 1])
+    // Closing does not wait for a step that is under way.
+    writeFileSync(gate, '')
+    lanes.begin(0, Int32Array.of(1))
+    vector.close()
+    assert.deepEqual(children(), [])
+  })
+
+  test('lanes give the steps of the whole vector, with masks and agents that enter and leave', (context) => {
+    const spans = [
+      [0, 3],
+      [2, 5],
+    ]
+    const options = { spans, masks: 'info', cut: true, processes: 2 }
+    const vector = makeVectorEnv(idOf('shifts.py', options), 3, options)
+    context.after(() => vector.close())
+    const out = allocateBuffers(vector)
+    const actions = new Int32Array(6).fill(3)
+    const played = (step: () => void) => {
+      out.finalObservations.fill(0)
+      vector.reset(1, out.observations)
+      return Array.from({ length: 12 }, () => {
+        step()
+        return structuredClone({ out, team: vector.team, masks: vector.actionMasks?.observations })
+      })
+    }
+    const rowsOf = (from: number, to: number) => ({
+      observations: out.observations.subarray(2 * from, 2 * to),
+      finalObservations: out.finalObservations.subarray(2 * from, 2 * to),
+      rewards: out.rewards.subarray(from, to),
+      terminated: out.terminated.subarray(from, to),
+      truncated: out.truncated.subarray(from, to),
+    })
+    const lanes = vector.lanes!
+    assert.deepEqual(lanes.counts, [2, 4])
+    const inLanes = () => {
+      lanes.begin(1, actions.subarray(2))
+      lanes.finish(1, rowsOf(2, 6))
+      lanes.begin(0, actions.subarray(0, 2))
+      lanes.finish(0, rowsOf(0, 2))
+    }
+    assert.deepEqual(
+      played(inLanes),
+      played(() => vector.step(actions, out)),
+    )
+  })
+})
