@@ -51,7 +51,7 @@ cpSync(join(root, 'src'), join(out, 'lib'), {
 writePackage()
 for (const name of ['README.md', 'LICENSE']) copyFileSync(join(root, name), join(out, name))
 // Last, so that only a whole build says so.
-writeFileSync(join(out, BUILT_FROM), builtFrom)
+writeFileSync(join(out, BUILT_FROM), JSON.stringify(builtFrom))
 
 async function writeTypes(): Promise<void> {
   const compiler = dirname(createRequire(import.meta.url).resolve('@typescript/native/package.json'))

@@ -25,7 +25,7 @@ const AGENT = 'lib/launch/host/agent.cjs'
 export const PROGRAM = fileURLToPath(new URL('../cli/grapevine.cjs', import.meta.url))
 
 /** Declarations and the page for browsers are of no use to a launched peer. */
-const UNUSED = /\.d\.ts$|\/built-from$|\/platform\/browser\/built\//
+const UNUSED = /\.d\.ts$|\/built-from\.json$|\/platform\/browser\/built\//
 
 /** Throws where a clone cannot be built. */
 export async function ownPackage(): Promise<Package> {
@@ -36,7 +36,7 @@ export async function ownPackage(): Promise<Package> {
 }
 
 /** In a built package: the file that holds the `sourcesId` of what it was built from. */
-export const BUILT_FROM = 'lib/launch/built-from'
+export const BUILT_FROM = 'lib/launch/built-from.json'
 
 /** Of a clone: changes with everything that a build reads. */
 export async function sourcesId(): Promise<string> {
@@ -47,7 +47,7 @@ export async function sourcesId(): Promise<string> {
 
 async function built(): Promise<string> {
   const id = await sourcesId()
-  if ((await readFile(join(ROOT, 'dist', BUILT_FROM), 'utf8').catch(() => null)) === id) return join(ROOT, 'dist')
+  if ((await readFile(join(ROOT, 'dist', BUILT_FROM), 'utf8').catch(() => null)) === JSON.stringify(id)) return join(ROOT, 'dist')
   const cache = join(ROOT, 'node_modules/.cache/grapevine-hosts')
   const folder = join(cache, id)
   if (existsSync(folder)) return folder

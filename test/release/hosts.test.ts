@@ -106,6 +106,6 @@ test('one command each trains courier on three hosts, restarts one, moves all to
   await eventually('no process is left', 10_000, () => processesIn(join(hosts.root, 'homes')).length === 0)
 
   const exported = await grapevine('export', 'run', '--of', 'swarm', '--env', './courier.py', '--out', 'policy.safetensors')
-  context.diagnostic(exported.stdout + exported.stderr)
+  for (const name of NAMES) assert.match(exported.stdout + exported.stderr, new RegExp(`^${name} `, 'm'))
   assert.ok(Object.keys((await readInitialWeights(join(cwd, 'policy.safetensors'))).tensors).length > 0)
 })
