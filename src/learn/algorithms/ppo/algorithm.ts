@@ -7,6 +7,7 @@
  */
 
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
+import type { PolicyMoves } from '../../../ports/learner.ts'
 import { exp } from '../../../util/maths.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { Episodes } from '../../collect/episodes.ts'
@@ -24,6 +25,7 @@ import { withDefaults } from '../rules.ts'
 import type { Iteration, UpdateStep } from '../update.ts'
 import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 import { type PpoCoefficients, PpoLoss, type PpoTerms } from './loss.ts'
+import { MoveMeter } from './moves.ts'
 import { type PpoSamples, samplesOf } from './samples.ts'
 
 /** Where the updates on a rollout end early, over `targetKl`: the policy may overshoot a little. [Stable-Baselines3] */
@@ -56,6 +58,7 @@ export class PPO implements Algorithm {
   /** By how much those of now are smaller, and those of the next rollout. */
   #shrink = { now: WHOLE, next: WHOLE }
   readonly #loss: PpoLoss
+  readonly #moves: MoveMeter
   readonly #coefficients: PpoCoefficients
   readonly #sums = new Sums()
   /** Approximate KL of a minibatch at which the updates on this rollout end. */
@@ -98,12 +101,14 @@ export class PPO implements Algorithm {
     }
     this.#at = this.#make(WHOLE, null)
     this.#loss = new PpoLoss(this.network, this.#policy, batchRows)
+    this.#moves = new MoveMeter(this.network, this.parameters, this.#policy, batchRows)
     const { clipRange, valueClipRange, valueCoefficient, entropyCoefficient } = own
     this.#coefficients = { clipRange, valueClipRange, valueCoefficient, entropyCoefficient }
   }
 
   iterate(steps: number, rateFactor: number): Iteration {
     const { clipRange, finalClipRange, lambda, epochs, targetKl } = this.#settings
+    this.#moves.beforeIteration(this.#at.minibatches)
     this.#resize(this.#shrink.next)
     const { rollout, samples, minibatches } = this.#at
     const { advantages, returns } = samples
@@ -152,6 +157,10 @@ export class PPO implements Algorithm {
 
   shrink(times: number, batchTimes: number): void {
     this.#shrink.next = [times, batchTimes]
+  }
+
+  policyMoves(): PolicyMoves | null {
+    return this.#moves.afterIteration(this.#at.minibatches)
   }
 
   state(fields: StateFields): void {
