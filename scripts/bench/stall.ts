@@ -167,7 +167,7 @@ function switchedLearner(learner: Learner, gossip: { readonly on: boolean }): Le
     },
     mix: (delta) => learner.mix(delta),
     mergeNormalisers: (others) => learner.mergeNormalisers(others),
-    setRateFactor: (factor) => learner.setRateFactor(factor),
+    setRateFactor: (factor, isCommon) => learner.setRateFactor(factor, isCommon),
     setShrink: (times, batchTimes) => learner.setShrink(times, batchTimes),
     policyMoves: () => learner.policyMoves(),
     offerExperience: (most) => learner.offerExperience(most),

@@ -91,7 +91,7 @@ export function answersOf(core: PacedCore, pacer: Pacer, allocate: (length: numb
       core.mix(delta, moments)
     },
     mergeNormalisers: (others) => core.mergeNormalisers(others),
-    setRateFactor: (factor) => core.setRateFactor(factor),
+    setRateFactor: (factor, isCommon) => core.setRateFactor(factor, isCommon),
     setShrink: (times, batchTimes) => core.setShrink(times, batchTimes),
     policyMoves: () => core.policyMoves(),
     offerExperience: (most) => core.offerExperience(most),

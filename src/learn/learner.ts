@@ -228,11 +228,12 @@ export class LearnerCore {
   }
 
   /** Of the learning rates of the updates to come. Throws `rate` where it is not a positive number. */
-  setRateFactor(factor: number): void {
+  setRateFactor(factor: number, isCommon = false): void {
     if (!(factor > 0) || !Number.isFinite(factor)) {
       throw new GrapevineError('rate', 'local', `A learning rate cannot be multiplied by ${factor}; this is a bug of ours.`, { factor })
     }
     this.#rateFactor = factor
+    this.#algorithm.update.ownSteps = isCommon ? () => this.steps : null
   }
 
   /** Algorithms without rollouts of some length have nothing to shrink. */

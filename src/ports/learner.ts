@@ -360,8 +360,11 @@ export interface LearnerCalls {
   mix(delta: Float32Array, moments?: MomentMix): Promise<void>
   /** Replaces what other peers' normalisers have seen: one list for each peer, in the order of the wrappers. Resolves when in force. */
   mergeNormalisers(others: readonly (readonly Normaliser[])[]): Promise<void>
-  /** Multiplies the learning rates of all updates from the next one on; 1 at first, and no part of a saved state: it follows from who is there. */
-  setRateFactor(factor: number): Promise<void>
+  /**
+   * Multiplies the learning rates of all updates from the next one on; 1 at first, and no part of a saved state: it follows from who is there.
+   * `isCommon`: the peer takes common steps, whose rate is that of `swarmSchedule`.
+   */
+  setRateFactor(factor: number, isCommon?: boolean): Promise<void>
   /** From the next rollout on, rollouts are `times` smaller than the run's hyper-parameters say, and batches `batchTimes` (absent: the same); 1: as they say. */
   setShrink(times: number, batchTimes?: number): Promise<void>
   /** For the check of the common step: call it after every iteration of a round, before the parameters change. Null: not known, or not yet. */

@@ -151,13 +151,14 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
     rate: sharing.kind === 'pooled' ? null : (base?.swarm?.rate ?? null),
     name: environment,
   })
-  // Released peers can join a run whose founder asked for nothing that they do not know.
-  const shrink = (given.expect ?? 1) > 1 && sharing.kind !== 'pooled' ? base?.swarm?.shrink : undefined
+  const rounds = roundsRequest(given, assigned, definition, faults)
+  // Released peers can join a run whose founder asked for nothing that they do not know. In rounds with a common start, r sizes the rollouts.
+  const shrink = (given.expect ?? 1) > 1 && sharing.kind !== 'pooled' && rounds.rounds === undefined ? base?.swarm?.shrink : undefined
   return {
     found: {
       ...task,
       ...averaging,
-      ...roundsRequest(given, assigned, definition, faults),
+      ...rounds,
       ...shrinkOf(algorithm, assigned, shrink ?? 1, faults),
       horizonSteps: horizonSteps ?? until ?? base?.horizonSteps ?? 1,
       sharing,

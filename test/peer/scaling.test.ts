@@ -8,19 +8,20 @@ const rule: RateRule = { rule: 'sqrt', from: 1, cap: 3 }
 const PLAIN = { strategy: 'broadcast', period: 4, codec: 'f32', partner: 'all', robust: 'clip' }
 const SCALED = { ...PLAIN, rate: rule, shrink: 8, stretch: 8, outer: { learningRate: 1.5, momentum: 0.5 } }
 const STEADY: Measurements = { replicasAgree: true, collectsAlone: false, period: 4, rateFactor: 3 }
+const WHOLE = { shrink: 1, batchShrink: 1, split: 1, iterations: 1 }
 const PEERS = { present: 12, mixed: 4 }
 
 test('a manifest without rules scales nothing', () => {
-  assert.deepEqual(scaling({ averaging: PLAIN }, PEERS, STEADY), { rateFactor: 1, shrink: 1, period: 4, stretch: 1, stepFactor: 1 })
+  assert.deepEqual(scaling({ averaging: PLAIN }, PEERS, STEADY), { ...WHOLE, rateFactor: 1, period: 4, stretch: 1, stepFactor: 1 })
 })
 
 test('rate and rollouts follow the peers that were mixed, rounds those that are there', () => {
   // sqrt(4 / 1) = 2, and 12 / 8 = 1.5.
-  const expected = { rateFactor: 2, shrink: 4, period: 4, stretch: 1.5, stepFactor: 1.5 }
+  const expected = { ...WHOLE, rateFactor: 2, shrink: 4, batchShrink: 4, period: 4, stretch: 1.5, stepFactor: 1.5 }
   assert.deepEqual(scaling({ averaging: SCALED }, PEERS, STEADY), expected)
   assert.deepEqual(scaling({ averaging: SCALED, experience: { share: 0.2 } }, PEERS, STEADY), expected)
   assert.deepEqual(scaling({ averaging: SCALED }, { present: 5, mixed: 4 }, STEADY), { ...expected, stretch: 1 })
-  assert.deepEqual(scaling({ averaging: SCALED }, PEERS, { ...STEADY, replicasAgree: false }), { ...expected, rateFactor: 1, shrink: 1 })
+  assert.deepEqual(scaling({ averaging: SCALED }, PEERS, { ...STEADY, replicasAgree: false }), { ...expected, ...WHOLE, rateFactor: 1 })
 })
 
 test('rollouts shrink by powers of two, up to the cap', () => {

@@ -8,7 +8,7 @@
  */
 import type { Arena, EngineNetwork, OptimiserSpec, OptimiserState } from '../../engines/engine.ts'
 import type { LearnerSettings } from '../../ports/learner.ts'
-import { linearSchedule } from '../maths/schedules.ts'
+import { linearSchedule, swarmSchedule } from '../maths/schedules.ts'
 
 /** What `iterate` did; one object, reused. */
 export interface Iteration {
@@ -35,6 +35,8 @@ export class UpdateStep {
   learningRate = 0
   /** Of the last gradient, before clipping. */
   gradientNorm = 0
+  /** Counts this peer's steps while the schedules count those of all that take common steps; null at other times. */
+  ownSteps: (() => number) | null = null
   readonly #network: EngineNetwork
   readonly #parameters: Arena
   readonly #settings: StepSettings
@@ -57,7 +59,9 @@ export class UpdateStep {
   /** Begins an iteration, with the arguments of `Algorithm.iterate`. */
   begin(steps: number, rateFactor: number): Iteration {
     const { learningRate, finalLearningRate = learningRate } = this.#settings
-    this.learningRate = rateFactor * linearSchedule(learningRate, finalLearningRate, this.#horizonSteps, steps)
+    const schedule = [learningRate, finalLearningRate, this.#horizonSteps, steps] as const
+    this.learningRate =
+      this.ownSteps === null ? rateFactor * linearSchedule(...schedule) : swarmSchedule(...schedule, this.ownSteps(), rateFactor)
     this.iteration.updates = 0
     this.iteration.bad = null
     this.iteration.othersSteps = 0

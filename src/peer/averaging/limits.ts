@@ -37,3 +37,19 @@ export const RATE_MEMORY_ROUNDS = 10
 
 /** Longest period that `--period auto` comes to by itself, in updates: minutes of a slow learner, which is as long as a joiner should wait for a mix. */
 export const MOST_AUTO_PERIOD_UPDATES = 10_000
+
+/**
+ * In rounds with a common start, rollouts are halved where r is below this share of the peers: a fifth of their work is then the same on all of them.
+ * The robots' presets stay above it; MinAtar's, at half, learn much faster with shorter rollouts.
+ */
+export const SPLIT_BELOW = 0.8
+
+/** They are doubled again after so many rounds in a row with r above this share. Doubling doubles what is missing to 1, and must not undercut SPLIT_BELOW. */
+export const DIFFERING_ABOVE = 0.93
+export const DIFFERING_ROUNDS = 16
+
+/** Times by which r shortens rollouts at most: an eighth learned worse than a quarter on Reacher and on MinAtar. */
+export const MAX_SPLIT = 4
+
+/** Samples below which r does not shorten a minibatch: the optimiser's step would then cost more than the samples' gradient. */
+export const LEAST_SPLIT_BATCH = 128

@@ -6,7 +6,7 @@ import type { CommonStep } from '../../average/common/step.ts'
 import type { Learner } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { hasRounds } from '../sharing/mode.ts'
-import { RATE_MEMORY_ROUNDS } from './limits.ts'
+import { DIFFERING_ABOVE, RATE_MEMORY_ROUNDS } from './limits.ts'
 import { type Measurements, type ScaledManifest, type Scaling, scaling } from './scaling.ts'
 
 interface ScalerOptions {
@@ -18,17 +18,20 @@ interface ScalerOptions {
   readonly present: () => number
   /** Has it not left, fallen silent or been muted? */
   readonly isThere: (author: PeerId) => boolean
-  readonly measure: () => Omit<Measurements, 'rateFactor'>
+  readonly measure: () => Omit<Measurements, 'rateFactor' | 'common'>
+}
+
+/** What the learner was told last. */
+interface Told extends Pick<Scaling, 'rateFactor' | 'shrink' | 'batchShrink'> {
+  readonly isCommon: boolean
 }
 
 export class Scaler {
   readonly #options: ScalerOptions
   /** In which own round an author was mixed last. */
   readonly #lastMixed = new Map<PeerId, number>()
-  /** What the learner was told last. */
-  #rateFactor = 1
-  #shrink = 1
-  #isInRounds = false
+  #told: Told = { rateFactor: 1, shrink: 1, batchShrink: 1, isCommon: false }
+  #common: Measurements['common']
 
   constructor(options: ScalerOptions) {
     this.#options = options
@@ -37,61 +40,58 @@ export class Scaler {
   /** What `scaling` gives at this moment. */
   now(mixed = 1 + this.#lastMixed.size): Scaling {
     const { manifest, present, measure } = this.#options
-    return scaling(manifest, { present: present(), mixed }, { ...measure(), rateFactor: this.#rateFactor })
+    return scaling(manifest, { present: present(), mixed }, { ...measure(), rateFactor: this.#told.rateFactor, common: this.#common })
   }
 
   /** Before the first update the peers that are there count as mixed: the first rollout need not be longer than those that follow. */
   async begin(): Promise<void> {
     const { manifest, learner, present } = this.#options
-    this.#shrink = this.now(present()).shrink
+    const { shrink } = this.now(present())
+    this.#told = { ...this.#told, shrink, batchShrink: shrink }
     // Also where it is 1: a checkpoint may have been written with more peers.
-    if (manifest.averaging.shrink !== undefined || hasRounds(manifest)) await learner.setShrink(this.#shrink)
+    if (manifest.averaging.shrink !== undefined || hasRounds(manifest)) await learner.setShrink(shrink)
   }
 
   /**
    * After a round with a common start, before the learner goes on; `step` null: this peer took none with others. `work`: how many iterations the next
    * round has time for, whole or not. Resolves with the number to make.
    */
-  async stepped(_step: CommonStep | null, work: number): Promise<number> {
-    const iterations = Math.ceil(work)
-    this.#isInRounds = true
-    await this.#tell(iterations / work, 1, 1)
-    return iterations
+  async stepped(step: Pick<CommonStep, 'peers' | 'r'> | null, work: number): Promise<number> {
+    const before = this.#common ?? { peers: 1, differing: 0, split: 1 }
+    const differing = step === null ? before.differing : step.r > DIFFERING_ABOVE * step.peers ? before.differing + 1 : 0
+    this.#common = { peers: step?.peers ?? before.peers, r: step?.r ?? null, differing, split: before.split, work }
+    const next = this.now()
+    this.#common = { ...this.#common, r: null, split: next.split, differing: next.split === before.split ? differing : 0 }
+    await this.#tell(next)
+    return next.iterations
   }
 
   /** Such rounds have ended: rate and rollout size follow the mixes again. */
   async left(): Promise<void> {
-    this.#isInRounds = false
-    const { shrink, rateFactor } = this.now()
-    await this.#tell(shrink, shrink, rateFactor)
+    this.#common = undefined
+    await this.#tell(this.now())
   }
 
-  async #tell(shrink: number, batchShrink: number, rateFactor: number): Promise<void> {
+  async #tell({ rateFactor, shrink, batchShrink }: Omit<Told, 'isCommon'>): Promise<void> {
     const { learner } = this.#options
-    if (this.#shrink !== shrink) await learner.setShrink(shrink, batchShrink)
-    if (this.#rateFactor !== rateFactor) await learner.setRateFactor(rateFactor)
-    this.#shrink = shrink
-    this.#rateFactor = rateFactor
+    const last = this.#told
+    const isCommon = (this.#common?.peers ?? 1) > 1
+    this.#told = { rateFactor, shrink, batchShrink, isCommon }
+    if (shrink !== last.shrink || batchShrink !== last.batchShrink) await learner.setShrink(shrink, batchShrink)
+    if (rateFactor !== last.rateFactor || isCommon !== last.isCommon) await learner.setRateFactor(rateFactor, isCommon)
   }
 
   /** After a mix with these authors; with none, after a round in which no other peer was there. `within` a round nothing rises. */
   async mixed(authors: readonly PeerId[], within = false): Promise<void> {
-    const { learner, rounds, isThere } = this.#options
+    const { rounds, isThere } = this.#options
     const now = rounds()
     for (const author of authors) this.#lastMixed.set(author, now)
     for (const [author, round] of this.#lastMixed) {
       if (now - round >= RATE_MEMORY_ROUNDS || !isThere(author)) this.#lastMixed.delete(author)
     }
-    if (this.#isInRounds) return
-    const { shrink, rateFactor } = this.now()
-    const changes = (next: number, last: number) => next < last || (next > last && !within)
-    if (changes(shrink, this.#shrink)) {
-      this.#shrink = shrink
-      await learner.setShrink(shrink)
-    }
-    if (changes(rateFactor, this.#rateFactor)) {
-      this.#rateFactor = rateFactor
-      await learner.setRateFactor(rateFactor)
-    }
+    if (this.#common !== undefined) return
+    const next = this.now()
+    const allowed = (name: 'shrink' | 'rateFactor') => (within ? Math.min(next[name], this.#told[name]) : next[name])
+    await this.#tell({ shrink: allowed('shrink'), batchShrink: allowed('shrink'), rateFactor: allowed('rateFactor') })
   }
 }

@@ -9,12 +9,17 @@
  *   step factor   The outer learning rate.
  *
  * Peers count for the first two only while averaging takes noise away: their replicas agree, and they learn from different samples.
+ *
+ * In rounds with a common start the step factor is that of average/common/step.ts, the peers are those of the last step, and the rollout size follows
+ * its r: r / peers is the share of their work that adds up. Where that is low they have learned the same, so rollouts are halved at once; where it
+ * stays near 1 they are doubled again. Minibatches follow only if they are large, since small ones cost CPU time.
  */
 import { RATE_RISE } from '../../average/limits.ts'
 import { NO_OUTER_STEP } from '../../average/outer.ts'
 import { SHARING_PERIOD_TIMES } from '../../settings/limits.ts'
 import type { Manifest, ProgramManifest } from '../../wire/manifest.ts'
 import { pools, sharingOf } from '../sharing/mode.ts'
+import { DIFFERING_ROUNDS, LEAST_SPLIT_BATCH, MAX_SPLIT, SPLIT_BELOW } from './limits.ts'
 
 /** Both include this peer, and neither is what another peer claims. */
 export interface PeerCounts {
@@ -33,13 +38,32 @@ export interface Measurements {
   readonly period: number
   /** The rate factor so far. */
   readonly rateFactor: number
+  /** Absent: this peer takes no rounds with a common start at present. */
+  readonly common?: CommonMeasurements | undefined
+}
+
+export interface CommonMeasurements {
+  /** Of the last common step. */
+  readonly peers: number
+  /** Of the policy in the round just ended; null: it had no common step. */
+  readonly r: number | null
+  /** Common steps in a row, at this rollout size, in which r was near the number of peers. */
+  readonly differing: number
+  /** The split so far. */
+  readonly split: number
+  /** Iterations of the size that r asks for which the next round has time for, whole or not. */
+  readonly work: number
 }
 
 export interface Scaling {
   /** On the scheduled learning rate. */
   readonly rateFactor: number
-  /** Rollouts and batches are so many times smaller than the hyperparameters say. */
+  /** Rollouts are so many times smaller than the hyperparameters say, and minibatches so many. */
   readonly shrink: number
+  readonly batchShrink: number
+  /** In rounds with a common start: how many times shorter r asks rollouts to be, and the iterations of the next round. */
+  readonly split: number
+  readonly iterations: number
   /** Updates between rounds, before `stretch`. */
   readonly period: number
   /** Rounds take so many times as long, in updates and in time. */
@@ -48,23 +72,45 @@ export interface Scaling {
   readonly stepFactor: number
 }
 
-export type ScaledManifest = Pick<Manifest, 'averaging' | 'experience'> | ProgramManifest
+export type ScaledManifest = (Pick<Manifest, 'averaging' | 'experience'> & Partial<Pick<Manifest, 'algorithm'>>) | ProgramManifest
 
 export function scaling(manifest: ScaledManifest, { present, mixed }: PeerCounts, measured: Measurements): Scaling {
   const { rate, shrink = 1, stretch, outer = NO_OUTER_STEP } = manifest.averaging
   const sharing = sharingOf(manifest)
   // With `auto` the manifest says how peers average that do not pool. While they do, all make the same updates, and rounds only correct drift.
   const poolsForNow = pools(sharing, 'auto') && !measured.collectsAlone
-  const peers = measured.replicasAgree && !poolsForNow ? mixed : 1
+  const peers = measured.common?.peers ?? (measured.replicasAgree && !poolsForNow ? mixed : 1)
   const wanted = rate === undefined ? 1 : Math.min(rate.cap, Math.max(1, Math.sqrt(peers / rate.from)))
+  // Peers that always pool learn from whole rollouts.
+  const times = pools(sharing, 'always') ? 1 : powerOfTwoWithin(Math.min(peers, shrink))
   return {
     rateFactor: Math.min(wanted, measured.rateFactor * RATE_RISE),
-    // Peers that always pool learn from whole rollouts.
-    shrink: pools(sharing, 'always') ? 1 : powerOfTwoWithin(Math.min(peers, shrink)),
+    ...(measured.common === undefined ? { shrink: times, batchShrink: times, split: 1, iterations: 1 } : sizes(manifest, measured.common)),
     period: measured.period * (poolsForNow ? SHARING_PERIOD_TIMES : 1),
     stretch: stretch === undefined ? 1 : Math.max(1, present / stretch),
     stepFactor: outer.learningRate,
   }
+}
+
+function sizes(
+  manifest: ScaledManifest,
+  { peers, r, differing, split: before, work }: CommonMeasurements,
+): Pick<Scaling, 'shrink' | 'batchShrink' | 'split' | 'iterations'> {
+  const wanted = r !== null && r < SPLIT_BELOW * peers ? 2 * before : differing >= DIFFERING_ROUNDS ? before / 2 : before
+  const split = powerOfTwoWithin(Math.min(wanted, peers, MAX_SPLIT, mostSplit(manifest)))
+  // Where a round has time for more, rollouts get longer before there are several.
+  const iterations = Math.ceil(work / split)
+  const shrink = (iterations * split) / work
+  const batchSize = 'algorithm' in manifest ? Number(manifest.algorithm?.hyperparameters.batchSize ?? 0) : 0
+  return { split, iterations, shrink, batchShrink: powerOfTwoWithin(Math.min(split, shrink, batchSize / LEAST_SPLIT_BATCH)) }
+}
+
+/** A rollout keeps the 1 / (1 - gamma lambda) steps over which advantages reach back: a shorter one would cut a late reward off from its cause. */
+function mostSplit(manifest: ScaledManifest): number {
+  const { shrink } = manifest.averaging
+  if ('program' in manifest) return shrink ?? 1
+  const { rolloutLength = 0, gamma = 1, lambda = 1 } = manifest.algorithm?.hyperparameters ?? {}
+  return Math.min(shrink ?? MAX_SPLIT, Number(rolloutLength) * (1 - Number(gamma) * Number(lambda)))
 }
 
 function powerOfTwoWithin(most: number): number {

@@ -63,8 +63,8 @@ class ThreadLearner extends CalledByName implements Learner {
   #progress!: Progress
   /** Whether the learner was told to run. */
   #running = false
-  #rateFactor: number | null = null
-  #shrink: [times: number, batchTimes?: number | undefined] | null = null
+  #rateFactor: CallArguments<'setRateFactor'> | null = null
+  #shrink: CallArguments<'setShrink'> | null = null
   #restarts = 0
   #hangsInARow = 0
   /** Steps at the last hang. */
@@ -129,7 +129,7 @@ class ThreadLearner extends CalledByName implements Learner {
   /** What a thread that replaces this one has to know as well. */
   #remember({ name, args }: ThreadCall): void {
     if (name === 'run' || name === 'hold') this.#running = name === 'run'
-    if (name === 'setRateFactor') this.#rateFactor = args[0]
+    if (name === 'setRateFactor') this.#rateFactor = args
     if (name === 'setShrink') this.#shrink = args
   }
 
@@ -184,7 +184,7 @@ class ThreadLearner extends CalledByName implements Learner {
     const first: ThreadCall[] = []
     const left = this.#state.last()
     if (left !== null) first.push({ name: 'restoreState', args: [begunAnew(left, this.#restarts)] })
-    if (this.#rateFactor !== null) first.push({ name: 'setRateFactor', args: [this.#rateFactor] })
+    if (this.#rateFactor !== null) first.push({ name: 'setRateFactor', args: this.#rateFactor })
     if (this.#shrink !== null) first.push({ name: 'setShrink', args: this.#shrink })
     if (this.#running) first.push({ name: 'run', args: [] })
     const thread = this.#thread
