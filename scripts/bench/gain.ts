@@ -22,6 +22,7 @@ import { short } from '../../src/sim/compare/table.ts'
 import { chosen, numberOf, numbersOf } from '../usage.ts'
 import { type Task, tasksNamed } from './gain/tasks.ts'
 import { meanWithError } from './learn/statistics.ts'
+import { printTable } from './markdown.ts'
 
 /** The first comes soon, because the smallest task is learned within a minute. */
 const KILLS = Array.from({ length: 30 }, (_, minute) => ({ at: `${60 * minute + 10}s`, do: 'crash', peers: 0, for: '2s' }))
@@ -30,7 +31,7 @@ const WAYS: Readonly<Record<string, Cell['flags']>> = {
   defaults: {},
   near: { latency: '1ms' },
   trouble: { loss: '0.05', slow: '1:5', scenario: JSON.stringify(KILLS) },
-  apart: { 'share-experience': 'none' },
+  apart: { 'share-experience': 'none', outer: 'none' },
   expect: { 'share-experience': 'none', 'set.shrink': '8' },
 }
 
@@ -95,10 +96,6 @@ export async function main(args: string[]): Promise<void> {
   }
   const ends = [ALONE, ...swarms].map((side) => [label(side), ...tasks.map((task) => end(task, side))])
   printTable(['final return ± standard error', ...names], ends)
-}
-
-function printTable(columns: readonly string[], rows: readonly (readonly string[])[]): void {
-  console.log(`\n${[columns, columns.map(() => '---'), ...rows].map((row) => `| ${row.join(' | ')} |`).join('\n')}`)
 }
 
 function cellOf({ env, threshold, horizon, episodes }: Task, { way, nodes }: Side, seed: number): Cell {
