@@ -109,3 +109,22 @@ test('one command each trains courier on three hosts, restarts one, moves all to
   for (const name of NAMES) assert.match(exported.stdout + exported.stderr, new RegExp(`^${name} `, 'm'))
   assert.ok(Object.keys((await readInitialWeights(join(cwd, 'policy.safetensors'))).tensors).length > 0)
 })
+
+test('with a loopback --listen the peers of another machine stay on loopback, and average through ssh', { skip }, async (context) => {
+  const [network, hosts] = [new NatNetwork(), new FakeHosts(context)]
+  context.after(() => network.remove())
+  const env = { GRAPEVINE_SSH: await startServers(context, network, hosts) }
+  const options = { ...network.open(), env, stepsPerSecond: 500 }
+  const daemon = TestDaemon.spawn(context, ['start', '--hosts', 'a', '--listen', '127.0.0.1:0'], options)
+  const { message } = await daemon.event('host', DEADLINE_MS, ({ state }) => state !== 'copying')
+  assert.match(message, /started 1 peer, linked through ssh/)
+  await daemon.event('mix', DEADLINE_MS)
+  const { addresses } = (await askDaemon(peersIn(hosts.home('a'))[0]!.dataDir, 'status')) as PeerStatus
+  assert.deepEqual(
+    addresses.map((address) => address.split('/')[2]),
+    ['127.0.0.1'],
+  )
+  daemon.signal('SIGINT')
+  assert.equal((await daemon.ended).code, 0)
+  assert.deepEqual(peersIn(hosts.home('a')), [])
+})
