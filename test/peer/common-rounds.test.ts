@@ -102,6 +102,16 @@ test('with perfect rounds all peers hold the same parameters, normalisers and sc
   assert.equal(await simulate(), await simulate())
 })
 
+for (const algo of ['a2c', 'impala'])
+  test(`with ${algo} a round has a period of updates, and a slow peer makes fewer`, async () => {
+    const swarm = new VirtualSwarm()
+    const flags = { algo, outer: 'auto', period: 10, set: ['layers=4', 'environments=1'] }
+    const members = await group(swarm, [{ updateMs: 20 }], { flags, updateMs: 10 })
+    await swarm.clock.run(1_000)
+    const [fast, slow] = members.map(({ calls }) => calls.findLast((call) => 'work' in call)!.work.steps)
+    assert.deepEqual([fast, slow], [50, 25])
+  })
+
 test('a lone peer learns exactly as in a run without rounds', async () => {
   const learned = async (outer: string) => {
     const swarm = new VirtualSwarm()

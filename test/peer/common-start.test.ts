@@ -88,6 +88,8 @@ test('a new run has rounds unless its creator chose how peers average, its itera
   const chosen = [{ outer: 'none' }, { outer: 'nesterov' }, { strategy: 'broadcast' }, { period: 5 }, { partner: 'ring' }]
   for (const flags of [...chosen, { preset: 'swarm' }, { set: ['shrink=4'] }, { expect: 50 }, { env: 'CartPole-v1' }])
     assert.ok(!hasRounds(await planned({ ...lander, ...flags })), JSON.stringify(flags))
+  const a2c = async (env: string) => hasRounds(await planned({ algo: 'a2c', env }))
+  assert.deepEqual([await a2c('MinAtar/Breakout-v0'), await a2c('CartPole-v1'), await a2c('LunarLander-v3')], [true, false, false])
   const untuned = { env: 'MountainCar-v0' }
   assert.deepEqual([hasRounds(await planned(untuned, 0.6)), hasRounds(await planned(untuned, 0.9))], [true, false])
 })

@@ -12,6 +12,7 @@
 import { Contributor } from '../../average/common/contributor.ts'
 import { type CommonStep, type ParameterGroup, parameterGroups } from '../../average/common/step.ts'
 import { squaredDistance, sumOfSquares } from '../../average/distance.ts'
+import { algorithmNamed } from '../../learn/algorithms/registry.ts'
 import type { RoundWork } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { MAX_ROUND_PEERS } from '../../wire/rounds/limits.ts'
@@ -50,6 +51,8 @@ export class CommonRounds implements Beside {
   readonly #contributor: Contributor
   readonly #inbox: Inbox
   readonly #post: Post
+  /** Where an iteration is one update on a rollout that cannot be shortened, so many count as one; else null. */
+  readonly #period: number | null
   readonly #worth = new RoundsWorth()
   readonly #counts = { commonRounds: 0, commonLate: 0, commonMissed: 0, commonWaitMs: 0 }
   /** Null while the learner goes at its own pace. */
@@ -58,7 +61,8 @@ export class CommonRounds implements Beside {
   /** The learner would not begin a round when it was last asked. */
   #declines = false
   #round = 0
-  #iterations = 1
+  /** Of the next round; null: those of a first one. */
+  #iterations: number | null = null
   /** Digest of the start that, for all this peer knows, all its mates have; null: some may have another. */
   #agreed: number | null = null
   #step: CommonStep | null = null
@@ -71,6 +75,8 @@ export class CommonRounds implements Beside {
     this.#options = options
     this.#groups = parameterGroups(options.learner.describe().slices)
     this.#contributor = new Contributor(this.#groups)
+    const { manifest } = options.run
+    this.#period = 'program' in manifest || algorithmNamed(manifest.algorithm.id).shrinks ? null : manifest.averaging.period
     this.#inbox = new Inbox(options.clock)
     this.#post = new Post({ ...options, onMessage: (author, message, bytes) => this.#inbox.take(author, message, bytes) })
   }
@@ -155,7 +161,7 @@ export class CommonRounds implements Beside {
     this.#pace ??= new RoundPace()
     const pace = this.#pace
     const beganAtMs = clock.now()
-    const work = await learner.iterate(this.#iterations)
+    const work = await learner.iterate(this.#iterations ?? this.#period ?? 1)
     if (work === null || signal.aborted) return false
     const endedAtMs = clock.now()
     pace.worked(endedAtMs - beganAtMs)
@@ -220,7 +226,8 @@ export class CommonRounds implements Beside {
     pace.plan(heard, this.#lateMs)
     // Calls are served in their order, and waiting for the answer would keep the learner standing for longer.
     if (next !== null) learner.takeStart(next.start).catch(onFailure)
-    this.#iterations = await scaler.stepped(step, pace.work)
+    const iterations = await scaler.stepped(step, this.#period === null ? pace.work : 1)
+    this.#iterations = this.#period === null ? iterations : Math.max(1, Math.round(pace.work * this.#period))
   }
 
   /** The learner goes on at its own pace. */
@@ -230,7 +237,7 @@ export class CommonRounds implements Beside {
     this.#pace = null
     this.#step = null
     this.#agreed = null
-    this.#iterations = 1
+    this.#iterations = null
     this.#lateMs = 0
     this.#inbox.keep([])
     this.#contributor.took(null)

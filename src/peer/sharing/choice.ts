@@ -4,6 +4,7 @@
  */
 
 import { sourceOf } from '../../envs/source.ts'
+import { algorithmNamed } from '../../learn/algorithms/registry.ts'
 import { sharingFault } from '../../learn/sharing-support.ts'
 import { hasMemory } from '../../learn/task-plan.ts'
 import type { Founding } from '../../settings/founding.ts'
@@ -51,11 +52,16 @@ export function withSharingBy(times: TaskTimes | null, settings: PeerSettings): 
   return decided(settings, run.found, { kind: 'pooled', when: 'auto', reason: { code: 'slow_steps', collecting: times.collecting } })
 }
 
-/** Whether a new run has rounds with a common start: by default where it shares no experience and an iteration outlasts a message. */
-export function takesRounds({ rounds, sharing }: Founding, hyperparameters: Founding['hyperparameters'], parameterCount: number): boolean {
-  const { environments, rolloutLength, epochs = 1 } = hyperparameters
-  const work = Number(environments) * Number(rolloutLength) * Number(epochs) * parameterCount
-  return rounds === 'asked' || (rounds === 'default' && sharing.kind === 'none' && work >= LEAST_ROUND_WORK)
+/**
+ * Whether a new run has rounds with a common start: by default where it shares no experience and a round outlasts a message. With one update a
+ * rollout, a longer step does what a higher learning rate does, so such a run has them only where its learning rate does not rise with the peers.
+ */
+export function takesRounds(found: Founding, hyperparameters: Founding['hyperparameters'], parameterCount: number): boolean {
+  const { rounds, sharing, algorithm, period, rate } = found
+  if (rounds !== 'default' || sharing.kind !== 'none') return rounds === 'asked'
+  const { environments, rolloutLength, epochs } = hyperparameters
+  const passes = algorithmNamed(algorithm).shrinks ? Number(epochs) : rate === null ? period : 0
+  return Number(environments) * Number(rolloutLength) * passes * parameterCount >= LEAST_ROUND_WORK
 }
 
 function decided(settings: PeerSettings, { undecided, ...found }: Founding, sharing: SharingMode): PeerSettings {

@@ -61,7 +61,7 @@ export const AGREEING_SHARE = 0.1
 export const R_WEIGHT = 0.1
 
 /**
- * Samples times epochs times parameters of an iteration from which a new run has such rounds by default: about 10 ms of a core. A message between two
+ * Samples times epochs times parameters of a round from which a new run has such rounds by default: about 10 ms of a core. A message between two
  * processes takes a tenth of that.
  */
 export const LEAST_ROUND_WORK = 20_000_000

@@ -14,6 +14,7 @@ export const a2c: AlgorithmDefinition<Hyperparameters> = {
   optimiser: optimiserSpec,
   actions: 'any',
   sharing: { pooled: true },
+  changes: 'differ',
   recurrent: true,
   normalisation: 'running',
   // Measured with 8 peers on CartPole: about five times as sensitive as PPO.

@@ -15,6 +15,7 @@ export const impala: AlgorithmDefinition<Hyperparameters> = {
   optimiser: optimiserSpec,
   actions: 'any',
   sharing: { sampled: 'rollouts', pooled: true },
+  changes: 'differ',
   recurrent: true,
   statistics: [
     ...['train/policy_loss', 'train/value_loss', 'train/entropy_loss', 'train/explained_variance', 'train/std', 'train/approx_kl'],
