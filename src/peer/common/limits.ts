@@ -34,9 +34,12 @@ export const MAX_GOSSIP_CONTRIBUTION_BYTES = 262_144
 /** Contributions that are kept of each peer, and of our own for those who pull them: a peer is at most one round ahead of one that it waits for. */
 export const KEPT_CONTRIBUTIONS = 2
 
-/** Milliseconds that pulling a contribution may take, and how often it is tried: the round's deadline comes sooner. */
-export const PULL_TIMEOUT_MS = 60_000
-export const PULL_ATTEMPTS = 2
+/**
+ * Pulling a contribution. A lost request is repeated within the round's deadline: the first attempt may take so many `times` the longest pull lately,
+ * of which the share `fading` is left after each, and `leastMs`, which a busy machine stands still for. The last may take `mostMs`, in case the link
+ * has become slower.
+ */
+export const PULL = { attempts: 3, times: 2, fading: 0.9, leastMs: 100, mostMs: 60_000 } as const
 
 /** Milliseconds between two looks for trusted peers that are ready for rounds. */
 export const LOOK_PERIOD_MS = 100

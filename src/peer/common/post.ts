@@ -3,6 +3,7 @@
  * mutual are heard and served.
  */
 import type { PeerId, Verdict } from '../../ports/network.ts'
+import { follow } from '../../util/abort.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { ROUND_PROTOCOL, roundTopic } from '../../wire/protocol.ts'
 import {
@@ -15,9 +16,9 @@ import {
   type RoundMessage,
 } from '../../wire/rounds/contribution.ts'
 import type { PeerContext } from '../members/context.ts'
-import { KEPT_CONTRIBUTIONS, MAX_GOSSIP_CONTRIBUTION_BYTES, PULL_ATTEMPTS, PULL_TIMEOUT_MS } from './limits.ts'
+import { KEPT_CONTRIBUTIONS, MAX_GOSSIP_CONTRIBUTION_BYTES, PULL } from './limits.ts'
 
-interface PostOptions extends Pick<PeerContext, 'network' | 'run' | 'trusted' | 'authors' | 'incarnation' | 'signal' | 'refuse'> {
+interface PostOptions extends Pick<PeerContext, 'network' | 'clock' | 'run' | 'trusted' | 'authors' | 'incarnation' | 'signal' | 'refuse'> {
   /** All peers that take part in the run and are reached directly. */
   readonly view: () => readonly PeerId[]
   readonly onMessage: (author: PeerId, message: RoundMessage, bytes: number) => void
@@ -28,8 +29,9 @@ export class Post {
   readonly #topic: string
   /** Own contributions that others pull, by round. */
   readonly #offered = new Map<number, Uint8Array>()
-  /** Authors of whom a contribution is being pulled, with the round of their newest one. */
-  readonly #pulling = new Map<PeerId, number>()
+  readonly #pulls = new Set<{ readonly author: PeerId; readonly round: number; readonly ending: AbortController }>()
+  /** What a pull has taken at most, lately; null before the first. */
+  #longestMs: number | null = null
   #listens = false
 
   constructor(options: PostOptions) {
@@ -80,8 +82,8 @@ export class Post {
   }
 
   #receive(author: PeerId, bytes: Uint8Array): Verdict {
-    const { network, trusted, authors, onMessage } = this.#options
-    if (author === network.id || !trusted.isMutual(author)) return 'ignore'
+    const { authors, onMessage } = this.#options
+    if (!this.trusted().includes(author)) return 'ignore'
     const message = this.#decoded(author, bytes)
     if (message === null) return 'reject'
     // Anybody can send again what was signed in an earlier life.
@@ -91,23 +93,32 @@ export class Post {
     return 'accept'
   }
 
-  /** One at a time of each author: on a slow link, what is announced meanwhile is skipped but for the newest. */
+  /** Gives up earlier ones that the author no longer keeps. One that does not come is missed at the round's deadline, and counted there. */
   async #pull(author: PeerId, round: number): Promise<void> {
-    const isBusy = this.#pulling.has(author)
-    this.#pulling.set(author, round)
-    if (isBusy) return
-    const { network, run, signal, onMessage } = this.#options
-    const options = { maxResponseBytes: maxRoundMessageBytes(run), timeoutMs: PULL_TIMEOUT_MS, signal }
-    for (let failures = 0; failures < PULL_ATTEMPTS && this.#listens && !signal.aborted; ) {
-      const wanted = this.#pulling.get(author)!
-      // A contribution that does not come is missed at the round's deadline, and counted there.
-      const bytes = await network.request(author, ROUND_PROTOCOL, encodeRoundRequest(wanted), options).catch(() => null)
-      const message = bytes === null ? null : this.#decoded(author, bytes)
-      if (message === null) failures++
-      else onMessage(author, message, bytes!.length)
-      if (message !== null && this.#pulling.get(author) === wanted) break
+    const { network, clock, run, signal, onMessage } = this.#options
+    const earlier = [...this.#pulls].filter((pull) => pull.author === author)
+    if (earlier.some((pull) => pull.round >= round)) return
+    for (const pull of earlier.slice(0, 1 - KEPT_CONTRIBUTIONS)) pull.ending.abort()
+    const pull = { author, round, ending: new AbortController() }
+    const unlink = follow(signal, pull.ending)
+    this.#pulls.add(pull)
+    let bytes: Uint8Array | null = null
+    for (let attempt = 1; bytes === null && attempt <= PULL.attempts && !pull.ending.signal.aborted; attempt++) {
+      const askedAtMs = clock.now()
+      const learnedMs =
+        attempt < PULL.attempts ? Math.max(PULL.leastMs, PULL.times * attempt * (this.#longestMs ?? PULL.mostMs)) : PULL.mostMs
+      const options = {
+        maxResponseBytes: maxRoundMessageBytes(run),
+        timeoutMs: Math.min(PULL.mostMs, learnedMs),
+        signal: pull.ending.signal,
+      }
+      bytes = await network.request(author, ROUND_PROTOCOL, encodeRoundRequest(round), options).catch(() => null)
+      if (bytes !== null) this.#longestMs = Math.max(PULL.fading * (this.#longestMs ?? 0), clock.now() - askedAtMs)
     }
-    this.#pulling.delete(author)
+    this.#pulls.delete(pull)
+    unlink()
+    const message = bytes === null ? null : this.#decoded(author, bytes)
+    if (message !== null) onMessage(author, message, bytes!.length)
   }
 
   #decoded(author: PeerId, bytes: Uint8Array): RoundMessage | null {
