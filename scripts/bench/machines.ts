@@ -1,13 +1,14 @@
 /**
  * How well does a peer use its machine, and a swarm its machines? Real processes on courier (test/support/courier), whose steps wait 2 ms.
  *
- *   npm run bench -- machines [--parts one,sb3,three,memory,cores] [--seeds 3] [--steps 30000] [--python python3] [--file machines.jsonl]
+ *   npm run bench -- machines [--parts one,sb3,three,memory,cores,robots] [--seeds 3] [--steps 30000] [--python python3] [--file machines.jsonl]
  *
  *   one     a peer with the defaults, and with one environment worker
  *   sb3     Stable-Baselines3's PPO with SubprocVecEnv of eight: with its defaults, and with Grapevine's hyperparameters
  *   three   one peer and three, each with two workers; the others paste the join command that the first one prints, on loopback
  *   memory  the most that all processes of a default peer hold together (Linux, macOS)
  *   cores   steps a second on one core and on two (taskset), of environments that compute for 2 ms a step, in Python and in TypeScript
+ *   robots  steps a second on two cores with one worker and with the defaults, of MuJoCo's robots, whose steps are barely slow enough for workers
  *
  * Seconds are those until the mean of the last 100 training episodes reaches 0.9, from the first step and from the command. Each run goes on to
  * --steps of all its peers together, where its final return is taken. Runs that --file holds are not made again. It takes 15 minutes of idle cores.
@@ -24,7 +25,7 @@ import { startPython } from './python/program.ts'
 const COURIER = join(import.meta.dirname, '../../test/support/courier/courier.py')
 const FOLDER = join(import.meta.dirname, 'machines')
 const THRESHOLD = 0.9
-const PARTS = ['one', 'sb3', 'three', 'memory', 'cores']
+const PARTS = ['one', 'sb3', 'three', 'memory', 'cores', 'robots']
 
 /** Milliseconds between two looks at the peers, and over which a speed is taken: several rollouts on one core. */
 const LOOK_MS = 250
@@ -69,6 +70,7 @@ export async function main(args: string[]): Promise<void> {
   for (const part of parts) {
     if (part === 'memory') await memory(options)
     else if (part === 'cores') await cores(options)
+    else if (part === 'robots') await robots(options)
     else await compare(WAYS[part]!, options, numberOf(values, 'seeds'), kept)
   }
 }
@@ -144,6 +146,16 @@ async function cores({ python }: Options): Promise<void> {
     rows.push([file!, one.toFixed(0), two.toFixed(0), (two / one).toFixed(2)])
   }
   printTable(['steps a second', 'one core', 'two cores', 'times as many'], rows)
+}
+
+async function robots({ python }: Options): Promise<void> {
+  const rows = []
+  for (const robot of ['HalfCheetah-v5', 'Hopper-v5', 'Ant-v5']) {
+    const words = ['--env', `gym:${robot}`, '--set', `env.python=${python}`]
+    const [one, planned] = [await speed([...words, '--set', 'env.processes=1'], '0,1'), await speed(words, '0,1')]
+    rows.push([robot, one.toFixed(0), planned.toFixed(0), (planned / one).toFixed(2)])
+  }
+  printTable(['steps a second', 'one worker', 'defaults', 'times as many'], rows)
 }
 
 /** Between two updates, so that it spans whole iterations. */
