@@ -17,6 +17,9 @@ export interface CallTimes {
 /** Steps of an episode where none was seen to end and there is no time limit: that of the classic control tasks. */
 const USUAL_EPISODE_STEPS = 200
 
+/** Milliseconds that cold caches and interrupts add to a timed step: one that is less above the lower quartile counts as that. */
+const NOISE_MS = 0.15
+
 /** Memory of a worker where the system does not tell: Python with NumPy and Gymnasium; a thread takes less. */
 const USUAL_WORKER_BYTES = 40 * 1_048_576
 
@@ -24,7 +27,9 @@ const USUAL_WORKER_BYTES = 40 * 1_048_576
 export function stepCostOf({ steps, resets, episodes, workerBytes }: CallTimes, maxEpisodeSteps: number | null): StepCost | null {
   if (steps.length === 0) return null
   const byWall = (times: readonly CallTime[]) => times.toSorted((one, other) => one[0] - other[0])
-  const usual = byWall(steps).slice(0, Math.max(1, steps.length - 1))
+  const sorted = byWall(steps).slice(0, Math.max(1, steps.length - 1))
+  const quick = sorted[Math.floor(sorted.length / 4)]!
+  const usual = sorted.map((time) => (time[0] - quick[0] < NOISE_MS ? quick : time))
   const [reset = [0, 0]] = byWall(resets)
   const episodeSteps = episodes > 0 ? steps.length / episodes : (maxEpisodeSteps ?? USUAL_EPISODE_STEPS)
   const each = (of: 0 | 1) => usual.reduce((sum, time) => sum + time[of], 0) / usual.length + reset[of] / episodeSteps

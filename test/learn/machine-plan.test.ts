@@ -27,8 +27,9 @@ const CASES: readonly (readonly [string, Partial<Workload>, workers: number, env
   ['a robot whose updates take longer', { cores: 63, step: { ...computing, stepMs: 0.25, cpuMs: 0.25 }, updateMs: 0.3 }, 8, 8, 'updates'],
   ['barely slow steps', { cores: 63, step: { ...computing, stepMs: 0.1, cpuMs: 0.1 }, widenings: [1] }, 4, 8, 'fast_steps'],
   ['waiting on one core', { cores: 1, step: waiting }, 11, 32, 'cores'],
-  ['waiting on two cores', { step: waiting }, 16, 16, 'memory'],
-  ['waiting on a large machine, below 1 GB', { cores: 63, step: waiting }, 16, 16, 'memory'],
+  ['waiting on two cores', { step: waiting }, 11, 32, 'memory'],
+  ['waiting on a large machine, below 1 GB', { cores: 63, step: waiting }, 11, 32, 'memory'],
+  ['waiting in small workers', { step: { ...waiting, workerBytes: 30 * MIB } }, 16, 16, 'memory'],
   ['waiting, where the run has to keep its environments', { step: waiting, widenings: [1] }, 8, 8, 'environments'],
   ['large workers', { step: { ...waiting, workerBytes: 2_000 * MIB } }, 4, 8, 'memory'],
   ['workers larger than all memory', { step: { ...waiting, workerBytes: 9_000 * MIB } }, 1, 8, 'memory'],
@@ -64,5 +65,7 @@ test('a step costs its mean without the slowest one, and its share of the quicke
   ] as const
   assert.deepEqual(stepCostOf({ steps, resets, episodes: 0, workerBytes: 7 }, 100), { stepMs: 7, cpuMs: 1, workerBytes: 7 })
   assert.equal(stepCostOf({ steps, resets, episodes: 3, workerBytes: 7 }, 100)?.stepMs, 403)
+  const noisy = [0.02, 0.02, 0.1, 0.15, 9].map((ms) => [ms, ms] as const)
+  assert.equal(stepCostOf({ steps: noisy, resets: [], episodes: 0, workerBytes: 7 }, null)?.stepMs, 0.02)
   assert.equal(stepCostOf({ steps: [], resets, episodes: 0, workerBytes: 7 }, null), null)
 })

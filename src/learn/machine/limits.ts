@@ -25,7 +25,7 @@ export const MIN_SHRUNK_STRETCH_STEPS = 16
 export const WIDENING_GAIN = 1.25
 
 /** Bytes of all workers up to which an environment that mostly waits gets more of them than the manifest has environments: the peer stays below 1 GB. */
-export const WAITING_WORKERS_BYTES = 672 * 1_048_576
+export const WAITING_WORKERS_BYTES = 600 * 1_048_576
 
 /** How many times the workers that `maxStepsPerSecond` needs are started: updates take time too, and workers come in whole numbers. */
 export const PACE_HEADROOM = 4

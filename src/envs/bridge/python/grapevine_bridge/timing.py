@@ -10,6 +10,7 @@ import os
 import sys
 import time
 from collections.abc import Callable
+from random import Random
 from typing import Any
 
 import numpy
@@ -65,7 +66,7 @@ class Stopwatch:
         return {"steps": self._steps, "resets": self._resets, "episodes": self._episodes, "workerBytes": _resident_bytes()}
 
     def _play(self, form: Any) -> None:
-        world, random = self._world, numpy.random.default_rng(0)
+        world, random = self._world, Random(0)
         resets_quickly = self._resets[0][0] <= 1000 * RESET_S
         end = time.monotonic() + STEPS_S
         while len(self._steps) < STEPS_MIN or (len(self._steps) < STEPS_MAX and time.monotonic() < end):
@@ -79,16 +80,16 @@ class Stopwatch:
         if resets_quickly and len(self._resets) == 1:
             world.reset(None, None)
 
-    def _action(self, form: Any, agent: int, random: numpy.random.Generator) -> list[float]:
+    def _action(self, form: Any, agent: int, random: Random) -> list[float]:
         observations, infos, _ = self._seen
         is_masked = form.mask is not None and self._world.present[agent]
         flags = form.actions.masks.allowed(mask_of(form.mask, self._world, agent, observations[agent], infos[agent]) if is_masked else None)
         row: list[float] = []
         for count in form.actions.choices:
-            row.append(random.choice(numpy.flatnonzero(flags[:count])))
+            row.append(random.choice([choice for choice in range(count) if flags[choice]]))
             flags = flags[count:]
         for leaf in form.actions.numbers:
-            row.extend(numpy.clip(random.uniform(-1, 1, leaf.size), leaf.low, leaf.high))
+            row.extend(numpy.clip([random.uniform(-1, 1) for _ in range(leaf.size)], leaf.low, leaf.high))
         return row
 
     def _timed(self, call: Callable[..., Any], times: list[list[float]]) -> Callable[..., Any]:
