@@ -20,6 +20,7 @@ import { chosen, numberOf } from '../usage.ts'
 import { Kept } from './kept.ts'
 import { median } from './learn/statistics.ts'
 import { BenchPeer } from './machines/peer.ts'
+import { printTable } from './markdown.ts'
 import { startPython } from './python/program.ts'
 
 const COURIER = join(import.meta.dirname, '../../test/support/courier/courier.py')
@@ -178,8 +179,4 @@ async function speed(words: readonly string[], cpus: string): Promise<number> {
   } finally {
     await peer.stop()
   }
-}
-
-function printTable(columns: readonly string[], rows: readonly (readonly string[])[]): void {
-  console.log(`\n${[columns, columns.map(() => '---'), ...rows].map((row) => `| ${row.join(' | ')} |`).join('\n')}\n`)
 }

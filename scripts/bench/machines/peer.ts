@@ -19,14 +19,14 @@ export class BenchPeer {
   solved: { readonly seconds: number; readonly commandSeconds: number } | undefined
   /** What it says that it uses. */
   machine = ''
-  readonly #dataDir = mkdtempSync(join(tmpdir(), 'grapevine-bench-'))
+  readonly dataDir = mkdtempSync(join(tmpdir(), 'grapevine-bench-'))
   readonly #child: ChildProcess
   readonly #ended: Promise<unknown>
   readonly #command = Promise.withResolvers<string>()
 
-  /** `before`: what runs it, such as taskset. */
-  static start(flags: readonly string[], before: readonly string[] = []): BenchPeer {
-    return new BenchPeer([...before, process.execPath, LAUNCHER, 'start', ...flags])
+  /** `before`: what runs it, such as taskset. `launcher`: a script in the place of `grapevine`. */
+  static start(flags: readonly string[], before: readonly string[] = [], launcher = LAUNCHER): BenchPeer {
+    return new BenchPeer([...before, process.execPath, launcher, 'start', ...flags])
   }
 
   /** `command` goes to a shell as it is. */
@@ -36,7 +36,7 @@ export class BenchPeer {
 
   private constructor([program, ...words]: readonly string[]) {
     const beganMs = performance.now()
-    const own = ['--data-dir', this.#dataDir, '--no-http', '--until', `minutes=${ORPHAN_MINUTES}`]
+    const own = ['--data-dir', this.dataDir, '--no-http', '--until', `minutes=${ORPHAN_MINUTES}`]
     const child = spawn(program!, [...words, ...own], { stdio: ['ignore', 'pipe', 'inherit'] })
     this.#child = child
     this.#ended = once(child, 'close').finally(() => this.#command.reject(new Error(`${words.join(' ')} ended before it trained.`)))
@@ -57,7 +57,7 @@ export class BenchPeer {
   }
 
   async status(): Promise<PeerStatus> {
-    return (await askDaemon(this.#dataDir, 'status')) as PeerStatus
+    return (await askDaemon(this.dataDir, 'status')) as PeerStatus
   }
 
   residentBytes(): number {
@@ -67,6 +67,6 @@ export class BenchPeer {
   async stop(): Promise<void> {
     this.#child.kill('SIGTERM')
     await this.#ended
-    rmSync(this.#dataDir, { recursive: true, force: true })
+    rmSync(this.dataDir, { recursive: true, force: true })
   }
 }
