@@ -40,16 +40,21 @@ function fixture(manifest: ScaledManifest) {
   return { learner, scaler, after }
 }
 
-test('rollouts are halved at once where r is below four fifths of the peers, to a quarter and to no less than one over the peers', async () => {
-  assert.deepEqual(await fixture(ppo()).after([6.5, 6.3, 7, 4, 1]), [1, 2, 2, 4, 4])
-  assert.deepEqual(await fixture(ppo()).after([1.7, 1.5, 1], 2), [1, 2, 2])
+test('rollouts are halved where the changes agree, to a quarter at most', async () => {
+  // (8 / 6.5 - 1) / 7 = 0.033, and with (8 / 6 - 1) / 7 = 0.048 the mean is 0.040.
+  assert.deepEqual(await fixture(ppo()).after([6.5, 6, 7, 4, 1]), [1, 2, 2, 4, 4])
 })
 
-test('they are doubled after 16 rounds in a row in which the changes differ', async () => {
+test('two peers take eight rounds to tell', async () => {
+  // 2 / 1.9 - 1 = 0.053, and 2 / 1.95 - 1 = 0.026.
+  assert.deepEqual(await fixture(ppo()).after(Array(16).fill(1.9), 2), [...Array(7).fill(1), ...Array(8).fill(2), 4])
+  assert.equal((await fixture(ppo()).after(Array(40).fill(1.95), 2)).at(-1), 1)
+})
+
+test('they are doubled after 16 rounds in which the changes differ', async () => {
   const { after } = fixture(ppo())
-  const differing = (rounds: number) => Array(rounds).fill(7.9)
-  assert.equal((await after([1, 1, ...differing(15), 7, ...differing(15)])).at(-1), 4)
-  assert.deepEqual(await after(differing(18)), [...Array(16).fill(2), 1, 1])
+  await after([1, 1])
+  assert.deepEqual(await after(Array(33).fill(7.9)), [...Array(15).fill(4), ...Array(16).fill(2), 1, 1])
 })
 
 test('a rollout keeps the steps over which advantages reach back, and the cap of the manifest', async () => {
@@ -82,7 +87,7 @@ test('a slow peer shortens its rollout further; a long round lengthens it, and t
 
 test('the rate factor follows the peers of the step, mixes change nothing meanwhile, and all is as before when the rounds end', async () => {
   const { learner, scaler, after } = fixture(ppo())
-  await after([1, 1, 1, 1])
+  await after(Array(16).fill(1), 2)
   await scaler.mixed([])
   assert.deepEqual(learner, { sizes: [4, 1], rate: [2, true] })
   await scaler.left()

@@ -39,14 +39,17 @@ export const RATE_MEMORY_ROUNDS = 10
 export const MOST_AUTO_PERIOD_UPDATES = 10_000
 
 /**
- * In rounds with a common start, rollouts are halved where r is below this share of the peers: a fifth of their work is then the same on all of them.
- * The robots' presets stay above it; MinAtar's, at half, learn much faster with shorter rollouts.
+ * Mean cosines between two peers' changes above which rollouts are halved in rounds with a common start, and below which they are doubled again. With
+ * eight peers the first is r = 6.4, where a fifth of their work is the same on all; HalfCheetah's preset has 0.006 and MinAtar's 0.14. Doubling a rollout
+ * doubles the cosine, so the second is less than half of the first.
  */
-export const SPLIT_BELOW = 0.8
+export const AGREEMENT = { halve: 0.036, double: 0.011 } as const
 
-/** They are doubled again after so many rounds in a row with r above this share. Doubling doubles what is missing to 1, and must not undercut SPLIT_BELOW. */
-export const DIFFERING_ABOVE = 0.93
-export const DIFFERING_ROUNDS = 16
+/** Pairs of changes that the mean is taken over at least, since one cosine is off by about 0.1: a round of five peers, or eight rounds of two. */
+export const LEAST_PAIRS = 8
+
+/** Rounds that it is taken over at most, and before rollouts are doubled. */
+export const SPLIT_ROUNDS = 16
 
 /** Times by which r shortens rollouts at most: an eighth learned worse than a quarter on Reacher and on MinAtar. */
 export const MAX_SPLIT = 4

@@ -6,7 +6,7 @@ import type { CommonStep } from '../../average/common/step.ts'
 import type { Learner } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { hasRounds } from '../sharing/mode.ts'
-import { DIFFERING_ABOVE, RATE_MEMORY_ROUNDS } from './limits.ts'
+import { RATE_MEMORY_ROUNDS, SPLIT_ROUNDS } from './limits.ts'
 import { type Measurements, type ScaledManifest, type Scaling, scaling } from './scaling.ts'
 
 interface ScalerOptions {
@@ -57,11 +57,11 @@ export class Scaler {
    * round has time for, whole or not. Resolves with the number to make.
    */
   async stepped(step: Pick<CommonStep, 'peers' | 'r'> | null, work: number): Promise<number> {
-    const before = this.#common ?? { peers: 1, differing: 0, split: 1 }
-    const differing = step === null ? before.differing : step.r > DIFFERING_ABOVE * step.peers ? before.differing + 1 : 0
-    this.#common = { peers: step?.peers ?? before.peers, r: step?.r ?? null, differing, split: before.split, work }
+    const before = this.#common ?? { peers: 1, steps: [], split: 1 }
+    const steps = step === null ? before.steps : [...before.steps, step].slice(-SPLIT_ROUNDS)
+    this.#common = { peers: step?.peers ?? before.peers, steps, split: before.split, work }
     const next = this.now()
-    this.#common = { ...this.#common, r: null, split: next.split, differing: next.split === before.split ? differing : 0 }
+    if (next.split !== before.split) this.#common = { ...this.#common, steps: [], split: next.split }
     await this.#tell(next)
     return next.iterations
   }

@@ -10,16 +10,17 @@
  *
  * Peers count for the first two only while averaging takes noise away: their replicas agree, and they learn from different samples.
  *
- * In rounds with a common start the step factor is that of average/common/step.ts, the peers are those of the last step, and the rollout size follows
- * its r: r / peers is the share of their work that adds up. Where that is low they have learned the same, so rollouts are halved at once; where it
- * stays near 1 they are doubled again. Minibatches follow only if they are large, since small ones cost CPU time.
+ * In rounds with a common start the step factor is that of average/common/step.ts, and the peers are those of the last step. Its check allows a rate
+ * factor of peers / from, up to the cap. The rollout size follows r, by the agreement (peers / r - 1) / (peers - 1): the mean cosine between two peers'
+ * changes. Where they agree, shorter rollouts would show the same, so they are halved; where they have long differed they are doubled again.
  */
+import type { CommonStep } from '../../average/common/step.ts'
 import { RATE_RISE } from '../../average/limits.ts'
 import { NO_OUTER_STEP } from '../../average/outer.ts'
 import { SHARING_PERIOD_TIMES } from '../../settings/limits.ts'
 import type { Manifest, ProgramManifest } from '../../wire/manifest.ts'
 import { pools, sharingOf } from '../sharing/mode.ts'
-import { DIFFERING_ROUNDS, LEAST_SPLIT_BATCH, MAX_SPLIT, SPLIT_BELOW } from './limits.ts'
+import { AGREEMENT, LEAST_PAIRS, LEAST_SPLIT_BATCH, MAX_SPLIT, SPLIT_ROUNDS } from './limits.ts'
 
 /** Both include this peer, and neither is what another peer claims. */
 export interface PeerCounts {
@@ -45,10 +46,8 @@ export interface Measurements {
 export interface CommonMeasurements {
   /** Of the last common step. */
   readonly peers: number
-  /** Of the policy in the round just ended; null: it had no common step. */
-  readonly r: number | null
-  /** Common steps in a row, at this rollout size, in which r was near the number of peers. */
-  readonly differing: number
+  /** The policy's r and the peers of the last common steps at this rollout size, SPLIT_ROUNDS at most. */
+  readonly steps: readonly Pick<CommonStep, 'peers' | 'r'>[]
   /** The split so far. */
   readonly split: number
   /** Iterations of the size that r asks for which the next round has time for, whole or not. */
@@ -80,7 +79,8 @@ export function scaling(manifest: ScaledManifest, { present, mixed }: PeerCounts
   // With `auto` the manifest says how peers average that do not pool. While they do, all make the same updates, and rounds only correct drift.
   const poolsForNow = pools(sharing, 'auto') && !measured.collectsAlone
   const peers = measured.common?.peers ?? (measured.replicasAgree && !poolsForNow ? mixed : 1)
-  const wanted = rate === undefined ? 1 : Math.min(rate.cap, Math.max(1, Math.sqrt(peers / rate.from)))
+  const borne = (ratio: number) => (measured.common === undefined || 'program' in manifest ? Math.sqrt(ratio) : ratio)
+  const wanted = rate === undefined ? 1 : Math.min(rate.cap, Math.max(1, borne(peers / rate.from)))
   // Peers that always pool learn from whole rollouts.
   const times = pools(sharing, 'always') ? 1 : powerOfTwoWithin(Math.min(peers, shrink))
   return {
@@ -94,10 +94,9 @@ export function scaling(manifest: ScaledManifest, { present, mixed }: PeerCounts
 
 function sizes(
   manifest: ScaledManifest,
-  { peers, r, differing, split: before, work }: CommonMeasurements,
+  { peers, steps, split: before, work }: CommonMeasurements,
 ): Pick<Scaling, 'shrink' | 'batchShrink' | 'split' | 'iterations'> {
-  const wanted = r !== null && r < SPLIT_BELOW * peers ? 2 * before : differing >= DIFFERING_ROUNDS ? before / 2 : before
-  const split = powerOfTwoWithin(Math.min(wanted, peers, MAX_SPLIT, mostSplit(manifest)))
+  const split = powerOfTwoWithin(Math.min(before * splitChange(steps), MAX_SPLIT, mostSplit(manifest, peers)))
   // Where a round has time for more, rollouts get longer before there are several.
   const iterations = Math.ceil(work / split)
   const shrink = (iterations * split) / work
@@ -105,10 +104,20 @@ function sizes(
   return { split, iterations, shrink, batchShrink: powerOfTwoWithin(Math.min(split, shrink, batchSize / LEAST_SPLIT_BATCH)) }
 }
 
+function splitChange(steps: CommonMeasurements['steps']): number {
+  const pairs = steps.reduce((sum, { peers }) => sum + (peers * (peers - 1)) / 2, 0)
+  if (pairs < LEAST_PAIRS) return 1
+  // A step's agreement times its pairs.
+  const agreement = steps.reduce((sum, { peers, r }) => sum + (peers * (peers / r - 1)) / 2, 0) / pairs
+  if (agreement > AGREEMENT.halve) return 2
+  return agreement < AGREEMENT.double && steps.length >= SPLIT_ROUNDS ? 1 / 2 : 1
+}
+
 /** A rollout keeps the 1 / (1 - gamma lambda) steps over which advantages reach back: a shorter one would cut a late reward off from its cause. */
-function mostSplit(manifest: ScaledManifest): number {
+function mostSplit(manifest: ScaledManifest, peers: number): number {
   const { shrink } = manifest.averaging
-  if ('program' in manifest) return shrink ?? 1
+  // Of a training loop nothing is known, so all peers together keep its rollout size.
+  if ('program' in manifest) return Math.min(shrink ?? 1, peers)
   const { rolloutLength = 0, gamma = 1, lambda = 1 } = manifest.algorithm?.hyperparameters ?? {}
   return Math.min(shrink ?? MAX_SPLIT, Number(rolloutLength) * (1 - Number(gamma) * Number(lambda)))
 }
