@@ -10,7 +10,7 @@ import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
 import type { Output } from '../io.ts'
 import { EVAL_EPISODES, EVAL_SEED, GIF_FRAME_MS, GIF_PIXELS, MAX_EVAL_EPISODES, MAX_GIF_FRAMES } from '../limits.ts'
-import { addSavedArguments, environmentChoice, hinted, reportedPlay, savedPolicy, wholeFlag } from '../saved.ts'
+import { addSavedArguments, environmentChoice, hinted, reportedPlay, savedPolicy, wholeFlag } from '../policies/saved.ts'
 
 interface Flags {
   readonly of: string
@@ -44,7 +44,8 @@ export const addEval: AddCommand = (program, { io }, finish) => {
     const deterministic = flags.deterministic === true
     const choice = await environmentChoice(env, set, io.err)
     const play = { episodes, deterministic, seed }
-    const swarm = of === 'swarm' ? await (await import('../swarm-best.ts')).bestOfSwarm(path, choice, network ?? null, play, io.err) : null
+    const swarm =
+      of === 'swarm' ? await (await import('../policies/swarm-best.ts')).bestOfSwarm(path, choice, network ?? null, play, io.err) : null
     const { played: policy, differences } = swarm ?? (await reportedPlay(await savedPolicy(path, of, choice, io.err), choice, io.err))
     const [{ createEngine }, { evaluatePolicy }, { registerSavedNetwork }] = await Promise.all([
       import('../../engines/create.ts'),

@@ -6,7 +6,7 @@ import { GrapevineError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
 import { EVAL_EPISODES, EVAL_SEED } from '../limits.ts'
-import { addSavedArguments, environmentChoice, reportedPlay, savedPolicy } from '../saved.ts'
+import { addSavedArguments, environmentChoice, reportedPlay, savedPolicy } from '../policies/saved.ts'
 
 interface Flags {
   readonly of: string
@@ -35,7 +35,8 @@ export const addExport: AddCommand = (program, { io }, finish) => {
     if (out === undefined) throw new GrapevineError('usage', 'local', 'export needs --out: the file to write (for tfjs, the folder).')
     const choice = await environmentChoice(env, set, io.err)
     const play = { episodes: EVAL_EPISODES, deterministic: false, seed: EVAL_SEED }
-    const swarm = of === 'swarm' ? await (await import('../swarm-best.ts')).bestOfSwarm(path, choice, network ?? null, play, io.err) : null
+    const swarm =
+      of === 'swarm' ? await (await import('../policies/swarm-best.ts')).bestOfSwarm(path, choice, network ?? null, play, io.err) : null
     const policy =
       swarm?.policy ??
       (await savedPolicy(path, of, choice, io.err).catch(async (error: unknown) => {

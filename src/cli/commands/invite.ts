@@ -13,7 +13,7 @@ import { DONE } from '../exit.ts'
 export const addInvite: AddCommand = (program, { io }, finish) => {
   const command = program
     .command('invite')
-    .description('Print an invite token for this run; peers that join with it are trusted.')
+    .description('Print an invite token, with which trusted peers join.')
     .option('--data-dir <folder>', "the peer's data folder (the default folder in use)")
     .option('--with-key', 'include the swarm key: anyone who reads the token can join')
     .option('--json', 'print one JSON object')

@@ -27,9 +27,10 @@ export function joinFlags(settings: CommandSettings, environment: string): strin
 
 /** Resumes the last run of `folder`, or the one with these digits. */
 export function resumeCommand(settings: CommandSettings, folder: string, manifest: RunManifest | null, digits?: string): string {
-  const id = manifest === null || 'program' in manifest ? null : manifest.environment.id
-  const { env = 'FILE', ...more } = id === null ? {} : environmentFlags(settings, id)
-  const files = id !== null && sourceOf(id).joinFlag === '--env' ? { env, ...more } : {}
+  const environment = manifest === null || 'program' in manifest ? null : manifest.environment
+  const isGiven = settings.modules.some(({ version }) => version === environment?.version)
+  const isCustom = environment !== null && sourceOf(environment.id).joinFlag === '--env'
+  const files = isGiven || isCustom ? { env: 'FILE', ...environmentFlags(settings, environment!.id) } : {}
   return commandLine(['start'], { resume: digits ?? true, 'data-dir': folder, ...files, ...ownAccessFlags(settings) })
 }
 

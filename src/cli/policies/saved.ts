@@ -1,14 +1,14 @@
 /** What the commands for saved policies share: their path, and which replica of a data folder is meant. */
 
 import { type Command, Option } from 'commander'
-import { namedSource } from '../envs/source.ts'
-import { harmless } from '../observe/format.ts'
-import type { EnvironmentChoice } from '../policies/files/played-environment.ts'
-import { REPLICAS, type SavedPolicy, type WhichReplica } from '../policies/files/saved-policy.ts'
-import { ENVIRONMENT_PREFIX, earlyAssignments, earlyOptions, environmentOptions } from '../settings/assignments.ts'
-import { GrapevineError } from '../util/errors.ts'
-import { type Flags, flagWords } from '../util/shell/command.ts'
-import type { Output } from './io.ts'
+import { namedSource } from '../../envs/source.ts'
+import { harmless } from '../../observe/format.ts'
+import type { EnvironmentChoice } from '../../policies/files/played-environment.ts'
+import { REPLICAS, type SavedPolicy, type WhichReplica } from '../../policies/files/saved-policy.ts'
+import { ENVIRONMENT_PREFIX, earlyAssignments, earlyOptions, environmentOptions } from '../../settings/assignments.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { type Flags, flagWords } from '../../util/shell/command.ts'
+import type { Output } from '../io.ts'
 
 export function addSavedArguments(command: Command): Command {
   return command
@@ -36,7 +36,7 @@ export async function environmentChoice(
   }
   const options = environmentOptions(assigned, false)
   if (env === undefined) return { options }
-  const { loadOwnModule } = await import('../platform/node/modules/own-module.ts')
+  const { loadOwnModule } = await import('../../platform/node/modules/own-module.ts')
   return { id: namedSource(env) !== null ? (await loadOwnModule(env, earlyOptions([set]))).id : env, options }
 }
 
@@ -47,13 +47,13 @@ export async function environmentChoice(
 export async function savedPolicy(path: string, of: string, choice: EnvironmentChoice, err: Pick<Output, 'write'>): Promise<SavedPolicy> {
   const which = REPLICAS.find((name) => name === of)
   if (which === undefined) throw new GrapevineError('usage', 'local', `--of must be ${REPLICAS.join(', ')}, swarm, not "${of}".`)
-  const { askDaemon } = await import('../platform/node/control.ts')
+  const { askDaemon } = await import('../../platform/node/control.ts')
   // A running daemon first saves what it has learned since its last checkpoint.
   await askDaemon(path, 'checkpoint').catch((error: unknown) => {
     if (error instanceof GrapevineError && error.code === 'timeout')
       err.write(`grapevine: ${error.message} Its last checkpoint is taken.\n`)
   })
-  const { loadSavedPolicy } = await import('../policies/files/saved-policy.ts')
+  const { loadSavedPolicy } = await import('../../policies/files/saved-policy.ts')
   const policy = await hinted(() => loadSavedPolicy(path, which satisfies WhichReplica, choice))
   for (const { name, problem } of policy.damaged) {
     err.write(`grapevine: The checkpoint ${name} cannot be used (${problem}); an older one is taken.\n`)
@@ -67,7 +67,7 @@ export async function reportedPlay(
   choice: EnvironmentChoice,
   err: Pick<Output, 'write'>,
 ): Promise<{ readonly played: SavedPolicy; readonly differences: readonly string[] }> {
-  const { playedHere } = await import('../policies/files/played-environment.ts')
+  const { playedHere } = await import('../../policies/files/played-environment.ts')
   const here = await hinted(() => playedHere(policy, choice, policy.checkpoint !== null))
   if (here.differences.length > 0)
     err.write(`grapevine: The environment differs from training: ${harmless(here.differences.join('; '))}.\n`)
