@@ -18,11 +18,14 @@ export const MAX_COLLECTORS = 20
 /** Parts of rollouts that are kept for others: a rollout of their own holds no more. */
 export const KEPT_PARTS = 32
 
-/** Questions for parts that one peer may ask, per second and at once: one for each part, which come at most every PART_PACE_MS. */
-export const PART_REQUEST_RATE = { perSecond: 200, burst: 400 }
+/** Questions for parts that one peer may ask, per second and at once: one for each part, of which workers make several every PART_PACE_MS; below the limit for all requests. */
+export const PART_REQUEST_RATE = { perSecond: 350, burst: 700 }
 
-/** Least milliseconds between two parts that a peer passes on: where they come faster, updates take the time, and sharing saves none. */
+/** Least milliseconds between two turns in which a peer passes parts on: where they come faster, updates take the time, and sharing saves none. */
 export const PART_PACE_MS = 10
+
+/** Parts of each group of environments that a peer with workers passes on in a turn: one made during the pause, and one while it waits for the learner. */
+export const PARTS_AT_ONCE = 2
 
 /** Milliseconds that a question for the next part waits for it: far below the 5 s after which a silent peer is given up. */
 export const PART_WAIT_MS = 1_000

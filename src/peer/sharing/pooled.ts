@@ -16,6 +16,7 @@ import {
   PART_PACE_MS,
   PART_REQUEST_RATE,
   PART_WAIT_MS,
+  PARTS_AT_ONCE,
   QUICK_RETRIES,
   SHARING_WINDOW_MS,
 } from './limits.ts'
@@ -70,9 +71,11 @@ export class PooledLane implements Lane {
   /** Offers each part that the learner makes. */
   async #passOn(): Promise<void> {
     const { learner, clock, signal } = this.#options
+    const { workers = 1, widening = 1 } = learner.describe().machine ?? {}
+    const atOnce = workers > 1 ? PARTS_AT_ONCE * widening : 1
     while (!signal.aborted) {
       // The learner answers when the part under way is complete.
-      await this.#offers.make()
+      await Promise.all(Array.from({ length: atOnce }, () => this.#offers.make()))
       await clock.sleep(learner.progress().holding ? COLLECTORS_PERIOD_MS : PART_PACE_MS, signal)
     }
   }
