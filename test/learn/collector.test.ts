@@ -84,10 +84,14 @@ test('the normalisers of all lanes count into the same statistics', () => {
   assert.ok(Math.abs(lanes![0]!.own().mean[1]! - lockStep![0]!.own().mean[1]!) < 1e-9)
 })
 
-test('wrappers that lanes cannot have keep the environments in lock step', () => {
+test('wrappers that lanes cannot have, and a state to save, keep the environments in lock step', () => {
   const settings = toySettings(new LaneWorld(2, jitter()).id, {}, { network: policySpec, deterministic: false })
   assert.equal(makeEnvironments(settings, 4).split?.vectors.length, 2)
   assert.equal(makeEnvironments({ ...settings, wrappers: [{ id: 'stickyActions', options: {} }] }, 4).split, undefined)
+  const saving = new LaneWorld(2, jitter())
+  saving.state = Uint8Array.of(7)
+  const { split, saveState } = makeEnvironments({ ...settings, environment: { id: saving.id, options: {} } }, 4)
+  assert.deepEqual([split, saveState!()], [undefined, Uint8Array.of(7)])
 })
 
 const BOX = { kind: 'box', shape: [1], low: Float32Array.of(-1), high: Float32Array.of(1) } as const

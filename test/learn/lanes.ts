@@ -16,6 +16,8 @@ let worlds = 0
 export class LaneWorld {
   readonly id = `gym:Lanes/${worlds++}-v0`
   nowMs = 0
+  /** What its vectors save; null: they cannot. */
+  state: Uint8Array | null = null
   readonly #lanes: number
   readonly #stepMs: StepMs
 
@@ -55,6 +57,7 @@ export class LaneWorld {
     }
     return {
       ...{ count, observationSpace: OBSERVED, actionSpace, begin() {}, close() {} },
+      ...(this.state === null ? {} : { saveState: () => this.state!, restoreState() {} }),
       reset(_, observations) {
         ages.fill(0)
         for (const row of ages.keys()) show(row, observations, row)

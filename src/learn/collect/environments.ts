@@ -11,7 +11,7 @@ import { splitOf, type TrainingVector } from './lanes.ts'
 
 /**
  * `count` of them as one vector; with `faults`, those that throw are made anew. Throws GrapevineErrors of the registry and the wrappers, and
- * `network_mismatch`. Where several workers step them, they are split into lanes, unless the same curve is wanted twice.
+ * `network_mismatch`. Where several workers step them, they are split into lanes, unless the same curve is wanted twice or they save their state.
  */
 export function makeEnvironments(settings: LearnerSettings, count: number, faults?: FaultTeller): TrainingVector {
   const { environment, network, wrappers, machine, deterministic } = settings
@@ -21,12 +21,11 @@ export function makeEnvironments(settings: LearnerSettings, count: number, fault
   const made = wrapFor(input, inner, wrappers)
   const { shape } = made.observationSpace
   if (shape.length === input.length && shape.every((size, i) => size === input[i])) {
-    // A lane cannot restart single rows, which timeLimit needs.
-    if (inner.lanes !== undefined && made.begin !== undefined && !deterministic && !wrappers.some((use) => use.id === 'timeLimit'))
-      return { ...made, split: splitOf(inner, inner.lanes, made, (lane) => wrapFor(input, lane, wrappers, made.moments)) }
-    // A checkpoint holds the manifest's environments or none.
-    const { saveState: _, ...unsaved } = made
-    return (machine?.widening ?? 1) > 1 ? unsaved : made
+    // A lane cannot restart single rows, which timeLimit needs, and lanes have no common step at which their state could be saved.
+    const inLockStep =
+      deterministic || made.begin === undefined || made.saveState !== undefined || wrappers.some((use) => use.id === 'timeLimit')
+    if (inner.lanes === undefined || inLockStep) return made
+    return { ...made, split: splitOf(inner, inner.lanes, made, (lane) => wrapFor(input, lane, wrappers, made.moments)) }
   }
   made.close()
   throw new GrapevineError(

@@ -11,11 +11,11 @@ import { paysForWorkers, planMachine, type Workload } from '../../../learn/machi
 import { summaryOf } from '../../../learn/machine/summary.ts'
 import { wideningsOf } from '../../../learn/machine/widening.ts'
 import type { Learner, LearnerSettings } from '../../../ports/learner.ts'
-import type { MachinePlan, StepCost } from '../../../ports/machine.ts'
+import type { MachinePlan } from '../../../ports/machine.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { defaultMemoryLimit } from '../memory-watchdog.ts'
 import { pythonStepCost, updateMsPerStep, updatesOf } from '../threads/task-times.ts'
-import { stepCostOfModule, surveyModule } from '../threads/trial.ts'
+import { measuredModule, surveyModule } from '../threads/trial.ts'
 
 /** Share of a peer's memory that its workers may take; the rest is for the learner, its replay buffer and evaluations. */
 const WORKERS_MEMORY_SHARE = 0.5
@@ -50,7 +50,7 @@ export async function startPlanned(settings: LearnerSettings, start: (planned: L
 
 async function workloadOf(settings: LearnerSettings, cores: number): Promise<Workload> {
   const { algorithm, threads, chosen, maxStepsPerSecond } = settings
-  const step = await stepCostOf(settings)
+  const { cost: step = null, saves = false } = await measured(settings)
   const workers = givenWorkers(settings)
   return {
     cores,
@@ -58,16 +58,17 @@ async function workloadOf(settings: LearnerSettings, cores: number): Promise<Wor
     step,
     updateMs: paysForWorkers(step) ? await updateMsPerStep(settings) : 0,
     environments: Number(algorithm.hyperparameters.environments),
-    widenings: actorsOf(settings) > 0 ? [1] : wideningsOf(settings),
+    // A checkpoint that holds the instances fits only their number.
+    widenings: saves || actorsOf(settings) > 0 ? [1] : wideningsOf(settings),
     batch: updatesOf(algorithm.hyperparameters).batch,
     kernelCores: threads,
     given: { threads: chosen?.includes('threads') ? threads : undefined, workers, maxStepsPerSecond: maxStepsPerSecond ?? undefined },
   }
 }
 
-async function stepCostOf({ environment: { id, options }, modules: [module] }: LearnerSettings): Promise<StepCost | null> {
-  if (sourceOf(id).inPython) return pythonStepCost(id, options)
-  return module !== undefined && stepsInThreads(id, options) ? stepCostOfModule(module.file, options) : null
+async function measured({ environment: { id, options }, modules: [module] }: LearnerSettings): ReturnType<typeof measuredModule> {
+  if (sourceOf(id).inPython) return { cost: pythonStepCost(id, options) }
+  return module !== undefined && stepsInThreads(id, options) ? measuredModule(module.file, options) : {}
 }
 
 /** Of one vector: `env.processes` in Python, `--actors` for a module. */

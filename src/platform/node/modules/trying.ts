@@ -37,9 +37,9 @@ const CHECK_ROWS = 8
 /** As a run would begin: a fault that a run survives is none here. */
 export function tryOut(id: string, trying: Trying): Trial {
   try {
-    const { masked, stepMs, times } = stepped(id, trying, 1, TRIAL_STEPS)
+    const { masked, stepMs, times, saves } = stepped(id, trying, 1, TRIAL_STEPS)
     const { maxEpisodeSteps } = findEnvironment(id, trying.options)
-    return { id, problems: [], masked, stepMs, cost: stepCostOf(times, maxEpisodeSteps) }
+    return { id, problems: [], masked, stepMs, saves, cost: stepCostOf(times, maxEpisodeSteps) }
   } catch (error) {
     return { id, problems: [problemOf(error, trying.path)], masked: false }
   }
@@ -127,6 +127,7 @@ function stepped(id: string, { options, enter }: Trying, rows: number, steps: nu
       masked: actionMasks !== undefined,
       stepMs: medianMs(times.steps) / count,
       times,
+      saves: vector.saveState !== undefined,
     }
   } finally {
     vector.close()

@@ -29,6 +29,8 @@ export interface Trial {
   readonly stepMs?: number
   /** Of the same trial. */
   readonly cost?: StepCost | null
+  /** Whether its instances can save their state; of the same trial. */
+  readonly saves?: boolean
   /** What random actions led to; of a full trial that could step. Means are null where no episode ended. */
   readonly seen?: {
     readonly stepMs: number

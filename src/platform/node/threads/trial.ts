@@ -5,7 +5,6 @@
 import { resolve as absolute } from 'node:path'
 import type { Survey } from '../../../envs/module/survey.ts'
 import type { NetworkSpec, OwnModule } from '../../../ports/learner.ts'
-import type { StepCost } from '../../../ports/machine.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import type { NetworkTrialCalls } from '../entries/network-trial-worker.ts'
 import type { TrialCalls } from '../entries/trial-worker.ts'
@@ -58,12 +57,19 @@ async function triedEnvironment<T extends Trial | Survey>(
 ): Promise<T> {
   const found = await tried('trial-worker', 'environment_module', `The module ${path} cannot serve as an environment`, limitMs, job)
   const what = nameOf(path, options)
-  last = { ...(last?.what === what ? last : {}), what, stepMs: found.stepMs, ...('cost' in found ? { cost: found.cost } : {}) }
+  last = {
+    ...(last?.what === what ? last : {}),
+    what,
+    stepMs: found.stepMs,
+    ...('cost' in found ? { cost: found.cost, saves: found.saves === true } : {}),
+  }
   return found
 }
 
+type Measured = Pick<Trial, 'cost' | 'saves'>
+
 /** The last trials that came to an end: a start tries a module before it asks how long its steps take. */
-let last: ({ readonly what: string; readonly stepMs: number | undefined } & Pick<Trial, 'cost'>) | null = null
+let last: ({ readonly what: string; readonly stepMs: number | undefined } & Measured) | null = null
 
 /** Milliseconds of one step of what --env names, which is tried unless it just was; null where it fails, whatever the reason. */
 export async function stepMsOf(path: string, options: Readonly<Record<string, unknown>>): Promise<number | null> {
@@ -71,10 +77,10 @@ export async function stepMsOf(path: string, options: Readonly<Record<string, un
   return trial?.stepMs ?? null
 }
 
-/** The same of a module, with the CPU time. */
-export async function stepCostOfModule(path: string, options: Readonly<Record<string, unknown>>): Promise<StepCost | null> {
-  const isKnown = last?.what === nameOf(path, options) && last.cost !== undefined
-  return (isKnown ? last : await tryModule(path, false, undefined, options).catch(() => null))?.cost ?? null
+/** What the plan of workers needs to know of a module, likewise; nothing where it fails. */
+export async function measuredModule(path: string, options: Readonly<Record<string, unknown>>): Promise<Measured> {
+  if (last?.what === nameOf(path, options) && last.cost !== undefined) return last
+  return tryModule(path, false, undefined, options).catch(() => ({}))
 }
 
 function nameOf(path: string, options: Readonly<Record<string, unknown>>): string {
