@@ -4,10 +4,12 @@
  *
  *   npm run bench -- swarm-processes [--nodes 1,8] [--seeds 5] [--algo a2c] [--env CartPole-v1] [--steps-per-second 1000] [--steps 100000]
  *     [--eval-every 256] [--threshold 475] [--alone NAME=VALUE ...] [--together NAME=VALUE ...] [--file processes.json]
+ *     [--processes-only]
  *
  * Measured as `bench -- swarm` does: steps of a peer until the mean of 8 evaluations in a row reaches the threshold; here the founder is
  * evaluated, at most ten times a second. --alone and --together are flags for one peer and for several. Training begins when all have joined, and
- * so do the seconds. Runs that --file holds already are not made again.
+ * so do the seconds. Runs that --file holds already are not made again. --processes-only, for wall time on few cores, simulates nothing, trains for all
+ * --steps, and evaluates afterwards.
  */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -66,6 +68,7 @@ export async function main(args: string[]): Promise<void> {
       alone: { type: 'string', multiple: true, default: [] },
       together: { type: 'string', multiple: true, default: [] },
       file: { type: 'string' },
+      'processes-only': { type: 'boolean', default: false },
     },
   })
   const { algo, env } = values
@@ -83,6 +86,10 @@ export async function main(args: string[]): Promise<void> {
     for (let seed = 1; seed <= numberOf(values, 'seeds'); seed++) {
       if (outcomes.some((done) => done.nodes === nodes && done.seed === seed)) continue
       const cell = { algo, env, nodes, seed, flags, steps, evalEvery, threshold }
+      if (values['processes-only']) {
+        kept.add({ nodes, seed, lockstep: null, free: null, ...(await real(cell, pace, true)) })
+        continue
+      }
       const { sustained: lockstep } = await runHere(cell)
       const atPace = { ...flags, mode: 'free', 'set.maxStepsPerSecond': `${pace}` }
       // One peer alone waits for nobody, whatever the mode.
@@ -100,7 +107,7 @@ export function processesTable(outcomes: readonly Outcome[], counts: readonly nu
   const rows = counts.map((nodes, i) => {
     const speedUps = SIDES.map(([side]) => of(counts[0]!, side) / of(nodes, side))
     const reached = speedUps.slice(1).map((simulated) => speedUps[0]! / simulated)
-    const ratios = [...speedUps, ...reached].map((ratio) => (i === 0 ? '-' : ratio.toFixed(2)))
+    const ratios = [...speedUps, ...reached].map((ratio) => (i === 0 || Number.isNaN(ratio) ? '-' : ratio.toFixed(2)))
     return [nodes, of(nodes, 'seconds'), ...SIDES.map(([side]) => of(nodes, side)), ...ratios]
   })
   const names = SIDES.map(([, name]) => name)
@@ -111,8 +118,8 @@ export function processesTable(outcomes: readonly Outcome[], counts: readonly nu
   return [columns, columns.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n')
 }
 
-/** One swarm of daemons, from the start to the steps at which its founder held the threshold. */
-async function real(cell: Cell, stepsPerSecond: number) {
+/** One swarm of daemons, from the start to the steps at which its founder held the threshold. `judgesAfter`: once the daemons have ended. */
+async function real(cell: Cell, stepsPerSecond: number, judgesAfter = false) {
   const { algo, env, nodes, seed, flags, steps, evalEvery, threshold } = cell
   const endings: (() => Promise<void>)[] = []
   const context = { after: (ending: () => Promise<void>) => endings.push(ending) } as never
@@ -141,6 +148,7 @@ async function real(cell: Cell, stepsPerSecond: number) {
       .then(() => Promise.all(daemons.map((daemon) => daemon.kill())))
     // It rejects where the threshold was held before that.
     stopped.catch(() => undefined)
+    if (judgesAfter) await stopped
     const returns = new Sustained(threshold!)
     const judge = startJudge(cell, founder.dataDir)
     endings.push(judge.stop)
