@@ -8,6 +8,7 @@ import { MAX_GOSSIP_CONTRIBUTION_BYTES } from '../../src/peer/common/limits.ts'
 import { peerStatus } from '../../src/peer/status.ts'
 import type { RoundStart, RoundWork } from '../../src/ports/learner.ts'
 import { perfectWires, type Wires } from '../../src/sim/network/wires.ts'
+import type { SimulatedNode } from '../../src/sim/node.ts'
 import { resolveSimulation } from '../../src/sim/options.ts'
 import { runSimulation } from '../../src/sim/simulate.ts'
 import { sha256Hex } from '../../src/util/sha256.ts'
@@ -144,6 +145,22 @@ test('joiners fall into step, a slow one does less, nobody waits long, and the s
   assert.equal(status.rounds?.peers, 3)
   assert.match(status.cooperation!, /^3 trusted peers take one common step after each iteration, .* \(r = \d\.\d of 3\)/)
   assert.ok(status.peers.every(({ mixes }) => mixes > 0))
+})
+
+test('with latency, loss, a slow peer and one that is replaced, nearly all rounds are common and nobody waits a fifth of its time', async () => {
+  const rough = { latency: '20ms', loss: 0.05, slow: '1:3', scenario: [{ at: '2s', do: 'crash', peers: 2, for: '1s' }] }
+  const set = [...SMALL, 'environments=1', 'lambda=0.5']
+  const settings = resolveSimulation({ ...RUN, ...rough, set, nodes: 5, rounds: 50, 'update-time': '100ms' })
+  let counters: readonly Readonly<Record<string, number>>[] = []
+  const look = (nodes: readonly SimulatedNode[]) => {
+    counters = nodes.map(({ peer }) => peer?.counters() ?? {})
+  }
+  const { faults } = await runSimulation(settings, { between: { updates: () => 2, look } })
+  assert.equal(faults.length, 1)
+  for (const [i, { commonRounds, commonMissed, commonWaitMs }] of counters.entries()) {
+    assert.ok(commonRounds! > (i === 2 ? 10 : 25) && commonMissed! < (4 * commonRounds!) / 10, `${commonRounds}, ${commonMissed}`)
+    assert.ok(commonWaitMs! < (i === 2 ? 7_000 : 10_000) / 5)
+  }
 })
 
 test('a peer that pauses, leaves or crashes costs one deadline at most, and the last one is as fast as alone', async () => {

@@ -3,18 +3,20 @@
 /** Share of a round's length that a peer waits for others beyond its end: twice the usual wait, which a forwarded message takes, stays within it. */
 export const DEADLINE_SHARE = 1 / 3
 
-/** A round lasts at least so many times the longest wait that a peer reports: waiting then takes an eighth of the time. */
+/** A round lasts at least so many times the median wait that peers report: waiting then takes an eighth of the time. */
 export const WAITS_PER_ROUND = 7
 
 /** Iterations in a round at most, where the link asks for longer ones: after more, the peers' changes are mostly the same. */
 export const MOST_WORK = 16
 
-/** The least part of an iteration that a slow or late peer makes, and the steps in which parts are counted. */
+/** The least part of an iteration that a slow or late peer makes. */
 export const LEAST_WORK = 1 / 8
-export const WORK_STEP = 1 / 16
 
-/** Work stays as it is while the wanted amount is within these times of it: each change allocates a rollout, and being late costs more than being early. */
-export const WORK_TOLERANCE = { below: 0.94, above: 1.1 } as const
+/** Work stays as it is while the wanted amount is within this share of it: each change allocates a rollout. */
+export const WORK_TOLERANCE = 0.03
+
+/** Within this share of one whole iteration, that is what a peer makes: the measured times of equal machines differ by as much. */
+export const WHOLE_TOLERANCE = 0.08
 
 /** Weight of the last round in the running means of times: a peer follows a change of speed within a few rounds, and ignores one slow round. */
 export const TIME_WEIGHT = 0.2

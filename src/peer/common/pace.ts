@@ -3,23 +3,20 @@
  * that scaling.ts gives. A round lasts one iteration of the fastest peer, or longer where waiting would take too much of it. Knows no clock.
  */
 import type { RoundNote } from '../../wire/rounds/contribution.ts'
-import { DEADLINE_SHARE, LEAST_WORK, MOST_TIME_RISE, MOST_WORK, TIME_WEIGHT, WAITS_PER_ROUND, WORK_STEP, WORK_TOLERANCE } from './limits.ts'
+import { DEADLINE_SHARE, LEAST_WORK, MOST_TIME_RISE, MOST_WORK, TIME_WEIGHT, WAITS_PER_ROUND, WHOLE_TOLERANCE, WORK_TOLERANCE } from './limits.ts'
 
 type Times = Pick<RoundNote, 'iterationMs' | 'waitMs'>
 
 export class RoundPace {
   /** Of the round under way. */
   work = 1
+  /** What other peers were told of that round. */
+  times: Times = { iterationMs: 0, waitMs: 0 }
   /** What it does in a round that it begins in time. */
   #usualWork = 1
   #iterationMs: number | null = null
   #waitMs = 0
   #roundMs: number | null = null
-
-  /** What other peers are told. */
-  get times(): Times {
-    return { iterationMs: this.#iterationMs ?? 0, waitMs: this.#waitMs }
-  }
 
   get roundMs(): number {
     return this.#roundMs ?? this.#iterationMs ?? 0
@@ -43,24 +40,31 @@ export class RoundPace {
     const before = this.#iterationMs
     const iterationMs = ms / this.work
     this.#iterationMs = before ? followed(before, Math.min(iterationMs, MOST_TIME_RISE * before)) : iterationMs
+    this.times = { iterationMs: this.#iterationMs, waitMs: this.#waitMs }
   }
 
   waited(ms: number): void {
-    this.#waitMs = followed(this.#waitMs, Math.min(ms, this.roundMs))
+    const counted = Math.min(ms, this.roundMs)
+    this.#waitMs = this.#waitMs === 0 ? counted : followed(this.#waitMs, counted)
   }
 
-  /** Sizes the next round, which this peer begins `lateMs` after the `others`. */
-  plan(others: readonly Times[], lateMs: number): void {
+  /** Sets the length of the next round: by what all peers were told and nothing else, so that it is the same for all. */
+  agree(others: readonly Times[]): void {
     const all = [this.times, ...others]
     const fastestMs = Math.min(...all.map(({ iterationMs }) => iterationMs))
-    const wantedMs = WAITS_PER_ROUND * Math.max(...all.map(({ waitMs }) => waitMs))
-    const roundMs = Math.min(MOST_WORK * fastestMs, Math.max(fastestMs, wantedMs))
-    this.#roundMs = roundMs
-    if (roundMs === 0) return
+    const waitMs = all.map(({ waitMs }) => waitMs).sort((a, b) => a - b)[all.length >> 1]!
+    this.#roundMs = Math.min(MOST_WORK * fastestMs, Math.max(fastestMs, WAITS_PER_ROUND * waitMs))
+  }
+
+  /** Sizes the work of that round, which this peer begins `lateMs` after the others (below 0: before them), in iterations `resized` times as long. */
+  plan(lateMs: number, resized: number): void {
+    const { roundMs } = this
+    this.#iterationMs! *= resized
+    if (roundMs === 0 || this.#iterationMs === 0) return
     const wanted = roundMs / this.#iterationMs!
-    if (isNear(wanted, 1)) this.#usualWork = 1
-    else if (!isNear(wanted, this.#usualWork)) this.#usualWork = stepped(wanted)
-    this.work = lateMs === 0 ? this.#usualWork : stepped(this.#usualWork * (1 - lateMs / roundMs))
+    if (isNear(wanted, 1, WHOLE_TOLERANCE)) this.#usualWork = 1
+    else if (!isNear(wanted, this.#usualWork, WORK_TOLERANCE)) this.#usualWork = atLeast(wanted)
+    this.work = atLeast(this.#usualWork * (1 - lateMs / roundMs))
   }
 }
 
@@ -68,10 +72,10 @@ function followed(mean: number, value: number): number {
   return mean + TIME_WEIGHT * (value - mean)
 }
 
-function isNear(wanted: number, work: number): boolean {
-  return wanted >= WORK_TOLERANCE.below * work && wanted <= WORK_TOLERANCE.above * work
+function isNear(wanted: number, work: number, tolerance: number): boolean {
+  return Math.abs(wanted - work) <= tolerance * work
 }
 
-function stepped(work: number): number {
-  return Math.max(LEAST_WORK, WORK_STEP * Math.floor(work / WORK_STEP))
+function atLeast(work: number): number {
+  return Math.max(LEAST_WORK, work)
 }

@@ -66,7 +66,7 @@ export class CommonRounds implements Beside {
   /** Digest of the start that, for all this peer knows, all its mates have; null: some may have another. */
   #agreed: number | null = null
   #step: CommonStep | null = null
-  /** How long after the others this peer began the round under way. */
+  /** How long after the others this peer began the round under way; below 0: before them. */
   #lateMs = 0
   #ownSquares = 0
   #toldAtMs = Number.NEGATIVE_INFINITY
@@ -182,9 +182,8 @@ export class CommonRounds implements Beside {
     const theirs = this.#inbox.contributions(own.round)
     const all = [...theirs, ...(isLate ? [] : [own])].sort((a, b) => (a.author < b.author ? -1 : 1))
     const next = all.length === 0 || this.mates().length === 0 ? null : nextRound(this.#groups, all, work.start, own.digest)
-    // They went on at once, or after waiting a deadline for this peer.
-    const theirEndMs = isLate ? (this.#inbox.halfInAtMs(own.round) ?? endedAtMs) + pace.deadlineMs / 2 : clock.now()
-    this.#lateMs = Math.max(0, clock.now() - theirEndMs)
+    pace.agree(this.#inbox.notes())
+    this.#lateMs = this.#behindMs(own.round, isLate, pace)
     const isTogether = next !== null && next.counted.length > 1 && next.counted.includes(own)
     const isPerfect = isTogether && theirs.length === this.#inbox.notes().length && theirs.every(({ digest }) => digest === own.digest)
     this.#contributor.took(next?.counted.includes(own) ? next.step : null)
@@ -193,6 +192,17 @@ export class CommonRounds implements Beside {
     if (next !== null) this.#tell(theirs, own, work)
     this.#inbox.ended(own.round)
     return true
+  }
+
+  /** How long ago most mates ended `round`, where this peer is out of step with them; below 0: they have yet to. */
+  #behindMs(round: number, isLate: boolean, pace: RoundPace): number {
+    const nowMs = this.#options.clock.now()
+    const theirsAtMs = this.#inbox.halfInAtMs(round)
+    // They went on at once, or after waiting a deadline for this peer.
+    if (theirsAtMs !== null) return isLate ? Math.max(0, nowMs - theirsAtMs - pace.deadlineMs / 2) : 0
+    // Their changes of the round before are still there if they came after this peer had ended that one, too.
+    const beganAtMs = this.#inbox.halfInAtMs(round - 1)
+    return beganAtMs === null ? 0 : Math.min(0, nowMs - beganAtMs - pace.roundMs - pace.times.waitMs)
   }
 
   /** Publishes the change of `work`, or that this peer passes. */
@@ -221,12 +231,15 @@ export class CommonRounds implements Beside {
       this.#step = step
       this.#counts.commonRounds++
     }
-    const heard = this.#inbox.notes()
-    this.#worth.judge({ step, heard: heard.length, waiting: pace.waiting, isAtLeast: pace.isAtLeast }, clock.now())
-    pace.plan(heard, this.#lateMs)
+    this.#worth.judge({ step, heard: this.mates().length, waiting: pace.waiting, isAtLeast: pace.isAtLeast }, clock.now())
     // Calls are served in their order, and waiting for the answer would keep the learner standing for longer.
     if (next !== null) learner.takeStart(next.start).catch(onFailure)
-    const iterations = await scaler.stepped(step, this.#period === null ? pace.work : 1)
+    // First r sets the size of an iteration, then the pace says how many of those fit.
+    const resize = (by: CommonStep | null) => scaler.stepped(by, this.#period === null ? pace.work : 1)
+    const { split } = scaler.now()
+    await resize(step)
+    pace.plan(this.#lateMs, split / scaler.now().split)
+    const iterations = await resize(null)
     this.#iterations = this.#period === null ? iterations : Math.max(1, Math.round(pace.work * this.#period))
   }
 
