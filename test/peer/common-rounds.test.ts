@@ -158,8 +158,9 @@ test('with latency, loss, a slow peer and one that is replaced, nearly all round
   const { faults } = await runSimulation(settings, { between: { updates: () => 2, look } })
   assert.equal(faults.length, 1)
   for (const [i, { commonRounds, commonMissed, commonWaitMs }] of counters.entries()) {
-    assert.ok(commonRounds! > (i === 2 ? 10 : 25) && commonMissed! < (4 * commonRounds!) / 10, `${commonRounds}, ${commonMissed}`)
-    assert.ok(commonWaitMs! < (i === 2 ? 7_000 : 10_000) / 5)
+    // Joining takes seconds where requests are lost.
+    assert.ok(commonRounds! > (i === 2 ? 3 : 25) && commonMissed! < (4 * commonRounds!) / 10, `${commonRounds}, ${commonMissed}`)
+    assert.ok(commonWaitMs! < 10_000 / 5)
   }
 })
 

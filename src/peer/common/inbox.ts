@@ -52,10 +52,10 @@ export class Inbox {
     return [...this.#mates.values()].flatMap(({ contributions }) => contributions.filter((one) => one.round === round))
   }
 
-  /** Since when half of the mates have contributed to `round`; null: fewer have. */
+  /** Since when half of all peers of the round have contributed to it, not counting this one's change; null: fewer have. */
   halfInAtMs(round: number): number | null {
     const times = this.contributions(round).map(({ atMs }) => atMs)
-    return times.sort((a, b) => a - b)[Math.ceil(this.#mates.size / 2) - 1] ?? null
+    return times.sort((a, b) => a - b)[this.#mates.size >> 1] ?? null
   }
 
   take(author: PeerId, { body, ...note }: RoundMessage, bytes: number): void {

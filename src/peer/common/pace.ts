@@ -3,7 +3,16 @@
  * that scaling.ts gives. A round lasts one iteration of the fastest peer, or longer where waiting would take too much of it. Knows no clock.
  */
 import type { RoundNote } from '../../wire/rounds/contribution.ts'
-import { DEADLINE_SHARE, LEAST_WORK, MOST_TIME_RISE, MOST_WORK, TIME_WEIGHT, WAITS_PER_ROUND, WHOLE_TOLERANCE, WORK_TOLERANCE } from './limits.ts'
+import {
+  DEADLINE_SHARE,
+  LEAST_WORK,
+  MOST_TIME_RISE,
+  MOST_WORK,
+  TIME_WEIGHT,
+  WAITS_PER_ROUND,
+  WHOLE_TOLERANCE,
+  WORK_TOLERANCE,
+} from './limits.ts'
 
 type Times = Pick<RoundNote, 'iterationMs' | 'waitMs'>
 

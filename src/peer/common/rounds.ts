@@ -205,15 +205,21 @@ export class CommonRounds implements Beside {
     return beganAtMs === null ? 0 : Math.min(0, nowMs - beganAtMs - pace.roundMs - pace.times.waitMs)
   }
 
+  /** Whether the others have ended `round` without this peer. A higher number alone does not say so: a peer that was cut off counts faster. */
+  #isLeftBehind(round: number, scheduleSteps: number, pace: RoundPace): boolean {
+    const nowMs = this.#options.clock.now()
+    const furthest = Math.max(...this.#inbox.notes().map((note) => (note.round === round && note.steps > 0 ? note.scheduleSteps : -1)))
+    if (round > this.#round + 1) return furthest > scheduleSteps
+    return furthest >= scheduleSteps && nowMs - (this.#inbox.halfInAtMs(round) ?? nowMs) > pace.deadlineMs
+  }
+
   /** Publishes the change of `work`, or that this peer passes. */
   async #contribute(work: RoundWork, pace: RoundPace): Promise<{ readonly own: Contributed; readonly isLate: boolean }> {
-    const { network, clock, incarnation } = this.#options
+    const { network, incarnation } = this.#options
     this.#inbox.keep(this.#post.ready())
     const round = Math.max(this.#round + 1, this.#inbox.newestRound())
     const { scheduleSteps, normalisers } = work
-    const isBehind = this.#inbox.notes().some((note) => note.round === round && note.scheduleSteps > scheduleSteps)
-    const isOverdue = clock.now() - (this.#inbox.halfInAtMs(round) ?? clock.now()) > pace.deadlineMs
-    const isLate = work.steps === 0 || (round > this.#round + 1 ? isBehind : isOverdue)
+    const isLate = work.steps === 0 || this.#isLeftBehind(round, scheduleSteps, pace)
     const digest = digestOf(work.start)
     const isAgreed = digest === this.#agreed && this.#inbox.notes().every((note) => note.round < round || note.digest === digest)
     const { change, report, steps } = this.#contributor.contribute(work.start, work.end, work.steps, work.moves)
