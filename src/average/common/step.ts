@@ -22,16 +22,13 @@ export interface ParameterGroup {
   readonly isShared: boolean
 }
 
-/** Numbers of a report at most. Those beyond what a peer knows are skipped. */
-export const MAX_REPORT_FLOATS = 32
-
 /** What a peer publishes in a round. */
 export interface Contribution {
   /** [parameterCount] */
   readonly change: Float32Array
   /** Environment steps that it was learned from. They do not weigh it: fewer steps have made a shorter change already. */
   readonly steps: number
-  /** Of the round before: the KL divergence of the peer's own updates, that of the common step, and its reach. Empty: not known. */
+  /** Of the round before: the KL divergence of the peer's own updates, that of the common step, and its reach. Empty: not known. Further numbers are skipped. */
   readonly report: Float32Array
 }
 
