@@ -126,6 +126,8 @@ export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] 
     addresses: [],
     // Replicas that do not learn never move by themselves, so there is no radius to clip by.
     flags: { ...(given.learning === 'off' ? { robust: 'none' } : {}), ...ofStart, set: withoutPace(ofStart.set) },
+    // A simulated peer suggests no commands.
+    typed: {},
     file: null,
     faults,
     randomSeed: DEFAULT_SEED,

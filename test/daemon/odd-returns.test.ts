@@ -49,7 +49,7 @@ test('the warning comes once and names the peer, and not where peers do not aver
     const listeners: ((event: PeerEvent) => void)[] = []
     let tick = 0
     let calls = 0
-    const row = (id: string, returnMean: number) => ({ id, state: 'alive', steps: 1_000 * tick, returnMean })
+    const row = (id: string, returnMean: number) => ({ id, state: 'alive', trusted: true, steps: 1_000 * tick, returnMean })
     const manifest = { ...EXAMPLE_MANIFEST, averaging: { ...EXAMPLE_MANIFEST.averaging, strategy } }
     watchReturns({ manifest, learner: { progress: () => ({ lengthMean: 10 }) } } as unknown as Run, {
       status: () => ({ ...row('', 0.92), peer: 'self', peers: [row('friend', 0.9), row('stranger', -1.5)] }) as unknown as PeerStatus,

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parse, stringify } from 'yaml'
 import { planRun } from '../../src/peer/joining/found.ts'
+import { derivedOf } from '../../src/settings/derived.ts'
 import { settingsIn } from '../../src/settings/printed.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
@@ -95,11 +96,17 @@ test('what --dry-run printed is a settings file that founds the same run', () =>
   for (const flags of cases) {
     const { settings, manifest } = resolve({ seed: 3, ...flags })
     const { run: _, typed: _typed, ...local } = settings
-    const printed = parse(stringify({ manifest, settings: local }, { aliasDuplicateObjects: false }))
+    const printed = parse(
+      stringify(
+        { manifest, settings: local, derived: derivedOf(settings, { flags: { seed: 3, ...flags }, file: null }) },
+        { aliasDuplicateObjects: false },
+      ),
+    )
     const again = resolve({}, settingsIn(printed))
     assert.deepEqual(again.manifest, manifest)
     const { run: __, typed: _typedAgain, ...localAgain } = again.settings
-    assert.deepEqual(localAgain, local)
+    // The print does not name the preset, so its number of environments counts as given.
+    assert.deepEqual(localAgain, flags.preset === undefined ? local : { ...local, chosen: ['environments'] })
   }
   assert.deepEqual(settingsIn({ env: 'CartPole-v1' }), { env: 'CartPole-v1' })
 })
