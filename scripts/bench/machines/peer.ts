@@ -65,7 +65,8 @@ export class BenchPeer {
   }
 
   async stop(): Promise<void> {
-    this.#child.kill('SIGTERM')
+    // A pasted command may begin with npm, which passes no signal on.
+    await askDaemon(this.dataDir, 'stop').catch(() => this.#child.kill('SIGTERM'))
     await this.#ended
     rmSync(this.dataDir, { recursive: true, force: true })
   }
