@@ -2,7 +2,7 @@
 
 const STEP_MS = 2
 
-/** A longer gap between two looks at the clock means that the thread had no core. Node's CPU time of a thread moves in ticks of up to 4 ms. */
+/** A longer gap between two looks at the clock means that the thread had no core. */
 const GAP_MS = 0.05
 
 function compute(): void {

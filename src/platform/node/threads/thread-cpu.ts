@@ -6,6 +6,8 @@ const { threadCpuUsage } = process as { threadCpuUsage?: () => { readonly user: 
 
 /** User and system milliseconds that the calling thread has used; null where neither Node nor the kernel tells. */
 export function threadCpuMs(): number | null {
+  // Linux adds to a thread's time only at ticks of up to 4 ms, and when the process's time is asked for.
+  process.cpuUsage()
   if (threadCpuUsage !== undefined) {
     const { user, system } = threadCpuUsage()
     return (user + system) / 1000
