@@ -276,3 +276,26 @@ test('PPO clips against the policy that acted, and how far that is counts not ag
   assert.deepEqual([statistics['train/clip_fraction'], learner.updates], [1, 9])
   for (const peer of [learner, other]) peer.dispose()
 })
+
+test('a late part counts for PPO as if it had come in time', async () => {
+  const settings = settingsOf('ppo', 0)
+  // The first iteration moves the policy far, and the second next to nothing.
+  const hyperparameters = { ...settings.algorithm.hyperparameters, learningRate: 0.05, finalLearningRate: 1e-9 }
+  const algorithm = { ...settings.algorithm, hyperparameters, horizonSteps: STEPS * ENVIRONMENTS }
+  const learner = await createLearner({ ...settings, algorithm })
+  const clipFractions = []
+  // Two whole rollouts, both of the first policy.
+  for (const peer of [1, 2]) {
+    const other = await createLearner(settingsOf('ppo', peer))
+    while (other.steps < STEPS * ENVIRONMENTS) {
+      other.update()
+      learner.takeExperience(`peer ${peer}`, other.offerExperience(1)!)
+    }
+    other.dispose()
+    learner.update()
+    clipFractions.push(learner.progress(true, null).statistics['train/clip_fraction']!)
+  }
+  assert.ok(clipFractions[0]! > 0.2, `${clipFractions}`)
+  assert.deepEqual([clipFractions[1], learner.steps, learner.updates], [0, 0, 18])
+  learner.dispose()
+})

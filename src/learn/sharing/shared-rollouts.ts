@@ -19,6 +19,7 @@ import { PART_ROWS, PARTS_OF_ROLLOUT } from '../limits.ts'
 import { discountsOf, generalisedAdvantages, type Trajectory } from '../maths/returns.ts'
 import type { Actions } from '../networks/heads/head.ts'
 import type { StateFields } from '../state.ts'
+import { type ClippedPolicy, LateParts } from './late-parts.ts'
 import { goesOn, type Part, Parts } from './parts.ts'
 import { arePlausible, forgetOldest, formatOf, largestReward, type Sharing, sharedRollout, sharesAll } from './sharing.ts'
 
@@ -31,6 +32,8 @@ interface SharedRolloutsOptions extends CollectorOptions {
   readonly maxRows: number
   /** Iterations since the policy of a part acted, after which it is dropped. */
   readonly maxLag: number
+  /** Of an algorithm that clips its ratios (late-parts.ts). */
+  readonly clipped?: ClippedPolicy
 }
 
 /** Between the numbers of parts of two groups of environments: no group ever counts as far. */
@@ -58,6 +61,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
   /** Steps of one part. */
   readonly #partRows: number
   readonly #parts: Parts
+  readonly #late: LateParts | null
   /** As long as a rollout that has not shrunk. */
   readonly #room: Pick<SharedRollouts, 'rows' | 'observations' | 'actions' | 'masks' | 'absent' | 'logProbs'>
   readonly #whole: Trajectory
@@ -80,7 +84,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
   }
 
   constructor(options: SharedRolloutsOptions, actorSeed: number, groups = 1) {
-    const { environment, maxLag } = options
+    const { environment, network, clipped, maxLag } = options
     const length = options.length * groups
     const steps = stepsOfPart(length, environment.count / groups)
     const count = length / steps
@@ -94,6 +98,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
     this.#groups = groups
     this.#partRows = steps * environments
     this.#parts = new Parts({ count, rows, maxLag })
+    this.#late = clipped === undefined ? null : new LateParts(network, clipped, maxLag)
     this.format = { ...formatOf(shape, environment.actionSpace), parts: environment.moments.map(({ size }) => size) }
     this.rows = rows
     this.observations = new Float32Array(rows * observationSize)
@@ -145,6 +150,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
     }
     this.#chosen = chosen
     this.#complete(parameters)
+    if (this.#heard.size > 0) this.#late?.correct(chosen, this.logProbs, parameters, steps)
     // A peer that fell behind catches up with those whose parts it learned from, by one rollout at a time.
     const newest = chosen.reduce((most, { part }) => Math.max(most, part.steps), 0)
     this.othersSteps += Math.min(2 * this.rows, Math.max(this.rows, newest - steps))

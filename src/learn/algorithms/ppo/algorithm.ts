@@ -90,7 +90,8 @@ export class PPO implements Algorithm {
       gamma: own.gamma,
       seed: settings.actorSeed,
     }
-    this.sharing = SharedRollouts.of(settings, { ...acting, maxRows: Math.max(batchSize, count), maxLag: MAX_PART_LAG })
+    const clipped = { policy: this.#policy, rows: batchSize }
+    this.sharing = SharedRollouts.of(settings, { ...acting, clipped, maxRows: Math.max(batchSize, count), maxLag: MAX_PART_LAG })
     const random = seededRandom(settings.actorSeed, 'minibatches')
     this.#make = ([rollouts, batches], before) => {
       const smaller = (size: number, times: number) => Math.max(1, Math.round(size / times))

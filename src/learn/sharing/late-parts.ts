@@ -1,0 +1,57 @@
+/**
+ * Lets a late part of a shared rollout count as if it had come in time, for an algorithm that clips the ratio to the policy that acted. The updates
+ * since then have used up the clip range, so such a part could only pull the policy back. Its log-probabilities are therefore moved by as much as
+ * this replica's have moved. What remains of the ratio is the difference between the replicas, by which the clip keeps them together.
+ * [The proximal policy of Hilton et al. 2021, arXiv 2110.00641, without its importance weights]
+ */
+import type { Arena, EngineNetwork } from '../../engines/engine.ts'
+import type { Actions, PolicyHead } from '../networks/heads/head.ts'
+import { forbidChoices } from '../networks/policy-head.ts'
+import type { Part } from './parts.ts'
+
+export interface ClippedPolicy {
+  readonly policy: PolicyHead
+  /** The largest batch that it evaluates. */
+  readonly rows: number
+}
+
+export class LateParts {
+  readonly #network: EngineNetwork
+  readonly #clipped: ClippedPolicy
+  readonly #maxLag: number
+  /** This replica before each of its last iterations, the oldest first. */
+  readonly #earlier: { readonly steps: number; readonly parameters: Arena }[] = []
+
+  constructor(network: EngineNetwork, clipped: ClippedPolicy, maxLag: number) {
+    this.#network = network
+    this.#clipped = clipped
+    this.#maxLag = maxLag
+  }
+
+  /** Before each iteration. `logProbs`: those of `parts`, side by side; `parameters` and `steps`: of now. */
+  correct(parts: readonly Part[], logProbs: Float32Array, parameters: Arena, steps: number): void {
+    for (const [i, part] of parts.entries()) {
+      const then = this.#earlier.find((earlier) => part.part.steps <= earlier.steps && earlier.steps < steps)
+      if (then === undefined) continue
+      const [before, now] = [this.#logProbs(then.parameters, part), this.#logProbs(parameters, part)]
+      for (let row = 0; row < now.length; row++) logProbs[i * now.length + row]! += now[row]! - before[row]!
+    }
+    const kept = this.#earlier.length < this.#maxLag ? this.#network.allocate() : this.#earlier.shift()!.parameters
+    kept.data.set(parameters.data)
+    this.#earlier.push({ steps, parameters: kept })
+  }
+
+  #logProbs(parameters: Arena, { observations, actions, masks, logProbs: { length } }: Part): Float32Array {
+    const { policy, rows } = this.#clipped
+    const logProbs = new Float32Array(length)
+    for (let from = 0; from < length; from += rows) {
+      const to = Math.min(from + rows, length)
+      const of = <T extends Actions | Uint8Array>(values: T) =>
+        values.subarray((values.length / length) * from, (values.length / length) * to) as T
+      this.#network.forward(parameters, of(observations), to - from)
+      forbidChoices(this.#network, masks === undefined ? null : of(masks))
+      policy.evaluate(of(actions), of(logProbs))
+    }
+    return logProbs
+  }
+}
