@@ -1,7 +1,7 @@
 /**
  * Messages of /grapevine/experience/1, and with action masks of /grapevine/experience/1/masked: what a peer experienced, for others to learn from.
  * The receiver pulls: it names the last offer that it has of this peer, and gets a newer one whole, of at most MAX_EXPERIENCE_BYTES, or hears that there
- * is none.
+ * is none. It may ask for all newer ones, and gets as many as fit; released peers answer that with `unknown_request`.
  *
  * What arrives is checked against the run's format before anything is allocated (the length must be exact), and then number by number: finite,
  * actions within the space and allowed by their mask, flags 0 or 1, log-probabilities at most 0 where actions are discrete, discounts in [0, 1],
@@ -36,6 +36,8 @@ export interface OfferNumber {
 /** A newer offer than `after` is asked for; zeros: any. */
 export interface ExperienceRequest {
   readonly after: OfferNumber
+  /** All newer ones, in an answer that `splitAnswers` takes apart. */
+  readonly all?: boolean
 }
 
 /** refused: not for you, or too often; unknown_request: newer than the peer that was asked. */
@@ -47,8 +49,11 @@ export type ExperienceResponse =
   | { readonly kind: 'error'; readonly code: ExperienceRefusal }
 
 const PULL = 1
+const PULL_ALL = 2
 const EXPERIENCE = 1
 const NOTHING = 2
+/** Whole answers follow, each behind its length. */
+const SEVERAL = 3
 const ERROR = 255
 
 /** In the place of the flag `terminated`. */
@@ -95,9 +100,9 @@ function choicesOf(format: ExperienceFormat): readonly number[] {
   return (format.kind === 'rollout' ? format.choices : undefined) ?? []
 }
 
-export function encodeExperienceRequest({ after }: ExperienceRequest): Uint8Array {
+export function encodeExperienceRequest({ after, all }: ExperienceRequest): Uint8Array {
   const writer = new Writer(REQUEST_BYTES)
-  writer.u8(PULL)
+  writer.u8(all === true ? PULL_ALL : PULL)
   writer.u53(after.incarnation)
   writer.u53(after.sequence)
   return writer.bytes
@@ -108,12 +113,37 @@ export function decodeExperienceRequest(bytes: Uint8Array): ExperienceRequest {
   if (bytes.length > MAX_REQUEST_BYTES) throw badMessage(`a request of ${bytes.length} bytes is over the limit of ${MAX_REQUEST_BYTES}`)
   const reader = new Reader(bytes, badMessage)
   const kind = reader.u8()
-  if (kind !== PULL) {
+  if (kind !== PULL && kind !== PULL_ALL) {
     throw new GrapevineError('unknown_request', 'peer', `A peer asked for something this version does not know (kind ${kind}).`)
   }
   const after = { incarnation: reader.u53(), sequence: reader.u53() }
   reader.end()
-  return { after }
+  return kind === PULL ? { after } : { after, all: true }
+}
+
+/** The first `count` of these answers as one: as many as fit into MAX_EXPERIENCE_BYTES, and one at least. */
+export function joinAnswers(answers: readonly Uint8Array[]): { readonly bytes: Uint8Array; readonly count: number } {
+  let [length, count] = [1, 0]
+  while (count < answers.length && length + 4 + answers[count]!.length <= MAX_EXPERIENCE_BYTES) length += 4 + answers[count++]!.length
+  if (count <= 1) return { bytes: answers[0]!, count: 1 }
+  const writer = new Writer(length)
+  writer.u8(SEVERAL)
+  for (const answer of answers.slice(0, count)) {
+    writer.u32(answer.length)
+    writer.set(answer)
+  }
+  return { bytes: writer.bytes, count }
+}
+
+/** The answers that `bytes` is made of, as views. Throws `bad_message` (fault peer) where their lengths do not fit, or there are more than `most`. */
+export function splitAnswers(bytes: Uint8Array, most: number): Uint8Array[] {
+  const reader = new Reader(bytes, badMessage)
+  if (reader.u8() !== SEVERAL) return [bytes]
+  const answers = []
+  do answers.push(reader.bytes(reader.u32()))
+  while (reader.remaining > 0 && answers.length < most)
+  reader.end()
+  return answers
 }
 
 /** The answer's bytes. Throws `bad_value` (fault local) for what is over the limit. */

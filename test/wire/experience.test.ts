@@ -7,7 +7,9 @@ import {
   encodeExperienceRequest,
   encodeExperienceResponse,
   experienceBytes,
+  joinAnswers,
   mostTransitions,
+  splitAnswers,
 } from '../../src/wire/experience.ts'
 import { MAX_EXPERIENCE_BYTES } from '../../src/wire/limits.ts'
 import {
@@ -49,6 +51,21 @@ test('what was written is read, and takes the bytes it should', () => {
   }
   const request = { after: { incarnation: 3, sequence: 4 } }
   assert.deepEqual(decodeExperienceRequest(encodeExperienceRequest(request)), request)
+})
+
+test('several answers travel as one, as far as they fit', () => {
+  const request = { after: { incarnation: 3, sequence: 4 }, all: true }
+  assert.deepEqual(decodeExperienceRequest(encodeExperienceRequest(request)), request)
+  const answers = [Uint8Array.of(1, 7), Uint8Array.of(1, 8, 9)]
+  const { bytes, count } = joinAnswers([...answers, new Uint8Array(MAX_EXPERIENCE_BYTES - 17)])
+  assert.deepEqual([bytes, count], [Uint8Array.of(3, 2, 0, 0, 0, 1, 7, 3, 0, 0, 0, 1, 8, 9), 2])
+  assert.deepEqual(splitAnswers(bytes, 2), answers)
+  // One alone travels as it is, also where it leaves no room for a length.
+  const largest = new Uint8Array(MAX_EXPERIENCE_BYTES).fill(1)
+  assert.deepEqual(joinAnswers([largest, largest]), { bytes: largest, count: 1 })
+  assert.deepEqual(splitAnswers(largest, 2), [largest])
+  assert.equal(refusal(() => splitAnswers(bytes, 1)).code, 'bad_message')
+  for (const length of [0, 1, 6, 13]) assert.equal(refusal(() => splitAnswers(bytes.subarray(0, length), 2)).code, 'bad_message')
 })
 
 test('a part with the normalisers of another run is refused', () => {

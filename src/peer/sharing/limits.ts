@@ -18,7 +18,7 @@ export const MAX_COLLECTORS = 20
 /** Parts of rollouts that are kept for others: a rollout of their own holds no more. */
 export const KEPT_PARTS = 32
 
-/** Questions for parts that one peer may ask, per second and at once: one for each part, of which workers make several every PART_PACE_MS; below the limit for all requests. */
+/** Questions for parts that one peer may ask, per second and at once: a released peer asks one for each part, of which workers make several every PART_PACE_MS; below the limit for all requests. */
 export const PART_REQUEST_RATE = { perSecond: 350, burst: 700 }
 
 /** Least milliseconds between two turns in which a peer passes parts on: where they come faster, updates take the time, and sharing saves none. */
@@ -30,7 +30,7 @@ export const PARTS_AT_ONCE = 2
 /** Milliseconds that a question for the next part waits for it: far below the 5 s after which a silent peer is given up. */
 export const PART_WAIT_MS = 1_000
 
-/** Milliseconds until a peer that gave no answer is asked for parts again, and between two looks for peers that are new. */
+/** Milliseconds until a peer that gave no answer is asked for parts again, and the most between two looks for peers that are new. */
 export const COLLECTORS_PERIOD_MS = 500
 
 /** Parts that the learner may not have looked at yet, as in the middle of a long update, before others are asked for no more: at most 16 MiB. */

@@ -1,4 +1,5 @@
 /** The giving side of a lane: keeps the learner's last offers, encoded beforehand, so that a request costs its answer and nothing else. */
+import type { SharedExperience } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { within } from '../../util/deadline.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -6,7 +7,9 @@ import { KeyedGcra } from '../../util/gcra.ts'
 import {
   decodeExperienceRequest,
   decodeExperienceResponse,
+  type ExperienceRequest,
   encodeExperienceResponse,
+  joinAnswers,
   mostTransitions,
   type OfferNumber,
 } from '../../wire/experience.ts'
@@ -31,6 +34,8 @@ interface Offer {
   readonly bytes: Uint8Array
   /** Transitions, or steps of a rollout. */
   readonly size: number
+  /** Of a part of a rollout: steps behind the policy that acted. */
+  readonly policy: number | undefined
 }
 
 export class Offers {
@@ -55,18 +60,24 @@ export class Offers {
     network.serve(protocolOf(format), MAX_REQUEST_BYTES, async (peer, bytes) => this.#answer(peer, bytes))
   }
 
-  /** Asks the learner for what others may pull from now on. */
-  async make(): Promise<void> {
-    const { learner, format, run, incarnation } = this.#options
-    const experience = await learner.offerExperience(format.kind === 'transitions' ? mostTransitions(format) : 1)
-    if (experience === null) return
+  /** Asks the learner for up to `count` offers, which others may pull from now on. */
+  async make(count = 1): Promise<void> {
+    const { learner, format } = this.#options
+    const most = format.kind === 'transitions' ? mostTransitions(format) : 1
+    const made = await Promise.all(Array.from({ length: count }, () => learner.offerExperience(most)))
+    for (const experience of made) if (experience !== null) this.#keep(experience)
+  }
+
+  #keep(experience: SharedExperience): void {
+    const { format, run, incarnation } = this.#options
     const number = { incarnation, sequence: this.#sequence + 1 }
     try {
       const bytes = encodeExperienceResponse({ kind: 'experience', runPrefix: run.prefix, number, experience }, format)
       // What others would refuse, because an environment gave it, is not shown to them.
       decodeExperienceResponse(bytes, format)
       this.#sequence++
-      this.#offers = [...this.#offers, { number, bytes, size: experience.rewards.length }].slice(-this.#limits.kept)
+      const policy = experience.kind === 'rollout' ? experience.part?.steps : undefined
+      this.#offers = [...this.#offers, { number, bytes, size: experience.rewards.length, policy }].slice(-this.#limits.kept)
       this.#next.resolve()
       this.#next = Promise.withResolvers()
     } catch {
@@ -77,25 +88,30 @@ export class Offers {
   async #answer(peer: PeerId, bytes: Uint8Array): Promise<Uint8Array> {
     const { clock, format } = this.#options
     const { waitMs, isFor } = this.#limits
-    let after: OfferNumber
+    let request: ExperienceRequest
     try {
-      after = decodeExperienceRequest(bytes).after
+      request = decodeExperienceRequest(bytes)
     } catch (error) {
       const unknown = error instanceof GrapevineError && error.code === 'unknown_request'
       return encodeExperienceResponse({ kind: 'error', code: unknown ? 'unknown_request' : 'refused' }, format)
     }
     if (!isFor(peer) || this.#asked.take(peer, clock.now()) > 0) return encodeExperienceResponse({ kind: 'error', code: 'refused' }, format)
-    if (waitMs > 0 && this.#after(after) === undefined) await within(clock, waitMs, this.#next.promise)
-    const offer = this.#after(after)
-    if (offer === undefined) return encodeExperienceResponse({ kind: 'nothing' }, format)
-    this.counts.experienceOut += offer.size
-    return offer.bytes
+    if (waitMs > 0 && this.#due(request).length === 0) await within(clock, waitMs, this.#next.promise)
+    const due = this.#due(request)
+    if (due.length === 0) return encodeExperienceResponse({ kind: 'nothing' }, format)
+    const answer = joinAnswers(due.map((offer) => offer.bytes))
+    for (const { size } of due.slice(0, answer.count)) this.counts.experienceOut += size
+    return answer.bytes
   }
 
-  /** The oldest offer that is newer; a peer that had none before begins with the newest. */
-  #after(number: OfferNumber): Offer | undefined {
-    return number.incarnation === this.#options.incarnation
-      ? this.#offers.find((offer) => isNewer(offer.number, number))
-      : this.#offers.at(-1)
+  /**
+   * The offers that are newer, or the oldest of them. A peer that had none before begins with the newest, or with all of the newest policy: without
+   * those its rollouts would be complete later than the others', for good.
+   */
+  #due({ after, all = false }: ExperienceRequest): readonly Offer[] {
+    const offers = this.#offers
+    if (after.incarnation !== this.#options.incarnation)
+      return all ? offers.filter(({ policy }) => policy === offers.at(-1)!.policy) : offers.slice(-1)
+    return offers.filter(({ number }) => isNewer(number, after)).slice(0, all ? undefined : 1)
   }
 }

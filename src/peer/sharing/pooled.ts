@@ -1,10 +1,12 @@
 /**
- * The lane of pooled rollouts: every part reaches every trusted peer as soon as it is made, because a request for the next one waits until there is one. A
+ * The lane of pooled rollouts: every part reaches every trusted peer as soon as it is made, because a request for the next ones waits until there is one.
+ * An answer brings all that were made meanwhile, so a slow link or a busy machine delays parts by one round trip and builds up no queue. A
  * request's deadline is learned from the last answers, so that a lost one costs a few parts' time. With `auto`, other peers are followed only while
  * that pays (worth.ts). Untrusted peers are neither asked nor answered.
  */
 import type { SharedExperience } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
+import { follow } from '../../util/abort.ts'
 import { REQUEST_TIMEOUT_MS } from '../members/limits.ts'
 import type { Lane, LaneOptions } from './lane.ts'
 import {
@@ -44,7 +46,7 @@ export class PooledLane implements Lane {
     this.#options = options
     const { trusted, view } = options
     this.#offers = new Offers(options, { kept: KEPT_PARTS, rate: PART_REQUEST_RATE, waitMs: PART_WAIT_MS, isFor: (id) => trusted.has(id) })
-    this.#pulls = new Pulls({ ...options, view: () => view().filter((id) => trusted.isMutual(id)) })
+    this.#pulls = new Pulls({ ...options, view: () => view().filter((id) => trusted.isMutual(id)) }, KEPT_PARTS)
     this.#worth = when === 'auto' ? new SharingWorth() : null
   }
 
@@ -75,13 +77,14 @@ export class PooledLane implements Lane {
     const atOnce = workers > 1 ? PARTS_AT_ONCE * widening : 1
     while (!signal.aborted) {
       // The learner answers when the part under way is complete.
-      await Promise.all(Array.from({ length: atOnce }, () => this.#offers.make()))
-      await clock.sleep(learner.progress().holding ? COLLECTORS_PERIOD_MS : PART_PACE_MS, signal)
+      await this.#offers.make(atOnce)
+      await clock.sleep(PART_PACE_MS, signal)
+      if (learner.progress().holding) await this.#rest((wake) => learner.onProgress(wake))
     }
   }
 
   async #followAll(): Promise<void> {
-    const { clock, signal, onFailure } = this.#options
+    const { trusted, signal, onFailure } = this.#options
     while (!signal.aborted) {
       if (this.#worth !== null) this.#judge(this.#worth)
       for (const id of this.against === null ? this.#pulls.others() : []) {
@@ -91,8 +94,17 @@ export class PooledLane implements Lane {
           .finally(() => this.#followed.delete(id))
           .catch(onFailure)
       }
-      await clock.sleep(COLLECTORS_PERIOD_MS, signal)
+      await this.#rest((wake) => trusted.onChange(wake))
     }
+  }
+
+  /** For COLLECTORS_PERIOD_MS, or until there is news. */
+  async #rest(onNews: (wake: () => void) => () => void): Promise<void> {
+    const { clock, signal } = this.#options
+    const woken = new AbortController()
+    const releases = [follow(signal, woken), onNews(() => woken.abort())]
+    await clock.sleep(COLLECTORS_PERIOD_MS, woken.signal).catch(() => undefined)
+    for (const release of releases) release()
   }
 
   /** Takes the parts of this peer for as long as it is there. */

@@ -1,14 +1,20 @@
 /**
- * The taking side of a lane: requests a peer's next offer, checks it, and hands it to the learner. An answer that breaks the protocol is refused with
+ * The taking side of a lane: requests a peer's next offers, checks them, and hands them to the learner. An answer that breaks the protocol is refused with
  * `bad_experience`, one of impossible rewards with `implausible_experience`; both cost trust, and a muted peer is not asked.
  */
 import type { SharedExperience } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { equalBytes } from '../../util/bytes.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { decodeExperienceResponse, type ExperienceResponse, encodeExperienceRequest, type OfferNumber } from '../../wire/experience.ts'
+import {
+  decodeExperienceResponse,
+  type ExperienceResponse,
+  encodeExperienceRequest,
+  type OfferNumber,
+  splitAnswers,
+} from '../../wire/experience.ts'
 import { MAX_EXPERIENCE_BYTES } from '../../wire/limits.ts'
-import { isNewer } from '../members/authors.ts'
+import { type Author, isNewer } from '../members/authors.ts'
 import { type LaneOptions, protocolOf } from './lane.ts'
 
 const NONE: OfferNumber = { incarnation: 0, sequence: 0 }
@@ -19,9 +25,14 @@ type Use = (experience: SharedExperience) => Promise<void> | void
 export class Pulls {
   readonly counts = { experienceIn: 0, experienceRefused: 0, experienceUnanswered: 0 }
   readonly #options: LaneOptions
+  readonly #most: number
+  /** Peers that give one offer at a time: released ones. */
+  readonly #singly = new WeakSet<Author>()
 
-  constructor(options: LaneOptions) {
+  /** `most`: offers in one answer. */
+  constructor(options: LaneOptions, most = 1) {
     this.#options = options
+    this.#most = most
   }
 
   /** Other peers that are there and not muted. */
@@ -37,18 +48,27 @@ export class Pulls {
   /** False where there was no usable answer. */
   async from(peer: PeerId, timeoutMs: number, use: Use): Promise<boolean> {
     const { network, authors, format, signal } = this.#options
-    const after = authors.get(peer)?.experience ?? NONE
+    const known = authors.get(peer)
+    const request = { after: known?.experience ?? NONE, all: this.#most > 1 && !(known !== undefined && this.#singly.has(known)) }
     let bytes: Uint8Array
     try {
       const limits = { maxResponseBytes: MAX_EXPERIENCE_BYTES, timeoutMs, signal }
-      bytes = await network.request(peer, protocolOf(format), encodeExperienceRequest({ after }), limits)
+      bytes = await network.request(peer, protocolOf(format), encodeExperienceRequest(request), limits)
     } catch (error) {
       // An answer over the limit is a message like any other that no honest peer sends.
       if (error instanceof GrapevineError && error.code === 'too_large') this.#refuse(peer, 'bad_experience')
       else this.counts.experienceUnanswered++
       return false
     }
-    return !signal.aborted && this.#check(peer, bytes, use)
+    if (signal.aborted) return false
+    let answers: ExperienceResponse[]
+    try {
+      answers = splitAnswers(bytes, this.#most).map((answer) => decodeExperienceResponse(answer, format))
+    } catch {
+      return this.#refuse(peer, 'bad_experience')
+    }
+    for (const answer of answers) if (!(await this.#check(peer, answer, use))) return false
+    return true
   }
 
   /** Resolves when the learner has looked at it, between two updates. */
@@ -57,15 +77,10 @@ export class Pulls {
     else this.#refuse(peer, 'implausible_experience')
   }
 
-  async #check(peer: PeerId, bytes: Uint8Array, use: Use): Promise<boolean> {
-    const { format, run, authors, clock, admits } = this.#options
+  async #check(peer: PeerId, answer: ExperienceResponse, use: Use): Promise<boolean> {
+    const { run, authors, clock, admits } = this.#options
     const author = authors.hear(peer, clock.now())
-    let answer: ExperienceResponse
-    try {
-      answer = decodeExperienceResponse(bytes, format)
-    } catch {
-      return this.#refuse(peer, 'bad_experience')
-    }
+    if (answer.kind === 'error' && answer.code === 'unknown_request') this.#singly.add(author)
     if (answer.kind !== 'experience') return answer.kind === 'nothing'
     if (!equalBytes(answer.runPrefix, run.prefix) || !isNewer(answer.number, author.experience)) return this.#refuse(peer, 'bad_experience')
     author.experience = answer.number

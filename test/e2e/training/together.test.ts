@@ -6,6 +6,8 @@ import { resolveSimulation } from '../../../src/sim/options.ts'
 import { runSimulation } from '../../../src/sim/simulate.ts'
 import type { Between } from '../../../src/sim/swarm.ts'
 import { seededRandom } from '../../../src/util/random.ts'
+import { decodeExperienceRequest } from '../../../src/wire/experience.ts'
+import { EXPERIENCE_PROTOCOL } from '../../../src/wire/protocol.ts'
 import { type VirtualPeer, VirtualSwarm } from '../../support/virtual-swarm.ts'
 
 /** A rollout of 512 steps in 32 parts; 10 ms of virtual time for each part. */
@@ -97,6 +99,36 @@ test("A2C's short rollouts outlast a lost message: nine tenths of the other's st
   for (const peer of [a, b]) await peer.leave()
 })
 
+test('where parts are made faster than a request travels, an answer brings several and none is dropped', { timeout: 60_000 }, async () => {
+  const { swarm, wires } = faultySwarm()
+  const a = await swarm.add({ flags: FLAGS, set: SET, ...paced(20) })
+  const b = await swarm.add({ join: a.network.addresses(), ...paced(20) })
+  await swarm.clock.run(2_000)
+  wires.peers[0]!.latencyMs = [50, 50]
+  const dropped = () => a.peer.run.learner.progress().lateSteps
+  const before = dropped()
+  const perUpdate = await stepsPerUpdate(swarm, a, 6_000)
+  assert.ok(Math.abs(perUpdate - 32) < 3, `${perUpdate} own steps for each update`)
+  assert.equal(dropped(), before)
+  for (const peer of [a, b]) await peer.leave()
+})
+
+test('a released peer, which knows no request for several parts, is asked for one at a time', { timeout: 60_000 }, async () => {
+  const swarm = new VirtualSwarm()
+  const a = await swarm.add({ flags: FLAGS, set: SET, ...paced(50) })
+  const request = a.network.request.bind(a.network)
+  let unknown = 0
+  a.network.request = async (peer, protocol, bytes, options) => {
+    if (protocol !== EXPERIENCE_PROTOCOL || decodeExperienceRequest(bytes).all !== true) return request(peer, protocol, bytes, options)
+    unknown++
+    return request(peer, protocol, Uint8Array.of(9), options)
+  }
+  const b = await swarm.add({ join: a.network.addresses(), ...paced(50) })
+  await swarm.until(() => share(a) > 0.4, 10_000, "half are the other one's")
+  assert.deepEqual([unknown, a.of('refused'), b.of('refused')], [1, [], []])
+  for (const peer of [a, b]) await peer.leave()
+})
+
 test('with auto, peers average while their line is too slow for parts, and collect together again after', { timeout: 60_000 }, async () => {
   const { swarm, wires } = faultySwarm()
   const flags = { ...FLAGS, 'share-experience': 'auto', period: 8 }
@@ -107,7 +139,7 @@ test('with auto, peers average while their line is too slow for parts, and colle
   await swarm.clock.run(40_000)
   assert.deepEqual([periods(), a.of('warning')], [[80, 80], []])
 
-  wires.peers[0]!.latencyMs = [1_000, 1_000]
+  wires.peers[0]!.latencyMs = [2_000, 2_000]
   await swarm.until(() => both.every(({ peer }) => peer.collectsAlone !== null), 60_000, 'both give it up')
   assert.match(a.of('warning')[0]!.message, /only its own rollouts and averages, because too few of the other peers' rollouts arrive/)
   await swarm.clock.run(45_000)
