@@ -3,6 +3,7 @@ import { setPriority } from 'node:os'
 import { needsTyping } from '../envs/python/tasks/arguments.ts'
 import { isKnownTask } from '../envs/python/tasks/choose.ts'
 import { timeDescribedTasks } from '../envs/python/tasks/description.ts'
+import { sourceOf } from '../envs/source.ts'
 import { withHostsFiles } from '../launch/hosts-file.ts'
 import { withOwnNetwork } from '../peer/joining/found.ts'
 import { withSharingChosen } from '../peer/sharing/choice.ts'
@@ -58,7 +59,10 @@ export async function launch(command: 'start' | 'join', flags: PeerFlags, { io, 
     variables: io.env,
     randomSeed: systemRandom.uint32(),
   })
-  const planned = await withOwnNetwork(await withSurvey(resolved), tryNetwork)
+  // This thread is idle while Python is surveyed, whose steps are timed already.
+  const loadsMeanwhile = !flags.dryRun && own !== null && sourceOf(own.id).inPython
+  const [surveyed] = await Promise.all([withSurvey(resolved), loadsMeanwhile && loadDaemon()])
+  const planned = await withOwnNetwork(surveyed, tryNetwork)
   // At a rendezvous only the creator's machine is timed.
   const settings = planned.rendezvous === undefined || flags.dryRun ? await withSharingChosen(planned, timeTask) : planned
   if (flags.dryRun) {
@@ -68,9 +72,13 @@ export async function launch(command: 'start' | 'join', flags: PeerFlags, { io, 
   }
   // Threads take over the priority of the one that starts them.
   if (settings.nice !== null) setPriority(settings.nice)
-  // Loaded only now: libp2p and its parts take longer than everything else here.
-  const create = settings.hosts === undefined ? (await import('../daemon/daemon.ts')).createPeer : await launcher(io)
+  const create = settings.hosts === undefined ? await loadDaemon() : await launcher(io)
   return runDaemon(create, settings, { ...flags, command, version, program: programOf(io) }, io, systemClock)
+}
+
+/** Loaded only where it is needed: libp2p and its parts take longer than everything else here. */
+async function loadDaemon(): Promise<CreateDaemon> {
+  return (await import('../daemon/daemon.ts')).createPeer
 }
 
 async function launcher(io: Io): Promise<CreateDaemon> {
