@@ -1,5 +1,5 @@
 /**
- * The daemon: a peer with sockets, threads and a data folder. The only file that joins the peer's core to libp2p and Node.
+ * The daemon: a peer with sockets, threads and a data folder. With process/opening.ts, the only file that joins the peer's core to libp2p and Node.
  *
  * `start` either leaves a running daemon or nothing at all: what it opened before a failure is closed again, in reverse order.
  * `stop` says goodbye, stops the threads, closes the sockets, releases the folder, within STOP_TIMEOUT_MS + STOP_GRACE_MS; idempotent. It may
@@ -24,34 +24,22 @@ import { systemClock } from '../platform/node/clock.ts'
 import { serveControl } from '../platform/node/control.ts'
 import { PLAY_REPLICA_MS } from '../platform/node/limits.ts'
 import { systemLog } from '../platform/node/log.ts'
-import { defaultMemoryLimit, watchMemory } from '../platform/node/memory-watchdog.ts'
 import { withSurvey } from '../platform/node/modules/surveyed.ts'
-import { type PatientClock, patientClock } from '../platform/node/patient-clock.ts'
-import { ProgramLearner } from '../platform/node/program/learner.ts'
-import { ProgramLink } from '../platform/node/program/link.ts'
-import { systemRandom } from '../platform/node/random.ts'
 import { folderStorage } from '../platform/node/storage.ts'
 import { playPolicy } from '../platform/node/threads/play-thread.ts'
 import { timeTask } from '../platform/node/threads/task-times.ts'
 import { tryNetwork } from '../platform/node/threads/trial.ts'
-import { threadWorkers } from '../platform/node/workers.ts'
 import { readInitialWeights } from '../policies/files/initial-weights.ts'
-import type { Learner } from '../ports/learner.ts'
 import type { Log } from '../ports/log.ts'
 import type { PeerId } from '../ports/network.ts'
-import type { ProgramSpec } from '../ports/program.ts'
 import type { Storage } from '../ports/storage.ts'
 import { resumeCommand } from '../settings/machines/commands.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { loadAddresses } from '../store/addresses.ts'
-import { type DataFolder, openDataFolder, openSharedFolder, requireFolder } from '../store/data-folder.ts'
-import { loadIdentity } from '../store/identity.ts'
 import { nextIncarnation } from '../store/incarnation.ts'
-import { loadPort, savePort } from '../store/port.ts'
-import { createSwarm } from '../swarm/host.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { watchCompany } from './company.ts'
-import { readAllowList, swarmKeyOf } from './control/access-files.ts'
+import { swarmKeyOf } from './control/access-files.ts'
 import { agentCommands } from './control/agents.ts'
 import { Bans } from './control/bans.ts'
 import { controlCommands, type Keys } from './control/control-commands.ts'
@@ -67,12 +55,12 @@ import { watchLine } from './line-warning.ts'
 import { Listeners } from './listeners.ts'
 import { observedPeer, shownSettings } from './observed.ts'
 import { watchSize } from './outgrown.ts'
-import { withPort } from './process/free-port.ts'
 import { Life } from './process/life.ts'
-import { identityInUse, isFolderLost, learnerIsWell, outOfMemory, watchUntil } from './process/reasons-to-leave.ts'
+import { type Opened, type Opener, openFolder, openPorts } from './process/opening.ts'
+import { identityInUse, isFolderLost, learnerIsWell, watchUntil } from './process/reasons-to-leave.ts'
 import { meetAtRendezvous } from './process/rendezvous.ts'
 import { RecordKeeper } from './record-keeper.ts'
-import { serveTabs, type Tabs, tabLink } from './tabs.ts'
+import { type Tabs, tabLink } from './tabs.ts'
 
 /** One peer of a run as a program holds it. It starts once and stops once. */
 export interface PeerDaemon {
@@ -118,15 +106,11 @@ class Daemon implements PeerDaemon {
   readonly #startedAtMs = systemClock.now()
   #dataDir: string | null = null
   #dashboard: Dashboard | null = null
-  #tabs: Tabs | null = null
   #tabLink: string | null = null
   #invite: (() => string) | null = null
   #chosen: SharingMode | undefined
   #peer: Peer | null = null
-  #ports: PeerPorts | null = null
-  #clock: PatientClock | null = null
-  /** To the user's program; null without one. */
-  #link: ProgramLink | null = null
+  #ports: Opened['ports'] | null = null
 
   readonly #emit = (event: PeerEvent) => {
     // Whatever may not be written to a folder that is another's is no news of its own.
@@ -188,7 +172,7 @@ class Daemon implements PeerDaemon {
       throw new GrapevineError('not_running', 'local', 'This peer is not running: await start() first.')
     }
     const status = peerStatus(this.#peer, this.#ports, systemClock.now() - this.#startedAtMs, this.#chosen)
-    const { stalledMs, lagMs } = this.#clock!
+    const { stalledMs, lagMs } = this.#ports.clock
     const memoryBytes = process.memoryUsage.rss()
     return { ...status, counters: { ...status.counters, memoryBytes, eventLoopLagMs: lagMs(), stalledMs: stalledMs() } }
   }
@@ -198,15 +182,23 @@ class Daemon implements PeerDaemon {
     const planned = 'found' in given.run ? await withOwnNetwork(await withSurvey(given), tryNetwork) : given
     const settings = await meetAtRendezvous(planned, { clock: systemClock, closers: this.#life.closers, warn: this.#warn, signal })
     this.#settings = settings
-    const owned = await this.#openFolder(signal)
+    const opener: Opener = {
+      ...{ settings, life: this.#life, log: this.#log, signal },
+      on: (listener) => this.on(listener),
+      stop: (reason) => void this.stop(reason),
+      fail: (error, reason) => this.#fail(error, reason),
+    }
+    const owned = await openFolder(opener)
     const { path: folder, verify } = owned
+    this.#dataDir = folder
+    signal.throwIfAborted()
     const storage = folderStorage(folder, undefined, verify)
     void watchFolder(owned, storage, this.#warn, () => resumeCommand(settings, folder, this.#peer?.run.manifest ?? null))
     const record = new RecordKeeper({ storage, clock: systemClock, warn: this.#warn })
     this.#life.closers.push(this.on((event) => record.take(event)))
     const bans = await Bans.load(storage, systemClock)
     const swarmKey = await swarmKeyOf(settings.swarmKey)
-    const ports = await this.#openPorts(storage, bans, swarmKey, signal)
+    const { ports, tabs, link } = await openPorts(opener, storage, bans, swarmKey)
     this.#ports = ports
     const { network } = ports
     const { run, joined, secret, chosen } = await obtainRun({
@@ -254,7 +246,7 @@ class Daemon implements PeerDaemon {
       pathOf: (name) => join(folder, name),
       emit: this.#emit,
     })
-    if (this.#link !== null) this.#link.save = () => keeper.checkpoint()
+    if (link !== null) link.save = () => keeper.checkpoint()
     const policies = await keepPolicies({ peer, ports, secret, keeper }, name, settings.swarmKey)
     this.#life.closers.push(() => keeper.giveUp())
     this.#life.closers.push(async () => {
@@ -271,10 +263,10 @@ class Daemon implements PeerDaemon {
     await this.#serveDashboard(door, keeper, storage, ports)
     signal.throwIfAborted()
     const http = this.#dashboard?.url ?? null
-    const browsers = this.#openTabs(door, swarmKey)
+    const browsers = this.#openTabs(tabs, door, swarmKey)
     const { machine } = run.learner.describe()
     this.#emit({ event: 'listening', addresses: network.addresses(), peer: network.id, run: run.id, http, ...browsers, machine })
-    this.#link?.say({
+    link?.say({
       ready: { run: run.id, addresses: network.addresses(), invitation: this.invitation, dashboard: http, dataDir: folder },
     })
     if (joined !== null) {
@@ -297,64 +289,12 @@ class Daemon implements PeerDaemon {
   }
 
   /** What the event that says so tells of it: the link, without the key of a private swarm. */
-  #openTabs(door: Doorkeeper, swarmKey: Uint8Array | null): { readonly browsers?: string } {
-    if (this.#tabs === null) return {}
-    this.#tabs.open(door.peer.run.id)
+  #openTabs(tabs: Tabs | null, door: Doorkeeper, swarmKey: Uint8Array | null): { readonly browsers?: string } {
+    if (tabs === null) return {}
+    tabs.open(door.peer.run.id)
     this.#tabLink = tabLink(door, swarmKey)
     const browsers = tabLink(door, null)
     return browsers === null ? {} : { browsers }
-  }
-
-  /** The data folder, this daemon's alone from now on. */
-  async #openFolder(signal: AbortSignal): Promise<DataFolder> {
-    const { run, dataDir } = this.#settings
-    signal.throwIfAborted()
-    if ('resume' in run) await requireFolder(dataDir)
-    const folder = await ('proposed' in run && dataDir !== null ? openSharedFolder(dataDir) : openDataFolder(dataDir))
-    this.#life.closers.push(() => folder.release())
-    void folder.lost.then((error) => this.#fail(error, 'data folder lost'))
-    this.#dataDir = folder.path
-    signal.throwIfAborted()
-    return folder
-  }
-
-  /** Sockets and threads: the network listens, a thread for the learner may begin to load. */
-  async #openPorts(storage: Storage, bans: Bans, swarmKey: Uint8Array | null, signal: AbortSignal): Promise<PeerPorts> {
-    const { allow, run, memoryLimitBytes, announce, mdns, relay, upnp } = this.#settings
-    const [random, log] = [systemRandom, this.#log]
-    const identitySeed = await loadIdentity(storage, random)
-    const listen = await withPort(this.#settings.listen, await loadPort(storage))
-    const allowed = allow === null ? null : await readAllowList(allow)
-    const clock = patientClock()
-    this.#clock = clock
-    this.#life.closers.push(() => clock.stop())
-    this.#life.closers.push(this.#watchMemory(memoryLimitBytes ?? defaultMemoryLimit()))
-    const admits = (peer: PeerId) => (allowed === null || allowed.has(peer)) && !bans.has(peer)
-    this.#tabs = this.#settings.browsers ? await serveTabs() : null
-    const web = this.#tabs?.door ?? null
-    const network = createSwarm({ identitySeed, listen, announce, mdns, relay, upnp, web, swarmKey, admits, log, random, clock })
-    this.#life.closers.push(() => this.#tabs?.close())
-    this.#life.closers.push(() => network.stop())
-    const program = await this.#reachProgram()
-    // A joiner connects first, and on a busy machine a thread that loads would slow that down.
-    const workers = threadWorkers(program === null ? { early: !('join' in run) } : { program })
-    this.#life.closers.push(() => workers.stop())
-    await network.start(signal)
-    signal.throwIfAborted()
-    if (announce.length === 0) await savePort(storage, network.addresses())
-    return { network, clock, random, log, storage, workers }
-  }
-
-  /** Makes the learner that the user's program is; null: there is none. The program hears what happens here, and this peer leaves with it. */
-  async #reachProgram(): Promise<((spec: ProgramSpec) => Learner) | null> {
-    const { program, threshold } = this.#settings
-    if (program === null) return null
-    const link = await ProgramLink.connect(program)
-    this.#life.closers.push(() => link.close(this.#life.reason))
-    this.#link = link
-    this.on((event) => link.tell(event))
-    void link.ended.then(() => this.stop('its program has ended'))
-    return (spec) => new ProgramLearner(link, program, threshold, spec)
   }
 
   /** What a report of the run will show. */
@@ -382,11 +322,6 @@ class Daemon implements PeerDaemon {
     this.#emit({ event: 'error', code, message: messageOf(error) })
     this.#life.fail(error)
     void this.stop(reason)
-  }
-
-  /** Leaves before the system ends the process, which would lose more. */
-  #watchMemory(limitBytes: number): () => void {
-    return watchMemory(limitBytes, (usedBytes) => this.#fail(outOfMemory(usedBytes, limitBytes), 'out of memory'))
   }
 
   async #serveControl(dataDir: string, door: Doorkeeper, keeper: Keeper, keys: Keys, policies: PolicyKeeping): Promise<void> {

@@ -76,12 +76,13 @@ function ruledOut(found: Founding, { networkModule }: PeerSettings): RunReason |
 }
 
 /** What speaks against pooling; null: nothing. */
-function against(times: TaskTimes, { undecided, rounds }: Founding, { listen, mdns }: PeerSettings): RunReason | null {
+function against(times: TaskTimes, { undecided, rounds }: Founding, { listen, mdns, hosts, rendezvous }: PeerSettings): RunReason | null {
   const { stepMs, collecting, bytesPerSecond, partBytes } = times
   const roundsGainMore = rounds !== undefined && undecided?.asked !== true && timesSooner(collecting, 1) < ROUNDS_TIMES_SOONER
   if (!couldPay(collecting) || roundsGainMore) return { code: 'slow_updates', stepMs }
   if (undecided?.asked !== true && stepMs < LEAST_UNASKED_STEP_MS) return { code: 'fast_steps', stepMs }
   if (partBytes > MAX_EXPERIENCE_BYTES) return { code: 'large_observations' }
-  const fits = listen.every(isLoopback) || bytesPerSecond <= MAX_SHARED_BYTES_PER_SECOND[mdns ? 'lan' : 'internet']
+  const isNear = mdns || hosts !== undefined || rendezvous !== undefined
+  const fits = listen.every(isLoopback) || bytesPerSecond <= MAX_SHARED_BYTES_PER_SECOND[isNear ? 'lan' : 'internet']
   return fits ? null : { code: 'bandwidth', bytesPerSecond }
 }

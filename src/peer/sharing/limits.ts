@@ -84,7 +84,7 @@ export const LEAST_UNASKED_STEP_MS = 0.5
 
 /**
  * Bytes a second to each other peer that `--share-experience auto` expects of a link between machines: 2 Mbit/s, four of which fit a home's upstream,
- * and with `--lan` 20 Mbit/s, four of which fit 100 Mbit/s Ethernet.
+ * and with `--lan`, `--hosts` or `--rendezvous` 20 Mbit/s, four of which fit 100 Mbit/s Ethernet.
  */
 export const MAX_SHARED_BYTES_PER_SECOND = { internet: 250_000, lan: 2_500_000 } as const
 

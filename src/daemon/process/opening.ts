@@ -1,0 +1,95 @@
+/** What a daemon takes from its machine: the data folder, then sockets and threads. Each is handed to the closers as soon as it is open. */
+import type { PeerEvent } from '../../observe/events.ts'
+import type { PeerPorts } from '../../peer/run/run.ts'
+import { defaultMemoryLimit, watchMemory } from '../../platform/node/memory-watchdog.ts'
+import { type PatientClock, patientClock } from '../../platform/node/patient-clock.ts'
+import { ProgramLearner } from '../../platform/node/program/learner.ts'
+import { ProgramLink } from '../../platform/node/program/link.ts'
+import { systemRandom } from '../../platform/node/random.ts'
+import { threadWorkers } from '../../platform/node/workers.ts'
+import type { Log } from '../../ports/log.ts'
+import type { PeerId } from '../../ports/network.ts'
+import type { Storage } from '../../ports/storage.ts'
+import type { PeerSettings } from '../../settings/settings.ts'
+import { type DataFolder, openDataFolder, openSharedFolder, requireFolder } from '../../store/data-folder.ts'
+import { loadIdentity } from '../../store/identity.ts'
+import { loadPort, savePort } from '../../store/port.ts'
+import { createSwarm } from '../../swarm/host.ts'
+import { readAllowList } from '../control/access-files.ts'
+import type { Bans } from '../control/bans.ts'
+import { serveTabs, type Tabs } from '../tabs.ts'
+import { withPort } from './free-port.ts'
+import type { Life } from './life.ts'
+import { outOfMemory } from './reasons-to-leave.ts'
+
+/** The daemon that opens them. */
+export interface Opener {
+  readonly settings: PeerSettings
+  readonly life: Life
+  readonly log: Log
+  readonly signal: AbortSignal
+  on(listener: (event: PeerEvent) => void): () => void
+  stop(reason: string): void
+  fail(error: unknown, reason: string): void
+}
+
+export interface Opened {
+  readonly ports: PeerPorts & { readonly clock: PatientClock }
+  /** null: browsers cannot take part. */
+  readonly tabs: Tabs | null
+  /** To the user's program; null without one. */
+  readonly link: ProgramLink | null
+}
+
+/** The data folder, this daemon's alone from now on. */
+export async function openFolder({ settings: { run, dataDir }, life, signal, fail }: Opener): Promise<DataFolder> {
+  signal.throwIfAborted()
+  if ('resume' in run) await requireFolder(dataDir)
+  const folder = await ('proposed' in run && dataDir !== null ? openSharedFolder(dataDir) : openDataFolder(dataDir))
+  life.closers.push(() => folder.release())
+  void folder.lost.then((error) => fail(error, 'data folder lost'))
+  return folder
+}
+
+/** The network listens, and a thread for the learner may begin to load. */
+export async function openPorts(opener: Opener, storage: Storage, bans: Bans, swarmKey: Uint8Array | null): Promise<Opened> {
+  const { settings, life, log, signal } = opener
+  const { allow, run, announce, mdns, relay, upnp, program, threshold } = settings
+  const random = systemRandom
+  const identitySeed = await loadIdentity(storage, random)
+  const listen = await withPort(settings.listen, await loadPort(storage))
+  const allowed = allow === null ? null : await readAllowList(allow)
+  const clock = patientClock()
+  life.closers.push(() => clock.stop())
+  // It leaves before the system ends the process, which would lose more.
+  const limitBytes = settings.memoryLimitBytes ?? defaultMemoryLimit()
+  life.closers.push(watchMemory(limitBytes, (usedBytes) => opener.fail(outOfMemory(usedBytes, limitBytes), 'out of memory')))
+  const admits = (peer: PeerId) => (allowed === null || allowed.has(peer)) && !bans.has(peer)
+  const tabs = settings.browsers ? await serveTabs() : null
+  const web = tabs?.door ?? null
+  const network = createSwarm({ identitySeed, listen, announce, mdns, relay, upnp, web, swarmKey, admits, log, random, clock })
+  life.closers.push(() => tabs?.close())
+  life.closers.push(() => network.stop())
+  const link = await reachProgram(opener)
+  const workers = threadWorkers(
+    link === null || program === null
+      ? // A joiner connects first, and on a busy machine a thread that loads would slow that down.
+        { early: !('join' in run) }
+      : { program: (spec) => new ProgramLearner(link, program, threshold, spec) },
+  )
+  life.closers.push(() => workers.stop())
+  await network.start(signal)
+  signal.throwIfAborted()
+  if (announce.length === 0) await savePort(storage, network.addresses())
+  return { ports: { network, clock, random, log, storage, workers }, tabs, link }
+}
+
+/** The program hears what happens here, and this peer leaves with it. */
+async function reachProgram({ settings: { program }, life, on, stop }: Opener): Promise<ProgramLink | null> {
+  if (program === null) return null
+  const link = await ProgramLink.connect(program)
+  life.closers.push(() => link.close(life.reason))
+  on((event) => link.tell(event))
+  void link.ended.then(() => stop('its program has ended'))
+  return link
+}
