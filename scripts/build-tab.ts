@@ -61,6 +61,11 @@ const LEFT_OUT: readonly [RegExp, string | ((text: string) => string)][] = [
     /@libp2p\/utils\/dist\/src\/filters\/index\.js$/,
     'export const createScalableCuckooFilter = () => ({ add: () => true, has: () => false, remove: () => false })',
   ],
+  [
+    /libp2p\/dist\/src\/address-manager\/(dns-mappings|ip-mappings|observed-addresses)\.js$/,
+    `class None { getAll() { return [] } has() { return false } add() {} remove() {} removePrefixed() {} }
+    export { None as DNSMappings, None as IPMappings, None as ObservedAddresses }`,
+  ],
   // It dials addresses of machines alone.
   [/libp2p\/dist\/src\/connection-manager\/resolvers\/dnsaddr\.js$/, 'export const dnsaddrResolver = { canResolve: () => false }'],
   // It knows itself where its WebSockets lead (src/platform/browser/substitutes/swarm/transport.ts).
@@ -88,6 +93,9 @@ const LEFT_OUT: readonly [RegExp, string | ((text: string) => string)][] = [
   // It has the built-in environments alone, and nobody types their names there.
   [/src\/envs\/singles\/mended-vector\.ts$/, 'export const mendedVector = null'],
   [/src\/envs\/pettingzoo-names\.ts$/, 'export const pettingZooMeant = () => null'],
+  // It makes no evaluations during training.
+  [/src\/peer\/evaluations\.ts$/, 'export const Evaluations = null'],
+  [/src\/learn\/evaluate\/replica-evaluation\.ts$/, 'export const InlineEvaluator = null'],
   // It has no command line, and keeps no run that a command could resume.
   [
     /src\/settings\/machines\/commands\.ts$/,

@@ -40,6 +40,7 @@ import { fetchExchanges } from './substitutes/exchanges.ts'
 import { fetchKernels } from './substitutes/kernels.ts'
 import { fetchPhysics } from './substitutes/lander.ts'
 import { fetchGames } from './substitutes/minatar.ts'
+import { fetchPushSum } from './substitutes/push-sum.ts'
 import { joinedRun } from './substitutes/swarm/transport.ts'
 import { TimeShare } from './time-share.ts'
 
@@ -123,7 +124,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
     if ((await fetchPhysics()) || (await fetchGames())) return obtain()
     throw error
   })
-  if (run.manifest.averaging.strategy !== 'broadcast') await fetchExchanges()
+  if (run.manifest.averaging.strategy !== 'broadcast') await Promise.all([fetchExchanges(), fetchPushSum()])
   const incarnation = await nextIncarnation(storage, clock.unixSeconds())
   const peer = new Peer(run, ports, {
     incarnation,
