@@ -57,6 +57,8 @@ test('TCP: the listener has its server with one handler, and a connection its so
 })
 
 test('Noise and yamux have the members that are replaced, and call them', async () => {
+  // A peer answers one identify at a time, and gossip begins when the first has ended.
+  await until(() => internals.gossipingOf(one.services.gossip).streamsOutbound.has(other.peerId.toString()), 'the first identify')
   const muxer = internals.yamuxOf(link.muxer as unknown as StreamMuxer)
   const cipher = internals.cipherOf(Reflect.get(muxer, 'maConn') as MessageStream)
   const calls = [

@@ -143,5 +143,7 @@ test('a peer that is told of another connects to it, and says how many it has be
     host.request(newcomer.id, INTRODUCTION_PROTOCOL, new TextEncoder().encode(lines.join('\n')), { maxResponseBytes: 1, timeoutMs: 10_000 })
   assert.deepEqual([...(await told(['nonsense', `/ip4/127.0.0.1/tcp/1/p2p/${host.id}`]))], [0])
   assert.deepEqual([...(await told(other.addresses()))], [1])
-  assert.ok(other.peers().some(({ id }) => id === newcomer.id))
+  assert.ok(newcomer.peers().some(({ id }) => id === other.id))
+  // The side that was dialled finishes its handshake a moment later.
+  await until(() => other.peers().some(({ id }) => id === newcomer.id), 'being met')
 })
