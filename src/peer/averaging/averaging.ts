@@ -13,6 +13,7 @@ import type { PeerId } from '../../ports/network.ts'
 import { encodedFrameBytes } from '../../wire/frame.ts'
 import type { PeerContext } from '../members/context.ts'
 import { relayedPeers } from '../members/relayed.ts'
+import { pools, sharingOf } from '../sharing/mode.ts'
 import type { Beside } from './beside.ts'
 import { NO_CLIP, SelfCentredClip } from './clip.ts'
 import { Consensus, farApart } from './consensus.ts'
@@ -92,8 +93,9 @@ export class Averaging {
 
   /** Subscribes and serves as the strategy needs. */
   start(): void {
-    const { run, network, authors, keepDeltas, driven, refuse, onFailure, beside } = this.#options
+    const { run, network, authors, keepDeltas, driven, refuse, onFailure, beside, collectsAlone } = this.#options
     const { averaging } = run.manifest
+    const isPooled = pools(sharingOf(run.manifest), 'auto') && run.learner.describe().experience?.kind === 'rollout'
     const [frames, consensus, gate, scaler] = [this.#frames, this.#consensus, this.#gate, this.scaler]
     const mixing = new Mixing({ ...this.#context, consensus, scaler, peers: () => this.view().length, beside })
     const mates = () => beside()?.mates() ?? []
@@ -105,6 +107,7 @@ export class Averaging {
       keepDeltas,
       view: () => this.view(),
       isMate: (id) => mates().includes(id),
+      poolsWith: (id) => isPooled && !collectsAlone() && authors.get(id)?.experience != null,
       epoch: () => this.epoch,
       partner: () => this.#partner(),
       ownFrame: (epoch = this.epoch) => frames.take(epoch),

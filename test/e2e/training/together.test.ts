@@ -113,6 +113,22 @@ test('where parts are made faster than a request travels, an answer brings sever
   for (const peer of [a, b]) await peer.leave()
 })
 
+test('snapshots from before training began undo none of the updates that all peers have made', { timeout: 60_000 }, async () => {
+  const swarm = new VirtualSwarm()
+  const a = await swarm.add({ flags: { ...FLAGS, 'share-experience': 'auto', period: 4 }, set: SET, waitForPeers: 2, ...paced(20) })
+  const join = () => swarm.add({ join: a.network.addresses(), waitForPeers: 2, ...paced(20) })
+  const all = [a, await join()]
+  await swarm.until(() => a.of('mix').length > 2, 10_000, 'the two that wait average')
+  all.push(await join())
+  await swarm.until(() => all.every((peer) => updates(peer) > 0), 10_000, 'all learn')
+  const before = all.map((peer) => peer.of('mix').length)
+  await swarm.until(() => all.every((peer) => updates(peer) > 80), 10_000, 'two periods pass')
+  const waitedMs = all.flatMap((peer, i) => peer.of('mix').slice(before[i])).map(({ stalenessMs }) => stalenessMs!)
+  // A period takes a second.
+  assert.ok(waitedMs.length > 0 && Math.max(...waitedMs) < 500, `${waitedMs}`)
+  for (const peer of all) await peer.leave()
+})
+
 test('a released peer, which knows no request for several parts, is asked for one at a time', { timeout: 60_000 }, async () => {
   const swarm = new VirtualSwarm()
   const a = await swarm.add({ flags: FLAGS, set: SET, ...paced(50) })

@@ -111,7 +111,11 @@ async function mix(context: StrategyContext, own: OwnFrame, { evenly, earlier, e
   const { authors, clock, clip, robust } = context
   const heard = heardBy(context)
   const pending = authors.takePending(clock.now(), MAX_FRAME_AGE_MS, except)
-  const received = pending.filter(({ author: { id } }) => (heard?.includes(id) ?? true) && !context.isMate(id))
+  // Between peers that make the same updates, an older snapshot that cannot be brought forward would only undo some of them.
+  const isOutdated = (id: PeerId, { version }: PendingFrame) => !evenly && context.poolsWith(id) && version < own.snapshot.version
+  const received = pending.filter(
+    ({ author: { id }, frame }) => (heard?.includes(id) ?? true) && !context.isMate(id) && !isOutdated(id, frame),
+  )
   const { mine } = own
   if (received.length === 0) {
     // What was mixed within the round that is over belongs to it.

@@ -64,6 +64,8 @@ export interface StrategyContext extends Pick<FrameContext, SharedWithStrategies
   view(): readonly PeerId[]
   /** Is it in rounds with a common start with this peer? Then there is nothing to average with it. */
   isMate(peer: PeerId): boolean
+  /** Whether this peer learns from the same rollouts as that one at present, and so makes the same updates, many between two rounds. */
+  poolsWith(peer: PeerId): boolean
   /** Own rounds so far, this one included. */
   epoch(): number
   /** The rule's choice for this round; null: none. `mutual`: where both have the same view and epoch, that peer's choice is this one. */
