@@ -109,7 +109,7 @@ describe('a run on Gymnasium', { skip: withoutGymnasium() }, () => {
     assert.match(changed, /gym:walk-v0 are not the same here: walk\.py differs from the run's copy; /)
     assert.match(other, /Option "level" of gym:walk-v0 is "sha256:\w{16}" in this run and "sha256:\w{16}" here/)
     const [, pasted = ''] = /gym:walk-v0 is a custom one of the run's creator; .*: `grapevine (.+)`\.$/.exec(unnamed) ?? []
-    assert.equal(pasted, `join ${address} --env ./walk.py --set env.level=FILE`)
+    assert.match(pasted, new RegExp(`^join ${address} .*--set env.level=FILE --data-dir \\S+ --allow-python .*--env ./walk.py$`))
     const words = pasted.replace('./walk.py', ours).replace('FILE', level).split(' ')
     const joiner = TestDaemon.spawn(context, [...words, '--wait-for-peers', '1'], PACE)
     await joiner.event('joined', START_DEADLINE_MS)

@@ -57,7 +57,7 @@ test('a module is its imports and what it reads with the options of the run, and
     await refusalOf(manifest, other),
     "Cannot take part in this run: the files of environment shop-v0 are not the same here: data/test.csv, lib/tax.ts differ from the run's copies; get the files from the run's creator.",
   )
-  assert.match((await refusalOf(manifest, other, { resume: true }))!, /have changed since .*data\/test\.csv, lib\/tax\.ts .*--init-from/)
+  assert.match((await refusalOf(manifest, other, { resume: 'run' }))!, /have changed since .*data\/test\.csv, lib\/tax\.ts .*--init-from/)
 })
 
 test("the run's exclusions hold for a joiner, and what the run included is opened only if the joiner includes it", async (context) => {
