@@ -53,7 +53,7 @@ export class HostRecord {
   /** A sentence for the user, with `folder` as it was typed; null: no host is left. */
   stillRunning(folder: string): string | null {
     if (this.#hosts.size === 0) return null
-    const names = [...this.#hosts.keys()].join(', ')
+    const names = [...this.#hosts.keys()].sort().join(', ')
     return `The peers on ${names} were not stopped; to stop them: ${commandLine(['stop'], { all: true, 'data-dir': folder })}`
   }
 

@@ -33,7 +33,7 @@ export async function stopAll(named: string | null, ssh: SshOptions, emit: (even
   await asking
   const message = context.record.stillRunning(named ?? folder)
   if (message !== null) throw new GrapevineError('hosts_running', 'local', message)
-  return { folder, daemon, hosts: before.hosts.map(({ name }) => name) }
+  return { folder, daemon, hosts: before.hosts.map(({ name }) => name).sort() }
 }
 
 async function defaultFolder(): Promise<string> {
