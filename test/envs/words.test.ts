@@ -31,7 +31,7 @@ test('what random steps showed becomes advice', () => {
     'Observations are large (element 0 from -5,000 to -5,000): leave normaliseObservations among the wrappers.',
     'The observation never changed: a policy cannot distinguish one state from another.',
     'Some continuous actions have no bounds: with low and high the first actions are of the right size.',
-    'A step takes 12 ms, so that 100,000 steps take 20 minutes: peers that join share them.',
+    'A step takes 12 ms, so that 100,000 steps take 20 minutes in one worker: more workers and peers share them.',
   ])
 })
 

@@ -33,7 +33,7 @@ export function adviceOn(sample: Sample, { observationSpace, actionSpace, maxEpi
     words.push('Some continuous actions have no bounds: with low and high the first actions are of the right size.')
   if (stepMs > SLOW_STEP_MS)
     words.push(
-      `A step takes ${rounded(stepMs)} ms, so that 100,000 steps take ${rounded((stepMs * 100_000) / 60_000)} minutes: peers that join share them.`,
+      `A step takes ${rounded(stepMs)} ms, so that 100,000 steps take ${rounded((stepMs * 100_000) / 60_000)} minutes in one worker: more workers and peers share them.`,
     )
   return words
 }

@@ -21,7 +21,9 @@ export function hostsText(status: PeerStatus, launched: readonly HostRow[], most
     count(figures?.steps ?? null),
     mean(figures?.returnMean ?? null),
   ]
-  const others = status.peers.filter(({ id, state }) => state === 'alive' && !launched.some((peer) => peer.id === id))
+  // A peer may be heard before its host has reported its id.
+  const isLaunched = ({ id, name }: Heard) => launched.some((peer) => peer.id === id || (peer.state === 'starting' && peer.name === name))
+  const others = status.peers.filter((heard) => heard.state === 'alive' && !isLaunched(heard))
   const rows = [
     row('this peer', status.paused ? 'paused' : 'running', status),
     ...launched.map(({ name, id, state }) => {
