@@ -95,7 +95,7 @@ async function checkTask(
     for (const problem of problems) print(problem)
     return code
   }
-  print(`${id} keeps the contract: train on it with --env ${env}`)
+  print(`${id} keeps the contract: train on it with ${flagWords({ env }).join(' ')}`)
   if (seen !== undefined) print(seenLine(seen))
   for (const word of advice) print(`Note: ${word}`)
   // The first line has named the only file.

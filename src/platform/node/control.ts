@@ -14,6 +14,7 @@ import { dirname, join, resolve } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { lockHolder } from '../../store/lock.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { quoted } from '../../util/shell/quoted.ts'
 import {
   CONTROL_TIMEOUT_MS,
   MAX_CONTROL_ANSWER_BYTES,
@@ -311,7 +312,7 @@ async function noDaemon(dataDir: string): Promise<GrapevineError> {
   return new GrapevineError(
     'no_daemon',
     'local',
-    `No daemon runs in ${dataDir}; start one there with --data-dir ${dataDir}, or name another folder.`,
+    `No daemon runs in ${dataDir}; start one there with --data-dir ${quoted(dataDir)}, or name another folder.`,
   )
 }
 

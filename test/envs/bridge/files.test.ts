@@ -14,7 +14,10 @@ const skip = withoutGymnasium()
 const fixture = (name: string) => join(import.meta.dirname, 'files', name)
 
 const COURIER: Files = Object.fromEntries(
-  ['courier.py', 'tariff.py', 'stops.csv'].map((name) => [name, readFileSync(fixture(`courier/${name}`), 'utf8')]),
+  ['courier.py', 'tariff.py', 'stops.csv'].map((name) => [
+    name,
+    readFileSync(join(import.meta.dirname, '../../support/courier', name), 'utf8'),
+  ]),
 )
 
 test('peers with another helper module or data file cannot join, and hear which; the same files with CRLF can', {
