@@ -66,6 +66,7 @@ class LearnerThread {
   #holding = true
   #stopping = false
   #reportedAtMs = 0
+  #reportedUpdates = 0
   #solvedReported = false
   /** Whether the state is another one than was left last. */
   #changed = true
@@ -148,7 +149,9 @@ class LearnerThread {
     if (nowMs >= this.#leaveAtMs) this.#leave()
     this.#watch.begun(nowMs)
     const solvedNow = core.solved !== null && !this.#solvedReported
-    if (!solvedNow && nowMs - this.#reportedAtMs < PROGRESS_INTERVAL_MS) return
+    // A shared rollout is learned from just after its last part was reported, and the next part may wait for its program for ever.
+    const isLastNews = this.#agents !== null && this.#together && core.updates > this.#reportedUpdates
+    if (!solvedNow && !isLastNews && nowMs - this.#reportedAtMs < PROGRESS_INTERVAL_MS) return
     this.#report()
     // Native finalisers and the inspector live on the event loop: it gets a turn as often as there is progress.
     await nextTurn()
@@ -248,6 +251,7 @@ class LearnerThread {
     // What an update brought is told at once where its rollout was told of.
     this.#reportedAtMs = within === null ? performance.now() : Number.NEGATIVE_INFINITY
     this.#solvedReported = this.#core.solved !== null
+    this.#reportedUpdates = this.#core.updates
     post({ kind: 'progress', progress: this.#progress(within) })
   }
 
