@@ -56,7 +56,8 @@ export class Offers {
   }
 
   serve(): void {
-    const { network, format } = this.#options
+    const { network, format, signal } = this.#options
+    signal.addEventListener('abort', () => this.#next.resolve(), { once: true })
     network.serve(protocolOf(format), MAX_REQUEST_BYTES, async (peer, bytes) => this.#answer(peer, bytes))
   }
 
@@ -86,7 +87,7 @@ export class Offers {
   }
 
   async #answer(peer: PeerId, bytes: Uint8Array): Promise<Uint8Array> {
-    const { clock, format } = this.#options
+    const { clock, format, signal } = this.#options
     const { waitMs, isFor } = this.#limits
     let request: ExperienceRequest
     try {
@@ -96,7 +97,7 @@ export class Offers {
       return encodeExperienceResponse({ kind: 'error', code: unknown ? 'unknown_request' : 'refused' }, format)
     }
     if (!isFor(peer) || this.#asked.take(peer, clock.now()) > 0) return encodeExperienceResponse({ kind: 'error', code: 'refused' }, format)
-    if (waitMs > 0 && this.#due(request).length === 0) await within(clock, waitMs, this.#next.promise)
+    if (waitMs > 0 && !signal.aborted && this.#due(request).length === 0) await within(clock, waitMs, this.#next.promise)
     const due = this.#due(request)
     if (due.length === 0) return encodeExperienceResponse({ kind: 'nothing' }, format)
     const answer = joinAnswers(due.map((offer) => offer.bytes))

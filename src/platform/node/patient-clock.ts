@@ -21,7 +21,9 @@ export interface PatientClock extends Clock {
 export function patientClock(real: Clock = systemClock, everyTick: (tick: () => void) => () => void = ticking): PatientClock {
   let countedMs = real.now()
   let tickedAtMs = countedMs
-  const counted = (realMs: number) => countedMs + Math.min(realMs - tickedAtMs, STALL_MS)
+  /** Without ticks all time counts, or a timer that is left would wait for ever. */
+  let mostMs = STALL_MS
+  const counted = (realMs: number) => countedMs + Math.min(realMs - tickedAtMs, mostMs)
   const now = () => counted(real.now())
   const stopTicking = everyTick(() => {
     const realMs = real.now()
@@ -57,6 +59,7 @@ export function patientClock(real: Clock = systemClock, everyTick: (tick: () => 
     lagMs: () => Math.round(Math.max(0, delays.percentile(99) / 1e6 - LAG_RESOLUTION_MS) * 10) / 10,
     stop() {
       stopTicking()
+      mostMs = Number.POSITIVE_INFINITY
       delays.disable()
     },
   }

@@ -113,3 +113,15 @@ test('a timer that was cancelled does not come back', (context) => {
   machine.run(5_000)
   assert.equal(fired, false)
 })
+
+test('a timer that is left when the clock stops still ends', () => {
+  const { machine, clock } = patient()
+  let fired = false
+  clock.after(10 * STALL_MS, () => {
+    fired = true
+  })
+  clock.stop()
+  machine.tick = () => {}
+  machine.run(11 * STALL_MS)
+  assert.equal(fired, true)
+})
