@@ -1,15 +1,15 @@
 /** A loop of the program's own that drives an agent, which learns meanwhile. Steps as fast as they come: nothing here depends on the clock. */
 import assert from 'node:assert/strict'
 import { execFile, spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { createConnection } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { type TestContext, test } from 'node:test'
+import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { createPeer } from '../../src/index.ts'
 import { TestDaemon } from '../support/daemon.ts'
+import { scratchFolder } from '../support/scratch.ts'
 
 /** What is seen is a sign; the action of that sign earns 1. */
 const SPACES = { observationSpace: { kind: 'box', shape: [1], low: -1, high: 1 }, actionSpace: { kind: 'discrete', n: 2 } } as const
@@ -17,14 +17,8 @@ const MOST_STEPS = 40_000
 const DEADLINE_MS = 60_000
 const EPISODE_STEPS = 10
 
-function temporaryFolder(context: TestContext): string {
-  const path = mkdtempSync(join(tmpdir(), 'gv-'))
-  context.after(() => rmSync(path, { recursive: true, force: true }))
-  return path
-}
-
 test('an agent learns from a loop that runs by itself, whose policy can be had, and stops with its peer', async (context) => {
-  const dataDir = temporaryFolder(context)
+  const dataDir = scratchFolder()
   const peer = createPeer({ dataDir, seed: 1, http: '127.0.0.1:0', set: { rolloutLength: 256 } })
   const listening = peer.once('listening')
   context.after(() => peer.stop())
@@ -79,7 +73,7 @@ const python = spawnSync('python3', ['--version']).status === 0
 test('a program in Python drives an agent of a daemon as the documentation says', {
   skip: !python && process.env.CI !== 'true' && 'there is no python3',
 }, async (context) => {
-  const folder = temporaryFolder(context)
+  const folder = scratchFolder()
   const [, spaces = ''] = /```json\n(.*?)```/s.exec(documentation)!
   const [, program = ''] = /```python\n(.*?)```/s.exec(documentation)!
   writeFileSync(join(folder, 'agent.json'), spaces)
@@ -104,7 +98,7 @@ async function say(dataDir: string, ...lines: readonly string[]): Promise<readon
 }
 
 test('agents of other programs act in the run of a peer, and nonsense costs one sentence', async (context) => {
-  const dataDir = temporaryFolder(context)
+  const dataDir = scratchFolder()
   const peer = createPeer({ dataDir })
   context.after(() => peer.stop())
   peer.agent({ ...SPACES, masked: true })
@@ -130,7 +124,7 @@ test('agents of other programs act in the run of a peer, and nonsense costs one 
     fault('reward', 'A reward is a finite number, not much.'),
     fault('usage', '"truncated" is true or false.'),
   ])
-  const other = createPeer({ dataDir: temporaryFolder(context), env: 'CartPole-v1', set: { maxStepsPerSecond: 1_000 } })
+  const other = createPeer({ dataDir: scratchFolder(), env: 'CartPole-v1', set: { maxStepsPerSecond: 1_000 } })
   context.after(() => other.stop())
   await other.start()
   assert.deepEqual(await say(other.dataDir!, act({})), [

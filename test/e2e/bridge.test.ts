@@ -8,9 +8,10 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { startLearnerThread } from '../../src/platform/node/learner/learner-thread.ts'
-import { children, folder, remaining, withoutGymnasium } from '../envs/bridge/support.ts'
+import { children, remaining, withoutGymnasium } from '../envs/bridge/support.ts'
 import { TestDaemon } from '../support/daemon.ts'
 import { presetSettings } from '../support/preset-settings.ts'
+import { scratchFolder } from '../support/scratch.ts'
 
 /** A daemon that asks Python for the environment and starts it, on a busy machine of two cores that has never loaded Gymnasium before. */
 const START_DEADLINE_MS = 90_000
@@ -80,7 +81,7 @@ describe('a run on Gymnasium', { skip: withoutGymnasium() }, () => {
   })
 
   test('a task of one’s own in a file: who has it joins, and others are told the whole command, or that theirs differs', async (context) => {
-    const path = folder(context)
+    const path = scratchFolder()
     const [ours, theirs, level, harder] = ['walk.py', 'other/walk.py', 'level.txt', 'harder.txt'].map((name) => join(path, name)) as [
       string,
       string,

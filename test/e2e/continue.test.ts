@@ -1,12 +1,10 @@
 /** Services run the same commands after every power cut: with --continue they go on with their run, in whatever order machines come back. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { test } from 'node:test'
 import type { PeerEvent } from '../../src/observe/events.ts'
 import { said } from '../cli/fake.ts'
 import { TestDaemon } from '../support/daemon.ts'
+import { scratchFolder } from '../support/scratch.ts'
 
 /** Generous: the machines that run this are slow and busy. */
 const DEADLINE_MS = 60_000
@@ -37,9 +35,8 @@ test('after a power cut the same commands bring back one swarm with one run, and
   await Promise.all([founder.event('mix', DEADLINE_MS), other.event('mix', DEADLINE_MS)])
 })
 
-test('a folder with a run says so when another one is founded in it, with the command that goes on with the first', async (context) => {
-  const folder = mkdtempSync(join(tmpdir(), 'gv-'))
-  context.after(() => rmSync(folder, { recursive: true, force: true }))
+test('a folder with a run says so when another one is founded in it, with the command that goes on with the first', async () => {
+  const folder = scratchFolder()
   const once = async (...args: readonly string[]) => {
     const { code, out, err } = await said(['start', ...args, '--json', '--no-http', '--data-dir', folder])
     assert.equal(code, 0, err)

@@ -1,9 +1,7 @@
 /** An algorithm that `src` knows nothing about, registered through the library: it trains, averages, shares rollouts, resumes and exports. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type TestContext, test } from 'node:test'
+import { test } from 'node:test'
 import {
   type Algorithm,
   type AlgorithmContext,
@@ -16,6 +14,7 @@ import {
   simulate,
 } from '../../src/index.ts'
 import { reinforce } from '../support/reinforce.ts'
+import { scratchFolder } from '../support/scratch.ts'
 
 /** The instance that was built last, to read its statistics. */
 let latest: Algorithm | undefined
@@ -34,12 +33,6 @@ registerAlgorithm({
 /** A random policy has about 22 on CartPole. */
 const LEARNED_RETURN = 80
 
-function folder(context: TestContext): string {
-  const path = mkdtempSync(join(tmpdir(), 'gv-'))
-  context.after(() => rmSync(path, { recursive: true, force: true }))
-  return path
-}
-
 async function trained(choices: PeerChoices) {
   const peer = createPeer(choices)
   await peer.start()
@@ -57,8 +50,8 @@ function greedyReturn(policy: Policy): number {
   }
 }
 
-test('it trains, resumes from its checkpoint bit for bit, and exports a policy that acts', async (context) => {
-  const [once, twice] = [folder(context), folder(context)]
+test('it trains, resumes from its checkpoint bit for bit, and exports a policy that acts', async () => {
+  const [once, twice] = [scratchFolder(), scratchFolder()]
   const run = { env: 'CartPole-v1', algo: 'reinforce', seed: 1, deterministic: true, set: { vf_coef: 0.25 } }
   const whole = await trained({ ...run, dataDir: once, until: 'steps=51200' })
   await trained({ ...run, dataDir: twice, until: 'steps=25600' })
@@ -77,10 +70,10 @@ test('it trains, resumes from its checkpoint bit for bit, and exports a policy t
 
 test('a second peer joins its run, averages with the first and learns from its rollouts', { timeout: 120_000 }, async (context) => {
   const set = { maxStepsPerSecond: 1_000 }
-  const creator = createPeer({ env: 'CartPole-v1', algo: 'reinforce', shareExperience: 'all', period: 5, set, dataDir: folder(context) })
+  const creator = createPeer({ env: 'CartPole-v1', algo: 'reinforce', shareExperience: 'all', period: 5, set, dataDir: scratchFolder() })
   context.after(() => creator.stop())
   await creator.start()
-  const joiner = createPeer({ join: creator.status().addresses, set, dataDir: folder(context) })
+  const joiner = createPeer({ join: creator.status().addresses, set, dataDir: scratchFolder() })
   context.after(() => joiner.stop())
   const mixed = joiner.once('mix')
   await joiner.start()

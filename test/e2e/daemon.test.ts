@@ -1,9 +1,8 @@
 /** The daemon as a library: in one process, started and stopped again and again, at any moment, it leaves nothing behind. */
 import assert from 'node:assert/strict'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type TestContext, test } from 'node:test'
+import { test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createPeer, type PeerDaemon } from '../../src/daemon/daemon.ts'
 import type { PeerEvent } from '../../src/observe/events.ts'
@@ -13,6 +12,7 @@ import type { OwnModule } from '../../src/ports/learner.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { loadCheckpoint } from '../../src/store/checkpoints.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
+import { scratchFolder } from '../support/scratch.ts'
 
 const quiet = { debug() {}, info() {}, warn() {}, error() {} }
 
@@ -23,13 +23,11 @@ interface Subject {
 }
 
 function subject(
-  context: TestContext,
   flags: Readonly<Record<string, unknown>> = {},
   addresses: readonly string[] = [],
   modules: readonly OwnModule[] = [],
 ): Subject {
-  const dataDir = mkdtempSync(join(tmpdir(), 'gv-'))
-  context.after(() => rmSync(dataDir, { recursive: true, force: true }))
+  const dataDir = scratchFolder()
   const command = addresses.length === 0 ? 'start' : 'join'
   const settings = resolveSettings({ command, addresses, flags: { 'data-dir': dataDir, ...flags }, file: null, modules, randomSeed: 1 })
   const daemon = createPeer(settings, { log: quiet })
@@ -53,19 +51,19 @@ async function assertNothingLeft(before: readonly string[], { dataDir }: Subject
   )
 }
 
-test('making a daemon does nothing', (context) => {
+test('making a daemon does nothing', () => {
   const before = handles()
-  const { daemon, dataDir } = subject(context)
+  const { daemon, dataDir } = subject()
   assert.deepEqual(handles(), before)
   assert.deepEqual(readdirSync(dataDir), [])
   assert.equal(daemon.dataDir, null)
   assert.throws(() => daemon.status(), { code: 'not_running' })
 })
 
-test('three lives in one process leave no handle', async (context) => {
+test('three lives in one process leave no handle', async () => {
   const before = handles()
   for (let life = 0; life < 3; life++) {
-    const each = subject(context, { until: 'steps=2000' })
+    const each = subject({ until: 'steps=2000' })
     await each.daemon.start()
     assert.deepEqual(await each.daemon.finished, { reason: 'reached 2000 steps' })
     await each.daemon.stop()
@@ -76,8 +74,8 @@ test('three lives in one process leave no handle', async (context) => {
   }
 })
 
-test('as soon as others can join a new run, its founder could bring it back after a power cut', async (context) => {
-  const { daemon, dataDir } = subject(context)
+test('as soon as others can join a new run, its founder could bring it back after a power cut', async () => {
+  const { daemon, dataDir } = subject()
   await daemon.start()
   // Read at once: nothing is written in between.
   const checkpoints = join(dataDir, 'checkpoints')
@@ -86,17 +84,16 @@ test('as soon as others can join a new run, its founder could bring it back afte
   assert.match(names.join(' '), /^\d{8}-[0-9a-f]{16}\.safetensors$/)
 })
 
-test('a task that is not solved ends at the limit beside it', async (context) => {
-  const { daemon } = subject(context, { until: 'solved,steps=2000' })
+test('a task that is not solved ends at the limit beside it', async () => {
+  const { daemon } = subject({ until: 'solved,steps=2000' })
   await daemon.start()
   assert.deepEqual(await daemon.finished, { reason: 'reached 2000 steps' })
 })
 
-test('a start that fails settles `finished` as well, and says the same', async (context) => {
-  const file = join(mkdtempSync(join(tmpdir(), 'gv-')), 'no-folder')
-  context.after(() => rmSync(join(file, '..'), { recursive: true }))
+test('a start that fails settles `finished` as well, and says the same', async () => {
+  const file = join(scratchFolder(), 'no-folder')
   writeFileSync(file, '')
-  const { daemon } = subject(context, { 'data-dir': file })
+  const { daemon } = subject({ 'data-dir': file })
   const failure = await daemon.start().then(
     () => assert.fail('it started in a file'),
     (error: unknown) => error,
@@ -105,22 +102,22 @@ test('a start that fails settles `finished` as well, and says the same', async (
   await daemon.stop()
 })
 
-test('a peer that was stopped does not start again, and says so', async (context) => {
+test('a peer that was stopped does not start again, and says so', async () => {
   const again = { code: 'stopped', message: 'This peer was stopped, and a peer starts only once: make another one with createPeer.' }
-  const { daemon } = subject(context, { 'wait-for-peers': 1 })
+  const { daemon } = subject({ 'wait-for-peers': 1 })
   await daemon.start()
   await daemon.stop('enough')
   await assert.rejects(daemon.start(), again)
   assert.deepEqual(await daemon.finished, { reason: 'enough' })
-  const never = subject(context)
+  const never = subject()
   await never.daemon.stop('enough')
   await assert.rejects(never.daemon.start(), again)
   assert.deepEqual(await never.daemon.finished, { reason: 'enough' })
 })
 
-test('events can also be read one after the other, until the last', async (context) => {
+test('events can also be read one after the other, until the last', async () => {
   const before = handles()
-  const each = subject(context, { until: 'steps=2000' })
+  const each = subject({ until: 'steps=2000' })
   const all: PeerEvent[] = []
   const reading = (async () => {
     for await (const event of each.daemon.events) all.push(event)
@@ -139,11 +136,11 @@ test('events can also be read one after the other, until the last', async (conte
   await assertNothingLeft(before, each)
 })
 
-test('a joiner and its founder leave no handle either', async (context) => {
+test('a joiner and its founder leave no handle either', async () => {
   const before = handles()
-  const founder = subject(context, { 'wait-for-peers': 1 })
+  const founder = subject({ 'wait-for-peers': 1 })
   await founder.daemon.start()
-  const joiner = subject(context, {}, founder.daemon.status().addresses)
+  const joiner = subject({}, founder.daemon.status().addresses)
   await joiner.daemon.start()
   assert.equal(joiner.events.filter(({ event }) => event === 'joined').length, 1)
   await Promise.all([joiner.daemon.stop(), founder.daemon.stop()])
@@ -151,10 +148,10 @@ test('a joiner and its founder leave no handle either', async (context) => {
   await assertNothingLeft(before, founder)
 })
 
-test('stopped at any moment of its start, it ends cleanly', async (context) => {
+test('stopped at any moment of its start, it ends cleanly', async () => {
   const before = handles()
   for (const delayMs of [0, 1, 3, 6, 10, 20, 40, 80, 160, 320]) {
-    const each = subject(context, { 'wait-for-peers': 1 })
+    const each = subject({ 'wait-for-peers': 1 })
     const starting = each.daemon.start().then(
       () => null,
       (error: unknown) => error,
@@ -169,10 +166,10 @@ test('stopped at any moment of its start, it ends cleanly', async (context) => {
   }
 })
 
-test('a start that is aborted rejects with that reason and leaves nothing', async (context) => {
+test('a start that is aborted rejects with that reason and leaves nothing', async () => {
   const before = handles()
   for (const delayMs of [0, 5, 50, 200]) {
-    const each = subject(context, { 'wait-for-peers': 1 })
+    const each = subject({ 'wait-for-peers': 1 })
     const controller = new AbortController()
     const reason = new Error('changed my mind')
     const starting = each.daemon.start(controller.signal)
@@ -207,14 +204,13 @@ export function make() {
 }
 `
 
-test('a learner that fails for good is told of once, and everything is undone before `finished` rejects', async (context) => {
+test('a learner that fails for good is told of once, and everything is undone before `finished` rejects', async () => {
   const before = handles()
-  const folder = mkdtempSync(join(tmpdir(), 'gv-'))
-  context.after(() => rmSync(folder, { recursive: true, force: true }))
+  const folder = scratchFolder()
   const file = join(folder, 'stuck.mjs')
   writeFileSync(file, STUCK)
   const { id, module } = await loadOwnModule(file)
-  const each = subject(context, { env: id }, [], [module])
+  const each = subject({ env: id }, [], [module])
   await each.daemon.start()
   await assert.rejects(each.daemon.finished, /the door is stuck/)
   const names = each.events.map(({ event }) => event)
@@ -242,17 +238,16 @@ export function make() {
 }`
 
 test('in the middle of a rollout that takes minutes a peer lets others join, and leaves with a checkpoint of its last update', async (context) => {
-  const folder = mkdtempSync(join(tmpdir(), 'gv-'))
-  context.after(() => rmSync(folder, { recursive: true, force: true }))
+  const folder = scratchFolder()
   const file = join(folder, 'slowing.mjs')
   writeFileSync(file, SLOWING)
   const { id, module } = await loadOwnModule(file)
   const flags = { env: id, algo: 'a2c', set: ['environments=4', 'rolloutLength=5'] }
-  const founder = subject(context, flags, [], [module])
+  const founder = subject(flags, [], [module])
   context.after(() => founder.daemon.stop())
   await founder.daemon.start()
   while (founder.daemon.status().updates < 2) await sleep(5)
-  const joiner = subject(context, {}, founder.daemon.status().addresses, [module])
+  const joiner = subject({}, founder.daemon.status().addresses, [module])
   context.after(() => joiner.daemon.stop())
   await joiner.daemon.start()
   assert.deepEqual(
@@ -267,15 +262,15 @@ test('in the middle of a rollout that takes minutes a peer lets others join, and
   }
 })
 
-test('stopped before it was started, it does not start', async (context) => {
-  const each = subject(context)
+test('stopped before it was started, it does not start', async () => {
+  const each = subject()
   await each.daemon.stop()
   await assert.rejects(each.daemon.start(), { code: 'stopped' })
   assert.deepEqual(readdirSync(each.dataDir), [])
 })
 
-test('a listener that throws disturbs nobody', async (context) => {
-  const each = subject(context, { until: 'steps=500' })
+test('a listener that throws disturbs nobody', async () => {
+  const each = subject({ until: 'steps=500' })
   each.daemon.on(() => {
     throw new Error('mine')
   })
@@ -286,8 +281,8 @@ test('a listener that throws disturbs nobody', async (context) => {
   assert.deepEqual([after[0], after.at(-1)], ['listening', 'stopped'])
 })
 
-test('where the control socket cannot be, that is said', async (context) => {
-  const { daemon, dataDir } = subject(context, { 'wait-for-peers': 1 })
+test('where the control socket cannot be, that is said', async () => {
+  const { daemon, dataDir } = subject({ 'wait-for-peers': 1 })
   const path = join(dataDir, 'control.sock')
   mkdirSync(path)
   await assert.rejects(daemon.start(), (error: unknown) => {

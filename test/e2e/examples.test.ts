@@ -1,16 +1,15 @@
 /** The examples do what they say, every one. */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { copyFileSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { copyFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, test } from 'node:test'
+import { test } from 'node:test'
 import { said } from '../cli/fake.ts'
+import { scratchFolder } from '../support/scratch.ts'
 import { SOURCE_NODE } from '../support/source-node.ts'
 
 const root = join(import.meta.dirname, '../..')
-const folder = mkdtempSync(join(tmpdir(), 'gv-'))
-after(() => rmSync(folder, { recursive: true, force: true }))
+const folder = scratchFolder()
 
 /** The network of one's own has a test of its own (test/e2e/cli/own-network.test.ts). */
 const RUN_ELSEWHERE: readonly string[] = ['my-model.ts']

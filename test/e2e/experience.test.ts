@@ -1,11 +1,10 @@
 /** Two real daemons on loopback share what they experience, and nothing else. Every step waits for an event, or asks a daemon how it stands. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { said } from '../cli/fake.ts'
 import { TestDaemon } from '../support/daemon.ts'
+import { scratchFolder } from '../support/scratch.ts'
 
 // For two cores with much else to do; a quiet machine needs a tenth.
 const START_DEADLINE_MS = 60_000
@@ -32,8 +31,7 @@ test('two daemons with Ape-X learn from each other without averaging', async (co
 })
 
 test('two daemons with PPO collect each rollout together, keep a stranger out, and say what a third would bring', async (context) => {
-  const folder = mkdtempSync(join(tmpdir(), 'grapevine-together-'))
-  context.after(() => rmSync(folder, { recursive: true }))
+  const folder = scratchFolder()
   const key = ['--swarm-key', join(folder, 'swarm.key')]
   await said(['keygen', key[1]!])
   const rollouts = ['environments=4', 'rolloutLength=64', 'batchSize=64'].flatMap((assignment) => ['--set', assignment])

@@ -1,18 +1,12 @@
 /** The library as a program of one's own uses it: a registered environment, a peer on it, a second one that joins, all in this process. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type TestContext, test } from 'node:test'
+import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { make } from '../../scripts/examples/my-env.ts'
 import { createPeer, loadPolicy, makeEnv, makeVectorEnv, type PeerEvent, registerEnv } from '../../src/index.ts'
-
-function folder(context: TestContext): string {
-  const path = mkdtempSync(join(tmpdir(), 'gv-'))
-  context.after(() => rmSync(path, { recursive: true, force: true }))
-  return path
-}
+import { scratchFolder } from '../support/scratch.ts'
 
 /** Learns as much as these tests ask for and leaves the event loop, which peers on one's own environment share, to the network. */
 const PACE = { maxStepsPerSecond: 5_000 }
@@ -32,12 +26,12 @@ test('an environment registered in the program is trained on by two peers of it'
   registerEnv('Corridor/Here-v0', { make, threshold: 0.95, maxEpisodeSteps: 50 })
   assert.equal(makeEnv('Corridor/Here-v0').reset({ seed: 1 }).observation.length, 2)
   assert.equal(makeVectorEnv('Corridor/Here-v0', 3).count, 3)
-  const founder = createPeer({ env: 'Corridor/Here-v0', 'data-dir': folder(context), set: PACE, http: false })
+  const founder = createPeer({ env: 'Corridor/Here-v0', 'data-dir': scratchFolder(), set: PACE, http: false })
   context.after(() => founder.stop())
   const solved = first(founder, 'solved')
   await founder.start()
   assert.ok((await solved).returnMean >= 0.95)
-  const joiner = createPeer({ join: founder.status().addresses, 'data-dir': folder(context), set: PACE, http: false })
+  const joiner = createPeer({ join: founder.status().addresses, 'data-dir': scratchFolder(), set: PACE, http: false })
   context.after(() => joiner.stop())
   const joined = first(joiner, 'joined')
   const mixed = first(joiner, 'mix')
@@ -54,7 +48,7 @@ test('an environment registered in the program is trained on by two peers of it'
 test('a peer of the library trains a network of its own on an environment of the program', async (context) => {
   registerEnv('Corridor/Own-v0', { make, threshold: 0.95, maxEpisodeSteps: 50 })
   const network = join(import.meta.dirname, '../../scripts/examples/my-model.ts')
-  const peer = createPeer({ env: 'Corridor/Own-v0', network, 'data-dir': folder(context), set: { maxStepsPerSecond: 500 }, http: false })
+  const peer = createPeer({ env: 'Corridor/Own-v0', network, 'data-dir': scratchFolder(), set: { maxStepsPerSecond: 500 }, http: false })
   context.after(() => peer.stop())
   const learned = new Promise<void>((resolve) => void peer.on((event) => event.event === 'stats' && event.updates > 0 && resolve()))
   await peer.start()
@@ -68,8 +62,8 @@ test('a library peer lists the faults of its settings at once', () => {
   assert.throws(() => createPeer({ env: 'Nope-v0', algo: 'sarsa' as never }), { message: /Nope-v0[\s\S]*sarsa/ })
 })
 
-test('a run that ends before the first figures are due leaves them all the same', async (context) => {
-  const dataDir = folder(context)
+test('a run that ends before the first figures are due leaves them all the same', async () => {
+  const dataDir = scratchFolder()
   const peer = createPeer({ env: 'CartPole-v1', until: 'steps=400', metrics: 'csv', 'data-dir': dataDir, http: false })
   await peer.start()
   await peer.finished
@@ -85,7 +79,7 @@ test('a run that ends before the first figures are due leaves them all the same'
 })
 
 test('events come by name, once, and no longer after off', async (context) => {
-  const peer = createPeer({ env: 'CartPole-v1', dataDir: folder(context), set: { maxStepsPerSecond: 3_000 } })
+  const peer = createPeer({ env: 'CartPole-v1', dataDir: scratchFolder(), set: { maxStepsPerSecond: 3_000 } })
   context.after(() => peer.stop())
   const heard: string[] = []
   const listener = (event: PeerEvent) => heard.push(event.event)
@@ -106,7 +100,7 @@ test('events come by name, once, and no longer after off', async (context) => {
 })
 
 test('what the command line does with a run a program does: pause, checkpoint, evaluate, export, load', async (context) => {
-  const dataDir = folder(context)
+  const dataDir = scratchFolder()
   const peer = createPeer({ env: 'CartPole-v1', dataDir, seed: 3, until: 'steps=20000' })
   context.after(() => peer.stop())
   await assert.rejects(peer.policy(), { code: 'not_running' })

@@ -2,16 +2,17 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { describe, type TestContext, test } from 'node:test'
-import { folder, withoutGymnasium } from '../envs/bridge/support.ts'
+import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { TestDaemon } from '../support/daemon.ts'
 import { processTree, residentBytes } from '../support/process-tree.ts'
+import { scratchFolder } from '../support/scratch.ts'
 
 const PATIENCE_MS = 180_000
 const COURIER = ['--env', join(import.meta.dirname, '../support/courier/courier.py')]
 const DRAWING = ['--env', join(import.meta.dirname, '../envs/bridge/workers.py')]
 const COMPUTING = ['--env', join(import.meta.dirname, '../../scripts/bench/machines/computing.ts')]
 
-async function started(context: TestContext, words: readonly string[], dataDir = folder(context)) {
+async function started(context: TestContext, words: readonly string[], dataDir = scratchFolder()) {
   const daemon = TestDaemon.spawn(context, [...words, '--no-http'], { stepsPerSecond: null, dataDir })
   const { machine, addresses } = await daemon.event('listening', PATIENCE_MS)
   return { daemon, machine: machine!, address: addresses[0]! }
@@ -55,7 +56,7 @@ describe('in Python', { skip: withoutGymnasium() }, () => {
   })
 
   test('an environment that cannot be in two processes trains in one, and says so', async (context) => {
-    const own = ['--set', 'env.step_s=0.001', '--set', `env.lock=${join(folder(context), 'lock')}`, '--set', 'environments=2']
+    const own = ['--set', 'env.step_s=0.001', '--set', `env.lock=${join(scratchFolder(), 'lock')}`, '--set', 'environments=2']
     const { daemon, machine } = await started(context, ['start', ...DRAWING, ...own])
     assert.match(machine.summary, /^2 environments .* in 1 Python process; the speed is limited by the environment, which failed/)
     await daemon.status(PATIENCE_MS, ({ episodes }) => episodes > 0)

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import type { PeerEvent } from '../../src/observe/events.ts'
 import { MetricFiles } from '../../src/observe/metrics/metric-files.ts'
 import { crc32c, fileHeader, scalars } from '../../src/observe/metrics/tensorboard.ts'
+import { scratchFolder } from '../support/scratch.ts'
 
 const stats: PeerEvent = {
   event: 'stats',
@@ -86,9 +86,8 @@ const python = process.env.PYTHON ?? 'python3'
 const hasTensorboard = spawnSync(python, ['-c', 'import tensorboard']).status === 0
 const skip = hasTensorboard || process.env.CI === 'true' ? false : `no tensorboard in ${python}`
 
-test('TensorBoard’s own reader reads the file', { skip }, (context) => {
-  const folder = mkdtempSync(join(tmpdir(), 'gv-'))
-  context.after(() => rmSync(folder, { recursive: true, force: true }))
+test('TensorBoard’s own reader reads the file', { skip }, () => {
+  const folder = scratchFolder()
   const { writer, files } = recorded({ 'train/loss': -0.125 })
   writer.take({ ...stats, steps: 100 })
   writer.take(stats)

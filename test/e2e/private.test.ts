@@ -1,19 +1,18 @@
 /** A private swarm of real daemons: who has its key and is on its list takes part; everyone else gets one sentence and exit code 3. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { folderStorage } from '../../src/platform/node/storage.ts'
 import { saveAddresses } from '../../src/store/addresses.ts'
 import { said } from '../cli/fake.ts'
 import { TestDaemon } from '../support/daemon.ts'
+import { scratchFolder } from '../support/scratch.ts'
 
 const DEADLINE_MS = 60_000
 
 test('without the key, with another one, or not on the list: one sentence, exit 3, and the swarm sees nobody', async (context) => {
-  const home = mkdtempSync(join(tmpdir(), 'gv-'))
-  context.after(() => rmSync(home, { recursive: true, force: true }))
+  const home = scratchFolder()
   const once = await said(['start', '--until', 'steps=1', '--no-http', '--json', '--data-dir', home])
   const { peer: memberId } = JSON.parse(once.out.split('\n').find((line) => line.includes('"listening"'))!)
   const file = (name: string) => join(home, name)

@@ -3,16 +3,15 @@
  * recorded.test.ts.snapshot. A change that is meant to alter them records again with --test-update-snapshots, and its commit says why.
  */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, snapshot, test } from 'node:test'
+import { snapshot, test } from 'node:test'
 import { said } from '../cli/fake.ts'
 import { withoutGymnasium } from '../envs/bridge/support.ts'
+import { scratchFolder } from '../support/scratch.ts'
 
 const root = join(import.meta.dirname, '../..')
-const folder = mkdtempSync(join(tmpdir(), 'grapevine-recorded-'))
-after(() => rmSync(folder, { recursive: true }))
+const folder = scratchFolder()
 snapshot.setDefaultSnapshotSerializers([(value) => JSON.stringify(value)])
 
 const agent = join(folder, 'agent.json')

@@ -1,12 +1,12 @@
 /** Real processes killed without warning go on from their data folders: identity kept, incarnation never reused, back in the swarm by themselves. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import type { PeerEvent } from '../../src/observe/events.ts'
 import { said } from '../cli/fake.ts'
 import { TestDaemon } from '../support/daemon.ts'
+import { scratchFolder } from '../support/scratch.ts'
 
 /** Generous: the machines that run this are slow and busy. */
 const DEADLINE_MS = 60_000
@@ -41,9 +41,8 @@ test('killed after a checkpoint, a peer of a swarm goes on, takes over what it m
   assert.equal(stopped?.event, 'stopped')
 })
 
-test('alone, a stopped run goes on where it stood; what cannot be resumed says why', async (context) => {
-  const data = mkdtempSync(join(tmpdir(), 'gv-'))
-  context.after(() => rmSync(data, { recursive: true, force: true }))
+test('alone, a stopped run goes on where it stood; what cannot be resumed says why', async () => {
+  const data = scratchFolder()
   const start = async (...args: readonly string[]) => {
     const { code, out, err } = await said(['start', ...args, '--json', '--no-http', '--deterministic', '--data-dir', data])
     assert.equal(code, 0, err)

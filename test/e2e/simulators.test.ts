@@ -4,8 +4,9 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
-import { folder, withoutGymnasium } from '../envs/bridge/support.ts'
+import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { TestDaemon } from '../support/daemon.ts'
+import { scratchFolder } from '../support/scratch.ts'
 import { assertAllEnded, freePort, livesIn, running, simulator, until } from '../support/simulators.ts'
 
 const skip = withoutGymnasium()
@@ -39,7 +40,7 @@ const KINDS = [
 
 for (const { name, skip, slow } of KINDS) {
   test(`${name}: Ctrl-C in the middle of a rollout waits for every close`, { skip }, async (context) => {
-    const log = join(folder(context), 'life.log')
+    const log = join(scratchFolder(), 'life.log')
     const daemon = TestDaemon.spawn(context, ['start', '--env', simulator(name), ...sets(`env.log=${log}`, 'environments=4', ...slow)])
     await daemon.event('stats', WAIT_MS)
     process.kill(daemon.pid, 'SIGINT')
@@ -48,7 +49,7 @@ for (const { name, skip, slow } of KINDS) {
   })
 
   test(`${name}: eval uses as many instances as the run, and closes them at Ctrl-C`, { skip }, async (context) => {
-    const log = join(folder(context), 'life.log')
+    const log = join(scratchFolder(), 'life.log')
     const given = ['--env', simulator(name), ...sets(`env.log=${log}`)]
     const { dataDir } = await trained(context, name, 300, ...sets(`env.log=${log}.training`, 'environments=3'))
     assertAllEnded(`${log}.training`)
@@ -61,7 +62,7 @@ for (const { name, skip, slow } of KINDS) {
   })
 
   test(`${name}: no simulator stays after the peer was killed`, { skip }, async (context) => {
-    const log = join(folder(context), 'life.log')
+    const log = join(scratchFolder(), 'life.log')
     const daemon = TestDaemon.spawn(context, ['start', '--env', simulator(name), ...sets(`env.log=${log}`, 'environments=2')])
     await daemon.event('listening', WAIT_MS)
     assert.equal(running(livesIn(log).made).length, 2)
@@ -71,7 +72,7 @@ for (const { name, skip, slow } of KINDS) {
 }
 
 test('actors and evaluation have indices of their own, and simulators that close forgets are ended', async (context) => {
-  const log = join(folder(context), 'life.log')
+  const log = join(scratchFolder(), 'life.log')
   const given = sets(`env.log=${log}`, 'env.name={index}', 'env.forgets=true', 'environments=2')
   const daemon = TestDaemon.spawn(context, [
     'start',

@@ -1,14 +1,14 @@
 /** Whoever closes the terminal of a peer asks it to leave. Python gives a terminal; without it the test is skipped, and says so. */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
-import { existsSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { folderStorage } from '../../src/platform/node/storage.ts'
 import { loadCheckpoint } from '../../src/store/checkpoints.ts'
 import { imports } from '../envs/bridge/support.ts'
+import { scratchFolder } from '../support/scratch.ts'
 
 const LAUNCHER = join(import.meta.dirname, '../../src/cli/grapevine.cjs')
 const skip = process.env.CI === 'true' || imports('pty') ? false : 'python3 cannot import pty, which gives a terminal'
@@ -26,9 +26,8 @@ os.close(terminal)
 print(told[1].decode().replace(',', ''), os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]))
 `
 
-test('a peer whose terminal is closed leaves with a checkpoint', { skip }, async (context) => {
-  const dataDir = mkdtempSync(join(tmpdir(), 'gv-terminal-'))
-  context.after(() => rmSync(dataDir, { recursive: true, force: true }))
+test('a peer whose terminal is closed leaves with a checkpoint', { skip }, async () => {
+  const dataDir = scratchFolder()
   const command = [process.execPath, LAUNCHER, 'start', '--no-http', '--data-dir', dataDir, '--set', 'maxStepsPerSecond=500']
   const { stdout } = await promisify(execFile)('python3', ['-c', TERMINAL, ...command, '--until', 'minutes=5'], {
     env: { ...process.env, NO_COLOR: '1' },

@@ -1,11 +1,11 @@
 /** Two daemons with one identity: somebody copied a data folder. */
 import assert from 'node:assert/strict'
-import { cpSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { said } from '../cli/fake.ts'
 import { TestDaemon } from '../support/daemon.ts'
+import { scratchFolder } from '../support/scratch.ts'
 
 const DEADLINE_MS = 120_000
 
@@ -14,8 +14,7 @@ test('a peer that runs on a copy of the data folder of another is told so, and t
   const [address = ''] = (await founder.event('listening', DEADLINE_MS)).addresses
   const first = TestDaemon.spawn(context, ['join', address, '--no-http', '--set', 'checkpointSeconds=1'])
   await Promise.all([first.event('mix', DEADLINE_MS), first.event('checkpoint', DEADLINE_MS)])
-  const folder = mkdtempSync(join(tmpdir(), 'grapevine-twin-'))
-  context.after(() => rmSync(folder, { recursive: true, force: true }))
+  const folder = scratchFolder()
   for (const name of ['identity.key', 'incarnation', 'checkpoints'])
     cpSync(join(first.dataDir, name), join(folder, name), { recursive: true })
 

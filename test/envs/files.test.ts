@@ -12,8 +12,8 @@ import { written } from '../support/own-files.ts'
 
 const sha256 = (text: string) => createHash('sha256').update(text).digest('hex')
 
-test('text is digested without byte-order mark and with LF, also across chunks, and binary data as it is', (context) => {
-  const digest = (text: string) => fileDigest(written(context, { file: text }))
+test('text is digested without byte-order mark and with LF, also across chunks, and binary data as it is', () => {
+  const digest = (text: string) => fileDigest(written({ file: text }))
   assert.equal(digest('\ufeffa,é\r\nb\r\n'), sha256('a,é\nb\n'))
   assert.equal(digest('a\rb\r'), sha256('a\rb\r'))
   assert.equal(digest('\ufeff'), sha256(''))
@@ -22,10 +22,10 @@ test('text is digested without byte-order mark and with LF, also across chunks, 
   assert.equal(digest('\0\r\n'), sha256('\0\r\n'))
 })
 
-test('installed packages, caches and data folders do not count, and the most specific of --include and --exclude decides', (context) => {
+test('installed packages, caches and data folders do not count, and the most specific of --include and --exclude decides', () => {
   const skipped = ['env/pyvenv.cfg', 'env/lib/x.py', 'node_modules/x/x.js', '__pycache__/x.pyc', 'run/identity.key', 'run/records/1.jsonl']
   const names = ['task.py', 'data/a.csv', 'data/b.csv', ...skipped]
-  const named = written(context, Object.fromEntries([...names, 'maps/1.txt', 'maps/old/2.txt'].map((name) => [name, name])))
+  const named = written(Object.fromEntries([...names, 'maps/1.txt', 'maps/old/2.txt'].map((name) => [name, name])))
   const folder = dirname(named)
   const used = { named, folder, modules: [], opened: [...names.map((name) => join(folder, name)), import.meta.filename] }
   const list = (include: string[], exclude: string[], byRun: string[] = []) =>

@@ -7,15 +7,16 @@ import type { NetworkSpec } from '../../src/ports/learner.ts'
 import type { PolicyFacts } from '../../src/ports/policy.ts'
 import { sealTensors } from '../../src/store/formats/sealed-tensors.ts'
 import { policyTensors } from '../../src/store/policy-file.ts'
-import { folder, withoutGymnasium } from '../envs/bridge/support.ts'
+import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { facts, head } from '../support/exported.ts'
+import { scratchFolder } from '../support/scratch.ts'
 import { runPython } from './support.ts'
 
 /** Of each box in the vectors. */
 const BOX_SIZE = 2
 
-test('masks in every form, in the bridge and in load_policy', { skip: withoutGymnasium() }, async (context) => {
-  const policies = folder(context)
+test('masks in every form, in the bridge and in load_policy', { skip: withoutGymnasium() }, async () => {
+  const policies = scratchFolder()
   const vectors = JSON.parse(readFileSync(new URL('../vectors/masks.json', import.meta.url), 'utf8'))
   for (const [i, { space, flags }] of (vectors.gymnasium as { space: unknown; flags: string }[]).entries()) {
     const choices = flags.split(' ').map(({ length }) => length)

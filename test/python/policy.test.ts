@@ -1,14 +1,13 @@
 /** `grapevine.load_policy` in Python acts as the loader in TypeScript does. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { scratchFolder } from '../support/scratch.ts'
 import { recorded } from './policies.ts'
 import { runPython, withoutNumpy } from './support.ts'
 
-test('policies act in Python as they do here', { skip: withoutNumpy() }, async (context) => {
-  const folder = mkdtempSync(join(tmpdir(), 'gv-policies-'))
-  context.after(() => rmSync(folder, { recursive: true, force: true }))
+test('policies act in Python as they do here', { skip: withoutNumpy() }, async () => {
+  const folder = scratchFolder()
   const cases = await recorded()
   for (const [i, { bytes }] of cases.entries()) writeFileSync(join(folder, `${i}.safetensors`), bytes)
   const described = cases.map(({ name, episodes }, i) => ({ name, file: `${i}.safetensors`, episodes }))

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { type TestContext, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { scratchFolder } from '../support/scratch.ts'
 import { packaged, withoutNumpy } from './support.ts'
 
 const skip = withoutNumpy()
@@ -114,8 +115,7 @@ test('two processes with NumPy alone average, a third of another shape is refuse
 test('a loop that is started again with the invitation that it printed itself goes on with its run, alone or with others', {
   skip,
 }, async (context) => {
-  const home = mkdtempSync(join(tmpdir(), 'grapevine-home-'))
-  context.after(() => rmSync(home, { recursive: true, force: true }))
+  const home = scratchFolder()
   const founder = startLoop(context, 1, '', { home })
   const [address, invitation] = [await founder.hears('address'), await founder.hears('invitation')]
   const end = async (loop: typeof founder) => {

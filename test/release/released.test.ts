@@ -11,7 +11,7 @@ const DEADLINE_MS = 60_000
 
 for (const release of RELEASES) {
   test(`a peer of ${release} joins a run of this version and the other way round, and both average`, async (context) => {
-    const { launcher } = installed(context, release)
+    const { launcher } = installed(release)
     const before = { launcher }
     for (const [theirs, ours] of [
       [before, {}],
@@ -27,7 +27,7 @@ for (const release of RELEASES) {
   })
 
   test(`a peer of ${release} joins a run that shares the rollouts of a slow environment, and averages with its peers`, async (context) => {
-    const { folder, launcher } = installed(context, release)
+    const { folder, launcher } = installed(release)
     const task = join(folder, 'slow.ts')
     copyFileSync(join(import.meta.dirname, 'slow-env.ts'), task)
     const flags = ['--env', task, '--no-http']
@@ -44,7 +44,7 @@ for (const release of RELEASES) {
   test(`a run of ${release} resumes whose manifest has options of one machine`, {
     skip: withoutGymnasium(),
   }, async (context) => {
-    const { folder, launcher } = installed(context, release)
+    const { folder, launcher } = installed(release)
     const dataDir = join(folder, 'run')
     const options = ['env.python=python3', 'env.processes=2', 'env.stepTimeoutMs=60000'].flatMap((option) => ['--set', option])
     const first = ['start', '--env', 'gym:CartPole-v1', '--no-http', ...options, '--until', 'steps=500']

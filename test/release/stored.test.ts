@@ -51,8 +51,8 @@ describe('of the releases', { concurrency: 2 }, () => {
   for (const { release, name, version, mean, until, after, env, policy } of STORED) {
     test(`the run ${name} of ${release} is evaluated and resumed`, {
       skip: env?.endsWith('.py') === true && withoutGymnasium(),
-    }, async (context) => {
-      const cwd = unpacked(context, release, 'stored')
+    }, async () => {
+      const cwd = unpacked(release, 'stored')
       const task = env === undefined ? [] : ['--env', env]
       const grapevine = (...args: readonly string[]) =>
         run(process.execPath, [join(ROOT, 'src/cli/grapevine.cjs'), ...args, ...task], { cwd })
@@ -73,8 +73,8 @@ describe('of the releases', { concurrency: 2 }, () => {
   }
 
   for (const release of RELEASES) {
-    test(`a program that uses the library of ${release} runs`, async (context) => {
-      const cwd = unpacked(context, release, 'stored')
+    test(`a program that uses the library of ${release} runs`, async () => {
+      const cwd = unpacked(release, 'stored')
       writeFileSync(join(cwd, 'package.json'), '{ "type": "module" }')
       const { stdout } = await run(process.execPath, [...SOURCE_NODE, 'program.ts'], { cwd, env: { ...process.env, TMPDIR: cwd } })
       assert.match(stdout, /^the program of the release runs$/m)
@@ -83,8 +83,8 @@ describe('of the releases', { concurrency: 2 }, () => {
 
   test("a program that uses the Python package of 6a90513 runs, and loads its loop's checkpoint", {
     skip: withoutNumpy(),
-  }, async (context) => {
-    const cwd = unpacked(context, '6a90513', 'stored')
+  }, async () => {
+    const cwd = unpacked('6a90513', 'stored')
     const { stdout } = await run('python3', ['loop.py'], { cwd, env: { ...packaged(), TMPDIR: cwd } })
     assert.match(stdout, /^the Python program of the release runs$/m)
   })

@@ -17,7 +17,7 @@ test('a peer with the token shares rollouts, also after --resume; a released pee
   const network = new NatNetwork()
   context.after(() => network.remove())
   const { before, host } = network.open()
-  const { folder, launcher } = installed(context, '6a90513')
+  const { folder, launcher } = installed('6a90513')
   const task = join(folder, 'slow.ts')
   copyFileSync(join(import.meta.dirname, 'slow-env.ts'), task)
   const flags = ['--env', task, '--no-http', '--listen', `${host}:0`]

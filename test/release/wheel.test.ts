@@ -1,12 +1,11 @@
 /** The package as pip installs it into an empty virtual environment, without npm: its daemon trains, names itself so that one can paste it, and averages loops. */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { withoutNumpy } from '../python/support.ts'
+import { scratchFolder } from '../support/scratch.ts'
 
 const run = promisify(execFile)
 const root = join(import.meta.dirname, '../..')
@@ -28,8 +27,7 @@ with grapevine.Swarm({"w": a}, data_dir="a") as first, grapevine.Swarm({"w": b},
 `
 
 test('pip install brings the daemon and Node with it', { skip: withoutNumpy() }, async (context) => {
-  const folder = mkdtempSync(join(tmpdir(), 'gv-wheel-'))
-  context.after(() => rmSync(folder, { recursive: true, force: true }))
+  const folder = scratchFolder()
   const built = await run('python3', ['src/python/build_wheel.py', folder], { cwd: root })
   const wheel = built.stdout.trim()
   // Without pip, of which python3 has one that installs there.

@@ -4,8 +4,6 @@
  */
 import { type ChildProcess, type ChildProcessByStdio, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
@@ -13,6 +11,7 @@ import type { TestContext } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PeerEvent, PeerStatus } from '../../src/observe/events.ts'
 import { askDaemon } from '../../src/platform/node/control.ts'
+import { scratchFolder } from './scratch.ts'
 
 const LAUNCHER = join(import.meta.dirname, '../../src/cli/grapevine.cjs')
 /** A daemon whose test process was killed outright ends by itself after this time. */
@@ -30,7 +29,8 @@ const running = new Set<ChildProcess>()
 const killAll = (): void => {
   for (const child of running) child.kill('SIGKILL')
 }
-process.once('exit', killAll)
+// Before their folders are removed.
+process.prependOnceListener('exit', killAll)
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1))
 
 export class TestDaemon {
@@ -64,7 +64,7 @@ export class TestDaemon {
     args: readonly string[],
     {
       launcher = LAUNCHER,
-      dataDir = mkdtempSync(join(tmpdir(), 'grapevine-daemon-')),
+      dataDir = scratchFolder(),
       before = [] as readonly string[],
       node = process.execPath,
       stepsPerSecond = STEPS_PER_SECOND as number | null,
@@ -82,10 +82,7 @@ export class TestDaemon {
     })
     running.add(child)
     const daemon = new TestDaemon(`grapevine ${args.join(' ')}`, child, dataDir)
-    context.after(async () => {
-      await daemon.kill()
-      rmSync(dataDir, { recursive: true, force: true })
-    })
+    context.after(() => daemon.kill())
     return daemon
   }
 

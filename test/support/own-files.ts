@@ -1,9 +1,7 @@
 /** Custom environments in folders of their own, and what a peer with one of them says to the manifest of another. */
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { TestContext } from 'node:test'
 import { checkCompatible } from '../../src/peer/joining/compatible.ts'
 import { planRun } from '../../src/peer/joining/found.ts'
 import { loadOwnModule } from '../../src/platform/node/modules/own-module.ts'
@@ -12,14 +10,14 @@ import { resolveSettings } from '../../src/settings/settings.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { decodeManifest, encodeManifest, type Manifest, requireOwn } from '../../src/wire/manifest.ts'
+import { scratchFolder } from './scratch.ts'
 
 export type Files = Readonly<Record<string, string>>
 type Flags = Readonly<Record<string, unknown>>
 
 /** Writes `files` into a new folder; returns the path of the first. */
-export function written(context: TestContext, files: Files): string {
-  const folder = mkdtempSync(join(tmpdir(), 'gv-'))
-  context.after(() => rmSync(folder, { recursive: true, force: true }))
+export function written(files: Files): string {
+  const folder = scratchFolder()
   for (const [name, text] of Object.entries(files)) {
     mkdirSync(dirname(join(folder, name)), { recursive: true })
     writeFileSync(join(folder, name), text)

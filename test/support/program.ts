@@ -1,7 +1,6 @@
 /** A program of a user's, as its daemon sees it: a folder, a socket, and parameters that the test changes. */
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs'
+import { closeSync, openSync, readFileSync, writeFileSync, writeSync } from 'node:fs'
 import { createServer, type Socket } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { setImmediate as immediately } from 'node:timers/promises'
@@ -10,6 +9,7 @@ import { ProgramLearner } from '../../src/platform/node/program/learner.ts'
 import { ProgramLink } from '../../src/platform/node/program/link.ts'
 import { readProgramOffer } from '../../src/platform/node/program/offer.ts'
 import type { ProgramSpec } from '../../src/ports/program.ts'
+import { scratchFolder } from './scratch.ts'
 
 export const SPEC: ProgramSpec = {
   task: 'toy',
@@ -42,9 +42,8 @@ export interface TestProgram {
 }
 
 /** Writes what a program says of itself; returns its folder. */
-export function offered(context: Pick<TestContext, 'after'>, parameters: readonly number[], said: object = {}): string {
-  const folder = mkdtempSync(join(tmpdir(), 'grapevine-program-'))
-  context.after(() => rmSync(folder, { recursive: true, force: true }))
+export function offered(parameters: readonly number[], said: object = {}): string {
+  const folder = scratchFolder()
   writeFileSync(join(folder, 'memory'), Float32Array.from([...parameters, ...parameters.map(() => 0)]))
   writeFileSync(join(folder, 'program.json'), JSON.stringify({ spec: SPEC, engine: 'Python 3.12', goesOn: false, ...said }))
   return folder
@@ -55,7 +54,7 @@ export async function startProgram(
   parameters: readonly number[],
   said: object = {},
 ): Promise<TestProgram> {
-  const folder = offered(context, parameters, said)
+  const folder = offered(parameters, said)
   const memory = join(folder, 'memory')
   const connected = Promise.withResolvers<Socket>()
   const server = createServer(connected.resolve).listen(join(folder, 'socket'))

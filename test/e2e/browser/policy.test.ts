@@ -1,9 +1,8 @@
 /** The small loader: acts as the learner's own evaluation does, in Node and in a browser, fast and small. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
@@ -22,6 +21,7 @@ import { sealTensors } from '../../../src/store/formats/sealed-tensors.ts'
 import { policyTensors } from '../../../src/store/policy-file.ts'
 import { launchBrowser, skipWithoutBrowser } from '../../support/browser.ts'
 import { someParameters } from '../../support/networks.ts'
+import { scratchFolder } from '../../support/scratch.ts'
 import { make as makeTicTacToe, id as TIC_TAC_TOE } from '../../support/tic-tac-toe.ts'
 
 function example(
@@ -132,9 +132,8 @@ test('samples follow their seed; a continuous action stays in its bounds', async
   assert.throws(() => policy.act(observation, { seed: 0.5 }), { code: 'seed', message: 'A seed is a whole number, not 0.5.' })
 })
 
-test('what is no policy is refused with the reason', async (context) => {
-  const folder = mkdtempSync(join(tmpdir(), 'gv-'))
-  context.after(() => rmSync(folder, { recursive: true, force: true }))
+test('what is no policy is refused with the reason', async () => {
+  const folder = scratchFolder()
   const path = join(folder, 'policy.safetensors')
   const file = example('a2c', 'CartPole-v1')
   writeFileSync(path, bytesOf(file))

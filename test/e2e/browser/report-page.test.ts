@@ -1,9 +1,8 @@
 /** The page about a run: what it shows, that nothing hostile in it comes alive, and that it needs nothing but itself (in real Chromium). */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, describe, test } from 'node:test'
+import { describe, test } from 'node:test'
 import axe from 'axe-core'
 import { pageParts } from '../../../src/cli/pages/page-parts.ts'
 import { reportPage } from '../../../src/observe/reports/report-page.ts'
@@ -11,6 +10,7 @@ import { RunRecord } from '../../../src/observe/reports/run-record.ts'
 import type { RunReport } from '../../../src/observe/reports/run-report.ts'
 import { status } from '../../cli/fake.ts'
 import { launchBrowser, skipWithoutBrowser } from '../../support/browser.ts'
+import { scratchFolder } from '../../support/scratch.ts'
 
 const EVIL = `</script><img src=x onerror="alert('evil')">`
 const parts = await pageParts('report-page')
@@ -136,8 +136,7 @@ test('what others named stays text, and nothing is loaded from anywhere', () => 
 })
 
 describe('in a browser', { skip: skipWithoutBrowser }, () => {
-  const folder = mkdtempSync(join(tmpdir(), 'gv-report-'))
-  after(() => rmSync(folder, { recursive: true, force: true }))
+  const folder = scratchFolder()
 
   test('it draws its curves from the file alone, over time and over steps, wide and narrow, light and dark, for everyone', async (context) => {
     const file = join(folder, 'report.html')

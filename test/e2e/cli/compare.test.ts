@@ -1,15 +1,14 @@
 /** `grapevine compare`: its runs, how it goes on where it stopped, and what wrong values are told. */
 import assert from 'node:assert/strict'
-import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, describe, test } from 'node:test'
+import { describe, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { run } from '../../../src/cli/main.ts'
 import { fakeIo } from '../../cli/fake.ts'
+import { scratchFolder } from '../../support/scratch.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'gv-'))
-after(() => rmSync(folder, { recursive: true, force: true }))
+const folder = scratchFolder()
 const [kept, csv, svg] = ['kept.jsonl', 'curves.csv', 'curves.svg'].map((name) => join(folder, name)) as [string, string, string]
 
 async function compared(...args: string[]): Promise<{ code: number; out: string; err: string }> {

@@ -2,9 +2,8 @@
 import assert from 'node:assert/strict'
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
 import { type AddressInfo, createServer, type Server } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
@@ -13,12 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { PeerEvent } from '../../../src/observe/events.ts'
 import { said } from '../../cli/fake.ts'
 import { grapevine, spawnCli } from '../../cli/spawn.ts'
-
-function temporaryHome(context: TestContext): string {
-  const home = mkdtempSync(join(tmpdir(), 'gv-'))
-  context.after(() => rmSync(home, { recursive: true, force: true }))
-  return home
-}
+import { scratchFolder } from '../../support/scratch.ts'
 
 /** A daemon that listens and, to leave the machine to others, does not train; `events` grows as it goes on. */
 async function daemon(context: TestContext, home: string) {
@@ -47,7 +41,7 @@ const LEFT_BEHIND = ['lock', 'control', 'control.sock']
 
 /** Every end-to-end test ends its daemons with SIGTERM and reads their exit code. */
 test('SIGINT: leaves within 2 s with 0, and its folder is free', { skip: process.platform === 'win32' }, async (context) => {
-  const home = temporaryHome(context)
+  const home = scratchFolder()
   const { child, events, ended } = await daemon(context, home)
   const { code, ms } = await exitOf(ended, child, 'SIGINT')
   assert.equal(code, 0)
@@ -65,7 +59,7 @@ test('SIGINT: leaves within 2 s with 0, and its folder is free', { skip: process
 test('a signal while it starts gives the start up: 0, and its folder is free', {
   skip: process.platform === 'win32',
 }, async (context) => {
-  const home = temporaryHome(context)
+  const home = scratchFolder()
   const folder = join(home, 'data')
   const child = spawnCli(['start', '--json', '--data-dir', folder, '--until', 'minutes=5'], home)
   context.after(() => child.kill('SIGKILL'))
@@ -82,14 +76,14 @@ test('a signal while it starts gives the start up: 0, and its folder is free', {
 })
 
 test('a reader of stdout that goes away ends the daemon with 0', async (context) => {
-  const home = temporaryHome(context)
+  const home = scratchFolder()
   const { child, ended } = await daemon(context, home)
   child.stdout.destroy()
   assert.deepEqual(await ended, [0, null])
 })
 
 test('beside a daemon that runs', async (context) => {
-  const home = temporaryHome(context)
+  const home = scratchFolder()
   const { child, listening, ended } = await daemon(context, home)
   const [address = ''] = listening.addresses
   const folder = join(home, '.grapevine', 'default')
@@ -144,7 +138,7 @@ async function tcpServer(context: TestContext, answer: string): Promise<string> 
 }
 
 test('an address that leads nowhere: exit 3, saying which way', async (context) => {
-  const folder = join(temporaryHome(context), 'data')
+  const folder = join(scratchFolder(), 'data')
   const joined = (address: string) => said(['join', address, '--json', '--data-dir', folder])
   const refused = await joined('127.0.0.1:1')
   assert.deepEqual([refused.code, JSON.parse(refused.out).code], [3, 'refused'])

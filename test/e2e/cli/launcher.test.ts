@@ -2,14 +2,13 @@
 import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, test } from 'node:test'
+import { test } from 'node:test'
 import { olderNode } from '../../support/older-node.ts'
+import { scratchFolder } from '../../support/scratch.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'grapevine-launcher-'))
-after(() => rmSync(folder, { recursive: true }))
+const folder = scratchFolder()
 
 /** A tree with nothing but the launcher, its judgement of Node, what it loads sources with, and a `main` that prints its arguments and answers 7. */
 function tree(name: 'src' | 'lib', main: string, text: string): string {

@@ -1,18 +1,15 @@
 /** `--observe` with real processes, and what does not go with it. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { test } from 'node:test'
 import { resolveSettings } from '../../../src/settings/settings.ts'
 import { grapevine } from '../../cli/spawn.ts'
 import { TestDaemon } from '../../support/daemon.ts'
+import { scratchFolder } from '../../support/scratch.ts'
 
 const START_MS = 60_000
 
 test('an observer follows a founder, is no partner of it, and leaves a checkpoint that can be evaluated', async (context) => {
-  const folder = mkdtempSync(join(tmpdir(), 'gv-'))
-  context.after(() => rmSync(folder, { recursive: true, force: true }))
+  const folder = scratchFolder()
   const founder = TestDaemon.spawn(context, ['start', '--seed', '3', '--until', 'minutes=4'])
   const { addresses, peer } = await founder.event('listening', START_MS)
   const observer = TestDaemon.spawn(context, ['join', addresses[0]!, '--observe'])

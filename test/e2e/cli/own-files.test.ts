@@ -47,12 +47,12 @@ export function make({ part = 'train', width = 1 }) {
   'notes.md': 'never opened\n',
 }
 
-test('a module is its imports and what it reads with the options of the run, and a mismatch names the file', async (context) => {
-  const manifest = await createdWith(written(context, SHOP), { set: ['env.part=test'] })
+test('a module is its imports and what it reads with the options of the run, and a mismatch names the file', async () => {
+  const manifest = await createdWith(written(SHOP), { set: ['env.part=test'] })
   assert.deepEqual(namesIn(manifest), ['data/test.csv', 'later.cjs', 'lib/lazy.cjs', 'lib/tax.ts', 'shop.ts', 'start.txt', 'top.txt'])
   assert.deepEqual([manifest.protocol, manifest.needs], [[1, 2], ['environment-files']])
-  assert.equal(await refusalOf(manifest, written(context, withCrlf({ ...SHOP, 'data/train.csv': '7\n' }))), null)
-  const other = written(context, { ...SHOP, 'data/test.csv': '3\n', 'lib/tax.ts': 'export const tax = 1\n' })
+  assert.equal(await refusalOf(manifest, written(withCrlf({ ...SHOP, 'data/train.csv': '7\n' }))), null)
+  const other = written({ ...SHOP, 'data/test.csv': '3\n', 'lib/tax.ts': 'export const tax = 1\n' })
   assert.equal(
     await refusalOf(manifest, other),
     "Cannot take part in this run: the files of environment shop-v0 are not the same here: data/test.csv, lib/tax.ts differ from the run's copies; get the files from the run's creator.",
@@ -60,38 +60,38 @@ test('a module is its imports and what it reads with the options of the run, and
   assert.match((await refusalOf(manifest, other, { resume: 'run' }))!, /have changed since .*data\/test\.csv, lib\/tax\.ts .*--init-from/)
 })
 
-test("the run's exclusions hold for a joiner, and what the run included is opened only if the joiner includes it", async (context) => {
-  const manifest = await createdWith(written(context, SHOP), { include: 'notes.md', exclude: ['data'] })
-  const file = written(context, { ...SHOP, 'data/train.csv': '7\n' })
+test("the run's exclusions hold for a joiner, and what the run included is opened only if the joiner includes it", async () => {
+  const manifest = await createdWith(written(SHOP), { include: 'notes.md', exclude: ['data'] })
+  const file = written({ ...SHOP, 'data/train.csv': '7\n' })
   assert.match((await refusalOf(manifest, file))!, /notes\.md is among the run's files .* created with --include notes\.md, so add that/)
   assert.equal(await refusalOf(manifest, file, { include: 'notes.md' }), null)
   assert.match((await refusalOf(manifest, file, { include: 'notes.md', exclude: 'top.txt' }))!, /top\.txt is among the run's files/)
 })
 
-test('one file has one version with LF, CRLF and a byte-order mark, and its run needs no ability', async (context) => {
+test('one file has one version with LF, CRLF and a byte-order mark, and its run needs no ability', async () => {
   const text = readFileSync(join(import.meta.dirname, '../../../scripts/examples/my-env.ts'), 'utf8')
   for (const saved of [text, text.replaceAll('\n', '\r\n'), `\ufeff${text}`]) {
-    const { environment, protocol } = await createdWith(written(context, { 'my-env.ts': saved }))
+    const { environment, protocol } = await createdWith(written({ 'my-env.ts': saved }))
     assert.deepEqual([environment.version, environment.files, protocol], [digestOf(text).slice(0, 16), undefined, [1, 0]])
   }
 })
 
-test("a released manifest's digest of CRLF files is accepted with either line ending, and with no other content", async (context) => {
-  const { environment, needs: _, ...rest } = await createdWith(written(context, SHOP))
+test("a released manifest's digest of CRLF files is accepted with either line ending, and with no other content", async () => {
+  const { environment, needs: _, ...rest } = await createdWith(written(SHOP))
   const crlf = withCrlf(SHOP)
   const version = `${digestOf(crlf['shop.ts']!).slice(0, 16)}+${digestOf(`lib/tax.ts ${digestOf(crlf['lib/tax.ts']!)}`).slice(0, 16)}`
   const released = { ...rest, environment: { id: environment.id, version, options: {} } }
-  for (const files of [SHOP, crlf]) assert.equal(await refusalOf(released, written(context, files)), null)
+  for (const files of [SHOP, crlf]) assert.equal(await refusalOf(released, written(files)), null)
   const here = { ...resolveSettings({ command: 'start', addresses: [], flags: {}, file: null, randomSeed: 1 }), exclude: ['lib'] }
   assert.match(
     uncomparedFiles(released, findEnvironment(environment.id), here)!,
     /also uses data\/train\.csv, later\.cjs, start\.txt, top\.txt;/,
   )
-  assert.match((await refusalOf(released, written(context, { ...SHOP, 'lib/tax.ts': 'export const tax = 1\n' })))!, /shop\.ts, or a file/)
+  assert.match((await refusalOf(released, written({ ...SHOP, 'lib/tax.ts': 'export const tax = 1\n' })))!, /shop\.ts, or a file/)
 })
 
-test('evaluation and export take other options and changed files and report them, but no other spaces', async (context) => {
-  const file = written(context, SHOP)
+test('evaluation and export take other options and changed files and report them, but no other spaces', async () => {
+  const file = written(SHOP)
   const dataDir = join(dirname(file), 'run')
   const peer = createPeer({ env: (await loadOwnModule(file)).id, dataDir, until: 'steps=64' })
   await peer.start()
@@ -100,7 +100,7 @@ test('evaluation and export take other options and changed files and report them
   const same = await run('eval', dataDir, '--env', file, '--episodes', '2')
   assert.deepEqual([same.err, JSON.parse(same.out).mean], ['', 1])
 
-  const changed = ['--env', written(context, { ...SHOP, 'lib/tax.ts': 'export const tax = 10\n' }), '--set', 'env.part=test']
+  const changed = ['--env', written({ ...SHOP, 'lib/tax.ts': 'export const tax = 10\n' }), '--set', 'env.part=test']
   const out = join(dataDir, 'policy.safetensors')
   for (const words of [
     ['export', dataDir, '--out', out],
@@ -120,14 +120,14 @@ test('evaluation and export take other options and changed files and report them
   assert.notEqual(wider.code, 0)
 })
 
-test('a program includes files, evaluates with other options, and begins a harder level with an export', async (context) => {
+test('a program includes files, evaluates with other options, and begins a harder level with an export', async () => {
   registerEnv('Level-v0', ({ level = 1 }) => ({
     observationSpace: { kind: 'box', shape: [1], low: -Infinity, high: Infinity },
     actionSpace: { kind: 'discrete', n: 2 },
     reset: () => ({ observation: [5_000] }),
     step: () => ({ observation: [5_000], reward: Number(level), terminated: true, truncated: false }),
   }))
-  const rules = written(context, { 'rules.txt': 'rules' })
+  const rules = written({ 'rules.txt': 'rules' })
   const at = (name: string) => join(dirname(rules), name)
   const first = createPeer({ env: 'Level-v0', include: rules, dataDir: at('one'), until: 'steps=64' })
   await first.start()

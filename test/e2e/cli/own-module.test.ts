@@ -1,13 +1,13 @@
 /** An environment of one's own on the command line: checked, trained on, and joined only by who has the very same file. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { tryModule } from '../../../src/platform/node/threads/trial.ts'
 import { said } from '../../cli/fake.ts'
 import { grapevine } from '../../cli/spawn.ts'
 import { TestDaemon } from '../../support/daemon.ts'
+import { scratchFolder } from '../../support/scratch.ts'
 
 const EXAMPLE = join(import.meta.dirname, '../../../scripts/examples/my-env.ts')
 const BROKEN = 'export const make = () => ({ observationSpace: 1, actionSpace: { kind: "discrete", n: 2 }, reset() {}, step() {} })\n'
@@ -16,9 +16,8 @@ const BROKEN_RESET = `const box = { kind: 'box', shape: [1], low: Float32Array.o
 export const make = () => ({ observationSpace: box, actionSpace: { kind: 'discrete', n: 2 }, reset: () => ({ info: {}, observation: `
 const REST = `, step: () => ({ observation: Float32Array.of(0), reward: 1, terminated: true, truncated: false, info: {} }), close() {} })\n`
 
-test('envs --check says what is wrong in words, and nothing of a sound one', async (context) => {
-  const folder = mkdtempSync(join(tmpdir(), 'gv-'))
-  context.after(() => rmSync(folder, { recursive: true, force: true }))
+test('envs --check says what is wrong in words, and nothing of a sound one', async () => {
+  const folder = scratchFolder()
   const broken = join(folder, 'broken.ts')
   writeFileSync(broken, BROKEN)
   const sound = await said(['envs', '--check', EXAMPLE])
@@ -36,9 +35,7 @@ test('envs --check says what is wrong in words, and nothing of a sound one', asy
   assert.match(missing.err, /The module \.\/nowhere\.ts cannot serve as an environment: it cannot be read/)
 })
 
-test('a swarm is simulated on it', async (context) => {
-  const folder = mkdtempSync(join(tmpdir(), 'gv-'))
-  context.after(() => rmSync(folder, { recursive: true, force: true }))
+test('a swarm is simulated on it', async () => {
   const { code, out } = await said(['simulate', '--env', EXAMPLE, '--nodes', '2', '--until-return', '0.9', '--json'])
   assert.equal(code, 0)
   const { returns } = JSON.parse(out.trimEnd().split('\n').at(-1)!)
@@ -48,9 +45,8 @@ test('a swarm is simulated on it', async (context) => {
   assert.match(missing.err, /The module \.\/nowhere\.ts cannot serve as an environment: it cannot be read/)
 })
 
-test('a module that cannot be trained on ends the start at once: exit 2, in words', async (context) => {
-  const folder = mkdtempSync(join(tmpdir(), 'gv-'))
-  context.after(() => rmSync(folder, { recursive: true, force: true }))
+test('a module that cannot be trained on ends the start at once: exit 2, in words', async () => {
+  const folder = scratchFolder()
   const cases: [string, string, RegExp][] = [
     ['throws.mjs', 'export const make = () => { throw new Error("no luck") }\n', /making it threw "no luck"/],
     ['short.mjs', `${BROKEN_RESET}Float32Array.of(1, 2) })${REST}`, /observation/],
@@ -67,9 +63,8 @@ test('a module that cannot be trained on ends the start at once: exit 2, in word
   }
 })
 
-test('a module that never returns is told in a sentence and holds nothing up', async (context) => {
-  const folder = mkdtempSync(join(tmpdir(), 'gv-'))
-  context.after(() => rmSync(folder, { recursive: true, force: true }))
+test('a module that never returns is told in a sentence and holds nothing up', async () => {
+  const folder = scratchFolder()
   const cases: [string, string, RegExp][] = [
     ['reset.mjs', `${BROKEN_RESET}(() => { for (;;); })() })${REST}`, /environment: its reset\(\) did not return within 0\.5 s\.$/],
     ['make.mjs', 'export const make = () => { for (;;); }\n', /environment: its function "make" did not return within 0\.5 s\.$/],
@@ -86,9 +81,8 @@ test('a module that never returns is told in a sentence and holds nothing up', a
   }
 })
 
-test('a module that ends the program, and one whose source is wrong', async (context) => {
-  const folder = mkdtempSync(join(tmpdir(), 'gv-'))
-  context.after(() => rmSync(folder, { recursive: true, force: true }))
+test('a module that ends the program, and one whose source is wrong', async () => {
+  const folder = scratchFolder()
   const cases: [string, string, RegExp][] = [
     ['exits.mjs', 'process.exit(0)\n', /environment: importing it ended the program; leave out process\.exit\(\)\.$/],
     [
@@ -104,9 +98,8 @@ test('a module that ends the program, and one whose source is wrong', async (con
   }
 })
 
-test('a settings file may name the module, too', async (context) => {
-  const folder = mkdtempSync(join(tmpdir(), 'gv-'))
-  context.after(() => rmSync(folder, { recursive: true, force: true }))
+test('a settings file may name the module, too', async () => {
+  const folder = scratchFolder()
   const file = join(folder, 'run.yaml')
   writeFileSync(file, `env: ${EXAMPLE}\n`)
   const started = await said(['start', '--config', file, '--dry-run', '--json'])

@@ -1,13 +1,13 @@
 /** A model of one's own on the command line: two processes train it and average, and who has not the very same file stays out. */
 import assert from 'node:assert/strict'
-import { appendFileSync, copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { appendFileSync, copyFileSync, existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import * as tf from '@tensorflow/tfjs'
 import { loadPolicy } from '../../../src/policy.ts'
 import { said } from '../../cli/fake.ts'
 import { TestDaemon } from '../../support/daemon.ts'
+import { scratchFolder } from '../../support/scratch.ts'
 
 const EXAMPLE = join(import.meta.dirname, '../../../scripts/examples/my-model.ts')
 /** Each of these starts TensorFlow.js in two threads, on machines that have other things to do. */
@@ -15,8 +15,7 @@ const START_MS = 60_000
 const PACE = { stepsPerSecond: 500 }
 
 test('two processes train a model and average, others are told what they lack, and the policy goes out', async (context) => {
-  const folder = mkdtempSync(join(tmpdir(), 'gv-'))
-  context.after(() => rmSync(folder, { recursive: true, force: true }))
+  const folder = scratchFolder()
   const founder = TestDaemon.spawn(context, ['start', '--network', EXAMPLE, '--seed', '3', '--no-http'], PACE)
   const [address] = (await founder.event('listening', START_MS)).addresses
   const other = join(folder, 'my-model.ts')
@@ -104,9 +103,7 @@ test('two processes train a model and average, others are told what they lack, a
   assert.ok(existsSync(join(dataDir, 'checkpoints')))
 })
 
-test('what cannot be is said in one sentence, with exit code 2', async (context) => {
-  const folder = mkdtempSync(join(tmpdir(), 'gv-'))
-  context.after(() => rmSync(folder, { recursive: true, force: true }))
+test('what cannot be is said in one sentence, with exit code 2', async () => {
   const cases: readonly (readonly [readonly string[], RegExp])[] = [
     [
       ['--engine', 'wasm'],

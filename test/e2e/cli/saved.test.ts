@@ -1,9 +1,8 @@
 /** `export`, `eval` and `report` on what a run left behind, in one process with it. */
 import assert from 'node:assert/strict'
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { after, before, test } from 'node:test'
+import { before, test } from 'node:test'
 import { createPeer } from '../../../src/daemon/daemon.ts'
 import { readInitialWeights } from '../../../src/policies/files/initial-weights.ts'
 import { loadSavedPolicy } from '../../../src/policies/files/saved-policy.ts'
@@ -14,11 +13,11 @@ import { acquireLock } from '../../../src/store/lock.ts'
 import { said } from '../../cli/fake.ts'
 import { grapevine as spawned } from '../../cli/spawn.ts'
 import { TestDaemon } from '../../support/daemon.ts'
+import { scratchFolder } from '../../support/scratch.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'gv-'))
+const folder = scratchFolder()
 const data = join(folder, 'data')
 const at = (name: string) => join(folder, name)
-after(() => rmSync(folder, { recursive: true, force: true }))
 
 before(async () => {
   const flags = { 'data-dir': data, until: 'steps=30000', deterministic: true, 'eval-every': 10_000 }

@@ -1,15 +1,14 @@
 /** What the command line says to a person who mistypes, and its exit codes. One case of each kind is a process of its own. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, describe, test } from 'node:test'
+import { describe, test } from 'node:test'
 import { run } from '../../../src/cli/main.ts'
 import { fakeIo, said } from '../../cli/fake.ts'
 import { grapevine } from '../../cli/spawn.ts'
+import { scratchFolder } from '../../support/scratch.ts'
 
-const home = mkdtempSync(join(tmpdir(), 'gv-'))
-after(() => rmSync(home, { recursive: true, force: true }))
+const home = scratchFolder()
 
 const faulty = join(home, 'faulty.yaml')
 writeFileSync(faulty, 'env: CartPole-v1\nperiod: [')

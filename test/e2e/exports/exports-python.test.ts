@@ -1,8 +1,7 @@
 /** Python reads what we export, with the libraries of others. Skipped, and said so, where python3 lacks them; never in CI, which installs them. */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { layout } from '../../../src/learn/networks/layout.ts'
@@ -12,6 +11,7 @@ import { policyTensors } from '../../../src/store/policy-file.ts'
 import { imports } from '../../envs/bridge/support.ts'
 import { packaged } from '../../python/support.ts'
 import { facts, NETWORKS, reference } from '../../support/exported.ts'
+import { scratchFolder } from '../../support/scratch.ts'
 
 const TOLERANCE = 1e-5
 
@@ -21,8 +21,7 @@ function withoutLibraries(): string | false {
 }
 
 test('ONNX Runtime and safetensors in Python give our outputs within 1e-5', { skip: withoutLibraries() }, async (context) => {
-  const folder = mkdtempSync(join(tmpdir(), 'gv-python-'))
-  context.after(() => rmSync(folder, { recursive: true, force: true }))
+  const folder = scratchFolder()
   const cases = []
   for (const [name, spec] of Object.entries(NETWORKS)) {
     const { parameters, observations, outputs } = await reference(spec)

@@ -1,18 +1,16 @@
 /** `--of swarm` with real daemons of a private swarm: while they run, after this folder's peer was killed, and after all have stopped. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { loadSavedPolicy } from '../../../src/policies/files/saved-policy.ts'
 import { said } from '../../cli/fake.ts'
 import { TestDaemon } from '../../support/daemon.ts'
+import { scratchFolder } from '../../support/scratch.ts'
 
 const DEADLINE_MS = 90_000
 
 test('the best policy of the swarm is found with and without a running peer', async (context) => {
-  const folder = mkdtempSync(join(tmpdir(), 'grapevine-best-'))
-  context.after(() => rmSync(folder, { recursive: true }))
+  const folder = scratchFolder()
   const [key, out] = [join(folder, 'swarm.key'), join(folder, 'policy.safetensors')]
   assert.equal((await said(['keygen', key])).code, 0)
   const flags = ['--swarm-key', key, '--peer-name']

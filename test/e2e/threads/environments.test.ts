@@ -1,9 +1,8 @@
 /** The instances of a module in worker threads, against the same instances in one thread. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, test } from 'node:test'
+import { test } from 'node:test'
 import { allocateActions, allocateBuffers } from '../../../src/envs/buffers.ts'
 import { makeVectorEnv, stepsInThreads } from '../../../src/envs/registry.ts'
 import type { VectorEnvironment } from '../../../src/envs/types.ts'
@@ -13,10 +12,10 @@ import { loadOwnModule } from '../../../src/platform/node/modules/own-module.ts'
 import type { LearnerSettings } from '../../../src/ports/learner.ts'
 import { passPrintsOn } from '../../../src/util/prints.ts'
 import { faultySettings } from '../../support/faulty.ts'
+import { scratchFolder } from '../../support/scratch.ts'
 import { assertAllEnded, livesIn, running, simulator, until } from '../../support/simulators.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'grapevine-workers-'))
-after(() => rmSync(folder, { recursive: true }))
+const folder = scratchFolder()
 const printed: string[] = []
 passPrintsOn((text) => printed.push(text))
 const { id: market } = await loadOwnModule(simulator('market.ts'))

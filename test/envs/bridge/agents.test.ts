@@ -7,7 +7,8 @@ import { checkEnvironment } from '../../../src/envs/module/check.ts'
 import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
 import { makeEnv, makeVectorEnv } from '../../../src/envs/registry.ts'
 import { agentsContract, randomEpisodes } from '../../contract/agents.ts'
-import { buffers, folder, withoutGymnasium } from './support.ts'
+import { scratchFolder } from '../../support/scratch.ts'
+import { buffers, withoutGymnasium } from './support.ts'
 
 const idOf = (file: string, options: Readonly<Record<string, unknown>>) => chooseTask(join(import.meta.dirname, file), options).id
 const episodesOf = (file: string, given: Readonly<Record<string, unknown>>) => randomEpisodes(idOf(file, given), { ...given, processes: 1 })
@@ -49,12 +50,12 @@ describe('PettingZoo', { skip: withoutGymnasium() }, () => {
       )
   })
 
-  test('a game in turns is refused with a way that exists for it', (context) => {
+  test('a game in turns is refused with a way that exists for it', () => {
     for (const [name, metadata, message] of [
       ['turns.py', '{}', /is a game in turns; only agents that act at once can be trained, so wrap it in a gymnasium\.Env whose/],
       ['cycle.py', '{"is_parallelizable": True}', /return pettingzoo\.utils\.aec_to_parallel\(env\) from a function make\.$/],
     ] as const) {
-      const file = join(folder(context), name)
+      const file = join(scratchFolder(), name)
       writeFileSync(file, inTurns(metadata))
       assert.throws(() => chooseTask(file, {}), { message })
     }

@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { manifestOptions, needsTyping, optionsHere, readArguments, requireNamed } from '../../../src/envs/python/tasks/arguments.ts'
 import { readLiteral } from '../../../src/envs/python/tasks/literals.ts'
 import { nameTask, readTask, taskOf, wordsOfVersion } from '../../../src/envs/python/tasks/names.ts'
-import { folder } from './support.ts'
+import { scratchFolder } from '../../support/scratch.ts'
 
 test('literals as Python spells them; everything else is text', () => {
   const cases: [string, unknown][] = [
@@ -33,8 +33,8 @@ test('literals as Python spells them; everything else is text', () => {
   assert.deepEqual(readArguments({ continuous: 'True', gravity: -9 }), { continuous: true, gravity: -9 })
 })
 
-test('a manifest says nothing that is one machine’s own: no interpreter, no paths', (context) => {
-  const level = join(folder(context), 'level.txt')
+test('a manifest says nothing that is one machine’s own: no interpreter, no paths', () => {
+  const level = join(scratchFolder(), 'level.txt')
   writeFileSync(level, 'abc')
   const typed = { python: '/opt/python', processes: 4, stepTimeoutMs: 9, startTimeoutMs: 9, level, tracks: [level, 'oval'], laps: 3 }
   // The beginning of the SHA-256 of "abc".

@@ -8,7 +8,7 @@ const ACTIONS = Int32Array.of(0, 1)
 
 /** Two rows in one process; `options` are the stand-in's. */
 function made(context: TestContext, options: Readonly<Record<string, unknown>> = {}) {
-  const stand = fake(context)
+  const stand = fake()
   const env = makeVectorEnv('gym:Fake-v0', 2, { ...stand.options, ...options })
   context.after(() => env.close())
   const out = buffers(2, 2)

@@ -18,7 +18,7 @@ process.on('warning', (warning) => {
 
 /** Two rows over one child, begun with seed 40. */
 function begin(context: TestContext, options: Record<string, unknown>) {
-  const stand = fake(context)
+  const stand = fake()
   const env = makeVectorEnv(ID, 2, { ...stand.options, ...options })
   context.after(() => env.close())
   const out = buffers(2, 2)
@@ -51,7 +51,7 @@ test('streams go on without a seed, and restart begins the flagged rows only', (
 })
 
 test('never seeded, row i begins as if seeded with i', (context) => {
-  const env = makeVectorEnv(ID, 2, fake(context).options)
+  const env = makeVectorEnv(ID, 2, fake().options)
   context.after(() => env.close())
   const out = buffers(2, 2)
   assert.throws(() => env.step(Int32Array.of(0, 0), out), {
@@ -63,7 +63,7 @@ test('never seeded, row i begins as if seeded with i', (context) => {
 })
 
 test('rows are divided among the processes, and a lost one costs the others nothing', (context) => {
-  const stand = fake(context)
+  const stand = fake()
   const env = makeVectorEnv(ID, 5, { ...stand.options, processes: 2 })
   context.after(() => env.close())
   const out = buffers(5, 2)
@@ -189,9 +189,9 @@ test('an environment that does nothing but fail ends the run', (context) => {
   assert.deepEqual(children(), [])
 })
 
-test('a child that refuses, differs or never is ready ends it at once', (context) => {
+test('a child that refuses, differs or never is ready ends it at once', () => {
   const start = (fault: string, limit: object) => () => {
-    const env = makeVectorEnv(ID, 1, { ...fake(context).options, fault, ...limit })
+    const env = makeVectorEnv(ID, 1, { ...fake().options, fault, ...limit })
     env.reset(0, new Float32Array(2))
   }
   assert.throws(start('refuse', {}), { code: 'environment_failed', message: 'gym:Fake-v0 cannot be made: it raised ValueError: no.' })
@@ -227,8 +227,8 @@ test('close ends child and thread; a closed environment says so', async (context
   assert.ok(threads() <= threadsBefore, 'the thread is gone')
 })
 
-test('a process that ends without closing takes its children along', (context) => {
-  const stand = fake(context)
+test('a process that ends without closing takes its children along', () => {
+  const stand = fake()
   const program = `
     import { makeVectorEnv } from ${JSON.stringify(new URL('../../../src/envs/registry.ts', import.meta.url).href)}
     makeVectorEnv(${JSON.stringify(ID)}, 2, ${JSON.stringify(stand.options)}).reset(0, new Float32Array(4))
@@ -249,7 +249,7 @@ test('a child that does not leave is killed', (context) => {
 })
 
 test('one environment: no autoreset, its time limit, options of reset, truncated when its child is lost', (context) => {
-  const stand = fake(context)
+  const stand = fake()
   const env = makeEnv(ID, { ...stand.options, length: 3 })
   context.after(() => env.close())
   assert.throws(() => env.step(0), { code: 'episode_over' })
@@ -269,9 +269,9 @@ test('one environment: no autoreset, its time limit, options of reset, truncated
 })
 
 test('the registered time limit and threshold are those of Gymnasium', (context) => {
-  const env: VectorEnvironment = makeVectorEnv(ID, 1, fake(context).options)
+  const env: VectorEnvironment = makeVectorEnv(ID, 1, fake().options)
   env.close()
-  const single = makeEnv(ID, { ...fake(context).options, maxEpisodeSteps: 2 })
+  const single = makeEnv(ID, { ...fake().options, maxEpisodeSteps: 2 })
   context.after(() => single.close())
   single.reset()
   assert.equal(single.step(0).truncated, false)
@@ -283,7 +283,7 @@ test('where the system has no named pipes, the thread writes the steps', (contex
   context.after(() => {
     process.env.PATH = PATH
   })
-  const stand = fake(context)
+  const stand = fake()
   const env = makeVectorEnv(ID, 2, { ...stand.options, length: 2 })
   context.after(() => env.close())
   process.env.PATH = '/nowhere'

@@ -8,7 +8,8 @@ import { readInitialWeights } from '../../../src/policies/files/initial-weights.
 import { said } from '../../cli/fake.ts'
 import { TestDaemon } from '../../support/daemon.ts'
 import { createdWith, type Files, namesIn, refusalOf, withCrlf, written } from '../../support/own-files.ts'
-import { folder, withoutGymnasium } from './support.ts'
+import { scratchFolder } from '../../support/scratch.ts'
+import { withoutGymnasium } from './support.ts'
 
 const skip = withoutGymnasium()
 const fixture = (name: string) => join(import.meta.dirname, 'files', name)
@@ -22,31 +23,31 @@ const COURIER: Files = Object.fromEntries(
 
 test('peers with another helper module or data file cannot join, and hear which; the same files with CRLF can', {
   skip,
-}, async (context) => {
-  const manifest = await createdWith(written(context, COURIER))
+}, async () => {
+  const manifest = await createdWith(written(COURIER))
   const crlf = withCrlf(COURIER)
-  assert.equal(await refusalOf(manifest, written(context, { ...crlf, 'tariff.py': `\ufeff${crlf['tariff.py']}` })), null)
+  assert.equal(await refusalOf(manifest, written({ ...crlf, 'tariff.py': `\ufeff${crlf['tariff.py']}` })), null)
   for (const [name, from, to] of [
     ['tariff.py', '0.005', '0.05'],
     ['stops.csv', '4,3', '4,2'],
   ] as const) {
-    const refusal = await refusalOf(manifest, written(context, { ...COURIER, [name]: COURIER[name]!.replace(from, to) }))
+    const refusal = await refusalOf(manifest, written({ ...COURIER, [name]: COURIER[name]!.replace(from, to) }))
     assert.ok(refusal?.includes(`are not the same here: ${name} differs from the run's copy;`), String(refusal))
   }
   const version = `./courier.py ${createHash('sha256').update(crlf['courier.py']!).digest('hex').slice(0, 16)}`
   const released = { ...manifest, environment: { id: manifest.environment.id, version, options: {} } }
-  assert.equal(await refusalOf(released, written(context, COURIER)), null)
+  assert.equal(await refusalOf(released, written(COURIER)), null)
 })
 
 test('a file that an argument names may have other line endings and another name, and is named where it differs', {
   skip,
-}, async (context) => {
+}, async () => {
   const source = readFileSync(fixture('held_out.py'), 'utf8').replace(
     'self.moves, self.fee =',
     'open(part).close(); self.moves, self.fee =',
   )
   const peer = (name: string, text: string) => {
-    const file = written(context, { 'market.py': source, [name]: text })
+    const file = written({ 'market.py': source, [name]: text })
     return [file, { set: [`env.part=${join(dirname(file), name)}`] }] as const
   }
   const manifest = await createdWith(...peer('prices.csv', '1\n2\n'))
@@ -57,8 +58,8 @@ test('a file that an argument names may have other line endings and another name
 
 test('modules count wherever they are imported, and what is installed, written or only for a script does not', {
   skip,
-}, async (context) => {
-  const file = written(context, {
+}, async () => {
+  const file = written({
     'task/world.py': `import importlib, os, pathlib, sys
 import gymnasium as gym
 HERE = pathlib.Path(__file__).parent
@@ -99,8 +100,8 @@ if __name__ == "__main__":
   assert.equal(await refusalOf(manifest, file, { resume: true, set: ['env.stepTimeoutMs=9000'] }), null)
 })
 
-test('envs --check prints the list as --include and --exclude correct it', { skip }, async (context) => {
-  const file = written(context, { ...COURIER, 'maps/town.txt': '' })
+test('envs --check prints the list as --include and --exclude correct it', { skip }, async () => {
+  const file = written({ ...COURIER, 'maps/town.txt': '' })
   const { code, out } = await said(['envs', '--check', file, '--include', join(dirname(file), 'maps'), '--exclude', 'stops.csv'])
   assert.equal(code, 0, out)
   assert.match(out, /^Peers compare these files.*: courier\.py, maps\/town\.txt, tariff\.py\.$/m)
@@ -121,7 +122,7 @@ test('a policy is evaluated on a test split, and the difference is reported', { 
 test('a harder level begins with the weights and the statistics of an easier one', { skip }, async (context) => {
   const start = async (name: string, ...flags: string[]) => {
     const words = ['start', '--env', fixture('curriculum.py'), '--no-http', ...flags]
-    const run = TestDaemon.spawn(context, words, { dataDir: join(folder(context), name) })
+    const run = TestDaemon.spawn(context, words, { dataDir: join(scratchFolder(), name) })
     assert.equal((await run.ended).code, 0)
     return { run, ...(await readInitialWeights(run.dataDir)) }
   }

@@ -7,17 +7,18 @@ import { join } from 'node:path'
 import { describe, type TestContext, test } from 'node:test'
 import { findEnvironment, makeEnv, makeVectorEnv } from '../../../src/envs/registry.ts'
 import { seededRandom } from '../../../src/util/random.ts'
-import { buffers, children, command, folder, imports, isAlive, remaining, withoutGymnasium } from './support.ts'
+import { scratchFolder } from '../../support/scratch.ts'
+import { buffers, children, command, imports, isAlive, remaining, withoutGymnasium } from './support.ts'
 
 /** A python3 in which the environments of environments.py are registered. */
-function ownEnvironments(context: TestContext): { python: string } {
-  const path = folder(context)
+function ownEnvironments(): { python: string } {
+  const path = scratchFolder()
   copyFileSync(join(import.meta.dirname, 'environments.py'), join(path, 'sitecustomize.py'))
-  return { python: command(context, `PYTHONPATH="${path}" exec python3 "$@"`) }
+  return { python: command(`PYTHONPATH="${path}" exec python3 "$@"`) }
 }
 
 function makeOwn(context: TestContext, name: string, rows = 2) {
-  const env = makeVectorEnv(`gym:${name}-v0`, rows, ownEnvironments(context))
+  const env = makeVectorEnv(`gym:${name}-v0`, rows, ownEnvironments())
   context.after(() => env.close())
   const out = buffers(rows, env.observationSpace.low.length)
   env.reset(0, out.observations)
@@ -26,7 +27,7 @@ function makeOwn(context: TestContext, name: string, rows = 2) {
 
 describe('Gymnasium', { skip: withoutGymnasium() }, () => {
   test('an environment that draws nothing says why there is no picture', (context) => {
-    const env = makeVectorEnv('gym:Integers-v0', 1, { ...ownEnvironments(context), render_mode: 'rgb_array' })
+    const env = makeVectorEnv('gym:Integers-v0', 1, { ...ownEnvironments(), render_mode: 'rgb_array' })
     context.after(() => env.close())
     env.reset(0, buffers(1, env.observationSpace.low.length).observations)
     assert.throws(() => env.render!(0), { code: 'no_picture', message: /^gym:Integers-v0 renders no frame: it .+\.$/ })
@@ -149,10 +150,10 @@ describe('Gymnasium', { skip: withoutGymnasium() }, () => {
     assert.throws(() => makeEnv('gym:ALE/Ponk-v5'), { code: 'unknown_environment', message: /did you mean gym:ALE\/Pong-v5/ })
   })
 
-  test('Gymnasium without the package of a namespace', (context) => {
-    const path = folder(context)
+  test('Gymnasium without the package of a namespace', () => {
+    const path = scratchFolder()
     copyFileSync(join(import.meta.dirname, 'no-ale.py'), join(path, 'sitecustomize.py'))
-    const python = command(context, `PYTHONPATH="${path}" exec python3 "$@"`)
+    const python = command(`PYTHONPATH="${path}" exec python3 "$@"`)
     assert.throws(() => makeEnv('gym:ALE/Pong-v5', { python }), {
       code: 'python_package_missing',
       message: `gym:ALE/Pong-v5 needs the Python package ale-py, which "${python}" does not have; install it with: ${python} -m pip install ale-py`,

@@ -8,7 +8,8 @@ import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
 import { makeVectorEnv } from '../../../src/envs/registry.ts'
 import { mostlyWaits, paysForWorkers } from '../../../src/learn/machine/plan.ts'
 import { pythonStepCost } from '../../../src/platform/node/threads/task-times.ts'
-import { buffers, children, folder, withoutGymnasium } from './support.ts'
+import { scratchFolder } from '../../support/scratch.ts'
+import { buffers, children, withoutGymnasium } from './support.ts'
 
 const idOf = (file: string, options: Readonly<Record<string, unknown>>) => chooseTask(join(import.meta.dirname, file), options).id
 
@@ -21,7 +22,7 @@ describe('lanes', { skip: withoutGymnasium() }, () => {
   })
 
   test('a lane that is held up, or whose process is killed, holds up no other', (context) => {
-    const gate = join(folder(context), 'gate')
+    const gate = join(scratchFolder(), 'gate')
     const options = { gate, processes: 2 }
     const faults: string[] = []
     const vector = makeVectorEnv(idOf('workers.py', options), 2, options, { first: 0, tell: (fault) => faults.push(fault) })

@@ -4,7 +4,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { said } from '../../cli/fake.ts'
-import { folder, withoutGymnasium } from './support.ts'
+import { scratchFolder } from '../../support/scratch.ts'
+import { withoutGymnasium } from './support.ts'
 
 const SOURCE = `import gymnasium as gym
 import numpy as np
@@ -14,8 +15,8 @@ class Task(gym.Env):
     action_space = gym.spaces.Discrete(2)
 `
 
-test('4000 x 4000 pixels are refused with their size and the limit', { skip: withoutGymnasium() }, async (context) => {
-  const file = join(folder(context), 'large.py')
+test('4000 x 4000 pixels are refused with their size and the limit', { skip: withoutGymnasium() }, async () => {
+  const file = join(scratchFolder(), 'large.py')
   writeFileSync(file, SOURCE)
   const { code, err } = await said(['start', '--env', file, '--dry-run'])
   assert.match(err, /\(4000, 4000\), uint8\), with 16000000 numbers where the limit is 4194304, .* makes it smaller/)

@@ -6,7 +6,8 @@ import { describe, test } from 'node:test'
 import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
 import { makeVectorEnv } from '../../../src/envs/registry.ts'
 import { examine } from '../../../src/platform/node/modules/trying.ts'
-import { folder, withoutGymnasium } from './support.ts'
+import { scratchFolder } from '../../support/scratch.ts'
+import { withoutGymnasium } from './support.ts'
 
 const WALK = `import gymnasium
 class Walk(gymnasium.Env):
@@ -30,15 +31,15 @@ describe('arguments of a task in Python', { skip: withoutGymnasium() }, () => {
     ['make(**options): return Walk(**options)', {}, /cannot be made without level; give it with --set env\.level=VALUE\./],
   ]
   for (const [make, typed, message] of cases) {
-    test(`${make}, with ${JSON.stringify(typed)}`, (context) => {
-      const file = join(folder(context), 'walk.py')
+    test(`${make}, with ${JSON.stringify(typed)}`, () => {
+      const file = join(scratchFolder(), 'walk.py')
       writeFileSync(file, `${WALK}def ${make}\n`)
       assert.throws(() => chooseTask(file, typed), { message })
     })
   }
 
-  test('one that cannot be made without being told how it is drawn', (context) => {
-    const file = join(folder(context), 'drawn.py')
+  test('one that cannot be made without being told how it is drawn', () => {
+    const file = join(scratchFolder(), 'drawn.py')
     writeFileSync(file, `${WALK.replaceAll('level', 'render_mode')}    def reset(self, *, seed=None, options=None): return [0], {}\n`)
     const options = { render_mode: 'rgb_array' }
     const env = makeVectorEnv(chooseTask(file, options).id, 1, options)
@@ -46,8 +47,8 @@ describe('arguments of a task in Python', { skip: withoutGymnasium() }, () => {
     env.close()
   })
 
-  test('what is wrong with a file is said of the path that was typed, and where', (context) => {
-    const file = join(folder(context), 'wrong.py')
+  test('what is wrong with a file is said of the path that was typed, and where', () => {
+    const file = join(scratchFolder(), 'wrong.py')
     for (const [text, message] of [
       ['x = (\n', /wrong\.py raised SyntaxError: .+ \(wrong\.py, line 1\); correct it\.$/],
       ['from . import const\n', /is a part of a package, .* gym:PACKAGE:ID/],
@@ -58,8 +59,8 @@ describe('arguments of a task in Python', { skip: withoutGymnasium() }, () => {
     }
   })
 
-  test('what an environment forgets, or has as Gym had it, is named', (context) => {
-    const file = join(folder(context), 'old.py')
+  test('what an environment forgets, or has as Gym had it, is named', () => {
+    const file = join(scratchFolder(), 'old.py')
     const env = WALK.replace('level', 'level=1')
     const reset = (returned: string) => `    def reset(self, *, seed=None, options=None): return ${returned}\n`
     for (const [text, message] of [
@@ -72,8 +73,8 @@ describe('arguments of a task in Python', { skip: withoutGymnasium() }, () => {
     }
   })
 
-  test('an exception in a step is what a check tells, rather than what follows from it', (context) => {
-    const path = join(folder(context), 'rules.py')
+  test('an exception in a step is what a check tells, rather than what follows from it', () => {
+    const path = join(scratchFolder(), 'rules.py')
     const step = `    def reset(self, *, seed=None, options=None):
         self.t = 0
         return [0], {}

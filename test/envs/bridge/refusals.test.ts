@@ -28,37 +28,34 @@ test('no Python', () => {
   })
 })
 
-test('Python without gymnasium', (context) => {
+test('Python without gymnasium', () => {
   // Without its site-packages any Python is one.
-  const python = command(context, 'exec python3 -I -S "$@"')
+  const python = command('exec python3 -I -S "$@"')
   assert.throws(() => makeEnv('gym:CartPole-v1', { python }), {
     code: 'python_package_missing',
     message: `gym:CartPole-v1 needs the Python package gymnasium, which "${python}" does not have; install it with: ${python} -m pip install gymnasium`,
   })
 })
 
-test('a command that is no Python, says nothing, nonsense, or nothing in time', (context) => {
+test('a command that is no Python, says nothing, nonsense, or nothing in time', () => {
   const refused = (options: Record<string, unknown>, message: RegExp) =>
     assert.throws(() => makeEnv('gym:Fake-v0', options), { code: 'environment_failed', message })
   refused(
-    { python: command(context, 'echo "no such module" >&2; exit 4') },
+    { python: command('echo "no such module" >&2; exit 4') },
     /cannot be made: ".*" ended with code 4 \(its last output: no such module\)/,
   )
-  refused(fake(context, 'true').options, /ended with code 0/)
+  refused(fake('true').options, /ended with code 0/)
   refused(
-    fake(context, `echo '{"description": {"observation": {"parts": [{"shape": [-1]}]}}}'`).options,
+    fake(`echo '{"description": {"observation": {"parts": [{"shape": [-1]}]}}}'`).options,
     /described gym:Fake-v0 in a way that makes no sense/,
   )
-  refused({ ...fake(context, 'exec sleep 60').options, startTimeoutMs: 500 }, /was not ready after 500 ms .* startTimeoutMs/)
+  refused({ ...fake('exec sleep 60').options, startTimeoutMs: 500 }, /was not ready after 500 ms .* startTimeoutMs/)
 })
 
-test('a space that the bridge cannot carry is named', (context) => {
+test('a space that the bridge cannot carry is named', () => {
   assert.throws(
     () =>
-      makeEnv(
-        'gym:Fake-v0',
-        fake(context, `echo '{"refusal": {"code": "space", "which": "action", "space": "Text(4)", "why": "kind"}}'`).options,
-      ),
+      makeEnv('gym:Fake-v0', fake(`echo '{"refusal": {"code": "space", "which": "action", "space": "Text(4)", "why": "kind"}}'`).options),
     {
       code: 'unsupported_space',
       message: /^gym:Fake-v0 has the action space Text\(4\), which has no numbers to learn from; put a wrapper around the environment/,
@@ -80,8 +77,8 @@ test('options are judged before Python is asked', () => {
   }
 })
 
-test('more memory than the bridge takes', (context) => {
-  const wide = fake(context, `echo '${JSON.stringify({ description: described(1_000) })}'`)
+test('more memory than the bridge takes', () => {
+  const wide = fake(`echo '${JSON.stringify({ description: described(1_000) })}'`)
   assert.throws(() => makeVectorEnv('gym:Fake-v0', 100_000, wide.options), {
     code: 'shape',
     message: /^100000 rows of gym:Fake-v0 would need \d+ MiB of shared memory, but the bridge takes at most \d+; use fewer rows\.$/,

@@ -7,8 +7,9 @@ import { type TestContext, test } from 'node:test'
 import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
 import { makeVectorEnv } from '../../../src/envs/registry.ts'
 import { examine } from '../../../src/platform/node/modules/trying.ts'
+import { scratchFolder } from '../../support/scratch.ts'
 import { assertAllEnded, freePort, livesIn, running, simulator } from '../../support/simulators.ts'
-import { buffers, children, folder, withoutGymnasium } from './support.ts'
+import { buffers, children, withoutGymnasium } from './support.ts'
 
 const skip = withoutGymnasium()
 
@@ -30,14 +31,14 @@ function checked(name: string, options: Options = {}, instances?: number) {
 }
 
 test('every instance is closed, the describing one too, each with time to finish', { skip }, (context) => {
-  const log = join(folder(context), 'life.log')
+  const log = join(scratchFolder(), 'life.log')
   begun(context, 'simulator_child.py', 3, { log, close_seconds: 0.4 }).env.close()
   assert.equal(livesIn(log).made.length, 4)
   assertAllEnded(log)
 })
 
 test('the simulators of a Python process that crashed are gone before the next one starts', { skip }, (context) => {
-  const log = join(folder(context), 'life.log')
+  const log = join(scratchFolder(), 'life.log')
   const { env, step, told } = begun(context, 'simulator_child.py', 2, { log })
   const before = running(livesIn(log).made)
   assert.equal(before.length, 2)
@@ -49,7 +50,7 @@ test('the simulators of a Python process that crashed are gone before the next o
 })
 
 test('a step that hangs is interrupted so that the instances are closed', { skip }, (context) => {
-  const log = join(folder(context), 'life.log')
+  const log = join(scratchFolder(), 'life.log')
   const { env } = begun(context, 'simulator_child.py', 2, { log, step_seconds: 1_000 })
   env.begin!(Int32Array.of(0, 0))
   env.close()
@@ -67,7 +68,7 @@ test('one port: the refusal names the ways out, and both work', { skip }, async 
   const port = await freePort()
   assert.match(checked('fixed_port.py', { port }).problems.join(), /Address already in use.*--set environments=1.*\{index\+5000\}/)
   assert.deepEqual(checked('fixed_port.py', { port }, 1).problems, [])
-  const log = join(folder(context), 'life-{index+10}.log')
+  const log = join(scratchFolder(), 'life-{index+10}.log')
   const { env } = begun(context, 'simulator_child.py', 3, { log, processes: 2 })
   const open = [10, 11, 12].map((index) => running(livesIn(log.replace('{index+10}', String(index))).made).length)
   env.close()
@@ -103,8 +104,8 @@ test('long episodes get no advice that would cut them', { skip }, () => {
   assert.doesNotMatch(checked('long_episodes.py', {}, 1).said, /nothing limits|maxEpisodeSteps=\d/)
 })
 
-test('an environment of the old package gym is named as such', { skip }, (context) => {
-  const path = folder(context)
+test('an environment of the old package gym is named as such', { skip }, () => {
+  const path = scratchFolder()
   copyFileSync(simulator('old_gym.py'), join(path, 'old_gym.py'))
   writeFileSync(join(path, 'gym.py'), 'from gymnasium import spaces\nclass Env: pass\n')
   assert.throws(() => chooseTask(join(path, 'old_gym.py'), {}), { message: /old package gym; port it: import gymnasium as gym/ })

@@ -5,7 +5,8 @@ import { join } from 'node:path'
 import { describe, type TestContext, test } from 'node:test'
 import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
 import { findEnvironment, makeEnv, makeVectorEnv } from '../../../src/envs/registry.ts'
-import { buffers, folder, withoutGymnasium } from './support.ts'
+import { scratchFolder } from '../../support/scratch.ts'
+import { buffers, withoutGymnasium } from './support.ts'
 
 // Where Python finds everything.py.
 process.env.PYTHONPATH = import.meta.dirname
@@ -169,7 +170,7 @@ describe('spaces of Gymnasium', { skip: withoutGymnasium() }, () => {
 
 /** `count` environments of a task in a file of its own. */
 function fileEnv(context: TestContext, name: string, text: string, count: number, tell: (message: string) => void = assert.fail) {
-  const file = join(folder(context), name)
+  const file = join(scratchFolder(), name)
   writeFileSync(file, text)
   const env = makeVectorEnv(chooseTask(file, {}).id, count, {}, { first: 0, tell })
   context.after(() => env.close())

@@ -1,24 +1,16 @@
 /** What the tests of the bridge share: a stand-in for Python, the processes of this one, and buffers. */
 import { execFileSync, spawnSync } from 'node:child_process'
-import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { TestContext } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import type { Description } from '../../../src/envs/python/tasks/description.ts'
 import type { VectorBuffers } from '../../../src/envs/types.ts'
-
-/** A folder that goes with its test. */
-export function folder(context: TestContext): string {
-  const path = mkdtempSync(join(tmpdir(), 'grapevine-bridge-'))
-  context.after(() => rmSync(path, { recursive: true, force: true }))
-  return path
-}
+import { scratchFolder } from '../../support/scratch.ts'
 
 /** A command that runs `script` of the shell, called python3, in a folder of its own. */
-export function command(context: TestContext, script: string): string {
-  const path = join(folder(context), 'python3')
+export function command(script: string): string {
+  const path = join(scratchFolder(), 'python3')
   writeFileSync(path, `#!/bin/sh\n${script}\n`)
   chmodSync(path, 0o755)
   return path
@@ -48,16 +40,16 @@ const DESCRIBED = JSON.stringify({ description: described() })
  * The stand-in for Python as options of an environment, and the ids of its processes in the order in which they began. `describe` is what
  * the shell does where Python would describe the environment.
  */
-export function fake(
-  context: TestContext,
-  describe = `echo '${DESCRIBED}'`,
-): { readonly options: { python: string; starts: string }; readonly pids: () => number[] } {
-  const starts = join(folder(context), 'starts')
+export function fake(describe = `echo '${DESCRIBED}'`): {
+  readonly options: { python: string; starts: string }
+  readonly pids: () => number[]
+} {
+  const starts = join(scratchFolder(), 'starts')
   writeFileSync(starts, '')
   const { observation, action, mask, agents } = described()
   const form = JSON.stringify({ observation, action, mask, agents })
   const serve = `FAKE_FORM='${form}' exec "${process.execPath}" "${FAKE}" "$@"`
-  const python = command(context, `if [ "$2" = --describe ]; then cat >/dev/null; ${describe}; else ${serve}; fi`)
+  const python = command(`if [ "$2" = --describe ]; then cat >/dev/null; ${describe}; else ${serve}; fi`)
   return { options: { python, starts }, pids: () => readFileSync(starts, 'utf8').trim().split('\n').map(Number) }
 }
 

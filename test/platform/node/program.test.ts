@@ -124,9 +124,8 @@ test('the end of a program is heard', async (context) => {
   await link.ended
 })
 
-test('what cannot be averaged is refused before anything is written', (context) => {
-  const spoken = (parameters: readonly number[], said?: object) =>
-    refusal(() => readProgramOffer(offered(context, parameters, said))).message
+test('what cannot be averaged is refused before anything is written', () => {
+  const spoken = (parameters: readonly number[], said?: object) => refusal(() => readProgramOffer(offered(parameters, said))).message
   assert.match(spoken([1, 2, Number.POSITIVE_INFINITY]), /^The parameter b is not finite: it holds Infinity/)
   const whole = { ...SPEC, parameters: [{ name: 'steps', shape: [1], type: 'int64' }] }
   assert.match(spoken([1], { spec: whole }), /^The parameter steps is int64, and numbers of type float16, float32, float64 can be averaged/)
@@ -134,8 +133,8 @@ test('what cannot be averaged is refused before anything is written', (context) 
   assert.match(refusal(() => readProgramOffer('/nowhere')).message, /let the program start its daemon/)
 })
 
-test('a daemon whose program has ended meanwhile removes what it left', async (context) => {
-  const folder = offered(context, [1, 2, 3])
+test('a daemon whose program has ended meanwhile removes what it left', async () => {
+  const folder = offered([1, 2, 3])
   await assert.rejects(ProgramLink.connect(readProgramOffer(folder)), {
     code: 'program',
     message: /^The program that started this daemon has ended/,
@@ -143,8 +142,8 @@ test('a daemon whose program has ended meanwhile removes what it left', async (c
   assert.ok(!existsSync(folder))
 })
 
-test('a checkpoint is exported as its parameters, each with its name and shape', async (context) => {
-  const folder = offered(context, [1, 2, 3])
+test('a checkpoint is exported as its parameters, each with its name and shape', async () => {
+  const folder = offered([1, 2, 3])
   const averaging = { strategy: 'broadcast', period: 1, codec: 'f32', partner: 'all', robust: 'clip' }
   const manifestBytes = encodeManifest({ protocol: [1, 0], name: 'toy', averaging, seed: 1, nonce: '0'.repeat(32), program: SPEC })
   const facts = {
