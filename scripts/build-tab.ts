@@ -92,7 +92,21 @@ const LEFT_OUT: readonly [RegExp, string | ((text: string) => string)][] = [
   ],
   // It has the built-in environments alone, and nobody types their names there.
   [/src\/envs\/singles\/mended-vector\.ts$/, 'export const mendedVector = null'],
+  [/src\/envs\/singles\/mending\.ts$/, 'export const mended = (make) => make()'],
+  [
+    /src\/peer\/joining\/same-environment\.ts$/,
+    `export const environmentFault = ({ environment: { id, version, files } }, here) =>
+      files?.included ? 'it includes files, and a browser tab reads none'
+      : version === here.version ? null : 'environment ' + id + ' is version ' + version + ' there and ' + here.version + ' here'`,
+  ],
   [/src\/envs\/pettingzoo-names\.ts$/, 'export const pettingZooMeant = () => null'],
+  // No training loop starts it, so all that is left is the refusal of a run that needs one.
+  [
+    /src\/peer\/joining\/program-run\.ts$/,
+    (text) => `import { GrapevineError } from '../../util/errors.ts'
+      export const programRun = null, checkProgram = ({ program }) => { throw noProgram(program.task) }
+      ${text.slice(text.indexOf('function noProgram'))}`,
+  ],
   // It makes no evaluations during training.
   [/src\/peer\/evaluations\.ts$/, 'export const Evaluations = null'],
   [/src\/learn\/evaluate\/replica-evaluation\.ts$/, 'export const InlineEvaluator = null'],

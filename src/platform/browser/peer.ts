@@ -36,10 +36,9 @@ import { playInTab } from './play.ts'
 import { tabRandom } from './random.ts'
 import { tabPace, tabSettings } from './settings.ts'
 import { openStorage } from './storage.ts'
+import { fetchEnvironment } from './substitutes/environments.ts'
 import { fetchExchanges } from './substitutes/exchanges.ts'
 import { fetchKernels } from './substitutes/kernels.ts'
-import { fetchPhysics } from './substitutes/lander.ts'
-import { fetchGames } from './substitutes/minatar.ts'
 import { fetchPushSum } from './substitutes/push-sum.ts'
 import { joinedRun } from './substitutes/swarm/transport.ts'
 import { TimeShare } from './time-share.ts'
@@ -121,7 +120,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
     return { run, adopted }
   }
   const { run, adopted } = await obtain().catch(async (error: unknown) => {
-    if ((await fetchPhysics()) || (await fetchGames())) return obtain()
+    if (await fetchEnvironment()) return obtain()
     throw error
   })
   if (run.manifest.averaging.strategy !== 'broadcast') await Promise.all([fetchExchanges(), fetchPushSum()])

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { tabPath } from '../../../src/platform/browser/path.ts'
 import { openStorage } from '../../../src/platform/browser/storage.ts'
+import * as environments from '../../../src/platform/browser/substitutes/environments.ts'
 import { readFileSync } from '../../../src/platform/browser/substitutes/files.ts'
 import { Helpers } from '../../../src/platform/browser/substitutes/kernel-helper.ts'
 import { fetchKernels } from '../../../src/platform/browser/substitutes/kernels.ts'
-import * as lander from '../../../src/platform/browser/substitutes/lander.ts'
 import { gymEnvironment } from '../../../src/platform/browser/substitutes/python.ts'
 import * as digests from '../../../src/platform/browser/substitutes/sha256.ts'
 import * as identity from '../../../src/platform/browser/substitutes/swarm/identity.ts'
@@ -39,11 +39,19 @@ test('the way in names the run by more digits than can be guessed, and not by al
   assert.equal(tabPath('0123456789abcdef'.repeat(4)), `/swarm/${'0123456789abcdef'.repeat(2)}`)
 })
 
-test('physics come once a run has asked for them', async () => {
-  assert.equal(await lander.fetchPhysics(), false)
-  assert.throws(() => new lander.LanderRows(1, false), { code: 'not_loaded', message: 'LunarLander is not loaded yet.' })
-  assert.equal(await lander.fetchPhysics(), true)
-  assert.equal(new lander.LanderRows(2, false).count, 2)
+test('an environment comes once a run has asked for it', async () => {
+  assert.equal(await environments.fetchEnvironment(), false)
+  for (const [name, make] of Object.entries({
+    Acrobot: () => new environments.AcrobotRows(2),
+    MountainCar: () => new environments.MountainCarRows(2),
+    Pendulum: () => new environments.PendulumRows(2),
+    LunarLander: () => new environments.LanderRows(2, false),
+  })) {
+    assert.throws(make, { code: 'not_loaded', message: `${name} is not loaded yet.` })
+    assert.equal(await environments.fetchEnvironment(), true)
+    assert.equal(make().count, 2)
+  }
+  assert.equal(new environments.MountainCarContinuousRows(2).count, 2)
 })
 
 test('a browser that keeps nothing is named as the cause', async (context) => {

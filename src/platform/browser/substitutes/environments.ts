@@ -1,0 +1,47 @@
+/** Built-in environments that a tab loads once a run has asked for one. LunarLander's physics alone weigh a sixth of all else. */
+import type * as acrobot from '../../../envs/builtin/classic/acrobot.ts'
+import type * as car from '../../../envs/builtin/classic/mountain-car.ts'
+import type * as pendulum from '../../../envs/builtin/classic/pendulum.ts'
+import type * as lander from '../../../envs/builtin/lander/lander.ts'
+import type * as games from '../../../envs/builtin/minatar/games.ts'
+import { GrapevineError } from '../../../util/errors.ts'
+
+let wanted: (() => Promise<void>) | null = null
+
+/** Stands for a class or a function until `load` has replaced it. */
+function notYet<T>(name: string, load: () => Promise<void>): T {
+  function ask(): never {
+    wanted = load
+    throw new GrapevineError('not_loaded', 'local', `${name} is not loaded yet.`)
+  }
+  return ask as T
+}
+
+export let AcrobotRows: typeof acrobot.AcrobotRows = notYet('Acrobot', async () => {
+  ;({ AcrobotRows } = await import('../../../envs/builtin/classic/acrobot.ts'))
+})
+
+export let MountainCarRows: typeof car.MountainCarRows = notYet('MountainCar', loadCars)
+export let MountainCarContinuousRows: typeof car.MountainCarContinuousRows = notYet('MountainCarContinuous', loadCars)
+
+async function loadCars(): Promise<void> {
+  ;({ MountainCarRows, MountainCarContinuousRows } = await import('../../../envs/builtin/classic/mountain-car.ts'))
+}
+
+export let PendulumRows: typeof pendulum.PendulumRows = notYet('Pendulum', async () => {
+  ;({ PendulumRows } = await import('../../../envs/builtin/classic/pendulum.ts'))
+})
+
+export let LanderRows: typeof lander.LanderRows = notYet('LunarLander', async () => {
+  ;({ LanderRows } = await import('../../../envs/builtin/lander/lander.ts'))
+})
+
+export let makeGame: typeof games.makeGame = notYet('MinAtar', async () => {
+  ;({ makeGame } = await import('../../../envs/builtin/minatar/games.ts'))
+})
+
+/** Whether somebody asked for one, who may now ask again. */
+export async function fetchEnvironment(): Promise<boolean> {
+  await wanted?.()
+  return wanted !== null
+}
