@@ -1,6 +1,7 @@
 /**
  * The event lines of a daemon: a contract (one JSON object per line with `--json`). Unknown numbers are null.
  */
+import type { InfoMetrics } from '../ports/info.ts'
 import type { MachineUse } from '../ports/machine.ts'
 
 export type PeerState = 'connecting' | 'alive' | 'silent' | 'left' | 'banned'
@@ -32,7 +33,7 @@ export type PeerEvent =
   | { readonly event: 'joined'; readonly run: string; readonly from: string; readonly version: number; readonly digest: string }
   | { readonly event: 'served'; readonly peer: string; readonly version: number; readonly digest: string }
   | { readonly event: 'peer'; readonly id: string; readonly state: PeerState }
-  | {
+  | ({
       readonly event: 'stats'
       readonly steps: number
       readonly updates: number
@@ -44,7 +45,7 @@ export type PeerEvent =
       readonly bytesIn: number
       readonly bytesOut: number
       readonly swarm?: SwarmTotals
-    }
+    } & InfoMetrics)
   /** One per author mixed. `distance`: norm of the difference over the norm of the own parameters; `staleness` in updates; `bytes` of the frame. */
   | {
       readonly event: 'mix'
@@ -55,14 +56,17 @@ export type PeerEvent =
       readonly stalenessMs: number | null
       readonly bytes: number
     }
-  /** Mean raw returns of this peer's replica after `steps` environment steps, over `episodes` each; `stochastic` null: it acts greedily only. */
-  | {
+  /**
+   * Mean raw returns of this peer's replica after `steps` environment steps, over `episodes` each; `stochastic` null: it acts greedily only. Metrics
+   * from `info` are of the greedy episodes.
+   */
+  | ({
       readonly event: 'evaluation'
       readonly steps: number
       readonly deterministic: number | null
       readonly stochastic: number | null
       readonly episodes: number
-    }
+    } & InfoMetrics)
   | HostEvent
   | { readonly event: 'refused'; readonly peer: string; readonly code: string }
   | { readonly event: 'warning'; readonly code: string; readonly message: string }
@@ -81,7 +85,7 @@ export interface HostEvent {
 }
 
 /** What `status` prints and the library's `status()` returns. */
-export interface PeerStatus {
+export interface PeerStatus extends InfoMetrics {
   readonly peer: string
   /** What trusted peers call this one; absent: it has no name. */
   readonly peerName?: string

@@ -28,6 +28,11 @@ export function mean(value: number | null): string {
   return rounded === 0 || Math.abs(rounded) >= 1 ? value.toFixed(1) : String(rounded)
 }
 
+/** A rate: 0.873 -> "87.3%", 1 -> "100%" */
+export function percent(rate: number): string {
+  return `${Number((100 * rate).toPrecision(3))}%`
+}
+
 /** A distance: two significant digits, small ones in scientific notation. */
 export function distance(value: number | null): string {
   if (value === null) return UNKNOWN

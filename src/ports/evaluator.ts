@@ -2,10 +2,11 @@
  * Evaluation as the peer sees it: a frozen replica plays whole episodes beside training, in a thread of its own (daemon) or inline on virtual
  * time (simulator), and training notices nothing. Values are structured-cloneable.
  */
+import type { InfoMetrics } from './info.ts'
 import type { Replica } from './learner.ts'
 
-/** Mean raw returns over the episodes of one evaluation. */
-export interface EvaluationReturns {
+/** Mean raw returns over the episodes of one evaluation; metrics from `info` are of the greedy ones. */
+export interface EvaluationReturns extends InfoMetrics {
   /** Of the likeliest actions. */
   readonly deterministic: number
   /** Of sampled actions; null where the policy samples none. */

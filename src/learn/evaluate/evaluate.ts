@@ -12,6 +12,7 @@
 import type { Engine } from '../../engines/engine.ts'
 import type { EpisodeEnd } from '../../envs/agents/running-episodes.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
+import type { InfoMetrics } from '../../ports/info.ts'
 import type { NetworkSpec } from '../../ports/learner.ts'
 import { seededRandom } from '../../util/random.ts'
 import { EVALUATION_EPISODE_STEPS } from '../limits.ts'
@@ -26,7 +27,7 @@ export interface EvaluationOptions {
   readonly seed: number
 }
 
-export interface Evaluation {
+export interface Evaluation extends InfoMetrics {
   /** Raw returns [episodes], in the order of the environments, each one's in the order played. */
   readonly returns: Float64Array
   /** Lengths in steps [episodes]. */
