@@ -44,3 +44,9 @@ export const CHECK_STAGE_MS = 90_000
 /** Episodes of `eval` and their seed, unless others are given, and of `export --of swarm`: the mean is then known to a tenth of the deviation. */
 export const EVAL_EPISODES = 100
 export const EVAL_SEED = 1
+
+/** Digits of a run's id in a table, as `status` shows them: two runs of one machine never share 48 bits. */
+export const SHOWN_RUN_DIGITS = 12
+
+/** Runs that an error lists: the message stays on one screen. */
+export const MAX_CANDIDATE_RUNS = 15

@@ -20,6 +20,7 @@ import { addMeet } from './commands/meet.ts'
 import { addPause, addResume } from './commands/pause.ts'
 import { addPeers } from './commands/peers.ts'
 import { addReport } from './commands/report.ts'
+import { addRuns } from './commands/runs.ts'
 import { addSimulate } from './commands/simulate.ts'
 import { addStart } from './commands/start.ts'
 import { addStatus } from './commands/status.ts'
@@ -81,7 +82,8 @@ function buildProgram(context: Context, finish: (code: number) => void): Command
       getOutHelpWidth: () => Math.min(80, out.columns),
       getErrHelpWidth: () => Math.min(80, err.columns),
     })
-    .addHelpText('after', examples('grapevine start --help'))
+    // Without an empty line, so that it fits a small terminal.
+    .addHelpText('after', examples('grapevine start --help').trimStart())
   for (const add of [
     addStart,
     addJoin,
@@ -93,6 +95,7 @@ function buildProgram(context: Context, finish: (code: number) => void): Command
     addMeet,
     addKeygen,
     addPeers,
+    addRuns,
     addEval,
     addExport,
     addReport,

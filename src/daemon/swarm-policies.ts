@@ -3,6 +3,7 @@
  * holds the folder for a moment, and dials the peers that it lists with the folder's identity, secret and swarm key. It listens on no port.
  */
 import { resolve } from 'node:path'
+import type { PeerStatus } from '../observe/events.ts'
 import { type Fetched, KeptPolicies } from '../peer/policies/kept.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { askDaemon } from '../platform/node/control.ts'
@@ -26,10 +27,13 @@ export interface SwarmFetch {
   readonly failure: string | null
 }
 
-/** Never rejects. */
-export async function fetchSwarmPolicies(folder: string): Promise<SwarmFetch> {
+/** `run`: its id; empty: the one that was saved last. Never rejects. */
+export async function fetchSwarmPolicies(folder: string, run = ''): Promise<SwarmFetch> {
   try {
-    return { fetched: await ((await lockHolder(resolve(folder))) === null ? visit(folder) : askToFetch(folder)), failure: null }
+    if ((await lockHolder(resolve(folder))) === null) return { fetched: await visit(folder, run), failure: null }
+    if (run !== '' && ((await askDaemon(folder, 'status')) as PeerStatus).run !== run)
+      return { fetched: {}, failure: 'The peer of this data folder is training another run.' }
+    return { fetched: await askToFetch(folder), failure: null }
   } catch (error) {
     return { fetched: {}, failure: messageOf(error) }
   }
@@ -43,8 +47,8 @@ async function askToFetch(folder: string): Promise<Fetched> {
   }
 }
 
-async function visit(path: string): Promise<Fetched> {
-  const own = await loadCheckpoint(folderStorage(resolve(path)), path)
+async function visit(path: string, digits: string): Promise<Fetched> {
+  const own = await loadCheckpoint(folderStorage(resolve(path)), path, digits)
   const { run, peer: author } = own.facts
   const roster = await loadRoster(folderStorage(resolve(path)), run)
   if (roster.peers.length === 0) return {}

@@ -21,11 +21,10 @@ export function compact(value: number | null): string {
   return String(value < 9.95 ? Number(value.toFixed(1)) : Math.round(value))
 }
 
-/** A mean return: one decimal, or three digits where it is smaller than 1: 0.947. */
+/** A return, with at least three significant digits: 476.2, 8.25, 0.500, 0.00123. */
 export function mean(value: number | null): string {
   if (value === null) return UNKNOWN
-  const rounded = Number(value.toPrecision(3))
-  return rounded === 0 || Math.abs(rounded) >= 1 ? value.toFixed(1) : String(rounded)
+  return value === 0 || Math.abs(value) >= 10 ? value.toFixed(1) : value.toPrecision(3)
 }
 
 /** A rate: 0.873 -> "87.3%", 1 -> "100%" */

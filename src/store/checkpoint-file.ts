@@ -42,10 +42,13 @@ export interface CheckpointFacts {
   readonly joined?: true | undefined
 }
 
-export interface Checkpoint {
+export interface CheckpointHeader {
   readonly facts: CheckpointFacts
   /** As encoded by the run's founder. */
   readonly manifestBytes: Uint8Array
+}
+
+export interface Checkpoint extends CheckpointHeader {
   readonly state: LearnerState
 }
 
@@ -82,12 +85,15 @@ export function isCheckpoint(bytes: Uint8Array): boolean {
 
 export function decodeCheckpoint(bytes: Uint8Array): Checkpoint {
   const { tensors, metadata } = opened(bytes)
+  return { ...checkpointHeader(metadata), state: Object.fromEntries(Object.entries(tensors).map(([name, { data }]) => [name, data])) }
+}
+
+export function checkpointHeader(metadata: TensorFile['metadata']): CheckpointHeader {
   if (metadata.format !== FORMAT) throw bad(`it is "${metadata.format ?? 'nothing'}" where "${FORMAT}" is read`)
   const header = schema.safeParse(parsed(metadata.header ?? ''))
   if (!header.success) throw bad(`its header cannot be used (${header.error.issues[0]?.path.join('.') ?? ''})`)
   const { manifest, ...facts } = header.data
-  const state = Object.fromEntries(Object.entries(tensors).map(([name, { data }]) => [name, data]))
-  return { facts, manifestBytes: decodeText(manifest, 'base64pad'), state }
+  return { facts, manifestBytes: decodeText(manifest, 'base64pad') }
 }
 
 function opened(bytes: Uint8Array): TensorFile {

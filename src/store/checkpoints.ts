@@ -55,9 +55,9 @@ export async function loadCheckpoint(storage: Storage, folder: string, digits = 
   )
 }
 
-/** The best checkpoint of the run that was saved last; null where none was scored. Throws `bad_checkpoint` when it is damaged. */
-export async function loadBest(storage: Storage): Promise<(Checkpoint & { readonly name: string }) | null> {
-  const [newest] = await listCheckpoints(storage)
+/** The best checkpoint of the run that `loadCheckpoint` takes; null where none was scored. Throws `bad_checkpoint` when it is damaged. */
+export async function loadBest(storage: Storage, digits = ''): Promise<(Checkpoint & { readonly name: string }) | null> {
+  const newest = (await listCheckpoints(storage)).find(({ run }) => run.startsWith(digitsOf(digits)))
   if (newest === undefined) return null
   const name = bestName(newest.run)
   const { checkpoint, problem, missing } = await readCheckpoint(storage, name, newest.run)

@@ -4,7 +4,7 @@
  */
 import { readdir, stat } from 'node:fs/promises'
 import { homedir, userInfo } from 'node:os'
-import { join, resolve } from 'node:path'
+import { join, resolve, sep } from 'node:path'
 import { MAX_DEFAULT_FOLDERS } from '../platform/node/limits.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { acquireLock, type FolderLock, lockHolder } from './lock.ts'
@@ -17,6 +17,13 @@ export interface DataFolder extends FolderLock {
 /** Of the user. Services and scripts may start with an empty HOME, which would name the folder in which they stand. */
 export function homeFolder(): string {
   return homedir() || userInfo().homedir
+}
+
+/** A path, or a text with paths in it, with `~` for the user's home folder. */
+export function withTilde(text: string): string {
+  const home = homeFolder()
+  if (text === home) return '~'
+  return text.split(home + sep).reduce((before, after) => `${before}${/(^|[\s'"(=])$/.test(before) ? '~' : home}${sep}${after}`)
 }
 
 /** Fails with `data_dir_in_use` or `data_dir`. `home` is the user's home folder. */

@@ -17,5 +17,5 @@ export const SCORED_EPISODES = 100
 /** Bytes of one checkpoint: Node reads no file of 2 GiB at once. */
 export const MAX_CHECKPOINT_BYTES = 2_147_483_647
 
-/** Records of runs kept in one data folder, each up to some 2 MB: what a month of trying brings. */
+/** Records kept in one data folder of runs whose checkpoints are gone, each up to some 2 MB: what a month of trying brings. */
 export const KEPT_RECORDS = 16

@@ -82,7 +82,7 @@ describe('one sentence for each wrong value', () => {
     ['start --eval-every 0', '--eval-every must be a whole number from 1 to 9007199254740991, not "0".'],
     ['start --period 0', '--period must be a whole number from 1 to 1000000, or auto, not "0".'],
     ['export here', 'export needs --out: the file to write (for tfjs, the folder).'],
-    ['eval', 'eval needs <path>: a data folder, a checkpoint, or an exported policy; see grapevine eval --help.'],
+    ['eval', 'eval needs <path>: a data folder, a checkpoint, or an exported policy; or --run with a run that grapevine runs lists.'],
     ['completion', 'completion needs <shell>: bash, zsh, fish; see grapevine completion --help.'],
     ['eval . --episodes 0', '--episodes must be a whole number from 1 to 1000000, not "0".'],
     ['export . --format pkl --out x', '--format must be safetensors, onnx, tfjs, not "pkl".'],

@@ -109,7 +109,7 @@ test('json: each event as it is, logs elsewhere, and dropped lines told of once'
 test('off a terminal a run ends with its last statistics, unless a line has shown them', async () => {
   const stats = { event: 'stats', steps: 12_000, updates: 1, stepsPerSecond: null, returnMean: 7.5, episodes: 9, peers: 0 } as const
   for (const [waitMs, line] of [
-    [0, '12,000 steps, 9 episodes, mean return 7.5, 0 peers\n'],
+    [0, '12,000 steps, 9 episodes, mean return 7.50, 0 peers\n'],
     [PLAIN_PERIOD_MS, ''],
   ] as const) {
     const { clock, presenter, fresh } = watch(fakeIo())

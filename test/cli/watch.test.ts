@@ -18,7 +18,7 @@ test('a screen of this peer and of each other one, with curves', () => {
     'peers            1  alive of 1 known',
     '',
     'PEER        STATE  STEPS  RETURN      MIXES  LAST  REFUSED',
-    '..3KooWone  alive      1     2.0  ▄▄      3   1 s        0',
+    '..3KooWone  alive      1    2.00  ▄▄      3   1 s        0',
   ])
   assert.ok(watch.lines(status, 20).every((line) => line.length <= 20))
 })

@@ -6,9 +6,10 @@ import { GrapevineError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
 import { EVAL_EPISODES, EVAL_SEED } from '../limits.ts'
-import { addSavedArguments, environmentChoice, reportedPlay, savedPolicy } from '../policies/saved.ts'
+import { addSavedArguments, environmentChoice, namedRuns, reportedPlay, savedPolicy } from '../policies/saved.ts'
 
 interface Flags {
+  readonly run?: string
   readonly of: string
   readonly format: string
   readonly out?: string
@@ -28,22 +29,23 @@ export const addExport: AddCommand = (program, { io }, finish) => {
       'after',
       examples('grapevine export ~/.grapevine/default --out policy.safetensors', 'grapevine export ./run --format onnx --out policy.onnx'),
     )
-  command.action(async (path: string, { of, env, set, format, out, network, json }: Flags) => {
+  command.action(async (path: string | undefined, { run, of, env, set, format, out, network, json }: Flags) => {
     const { EXPORT_FORMATS, exportPolicy } = await import('../../policies/files/export-policy.ts')
     const chosen = EXPORT_FORMATS.find((name) => name === format)
     if (chosen === undefined) throw new GrapevineError('usage', 'local', `--format must be ${EXPORT_FORMATS.join(', ')}, not "${format}".`)
     if (out === undefined) throw new GrapevineError('usage', 'local', 'export needs --out: the file to write (for tfjs, the folder).')
+    const [at] = await namedRuns('export', path, run, io.err)
     const choice = await environmentChoice(env, set, io.err)
     const play = { episodes: EVAL_EPISODES, deterministic: false, seed: EVAL_SEED }
     const swarm =
-      of === 'swarm' ? await (await import('../policies/swarm-best.ts')).bestOfSwarm(path, choice, network ?? null, play, io.err) : null
+      of === 'swarm' ? await (await import('../policies/swarm-best.ts')).bestOfSwarm(at, choice, network ?? null, play, io.err) : null
     const policy =
       swarm?.policy ??
-      (await savedPolicy(path, of, choice, io.err).catch(async (error: unknown) => {
+      (await savedPolicy(at, of, choice, io.err).catch(async (error: unknown) => {
         if (!(error instanceof GrapevineError && error.code === 'program_learns') || chosen !== 'safetensors') throw error
         // Such a run has no policy that can be run here, and parameters all the same.
         const { exportParameters } = await import('../../platform/node/program/export.ts')
-        const { task, ...rest } = await exportParameters(path, of as WhichReplica, out)
+        const { task, ...rest } = await exportParameters(at.path, of as WhichReplica, out, at.run)
         const told = {
           out,
           format,

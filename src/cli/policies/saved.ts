@@ -1,4 +1,4 @@
-/** What the commands for saved policies share: their path, and which replica of a data folder is meant. */
+/** What the commands for saved policies share: their path, and which run and replica of a data folder is meant. */
 
 import { type Command, Option } from 'commander'
 import { namedSource } from '../../envs/source.ts'
@@ -9,10 +9,20 @@ import { ENVIRONMENT_PREFIX, earlyAssignments, earlyOptions, environmentOptions 
 import { GrapevineError } from '../../util/errors.ts'
 import { type Flags, flagWords } from '../../util/shell/command.ts'
 import type { Output } from '../io.ts'
+import type { RunAt } from '../runs/choice.ts'
+
+const PATH_MEANS = 'a data folder, a checkpoint, or an exported policy'
 
 export function addSavedArguments(command: Command): Command {
+  command.argument('[path]', PATH_MEANS).option('--run <id>', "a run's name, or the first digits of its id: see grapevine runs")
+  return addEnvironmentOptions(command).addOption(
+    new Option('--of <replica>', 'of a data folder: best, self, mean or swarm (best)').default('best'),
+  )
+}
+
+/** What playing a policy may need. */
+export function addEnvironmentOptions(command: Command): Command {
   return command
-    .argument('<path>', 'a data folder, a checkpoint, or an exported policy')
     .option('--env <module>', 'its custom environment, or another one with the same spaces')
     .option(
       '--set <key=value>',
@@ -20,7 +30,28 @@ export function addSavedArguments(command: Command): Command {
       (value: string, before: readonly string[] = []) => [...before, value],
     )
     .option('--network <module>', 'the module of its network, if that is a custom model')
-    .addOption(new Option('--of <replica>', 'of a data folder: best, self, mean or swarm (best)').default('best'))
+}
+
+/** What the paths and `--run` of `command` mean: at least one run. Throws as `chosenRuns` does. */
+export async function namedRuns(
+  command: string,
+  paths: string | readonly string[] | undefined,
+  runs: string | readonly string[] | undefined,
+  err: Pick<Output, 'write'>,
+): Promise<readonly [RunAt, ...RunAt[]]> {
+  const { chosenRuns } = await import('../runs/choice.ts')
+  const [first, ...others] = await chosenRuns([paths ?? []].flat(), [runs ?? []].flat(), err)
+  if (first !== undefined) return [first, ...others]
+  throw new GrapevineError('usage', 'local', `${command} needs <path>: ${PATH_MEANS}; or --run with a run that grapevine runs lists.`)
+}
+
+/** A running daemon saves what it has learned since its last checkpoint. Reports on `err` one that does not answer. */
+export async function saveNow(path: string, err: Pick<Output, 'write'>): Promise<void> {
+  const { askDaemon } = await import('../../platform/node/control.ts')
+  await askDaemon(path, 'checkpoint').catch((error: unknown) => {
+    if (error instanceof GrapevineError && error.code === 'timeout')
+      err.write(`grapevine: ${error.message} Its last checkpoint is taken.\n`)
+  })
 }
 
 /** What `--env` and `--set` say; a module is registered. Throws what loading it throws. */
@@ -44,17 +75,17 @@ export async function environmentChoice(
  * Reports on `err` newer checkpoints that were passed over, and a daemon that does not answer. Throws `usage` where `of` is none of the replicas, and
  * what loading throws.
  */
-export async function savedPolicy(path: string, of: string, choice: EnvironmentChoice, err: Pick<Output, 'write'>): Promise<SavedPolicy> {
+export async function savedPolicy(
+  { path, run }: RunAt,
+  of: string,
+  choice: EnvironmentChoice,
+  err: Pick<Output, 'write'>,
+): Promise<SavedPolicy> {
   const which = REPLICAS.find((name) => name === of)
   if (which === undefined) throw new GrapevineError('usage', 'local', `--of must be ${REPLICAS.join(', ')}, swarm, not "${of}".`)
-  const { askDaemon } = await import('../../platform/node/control.ts')
-  // A running daemon first saves what it has learned since its last checkpoint.
-  await askDaemon(path, 'checkpoint').catch((error: unknown) => {
-    if (error instanceof GrapevineError && error.code === 'timeout')
-      err.write(`grapevine: ${error.message} Its last checkpoint is taken.\n`)
-  })
+  await saveNow(path, err)
   const { loadSavedPolicy } = await import('../../policies/files/saved-policy.ts')
-  const policy = await hinted(() => loadSavedPolicy(path, which satisfies WhichReplica, choice))
+  const policy = await hinted(() => loadSavedPolicy(path, which satisfies WhichReplica, choice, run))
   for (const { name, problem } of policy.damaged) {
     err.write(`grapevine: The checkpoint ${name} cannot be used (${problem}); an older one is taken.\n`)
   }

@@ -13,6 +13,7 @@ import type { EnvironmentChoice } from '../../policies/files/played-environment.
 import { loadKeptPolicies, type SavedPolicy } from '../../policies/files/saved-policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Output } from '../io.ts'
+import type { RunAt } from '../runs/choice.ts'
 import { hinted, reportedPlay, savedPolicy } from './saved.ts'
 
 /** One peer, as `--json` gives it; the numbers are null where there is no policy of it. */
@@ -41,27 +42,28 @@ interface SwarmBest {
   readonly table: string
 }
 
-/** `network`: the value of `--network`. Throws `usage` unless `path` is a data folder, and what loading and playing its own policy throws. */
+/** `network`: the value of `--network`. Throws `usage` unless `at` is in a data folder, and what loading and playing its own policy throws. */
 export async function bestOfSwarm(
-  path: string,
+  at: RunAt,
   choice: EnvironmentChoice,
   network: string | null,
   how: EvaluationOptions,
   err: Pick<Output, 'write'>,
 ): Promise<SwarmBest> {
+  const { path, run } = at
   if ((await stat(path).catch(() => null))?.isDirectory() === false)
     throw new GrapevineError(
       'usage',
       'local',
       `--of swarm needs the data folder of a peer, and ${path} is a file; leave --of out to use it.`,
     )
-  const own = await savedPolicy(path, 'best', choice, err)
+  const own = await savedPolicy(at, 'best', choice, err)
   const { played: ownPlayed, differences } = await reportedPlay(own, choice, err)
   const { environment } = ownPlayed.facts
   const engine = await createEngine(await registerSavedNetwork(own.facts.network, network), { deterministic: true })
-  const { fetched, failure } = await fetchSwarmPolicies(path)
+  const { fetched, failure } = await fetchSwarmPolicies(path, run)
   if (failure !== null) err.write(`grapevine: The other peers cannot be asked, so the policies kept from them are used. ${failure}\n`)
-  const kept = await loadKeptPolicies(path, choice)
+  const kept = await loadKeptPolicies(path, choice, run)
   if (kept.peers.length === 0) err.write(`grapevine: ${path} knows no trusted peer of this run, so its own best policy is the only one.\n`)
   const entries = [
     { policy: own, peer: own.checkpoint!.peer, name: kept.name, source: 'own' as const, ageSeconds: null, problem: null },

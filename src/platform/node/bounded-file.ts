@@ -1,6 +1,7 @@
 /** Reads files that a user names, and pipes, without reading more than a limit: one that is too large is refused by its size, before it is read. */
 import { type FileHandle, open } from 'node:fs/promises'
-import { declaredBytes } from '../../store/formats/safetensors.ts'
+import type { TensorFile } from '../../ports/tensors.ts'
+import { declaredBytes, decodeMetadata } from '../../store/formats/safetensors.ts'
 import { MAX_CHECKPOINT_BYTES } from '../../store/limits.ts'
 import { byteSize } from '../../util/byte-size.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -38,6 +39,15 @@ export async function readTensorFile(path: string): Promise<Uint8Array> {
       if (bytes.length <= wanted) break
     }
     return bytes
+  })
+}
+
+/** The metadata of a safetensors file, without reading its tensors. Throws `bad_tensors`, also where the file is cut short. */
+export async function readTensorMetadata(path: string): Promise<TensorFile['metadata']> {
+  return withFile(path, async (file, size) => {
+    const empty = new Uint8Array(0)
+    const length = await readOn(file, size, empty, declaredBytes(empty))
+    return decodeMetadata(await readOn(file, size, length, declaredBytes(length)), size)
   })
 }
 

@@ -38,12 +38,18 @@ export interface SavedPolicy extends PolicyFile {
   readonly damaged: LoadedCheckpoint['damaged']
 }
 
-/** `choice`: the environment whose spaces complete the policy of a checkpoint. Its facts name the environment of training all the same. */
-export async function loadSavedPolicy(path: string, of: WhichReplica, choice: EnvironmentChoice = {}): Promise<SavedPolicy> {
+/**
+ * `choice`: the environment whose spaces complete the policy of a checkpoint. Its facts name the environment of training all the same. `run`, here and
+ * below: the first digits of the id of a run of the data folder; empty: the one that was saved last.
+ */
+export async function loadSavedPolicy(path: string, of: WhichReplica, choice: EnvironmentChoice = {}, run = ''): Promise<SavedPolicy> {
   const found = await stat(path).catch(() => null)
   if (found === null)
     throw new GrapevineError('path', 'local', `There is nothing at ${resolve(path)}; name a data folder, a checkpoint or an export.`)
-  if (found.isDirectory()) return fromFolder(folderStorage(resolve(path)), path, of, choice)
+  if (found.isDirectory()) {
+    const { checkpoint, from, damaged } = await chosenCheckpoint(folderStorage(resolve(path)), path, of, run)
+    return fromCheckpoint(checkpoint, from, choice, damaged)
+  }
   const bytes = await readTensorFile(path)
   if (isExport(bytes)) {
     requireWhole(bytes)
@@ -59,13 +65,14 @@ interface KeptPolicy extends KnownPeer {
   readonly problem: string | null
 }
 
-/** What the data folder at `path` keeps of the trusted peers of the run that was saved last, and the name of its own peer. */
+/** What the data folder at `path` keeps of the trusted peers of a run, and the name of its own peer. */
 export async function loadKeptPolicies(
   path: string,
   choice: EnvironmentChoice,
+  run: string,
 ): Promise<{ readonly name: string | null; readonly peers: readonly KeptPolicy[] }> {
   const storage = folderStorage(resolve(path))
-  const own = await loadCheckpoint(storage, path)
+  const own = await loadCheckpoint(storage, path, run)
   const roster = await loadRoster(storage, own.facts.run)
   const peers: KeptPolicy[] = []
   for (const peer of roster.peers) {
@@ -99,22 +106,18 @@ export function checkpointAt(path: string, bytes: Uint8Array): Checkpoint {
   }
 }
 
-async function fromFolder(storage: Storage, path: string, of: WhichReplica, choice: EnvironmentChoice): Promise<SavedPolicy> {
-  const { checkpoint, from, damaged } = await chosenCheckpoint(storage, path, of)
-  return fromCheckpoint(checkpoint, from, choice, damaged)
-}
-
 /** What is meant of a data folder, and what it was read from, for a person. Throws `no_checkpoint` and `bad_checkpoint`. */
 export async function chosenCheckpoint(
   storage: Storage,
   path: string,
   of: WhichReplica,
+  run = '',
 ): Promise<Pick<SavedPolicy, 'from' | 'damaged'> & { readonly checkpoint: Checkpoint }> {
-  const newest = await loadCheckpoint(storage, path)
+  const newest = await loadCheckpoint(storage, path, run)
   const { damaged } = newest
   if (of === 'self') return { checkpoint: newest, from: newest.name, damaged }
   if (of === 'mean') return { checkpoint: await meanOf(storage, newest), from: 'the mean of the checkpoints kept', damaged }
-  const best = await loadBest(storage)
+  const best = await loadBest(storage, run)
   return best === null
     ? { checkpoint: newest, from: `${newest.name} (none was scored)`, damaged }
     : { checkpoint: best, from: best.name, damaged: [] }
@@ -141,7 +144,7 @@ function wholeState(bytes: Uint8Array): LearnerState | null {
   }
 }
 
-function fromCheckpoint(
+export function fromCheckpoint(
   { facts, manifestBytes, state }: Checkpoint,
   from: string,
   choice: EnvironmentChoice,

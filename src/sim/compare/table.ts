@@ -10,6 +10,11 @@ export interface Column {
   readonly of: (group: Group, alone: Group | undefined) => string
 }
 
+/** Seeds on each side that an interval needs: resampling two values gives no more than their range. */
+const MIN_INTERVAL_SEEDS = 3
+
+const INTERVAL = ' [95 %]'
+
 const COLUMNS: readonly Column[] = [
   { name: 'swarm', of: ({ label, nodes }) => (label === '' ? (nodes === 1 ? 'alone' : 'together') : label) },
   { name: 'peers', of: ({ nodes }) => String(nodes) },
@@ -19,10 +24,11 @@ const COLUMNS: readonly Column[] = [
   },
   { name: 'reached', of: ({ steps }) => `${steps.filter(Number.isFinite).length} of ${steps.length}` },
   {
-    name: 'times sooner [95 %]',
+    name: `times sooner${INTERVAL}`,
     of({ steps }, alone) {
       if (alone === undefined) return '-'
       const { best, ratios } = timesFewer(alone.steps, steps)
+      if (Math.min(alone.steps.length, steps.length) < MIN_INTERVAL_SEEDS) return short(best)
       return `${short(best)} [${short(quantile(ratios, 0.025))}, ${short(quantile(ratios, 0.975))}]`
     },
   },
@@ -56,7 +62,8 @@ export function comparisonTable(results: readonly CellResult[], more: readonly C
     const alone = group.nodes === 1 ? undefined : groups.find(({ study, nodes }) => study === group.study && nodes === 1)
     return columns.map(({ of }) => of(group, alone))
   })
-  const lines = [columns.map(({ name }) => name), ...rows]
+  const heading = ({ name }: Column, i: number) => (rows.some((row) => row[i]!.includes('[')) ? name : name.replace(INTERVAL, ''))
+  const lines = [columns.map(heading), ...rows]
   const widths = columns.map((_, i) => Math.max(...lines.map((cells) => cells[i]!.length)))
   const line = (cells: readonly string[]) => `| ${cells.map((cell, i) => cell.padEnd(widths[i]!)).join(' | ')} |`
   return [line(lines[0]!), `|${widths.map((width) => '-'.repeat(width + 2)).join('|')}|`, ...rows.map(line)].join('\n')

@@ -97,6 +97,16 @@ export function declaredBytes(head: Uint8Array): number {
   }
 }
 
+/** The metadata of a file of `size` bytes, from its first bytes, which hold its header. No tensor is checked. */
+export function decodeMetadata(head: Uint8Array, size: number): TensorFile['metadata'] {
+  const declared = declaredBytes(head)
+  if (declared !== size || size <= LENGTH_BYTES) throw bad(declared > size ? 'it is cut short' : 'it does not begin like one')
+  const headerBytes = Number(new DataView(head.buffer, head.byteOffset, LENGTH_BYTES).getBigUint64(0, true))
+  const metadata = parseHeader(head.subarray(LENGTH_BYTES, LENGTH_BYTES + headerBytes))[METADATA]
+  if (!isTextMap(metadata)) throw bad('its metadata is malformed')
+  return metadata
+}
+
 function parseHeader(bytes: Uint8Array): Record<string, unknown> {
   try {
     const header: unknown = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes))

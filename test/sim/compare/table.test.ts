@@ -39,6 +39,17 @@ test('medians, quartiles, how many held it, and how many times sooner than one p
   assert.equal(together![6], '2')
 })
 
+test('an interval needs three seeds on each side', () => {
+  const table = (alone: number, together: number) =>
+    comparisonTable([...results(1, [20_000, 40_000, 30_000].slice(0, alone)), ...results(4, Array(together).fill(10_000))])
+  for (const few of [table(2, 2), table(3, 2), table(2, 3)]) {
+    assert.equal(rowsOf(few)[1]![4], '3')
+    assert.doesNotMatch(few, /95 %/)
+  }
+  assert.equal(rowsOf(table(3, 3))[1]![4], '3 [2, 4]')
+  assert.match(table(3, 3), /times sooner \[95 %\]/)
+})
+
 test('swarms are called by what tells them apart, and each is compared with one peer alone', () => {
   const ways = ['pairwise', 'broadcast'].flatMap((strategy) => results(4, [10_000], { strategy, codec: 'f16' }))
   const rows = rowsOf(comparisonTable([...results(1, [30_000]), ...ways]))
@@ -46,8 +57,8 @@ test('swarms are called by what tells them apart, and each is compared with one 
     rows.map(([name, , , , times]) => [name, times]),
     [
       ['alone', '-'],
-      ['strategy pairwise', '3 [3, 3]'],
-      ['strategy broadcast', '3 [3, 3]'],
+      ['strategy pairwise', '3'],
+      ['strategy broadcast', '3'],
     ],
   )
 })

@@ -19,9 +19,9 @@ export interface ExportedParameters {
   readonly returnMean: number | null
 }
 
-/** `path`: a data folder or a checkpoint of a run that such programs train. Fails with `storage` where `out` cannot be written. */
-export async function exportParameters(path: string, of: WhichReplica, out: string): Promise<ExportedParameters> {
-  const { checkpoint, from } = await saved(path, of)
+/** `path`: a data folder or a checkpoint of a run that such programs train; `digits`: of the run's id, in a folder. Fails with `storage` where `out` cannot be written. */
+export async function exportParameters(path: string, of: WhichReplica, out: string, digits = ''): Promise<ExportedParameters> {
+  const { checkpoint, from } = await saved(path, of, digits)
   const { facts, manifestBytes, state } = checkpoint
   const { program } = decodeManifest(manifestBytes) as ProgramManifest
   const { run, version, steps, returnMean } = facts
@@ -40,7 +40,7 @@ export async function exportParameters(path: string, of: WhichReplica, out: stri
   return { task: program.task, from, version, returnMean }
 }
 
-async function saved(path: string, of: WhichReplica): Promise<{ readonly checkpoint: Checkpoint; readonly from: string }> {
-  if ((await stat(path)).isDirectory()) return chosenCheckpoint(folderStorage(resolve(path)), path, of)
+async function saved(path: string, of: WhichReplica, digits: string): Promise<{ readonly checkpoint: Checkpoint; readonly from: string }> {
+  if ((await stat(path)).isDirectory()) return chosenCheckpoint(folderStorage(resolve(path)), path, of, digits)
   return { checkpoint: checkpointAt(path, await readTensorFile(path)), from: path }
 }

@@ -1,0 +1,23 @@
+/** `grapevine runs [FOLDER...]`: lists the runs that were trained on this machine. */
+import { type AddCommand, examples } from '../command.ts'
+import { DONE, FAILURE } from '../exit.ts'
+
+export const addRuns: AddCommand = (program, { io }, finish) => {
+  const command = program
+    .command('runs')
+    .description('List runs: id, name, environment, date, steps, best return.')
+    .argument('[folder...]', 'data folders, or folders of such (those in ~/.grapevine)')
+    .option('--data-dir <folder>', 'the same as naming the folder')
+    .option('--json', 'print one JSON object')
+    .addHelpText('after', examples('grapevine runs', 'grapevine runs ./experiments --json', 'grapevine eval --run 3f9a'))
+  command.action(async (folders: readonly string[], { dataDir, json }: { dataDir?: string; json?: boolean }) => {
+    const [{ listRuns }, { problemLine, runTable }] = await Promise.all([import('../runs/listing.ts'), import('../runs/texts.ts')])
+    const paths = dataDir === undefined ? folders : [...folders, dataDir]
+    const { runs, problems } = await listRuns(paths)
+    if (json === true) io.out.write(`${JSON.stringify({ runs, problems })}\n`)
+    else if (runs.length > 0) io.out.write(`${runTable(runs).join('\n')}\n`)
+    else if (problems.length === 0) io.out.write('The default folders hold no run; name a data folder, or train with grapevine start.\n')
+    for (const problem of problems) io.err.write(`grapevine: ${problemLine(problem)}\n`)
+    finish(runs.length === 0 && problems.length > 0 ? FAILURE : DONE)
+  })
+}

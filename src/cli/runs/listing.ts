@@ -1,0 +1,172 @@
+/**
+ * The runs that data folders hold. Only the headers of checkpoints are read, so a listing takes no longer for large networks. Nothing is written, no
+ * daemon is asked, and nothing rejects: what cannot be read is a problem of its folder or run, in a clause.
+ */
+import { readdir, stat } from 'node:fs/promises'
+import { join, resolve } from 'node:path'
+import { readTensorMetadata } from '../../platform/node/bounded-file.ts'
+import { folderStorage } from '../../platform/node/storage.ts'
+import { type CheckpointHeader, checkpointHeader } from '../../store/checkpoint-file.ts'
+import { bestName, listCheckpoints, scoreOf } from '../../store/checkpoints.ts'
+import { homeFolder } from '../../store/data-folder.ts'
+import { lockHolder } from '../../store/lock.ts'
+import { listRecords } from '../../store/records.ts'
+import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { algorithmOf, decodeManifest, type RunManifest, taskOf } from '../../wire/manifest.ts'
+
+/** One run in one folder; a run with several peers on this machine is listed for each. */
+export interface ListedRun {
+  /** Its id in hex. */
+  readonly run: string
+  readonly name: string
+  readonly environment: string
+  readonly algorithm: string
+  /** When it was last saved, in ISO 8601. */
+  readonly date: string
+  /** Of this folder's peer. */
+  readonly steps: number
+  /** Of the policy that `eval` takes; null: no episode has ended. */
+  readonly bestReturn: number | null
+  readonly running: boolean
+  /** This folder's peer did not create it. */
+  readonly joined: boolean
+  /** Absolute. */
+  readonly folder: string
+}
+
+export interface Problem {
+  readonly folder: string
+  /** The first digits of the id of the run that cannot be read; null: the folder cannot. */
+  readonly run: string | null
+  readonly problem: string
+}
+
+export interface Listing {
+  /** The latest first. */
+  readonly runs: readonly ListedRun[]
+  readonly problems: readonly Problem[]
+}
+
+/** Where runs are kept unless a folder is named. */
+export function defaultPlace(): string {
+  return join(homeFolder(), '.grapevine')
+}
+
+/** `paths`: data folders, or folders of such; none: the default ones, where it is no problem that there is nothing. */
+export async function listRuns(paths: readonly string[]): Promise<Listing> {
+  const places = paths.length === 0 ? [defaultPlace()] : paths.map((path) => resolve(path))
+  const runs: ListedRun[] = []
+  const problems: Problem[] = []
+  const seen = new Set<string>()
+  for (const place of places) {
+    const folders = await dataFoldersAt(place)
+    if (folders.length === 0 && paths.length > 0) problems.push({ folder: place, run: null, problem: await whyNoRun(place) })
+    for (const folder of folders) {
+      if (seen.has(folder)) continue
+      seen.add(folder)
+      const found = await runsIn(folder).catch((error: unknown) => [{ folder, run: null, problem: reasonOf(error) }])
+      for (const one of found) {
+        if ('problem' in one) problems.push(one)
+        else runs.push(one)
+      }
+    }
+  }
+  return { runs: runs.sort((a, b) => b.date.localeCompare(a.date)), problems }
+}
+
+/** `place` if it is a data folder, else those directly in it. */
+async function dataFoldersAt(place: string): Promise<string[]> {
+  if (await isDataFolder(place)) return [place]
+  const inside = (await readdir(place).catch(() => [])).sort().map((name) => join(place, name))
+  const verdicts = await Promise.all(inside.map(isDataFolder))
+  return inside.filter((_, i) => verdicts[i])
+}
+
+/** Other tools have folders of checkpoints too, so the files' names decide. One that cannot be listed counts, and is reported later. */
+async function isDataFolder(path: string): Promise<boolean> {
+  const storage = folderStorage(path)
+  try {
+    return (await listCheckpoints(storage)).length + (await listRecords(storage)).length > 0
+  } catch (error) {
+    return !reasonOf(error).startsWith('ENOTDIR')
+  }
+}
+
+async function whyNoRun(place: string): Promise<string> {
+  const found = await stat(place).catch(() => null)
+  if (found === null) return 'there is no such folder'
+  return found.isDirectory() ? 'it holds no run' : 'it is a file, not a data folder'
+}
+
+/** The run that was saved last comes first; a daemon saves its run when it starts. */
+async function runsIn(folder: string): Promise<(ListedRun | Problem)[]> {
+  const storage = folderStorage(folder)
+  const [saved, records, holder] = await Promise.all([listCheckpoints(storage), listRecords(storage), lockHolder(folder)])
+  const found: (ListedRun | Problem)[] = []
+  for (const run of new Set([...saved, ...records].map((file) => file.run))) {
+    const names = saved.filter((file) => file.run === run).map(({ name }) => name)
+    try {
+      const listed = await summary(folder, run, names)
+      const isRunning = holder !== null && run === saved[0]?.run
+      found.push(isRunning ? await whileRunning(listed, records.find((file) => file.run === run)?.name) : listed)
+    } catch (error) {
+      found.push({ folder, run, problem: reasonOf(error) })
+    }
+  }
+  return found
+}
+
+/** `names`: of the run's checkpoints, newest first. Throws what is wrong with the oldest where none can be read. */
+async function summary(folder: string, run: string, [name, ...older]: readonly string[]): Promise<ListedRun> {
+  if (name === undefined) throw new Error('it has no checkpoint')
+  let newest: CheckpointHeader
+  let manifest: RunManifest
+  try {
+    newest = await headerAt(join(folder, name), run)
+    manifest = decodeManifest(newest.manifestBytes)
+  } catch (error) {
+    if (older.length === 0) throw error
+    return summary(folder, run, older)
+  }
+  const { facts } = newest
+  const best = await headerAt(join(folder, bestName(run)), run).catch(() => null)
+  return {
+    run: facts.run,
+    name: manifest.name,
+    environment: taskOf(manifest),
+    algorithm: algorithmOf(manifest),
+    date: new Date(facts.savedAtUnixSeconds * 1_000).toISOString(),
+    steps: facts.steps,
+    bestReturn: best === null ? facts.returnMean : scoreOf(best.facts),
+    running: false,
+    joined: facts.joined === true,
+    folder,
+  }
+}
+
+async function headerAt(path: string, run: string): Promise<CheckpointHeader> {
+  const header = checkpointHeader(await readTensorMetadata(path))
+  if (!header.facts.run.startsWith(run)) throw new Error('its checkpoint is of another run than its name says')
+  return header
+}
+
+/** Its last checkpoint may be a minute old, and its record two seconds. */
+async function whileRunning(listed: ListedRun, record: string | undefined): Promise<ListedRun> {
+  const { RunRecord } = await import('../../observe/reports/run-record.ts')
+  const bytes =
+    record === undefined
+      ? null
+      : await folderStorage(listed.folder)
+          .read(record)
+          .catch(() => null)
+  const last = bytes === null ? undefined : RunRecord.decode(bytes).curves.points.at(-1)
+  const returns = [listed.bestReturn, last?.returnMean].flatMap((value) => value ?? [])
+  const bestReturn = returns.length === 0 ? null : Math.max(...returns)
+  return { ...listed, running: true, steps: Math.max(listed.steps, last?.steps ?? 0), bestReturn }
+}
+
+function reasonOf(error: unknown): string {
+  if (!(error instanceof GrapevineError)) return messageOf(error)
+  const { problem, reason } = error.data
+  return problem === undefined ? String(reason ?? error.message.replace(/\.$/, '')) : `its checkpoints are damaged (${problem})`
+}

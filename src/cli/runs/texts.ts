@@ -1,0 +1,32 @@
+/** Listed runs for a person. */
+import { count, date, harmless, mean } from '../../observe/format.ts'
+import { table } from '../../observe/terminal/status-text.ts'
+import { withTilde } from '../../store/data-folder.ts'
+import { SHOWN_RUN_DIGITS } from '../limits.ts'
+import type { ListedRun, Problem } from './listing.ts'
+
+export function shortRun(run: string): string {
+  return run.slice(0, SHOWN_RUN_DIGITS)
+}
+
+/** A run without a name of its own is named after its environment, which is shown once. */
+export function runTable(runs: readonly ListedRun[]): string[] {
+  const rows = runs.map(({ run, name, environment, algorithm, steps, bestReturn, running, folder, date: saved }) => [
+    shortRun(run),
+    name === environment || name === '' ? '-' : name,
+    environment,
+    algorithm,
+    date(Date.parse(saved) / 1_000).replace(' UTC', ''),
+    count(steps),
+    mean(bestReturn),
+    running ? 'running' : 'stopped',
+    withTilde(folder),
+  ])
+  const head = ['ID', 'NAME', 'ENVIRONMENT', 'ALGORITHM', 'DATE (UTC)', 'STEPS', 'BEST RETURN', 'STATE', 'FOLDER']
+  const right = head.map((name) => name === 'STEPS' || name === 'BEST RETURN')
+  return table([head, ...rows.map((row) => row.map(harmless))], right)
+}
+
+export function problemLine({ folder, run, problem }: Problem): string {
+  return harmless(`${run === null ? '' : `Run ${shortRun(run)} in `}${withTilde(folder)} is left out: ${problem}.`)
+}
