@@ -15,7 +15,7 @@ const ROWS: readonly HostRow[] = [
 const TABLE = [
   'PEER       STATE     STEPS  RETURN',
   'this peer  running  12,000    42.0',
-  'a          running       1     2.0',
+  'a          running       1    2.00',
   'b-1        joining       -       -',
   'b-2        failed        -       -',
 ].join('\n')

@@ -14,7 +14,7 @@ import type { RunAt } from '../runs/choice.ts'
 const PATH_MEANS = 'a data folder, a checkpoint, or an exported policy'
 
 export function addSavedArguments(command: Command): Command {
-  command.argument('[path]', PATH_MEANS).option('--run <id>', "a run's name, or the first digits of its id: see grapevine runs")
+  command.argument('[path]', PATH_MEANS).option('--run <id>', "name, or first digits of the id: see grapevine runs")
   return addEnvironmentOptions(command).addOption(
     new Option('--of <replica>', 'of a data folder: best, self, mean or swarm (best)').default('best'),
   )
