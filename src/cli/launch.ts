@@ -1,9 +1,10 @@
 /** What `start` and `join` share: from flags and file to settings, and from settings to a running daemon, or with --dry-run to their print. */
 import { setPriority } from 'node:os'
+import { endTemplate, startTemplate } from '../envs/python/life/template.ts'
 import { needsTyping } from '../envs/python/tasks/arguments.ts'
 import { isKnownTask } from '../envs/python/tasks/choose.ts'
 import { timeDescribedTasks } from '../envs/python/tasks/description.ts'
-import { sourceOf } from '../envs/source.ts'
+import { namedSource, sourceOf } from '../envs/source.ts'
 import { withHostsFiles } from '../launch/hosts-file.ts'
 import { withOwnNetwork } from '../peer/joining/found.ts'
 import { withSharingChosen } from '../peer/sharing/choice.ts'
@@ -29,7 +30,15 @@ import type { PeerFlags } from './peer-options.ts'
 import { programOf } from './program-words.ts'
 import { type CreateDaemon, runDaemon } from './run-daemon.ts'
 
-export async function launch(command: 'start' | 'join', flags: PeerFlags, { io, version }: Context): Promise<number> {
+export async function launch(command: 'start' | 'join', flags: PeerFlags, context: Context): Promise<number> {
+  try {
+    return await resolveAndRun(command, flags, context)
+  } finally {
+    await endTemplate()
+  }
+}
+
+async function resolveAndRun(command: 'start' | 'join', flags: PeerFlags, { io, version }: Context): Promise<number> {
   const faults = [...flags.faults]
   const note = graphNote(io, flags)
   const onLine = withSetParsed(flags.settings)
@@ -37,6 +46,7 @@ export async function launch(command: 'start' | 'join', flags: PeerFlags, { io, 
   const env = onLine.env ?? valueIn(file?.values, 'env')
   const options = earlyOptions([valueIn(file?.values, 'set'), onLine.set])
   timeDescribedTasks()
+  if (typeof env === 'string' && namedSource(env)?.inPython) startTemplate(options.python)
   const own = await ownEnvironment(env, options).catch(told(faults, ['env']))
   const network = onLine.network ?? valueIn(file?.values, 'network')
   const networkModule = await readNetwork(network).catch(told(faults, ['network']))

@@ -31,7 +31,9 @@ describe('in Python', { skip: withoutGymnasium() }, () => {
     const { daemon, machine } = await started(context, ['start', ...COURIER, '--cores', '2', '--seed', '1', '--threshold', '0.8'])
     assert.ok(machine.workers >= 5, machine.summary)
     const { steps } = await daemon.event('solved', PATIENCE_MS)
-    assert.equal(processTree(daemon.pid).filter(({ command }) => command.includes('bridge.py')).length, machine.workers)
+    const pythons = processTree(daemon.pid).filter(({ command }) => command.includes('bridge.py'))
+    const templates = process.platform === 'linux' ? 1 : 0
+    assert.equal(pythons.length, machine.workers + templates)
     assert.ok(residentBytes(daemon.pid) < 1e9, `${residentBytes(daemon.pid)} bytes`)
     assert.deepEqual((await daemon.status(PATIENCE_MS)).machine, machine)
     assert.equal(await daemon.terminate(), 0)

@@ -3,21 +3,17 @@
  * process itself (killed, ended, silent past the deadline, frames that make no sense) rejects with ChildFailure, what Python refuses in words
  * and a start past its deadline with a GrapevineError. After either the child is only good for `stop`.
  */
-import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, write } from 'node:fs'
-import type { Readable, Writable } from 'node:stream'
 import { showPrinted } from '../../util/prints.ts'
 import { pixelPicture } from '../picture.ts'
-import { SCRIPT } from './files.ts'
 import { decodeHeader, HEADER_BYTES, type Header, isRowsLength, KIND, newFrame, type RowsLayout, setSequence } from './frames.ts'
-import { endProcess, spawnOptions } from './interpreter.ts'
-import { newMark, Warden } from './life/warden.ts'
+import { endProcess } from './interpreter.ts'
+import type { Started, WorkerProcess } from './life/start.ts'
+import type { Warden } from './life/warden.ts'
 import { ANSWER_BUFFER_BYTES, LAST_WORDS_CHARACTERS, LAST_WORDS_MS, PICTURE_BYTES_MAX, TEXT_BYTES_MAX } from './limits.ts'
-import { makePipe } from './pipe.ts'
 import type { Drawn } from './plan.ts'
 import { readInto } from './read-into.ts'
-import type { BridgeOptions } from './tasks/options.ts'
 import { ending, refused, slowStart, startFailure } from './tasks/refusals.ts'
 
 /** The process is lost; `message` continues "it ...". */
@@ -36,8 +32,6 @@ export interface RowFault {
   readonly row: number
   readonly reason: string
 }
-
-type Process = ChildProcessByStdio<Writable | null, Readable, Readable>
 
 /** Rows that answer a step which the caller wrote to the child itself. */
 export interface Steps {
@@ -66,7 +60,7 @@ export class PythonChild {
   readonly #steps: Steps
   /** Where requests are written; null: to the stream of the process. */
   #requests: number | null
-  readonly #process: Process
+  readonly #process: WorkerProcess
   readonly #exited: Promise<unknown>
   readonly #warden: Warden
   /** Of the request under way. */
@@ -92,25 +86,14 @@ export class PythonChild {
    * `id` is how the person named the task, for messages; `onFault` hears of lost episodes before the answer that shows them. What the task prints is
    * shown where it is the person's own.
    */
-  constructor(
-    id: string,
-    { python, processes, separateRandom }: BridgeOptions,
-    isOwn: boolean,
-    onFault: (fault: RowFault) => void,
-    steps: Steps,
-  ) {
+  constructor(id: string, python: string, started: Started, isOwn: boolean, onFault: (fault: RowFault) => void, steps: Steps) {
     this.#id = id
     this.#python = python
     this.#onFault = onFault
     this.#steps = steps
-    const pipe = makePipe()
-    this.#requests = pipe?.writeEnd ?? null
-    const mark = newMark()
-    // Sums over several threads round otherwise, so a run that must not depend on its number of workers has one everywhere.
-    const how = spawnOptions(mark, processes > 1 || separateRandom)
-    this.#process = spawn(python, [SCRIPT], { stdio: [pipe?.readEnd ?? 'pipe', 'pipe', 'pipe'], ...how }) as Process
-    this.#warden = new Warden(mark, this.#process.pid)
-    if (pipe !== null) closeSync(pipe.readEnd)
+    this.#process = started.process
+    this.#requests = started.requests
+    this.#warden = started.warden
     const { stdin, stdout, stderr } = this.#process
     this.#exited = new Promise<void>((resolve) => {
       this.#process.once('exit', () => resolve())

@@ -3,11 +3,10 @@
  * their lives and deaths are hidden behind the same synchronous calls as everywhere.
  */
 import { GrapevineError } from '../../util/errors.ts'
-import { stepCostOf } from '../step-cost.ts'
 import type { EnvironmentSpec } from '../types.ts'
 import { type BridgePlan, planBridge } from './plan.ts'
 import { BridgeSingle } from './single.ts'
-import { type Description, describe, isDescribed } from './tasks/description.ts'
+import { type Description, describe, isDescribed, measuredCost } from './tasks/description.ts'
 import { taskOf } from './tasks/names.ts'
 import { type BridgeOptions, DRAWING, readBridgeOptions } from './tasks/options.ts'
 import { pythonSources } from './tasks/sources.ts'
@@ -65,8 +64,7 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
       return facts().unsaved
     },
     get stepCost() {
-      const { times, maxEpisodeSteps } = facts()
-      return times ? stepCostOf(times, maxEpisodeSteps) : null
+      return measuredCost(facts())
     },
     get drawn() {
       return facts().draws ? { render_mode: DRAWING } : undefined

@@ -1,5 +1,5 @@
 /** How Python is started and ended for the bridge: in a process group of its own, which Ctrl-C in a terminal does not reach, and marked for its warden. */
-import { type ChildProcess, spawnSync } from 'node:child_process'
+import { spawnSync } from 'node:child_process'
 import { closeSync, fstatSync, mkdtempSync, openSync, readSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,7 +12,7 @@ import { CLOSE_BEGIN_MS, INTERRUPT_AFTER_MS, TEXT_BYTES_MAX } from './limits.ts'
 /** NumPy and PyTorch start a thread for each core, in every process, unless these say otherwise. */
 const ONE_THREAD = { OMP_NUM_THREADS: '1', OPENBLAS_NUM_THREADS: '1', MKL_NUM_THREADS: '1' }
 
-/** `oneThread`: for one of several workers. What the user has set wins. */
+/** `oneThread`: for NumPy and PyTorch. What the user has set wins. */
 export function spawnOptions(mark: string, oneThread = false) {
   const threads = oneThread && !Object.keys(ONE_THREAD).some((name) => name in process.env) ? ONE_THREAD : {}
   // With a random hash seed the order of a set of strings differs between two runs of one --seed.
@@ -21,7 +21,7 @@ export function spawnOptions(mark: string, oneThread = false) {
 }
 
 /** Interrupts a child whose input ends, and kills it where it is silent for too long. Call `alive` at each sign of life, `ended` when it is gone. */
-export function endProcess(child: ChildProcess, failed: boolean): { alive(): void; ended(): void } {
+export function endProcess(child: { kill(signal: NodeJS.Signals): unknown }, failed: boolean): { alive(): void; ended(): void } {
   const killAfter = (ms: number) => setTimeout(() => child.kill('SIGKILL'), ms)
   // On Windows every signal kills.
   const interrupt = setTimeout(() => process.platform === 'win32' || child.kill('SIGTERM'), failed ? 0 : INTERRUPT_AFTER_MS)

@@ -14,8 +14,10 @@ import {
 } from '../limits.ts'
 import { ChildFailure, PythonChild } from './child.ts'
 import { endLost, finalsAgree, HEADER_BYTES, KIND, keepRow, newFrame, renderFrame, resetFrame } from './frames.ts'
+import { type Started, startWorker } from './life/start.ts'
 import { FAILURES_MAX, RECOVERED_STEPS } from './limits.ts'
 import { ANSWERED, type BridgePlan, BUSY, type Drawn, type LanePlan, PIPE, SLOT, STATE, WRITING } from './plan.ts'
+import { measuredCost } from './tasks/description.ts'
 import { wordsOf } from './tasks/names.ts'
 
 const NONSENSE = 'answered with flags that make no sense'
@@ -47,6 +49,7 @@ export class Lane {
   /** What each world was last seeded with; its index when it never was. */
   readonly #seeds: number[]
   #child: PythonChild | null = null
+  #starting: Promise<Started> | null = null
   /** Whether episodes were lost that no step has reported truncated yet. */
   #lost = false
   #begun = false
@@ -142,6 +145,7 @@ export class Lane {
   /** Ends the child, in the middle of a step, too: that rejects. */
   async close(): Promise<void> {
     this.#closed = true
+    await this.#starting
     await this.#child?.stop(false)
     this.#child = null
   }
@@ -159,9 +163,11 @@ export class Lane {
     if (this.#child !== null) return false
     const { id, task, options, description, maxEpisodeSteps, autoreset } = this.#plan
     const { observation, action, mask, agents } = description
+    this.#starting = startWorker(options, measuredCost(description))
     this.#child = new PythonChild(
       wordsOf(task),
-      options,
+      options.python,
+      await this.#starting,
       'file' in task || 'module' in task,
       ({ row, reason }) =>
         this.#owner.lost(`Environment ${this.#lane.first + row} of ${id} ${reason}; it was recreated and its episode was cut.`),

@@ -19,15 +19,19 @@ export function makePipe(): Pipe | null {
   try {
     const path = join(folder, 'requests')
     execFileSync('mkfifo', ['-m', '600', path], { stdio: 'ignore' })
-    // An end that is opened without waiting lets the other one open; the child gets one that waits.
-    const first = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK)
-    const writeEnd = openSync(path, 'w')
-    const readEnd = openSync(path, 'r')
-    closeSync(first)
-    return { readEnd, writeEnd }
+    return openPipe(path)
   } catch {
     return null
   } finally {
     rmSync(folder, { recursive: true, force: true })
   }
+}
+
+export function openPipe(path: string): Pipe {
+  // An end that is opened without waiting lets the other one open; the child gets one that waits.
+  const first = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK)
+  const writeEnd = openSync(path, 'w')
+  const readEnd = openSync(path, 'r')
+  closeSync(first)
+  return { readEnd, writeEnd }
 }

@@ -2,6 +2,7 @@
 
 `bridge.py --describe` reads one JSON request from standard input and prints what the task is like as JSON; where the request is
 `timed`, a second line follows with what its steps and resets cost.
+`bridge.py --template FOLDER PARENT MARK` forks processes that go on as `bridge.py` (grapevine_bridge/template.py).
 `bridge.py` answers frames on its standard input with frames on its standard output until the input ends; what the environments print
 goes to standard error. A frame is a header of four little-endian 32-bit words (MAGIC, kind, sequence, length of the payload) and the payload:
 
@@ -101,13 +102,19 @@ class Pipes:
         self.write(HEADER.pack(MAGIC, kind, sequence, len(text)) + text)
 
 
-def open_task(request):
-    """The task, and what can be imported only where Gymnasium is."""
-    task = tasks.load(request["task"], request.get("seed", 0))
+def load_bridge():
+    """What can be imported only where Gymnasium is."""
+    tasks.import_gymnasium()
     from grapevine_bridge import form, rows, timing
 
+    return form, rows, timing
+
+
+def open_task(request):
+    task = tasks.load(request["task"], request.get("seed", 0))
+    modules = load_bridge()
     sys.dont_write_bytecode = WRITES
-    return task, form, rows, timing
+    return task, *modules
 
 
 def reset(rows, payload):
@@ -185,6 +192,16 @@ def leave_with_parent():
         ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGTERM)
 
 
+def be_template(folder, parent, mark):
+    """Returns only in its forks."""
+    from grapevine_bridge.template import fork_workers
+
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit())
+    leave_with_parent()
+    if not fork_workers(folder, int(parent), mark, load_bridge):
+        sys.exit()
+
+
 def work(pipes):
     """Returns the exit code."""
     try:
@@ -207,6 +224,8 @@ def work(pipes):
 def main():
     # Ctrl-C is the other side's to act on. A handler rather than SIG_IGN, which the simulators that an environment starts would inherit.
     signal.signal(signal.SIGINT, lambda *_: None)
+    if sys.argv[1:2] == ["--template"]:
+        be_template(*sys.argv[2:])
     own, code = os.getpid(), 1
     if hasattr(os, "register_at_fork"):
         # Process.terminate() of multiprocessing must end a worker that an environment forked.

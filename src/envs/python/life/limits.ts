@@ -14,3 +14,9 @@ export const CLOSING_NOTICE_MS = 1_000
 
 /** Instances with an `{index}` at once: as many as there are ports. */
 export const INDICES_MAX = 65_536
+
+/** Milliseconds that a worker waits to be forked, while the template may still be importing, before Python is started for it as usual. */
+export const FORK_TIMEOUT_MS = 5_000
+
+/** CPU milliseconds of a step from which on a single worker leaves NumPy and PyTorch their threads: waking them costs more than a shorter step gains. */
+export const THREADED_STEP_MS = 0.5

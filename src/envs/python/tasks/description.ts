@@ -3,11 +3,12 @@
  * caller waiting: spaces must be known when an environment is made. Asked once for each task and its options: threads that start later know it, too.
  */
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
+import type { StepCost } from '../../../ports/machine.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import type { UsedFiles } from '../../files/used.ts'
 import { withIndex } from '../../indexed.ts'
 import { OBSERVATION_NUMBERS_MAX } from '../../limits.ts'
-import type { CallTimes } from '../../step-cost.ts'
+import { type CallTimes, stepCostOf } from '../../step-cost.ts'
 import type { BoxSpace, ObservationPart, Space } from '../../types.ts'
 import { runDescribe } from '../interpreter.ts'
 import { claimIndex, releaseIndex } from '../life/threads.ts'
@@ -112,6 +113,11 @@ export function describe(task: PythonTask, options: BridgeOptions, id = wordsOf(
   const description = { ...readDescription(id, answer.description), ...(timed ? { times: timesIn(second) } : {}) }
   setEnvironmentData(SHARED, { ...known(), [key]: description })
   return description
+}
+
+/** null: it was not timed, or timing failed. */
+export function measuredCost({ times, maxEpisodeSteps }: Description): StepCost | null {
+  return times ? stepCostOf(times, maxEpisodeSteps) : null
 }
 
 export function observationSpaceOf({ observation: { shape: native, parts } }: Form): BoxSpace {

@@ -28,15 +28,16 @@ export const DRAWING = 'rgb_array'
 /** The option for `separateRandom`: no keyword argument can have this name. */
 export const SEPARATE_RANDOM = 'separate random'
 
+export const DEFAULT_PYTHON = 'python3'
+
 /** What JSON can say. */
 export type Argument = string | number | boolean | null | readonly Argument[] | { readonly [name: string]: Argument }
 
 /** Throws `option` for a value that cannot be. Names that are not the bridge's go to the environment, which knows them or refuses them. */
 export function readBridgeOptions(id: string, options: Readonly<Record<string, unknown>>): BridgeOptions {
-  const { python = 'python3', processes = 1, startTimeoutMs = START_TIMEOUT_MS, stepTimeoutMs = STEP_TIMEOUT_MS, ...rest } = options
+  const { python = DEFAULT_PYTHON, processes = 1, startTimeoutMs = START_TIMEOUT_MS, stepTimeoutMs = STEP_TIMEOUT_MS, ...rest } = options
   const { [SEPARATE_RANDOM]: separateRandom, ...given } = rest
-  if (typeof python !== 'string' || python === '' || python.includes('\0'))
-    throw wrong(id, 'python', 'must be the command that starts Python 3')
+  if (!isCommand(python)) throw wrong(id, 'python', 'must be the command that starts Python 3')
   for (const name of Object.keys(rangesOf(given)))
     throw wrong(id, name, 'cannot be a range: an environment in Python is made once; let its reset() draw the number')
   for (const [name, value] of Object.entries(given))
@@ -49,6 +50,10 @@ export function readBridgeOptions(id: string, options: Readonly<Record<string, u
     separateRandom: separateRandom === true,
     arguments: given as BridgeOptions['arguments'],
   }
+}
+
+export function isCommand(value: unknown): value is string {
+  return typeof value === 'string' && value !== '' && !value.includes('\0')
 }
 
 function isArgument(value: unknown): value is Argument {

@@ -1,0 +1,47 @@
+/** How the process of a worker comes to be: as a fork of the template where that gives the same, else as a child of this thread. */
+import { spawn } from 'node:child_process'
+import type { EventEmitter } from 'node:events'
+import { closeSync } from 'node:fs'
+import type { Readable, Writable } from 'node:stream'
+import type { StepCost } from '../../../ports/machine.ts'
+import { SCRIPT } from '../files.ts'
+import { spawnOptions } from '../interpreter.ts'
+import { makePipe } from '../pipe.ts'
+import type { BridgeOptions } from '../tasks/options.ts'
+import { THREADED_STEP_MS } from './limits.ts'
+import { forkWorker } from './template.ts'
+import { newMark, Warden } from './warden.ts'
+
+/** Emits `exit` and `error` as a ChildProcess does. */
+export interface WorkerProcess extends EventEmitter {
+  readonly pid?: number | undefined
+  readonly stdin: Writable | null
+  readonly stdout: Readable
+  readonly stderr: Readable
+  kill(signal: NodeJS.Signals): unknown
+}
+
+export interface Started {
+  readonly process: WorkerProcess
+  /** Where requests are written; null: to the stream of the process. */
+  readonly requests: number | null
+  readonly warden: Warden
+}
+
+/** `step`: null where it was not measured. Never rejects: a process that cannot start emits `error`. */
+export async function startWorker({ python, processes, separateRandom }: BridgeOptions, step: StepCost | null): Promise<Started> {
+  // Sums over several threads round otherwise, so a run that must not depend on its number of workers has one everywhere.
+  const oneThread = processes > 1 || separateRandom || (step !== null && step.cpuMs < THREADED_STEP_MS)
+  const mark = newMark()
+  // Awaited in any case: from here on the caller listens before a failed spawn emits its error.
+  const forked = await (oneThread ? forkWorker(python, mark) : null)
+  const { process, pipe } = forked ?? spawnWorker(python, mark, oneThread)
+  if (pipe !== null) closeSync(pipe.readEnd)
+  return { process, requests: pipe?.writeEnd ?? null, warden: new Warden(mark, process.pid) }
+}
+
+function spawnWorker(python: string, mark: string, oneThread: boolean) {
+  const pipe = makePipe()
+  const process = spawn(python, [SCRIPT], { stdio: [pipe?.readEnd ?? 'pipe', 'pipe', 'pipe'], ...spawnOptions(mark, oneThread) })
+  return { process: process as WorkerProcess, pipe }
+}
