@@ -2,7 +2,7 @@
 import { findAlgorithm } from '../learn/algorithms/registry.ts'
 import { EPISODE_WINDOW } from '../learn/limits.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
-import { mean, shortId } from '../observe/format.ts'
+import { mean, peerLabel } from '../observe/format.ts'
 import type { Run } from '../peer/run/run.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Learner, Progress } from '../ports/learner.ts'
@@ -99,7 +99,9 @@ export function watchReturns({ learner, manifest }: Pick<Run, 'learner' | 'manif
       if (warned.has(peer) || (peer === own.peer && history.size === 2)) continue
       warned.add(peer)
       const [who, rest] =
-        peer === own.peer ? ['This peer', 'the others'] : [`Peer ${shortId(peer)}`, history.size === 2 ? 'this peer' : 'the others']
+        peer === own.peer
+          ? ['This peer', 'the others']
+          : [`Peer ${peerLabel(own.peers.find(({ id }) => id === peer) ?? { id: peer })}`, history.size === 2 ? 'this peer' : 'the others']
       const message = `${who} has a mean return of ${mean(theirs)} against ${mean(others)} for ${rest}, far more apart than chance explains. If their environments differ, that harms the run for all: compare package versions, environment variables, ranges of --set, and files that grapevine envs --check does not list.`
       emit({ event: 'warning', code: 'returns_differ', message })
     }

@@ -111,6 +111,8 @@ export interface PeerStatus extends InfoMetrics {
   readonly swarm?: SwarmTotals
   readonly trusts?: TrustScope
   readonly cooperation?: string
+  /** The same as a code, also absent there: shared rollouts, averaging with a sample of all experience, rounds with a common start, or averaging alone. */
+  readonly way?: 'rollouts' | 'samples' | 'rounds' | 'averaging'
   /**
    * Of its rounds with a common start: their peers, r, the common step over the mean change, and the share of its time that it waits. Null: it takes
    * none at present; absent: its run has none.

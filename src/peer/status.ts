@@ -13,6 +13,8 @@ import type { PeerPorts } from './run/run.ts'
 import { hasRounds, type PeerReason, type SharingMode, sharingOf } from './sharing/mode.ts'
 import { agreeingText, aloneForecastText, cooperationText, forecastText, OUTSIDE_ROUNDS_TEXT, roundsText } from './sharing/texts.ts'
 
+const WAYS = { none: 'averaging', sampled: 'samples', pooled: 'rollouts' } as const
+
 /** `chosen`: the run's mode with its reason, where this peer has just created it. */
 export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock'>, uptimeMs: number, chosen?: SharingMode): PeerStatus {
   const { manifest, learner, id } = peer.run
@@ -72,17 +74,18 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
   }
 }
 
-function cooperationOf({ commonRounds, collectsAlone, run }: Peer, mode: SharingMode): Pick<PeerStatus, 'cooperation' | 'rounds'> {
-  if (commonRounds === null && hasRounds(run.manifest)) return { cooperation: OUTSIDE_ROUNDS_TEXT, rounds: null }
+function cooperationOf({ commonRounds, collectsAlone, run }: Peer, mode: SharingMode): Pick<PeerStatus, 'cooperation' | 'way' | 'rounds'> {
+  if (commonRounds === null && hasRounds(run.manifest)) return { cooperation: OUTSIDE_ROUNDS_TEXT, way: 'averaging', rounds: null }
   if (commonRounds === null) {
     const algorithm = findAlgorithm(algorithmOf(run.manifest))
     const agree = mode.kind === 'none' && algorithm?.changes === 'agree'
-    return { cooperation: agree ? agreeingText(algorithm.id) : cooperationText(mode, collectsAlone) }
+    const way = collectsAlone === null ? WAYS[mode.kind] : 'averaging'
+    return { cooperation: agree ? agreeingText(algorithm.id) : cooperationText(mode, collectsAlone), way }
   }
   const standing = commonRounds.standing()
-  if (standing.kind !== 'rounds') return { cooperation: roundsText(standing), rounds: null }
+  if (standing.kind !== 'rounds') return { cooperation: roundsText(standing), way: 'averaging', rounds: null }
   const { kind: _, ...rounds } = standing
-  return { cooperation: roundsText(standing), rounds }
+  return { cooperation: roundsText(standing), way: 'rounds', rounds }
 }
 
 function forecastOf({ collecting }: Progress, pooling: number, against: PeerReason | null): Pick<PeerStatus, 'collecting' | 'forecast'> {

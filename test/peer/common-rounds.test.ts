@@ -142,7 +142,7 @@ test('joiners fall into step, a slow one does less, nobody waits long, and the s
   assert.ok(share > 0.25 && share < 0.4, String(share))
   const { peer, network } = members[0]!
   const status = peerStatus(peer, { network, clock: swarm.clock }, 0)
-  assert.equal(status.rounds?.peers, 3)
+  assert.deepEqual([status.way, status.rounds?.peers], ['rounds', 3])
   assert.match(status.cooperation!, /^3 trusted peers take one common step after each iteration, .* \(r = \d\.\d of 3\)/)
   assert.ok(status.peers.every(({ mixes }) => mixes > 0))
 })

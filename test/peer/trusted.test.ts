@@ -63,6 +63,7 @@ test('peers with the secret share rollouts; a bare address, a wrong secret and -
     [named(a), 'invited', [named(b)]],
   )
   assert.match(status.cooperation!, /^trusted peers share rollouts, because/)
+  assert.equal(status.way, 'rollouts')
   // Five peers make 100 steps a second each, and beacons are at most 2.2 s old.
   const made = [a, b, ...guests].reduce((sum, { peer }) => sum + peer.run.learner.progress().steps, 0)
   assert.ok(status.swarm!.steps <= made && status.swarm!.steps > made - 4 * 300, `${status.swarm!.steps} of ${made}`)

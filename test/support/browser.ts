@@ -2,7 +2,8 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type BrowserContext, chromium } from 'playwright-core'
+import axe from 'axe-core'
+import { type BrowserContext, chromium, type Page } from 'playwright-core'
 
 const CHROMIUM = process.env.CHROMIUM ?? '/usr/bin/chromium'
 const FLAGS = [
@@ -42,4 +43,14 @@ export async function launchBrowser(
       rmSync(profile, { recursive: true, force: true })
     },
   }
+}
+
+/** What axe finds in the page that is serious or worse. */
+export async function seriousFaults(page: Page): Promise<unknown[]> {
+  await page.evaluate(axe.source)
+  const found = await page.evaluate(async () => {
+    const { violations } = await (globalThis as unknown as { axe: { run(): Promise<axe.AxeResults> } }).axe.run()
+    return violations.map(({ id, impact, nodes }) => ({ id, impact, where: nodes.map(({ target }) => String(target)) }))
+  })
+  return found.filter(({ impact }) => impact === 'serious' || impact === 'critical')
 }

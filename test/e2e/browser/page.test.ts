@@ -5,10 +5,9 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { after, before, describe, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
-import axe from 'axe-core'
 import type { Page } from 'playwright-core'
 import { type Dashboard, serveDashboard } from '../../../src/observe/dashboard/server.ts'
-import { type Browser, launchBrowser, skipWithoutBrowser } from '../../support/browser.ts'
+import { type Browser, launchBrowser, seriousFaults, skipWithoutBrowser } from '../../support/browser.ts'
 import { type FakeObserved, fakeObserved } from '../../support/observed.ts'
 
 const TOKEN = 'the-token-of-this-start'
@@ -61,32 +60,33 @@ describe('the page', { skip: skipWithoutBrowser }, () => {
   }
 
   test('plots and figures move', async () => {
+    await page.waitForSelector('#speed .curve:nth-child(4)')
     assert.equal(await page.locator('.uplot').count(), 7)
-    await changes(() => pixels('.curve:nth-child(1) canvas'))
-    await changes(() => pixels('.curve:nth-child(2) canvas'))
-    await changes(() => pixels('.curve:nth-child(6) canvas'))
+    await changes(() => pixels('#returns canvas'))
+    await changes(() => pixels('#training .curve:nth-child(1) canvas'))
+    await changes(() => pixels('#speed .curve:nth-child(4) canvas'))
     await changes(() => page.textContent('#tile-steps'))
   })
 
   test('a curve shows its value under the cursor, and the latest without one', async () => {
-    const value = page.locator('.curve:nth-child(2) .names b')
+    const value = page.locator('#returns .names b').first()
     // The return of the fake swarm is 500 - 400 / (1 + ticks), so an early point has a lower one.
     const latest = Number(await value.textContent())
-    const plot = page.locator('.curve:nth-child(2) .u-over')
+    const plot = page.locator('#returns .u-over')
     await plot.scrollIntoViewIfNeeded()
     await plot.hover({ position: { x: 1, y: 20 } })
     const early = Number(await value.textContent())
     assert.ok(early < latest, `${early} and ${latest}`)
     assert.equal(early, Math.round(10 * (500 - 400 / 2)) / 10)
     // All plots show the same moment.
-    assert.equal(await page.locator('.curve:nth-child(3) .names b').textContent(), '4.00k'.replace('4.00', '40.0'))
+    assert.equal(await page.locator('#speed .latest').first().textContent(), '40.0k')
     await page.mouse.move(0, 0)
   })
 
   test('curves zoom in where they are dragged over, and out again', async () => {
     const whole = page.locator('#curves-whole')
     assert.equal(await whole.isDisabled(), true)
-    const box = (await page.locator('.curve:nth-child(2) .u-over').boundingBox())!
+    const box = (await page.locator('#returns .u-over').boundingBox())!
     await page.mouse.move(box.x + 20, box.y + 20)
     await page.mouse.down()
     await page.mouse.move(box.x + 90, box.y + 20, { steps: 4 })
@@ -94,18 +94,18 @@ describe('the page', { skip: skipWithoutBrowser }, () => {
     await page.waitForSelector('#curves-whole:enabled')
     // What was dragged over does not change any more.
     await sleep(3 * TICK_MS)
-    const before = await pixels('.curve:nth-child(3) canvas')
+    const before = await pixels('#speed .curve:nth-child(1) canvas')
     await sleep(3 * TICK_MS)
-    assert.equal(await pixels('.curve:nth-child(3) canvas'), before)
+    assert.equal(await pixels('#speed .curve:nth-child(1) canvas'), before)
     await whole.click()
     await page.waitForSelector('#curves-whole:disabled')
-    await changes(() => pixels('.curve:nth-child(3) canvas'))
+    await changes(() => pixels('#speed .curve:nth-child(1) canvas'))
   })
 
   test('curves over steps, and smoothed', async () => {
-    const value = page.locator('.curve:nth-child(2) .names b')
+    const value = page.locator('#returns .names b').first()
     await page.selectOption('#curves-axis', 'steps')
-    assert.match((await page.getAttribute('.curve:nth-child(2) .plot', 'aria-label')) ?? '', /over steps/)
+    assert.match((await page.getAttribute('#returns .plot', 'aria-label')) ?? '', /over steps/)
     const rough = Number(await value.textContent())
     await page.fill('#curves-smoothing', '0.98')
     await changes(() => value.textContent())
@@ -120,11 +120,11 @@ describe('the page', { skip: skipWithoutBrowser }, () => {
   })
 
   test('the returns of all peers are one chart', async () => {
-    assert.match((await page.textContent('.curve.wide h3')) ?? '', new RegExp(`${PEERS + 1} peers`))
-    assert.equal(await page.locator('.curve.wide .names span').count(), PEERS + 1)
+    assert.equal(await page.locator('#returns .names span').count(), PEERS + 1)
   })
 
   test('the policy plays, and only while somebody can see it', async () => {
+    await page.locator('#policy').scrollIntoViewIfNeeded()
     await changes(() => pixels('#policy'))
     await changes(() => page.textContent('#policy-line'))
     assert.match((await page.textContent('#policy-line')) ?? '', /value estimate \d/)
@@ -143,7 +143,7 @@ describe('the page', { skip: skipWithoutBrowser }, () => {
     assert.equal(observed.watchers(), 1)
     await page.evaluate(() => scrollTo(0, document.body.scrollHeight))
     while (observed.watchers() > 0) await sleep(20)
-    await page.evaluate(() => scrollTo(0, 0))
+    await page.locator('#policy').scrollIntoViewIfNeeded()
     while (observed.watchers() === 0) await sleep(20)
   })
 
@@ -260,15 +260,7 @@ describe('the page', { skip: skipWithoutBrowser }, () => {
   for (const scheme of ['light', 'dark'] as const) {
     test(`axe finds nothing serious (${scheme})`, async () => {
       await page.emulateMedia({ colorScheme: scheme })
-      await page.evaluate(axe.source)
-      const found = await page.evaluate(async () => {
-        const { violations } = await (globalThis as unknown as { axe: { run(): Promise<axe.AxeResults> } }).axe.run()
-        return violations.map(({ id, impact, nodes }) => ({ id, impact, where: nodes.map(({ target }) => String(target)) }))
-      })
-      assert.deepEqual(
-        found.filter(({ impact }) => impact === 'serious' || impact === 'critical'),
-        [],
-      )
+      assert.deepEqual(await seriousFaults(page), [])
     })
   }
 

@@ -1,21 +1,28 @@
 /**
- * The live plots: one for each question, over time or over steps, smoothed and zoomed together. Drawn at most ten times a second.
+ * The live charts: returns and success rate at the top, and a small one for each panel that has a value. All are over time or over steps, smoothed
+ * and zoomed together, and drawn at most ten times a second.
  */
-import { byId, mean } from './format.js'
+import { byId, element, mean, percent } from './format.js'
+import { peerLabel, peerLook } from './names.js'
+import { infoPanels, SUCCESS_RATE, SWARM, TRAINING } from './panels.js'
 import { Plot } from './plot.js'
 import { Returns } from './returns.js'
 
 /** @typedef {import('../history.ts').Point} Point */
 /** @typedef {import('../history.ts').ReturnPoint} ReturnPoint */
 /** @typedef {import('../recorder.ts').LinkedStatus} LinkedStatus */
+/** @typedef {import('./panels.js').Of} Of */
+/** @typedef {import('./panels.js').Panel} Panel */
 /** @typedef {import('./plot.js').Axis} Axis */
+/** @typedef {import('./plot.js').Question} Question */
 /** @typedef {import('./plot.js').Range} Range */
 /** @typedef {import('./plot.js').Table} Table */
-/** What a line shows at a point, given the one before. @typedef {(point: Point, before: Point | undefined) => number | null | undefined} Of */
-/** @typedef {Omit<import('./plot.js').Question, 'lines'> & { lines: readonly { name: string, of: Of }[] }} Question */
+/** `place`: the id of the element that it goes into. `panel`: its caption, where that place has none. @typedef {{ place: string, question: Question, table: () => Table, panel?: Panel }} Chart */
 
-const LOSSES = ['train/loss', 'train/policy_loss', 'train/policy_gradient_loss', 'train/value_loss', 'train/entropy_loss', 'train/td_error']
-const COLOURS = ['--curve-1', '--curve-2', '--curve-3', '--curve-4', '--curve-5']
+const PLACES = ['returns', 'success', 'training', 'info', 'speed']
+/** Of a small chart, which is about this peer: no other peer's colour. */
+const FIRST_LINE = { colour: '--peer-0' }
+const SECOND_LINE = /** @type {const} */ ({ colour: '--muted', dash: 'dotted' })
 const DRAW_MS = 100
 /** Beyond, every second of the older points goes; a reload shows the daemon's. */
 const MOST_POINTS = 4_000
@@ -24,51 +31,17 @@ const axisChoice = /** @type {HTMLSelectElement} */ (byId('curves-axis'))
 const smoothing = /** @type {HTMLInputElement} */ (byId('curves-smoothing'))
 const whole = /** @type {HTMLButtonElement} */ (byId('curves-whole'))
 
-/** @param {readonly string[]} losses @returns {Question[]} */
-function questions(losses) {
-  const one = (/** @type {Of} */ of) => [{ name: '', of }]
-  return [
-    { title: 'Mean return', unit: 'last 100 episodes', lines: one((point) => point.returnMean), show: mean },
-    { title: 'Steps per second', unit: 'of this peer', lines: one((point) => point.stepsPerSecond) },
-    { title: 'Consensus distance', unit: 'relative to the norm', log: true, lines: one((point) => point.consensusDistance) },
-    { title: 'Staleness of averaged snapshots', unit: 'updates', lines: one((point) => point.staleness) },
-    {
-      title: 'Losses',
-      unit: 'of the last update',
-      lines: losses.map((name) => ({
-        name: name.replace('train/', '').replaceAll('_', ' '),
-        of: (/** @type {Point} */ point) => point.statistics[name],
-      })),
-    },
-    {
-      title: 'Network',
-      unit: 'bytes per second',
-      lines: [
-        { name: 'received', of: (point, before) => rate(point, before, 'bytesIn') },
-        { name: 'sent', of: (point, before) => rate(point, before, 'bytesOut') },
-      ],
-    },
-  ]
-}
-
-/** @param {Point} point @param {Point | undefined} before @param {'bytesIn' | 'bytesOut'} what */
-function rate(point, before, what) {
-  if (before === undefined || point.seconds <= before.seconds) return null
-  return (point[what] - before[what]) / (point.seconds - before.seconds)
-}
-
 export class Curves {
   /** @type {Point[]} */
   #points = []
   #returns = new Returns()
+  #self = ''
   /** @type {Range | null} */
   #range = null
-  /** Each plot with what it shows; null: nothing new. @type {{ plot: Plot, table: () => Table | null }[]} */
-  #plots = []
-  /** Whether a peer has told a return since they were drawn, or they are to be drawn otherwise: with many peers that is the dearest plot. */
-  #returnsDue = true
-  /** Names of all lines: other ones need other plots. */
-  #lines = ''
+  /** By place: what its charts ask, as text, and their plots. Other questions need other plots. @type {Map<string, { asked: string, plots: Plot[] }>} */
+  #built = new Map()
+  /** Places with something new to draw. @type {Set<string>} */
+  #stale = new Set()
   #due = 0
 
   constructor() {
@@ -77,17 +50,15 @@ export class Curves {
       this.#range = null
       this.#rebuild()
     })
-    smoothing.addEventListener('input', () => this.#zoom(this.#range))
+    smoothing.addEventListener('input', () => this.#later(PLACES))
     whole.addEventListener('click', () => this.#zoom(null))
-    new ResizeObserver(() => {
-      for (const { plot } of this.#plots) plot.fit()
-    }).observe(byId('curves'))
   }
 
-  /** @param {Point[]} points @param {Record<string, ReturnPoint[]>} returns */
-  start(points, returns) {
+  /** @param {Point[]} points @param {Record<string, ReturnPoint[]>} returns @param {string} self this peer's id */
+  start(points, returns, self) {
     this.#points = points
     this.#returns.start(returns)
+    this.#self = self
     this.#rebuild()
   }
 
@@ -95,7 +66,8 @@ export class Curves {
   add(points) {
     this.#points.push(...points)
     if (this.#points.length > MOST_POINTS) this.#points = this.#points.filter((_, i) => i % 2 === 0 || i > MOST_POINTS - 1_000)
-    this.#later()
+    // With many peers the returns are the dearest chart, and points add nothing to it.
+    this.#later(PLACES.filter((place) => place !== 'returns'))
   }
 
   /** @param {LinkedStatus} standing */
@@ -103,8 +75,7 @@ export class Curves {
     const last = this.#points.at(-1)
     if (last === undefined) return
     this.#returns.add(standing, last.seconds)
-    this.#returnsDue = true
-    this.#later()
+    this.#later(['returns'])
   }
 
   get #axis() {
@@ -114,62 +85,104 @@ export class Curves {
   /** @param {Range | null} range */
   #zoom(range) {
     this.#range = range
-    this.#returnsDue = true
-    this.#later()
+    this.#later(PLACES)
   }
 
-  #later() {
+  /** @param {readonly string[]} places */
+  #later(places) {
+    for (const place of places) this.#stale.add(place)
     if (this.#due === 0) this.#due = window.setTimeout(() => this.#draw(), DRAW_MS)
   }
 
-  #draw() {
-    this.#due = 0
-    whole.disabled = this.#range === null
-    if (this.#names() !== this.#lines) return this.#rebuild()
-    for (const { plot, table } of this.#plots) {
-      const shown = table()
-      if (shown !== null) plot.draw(shown, this.#range)
-    }
-    this.#returnsDue = false
-  }
-
-  #losses() {
-    const last = this.#points.at(-1)
-    return last === undefined ? [] : LOSSES.filter((name) => name in last.statistics)
-  }
-
-  #names() {
-    return [...this.#losses(), ...this.#returns.question().lines.map(({ name }) => name)].join()
-  }
-
   #rebuild() {
-    for (const { plot } of this.#plots) plot.remove()
-    this.#lines = this.#names()
-    this.#returnsDue = true
-    const plot = (/** @type {import('./plot.js').Question} */ question) => new Plot(question, this.#axis, (range) => this.#zoom(range))
-    this.#plots = [
-      { plot: plot(this.#returns.question()), table: () => (this.#returnsDue ? this.#returns.table(this.#axis, smooth) : null) },
-      ...questions(this.#losses()).map(({ lines, ...question }) => ({
-        plot: plot({ ...question, lines: lines.map(({ name }, i) => ({ name, colour: COLOURS[i % COLOURS.length] ?? '' })) }),
-        table: () => this.#table(lines, question.log === true),
-      })),
-    ]
-    // Only now is it known how wide each one is.
+    for (const built of this.#built.values()) built.asked = ''
+    this.#stale = new Set(PLACES)
     this.#draw()
   }
 
-  /** @param {Question['lines']} lines @param {boolean} log @returns {Table} */
-  #table(lines, log) {
+  #draw() {
+    clearTimeout(this.#due)
+    this.#due = 0
+    whole.disabled = this.#range === null
+    const all = this.#charts()
+    for (const place of this.#stale) {
+      const charts = all.filter((chart) => chart.place === place)
+      const plots = this.#plotsOf(place, charts)
+      for (const [i, { table }] of charts.entries()) plots[i]?.draw(table(), this.#range)
+    }
+    this.#stale.clear()
+  }
+
+  /** Only those that have something to show. @returns {Chart[]} */
+  #charts() {
+    const statistics = this.#points.findLast((point) => Object.keys(point.statistics).length > 0)?.statistics ?? {}
+    const peers = this.#returns.lines()
+    /** @type {Chart} */
+    const returns = {
+      place: 'returns',
+      question: { title: 'Mean return of each peer', scale: 'linear', lines: peers, show: mean },
+      table: () => this.#returns.table(this.#axis, smooth),
+    }
+    const own = [{ name: peerLabel(this.#self), ...peerLook(this.#self) }]
+    /** @type {Chart} */
+    const success = {
+      place: 'success',
+      question: { title: 'Success rate of this peer', scale: 'share', lines: own, show: percent },
+      table: () => this.#table([(point) => point.statistics[SUCCESS_RATE]], false),
+    }
+    return [
+      ...(peers.length > 0 ? [returns] : []),
+      ...(SUCCESS_RATE in statistics ? [success] : []),
+      ...this.#small('training', TRAINING),
+      ...this.#small('info', infoPanels(statistics)),
+      ...this.#small('speed', SWARM, (value) => value > 0),
+    ]
+  }
+
+  /** @param {string} place @param {readonly Panel[]} panels @param {(value: number) => boolean} [isNews] @returns {Chart[]} */
+  #small(place, panels, isNews = Number.isFinite) {
+    return panels.flatMap((panel) => {
+      const { title, scale } = panel
+      const sources = panel.lines.map(({ of }) => of)
+      if (!this.#points.some((point, i) => sources.some((of) => isNews(of(point, this.#points[i - 1]) ?? Number.NaN)))) return []
+      const lines = panel.lines.map(({ name }, i) => ({ name, ...(i === 0 ? FIRST_LINE : SECOND_LINE) }))
+      return [{ place, panel, question: { title, scale, lines }, table: () => this.#table(sources, scale === 'log') }]
+    })
+  }
+
+  /** The style sheet hides what surrounds an empty place. @param {string} place @param {readonly Chart[]} charts */
+  #plotsOf(place, charts) {
+    const asked = JSON.stringify(charts.map(({ question }) => question))
+    const built = this.#built.get(place)
+    if (built?.asked === asked) return built.plots
+    for (const plot of built?.plots ?? []) plot.destroy()
+    const cards = charts.map(({ panel }) => (panel === undefined ? element('div') : card(panel)))
+    byId(place).replaceChildren(...cards)
+    const plots = charts.map(({ question }, i) => new Plot(cards[i] ?? byId(place), question, this.#axis, (range) => this.#zoom(range)))
+    this.#built.set(place, { asked, plots })
+    return plots
+  }
+
+  /** @param {readonly Of[]} sources @param {boolean} log @returns {Table} */
+  #table(sources, log) {
     const time = this.#axis === 'time'
     const points = time ? this.#points : this.#points.filter(({ steps }, i) => steps !== this.#points[i - 1]?.steps)
-    const series = lines.map(({ of }) =>
-      points.map((point, i) => {
-        const value = of(point, points[i - 1])
-        return value === undefined || value === null || (log && value <= 0) ? null : value
-      }),
-    )
+    const series = sources.map((of) => points.map((point, i) => drawn(of(point, points[i - 1]), log)))
     return [points.map((point) => (time ? point.seconds : point.steps)), ...series.map(smooth)]
   }
+}
+
+/** @param {Panel} panel */
+function card({ title, about, key }) {
+  const made = element('div', 'curve')
+  made.append(element('h3', '', title), element('p', 'muted', about))
+  if (key !== undefined) made.append(element('code', 'muted', key))
+  return made
+}
+
+/** Null where an axis has no place for it. @param {number | null | undefined} value @param {boolean} log */
+function drawn(value, log) {
+  return typeof value === 'number' && Number.isFinite(value) && (!log || value > 0) ? value : null
 }
 
 /** An exponential mean over what came before, with as much weight at the start as later; 0 leaves the values as they are. @param {readonly (number | null)[]} values */

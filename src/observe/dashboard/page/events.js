@@ -1,5 +1,6 @@
 /** The log of events, latest first, with a filter. Written at most twice a second, and only what is shown. */
-import { byId, clock, mean, peerLabel, short } from './format.js'
+import { byId, clock, count, mean, short } from './format.js'
+import { peerLabel } from './names.js'
 
 /** @typedef {import('../history.ts').TimedEvent} TimedEvent */
 /** @typedef {import('../../events.ts').PeerEvent} PeerEvent */
@@ -94,13 +95,16 @@ function describe(event) {
       return `with ${peerLabel(event.with)} (${event.strategy}): distance ${short(event.distance)}, staleness ${short(event.staleness)} updates, ${event.stalenessMs ?? '–'} ms, ${event.bytes} bytes`
     case 'refused':
       return `${peerLabel(event.peer)}: ${event.code}`
+    case 'host':
     case 'warning':
     case 'error':
       return event.message
+    case 'evaluation':
+      return `mean return ${mean(event.deterministic)} with deterministic actions, over ${event.episodes} episodes, after ${count(event.steps)} steps`
     case 'checkpoint':
       return event.path
     case 'solved':
-      return `mean return ${mean(event.returnMean)} after ${event.steps.toLocaleString('en-US')} steps`
+      return `mean return ${mean(event.returnMean)} after ${count(event.steps)} steps`
     case 'stopped':
       return event.reason
     default:

@@ -1,13 +1,15 @@
-/** Numbers, times and names as a person reads them. Unknown (null) is a dash. */
+/** Numbers and times as a person reads them, and the page's elements. Unknown (null) is a dash. */
+
+const UNITS = /** @type {const} */ ([
+  ['G', 1e9],
+  ['M', 1e6],
+  ['k', 1e3],
+])
 
 /** 35214 -> "35.2k" @param {number | null | undefined} value */
 export function compact(value) {
   if (value === null || value === undefined) return '–'
-  for (const [unit, size] of /** @type {const} */ ([
-    ['G', 1e9],
-    ['M', 1e6],
-    ['k', 1e3],
-  ])) {
+  for (const [unit, size] of UNITS) {
     if (Math.abs(value) >= 0.9995 * size) return `${(value / size).toPrecision(3)}${unit}`
   }
   return String(Math.round(value))
@@ -18,19 +20,32 @@ export function count(value) {
   return value === null || value === undefined ? '–' : Math.round(value).toLocaleString('en-US')
 }
 
-/** One decimal, or three digits where it is smaller than 1. @param {number | null | undefined} value */
+/** A return, with at least three significant digits: 216.6, 8.25, 0.500. @param {number | null | undefined} value */
 export function mean(value) {
   if (value === null || value === undefined) return '–'
-  const rounded = Number(value.toPrecision(3))
-  return rounded === 0 || Math.abs(rounded) >= 1 ? value.toFixed(1) : String(rounded)
+  return value === 0 || Math.abs(value) >= 9.995 ? value.toFixed(1) : value.toPrecision(3)
 }
 
-/** Two significant digits, whatever the size. @param {number | null | undefined} value */
+/** 0.9312 -> "93.1%" @param {number | null | undefined} share */
+export function percent(share) {
+  return share === null || share === undefined ? '–' : `${Number((100 * share).toPrecision(3))}%`
+}
+
+/** A mark of an axis, with all its digits, so that no two read alike: 499.25, "12.5k", "2.5e-4". @param {number} value */
+export function mark(value) {
+  // Marks are round numbers, but for what adding them up leaves.
+  const round = (/** @type {number} */ exact) => Number(exact.toPrecision(12))
+  const size = Math.abs(value)
+  const [unit, scale] = UNITS.find(([, least]) => size >= least) ?? ['', 1]
+  return size > 0 && size < 0.001 ? round(value).toExponential() : `${round(value / scale)}${unit}`
+}
+
+/** Three significant digits, whatever the size. @param {number | null | undefined} value */
 export function short(value) {
   if (value === null || value === undefined) return '–'
   if (value === 0) return '0'
   const size = Math.abs(value)
-  return size >= 1e4 ? compact(value) : size >= 0.001 ? String(Number(value.toPrecision(3))) : value.toExponential(1)
+  return size >= 1e4 ? compact(value) : size >= 0.001 ? String(Number(value.toPrecision(3))) : Number(value.toPrecision(3)).toExponential()
 }
 
 /** "42 s", "3 min", "2 h" @param {number | null} seconds */
@@ -66,15 +81,15 @@ export function colour(name) {
   return getComputedStyle(document.documentElement).getPropertyValue(name).trim()
 }
 
-/** @type {Map<string, string | undefined>} */
-let names = new Map()
-
-/** @param {readonly { id: string, name?: string }[]} peers those of the latest status */
-export function learnNames(peers) {
-  names = new Map(peers.map(({ id, name }) => [id, name]))
+/** @param {string} tag @param {string} [className] @param {string} [text] */
+export function element(tag, className = '', text = '') {
+  const made = document.createElement(tag)
+  made.className = className
+  made.textContent = text
+  return made
 }
 
-/** A peer by its name, or by the end of its id where it has none. @param {string} id */
-export function peerLabel(id) {
-  return names.get(id) ?? shortId(id)
+/** Text that is the same stays selected, and is not read out again. @param {Element} place @param {string} text */
+export function write(place, text) {
+  if (place.textContent !== text) place.textContent = text
 }

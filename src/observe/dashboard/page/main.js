@@ -1,9 +1,12 @@
 /** The page: asks once for what was, then follows what happens. */
 import { command, follow, read } from './connection.js'
+import { showCooperation } from './cooperation.js'
 import { Curves } from './curves.js'
 import { sure } from './dialogs.js'
 import { Events } from './events.js'
-import { ago, byId, compact, count, learnNames, mean, peerLabel, short, shortId } from './format.js'
+import { byId, compact, count, mean, percent, short, write } from './format.js'
+import { learnPeers, peerLabel } from './names.js'
+import { PeerTable } from './peers.js'
 import { Policy } from './policy.js'
 import { Swarm } from './swarm.js'
 
@@ -14,6 +17,9 @@ const curves = new Curves()
 const events = new Events()
 const swarm = new Swarm()
 const policy = new Policy()
+const table = new PeerTable(
+  (id) => void press('ban', { peer: id }, `Ban ${peerLabel(id)} (${id})? This peer will no longer average with it.`),
+)
 /** @type {readonly string[]} */
 let commands = []
 let lastStanding = /** @type {LinkedStatus | null} */ (null)
@@ -28,8 +34,8 @@ async function begin() {
     )
     commands = open.commands
     bearable = facts.consensus
-    learnNames(standing.peers)
-    curves.start(points, returns)
+    learnPeers(standing)
+    curves.start(points, returns, standing.peer)
     events.start(journal)
     show(standing)
     showFacts('manifest', facts.manifest)
@@ -66,43 +72,53 @@ function connection(broken) {
 /** @param {LinkedStatus} standing */
 function show(standing) {
   lastStanding = standing
-  learnNames(standing.peers)
-  const alive = standing.peers.filter((peer) => peer.state === 'alive')
-  byId('run-name').textContent = standing.name
-  document.title = `${standing.name} · Grapevine`
-  byId('run-line').textContent =
-    `${standing.environment} with ${standing.algorithm} (${standing.engine}), averaging by ${standing.strategy}, run ${standing.run.slice(0, 12)}${standing.peerName === undefined ? '' : `, on ${standing.peerName}`}`
-  byId('tile-return').textContent = mean(standing.returnMean)
-  byId('tile-steps').textContent = compact(standing.steps)
-  byId('tile-episodes').textContent = `${count(standing.episodes)} episodes`
-  byId('tile-rate').textContent = compact(standing.stepsPerSecond)
-  byId('tile-updates').textContent = `${count(standing.updates)} updates`
-  byId('tile-peers').textContent = String(alive.length)
-  byId('tile-known').textContent = `alive of ${standing.peers.length} known`
-  const { swarm: totals, trusts } = standing
-  byId('tile-swarm-steps').textContent = totals === undefined ? '' : `swarm: ${compact(totals.steps)}`
-  byId('tile-swarm-rate').textContent = totals === undefined ? '' : `swarm: ${compact(totals.stepsPerSecond)}`
-  byId('tile-trusted').textContent = trusts === undefined ? '' : `${alive.filter((peer) => peer.trusted).length} trusted`
-  byId('invite-trust').hidden = trusts !== 'invited'
-  byId('tile-distance').textContent = short(standing.consensusDistance)
-  byId('tile-apart').textContent = apart(standing.consensusDistance)
-  byId('swarm-line').textContent =
-    standing.peers.length === 0
-      ? 'No other peers yet; share the invite token below.'
-      : `${alive.length} alive, ${standing.links.filter(({ a, b }) => a === standing.peer || b === standing.peer).length} connected to this peer`
-  // Where this peer shares no rollouts, the forecast would repeat the reason.
-  for (const text of [standing.cooperation, standing.collecting === undefined ? undefined : standing.forecast])
-    if (text !== undefined) byId('swarm-line').textContent += ` · ${text}`
+  learnPeers(standing)
+  const { name, algorithm, environment, peerName, run } = standing
+  write(byId('run-name'), name)
+  document.title = `${name} · Grapevine`
+  const parts = [
+    name === environment ? algorithm : `${algorithm} on ${environment}`,
+    peerName && `peer ${peerName}`,
+    `run ${run.slice(0, 12)}`,
+  ]
+  write(byId('run-line'), parts.filter(Boolean).join(' · '))
+  byId('invite-trust').hidden = standing.trusts !== 'invited'
+  showFigures(standing)
+  showCooperation(standing)
   swarm.show(standing)
   curves.show(standing)
-  showPeers(standing)
+  table.show(standing.peers, commands.includes('ban'))
   showState()
+}
+
+/** @param {LinkedStatus} standing */
+function showFigures(standing) {
+  const { peers, trusts, consensusDistance } = standing
+  const alive = peers.filter((peer) => peer.state === 'alive')
+  const totals = peers.length === 0 ? undefined : standing.swarm
+  const figures = {
+    return: mean(standing.returnMean),
+    success: percent(standing.successRate),
+    steps: compact(standing.steps),
+    episodes: `${count(standing.episodes)} episodes`,
+    'swarm-steps': totals === undefined ? '' : `all peers: ${compact(totals.steps)} steps`,
+    rate: compact(standing.stepsPerSecond),
+    updates: `${count(standing.updates)} updates so far`,
+    'swarm-rate': totals === undefined ? '' : `all peers: ${compact(totals.stepsPerSecond)}/s`,
+    peers: String(alive.length),
+    known: `alive, of ${peers.length} known`,
+    trusted: trusts === undefined || alive.length === 0 ? '' : `${alive.filter((peer) => peer.trusted).length} trusted`,
+    distance: short(consensusDistance),
+    apart: apart(consensusDistance),
+  }
+  for (const [name, text] of Object.entries(figures)) write(byId(`tile-${name}`), text)
+  for (const place of document.querySelectorAll('[data-needs-peers]')) place.toggleAttribute('hidden', peers.length === 0)
 }
 
 function showState() {
   const state = byId('state')
   const [name, text] = lost ? ['lost', 'connection lost'] : lastStanding?.paused ? ['paused', 'paused'] : ['learning', doing(lastStanding)]
-  if (state.textContent !== text) state.textContent = text
+  write(state, text)
   state.className = `state ${name}`
   for (const button of /** @type {NodeListOf<HTMLButtonElement>} */ (document.querySelectorAll('[data-command]'))) {
     const what = button.dataset.command ?? ''
@@ -115,7 +131,7 @@ function showState() {
 
 /** What a consensus distance means for learning. @param {number | null} distance */
 function apart(distance) {
-  if (distance === null) return 'between replicas; known with two peers'
+  if (distance === null) return 'between replicas; not known at present'
   if (bearable === undefined) return 'between replicas'
   if (distance >= bearable.danger) return `replicas diverge (learning suffers from ${bearable.danger})`
   if (distance > 2 * bearable.target) return `replicas drift apart (target ${bearable.target})`
@@ -126,67 +142,6 @@ function apart(distance) {
 function doing(standing) {
   if (standing?.observing) return 'following, not learning'
   return standing?.relayedOnly ? 'learning alone: reached only through a relay' : 'learning'
-}
-
-/** Rows stay where they are, so that a button keeps the keyboard's focus. @type {Map<string, HTMLTableRowElement>} */
-const rows = new Map()
-
-/** @param {LinkedStatus} standing */
-function showPeers({ peers }) {
-  const body = byId('peers')
-  for (const peer of peers) {
-    const row = rows.get(peer.id) ?? newRow(peer.id, body)
-    const causes = Object.entries(peer.causes).map(([code, times]) => `${code} ${times}`)
-    const score = peer.trust >= 0.995 ? [] : [`trust ${peer.trust.toFixed(2)}${peer.muted ? ', muted' : ''}`]
-    const cells = [
-      null,
-      peer.observing && peer.state === 'alive' ? 'observing' : peer.state,
-      compact(peer.steps),
-      mean(peer.returnMean),
-      compact(peer.version),
-      count(peer.mixes),
-      ago(peer.mixedSecondsAgo),
-      [...(peer.trusted === undefined ? [] : [peer.trusted ? 'trusted' : 'untrusted']), ...score, ...causes].join(', ') || '–',
-    ]
-    for (const [i, text] of cells.entries()) {
-      const cell = row.cells[i]
-      if (text !== null && cell !== undefined && cell.textContent !== text) cell.textContent = text
-    }
-    const name = row.querySelector('.name')
-    if (name !== null && name.textContent !== peerLabel(peer.id)) name.textContent = peerLabel(peer.id)
-    const dot = row.querySelector('.dot')
-    if (dot !== null) dot.className = `dot ${peer.state}`
-    const ban = row.querySelector('button')
-    if (ban !== null) ban.hidden = !commands.includes('ban') || peer.state === 'banned'
-  }
-  const ids = new Set(peers.map((peer) => peer.id))
-  for (const [id, row] of rows) {
-    if (ids.has(id)) continue
-    row.remove()
-    rows.delete(id)
-  }
-}
-
-/** @param {string} id @param {HTMLElement} body */
-function newRow(id, body) {
-  const row = document.createElement('tr')
-  for (let i = 0; i < 9; i++) row.insertCell().className = i >= 2 && i <= 5 ? 'number' : ''
-  const dot = document.createElement('span')
-  dot.className = 'dot'
-  const name = document.createElement('span')
-  name.className = 'name'
-  name.title = id
-  row.cells[0]?.append(dot, name)
-  const ban = document.createElement('button')
-  ban.type = 'button'
-  ban.className = 'small danger'
-  ban.textContent = 'Ban'
-  ban.setAttribute('aria-label', `Ban ${shortId(id)}`)
-  ban.addEventListener('click', () => void press('ban', { peer: id }, `Ban ${id}? This peer will no longer average with it.`))
-  row.cells[8]?.append(ban)
-  body.append(row)
-  rows.set(id, row)
-  return row
 }
 
 /** @param {string} name @param {Record<string, string>} [body] @param {string} [question] */

@@ -1,17 +1,14 @@
-/** One plot in a card of its own: what is asked, the lines, and beside each its value under the cursor, or the latest. */
-import { byId, clock, colour, compact, short } from './format.js'
+/** One plot: its lines, and for each the value under the cursor, or the latest. */
+import { clock, colour, element, mark, percent, short, write } from './format.js'
 import uPlot from './uplot.js'
 
 /** @typedef {'time' | 'steps'} Axis */
 /** @typedef {readonly [number, number]} Range */
 /**
- * `colour`: a variable of the style sheet, or a colour.
- * @typedef {{ name: string, colour: string, width?: number }} Line
+ * `colour`: a variable of the style sheet. A plot's only line needs no name.
+ * @typedef {{ name: string, colour: string, dash?: keyof typeof DASHES, width?: number }} Line
  */
-/**
- * `wide`: as wide as two others.
- * @typedef {{ title: string, unit: string, log?: boolean, wide?: boolean, lines: readonly Line[], show?: (value: number | null | undefined) => string }} Question
- */
+/** @typedef {{ title: string, scale: keyof typeof SCALES, lines: readonly Line[], show?: (value: number | null | undefined) => string }} Question */
 /** x, and for each line its value there. @typedef {readonly [readonly number[], ...(readonly (number | null | undefined)[])[]]} Table */
 
 /** Distances between two marks of the time axis, seconds. */
@@ -19,12 +16,29 @@ const TIME_STEPS = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1_200, 1_800, 3_600,
 /** A drag of fewer pixels is a click. */
 const LEAST_DRAG = 5
 
+/** More names may need scrolling, for which the keyboard must reach them. */
+const MOST_NAMES_IN_VIEW = 3
+/** Pixels of a digit on an axis, and around the longest mark. */
+const DIGIT_PIXELS = 7
+const MARK_MARGIN_PIXELS = 12
+/** Pixels drawn and left out, by the name of the same border style. */
+const DASHES = { solid: [], dashed: [7, 4], dotted: [2, 3] }
+
+/** @satisfies {Record<string, uPlot.Scale>} */
+const SCALES = {
+  linear: { range: aroundValues },
+  log: { distr: 3 },
+  share: { range: (_, low, high) => [Math.min(0, low ?? 0), Math.max(1, high ?? 1)] },
+  // The first updates can lie far below -1, and would flatten all later ones.
+  explained: { range: (_, low, high) => [(high ?? 0) < -1 ? (low ?? 0) : Math.max(-1, Math.min(0, low ?? 0)), 1] },
+}
+
 export class Plot {
   #question
   #axis
   #zoom
-  #card = element('div', 'curve')
   #host = element('div', 'plot')
+  #resizing = new ResizeObserver(() => this.#plot?.setSize(this.#size()))
   /** @type {HTMLElement[]} */
   #values = []
   /** @type {Table} */
@@ -33,34 +47,29 @@ export class Plot {
   #plot = null
 
   /**
+   * @param {HTMLElement} parent
    * @param {Question} question
    * @param {Axis} axis
    * @param {(range: Range | null) => void} zoom is told the part of the axis that was dragged over; null: a double click
    */
-  constructor(question, axis, zoom) {
+  constructor(parent, question, axis, zoom) {
     this.#question = question
     this.#axis = axis
     this.#zoom = zoom
-    const { title, unit, lines, wide = false } = question
-    const head = document.createElement('h3')
-    const note = document.createElement('span')
-    note.append(unit)
-    head.append(title, note)
+    const { title, lines } = question
     this.#host.setAttribute('role', 'img')
-    this.#host.setAttribute('aria-label', `${title}, ${unit}, over ${axis}; the values below are the latest`)
-    const names = element('div', 'names')
-    for (const { name, colour: stroke } of lines) {
-      const entry = document.createElement('span')
-      const mark = document.createElement('i')
-      const value = document.createElement('b')
-      mark.style.setProperty('--stroke', stroke.startsWith('--') ? `var(${stroke})` : stroke)
-      entry.append(mark, `${name} `, value)
+    this.#host.setAttribute('aria-label', `${title}, over ${axis}; the latest values follow`)
+    const names = element('div', lines[0]?.name === '' ? 'latest' : 'names')
+    if (lines.length > MOST_NAMES_IN_VIEW) names.tabIndex = 0
+    for (const line of lines) {
+      const [entry, value] = [element('span'), element('b')]
+      if (line.name !== '') entry.append(lineMark(line), `${line.name} `)
+      entry.append(value)
       names.append(entry)
       this.#values.push(value)
     }
-    if (wide) this.#card.classList.add('wide')
-    this.#card.append(head, this.#host, names)
-    byId('curves').append(this.#card)
+    parent.append(this.#host, names)
+    this.#resizing.observe(this.#host)
   }
 
   /** @param {Table} table @param {Range | null} range the part of the axis that is shown; null: all of it */
@@ -73,24 +82,16 @@ export class Plot {
     this.#tell(this.#plot.cursor.idx ?? null)
   }
 
-  fit() {
-    const size = this.#size()
-    if (this.#plot !== null && size.width !== this.#plot.width) this.#plot.setSize(size)
-  }
-
-  remove() {
+  destroy() {
+    this.#resizing.disconnect()
     this.#plot?.destroy()
-    this.#card.remove()
   }
 
   /** @param {number | null} at index of the point under the cursor; null: the latest */
   #tell(at) {
     const [x, ...series] = this.#table
     const { show = short } = this.#question
-    for (const [i, value] of this.#values.entries()) {
-      const text = show(valueAt(series[i] ?? [], at ?? x.length - 1))
-      if (value.textContent !== text) value.textContent = text
-    }
+    for (const [i, value] of this.#values.entries()) write(value, show(valueAt(series[i] ?? [], at ?? x.length - 1)))
   }
 
   #size() {
@@ -101,6 +102,7 @@ export class Plot {
   #options() {
     const look = { stroke: colour('--muted'), grid: { stroke: colour('--line'), width: 1 }, ticks: { show: false }, font: '11px system-ui' }
     const time = this.#axis === 'time'
+    const { scale, lines } = this.#question
     return {
       ...this.#size(),
       legend: { show: false },
@@ -120,20 +122,26 @@ export class Plot {
         setCursor: [(plot) => this.#tell(plot.cursor.idx ?? null)],
         setSelect: [(plot) => this.#dragged(plot)],
       },
-      scales: { x: { time: false }, y: this.#question.log === true ? { distr: 3 } : { range: aroundValues } },
+      padding: [8, 14, 0, 0],
+      scales: { x: { time: false }, y: SCALES[scale] },
       axes: [
         {
-          ...{ ...look, size: 26, space: 60 },
+          ...{ ...look, size: 24, space: 60 },
           ...(time ? { incrs: TIME_STEPS } : {}),
-          values: (_, ticks) => ticks.map((tick) => (time ? clock(tick) : compact(tick))),
+          values: (_, ticks) => ticks.map(time ? clock : mark),
         },
-        { ...look, size: 48, values: (_, ticks) => ticks.map((tick) => (tick === null ? '' : short(tick))) },
+        {
+          ...{ ...look, space: 24 },
+          ...(scale === 'log' ? { splits: powersOfTen, filter: (_, ticks) => ticks } : {}),
+          size: (_, marks) => MARK_MARGIN_PIXELS + DIGIT_PIXELS * Math.max(3, ...(marks ?? []).map((text) => text.length)),
+          values: (_, ticks) => ticks.map(scale === 'share' ? percent : mark),
+        },
       ],
       series: [
         {},
-        ...this.#question.lines.map(({ colour: stroke, width = 1.6 }) => ({
-          ...{ stroke: stroke.startsWith('--') ? colour(stroke) : stroke, width },
-          ...{ spanGaps: true, points: { show: false } },
+        ...lines.map(({ colour: name, dash = 'solid', width = 1.8 }) => ({
+          ...{ stroke: colour(name), width, dash: DASHES[dash].map((pixels) => pixels * devicePixelRatio) },
+          ...{ spanGaps: true, points: { show: isOneValue, fill: colour(name) } },
         })),
       ],
     }
@@ -161,9 +169,22 @@ function aroundValues(_, low, high) {
   return uPlot.rangeNum(low - room, high + room, 0.08, true)
 }
 
-/** @param {string} tag @param {string} name */
-function element(tag, name) {
-  const made = document.createElement(tag)
-  made.className = name
+/** It makes no line, and is shown as a dot. @param {uPlot} plot @param {number} line */
+function isOneValue({ data }, line) {
+  return Array.from(data[line] ?? []).filter((value) => typeof value === 'number').length === 1
+}
+
+/** Marks of a logarithmic axis, five at most. @param {uPlot} _ @param {number} __ @param {number} low @param {number} high */
+function powersOfTen(_, __, low, high) {
+  const [first, last] = [Math.ceil(Math.log10(low)), Math.floor(Math.log10(high))]
+  if (last <= first) return [low, high]
+  const step = Math.ceil((last - first) / 4)
+  return Array.from({ length: Math.floor((last - first) / step) + 1 }, (_, i) => 10 ** (last - i * step)).reverse()
+}
+
+/** A piece of a line, to stand beside its name. @param {Pick<Line, 'colour' | 'dash'>} line */
+export function lineMark({ colour: name, dash = 'solid' }) {
+  const made = element('i', 'mark')
+  made.style.borderTop = `3px ${dash} var(${name})`
   return made
 }

@@ -1,13 +1,14 @@
 /**
  * The environment as the current policy plays it, with the probabilities of its actions and its value estimate. It plays only while it can be seen,
- * because the daemon computes each step for the page.
+ * because the daemon computes each step for the page; but the first step at once, which shows whether the environment draws.
  */
 import { follow } from './connection.js'
-import { byId, colour, compact, short } from './format.js'
+import { byId, colour, mean, short, write } from './format.js'
 
 /** @typedef {import('../../../ports/play.ts').PlayFrame} PlayFrame */
 /** @typedef {import('../../../envs/picture.ts').Picture} Picture */
 
+const card = byId('policy-card')
 const canvas = /** @type {HTMLCanvasElement} */ (byId('policy'))
 const note = byId('policy-note')
 const bars = byId('policy-actions')
@@ -31,19 +32,20 @@ export class Policy {
 
   /** @param {boolean} plays whether the daemon can show it */
   start(plays) {
-    if (!plays) return this.#say('The environment of this run is stepped by your own code, so its policy cannot play here.')
+    if (!plays) return
+    card.hidden = false
     this.#say('Waiting for the first step…')
     document.addEventListener('visibilitychange', () => this.#watch())
     new IntersectionObserver((changes) => {
       this.#seen = changes.at(-1)?.isIntersecting ?? true
       this.#watch()
-    }).observe(canvas)
+    }).observe(card)
     new ResizeObserver(() => this.#wake()).observe(canvas)
     this.#watch()
   }
 
   #watch() {
-    const wanted = this.#seen && !document.hidden
+    const wanted = (this.#seen || this.#frame === null) && !document.hidden
     if (wanted && this.#close === null) {
       this.#close = follow('/api/policy', {
         frame: (frame) => this.#take(frame),
@@ -70,8 +72,9 @@ export class Policy {
     if (turn < this.#shown) return
     this.#shown = turn
     this.#frame = frame
-    if (frame.picture === null) this.#say("This environment does not render; the policy's outputs are below.")
-    else note.hidden = true
+    note.hidden = true
+    canvas.hidden = frame.picture === null
+    this.#watch()
     this.#wake()
   }
 
@@ -85,7 +88,7 @@ export class Policy {
     if (frame === null) return
     if (frame.picture !== null) paint(/** @type {Picture} */ (frame.picture))
     const value = frame.value === null ? '' : `, value estimate ${short(frame.value)}`
-    const line = `return ${short(frame.episodeReturn)} after ${frame.step} steps${value}, version ${compact(frame.version)}`
+    const line = `Return ${mean(frame.episodeReturn)} at step ${frame.step}${value}`
     byId('policy-line').textContent = line
     if (performance.now() - this.#labelledMs > LABEL_MS) {
       this.#labelledMs = performance.now()
@@ -99,7 +102,7 @@ export class Policy {
   #showParts({ looksAt = [] }) {
     const text = looksAt.map(({ part, lost }) => `${part} (${short(lost)})`).join(', ')
     const line = text === '' ? '' : `Return lost when a part of the observation is shuffled: ${text}`
-    if (parts.textContent !== line) parts.textContent = line
+    write(parts, line)
   }
 
   /** @param {PlayFrame} frame */
@@ -107,6 +110,8 @@ export class Policy {
     const { probabilities, gaussian, actionValues, action } = frame
     const taken = typeof action === 'number' ? [action] : action
     const choices = frame.choices ?? (gaussian === null ? [(probabilities ?? actionValues ?? []).length] : [])
+    const what = probabilities !== null ? 'Probability' : actionValues !== null ? 'Q value' : 'Mean and standard deviation'
+    write(byId('policy-about'), `${what} of each action, at this step:`)
     // Several choices at once are told apart by their number.
     const called = (/** @type {number} */ i) => frame.actionNames?.[i] ?? `action ${i}`
     const names = choices.flatMap((n, k) => Array.from({ length: n }, (_, i) => (choices.length > 1 ? `choice ${k}: ${i}` : called(i))))
@@ -120,12 +125,12 @@ export class Policy {
       if (q === null) this.#set(i, 0, 0, 'not allowed', false)
       else this.#set(i, 0, 0.05 + 0.95 * ((q - low) / span), short(q), chosen.has(i))
     }
-    for (const [i, mean] of (gaussian?.mean ?? []).entries()) {
+    for (const [i, centre] of (gaussian?.mean ?? []).entries()) {
       // The scale holds three deviations and what was drawn.
       const deviation = gaussian?.deviation[i] ?? 0
-      const reach = Math.max(1, Math.abs(mean) + 3 * deviation, Math.abs(taken[choices.length + i] ?? 0))
-      const from = (mean - deviation + reach) / (2 * reach)
-      this.#set(names.length + i, from, deviation / reach, `${short(mean)} ± ${short(deviation)}`, false)
+      const reach = Math.max(1, Math.abs(centre) + 3 * deviation, Math.abs(taken[choices.length + i] ?? 0))
+      const from = (centre - deviation + reach) / (2 * reach)
+      this.#set(names.length + i, from, deviation / reach, `${short(centre)} ± ${short(deviation)}`, false)
     }
   }
 

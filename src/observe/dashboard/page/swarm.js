@@ -1,15 +1,16 @@
 /**
- * The swarm as a picture: peers on a ring, this one in the middle, a line for each connection, and a spark for each mix from its author to the
+ * The swarm as a picture: peers on a ring in the colours of their curves, hollow unless alive, a line for each connection, and a spark for each mix from its author to the
  * peer that mixed it. It draws only while something moves or has changed.
  */
-import { byId, colour, peerLabel } from './format.js'
+import { byId, colour } from './format.js'
+import { inOrder, peerLabel, peerLook } from './names.js'
 
 /** @typedef {import('../recorder.ts').LinkedStatus} LinkedStatus */
 /** @typedef {{ x: number, y: number, state: string, id: string }} Node */
 
 const SPARK_MS = 700
 /** A longer name is narrowed to the room that a peer at the edge has. */
-const MOST_NAME_PIXELS = 108
+const MOST_NAME_PIXELS = 150
 /** Names are written beside the peers while there is room for them. */
 const MOST_NAMES = 18
 const MOST_SPARKS = 200
@@ -53,18 +54,15 @@ export class Swarm {
       canvas.width = Math.round(width * scale)
       canvas.height = Math.round(height * scale)
     }
-    const others = [...standing.peers].sort((a, b) => (a.id < b.id ? -1 : 1))
-    const [rx, ry] = [Math.max(40, width / 2 - 54), Math.max(40, height / 2 - 26)]
-    this.#nodes = new Map([[standing.peer, { x: width / 2, y: height / 2, state: 'self', id: standing.peer }]])
-    for (const [i, peer] of others.entries()) {
-      const angle = (i / others.length) * 2 * Math.PI - Math.PI / 2
-      this.#nodes.set(peer.id, {
-        x: width / 2 + rx * Math.cos(angle),
-        y: height / 2 + ry * Math.sin(angle),
-        state: peer.state,
-        id: peer.id,
-      })
-    }
+    const states = new Map([[standing.peer, 'alive'], ...standing.peers.map(({ id, state }) => /** @type {const} */ ([id, state]))])
+    const [rx, ry] = [Math.max(40, Math.min(height, (width - MOST_NAME_PIXELS) / 2)), Math.max(40, height / 2 - 30)]
+    this.#nodes = new Map(
+      inOrder(states.keys()).map((id, i) => {
+        // This peer is on the left.
+        const angle = (i / states.size) * 2 * Math.PI + Math.PI
+        return [id, { x: width / 2 + rx * Math.cos(angle), y: height / 2 + ry * Math.sin(angle), state: states.get(id) ?? 'left', id }]
+      }),
+    )
     this.#wake()
   }
 
@@ -77,17 +75,7 @@ export class Swarm {
     const pen = canvas.getContext('2d')
     if (pen === null || this.#standing === null) return
     const nowMs = performance.now()
-    const palette = {
-      self: colour('--accent'),
-      alive: colour('--good'),
-      silent: colour('--warn'),
-      connecting: colour('--curve-4'),
-      banned: colour('--bad'),
-      left: colour('--gone'),
-      line: colour('--line'),
-      text: colour('--muted'),
-      card: colour('--card'),
-    }
+    const palette = { spark: colour('--accent'), line: colour('--line'), text: colour('--text'), card: colour('--card') }
     pen.setTransform(devicePixelRatio, 0, 0, devicePixelRatio, 0, 0)
     pen.clearRect(0, 0, canvas.clientWidth, canvas.clientHeight)
     pen.strokeStyle = palette.line
@@ -101,7 +89,7 @@ export class Swarm {
     }
     pen.stroke()
     this.#sparks = this.#sparks.filter(({ atMs }) => nowMs - atMs < SPARK_MS)
-    pen.fillStyle = palette.self
+    pen.fillStyle = palette.spark
     for (const { from, to, atMs } of this.#sparks) {
       const [start, end] = [this.#nodes.get(from), this.#nodes.get(to)]
       if (start === undefined || end === undefined) continue
@@ -114,20 +102,21 @@ export class Swarm {
     pen.globalAlpha = 1
     const names = this.#nodes.size <= MOST_NAMES
     const radius = this.#nodes.size <= MOST_NAMES ? 9 : 5.5
-    pen.font = '11px ui-monospace, Menlo, Consolas, monospace'
+    pen.font = '12px system-ui'
     pen.textAlign = 'center'
+    pen.lineWidth = 2.5
     for (const { x, y, state, id } of this.#nodes.values()) {
-      const own = state === 'self'
       pen.beginPath()
-      pen.arc(x, y, own ? 13 : radius, 0, 7)
-      pen.fillStyle = palette[/** @type {keyof typeof palette} */ (state)] ?? palette.left
+      pen.arc(x, y, radius, 0, 7)
+      pen.strokeStyle = colour(peerLook(id).colour)
+      pen.fillStyle = state === 'alive' ? pen.strokeStyle : palette.card
       pen.fill()
-      pen.strokeStyle = palette.card
-      pen.lineWidth = 2
       pen.stroke()
       if (!names) continue
       pen.fillStyle = palette.text
-      pen.fillText(own ? 'this peer' : peerLabel(id), x, y + (own ? 27 : 22), MOST_NAME_PIXELS)
+      // Away from the ring's inside, where the connections are.
+      const below = y < canvas.clientHeight / 2 - 1 ? -16 : 25
+      pen.fillText(`${peerLabel(id)}${state === 'alive' ? '' : ` (${state})`}`, x, y + below, MOST_NAME_PIXELS)
     }
     if (this.#sparks.length > 0) this.#wake()
   }

@@ -1,0 +1,29 @@
+/** Which way this peer works with the others, why, and what r means. The daemon decides, and words the reason. */
+import { byId, write } from './format.js'
+
+/** @typedef {import('../recorder.ts').LinkedStatus} LinkedStatus */
+
+const WAYS = {
+  rollouts: 'Shared rollouts',
+  samples: 'Averaging, with shared experience',
+  rounds: 'Rounds with a common start',
+  averaging: 'Parameter averaging',
+}
+
+/** @param {LinkedStatus} standing */
+export function showCooperation({ peers, way = 'averaging', cooperation, rounds, collecting, forecast }) {
+  const alone = !peers.some(({ state }) => state === 'alive')
+  write(byId('swarm-way'), !alone ? WAYS[way] : peers.length === 0 ? 'No other peers yet' : 'No other peer is alive')
+  // Where this peer shares no rollouts, the forecast would repeat the reason.
+  const reasons = [cooperation, collecting === undefined ? undefined : forecast].filter((text) => text !== undefined)
+  write(byId('swarm-line'), reasons.map((text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`).join(' '))
+  byId('swarm-r').hidden = !rounds
+  if (!rounds) return
+  const { r, peers: most } = rounds
+  byId('swarm-r-bar').style.setProperty('--share', `${Math.min(100, Math.max(0, (100 * (r - 1)) / (most - 1)))}%`)
+  write(
+    byId('swarm-r-line'),
+    `Why: together, what the ${most} peers learn is worth r = ${r.toFixed(1)} independent changes. The higher r, the more a longer common step gains over plain averaging.`,
+  )
+  write(byId('swarm-r-most'), `${most}: all independent`)
+}

@@ -1,0 +1,63 @@
+/**
+ * How the page tells peers apart: by name, and by a colour and a kind of line that each keeps for as long as the page is open. Names come from other
+ * machines, and are only ever used as text.
+ */
+import { shortId } from './format.js'
+
+/** @typedef {import('../recorder.ts').LinkedStatus} LinkedStatus */
+/** `colour`: a variable of the style sheet. @typedef {{ colour: string, dash: 'solid' | 'dashed' | 'dotted' }} Look */
+
+/** `--peer-0` and so on: more cannot be told apart with colour blindness, so further peers get them again with another kind of line. */
+const COLOURS = 6
+const DASHES = /** @type {const} */ (['solid', 'dashed', 'dotted'])
+/** The first look is this peer's alone. */
+const OTHERS_LOOKS = Array.from({ length: COLOURS * DASHES.length - 1 }, (_, i) => i + 1)
+
+let self = ''
+/** Also of peers that the daemon has forgotten since. @type {Map<string, string | undefined>} */
+const names = new Map()
+/** @type {Map<string, number>} */
+const looks = new Map()
+/** Those that have not left. @type {Set<string>} */
+let present = new Set()
+
+/** @param {Pick<LinkedStatus, 'peer' | 'peerName'> & { peers: readonly Pick<LinkedStatus['peers'][number], 'id' | 'name' | 'state'>[] }} standing */
+export function learnPeers({ peer, peerName, peers }) {
+  self = peer
+  names.set(peer, peerName)
+  looks.set(peer, 0)
+  present = new Set(peers.filter(({ state }) => state !== 'left' && state !== 'banned').map(({ id }) => id))
+  for (const { id, name } of peers) {
+    names.set(id, name)
+    peerLook(id)
+  }
+}
+
+/** A peer by its name, or by the end of its id where it has none. @param {string} id */
+export function peerLabel(id) {
+  const name = names.get(id)
+  if (id === self) return name === undefined ? 'this peer' : `${name} (this peer)`
+  return name ?? shortId(id)
+}
+
+/** @param {string} id @returns {Look} */
+export function peerLook(id) {
+  const look = looks.get(id) ?? leastUsedLook()
+  looks.set(id, look)
+  return { colour: `--peer-${look % COLOURS}`, dash: DASHES[Math.floor(look / COLOURS)] ?? 'solid' }
+}
+
+/** This peer first, then the others as they appeared. @param {Iterable<string>} ids */
+export function inOrder(ids) {
+  const wanted = new Set(ids)
+  return [...new Set([...looks.keys(), ...wanted])].filter((id) => wanted.has(id))
+}
+
+/** The curve of a peer that left stays in the chart, so its look is taken again only when no other is free. */
+function leastUsedLook() {
+  const uses = OTHERS_LOOKS.map((look) => {
+    const holders = [...looks].filter(([, held]) => held === look)
+    return holders.length + looks.size * holders.filter(([id]) => present.has(id)).length
+  })
+  return OTHERS_LOOKS[uses.indexOf(Math.min(...uses))] ?? 1
+}

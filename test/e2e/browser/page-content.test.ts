@@ -1,0 +1,126 @@
+/** What the page shows of a run, in which order, and what it leaves out. */
+import assert from 'node:assert/strict'
+import { after, before, describe, type TestContext, test } from 'node:test'
+import type { Page } from 'playwright-core'
+import { STATISTICS } from '../../../src/learn/statistics.ts'
+import { serveDashboard } from '../../../src/observe/dashboard/server.ts'
+import type { Observed } from '../../../src/observe/dashboard/source.ts'
+import type { PeerStatus } from '../../../src/observe/events.ts'
+import { type Browser, launchBrowser, seriousFaults, skipWithoutBrowser } from '../../support/browser.ts'
+import { fakeObserved } from '../../support/observed.ts'
+
+const HOSTILE = '<img src=x onerror=alert(1)>'
+/** What a phone's browser leaves of its screen, and a small laptop's. */
+const SCREENS = [
+  { width: 390, height: 664 },
+  { width: 1366, height: 650 },
+]
+
+describe('what the page shows', { skip: skipWithoutBrowser }, () => {
+  let browser: Browser
+  before(async () => {
+    browser = await launchBrowser()
+  })
+  after(() => browser?.close())
+
+  /** A page over a run of `others` other peers, after two ticks; `change` alters what the daemon says. */
+  async function open(context: TestContext, others: number, change: (fake: Observed) => Partial<Observed>): Promise<Page> {
+    const fake = fakeObserved(others)
+    const dashboard = await serveDashboard({ ...fake, ...change(fake) }, { host: '127.0.0.1', port: 0 }, 'token')
+    const page = await browser.context.newPage()
+    const errors: string[] = []
+    page.on('pageerror', (error) => errors.push(error.message))
+    context.after(async () => {
+      await page.close()
+      await dashboard.close()
+      assert.deepEqual(errors, [])
+    })
+    fake.tick()
+    fake.tick()
+    await page.goto(dashboard.url)
+    await page.waitForSelector('#returns .uplot')
+    return page
+  }
+  const texts = (page: Page, selector: string) => page.locator(`${selector}:visible`).allTextContents()
+
+  test('a run with everything: returns and success first, peers by name, rounds in words, info as text', async (context) => {
+    const info = [HOSTILE, '__proto__', 'w'.repeat(64), ...Array.from({ length: 28 }, (_, i) => `x${i}`)]
+    const named = ['birch', HOSTILE, undefined]
+    const page = await open(context, 3, (fake) => ({
+      statistics: () => ({
+        ...Object.fromEntries([...Object.keys(STATISTICS), ...info.map((name) => `info/${name}`)].map((key) => [key, 0.5])),
+        'rollout/success_rate': 0.875,
+      }),
+      status: () => ({
+        ...fake.status(),
+        ...{ peerName: 'atlas', returnMean: 0.94712, successRate: 0.875, cooperation: 'the reason' },
+        ...{ way: 'rounds', rounds: { peers: 3, r: 2.5, factor: 1.7, waiting: 0.1 } },
+        peers: fake.status().peers.map((peer, i) => ({ ...peer, returnMean: 8.254, ...(named[i] && { name: named[i] }) })),
+      }),
+    }))
+    assert.deepEqual(await texts(page, '.lead .head p'), ['0.947', '87.5%'])
+    const [, , unnamed] = await texts(page, '#peers .name')
+    assert.match(unnamed!, /^\.\.\w{8}$/)
+    assert.deepEqual(await texts(page, '#returns .names span'), [
+      'atlas (this peer) 0.947',
+      'birch 8.25',
+      `${HOSTILE} 8.25`,
+      `${unnamed} 8.25`,
+    ])
+    assert.deepEqual(await texts(page, '#swarm-way, #swarm-line'), ['Rounds with a common start', 'The reason.'])
+    assert.match((await texts(page, '#swarm-r'))[0]!, /3 peers learn is worth r = 2\.5 independent changes/)
+    assert.deepEqual((await texts(page, '#training h3')).slice(0, 3), ['Episode length', 'Approximate KL divergence', 'Explained variance'])
+    const known = await page.evaluate(async (path) => (await import(path)).TRAINING.map(({ key }: { key: string }) => key), '/panels.js')
+    assert.deepEqual(await texts(page, '#training code'), known, 'every chart is of a statistic that learners report')
+    assert.deepEqual(await texts(page, '#info h3'), info.toSorted())
+    assert.equal(await page.locator('main img[src=x]').count(), 0)
+    assert.deepEqual(await seriousFaults(page), [])
+    for (const screen of SCREENS) {
+      await page.setViewportSize(screen)
+      await page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth)
+      const { y, height } = (await page.locator('#success .plot').boundingBox())!
+      assert.ok(y + height <= screen.height, `the success rate ends at ${y + height} of ${screen.height} pixels`)
+    }
+  })
+
+  test('a peer alone, whose environment draws nothing and reports no success, has no empty panel', async (context) => {
+    const page = await open(context, 0, (fake) => ({
+      statistics: () => ({ 'train/ent_coef': 0.2, 'train/critic_loss': 3, 'train/explained_variance': Number.NaN }),
+      watch: (show, failed) => fake.watch!((frame) => show({ ...frame, picture: null }), failed),
+    }))
+    await page.waitForSelector('.action')
+    assert.deepEqual(await texts(page, '#training h3'), ['Entropy coefficient', 'Critic loss'])
+    assert.deepEqual(await texts(page, '#swarm-way'), ['No other peers yet'])
+    for (const absent of ['#success-title', '#info-title', '#policy', '#swarm', '#swarm-r', '#peers-title', '#tile-distance']) {
+      assert.equal(await page.locator(absent).isVisible(), false, absent)
+    }
+  })
+
+  test('a peer keeps its name and its line while others come and go', async (context) => {
+    let present = (peers: PeerStatus['peers']) => peers.slice(4)
+    const page = await open(context, 8, (fake) => ({
+      watch: null,
+      status: () => ({ ...fake.status(), peers: present(fake.status().peers.map((peer, i) => ({ ...peer, name: `host${i}` }))) }),
+    }))
+    const lines = () =>
+      page.$$eval('#returns .names span', (all) =>
+        all.map((entry) => [entry.textContent.split(' ')[0], entry.querySelector('i')!.style.borderTop]),
+      )
+    const first = await lines()
+    present = (peers) => peers.filter((_, i) => i !== 5)
+    await page.waitForSelector('#returns >> text=host0')
+    const later = await lines()
+    assert.deepEqual(later.slice(0, 5), first)
+    assert.equal(new Set(later.map(([, line]) => line)).size, 9)
+    assert.equal(await page.locator('#policy-card').isVisible(), false)
+  })
+
+  test('marks of an axis keep the digits that tell them apart', async (context) => {
+    const page = await open(context, 0, () => ({}))
+    const marks = await page.evaluate(
+      async (path) => [499.25, 0.1 + 0.2, -12_500, 1_002, 0.00025, 0].map((await import(path)).mark),
+      '/format.js',
+    )
+    assert.deepEqual(marks, ['499.25', '0.3', '-12.5k', '1.002k', '2.5e-4', '0'])
+  })
+})
