@@ -30,7 +30,12 @@ import type { PeerFlags } from './peer-options.ts'
 import { programOf } from './program-words.ts'
 import { type CreateDaemon, runDaemon } from './run-daemon.ts'
 
-export async function launch(command: 'start' | 'join', flags: PeerFlags, context: Context): Promise<number> {
+interface LaunchContext extends Context {
+  /** For a caller that checks the settings, or watches the daemon. */
+  readonly around?: (create: CreateDaemon) => CreateDaemon
+}
+
+export async function launch(command: 'start' | 'join', flags: PeerFlags, context: LaunchContext): Promise<number> {
   try {
     return await resolveAndRun(command, flags, context)
   } finally {
@@ -38,7 +43,7 @@ export async function launch(command: 'start' | 'join', flags: PeerFlags, contex
   }
 }
 
-async function resolveAndRun(command: 'start' | 'join', flags: PeerFlags, { io, version }: Context): Promise<number> {
+async function resolveAndRun(command: 'start' | 'join', flags: PeerFlags, { io, version, around }: LaunchContext): Promise<number> {
   const faults = [...flags.faults]
   const note = graphNote(io, flags)
   const onLine = withSetParsed(flags.settings)
@@ -83,7 +88,7 @@ async function resolveAndRun(command: 'start' | 'join', flags: PeerFlags, { io, 
   // Threads take over the priority of the one that starts them.
   if (settings.nice !== null) setPriority(settings.nice)
   const create = settings.hosts === undefined ? await loadDaemon() : await launcher(io)
-  return runDaemon(create, settings, { ...flags, command, version, program: programOf(io) }, io, systemClock)
+  return runDaemon(around?.(create) ?? create, settings, { ...flags, command, version, program: programOf(io) }, io, systemClock)
 }
 
 /** Loaded only where it is needed: libp2p and its parts take longer than everything else here. */

@@ -94,7 +94,7 @@ const RULES_OF_PAIRS: readonly string[] = ['random', 'matching', 'exponential', 
 /** What `--set` takes beside hyper-parameters: `horizonSteps` of the run, and what is this peer's own. */
 const RATE_ASSIGNMENTS = ['rateRule', 'rateFrom', 'rateCap']
 const AVERAGING_ASSIGNMENTS = ['outerLearningRate', 'outerMomentum', 'consensusTarget', ...RATE_ASSIGNMENTS]
-const EXTRA_ASSIGNMENTS = ['horizonSteps', 'shrink', ...AVERAGING_ASSIGNMENTS, ...TASK_ASSIGNMENTS, ...OWN_ASSIGNMENTS]
+export const EXTRA_ASSIGNMENTS = ['horizonSteps', 'shrink', ...AVERAGING_ASSIGNMENTS, ...TASK_ASSIGNMENTS, ...OWN_ASSIGNMENTS]
 
 export function found(given: GivenSettings, assigned: Assigned, randomSeed: number, faults: Faults): { readonly found: Founding } {
   const environment = given.env ?? DEFAULT_ENVIRONMENT

@@ -13,7 +13,7 @@ import type { Faults } from './faults.ts'
 const SCALED_DIGITS = 12
 
 /**
- * Translates Stable-Baselines3's and CleanRL's names, so that a manifest holds ours only. A name whose meaning differs is a fault that says what to
+ * Translates Stable-Baselines3's and CleanRL's names, and ours in snake_case, so that a manifest holds ours only. A name whose meaning differs is a fault that says what to
  * set instead; so are two names of one hyperparameter with different values. Without `faults`, these are left out silently. `assigned` comes from one
  * source: a flag overrides a file under any name.
  */
@@ -28,7 +28,9 @@ export function underOurNames(algorithm: string, assigned: Assigned, faults?: Fa
       faults?.add('hyperparameter', `"${typed}" (--set) has no counterpart with the same meaning in ${algorithm}: ${instead.about}.`)
       continue
     }
-    const [name, rule] = Object.entries(rules).find(([, { sb3, cleanRl }]) => sb3 === theirs || cleanRl === theirs) ?? [typed]
+    const all = Object.entries(rules)
+    const [name, rule] = all.find(([, { sb3, cleanRl }]) => sb3 === theirs || cleanRl === theirs) ??
+      all.find(([ours]) => snakeCase(ours) === theirs) ?? [typed]
     const values = rule?.theirValues ?? {}
     const value = Object.hasOwn(values, String(given)) ? values[String(given)]! : given
     const before = translated.get(name)
@@ -39,6 +41,11 @@ export function underOurNames(algorithm: string, assigned: Assigned, faults?: Fa
     }
   }
   return Object.fromEntries([...translated].map(([name, { value }]) => [name, value]))
+}
+
+/** As Python writes a name of ours. */
+export function snakeCase(name: string): string {
+  return name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
 }
 
 /** All hyperparameters of the algorithm. */

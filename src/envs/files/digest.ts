@@ -6,6 +6,9 @@ import { DIGEST_CHUNK_BYTES } from './limits.ts'
 /** UTF-8's byte-order mark, read as Latin-1: in that encoding every byte is one character, whatever the text's own encoding is. */
 const BOM = '\xef\xbb\xbf'
 
+/** The first line of a file that `grapevine.train` wrote. A pickle's bytes differ from process to process, so it states the digest of what it holds. */
+const STATED = /^# grapevine-digest: ([0-9a-f]{64})\r?\n/
+
 /** SHA-256 in hex. Throws what reading the file throws. */
 export function fileDigest(path: string): string {
   const hash = createHash('sha256')
@@ -14,6 +17,8 @@ export function fileDigest(path: string): string {
   try {
     const next = () => buffer.subarray(0, readSync(file, buffer))
     let chunk = next()
+    const stated = STATED.exec(chunk.toString('latin1', 0, chunk.indexOf('\n') + 1))?.[1]
+    if (stated !== undefined) return stated
     const isText = !chunk.includes(0)
     if (isText && chunk.toString('latin1', 0, BOM.length) === BOM) chunk = chunk.subarray(BOM.length)
     // A CR at the end of a chunk may belong to an LF in the next.

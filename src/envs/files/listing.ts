@@ -42,7 +42,7 @@ export function listFiles(
   if (used === null && include.length === 0) return null
   const folder = used?.folder ?? process.cwd()
   const roots = [folder, realpathSync(folder), ...(used === null ? [] : [dirname(realpathSync(used.named))])]
-  const nameOf = (path: string) => nameFrom(roots, path)
+  const nameOf = (path: string) => (path === used?.named ? used.name : undefined) ?? nameFrom(roots, path)
   const named = used === null ? null : nameOf(used.named)
   const skipped = new SkippedFolders()
   const { sources, paths } = found(used, nameOf, skipped)

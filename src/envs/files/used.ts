@@ -5,6 +5,8 @@
 export interface UsedFiles {
   /** The file of `--env`. */
   readonly named: string
+  /** What to list it under, where it was written for an environment whose folder is elsewhere; absent: its path from `folder`. */
+  readonly name?: string
   /** Where names begin. */
   readonly folder: string
   /** Local modules. `name`: what to list one under whose path from `folder` may differ from machine to machine. */

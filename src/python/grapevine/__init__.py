@@ -1,4 +1,8 @@
-"""Grapevine: your own training loop as a peer of a swarm.
+"""Grapevine: trains a policy for your environment, on one machine or many.
+
+>>> policy = grapevine.train(MyEnv, steps=200_000)
+
+Or your own training loop as a peer of a swarm:
 
 >>> with grapevine.start(model) as swarm:                 # founds a run; swarm.invitation lets others join it
 ...     for batch in batches:
@@ -9,6 +13,9 @@
 from ._checkpoint import load_parameters
 from ._optimizer import follow
 from ._swarm import Refused, SharedMoments, Swarm, join, start
-from .policy import load_policy
+from ._training.errors import TrainingError
+from ._training.statistics import Evaluation, Statistics
+from ._training.train import train
+from .policy import Policy, load_policy
 
-__all__ = ["Refused", "SharedMoments", "Swarm", "follow", "join", "load_parameters", "load_policy", "start"]
+__all__ = ["Evaluation", "Policy", "Refused", "SharedMoments", "Statistics", "Swarm", "TrainingError", "follow", "join", "load_parameters", "load_policy", "start", "train"]

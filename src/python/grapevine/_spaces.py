@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import functools
+import operator
 import sys
 from pathlib import Path
 from typing import Any
@@ -33,6 +35,7 @@ class Spaces:
         space, actions = (getattr(env, f"single_{kind}", getattr(env, kind)) for kind in ("observation_space", "action_space"))
         if callable(space):
             space, actions = space(env.possible_agents[0]), actions(env.possible_agents[0])
+        self.observation_space, self.action_space = space, actions
         try:
             self._actions = Actions(actions)
             self.mask_layout = self._actions.masks
@@ -47,16 +50,26 @@ class Spaces:
         masks = None if self._mask_key is None else observation.get(self._mask_key)
         if masks is None:
             return None
-        return [_row(masks, i) for i in range(_length(masks))] if self._several else [masks]
+        return [_row(masks, i) for i in range(_length(masks))] if self._is_batch(observation) else [masks]
 
     def rows(self, observation: Any) -> tuple[np.ndarray, bool]:
         """Observations [batch, width], and whether it was one alone."""
-        several = [observation] if not self._several else [_row(observation, i) for i in range(_length(observation))]
+        is_batch = self._is_batch(observation)
+        several = [observation] if not is_batch else [_row(observation, i) for i in range(_length(observation))]
         rows = np.zeros((len(several), self.width), np.float32)
         write = self._observations.writer(rows)
         for i, each in enumerate(several):
             write(i, each)
-        return rows, not self._several
+        return rows, not is_batch
+
+    def _is_batch(self, observation: Any) -> bool:
+        """By its shape, as Stable-Baselines3 decides it; by the environment where that fits neither."""
+        name, part = self._observations.parts[0]
+        try:
+            shape = np.shape(functools.reduce(operator.getitem, name, observation))
+        except (KeyError, IndexError, TypeError, ValueError):
+            return self._several
+        return shape != part.space.shape and (shape[1:] == part.space.shape or self._several)
 
     def actions(self, actions: np.ndarray) -> Any:
         """From choices counted from 0 and numbers to what the environment takes, one for each row."""

@@ -13,6 +13,7 @@ from __future__ import annotations
 import json
 import math
 import os
+from pathlib import Path
 from typing import Any, Mapping, Sequence
 
 import numpy as np
@@ -21,6 +22,9 @@ from ._masks import allowed_flags
 from ._network import BadPolicy, Network
 from ._spaces import Spaces
 from ._tensors import read
+from ._training import saved
+from ._training.environment import Environment, EnvLike
+from ._training.statistics import Evaluation
 
 FORMAT = "grapevine policy 1"
 LOWEST = np.finfo(np.float32).min
@@ -29,14 +33,22 @@ State = tuple[np.ndarray, ...]
 
 
 def load_policy(path: str | os.PathLike[str], env: Any = None, seed: int | None = None) -> Policy:
-    """The policy of a safetensors file that `grapevine export` wrote. Raises OSError and BadPolicy.
+    """The policy of a safetensors file that `save` or `grapevine export` wrote, of a checkpoint, or the newest of a data folder. Raises OSError and BadPolicy.
 
     env: an environment of Gymnasium, or a vector of them, in whose own types the policy then takes observations and gives actions. Without it, both
         are plain arrays: choices one-hot in observations and counted from 0 in actions, pictures as [height, width, channels]
     seed: of the actions that are drawn
     """
-    with open(path, "rb") as file:
-        data = file.read()
+    policy = policy_of(saved.export_at(Path(path), env), seed)
+    policy.data_dir = os.path.abspath(path) if os.path.isdir(path) else None
+    if env is not None:
+        policy.play_in(env)
+        policy._env = env
+    return policy
+
+
+def policy_of(data: bytes, seed: int | None = None) -> Policy:
+    """Of the bytes of an export."""
     try:
         tensors, metadata = read(data)
     except ValueError as error:
@@ -52,13 +64,12 @@ def load_policy(path: str | os.PathLike[str], env: Any = None, seed: int | None 
     except (KeyError, TypeError, IndexError, AttributeError, ValueError) as error:
         raise _bad(f"its description does not fit what it holds ({type(error).__name__}: {error})") from error
     policy.reset()
-    if env is not None:
-        policy.play_in(env)
+    policy._data = data
     return policy
 
 
 class Policy:
-    """`facts`: what the file says of it: environment, algorithm, network, steps, return."""
+    """`facts`: what the file says of it: environment, algorithm, network, steps, return. `data_dir`: of its run, where that is known."""
 
     def __init__(self, facts: Mapping[str, Any], tensors: Mapping[str, np.ndarray], seed: int | None = None) -> None:
         self.facts = facts
@@ -68,6 +79,9 @@ class Policy:
         self._random = np.random.default_rng(seed)
         self._state: State | None = None
         self._spaces: Spaces | None = None
+        self.data_dir: str | None = None
+        self._data = b""
+        self._env: EnvLike | Environment | None = None
 
     def play_in(self, env: Any) -> None:
         """From now on takes observations and gives actions as `env` has them."""
@@ -115,6 +129,26 @@ class Policy:
         if self._spaces is not None:
             actions = self._spaces.actions(actions)
         return (actions[0] if single else actions), self._state
+
+    def evaluate(
+        self,
+        episodes: int = 100,
+        deterministic: bool = True,
+        *,
+        seed: int | None = None,
+        env: EnvLike | None = None,
+        env_kwargs: Mapping[str, Any] | None = None,
+    ) -> Evaluation:
+        """
+        Plays whole episodes in worker processes, as `grapevine eval` does: the same ones for the same `seed`. `env` and `env_kwargs` are as for `train`,
+        and need the same spaces; by default they are those of training, or the environment that `load_policy` was given.
+        """
+        chosen = self._env if env is None else env
+        return saved.evaluated(self._data, saved.played_in(chosen, env_kwargs, self.facts), episodes, deterministic, seed)
+
+    def save(self, path: str | os.PathLike[str]) -> None:
+        """Writes a .safetensors file for `load_policy`, or an .onnx model, which includes the normalisation of observations."""
+        saved.save(self._data, Path(path))
 
     def reset(self) -> None:
         """An episode begins: what was seen in the one before is forgotten."""

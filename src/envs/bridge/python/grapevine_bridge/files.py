@@ -17,6 +17,8 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
+from . import pickled
+
 # Opened files that are reported one by one; beyond this their folders are, so that the description stays within its size limit.
 OPENED_FILES_MAX = 20_000
 
@@ -63,7 +65,8 @@ class FileWatch:
         if len(opened) > OPENED_FILES_MAX:
             opened = {path if os.path.dirname(path) == folder else os.path.dirname(path) for path in opened}
         listed = [{"path": path} if name is None else {"path": path, "name": name} for path, name in modules.items()]
-        return {"named": named, "folder": folder, "modules": listed, "opened": sorted(opened)}
+        name = {"name": os.path.basename(named)} if named in pickled.folders else {}
+        return {"named": named, **name, "folder": folder, "modules": listed, "opened": sorted(opened)}
 
     def _on_event(self, event: str, arguments: tuple[Any, ...]) -> None:
         if event == "open":
@@ -110,7 +113,7 @@ class FileWatch:
 def locate(task: dict[str, str]) -> tuple[str, str] | None:
     """The named file, and the folder from which it imports."""
     if task.get("file"):
-        return task["file"], os.path.dirname(task["file"])
+        return task["file"], pickled.folders.get(task["file"], os.path.dirname(task["file"]))
     name = task.get("module", "")
     file = getattr(sys.modules.get(name), "__file__", None)
     if not file or INSTALLED.search(file):

@@ -9,6 +9,7 @@ import sys
 import numpy
 
 from .actions import Actions, names_of
+from .caller import note_spaces
 from .mask_sources import MASK, PROBE_STEPS, has_flat_mask, has_mask, may_give_masks, says_mask, without_flat_mask
 from .observations import Observations, require_numbers
 from .refusal import Refusal, Trouble, reason_of
@@ -159,6 +160,7 @@ def masks_come_later(world):
 def describe(task, arguments, stopwatch):
     """Everything, of an environment made for it, and its form."""
     world = make_world(task, arguments, None)
+    note_spaces(world.observation_space, world.action_space)
     stopwatch.attach(world)
     form = Form(world, None)
     mask = found_mask(world, form)

@@ -4,6 +4,8 @@ import os
 import re
 import traceback
 
+from .caller import note_failure
+
 
 class Refusal(Exception):
     """Why a task cannot be had here, or cannot go on."""
@@ -34,4 +36,5 @@ def reason_of(error: BaseException) -> str:
     where = f" ({os.path.basename(frames[-1].filename)}, line {frames[-1].lineno})" if frames and not isinstance(error, SyntaxError) else ""
     old = isinstance(error, TypeError) and re.search(r"reset\(\) got an unexpected keyword argument '(seed|options)'", text)
     hint = ", as one written for the old package gym does: Gymnasium calls reset(self, *, seed=None, options=None)" if old else ""
+    note_failure(error, f"raised {name}{where}")
     return f"raised {name}{where}{hint}"

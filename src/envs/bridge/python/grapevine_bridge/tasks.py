@@ -186,6 +186,8 @@ def import_file(path):
     sys.modules[stem] = module
     try:
         spec.loader.exec_module(module)
+    except Refusal:
+        raise
     except ModuleNotFoundError as error:
         raise Refusal("import", module=name, missing=error.name) from None
     except (Exception, SystemExit) as error:

@@ -1,0 +1,161 @@
+/**
+ * `start --attached`: the daemon of one call of `grapevine.train`, whose side is python/grapevine/_training/train.py.
+ *
+ *   1. The first line of stdin is the request. The end of stdin, also where Python was killed, counts as Ctrl-C.
+ *   2. stdout has the events of `--json`, and these: `ready`, once; `progress`, with the status, as often as a terminal's line changes; `line`, for
+ *      what a terminal would print.
+ *   3. The last checkpoint is exported to `exports/` under its own name, so that Python loads the policy without starting the environment again.
+ */
+import { readdir, rm } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import { createInterface } from 'node:readline'
+import type { PeerDaemon } from '../../daemon/daemon.ts'
+import { nameTask } from '../../envs/python/tasks/names.ts'
+import { namedSource } from '../../envs/source.ts'
+import type { PeerEvent } from '../../observe/events.ts'
+import { eventLine, liveStatus, solvedLine } from '../../observe/terminal/terminal.ts'
+import { systemClock } from '../../platform/node/clock.ts'
+import { earlyAssignments, environmentOptions } from '../../settings/assignments.ts'
+import type { PeerSettings } from '../../settings/settings.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { listed } from '../../util/listed.ts'
+import type { Context } from '../command.ts'
+import { DONE, UNSOLVED } from '../exit.ts'
+import type { Io } from '../io.ts'
+import { launch } from '../launch.ts'
+import { LIVE_PERIOD_MS } from '../limits.ts'
+import type { CreateDaemon } from '../run-daemon.ts'
+import { continuedRun, requireSameRun } from './continued.ts'
+import { callOf, type TrainRequest } from './request.ts'
+
+const EXPORTS = 'exports'
+
+/** Events that a terminal shows, beside warnings and errors. */
+const SHOWN: readonly PeerEvent['event'][] = ['joined', 'peer', 'evaluation']
+
+export async function trainAttached({ io, version }: Context): Promise<number> {
+  const input = createInterface({ input: process.stdin })
+  const hungUp = new Promise<null>((resolve) => input.once('close', () => resolve(null)))
+  try {
+    const line = await Promise.race([new Promise<string>((resolve) => input.once('line', resolve)), hungUp])
+    return line === null ? DONE : await train(JSON.parse(line), { io: leavingWith(hungUp, io), version })
+  } finally {
+    process.stdin.destroy()
+  }
+}
+
+function leavingWith(hungUp: Promise<null>, io: Io): Io {
+  return {
+    ...io,
+    onLeave(listener) {
+      let isWaiting = true
+      const leave = (why: Parameters<typeof listener>[0]) => {
+        if (isWaiting) listener(why)
+        isWaiting = false
+      }
+      void hungUp.then(() => leave('SIGINT'))
+      const release = io.onLeave((why) => leave(why === 'pipe' ? 'SIGINT' : why))
+      return () => {
+        isWaiting = false
+        release()
+      }
+    },
+  }
+}
+
+async function train(request: TrainRequest, context: Context): Promise<number> {
+  const say = (message: object) => context.io.out.write(`${JSON.stringify(message)}\n`)
+  const continued = await continuedRun(request)
+  const { flags, ignored } = callOf(request, continued)
+  if (ignored.length > 0) say({ event: 'line', text: `The run that is joined decides ${listed(ignored)}.` })
+  let reporter: Reporter | undefined
+  const around =
+    (create: CreateDaemon): CreateDaemon =>
+    (settings, overrides) => {
+      if (continued !== null && 'found' in settings.run) requireSameRun(continued, settings.run.found, flags, settings)
+      const daemon = create(settings, overrides)
+      reporter = new Reporter(daemon, request.join === null ? null : namedId(request, settings), say)
+      return daemon
+    }
+  const code = await launch(request.join === null ? 'start' : 'join', flags, { ...context, around })
+  if (reporter?.refusal) throw reporter.refusal
+  if (reporter?.folder && (code === DONE || code === UNSOLVED)) await keepExport(reporter.folder, request)
+  return code
+}
+
+/** Of the environment that a joiner named; null: it is a module, whose id the run decides. */
+function namedId({ env }: TrainRequest, { modules: [module] }: PeerSettings): string | null {
+  if (module === undefined) return env
+  return namedSource(env)?.inPython ? nameTask(module) : null
+}
+
+/** Says what Python shows of a daemon, until that has stopped. */
+class Reporter {
+  /** null: the daemon has not come to its run. */
+  folder: string | null = null
+  refusal: GrapevineError | null = null
+  readonly #daemon: PeerDaemon
+  readonly #named: string | null
+  readonly #say: (message: object) => void
+  #cancel = () => {}
+
+  constructor(daemon: PeerDaemon, named: string | null, say: (message: object) => void) {
+    this.#daemon = daemon
+    this.#named = named
+    this.#say = say
+    daemon.on((event) => this.#take(event))
+  }
+
+  #take(event: PeerEvent): void {
+    if (event.event === 'listening') this.#ready()
+    if (event.event === 'stopped') this.#cancel()
+    if (this.folder === null) return
+    if (event.event === 'stopped') this.#progress()
+    const nameOf = (peer: string) => this.#daemon.status().peers.find(({ id }) => id === peer)?.name
+    const shown = SHOWN.includes(event.event) ? eventLine(event, nameOf) : null
+    const text = event.event === 'solved' ? solvedLine(event, this.#daemon.status().environment, '') : shown
+    if (text !== null) this.#say({ event: 'line', text })
+  }
+
+  #ready(): void {
+    const { dataDir, dashboard, invitation = null, tabLink = null } = this.#daemon
+    const { run, environment, algorithm, steps } = this.#daemon.status()
+    const plain = (id: string) => id.replace(/^gym:/, '').toLowerCase()
+    if (this.#named !== null && plain(this.#named) !== plain(environment)) {
+      const message = `Cannot take part in this run: it trains ${environment}, and the environment here is ${this.#named}; give the run's.`
+      this.refusal = new GrapevineError('cannot_join', 'local', message)
+      void this.#daemon.stop('failed')
+      return
+    }
+    this.folder = dataDir
+    this.#say({ event: 'ready', run, environment, algorithm, steps, dataDir, dashboard: dashboard?.url ?? null, invitation, tabLink })
+    const tick = () => {
+      this.#progress()
+      this.#cancel = systemClock.after(LIVE_PERIOD_MS, tick)
+    }
+    tick()
+  }
+
+  #progress(): void {
+    const { steps, updates, episodes, stepsPerSecond, returnMean, successRate, info, swarm } = this.#daemon.status()
+    const { peers } = liveStatus(this.#daemon.status())
+    this.#say({ event: 'progress', steps, updates, episodes, stepsPerSecond, returnMean, successRate, info, swarm, peers })
+  }
+}
+
+/** Replaces the one before. Without it Python runs `export`, which reports what is wrong. */
+async function keepExport(folder: string, { set }: TrainRequest): Promise<void> {
+  const [{ loadSavedPolicy }, { exportPolicy }] = await Promise.all([
+    import('../../policies/files/saved-policy.ts'),
+    import('../../policies/files/export-policy.ts'),
+  ])
+  try {
+    const policy = await loadSavedPolicy(folder, 'self', { options: environmentOptions(earlyAssignments([set]), false) })
+    const name = basename(policy.from)
+    await exportPolicy(policy, 'safetensors', join(folder, EXPORTS, name), { engine: null, played: null })
+    const earlier = (await readdir(join(folder, EXPORTS))).filter((other) => other !== name && /^\d+-[0-9a-f]+\.safetensors$/.test(other))
+    await Promise.all(earlier.map((other) => rm(join(folder, EXPORTS, other))))
+  } catch (error) {
+    if (!(error instanceof GrapevineError)) throw error
+  }
+}

@@ -1,0 +1,57 @@
+/** The run in the data folder that a call of `grapevine.train` continues, and whether the call means that run. */
+import { isDeepStrictEqual } from 'node:util'
+import { planRun } from '../../peer/joining/found.ts'
+import { folderStorage } from '../../platform/node/storage.ts'
+import { earlyAssignments } from '../../settings/assignments.ts'
+import type { Founding } from '../../settings/founding.ts'
+import { snakeCase, underOurNames } from '../../settings/hyperparameters.ts'
+import { readJoinWords } from '../../settings/join-words.ts'
+import { TASK_ASSIGNMENTS } from '../../settings/readers.ts'
+import type { PeerSettings } from '../../settings/settings.ts'
+import { loadCheckpoint } from '../../store/checkpoints.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { seededRandom } from '../../util/random.ts'
+import { decodeManifest, type Manifest, requireOwn } from '../../wire/manifest.ts'
+import type { PeerFlags } from '../peer-options.ts'
+import type { Continued, TrainRequest } from './request.ts'
+
+/** null: the call creates or joins a run. Throws `bad_checkpoint`. */
+export async function continuedRun({ dataDir, join, keywords }: TrainRequest): Promise<Continued | null> {
+  if (keywords.init_from != null) return null
+  const stored = await loadCheckpoint(folderStorage(dataDir), dataDir).catch((error: unknown) => {
+    if (error instanceof GrapevineError && (error.code === 'no_checkpoint' || join !== null)) return null
+    throw error
+  })
+  if (stored === null || (join !== null && readJoinWords(join).runId !== stored.facts.run)) return null
+  return { manifest: requireOwn(decodeManifest(stored.manifestBytes)), steps: stored.facts.steps }
+}
+
+/** `--continue` takes the run as it is, whatever the flags say. A call that says otherwise is refused instead: throws `usage`. */
+export function requireSameRun({ manifest }: Continued, found: Founding, flags: PeerFlags, settings: PeerSettings): void {
+  const differences = differencesOf(manifest, found, flags, settings)
+  if (differences.length === 0) return
+  const folder = JSON.stringify(settings.dataDir)
+  const message = `The run in ${settings.dataDir} cannot be continued with other settings: ${differences.join(', and ')}. Give another data_dir; with init_from=${folder} the new run begins with what this one learned.`
+  throw new GrapevineError('usage', 'local', message)
+}
+
+function differencesOf(manifest: Manifest, found: Founding, flags: PeerFlags, settings: PeerSettings): string[] {
+  const { environment, algorithm, seed } = manifest
+  const differing = (pairs: readonly (readonly [string, unknown, unknown])[]) =>
+    pairs.filter(([, there, here]) => there !== here).map(([name, there, here]) => `${name} is ${there} there and ${here} here`)
+  const causes = differing([
+    ['the environment', environment.id, found.environment],
+    ['algo', algorithm.id, found.algorithm],
+  ])
+  if (causes.length > 0) return causes
+  const theirs: Readonly<Record<string, unknown>> = { ...algorithm.hyperparameters, horizonSteps: algorithm.horizonSteps }
+  const given = Object.entries(underOurNames(algorithm.id, earlyAssignments([flags.settings.set])))
+  const values = differing([
+    ['seed', seed, flags.settings.seed === undefined ? seed : found.seed],
+    ...given.filter(([name]) => Object.hasOwn(theirs, name)).map(([name, value]) => [snakeCase(name), theirs[name], value] as const),
+  ])
+  if (!given.some(([name]) => TASK_ASSIGNMENTS.includes(name))) return values
+  const planned = planRun(found, seededRandom(0, 'nonce'), manifest.averaging.partner, settings)
+  const [here, there] = [planned, manifest].map(({ network, wrappers }) => JSON.parse(JSON.stringify([network, wrappers])))
+  return isDeepStrictEqual(here, there) ? values : [...values, 'the network or its wrappers differ']
+}

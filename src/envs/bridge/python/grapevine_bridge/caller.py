@@ -1,0 +1,58 @@
+"""What `grapevine.train` learns from these processes beside the daemon's sentences: the environment's spaces, and its tracebacks.
+
+Both are files in the folder that GRAPEVINE_NOTES names. Without it, or where it cannot be written, nothing is noted.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import traceback
+from typing import Any
+
+VARIABLE = "GRAPEVINE_NOTES"
+SPACES = "spaces.pickle"
+FAILURE = "failure-"
+
+# Different failures of one process that are kept. Each further one replaces the one before it, since the last ends a run.
+FAILURES_MAX = 20
+
+_noted: set[str] = set()
+
+
+def note_spaces(observation_space: Any, action_space: Any) -> None:
+    if VARIABLE not in os.environ:
+        return
+    # A space that cannot be pickled leaves the caller with plain arrays.
+    with contextlib.suppress(Exception):
+        import cloudpickle  # type: ignore[import-untyped]
+
+        _write(SPACES, cloudpickle.dumps((observation_space, action_space)))
+
+
+def note_failure(error: BaseException, reason: str) -> None:
+    """`reason`: as the daemon's sentence will have it. Frames are noted without their text, which for a notebook only the caller has."""
+    if VARIABLE not in os.environ or reason in _noted:
+        return
+    chain = []
+    link: traceback.TracebackException | None = traceback.TracebackException.from_exception(error, lookup_lines=False)
+    while link is not None:
+        frames = [frame for frame in link.stack if os.path.dirname(frame.filename) != os.path.dirname(__file__)]
+        places = [(frame.filename, frame.lineno, frame.name) for frame in frames if not frame.filename.startswith("<frozen ")]
+        chain.append({"frames": places, "text": "".join(link.format_exception_only())})
+        link = link.__cause__ or (None if link.__suppress_context__ else link.__context__)
+    number = len(_noted)
+    if number < FAILURES_MAX:
+        _noted.add(reason)
+    with contextlib.suppress(OSError):
+        _write(f"{FAILURE}{os.getpid()}-{number}", json.dumps({"reason": reason, "chain": chain[::-1]}).encode())
+
+
+def _write(name: str, data: bytes) -> None:
+    """Whole or not at all."""
+    folder = os.environ[VARIABLE]
+    draft = os.path.join(folder, f"draft-{os.getpid()}")
+    with open(draft, "wb") as file:
+        file.write(data)
+    os.replace(draft, os.path.join(folder, name))

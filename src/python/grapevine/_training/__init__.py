@@ -1,0 +1,1 @@
+"""`grapevine.train`, and what its policy needs the daemon for."""

@@ -1,0 +1,198 @@
+"""One process of the command line with `--json`, from its start to its end. It never outlives the `with` block, and needs no signals."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import linecache
+import logging
+import os
+import pickle
+import queue
+import shutil
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import traceback
+from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
+from typing import IO, Any
+
+from .. import _daemon
+from .errors import TrainingError, error_of, in_keywords
+
+log = logging.getLogger("grapevine")
+
+# Seconds between two looks at the process. On Windows a wait cannot be interrupted.
+POLL_SECONDS = 0.1
+
+# Seconds that a daemon has to leave: it stops its hosts within 30, and then gives each environment time to close.
+LEAVING_SECONDS = 60.0
+
+# Seconds for the last lines of a process that has ended; its children may hold the pipes open.
+LAST_LINES_SECONDS = 1.0
+
+# Lines of its standard error that explain a process which ended without an error of its own.
+LAST_LINES = 5
+
+Message = dict[str, Any]
+
+
+class Command:
+    """`show` takes each line that the environment prints."""
+
+    def __init__(self, words: Sequence[str], show: Callable[[str], None] = lambda line: print(line, file=sys.stderr)) -> None:
+        self._show = show
+        self._error: Message | None = None
+        self._remarks: list[str] = []
+        self._last: list[str] = []
+        self._lines: queue.SimpleQueue[tuple[IO[bytes], bytes]] = queue.SimpleQueue()
+        line = [*_daemon.command(), *words, "--json"]
+        # The environment's processes leave notes here: envs/bridge/python/grapevine_bridge/caller.py.
+        self.folder = Path(tempfile.mkdtemp(prefix="grapevine-"))
+        self._process = subprocess.Popen(
+            line,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE,
+            env={**_daemon.environment(), "GRAPEVINE_NOTES": str(self.folder)},
+            # Ctrl-C is for this process, which then hangs up.
+            start_new_session=True,
+            creationflags=getattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0) | getattr(subprocess, "CREATE_NO_WINDOW", 0),
+        )
+        pipes = (self._process.stdout, self._process.stderr)
+        self._readers = [threading.Thread(target=self._read, args=(pipe,), daemon=True) for pipe in pipes]
+        for reader in self._readers:
+            reader.start()
+        self._deadline = float("inf")
+
+    def __enter__(self) -> Command:  # noqa: PYI034 (Python 3.10 has no Self)
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        try:
+            self.hang_up()
+            for _message in self.messages():
+                pass
+        finally:
+            self.kill()
+            shutil.rmtree(self.folder, ignore_errors=True)
+
+    def say(self, message: Message) -> None:
+        assert self._process.stdin is not None
+        # A process that has ended says why.
+        with contextlib.suppress(OSError):
+            self._process.stdin.write(json.dumps(message).encode() + b"\n")
+            self._process.stdin.flush()
+
+    def hang_up(self, seconds: float = LEAVING_SECONDS) -> None:
+        """A daemon takes it for Ctrl-C. The process is killed if it is still there after `seconds`."""
+        assert self._process.stdin is not None
+        self._deadline = min(self._deadline, time.monotonic() + seconds)
+        with contextlib.suppress(OSError):
+            self._process.stdin.close()
+
+    def kill(self) -> None:
+        """Its workers end with it."""
+        self._process.kill()
+        self._process.wait()
+
+    @property
+    def is_behind(self) -> bool:
+        """Whether more lines are waiting."""
+        return not self._lines.empty()
+
+    def messages(self) -> Iterator[Message]:
+        """What it writes, until it has ended. Can be called again after an exception."""
+        while self._process.poll() is None:
+            if time.monotonic() > self._deadline:
+                self.kill()
+            with contextlib.suppress(queue.Empty):
+                yield from self._take(*self._lines.get(timeout=POLL_SECONDS))
+        for reader in self._readers:
+            reader.join(LAST_LINES_SECONDS)
+        while self.is_behind:
+            yield from self._take(*self._lines.get())
+
+    def failure(self, good_codes: Sequence[int] = (0,), remarks: bool = True) -> Exception | None:
+        """Why it failed, once it has ended. `remarks`: what one that did not fail said on the side is logged."""
+        code = self._process.returncode
+        if code in good_codes:
+            for remark in self._remarks if remarks else []:
+                log.warning("Grapevine: %s", in_keywords(remark))
+            return None
+        if self._error is not None:
+            return error_of(self._error["code"], self._error["message"], code, self.traceback_of(self._error["message"]))
+        how = f"was ended by signal {-code}" if code < 0 else f"exited with code {code}"
+        return TrainingError("\n".join([f"Grapevine's daemon {how}.", *self._remarks, *self._last]))
+
+    @property
+    def error_code(self) -> str | None:
+        return None if self._error is None else str(self._error["code"])
+
+    def spaces(self) -> tuple[Any, Any] | None:
+        """Of observations and actions; None for an environment that is not in Python."""
+        path = self.folder / "spaces.pickle"
+        found: tuple[Any, Any] | None = pickle.loads(path.read_bytes()) if path.exists() else None
+        return found
+
+    def traceback_of(self, sentence: str) -> str | None:
+        """Of the environment's exception that a sentence of the daemon mentions."""
+        notes = [json.loads(path.read_bytes()) for path in sorted(self.folder.glob("failure-*"))]
+        note = next((one for one in notes if one["reason"] in sentence), None)
+        if note is None or not any(link["frames"] for link in note["chain"]):
+            return None
+        linecache.checkcache()
+        parts = [
+            f"Traceback of the environment (most recent call last):\n{''.join(map(_frame_text, link['frames']))}{link['text']}"
+            for link in note["chain"]
+        ]
+        return "\nThat led to:\n\n".join(parts).rstrip()
+
+    def _read(self, pipe: IO[bytes]) -> None:
+        with pipe:
+            for line in pipe:
+                self._lines.put((pipe, line))
+
+    def _take(self, pipe: IO[bytes], line: bytes) -> Iterator[Message]:
+        text = line.decode(errors="replace").rstrip("\r\n")
+        message = _parsed(text)
+        if pipe is self._process.stdout and message is not None:
+            if message.get("event") == "error":
+                self._error = self._error or message
+            yield message
+        elif text.startswith("grapevine: "):
+            self._remarks.append(text.removeprefix("grapevine: "))
+        else:
+            self._last = [*self._last, text][-LAST_LINES:]
+            self._show(text)
+
+
+def answer(words: Callable[[Path], Sequence[str]], remarks: bool = True) -> tuple[Message, bytes]:
+    """
+    Runs a command that ends by itself, and raises its error. `words` gets a folder for its files; the bytes are those of the file `out` there, if
+    it was written.
+    """
+    with tempfile.TemporaryDirectory(prefix="grapevine-") as folder, Command(words(Path(folder))) as command:
+        try:
+            said = list(command.messages())
+        finally:
+            command.kill()
+        if failure := command.failure(remarks=remarks):
+            raise failure
+        out = os.path.join(folder, "out")
+        return said[-1], Path(out).read_bytes() if os.path.exists(out) else b""
+
+
+def _frame_text(frame: tuple[str, int, str]) -> str:
+    return traceback.format_list([traceback.FrameSummary(*frame)])[0]
+
+
+def _parsed(text: str) -> Message | None:
+    try:
+        value = json.loads(text)
+    except ValueError:
+        return None
+    return value if isinstance(value, dict) else None

@@ -1,0 +1,117 @@
+"""What a policy needs the command line for: to be read from a checkpoint, evaluated, and written as ONNX."""
+
+from __future__ import annotations
+
+import os
+import statistics
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from .._spaces import Spaces
+from .command import answer
+from .environment import Environment, environment_of
+from .statistics import Evaluation
+
+CHECKPOINT = b'"grapevine checkpoint 1"'
+
+
+def export_at(path: Path, env: Any) -> bytes:
+    """The policy of a file, or the newest of a data folder. `env`: an instance, for the spaces that a checkpoint does not hold."""
+    if path.is_dir():
+        if not any(path.glob("checkpoints/[0-9]*.safetensors")):
+            raise FileNotFoundError(f"There is no checkpoint in {path}; name the data folder of a run.")
+        if kept := kept_export(path):
+            return kept
+    else:
+        data = path.read_bytes()
+        if CHECKPOINT not in data[: 8 + int.from_bytes(data[:8], "little")]:
+            return data
+    try:
+        return exported(path, None if env is None else _with_spaces_of(env))
+    except ValueError as error:
+        if env is None and "env=" in str(error):
+            raise ValueError(f"{path} does not hold the spaces of its custom environment; give an instance: load_policy(path, env).") from None
+        raise
+
+
+def played_in(env: Any, env_kwargs: Mapping[str, Any] | None, facts: Mapping[str, Any]) -> Environment:
+    """`env`: as the user gave it, as `train` read it, or None for the one that the policy's facts name."""
+    if env is not None:
+        return env.with_arguments(env_kwargs) if isinstance(env, Environment) else environment_of(env, env_kwargs)
+    stated = facts["environment"]
+    if stated["id"].startswith("gym:") and stated["version"] != "1":
+        raise ValueError("A policy's file does not hold its custom environment; give it: policy.evaluate(env=MyEnv).")
+    return Environment(stated["id"], stated["id"], {**stated["options"], **(env_kwargs or {})})
+
+
+def kept_export(folder: Path) -> bytes | None:
+    """Of the newest checkpoint, where `train` left one: cli/python/attached.ts."""
+    newest = max((path.name for path in folder.glob("checkpoints/[0-9]*.safetensors")), default=None)
+    path = folder / "exports" / str(newest)
+    return path.read_bytes() if path.exists() else None
+
+
+def exported(path: Path, environment: Environment | None) -> bytes:
+    """The newest policy of a data folder, or that of a checkpoint. `environment` has its spaces; None: it is built in, or an id."""
+    words = ["export", os.path.abspath(path), "--of", "self"]
+    return answer(lambda folder: [*words, "--out", str(folder / "out"), *_flags(environment, folder)], remarks=False)[1]
+
+
+def _with_spaces_of(env: Any) -> Environment:
+    """An environment that has the spaces and masks of `env` and does nothing, so that no second simulator is started to read a checkpoint."""
+    import gymnasium
+
+    spaces = Spaces(env)
+    from grapevine_bridge.mask_sources import may_give_masks  # type: ignore[import-not-found, unused-ignore]
+
+    observations, actions, flags = spaces.observation_space, spaces.action_space, spaces.mask_layout.size
+    inner = getattr(env, "unwrapped", env)
+    is_masked = flags > 0 and (hasattr(inner, "action_masks") or may_give_masks(env))
+
+    class StandIn(gymnasium.Env[Any, Any]):
+        observation_space, action_space = observations, actions
+
+        def reset(self, *, seed: int | None = None, options: Any = None) -> tuple[Any, dict[str, Any]]:
+            return observations.sample(), {"action_mask": None} if is_masked else {}
+
+    return environment_of(StandIn, None)
+
+
+def evaluated(data: bytes, environment: Environment, episodes: int, deterministic: bool, seed: int | None) -> Evaluation:
+    def words(folder: Path) -> list[str]:
+        how = [*(["--deterministic"] if deterministic else []), *([] if seed is None else [f"--seed={seed}"])]
+        return ["eval", _written(data, folder), f"--episodes={episodes}", *how, *_flags(environment, folder)]
+
+    said, _ = answer(words)
+    returns = [float(one) for one in said["returns"]]
+    info: Mapping[str, float] = said.get("info", {})
+    return Evaluation(statistics.fmean(returns), statistics.pstdev(returns), said.get("successRate"), info, returns, said["lengths"])
+
+
+def save(data: bytes, path: Path) -> None:
+    """Replaces the file whole or not at all."""
+    if path.suffix.lower() not in (".safetensors", ".onnx"):
+        raise ValueError(f'A policy is saved as .safetensors or .onnx, not as "{path.name}"; write "{path.stem or "policy"}.safetensors".')
+    if path.suffix.lower() == ".onnx":
+        source = data
+        _, data = answer(lambda folder: ["export", _written(source, folder), "--format", "onnx", "--out", str(folder / "out")])
+    path.parent.mkdir(parents=True, exist_ok=True)
+    draft = path.with_name(f".{path.name}.{os.urandom(4).hex()}")
+    try:
+        draft.write_bytes(data)
+        os.replace(draft, path)
+    finally:
+        draft.unlink(missing_ok=True)
+
+
+def _written(data: bytes, folder: Path) -> str:
+    path = folder / "policy.safetensors"
+    path.write_bytes(data)
+    return str(path)
+
+
+def _flags(environment: Environment | None, folder: Path) -> list[str]:
+    if environment is None:
+        return []
+    return [f"--env={environment.env_flag(folder)}", *(f"--set={one}" for one in environment.sets())]

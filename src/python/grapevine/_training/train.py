@@ -1,0 +1,273 @@
+"""`grapevine.train`: one daemon for one call. cli/python/attached.ts says what both sides say."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import numbers
+import os
+import re
+import shutil
+import time
+import types
+from collections.abc import Callable, Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+
+from ..policy import Policy, policy_of
+from . import saved
+from .command import Command, Message, answer
+from .display import Display
+from .environment import Environment, EnvLike, environment_of
+from .errors import TrainingError, in_keywords
+from .statistics import Statistics
+
+# Exit codes: done, and a limit came before the goal of `until`.
+DONE, UNSOLVED = 0, 4
+
+# Seconds that a daemon has to leave before it has a run or hosts: nothing is lost, and an environment's constructor may hang.
+EARLY_LEAVING_SECONDS = 3.0
+
+
+def train(
+    env: EnvLike,
+    steps: float | None = None,
+    *,
+    algo: str | None = None,
+    seed: int | None = None,
+    env_kwargs: Mapping[str, Any] | None = None,
+    data_dir: str | os.PathLike[str] | None = None,
+    callback: Callable[[Statistics], object] | None = None,
+    until: str | None = None,
+    hosts: str | os.PathLike[str] | Sequence[str] | None = None,
+    join: str | Sequence[str] | None = None,
+    lan: bool = False,
+    rendezvous: str | None = None,
+    swarm_key: str | os.PathLike[str] | None = None,
+    verbose: bool = True,
+    **settings: Any,
+) -> Policy:
+    """Trains a policy with a built-in learner, and returns it as it is at the end. Ctrl-C or a kernel interrupt ends training early.
+
+    >>> policy = grapevine.train(MyEnv, steps=200_000, learning_rate=3e-4)
+    >>> policy.evaluate(episodes=100).mean
+
+    env: a Gymnasium or PettingZoo environment: its class, a function that returns one, an id as `gymnasium.make` takes it, a file, or an instance,
+        which is copied. It runs in worker processes of this Python
+    steps: environment steps of this peer, and of each host's; where a run is continued, so many more. A new run's schedules end there
+    algo: "ppo", "a2c", "sac", "dqn", "impala" or "a3c"; by default the one that is tuned for the environment, or PPO
+    seed: of a new run; with `deterministic=True` a single peer repeats it exactly
+    env_kwargs: keyword arguments of the environment
+    data_dir: where checkpoints are kept; a run that is there is continued. By default a new folder in ~/.grapevine
+    callback: called with `Statistics` up to four times a second, and at the end. Training ends when it returns False
+    until: an earlier end: "solved" (see `threshold=`) or "success=0.9"; or, without `steps`, "minutes=10"
+    hosts: machines that also train, reached by ssh: ["a", "b:4", "c python=~/rl/bin/python"], or a file of such entries
+    join: the invite token or address of a run to take part in, which then decides algorithm, seed and hyperparameters
+    lan: accept peers from other machines
+    rendezvous: "HOST:PORT" or "auto", where processes that run the same script meet; across machines it needs `swarm_key`
+    swarm_key: the file of `grapevine keygen` that closes the swarm
+    verbose: show the progress bar and the dashboard's link
+    settings: hyperparameters by Grapevine's, Stable-Baselines3's or CleanRL's names (`learning_rate`, `n_steps`, `layers=[64, 64]`), and other flags
+        of `grapevine start` (`cores=4`, `init_from="run"`, `metrics="tensorboard"`)
+
+    Raises TypeError or ValueError for a wrong call, and TrainingError where the environment, a host or the run fails.
+    """
+    if callback is not None and not callable(callback):
+        raise TypeError(f"callback must be a function that takes grapevine.Statistics, not {callback!r}.")
+    if steps is None and until is None and callback is None and join is None:
+        raise TypeError('train() needs an end: steps=100_000, until="solved", or a callback that returns False.')
+    named = {"algo": algo, "seed": seed, "until": until, "hosts": hosts or None, "lan": lan or None, "rendezvous": rendezvous}
+    given = {name: value for name, value in {**named, "swarm_key": swarm_key}.items() if value is not None}
+    request: Message = {
+        "steps": None if steps is None else _whole(steps),
+        "join": [join] if isinstance(join, str) else _plain("join", join),
+        "keywords": {name: _plain(name, value) for name, value in {**given, **settings}.items()},
+    }
+    display = Display(bool(verbose), request["steps"])
+    # The daemon loads while the environment is pickled.
+    with contextlib.closing(display), Command(["start", "--attached"], display.printed) as command:
+        environment = environment_of(env, env_kwargs)
+        folder = _new_folder(environment) if data_dir is None else Path(data_dir).expanduser().absolute()
+        call = _Call(command, environment, display, callback, request["keywords"])
+        try:
+            env_flag = environment.env_flag(folder)
+            command.say({**request, "env": env_flag, "set": environment.sets(), "threshold": environment.threshold, "dataDir": str(folder)})
+            return call.result()
+        finally:
+            call.end()
+            if data_dir is None and not (folder / "checkpoints").exists():
+                shutil.rmtree(folder, ignore_errors=True)
+
+
+class _Call:
+    """Follows one daemon."""
+
+    def __init__(
+        self,
+        command: Command,
+        environment: Environment,
+        display: Display,
+        callback: Callable[[Statistics], object] | None,
+        keywords: Mapping[str, Any],
+    ) -> None:
+        self._command, self._environment, self._display, self._callback, self._keywords = command, environment, display, callback, keywords
+        self._ready: Message | None = None
+        self._began = 0.0
+        self._latest: Message | None = None
+        self._told_steps = 0
+        self._has_hosts = False
+        self._traces: set[str] = set()
+
+    def result(self) -> Policy:
+        try:
+            self._follow()
+        except KeyboardInterrupt:
+            # A second one ends the wait, and the daemon with it.
+            self._stop()
+            self._follow()
+            if self._ready is None:
+                raise
+        self._display.close()
+        if failure := self._command.failure((DONE, UNSOLVED)):
+            raise self._explained(failure)
+        if self._ready is None:
+            raise TrainingError("Grapevine's daemon was stopped before it began to train.")
+        folder = Path(self._ready["dataDir"])
+        policy = policy_of(saved.kept_export(folder) or saved.exported(folder, self._environment))
+        policy.data_dir, policy._env = str(folder), self._environment
+        if spaces := self._command.spaces():
+            policy.play_in(types.SimpleNamespace(observation_space=spaces[0], action_space=spaces[1]))
+        return policy
+
+    def end(self) -> None:
+        """However the call ends, the daemon does, and the peers on its hosts: they would outlive one that failed."""
+        self._stop()
+        for message in self._command.messages():
+            self._note_hosts(message)
+        if self._has_hosts and self._ready is not None:
+            words = ["stop", "--all", f"--data-dir={self._ready['dataDir']}"]
+            try:
+                answer(lambda _: words)
+            except TrainingError as error:
+                self._display.warn(str(error))
+
+    def _stop(self) -> None:
+        self._callback = None
+        if self._ready is None and "hosts" not in self._keywords:
+            self._command.hang_up(EARLY_LEAVING_SECONDS)
+        self._command.hang_up()
+
+    def _follow(self) -> None:
+        for message in self._command.messages():
+            self._take(message)
+            # A slow callback gets the newest figures, not a queue of old ones.
+            if not self._command.is_behind:
+                self._tell()
+        self._tell()
+
+    def _take(self, message: Message) -> None:
+        event = message["event"]
+        self._note_hosts(message)
+        if event == "ready":
+            self._ready, self._began, self._told_steps = message, time.monotonic(), message["steps"]
+            name = self._environment.name.removesuffix("-env") if not isinstance(self._environment.source, str) else message["environment"]
+            self._display.begin({**message, "name": name}, invites="lan" in self._keywords)
+        elif event == "progress":
+            self._latest = message
+        elif event == "line":
+            self._display.line(message["text"])
+        elif event == "host":
+            is_bad = message["state"] in ("failed", "disconnected")
+            (self._display.warn if is_bad else self._display.line)(f"host {message['host']}: {in_keywords(message['message'])}")
+        elif event == "warning" and message["code"] != "hosts_running":
+            self._warn(message["message"])
+        elif event == "stopped" and message["reason"].startswith("reached") and "=" not in self._keywords.get("until", "=").replace("success=", ""):
+            self._display.warn(f'Training {message["reason"]} before until="{self._keywords["until"]}".')
+
+    def _note_hosts(self, message: Message) -> None:
+        if message["event"] == "ready":
+            self._has_hosts = "hosts" in self._keywords
+        elif message["event"] == "stopped" and message["reason"] != "failed":
+            self._has_hosts = False
+
+    def _warn(self, sentence: str) -> None:
+        trace = self._command.traceback_of(sentence)
+        is_new = trace is not None and trace not in self._traces
+        self._traces.add(trace or "")
+        self._display.warn(f"{in_keywords(sentence)}\n{trace}" if is_new else in_keywords(sentence))
+
+    def _tell(self) -> None:
+        latest, ready = self._latest, self._ready
+        if latest is None or ready is None or latest["steps"] == self._told_steps:
+            return
+        self._told_steps = latest["steps"]
+        now = Statistics(
+            steps=latest["steps"],
+            swarm_steps=latest["swarm"]["steps"],
+            updates=latest["updates"],
+            episodes=latest["episodes"],
+            seconds=time.monotonic() - self._began,
+            return_mean=latest["returnMean"],
+            success_rate=latest.get("successRate"),
+            info=latest.get("info", {}),
+            peers=latest["peers"],
+            data_dir=ready["dataDir"],
+            dashboard=ready["dashboard"],
+            invitation=ready["invitation"],
+        )
+        self._display.progress(now)
+        goes_on = None if self._callback is None else self._callback(now)
+        if isinstance(goes_on, (bool, np.bool_)) and not goes_on:
+            self._stop()
+
+    def _explained(self, failure: Exception) -> Exception:
+        """In the terms of this call, where the daemon's are those of files and commands."""
+        code, name = self._command.error_code, self._environment.name.removesuffix("-env")
+        if code == "unknown_environment" and self._environment.unknown is not None:
+            return ValueError(self._environment.unknown)
+        if code != "cannot_join":
+            return failure
+        text = re.sub(r", or begin a new run with what this one learned: `.*`", _NEW_RUN, str(failure))
+        if not isinstance(self._environment.source, str):
+            text = text.replace(", or a file that it imports,", " (its code, or a value or file that it uses)")
+            text = re.sub(rf"environment \S+ is version .* here: (?={re.escape(name)})", "", text)
+        return TrainingError(text, code)
+
+
+_NEW_RUN = ", or give another data_dir, with init_from= this one to begin with what it learned"
+
+
+def _new_folder(environment: Environment) -> Path:
+    """`grapevine runs` looks there."""
+    runs = Path.home() / ".grapevine"
+    runs.mkdir(mode=0o700, parents=True, exist_ok=True)
+    return runs / f"{environment.name.removesuffix('-env')}-{time.strftime('%Y%m%d-%H%M%S')}-{os.urandom(2).hex()}"
+
+
+def _whole(steps: Any) -> int:
+    if isinstance(steps, bool) or not isinstance(steps, numbers.Real) or not float(steps).is_integer() or float(steps) < 1:
+        raise ValueError(f"steps must be a whole number above 0, such as 100_000, not {steps!r}.")
+    return int(float(steps))
+
+
+def _plain(name: str, value: Any) -> Any:
+    """As JSON has it."""
+
+    def convert(one: Any) -> Any:
+        if isinstance(one, (np.ndarray, np.generic)):
+            return one.tolist()
+        if isinstance(one, os.PathLike):
+            return os.fspath(one)
+        raise TypeError
+
+    if name == "policy_kwargs":
+        # Refused by its name, with what to write instead.
+        return None
+    try:
+        return json.loads(json.dumps(value, default=convert, allow_nan=False))
+    except (TypeError, ValueError):
+        schedule = f"; for a linear schedule give {name}= and final_{name}=" if name in ("learning_rate", "clip_range") else ""
+        kinds = 'a name such as "ppo"' if name == "algo" else "a finite number, a text, a path, True, False, None or a list of them"
+        raise TypeError(f"{name} must be {kinds}, not {value!r}{schedule}.") from None
