@@ -20,7 +20,7 @@ test('an unknown robust rule or strategy is refused with the known ones', () => 
 test('a file that is missing, or holds something else, is refused', async () => {
   await assert.rejects(readAllowList(nowhere), { code: 'allow_file' })
   await assert.rejects(readAllowList(import.meta.filename), { code: 'allow_file', data: { path: import.meta.filename, line: 1 } })
-  await assert.rejects(gatherReport(nowhere, '0.0.0'), { code: 'path' })
+  await assert.rejects(gatherReport({ path: nowhere, run: '' }, '0.0.0'), { code: 'path' })
 })
 
 test('a rollout that no memory holds is refused', () => {

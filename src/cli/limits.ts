@@ -50,3 +50,24 @@ export const SHOWN_RUN_DIGITS = 12
 
 /** Runs that an error lists: the message stays on one screen. */
 export const MAX_CANDIDATE_RUNS = 15
+
+/** Of an animation in a report: pixels, which fit three side by side, and steps: the time limit of Gymnasium's MuJoCo environments. */
+export const FILM_WIDTH = 320
+export const FILM_HEIGHT = 240
+export const MAX_FILM_STEPS = 1_000
+
+/** Its frames and bytes at most; beyond, every second frame is left out. A report with three of them can still be mailed. */
+export const MAX_FILM_FRAMES = 128
+export const MAX_FILM_BYTES = 1_000_000
+
+/** Milliseconds for which its episode is played at most: a slow simulator must not hold up the report. */
+export const MAX_FILM_PLAY_MS = 5_000
+
+/** Milliseconds for which it shows a step: most environments of Gymnasium render 50 frames a second. */
+export const FILM_STEP_MS = 20
+
+/** Milliseconds that it lasts at least and at most: a dozen steps can be followed, and a thousand are not waited for. */
+export const FILM_MS = [2_500, 12_000] as const
+
+/** Runs in one report: six colours in three kinds of line. */
+export const MAX_REPORTED_RUNS = 18

@@ -60,6 +60,7 @@ import { type Opened, type Opener, openFolder, openPorts } from './process/openi
 import { identityInUse, isFolderLost, learnerIsWell, watchUntil } from './process/reasons-to-leave.ts'
 import { meetAtRendezvous } from './process/rendezvous.ts'
 import { RecordKeeper } from './record-keeper.ts'
+import { keepSnapshots } from './snapshot-keeper.ts'
 import { type Tabs, tabLink } from './tabs.ts'
 
 /** One peer of a run as a program holds it. It starts once and stops once. */
@@ -91,6 +92,8 @@ export interface DaemonOverrides {
   readonly log?: Log
   /** Called in the place of `stop` when a goal is reached or a command asks for it. `all`: peers that were launched are meant too. */
   readonly end?: (reason: string, all: boolean) => void
+  /** Is given a function that adds the owner's own events to the run's record. */
+  readonly shown?: (record: (event: PeerEvent) => void) => void
 }
 
 export function createPeer(settings: PeerSettings, overrides: DaemonOverrides = {}): PeerDaemon {
@@ -118,13 +121,16 @@ class Daemon implements PeerDaemon {
     this.#listeners.tell(event)
   }
   readonly #warn = (code: string, message: string) => this.#emit({ event: 'warning', code, message })
+  readonly #record = new RecordKeeper({ clock: systemClock, warn: this.#warn })
 
   constructor(settings: PeerSettings, overrides: DaemonOverrides) {
     this.#settings = settings
-    this.#log = overrides.log ?? systemLog({ level: 'warn', json: true })
+    this.#log = this.#record.following(overrides.log ?? systemLog({ level: 'warn', json: true }))
     this.#end = overrides.end ?? ((reason) => void this.stop(reason))
     this.#listeners = new Listeners(this.#log)
     this.#life = new Life(systemClock, this.#log)
+    this.on((event) => this.#record.take(event))
+    overrides.shown?.((event) => this.#record.take(event))
   }
 
   get finished(): Promise<{ readonly reason: string }> {
@@ -194,8 +200,7 @@ class Daemon implements PeerDaemon {
     signal.throwIfAborted()
     const storage = folderStorage(folder, undefined, verify)
     void watchFolder(owned, storage, this.#warn, () => resumeCommand(settings, folder, this.#peer?.run.manifest ?? null))
-    const record = new RecordKeeper({ storage, clock: systemClock, warn: this.#warn })
-    this.#life.closers.push(this.on((event) => record.take(event)))
+    this.#life.closers.push(() => this.#record.flush())
     const bans = await Bans.load(storage, systemClock)
     const swarmKey = await swarmKeyOf(settings.swarmKey)
     const { ports, tabs, link } = await openPorts(opener, storage, bans, swarmKey)
@@ -254,7 +259,7 @@ class Daemon implements PeerDaemon {
       const isWell = this.#life.failure === null || learnerIsWell(this.#life.failure.error)
       await Promise.all([keeper.end(isWell), policies.stop(), peer.stop()])
     })
-    await this.#beginRecord(record, peer, incarnation)
+    await this.#beginRecord(peer, storage, incarnation)
     const door = { peer, network, bans }
     this.#invite = () => invitation(door, settings.swarmKey !== null && 'hex' in settings.swarmKey, swarmKey, secret)
     await this.#serveControl(folder, door, keeper, { swarmKey, secret }, policies)
@@ -275,6 +280,7 @@ class Daemon implements PeerDaemon {
     this.#life.closers.push(watchLine(network, systemClock, this.#emit))
     // Nobody can join a run that its founder could not bring back after a power cut.
     if (!run.joined) await keeper.checkpoint()
+    this.#life.closers.push(await keepSnapshots(peer, keeper, ports))
     signal.throwIfAborted()
     await peer.start()
     keeper.start()
@@ -298,9 +304,10 @@ class Daemon implements PeerDaemon {
   }
 
   /** What a report of the run will show. */
-  async #beginRecord(record: RecordKeeper, { run }: Peer, incarnation: number): Promise<void> {
+  async #beginRecord({ run }: Peer, storage: Storage, incarnation: number): Promise<void> {
     const { peer, version } = this.status()
-    await record.begin({
+    await this.#record.begin({
+      storage,
       run: { peer, run: run.id, version, manifest: run.manifest, settings: shownSettings(this.#settings) },
       incarnation,
       steps: run.learner.progress().steps,
@@ -308,7 +315,7 @@ class Daemon implements PeerDaemon {
       onProgress: (listener) => run.learner.onProgress(({ steps, returnMean }) => listener(steps, returnMean)),
       statistics: () => run.learner.progress().statistics,
     })
-    this.#life.closers.push(() => record.end(this.#life.reason))
+    this.#life.closers.push(() => this.#record.end(this.#life.reason))
   }
 
   #watchLearner(run: Run): void {

@@ -8,19 +8,20 @@ import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { MAX_RECORD_GROWTH_BYTES, STANDING_EVERY_STATS } from '../observe/limits.ts'
 import { type Life, type RecordedRun, RunRecord } from '../observe/reports/run-record.ts'
 import type { Clock } from '../ports/clock.ts'
+import type { Log } from '../ports/log.ts'
 import type { Storage } from '../ports/storage.ts'
 import { recordOf } from '../store/records.ts'
 import { messageOf } from '../util/errors.ts'
 import { MAX_EARLY_EVENTS } from './limits.ts'
 
 export interface RecordKeeperOptions {
-  readonly storage: Storage
   readonly clock: Clock
   readonly warn: (code: string, message: string) => void
 }
 
 /** What a peer tells once it has a run. */
 export interface RecordSource {
+  readonly storage: Storage
   readonly run: RecordedRun
   readonly incarnation: number
   readonly steps: number
@@ -33,7 +34,8 @@ export interface RecordSource {
 
 export class RecordKeeper {
   readonly #options: RecordKeeperOptions
-  readonly #startedAtMs: number
+  #startedAtMs = 0
+  #storage: Storage | null = null
   /** Until the run is known. */
   #early: { readonly event: PeerEvent; readonly atMs: number }[] | null = []
   #source: RecordSource | null = null
@@ -52,12 +54,14 @@ export class RecordKeeper {
 
   constructor(options: RecordKeeperOptions) {
     this.#options = options
-    this.#startedAtMs = options.clock.now()
   }
 
   /** Goes on with the record of the run, or begins it. */
   async begin(source: RecordSource): Promise<void> {
-    const { storage, clock } = this.#options
+    const { clock } = this.#options
+    const { storage } = source
+    this.#storage = storage
+    this.#startedAtMs = clock.now()
     try {
       this.#name = await recordOf(storage, source.run.run)
       const bytes = await storage.read(this.#name)
@@ -79,7 +83,7 @@ export class RecordKeeper {
     this.#early = null
     for (const { event, atMs } of early) this.#take(event, this.#secondsAt(atMs))
     this.#unsubscribe = source.onProgress((steps, returnMean) => {
-      this.#pending += this.#record.takeReturn(this.#secondsAt(clock.now()), steps, returnMean)
+      this.#pending += this.#record.takeReturn(this.#secondsAt(clock.now()), steps, returnMean, () => source.statistics())
     })
     this.#write()
   }
@@ -90,6 +94,18 @@ export class RecordKeeper {
     else if (this.#early.length < MAX_EARLY_EVENTS) this.#early.push({ event, atMs: nowMs })
   }
 
+  /** `log`, whose warnings and errors are recorded too. */
+  following(log: Log): Log {
+    const recorded =
+      (level: 'warn' | 'error'): Log['warn'] =>
+      (message, fields) => {
+        log[level](message, fields)
+        const cause = fields?.error ?? fields?.message
+        this.take({ event: 'warning', code: 'log', message: cause === undefined ? message : `${message}: ${cause}` })
+      }
+    return { debug: log.debug.bind(log), info: log.info.bind(log), warn: recorded('warn'), error: recorded('error') }
+  }
+
   /** The last lines: why it ended (null: that is not known), and how the peer stood. Resolves when they are written, or could not be. */
   async end(reason: string | null): Promise<void> {
     const source = this.#source
@@ -97,24 +113,33 @@ export class RecordKeeper {
     this.#unsubscribe()
     const status = source.status()
     if (reason !== null) this.take({ event: 'stopped', reason, steps: status.steps })
-    this.#pending += this.#record.stand(status, this.#secondsAt(this.#options.clock.now()))
+    const seconds = this.#secondsAt(this.#options.clock.now())
+    this.#pending += this.#record.takePeers(status.peers, seconds) + this.#record.stand(status, seconds)
     this.#source = null
+    await this.flush()
+  }
+
+  /** Writes what came after `end`: warnings while the daemon shuts down. */
+  async flush(): Promise<void> {
+    if (this.#storage === null) return
     await this.#writing
     this.#write()
     await this.#writing
   }
 
   #secondsAt(nowMs: number): number {
-    return Math.round(this.#before * 1_000 + nowMs - this.#startedAtMs) / 1_000
+    return Math.round(this.#before * 1_000 + Math.max(0, nowMs - this.#startedAtMs)) / 1_000
   }
 
   #take(event: PeerEvent, seconds: number): void {
     const source = this.#source
-    if (source === null) return
-    this.#pending += this.#record.take(event, seconds, () => source.statistics())
-    if (event.event !== 'stats') return
+    if (source === null && event.event !== 'warning' && event.event !== 'error') return
+    this.#pending += this.#record.take(event, seconds, () => source?.statistics() ?? {})
+    if (source === null || event.event !== 'stats') return
+    const status = source.status()
+    this.#pending += this.#record.takePeers(status.peers, seconds)
     const stands = this.#stats++ % STANDING_EVERY_STATS === 0
-    if (stands) this.#pending += this.#record.stand(source.status(), seconds)
+    if (stands) this.#pending += this.#record.stand(status, seconds)
     // While the disk is full, only now and then.
     if (!this.#behind || stands) this.#write()
   }
@@ -132,7 +157,7 @@ export class RecordKeeper {
   }
 
   async #put(bytes: Uint8Array, whole: boolean): Promise<void> {
-    const { storage } = this.#options
+    const storage = this.#storage!
     try {
       if (whole) await storage.write(this.#name, bytes)
       else await storage.append(this.#name, bytes)

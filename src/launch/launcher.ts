@@ -11,7 +11,7 @@ import { resolve } from 'node:path'
 import { createPeer, type DaemonOverrides, type PeerDaemon } from '../daemon/daemon.ts'
 import { Listeners } from '../daemon/listeners.ts'
 import { fetchSwarmPolicies } from '../daemon/swarm-policies.ts'
-import type { HostEvent, PeerEvent, PeerStatus } from '../observe/events.ts'
+import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import type { HostRow } from '../observe/terminal/hosts-text.ts'
 import { askDaemon, stopDaemon } from '../platform/node/control.ts'
 import { systemLog } from '../platform/node/log.ts'
@@ -46,6 +46,8 @@ export class Launcher implements PeerDaemon {
   /** Whether the folder's peers are this launcher's to stop: it has a usable host, and has not detached. */
   #ownsPeers = false
   #steps = 0
+  /** Adds to the record of the daemon's run. */
+  #record: (event: PeerEvent) => void = () => undefined
   #starting: Promise<void> | null = null
   #stopping: Promise<void> | null = null
 
@@ -174,7 +176,11 @@ export class Launcher implements PeerDaemon {
       if (!withPeers) this.detach()
       void this.stop(reason)
     }
-    const daemon = createPeer({ ...this.#settings, dataDir: this.#settings.dataDir ?? folder }, { ...this.#overrides, end })
+    const shown = (record: (event: PeerEvent) => void) => {
+      for (const [host, message] of this.#failures) record({ event: 'host', host, state: 'failed', peers: [], message })
+      this.#record = record
+    }
+    const daemon = createPeer({ ...this.#settings, dataDir: this.#settings.dataDir ?? folder }, { ...this.#overrides, end, shown })
     this.#daemon = daemon
     daemon.on((event) => {
       if (event.event !== 'stopped') return this.#listeners.tell(event)
@@ -215,8 +221,9 @@ export class Launcher implements PeerDaemon {
     this.detach()
   }
 
-  readonly #emit = (event: HostEvent) => {
-    if (event.state === 'failed') this.#failures.set(event.host, event.message)
+  readonly #emit = (event: PeerEvent) => {
+    if (event.event === 'host' && event.state === 'failed') this.#failures.set(event.host, event.message)
+    this.#record(event)
     this.#listeners.tell(event)
   }
 
@@ -229,7 +236,7 @@ export class Launcher implements PeerDaemon {
 
   #warnOfRunning(record: HostRecord, folder: string): void {
     const message = record.stillRunning(folder)
-    if (message !== null) this.#listeners.tell({ event: 'warning', code: 'hosts_running', message })
+    if (message !== null) this.#emit({ event: 'warning', code: 'hosts_running', message })
   }
 
   #noHosts(): GrapevineError {

@@ -48,7 +48,10 @@ export const MAX_RECORDED_EVENTS = 300
 export const MAX_RECORDED_LIVES = 300
 export const MAX_RECORDED_MIXES = 30
 
-/** Peers whose standing is recorded, those of the most mixes: a table of one page. */
+/** Points of the return curve that carry all statistics: the first 10 s, in which a small environment is solved. */
+export const MAX_EARLY_STATISTICS = 100
+
+/** Peers whose standing and curve are recorded: a table of one page, and 500 kB of curves. */
 export const MAX_RECORDED_PEERS = 64
 
 /** Characters of a recorded message. */

@@ -21,14 +21,23 @@ export interface PlayOptions {
   readonly width: number
   readonly height: number
   readonly maxFrames: number
+  /** Asked after each frame: whether to end before the episode does. */
+  readonly isLate?: () => boolean
+}
+
+/** As far as it was played. */
+export interface PlayedEpisode {
+  readonly episodeReturn: number
+  readonly steps: number
+  readonly isOver: boolean
 }
 
 /** RGB bytes [height, width, 3], one for each step and one before the first. Throws `no_picture` where the environment does not render. */
 export function* playPictures(
   policy: PolicyFile,
   engine: Engine,
-  { deterministic, seed, width, height, maxFrames }: PlayOptions,
-): Generator<Uint8Array> {
+  { deterministic, seed, width, height, maxFrames, isLate }: PlayOptions,
+): Generator<Uint8Array, PlayedEpisode> {
   const { environment, network, wrappers } = policy.facts
   const { id, options } = environment
   const single = makeEnv(id, { ...options, ...findEnvironment(id, options).drawn })
@@ -36,19 +45,23 @@ export function* playPictures(
   try {
     if (single.render === undefined) throw new GrapevineError('no_picture', 'local', `Environment ${id} does not render; leave out --gif.`)
     let picture: Picture
-    let over = false
+    let ended: PlayedEpisode | null = null
     // A vector resets within the step that ends an episode, so the image is taken inside that step.
     const filmed = afterEachStep(single, () => (picture = single.render!()))
     // Without a mask in `info`, all discrete actions are allowed.
     const vector = vectorOfSingles([filmed], () => choicesOf(single.actionSpace) > 0)
-    runner = new EpisodeRunner(wrapFor(network.input, vector, wrappers), network, engine, () => (over = true))
+    runner = new EpisodeRunner(wrapFor(network.input, vector, wrappers), network, engine, (_, episodeReturn, steps) => {
+      ended = { episodeReturn, steps, isOver: true }
+    })
     runner.load(replicaOf(policy))
     runner.reset(seed)
     picture = single.render()
     const random = deterministic ? null : seededRandom(seed, 'policy')
     for (let frame = 1; ; frame++) {
       yield rasterise(withAspect(picture, width / height), width, height)
-      if (over || frame >= maxFrames) return
+      if (ended !== null) return ended
+      if (frame >= maxFrames || isLate?.() === true)
+        return { episodeReturn: runner.running.returnOf(0, vector.count), steps: frame - 1, isOver: false }
       runner.observe()
       runner.step(random)
     }

@@ -19,3 +19,6 @@ export const MAX_CHECKPOINT_BYTES = 2_147_483_647
 
 /** Records kept in one data folder of runs whose checkpoints are gone, each up to some 2 MB: what a month of trying brings. */
 export const KEPT_RECORDS = 16
+
+/** Factor by which a run's steps grow between two snapshots: one then lies within 42 to 58 % of the run, and a billion steps take 40 writes. */
+export const SNAPSHOT_GROWTH = 1.4

@@ -1,4 +1,4 @@
-/** Files of runs in one folder of a data folder: NUMBER-RUN.ENDING, numbered across all runs in the order in which they were begun. */
+/** Files of runs in one folder of a data folder: NUMBER-RUN.ENDING, where a later file has a higher number. */
 import type { Storage } from '../ports/storage.ts'
 
 /** Digits of a run's id in the names of its files. */
@@ -29,5 +29,9 @@ export async function listNumbered(storage: Storage, folder: string, ending: str
 
 /** The name of the next file of the run that these digits stand for, after `all` there are, newest first. */
 export function nextName(all: readonly Numbered[], folder: string, digits: string, ending: string): string {
-  return `${folder}/${String((all[0]?.number ?? 0) + 1).padStart(8, '0')}-${digits}.${ending}`
+  return numberedName(folder, (all[0]?.number ?? 0) + 1, digits, ending)
+}
+
+export function numberedName(folder: string, number: number, digits: string, ending: string): string {
+  return `${folder}/${String(number).padStart(8, '0')}-${digits}.${ending}`
 }

@@ -1,6 +1,6 @@
 /** `grapevine runs` and `--run`, on data folders that the releases wrote. */
 import assert from 'node:assert/strict'
-import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, truncateSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import type { Listing } from '../../src/cli/runs/listing.ts'
@@ -45,6 +45,34 @@ test('without a folder the default ones are listed, and only the latest run of a
   assert.match(out, /^ID +NAME +ENVIRONMENT +ALGORITHM +DATE \(UTC\) +STEPS +BEST RETURN +STATE +FOLDER\n/)
   assert.match(out, /\nd6f98bb4cc12 +- +CartPole-v1 +ppo +\d{4}-\d\d-\d\d \d\d:\d\d +[\d,]+ +\d+\.\d +stopped +~.\.grapevine.default\n/)
   assert.match(out, / a2c .* running /)
+})
+
+test("the folders of Python's train are default folders", async (context) => {
+  const folder = join(home, '.grapevine', 'runs', 'Pendulum')
+  cpSync(join(newer, 'sac'), folder, { recursive: true })
+  context.after(() => rmSync(folder, { recursive: true }))
+  assert.deepEqual(new Set((await listed()).runs.map((run) => run.folder)), new Set([folder, both]))
+})
+
+test('a report takes several runs, by --run or by folder, and names the settings that differ', async () => {
+  const out = join(home, 'several.html')
+  const made = await said(['report', both, join(newer, 'sac'), '--run', PPO, '--run', '9926', '--out', out, '--json'])
+  assert.deepEqual(
+    JSON.parse(made.out).runs.map(({ label }: { label: string }) => label),
+    ['d6f98b', '992602', 'sac'],
+  )
+  const page = readFileSync(out, 'utf8')
+  assert.ok(page.includes('<tr><td>algorithm</td><td>ppo</td><td>a2c</td><td>sac</td></tr>'))
+  assert.ok(page.includes('<tr><td>environment</td><td>CartPole-v1</td><td>CartPole-v1</td><td>Pendulum-v1</td></tr>'))
+  assert.doesNotMatch(page, /<td>(nonce|dataDir|engine)<\/td>/)
+})
+
+test('a report runs a custom environment only where it is named', async () => {
+  const out = join(home, 'custom.html')
+  const { code, out: printed } = await said(['report', join(newer, 'crlf'), '--out', out])
+  assert.equal(code, 0)
+  for (const text of [printed, readFileSync(out, 'utf8')]) assert.match(text, /The policy is not shown playing\. .*needs --env MODULE/)
+  assert.doesNotMatch(readFileSync(out, 'utf8'), /<img|The policy playing/)
 })
 
 test('--run chooses among the runs of a folder, with or without its path', async () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { PeerEvent } from '../../src/observe/events.ts'
-import { MAX_POINTS, MAX_RECORD_BYTES, MAX_RECORDED_EVENTS } from '../../src/observe/limits.ts'
+import { MAX_POINTS, MAX_RECORD_BYTES, MAX_RECORDED_EVENTS, MAX_RECORDED_PEERS, MAX_RETURN_POINTS } from '../../src/observe/limits.ts'
 import { type Life, type RecordedRun, RunRecord } from '../../src/observe/reports/run-record.ts'
 import { Spaced } from '../../src/observe/spaced.ts'
 import { status } from '../cli/fake.ts'
@@ -89,6 +89,7 @@ test('a month of noise stays within its bounds, covers the whole time, and keeps
   const record = new RunRecord()
   record.begin(RUN, life(0))
   record.take({ event: 'solved', steps: 1, seconds: 1, returnMean: 1 }, 1, none)
+  record.take({ event: 'warning', code: 'early', message: 'once' }, 1, none)
   const seconds = 30 * 86_400
   const step = 20
   for (let at = 0; at < seconds; at += step) {
@@ -108,8 +109,23 @@ test('a month of noise stays within its bounds, covers the whole time, and keeps
   assert.ok(points[0]!.seconds === 0 && seconds - points.at(-1)!.seconds <= 2 * Math.max(...gaps))
   assert.equal(read.trouble.length, MAX_RECORDED_EVENTS)
   assert.equal((read.trouble.at(-1)!.event as { message: string }).message.length, 1_000)
+  assert.deepEqual(read.trouble[0]!.event, { event: 'warning', code: 'early', message: 'once' })
   assert.equal(read.outcomes.length, 1)
   assert.equal(read.best!.event.steps, 1_000_000)
+})
+
+test("other peers' curves are bounded, and a crowd without names leaves room for named ones", () => {
+  const record = new RunRecord()
+  const peer = (id: string, steps: number, name?: string) => ({ ...status.peers[0]!, id, steps, ...(name === undefined ? {} : { name }) })
+  const crowd = Array.from({ length: MAX_RECORDED_PEERS + 5 }, (_, i) => peer(`p${i}`, 1))
+  let lines = record.takePeers(crowd, 0)
+  assert.equal(record.takePeers(crowd, 1), '', 'peers that made no step add nothing')
+  for (let at = 1; at <= 1_000; at++) lines += record.takePeers([peer('named', at, 'gpu-1')], at)
+  for (const { peers } of [RunRecord.parse(lines), RunRecord.parse(record.lines())]) {
+    const { name, points } = peers.all.at(-1)!
+    assert.deepEqual([peers.all.length, name, points[0]], [MAX_RECORDED_PEERS, 'gpu-1', [1, 1, 2]])
+    assert.ok(points.length <= MAX_RETURN_POINTS && points.at(-1)![1] > 980, `${points.length} points`)
+  }
 })
 
 test('a curve put together from parts of different gaps becomes even', () => {

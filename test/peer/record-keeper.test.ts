@@ -18,17 +18,20 @@ class Life {
   readonly warnings: string[] = []
   readonly keeper: RecordKeeper
   readonly clock: VirtualClock
+  readonly storage: MemoryStorage
   steps = 0
   progress: (steps: number, returnMean: number | null) => void = () => undefined
   unsubscribed = 0
 
   constructor(storage: MemoryStorage, clock: VirtualClock) {
     this.clock = clock
-    this.keeper = new RecordKeeper({ storage, clock, warn: (code, message) => this.warnings.push(`${code}: ${message}`) })
+    this.storage = storage
+    this.keeper = new RecordKeeper({ clock, warn: (code, message) => this.warnings.push(`${code}: ${message}`) })
   }
 
   begin(incarnation: number): Promise<void> {
     return this.keeper.begin({
+      storage: this.storage,
       run: { peer: 'me', run: RUN_ID, version: 'grapevine/1.0', manifest: {}, settings: {} },
       incarnation,
       steps: this.steps,
@@ -155,6 +158,34 @@ test('a file that grows is written anew, and one that cannot be read begins anew
   await after.begin(2)
   assert.match(after.warnings[0]!, /EIO/)
   await after.keeper.end('done')
+})
+
+test('warnings of the log, of hosts and of the shutdown are recorded', async () => {
+  const storage = new MemoryStorage()
+  const peer = new Life(storage, new VirtualClock())
+  const logged: string[] = []
+  const write = (message: string) => void logged.push(message)
+  const log = peer.keeper.following({ debug: write, info: write, warn: write, error: write })
+  peer.keeper.take({ event: 'host', host: 'a', state: 'failed', peers: [], message: 'no route' })
+  await peer.begin(1)
+  peer.keeper.take({ event: 'host', host: 'b', state: 'running', peers: [], message: 'runs' })
+  log.info('news')
+  log.warn('no relay', { error: 'refused' })
+  await peer.keeper.end('done')
+  peer.keeper.take({ event: 'warning', code: 'checkpoint_late', message: 'late' })
+  await peer.keeper.flush()
+  const { trouble, damaged } = await recordIn(storage)
+  const messages = trouble.map(({ event }) => (event.event === 'warning' ? event.message : ''))
+  assert.deepEqual([messages, damaged, logged], [['Host a: no route', 'no relay: refused', 'late'], 0, ['news', 'no relay']])
+})
+
+test('a record stays as long as its run has a checkpoint', async () => {
+  const storage = new MemoryStorage()
+  await storage.write(`checkpoints/00000001-${'0'.repeat(16)}.safetensors`, new Uint8Array(1))
+  for (let run = 0; run < KEPT_RECORDS + 3; run++)
+    await storage.write(await recordOf(storage, String(run).padStart(16, '0')), new Uint8Array(1))
+  const kept = await listRecords(storage)
+  assert.deepEqual([kept.length, kept.at(-1)!.number], [KEPT_RECORDS + 1, 1])
 })
 
 test('the latest records are kept, each run has one', async () => {

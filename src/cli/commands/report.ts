@@ -1,44 +1,103 @@
-/** `grapevine report PATH`: writes a page about a run that needs nothing else and can be mailed. */
+/** `grapevine report PATH...`: writes a page about one run, or several, that needs nothing else and can be mailed. */
 import { open } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { harmless, plural } from '../../observe/format.ts'
+import type { RunReport } from '../../observe/reports/run-report.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
+import type { Output } from '../io.ts'
+import { MAX_REPORTED_RUNS } from '../limits.ts'
 import { cannotWrite, writePage } from '../pages/page-file.ts'
+import { pageParts } from '../pages/page-parts.ts'
+import { addEnvironmentOptions, environmentChoice, namedRuns, RUN_MEANS, saveNow } from '../policies/saved.ts'
+import type { RunAt } from '../runs/choice.ts'
 
 const DEFAULT_OUT = 'report.html'
 /** Bytes of a page in which its mark must stand. */
 const MARK_BYTES = 1_024
 
+interface Flags {
+  readonly run?: readonly string[]
+  readonly env?: string
+  readonly set?: readonly string[]
+  readonly network?: string
+  readonly out?: string
+  readonly json?: boolean
+}
+
+/** A page, and what the command prints of it: lines for a person, or one object. */
+interface Made {
+  readonly html: string
+  readonly about: string
+  readonly notes: readonly string[]
+  readonly facts: object
+}
+
 export const addReport: AddCommand = (program, { io, version }, finish) => {
   const command = program
     .command('report')
-    .description('Write a self-contained HTML report of a run.')
-    .argument('<path>', 'a data folder, a checkpoint, or an exported policy')
+    .description('Write a self-contained HTML report of one or more runs.')
+    .argument('[path...]', 'data folders, checkpoints, or exported policies')
+    .option('--run <id>', `${RUN_MEANS}; repeatable`, (value: string, before: readonly string[] = []) => [...before, value])
+  addEnvironmentOptions(command)
     .option('--out <file>', `output file (${DEFAULT_OUT}); an older report is replaced`)
     .option('--json', 'print one JSON object')
-    .addHelpText('after', examples('grapevine report ~/.grapevine/default', 'grapevine report ./run --out cartpole.html'))
-  command.action(async (path: string, { out = DEFAULT_OUT, json }: { out?: string; json?: boolean }) => {
-    const { REPORT_GENERATOR, reportPage } = await import('../../observe/reports/report-page.ts')
+    .addHelpText('after', examples('grapevine report ~/.grapevine/default', 'grapevine report ./a ./b --out both.html'))
+  command.action(async (paths: readonly string[], { out = DEFAULT_OUT, json, ...flags }: Flags) => {
+    const [first, ...others] = await namedRuns('report', paths, flags.run, io.err)
+    const { REPORT_GENERATOR } = await import('../../observe/reports/report-page.ts')
     await requireReplaceable(out, REPORT_GENERATOR)
-    const [{ gatherReport }, { pageParts }] = await Promise.all([import('../pages/gather-report.ts'), import('../pages/page-parts.ts')])
-    const report = await gatherReport(path, version)
-    const page = Buffer.from(reportPage(report, await pageParts('report-page')))
+    const made = others.length === 0 ? await ofOne(first, flags, version, io.err) : await ofSeveral([first, ...others], version)
+    const page = Buffer.from(made.html)
     await writePage(out, '--out', page)
-    const { title, replica, record, missing } = report
-    const points = Math.max(record?.curves.points.length ?? 0, record?.returns.points.length ?? 0)
-    io.out.write(
-      json
-        ? `${JSON.stringify({ out, bytes: page.length, run: replica.run, steps: replica.steps, points, missing })}\n`
-        : [
-            `wrote ${harmless(out)}: ${harmless(title)}, ${plural(points, 'point')} of curves, ${Math.ceil(page.length / 1_000)} kB`,
-            ...missing,
-            '',
-          ].join('\n'),
-    )
+    const lines = [`wrote ${out}: ${made.about}, ${Math.ceil(page.length / 1_000)} kB`, ...made.notes]
+    io.out.write(`${json ? JSON.stringify({ out, bytes: page.length, ...made.facts }) : lines.map(harmless).join('\n')}\n`)
     finish(DONE)
   })
+}
+
+async function ofOne(at: RunAt, { env, set, network }: Flags, version: string, err: Pick<Output, 'write'>): Promise<Made> {
+  const [{ gatherReport }, { gatherPlaying }, { reportPage }] = await Promise.all([
+    import('../pages/gather-report.ts'),
+    import('../pages/gather-playing.ts'),
+    import('../../observe/reports/report-page.ts'),
+  ])
+  await saveNow(at.path, err)
+  const report = await gatherReport(at, version)
+  const playing = await gatherPlaying({ path: at.path, run: report.replica.run }, await environmentChoice(env, set, err), network ?? null)
+  const facts = factsOf(report)
+  return {
+    html: reportPage(report, playing, await pageParts('report-page')),
+    about: `${report.title}, ${plural(facts.points, 'point')} of curves`,
+    notes: [...report.missing, ...(playing.advice === null ? [] : [playing.advice])],
+    facts: { ...facts, animations: playing.films.length },
+  }
+}
+
+async function ofSeveral(runs: readonly RunAt[], version: string): Promise<Made> {
+  if (runs.length > MAX_REPORTED_RUNS) {
+    const message = `A report can draw ${MAX_REPORTED_RUNS} runs so that they can be told apart, and ${runs.length} were named; name fewer.`
+    throw new GrapevineError('usage', 'local', message)
+  }
+  const [{ gatherReport }, { comparisonPage, labelled }] = await Promise.all([
+    import('../pages/gather-report.ts'),
+    import('../../observe/reports/comparison-page.ts'),
+  ])
+  const reports = []
+  for (const at of runs) reports.push(await gatherReport(at, version))
+  const named = labelled(reports)
+  const missing = named.flatMap(({ label, missing: sentences }) => sentences.map((sentence) => `${label}: ${sentence}`))
+  return {
+    html: comparisonPage(named, missing, await pageParts('report-page')),
+    about: `${plural(named.length, 'run')} (${named.map(({ label }) => label).join(', ')})`,
+    notes: missing,
+    facts: { runs: named.map((report) => ({ label: report.label, ...factsOf(report) })), missing },
+  }
+}
+
+function factsOf({ replica: { run, steps }, record, missing }: RunReport) {
+  return { run, steps, points: Math.max(record?.curves.points.length ?? 0, record?.returns.points.length ?? 0), missing }
 }
 
 /** A file that is no report of ours is not overwritten. */

@@ -1,10 +1,10 @@
 /**
- * Gathers what a report tells from a path: a data folder (of a running peer, too) with the record and the checkpoints of its latest run, one
+ * Gathers what a report tells from a path: a data folder (of a running peer, too) with the record and the checkpoints of one of its runs, one
  * checkpoint, or an exported policy. Missing parts are named in `missing`.
  */
 
 import { stat } from 'node:fs/promises'
-import { basename, resolve, sep } from 'node:path'
+import { basename, resolve } from 'node:path'
 import { STATISTICS } from '../../learn/statistics.ts'
 import { RunRecord } from '../../observe/reports/run-record.ts'
 import type { ReplicaFacts, ReportedCheckpoint, RunReport } from '../../observe/reports/run-report.ts'
@@ -15,28 +15,31 @@ import { checkpointAt, isExport, loadSavedPolicy } from '../../policies/files/sa
 import type { Storage } from '../../ports/storage.ts'
 import type { Checkpoint } from '../../store/checkpoint-file.ts'
 import { bestName, listCheckpoints, type ReadCheckpoint, readCheckpoint } from '../../store/checkpoints.ts'
-import { homeFolder } from '../../store/data-folder.ts'
+import { withTilde } from '../../store/data-folder.ts'
 import { lockHolder } from '../../store/lock.ts'
+import { digitsOf } from '../../store/numbered-files.ts'
 import { listRecords } from '../../store/records.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest } from '../../wire/manifest.ts'
+import type { RunAt } from '../runs/choice.ts'
 
 /** Fails with `path`, `no_run`, `bad_checkpoint` or `bad_policy`. */
-export async function gatherReport(path: string, version: string): Promise<RunReport> {
+export async function gatherReport({ path, run }: RunAt, version: string): Promise<RunReport> {
   const found = await stat(path).catch(() => null)
   if (found === null) {
     throw new GrapevineError('path', 'local', `There is nothing at ${resolve(path)}; name a data folder, a checkpoint or an export.`)
   }
-  const made = { version, unixSeconds: systemClock.unixSeconds(), meanings: meanings() }
-  return { ...(found.isDirectory() ? await ofFolder(resolve(path)) : await ofFile(path)), ...made }
+  const made = { path: withTilde(resolve(path)), version, unixSeconds: systemClock.unixSeconds(), meanings: meanings() }
+  return { ...(found.isDirectory() ? await ofFolder(resolve(path), run) : await ofFile(path)), ...made }
 }
 
-type Gathered = Omit<RunReport, 'version' | 'unixSeconds' | 'meanings'>
+type Gathered = Omit<RunReport, 'path' | 'version' | 'unixSeconds' | 'meanings'>
 
-async function ofFolder(folder: string): Promise<Gathered> {
+async function ofFolder(folder: string, chosen: string): Promise<Gathered> {
   const storage = folderStorage(folder)
   const [records, saved] = [await listRecords(storage), await listCheckpoints(storage)]
-  const run = saved[0]?.run ?? records[0]?.run
+  const latest = saved[0]?.run ?? records[0]?.run
+  const run = chosen === '' ? latest : digitsOf(chosen)
   if (run === undefined) {
     throw new GrapevineError(
       'no_run',
@@ -66,7 +69,7 @@ async function ofFolder(folder: string): Promise<Gathered> {
   if (record === null)
     missing.push(`There are no curves, events or peers: ${problem ?? 'this run was trained by a version that kept no record'}.`)
   if (newest === null) missing.push('There is no whole checkpoint of this run.')
-  const running = (await lockHolder(folder)) !== null
+  const running = run === latest && (await lockHolder(folder)) !== null
   if (running) missing.push('It is still running: the page shows it as it was when the page was made.')
   return {
     ...naming(manifest),
@@ -86,6 +89,7 @@ async function readRecord(storage: Storage, name: string | undefined): Promise<{
     const bytes = await storage.read(name)
     if (bytes === null) return { record: null, problem: null }
     const record = RunRecord.decode(bytes)
+    record.trouble.splice(0, record.trouble.length, ...withoutHome(record.trouble))
     return record.lives.length === 0 ? { record: null, problem: `${name} is damaged` } : { record, problem: null }
   } catch (error) {
     return { record: null, problem: messageOf(error) }
@@ -153,14 +157,15 @@ function naming(manifest: unknown): { title: string; name: string | null } {
 }
 
 /** A page that is mailed does not show the path of the user's home. */
-function withoutHome(value: unknown): unknown {
-  const home = homeFolder()
-  if (typeof value === 'string') return value === home || value.startsWith(home + sep) ? `~${value.slice(home.length)}` : value
-  if (Array.isArray(value)) return value.map(withoutHome)
-  if (value === null || typeof value !== 'object') return value
-  return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, withoutHome(inner)]))
+function withoutHome<T>(value: T): T {
+  return JSON.parse(JSON.stringify(value), (_, inner) => (typeof inner === 'string' ? withTilde(inner) : inner))
 }
 
 function meanings(): Readonly<Record<string, string>> {
-  return Object.fromEntries(Object.entries(STATISTICS).map(([name, { meaning, unit }]) => [name, `${meaning} (${unit})`]))
+  return Object.fromEntries(
+    Object.entries(STATISTICS).map(([name, { meaning, unit }]) => [
+      name,
+      `${meaning[0]!.toUpperCase()}${meaning.slice(1)}${unit === '1' ? '' : ` (${unit})`}.`,
+    ]),
+  )
 }

@@ -12,9 +12,10 @@ import type { Output } from '../io.ts'
 import type { RunAt } from '../runs/choice.ts'
 
 const PATH_MEANS = 'a data folder, a checkpoint, or an exported policy'
+export const RUN_MEANS = 'name, or first digits of the id: see grapevine runs'
 
 export function addSavedArguments(command: Command): Command {
-  command.argument('[path]', PATH_MEANS).option('--run <id>', "name, or first digits of the id: see grapevine runs")
+  command.argument('[path]', PATH_MEANS).option('--run <id>', RUN_MEANS)
   return addEnvironmentOptions(command).addOption(
     new Option('--of <replica>', 'of a data folder: best, self, mean or swarm (best)').default('best'),
   )

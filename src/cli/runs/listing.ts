@@ -47,14 +47,14 @@ export interface Listing {
   readonly problems: readonly Problem[]
 }
 
-/** Where runs are kept unless a folder is named. */
+/** Where data folders are made unless one is named: the command line's directly in it, and those of Python's `train` in its `runs`. */
 export function defaultPlace(): string {
   return join(homeFolder(), '.grapevine')
 }
 
 /** `paths`: data folders, or folders of such; none: the default ones, where it is no problem that there is nothing. */
 export async function listRuns(paths: readonly string[]): Promise<Listing> {
-  const places = paths.length === 0 ? [defaultPlace()] : paths.map((path) => resolve(path))
+  const places = paths.length === 0 ? [defaultPlace(), join(defaultPlace(), 'runs')] : paths.map((path) => resolve(path))
   const runs: ListedRun[] = []
   const problems: Problem[] = []
   const seen = new Set<string>()
@@ -118,7 +118,7 @@ async function runsIn(folder: string): Promise<(ListedRun | Problem)[]> {
 
 /** `names`: of the run's checkpoints, newest first. Throws what is wrong with the oldest where none can be read. */
 async function summary(folder: string, run: string, [name, ...older]: readonly string[]): Promise<ListedRun> {
-  if (name === undefined) throw new Error('it has no checkpoint')
+  if (name === undefined) throw new Error('it has not been saved yet, or its checkpoints were removed')
   let newest: CheckpointHeader
   let manifest: RunManifest
   try {

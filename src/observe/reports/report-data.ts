@@ -1,64 +1,120 @@
-/** What the script of a report draws, as plain values: curves by time and steps, restarts, and when other peers were there. */
-import { shortId } from '../format.ts'
-import type { Recorded, RecordedPoint, RunRecord } from './run-record.ts'
+/** What the script of one run's report draws, as plain values: its charts, restarts, and when other peers were there. */
+import { count, peerLabel } from '../format.ts'
+import {
+  type Chart,
+  chartOf,
+  type Drawn,
+  type Line,
+  lineStyle,
+  linesOf,
+  pointsOf,
+  type ReportData,
+  returnPoints,
+  smallChart,
+  speedChart,
+  statisticGroups,
+  successChart,
+} from './charts.ts'
+import type { RecordedPoint, RunRecord } from './run-record.ts'
 import type { RunReport } from './run-report.ts'
 
 /** Peers that have a row of their own in the picture of when each peer was there. */
 const MAX_PRESENT = 16
 
-const SHOWN_ELSEWHERE = ['rollout/ep_rew_mean', 'train/n_updates']
-
-export function reportData({ record, meanings }: Pick<RunReport, 'record' | 'meanings'>) {
+export function reportData({ record, meanings }: Pick<RunReport, 'record' | 'meanings'>): ReportData | null {
   if (record === null || (record.curves.points.length === 0 && record.returns.points.length === 0)) return null
-  const points = record.curves.points
-  const of = (pick: (point: RecordedPoint) => number | null | undefined) => {
-    const values = points.map((point) => pick(point) ?? null)
-    return values.some((value) => value !== null) ? values : null
-  }
-  const names = [...new Set(points.flatMap(({ statistics }) => Object.keys(statistics)))].sort().filter((name) => isShown(name, points))
+  const own: Drawn[] = [{ record, label: ownLabel(record), ...lineStyle(0) }]
+  const success = "Share of this peer's last 100 training episodes that ended with is_success."
+  const greedy = evaluationLine(record, 'evaluation, greedy', '--text', ({ successRate }) => successRate)
   return {
-    end: record.seconds,
-    seconds: points.map((point) => point.seconds),
-    steps: points.map((point) => point.steps),
-    returns: returnsOf(record),
-    evaluations: record.evaluations.points.map(({ seconds, event }) => [seconds, event.steps, event.deterministic, event.stochastic]),
-    rate: of((point) => point.stepsPerSecond),
-    distance: of((point) => point.consensusDistance),
-    mixDistance: of((point) => point.mixDistance),
-    staleness: of((point) => point.staleness),
-    peers: points.some(({ peers }) => peers > 0) ? of((point) => point.peers) : null,
-    traffic: points.some(({ bytesIn, bytesOut }) => bytesIn + bytesOut > 0)
-      ? { received: rates(points, 'bytesIn'), sent: rates(points, 'bytesOut') }
-      : null,
-    statistics: names.map((name) => ({ name, meaning: meanings[name] ?? '', values: of((point) => point.statistics[name]) })),
+    axis: 'time',
+    results: [...returnChart(record, own), ...successChart(own, success, [greedy])],
+    groups: [
+      ...statisticGroups(own, meanings),
+      { title: 'Speed and swarm', charts: [...speedChart(own, 'Environment steps of this peer.'), ...swarmCharts(record)] },
+    ],
+    namesLines: false,
     restarts: record.lives.slice(1).map(({ seconds, steps }) => [seconds, steps]),
-    present: present(record.swarm, record.seconds),
+    present: present(record),
+    end: record.seconds,
   }
 }
 
-/** What other curves show already, and errors that never happened, are left out. */
-function isShown(name: string, points: readonly RecordedPoint[]): boolean {
-  if (SHOWN_ELSEWHERE.includes(name)) return false
-  return !name.endsWith('skipped_updates') || points.some(({ statistics }) => statistics[name] !== 0)
+function ownLabel({ peers, standing }: RunRecord): string {
+  const name = standing?.status.peerName
+  return peers.all.length === 0 ? 'training' : name === undefined ? 'this peer' : `${name} (this peer)`
 }
 
-/** The curve of its own, which begins earlier; of old records that of the points. */
-function returnsOf({ returns, curves }: RunRecord) {
-  const points = returns.points.length > 0 ? returns.points : curves.points.filter(({ returnMean }) => returnMean !== null)
-  return points.map(({ seconds, steps, returnMean }) => [seconds, steps, returnMean])
+function returnChart(record: RunRecord, own: readonly Drawn[]): Chart[] {
+  const others = record.peers.all.map(({ points, ...peer }, i) => ({
+    label: peerLabel(peer),
+    ...lineStyle(i + 1),
+    points,
+  }))
+  const known = record.standing?.peersKnown ?? 0
+  const about = [
+    `Last 100 training episodes${others.length === 0 ? '' : " of each peer; steps are that peer's own"}.`,
+    ...(known > others.length ? [`The record has the curves of ${count(others.length)} of ${count(known)} other peers.`] : []),
+    ...(record.evaluations.points.length > 0 ? ['Dots are evaluations of whole episodes.'] : []),
+    ...(record.lives.length > 1 ? ['Shaded: the peer was started again.'] : []),
+  ]
+  const lines = [
+    ...linesOf(own, returnPoints),
+    ...others,
+    evaluationLine(record, 'evaluation, greedy', '--text', ({ deterministic }) => deterministic),
+    evaluationLine(record, 'evaluation, sampled', '--fault', ({ stochastic }) => stochastic),
+  ]
+  return chartOf({ title: 'Mean return', about: about.join(' '), lines })
 }
 
-/** Bytes per second; null over a restart, where counting began anew. */
-function rates(points: readonly RecordedPoint[], what: 'bytesIn' | 'bytesOut'): (number | null)[] {
-  return points.map((point, i) => {
-    const before = points[i - 1]
-    if (before === undefined || point[what] < before[what]) return null
-    return (point[what] - before[what]) / (point.seconds - before.seconds)
+type Evaluation = RunRecord['evaluations']['points'][number]['event']
+
+function evaluationLine(record: RunRecord, label: string, stroke: string, pick: (event: Evaluation) => number | null | undefined): Line {
+  const evaluations = record.evaluations.points.map(({ seconds, event }) => ({ ...event, seconds }))
+  return { label, stroke, dots: true, points: pointsOf(evaluations, pick) }
+}
+
+function swarmCharts({ curves: { points } }: RunRecord): Chart[] {
+  const line = (label: string, pick: (point: RecordedPoint, i: number) => number | null, stroke = '--second') => ({
+    label,
+    stroke,
+    points: pointsOf(points, pick),
   })
+  /** Bytes per second; null over a restart, where counting began again. */
+  const rate = (what: 'bytesIn' | 'bytesOut') => (point: RecordedPoint, i: number) => {
+    const before = points[i - 1]
+    return before === undefined || point[what] < before[what] ? null : (point[what] - before[what]) / (point.seconds - before.seconds)
+  }
+  if (points.every(({ peers }) => peers === 0)) return []
+  return [
+    {
+      title: 'Consensus distance',
+      about: 'Distance of the replicas from their mean, divided by the norm of the mean.',
+      lines: [line('distance', ({ consensusDistance }) => consensusDistance || null)],
+      log: true,
+    },
+    {
+      title: 'Distance of mixes',
+      about: "Relative distance of averaged snapshots from this peer's parameters.",
+      lines: [line('distance', ({ mixDistance }) => mixDistance || null)],
+      log: true,
+    },
+    {
+      title: 'Staleness of mixes',
+      about: 'Updates that the sender of an averaged snapshot had made since it took it.',
+      lines: [line('updates', ({ staleness }) => staleness)],
+    },
+    { title: 'Peers', about: 'Other peers that are alive.', lines: [line('peers', ({ peers }) => peers)] },
+    {
+      title: 'Network',
+      about: 'Bytes per second of this peer.',
+      lines: [line('received', rate('bytesIn')), line('sent', rate('bytesOut'), '--fault')],
+    },
+  ].flatMap(smallChart)
 }
 
 /** From events: a peer is there from `alive` until another state. */
-function present(swarm: readonly Recorded[], end: number): { label: string; from: number; to: number }[] {
+function present({ swarm, peers, seconds: end }: RunRecord): ReportData['present'] {
   const since = new Map<string, number>()
   const bars: { id: string; from: number; to: number }[] = []
   for (const { seconds, event } of swarm) {
@@ -72,5 +128,5 @@ function present(swarm: readonly Recorded[], end: number): { label: string; from
   }
   for (const [id, from] of since) bars.push({ id, from, to: end })
   const shown = new Set([...new Set(bars.map(({ id }) => id))].slice(-MAX_PRESENT))
-  return bars.filter(({ id }) => shown.has(id)).map(({ id, from, to }) => ({ label: shortId(id), from, to }))
+  return bars.filter(({ id }) => shown.has(id)).map(({ id, from, to }) => ({ label: peerLabel({ id, name: peers.nameOf(id) }), from, to }))
 }

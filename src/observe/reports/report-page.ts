@@ -2,26 +2,40 @@
  * A run as one HTML page that needs nothing else and can be mailed: curves, tables, and a list of what is missing. Pure: from values and the texts of
  * the page's parts to the text of the page. Names and messages that came from other peers are shown as text, whatever they hold.
  */
-import { compact, count, date, distance, duration, mean, shortId } from '../format.ts'
+import { toString as encodeText } from 'uint8arrays/to-string'
+import { compact, count, date, duration, mean, peerLabel, percent, plural } from '../format.ts'
+import { lastStatistic, SUCCESS_RATE } from './charts.ts'
 import { reportData } from './report-data.ts'
-import { checkpointTable, evaluationTable, factTable, lifeTable, mixTable, peerTable, swarmTable, troubleTable } from './report-tables.ts'
+import {
+  checkpointTable,
+  evaluationTable,
+  factTable,
+  lifeTable,
+  mixTable,
+  peerTable,
+  refusalTable,
+  swarmTable,
+  warningTable,
+} from './report-tables.ts'
 import type { RunRecord } from './run-record.ts'
-import type { RunReport } from './run-report.ts'
+import type { Film, Playing, RunReport } from './run-report.ts'
 import { escaped, type PageParts, selfContainedPage, tileList } from './self-contained.ts'
 
 /** A page with this mark may be replaced by a newer one. */
 export const REPORT_GENERATOR = 'Grapevine report'
 
-export function reportPage(report: RunReport, parts: PageParts): string {
+export function reportPage(report: RunReport, playing: Playing, parts: PageParts): string {
   const { title, record, version, unixSeconds, missing, checkpoints } = report
   const body = `<header><h1>${escaped(title)}</h1><p>${escaped(subtitle(report))}</p></header>
 <main>
 ${tileList(tiles(report))}
-${missing.map((sentence) => `<p class="missing">${escaped(sentence)}</p>`).join('\n')}
-<div id="plots"></div>
-${record === null ? '' : troubleTable(record)}
+${missingNotes(missing)}
+<div id="results"></div>
+${playingCard(playing)}
+${record === null ? '' : warningTable(record)}
+<div id="details"></div>
 <div class="pair">${record === null ? '' : evaluationTable(record)}${checkpointTable(checkpoints, unixSeconds)}</div>
-${record === null ? '' : [peerTable(record), mixTable(record), swarmTable(record), lifeTable(record)].join('\n')}
+${record === null ? '' : [peerTable(record), mixTable(record), refusalTable(record), swarmTable(record), lifeTable(record)].join('\n')}
 ${factTable('Manifest', 'What all peers of the run agree on.', report.manifest)}
 ${factTable('Settings', 'Of this peer.', report.settings)}
 ${factTable('Counters', 'Since its daemon last started.', record?.standing?.status.counters ?? null)}
@@ -32,37 +46,73 @@ ${factTable('Counters', 'Since its daemon last started.', record?.standing?.stat
   return selfContainedPage({ title: `Report: ${title}`, generator: REPORT_GENERATOR, body, data: reportData(report) }, parts)
 }
 
+export function missingNotes(sentences: readonly string[]): string {
+  return sentences.map((sentence) => `<p class="missing">${escaped(sentence)}</p>`).join('\n')
+}
+
+/** Without an animation there is no card, only the sentence that says why. */
+function playingCard({ films, notes }: Playing): string {
+  if (films.length === 0) return notes.map((note) => `<p class="note">${escaped(note)}</p>`).join('')
+  const about = ['One episode at each stage, from the same seed, with actions chosen as grapevine eval chooses them.', ...notes].join(' ')
+  return `<section><h2>The policy playing</h2><p>${escaped(about)}</p><div class="films">${films.map(figure).join('')}</div></section>`
+}
+
+function figure({ stage, trainedSteps, episode, gif }: Film): string {
+  const when = `after ${compact(trainedSteps)} steps of training`
+  const outcome = `Return ${mean(episode.episodeReturn)} in ${episode.isOver ? '' : 'the first '}${plural(episode.steps, 'step')}`
+  const image = `<img alt="The policy playing ${when}" src="data:image/gif;base64,${encodeText(gif, 'base64pad')}">`
+  return `<figure>${image}<figcaption><b>${stage}</b>, ${when}<br>${outcome}</figcaption></figure>`
+}
+
 function subtitle({ name, running, record, replica }: RunReport): string {
   const first = record?.lives[0]
   return [
     ...(name === null || name === '' ? [] : [name]),
     `run ${replica.run.slice(0, 12)}`,
-    ...(replica.peer === null ? [] : [`as peer ${shortId(replica.peer)} saw it`]),
+    ...(replica.peer === null ? [] : [`as peer ${peerLabel({ id: replica.peer, name: record?.standing?.status.peerName })} saw it`]),
     ...(first === undefined ? [] : [`since ${date(first.unixSeconds)}`]),
     ...(record === null ? [] : [running ? 'still running' : ended(record)]),
   ].join(' · ')
 }
 
-function ended({ outcomes }: RunRecord): string {
+export function ended({ outcomes }: RunRecord): string {
   const stopped = outcomes.findLast(({ event }) => event.event === 'stopped')?.event
   return stopped?.event === 'stopped' ? `stopped: ${stopped.reason}` : 'stopped'
 }
 
-function tiles({ record, replica, checkpoints }: RunReport): [string, string][] {
-  const status = record?.standing?.status
-  const evaluated = [record?.best?.event.deterministic, ...checkpoints.map(({ facts }) => facts?.evaluation?.mean)]
-  const best = Math.max(...evaluated.map((value) => value ?? Number.NEGATIVE_INFINITY))
+/** The figures by which a run is judged; null: it has none. */
+export function resultsOf({ record, replica, checkpoints }: RunReport) {
+  const evaluated = [record?.best?.event.deterministic, ...checkpoints.map(({ facts }) => facts?.evaluation?.mean)].flatMap(
+    (value) => value ?? [],
+  )
   const solved = record?.outcomes.find(({ event }) => event.event === 'solved')?.event
+  const status = record?.standing?.status
+  const last = record?.returns.points.at(-1)
+  // The standing is the later one, except while the peer runs or after a crash.
+  const latest = last === undefined || (status?.steps ?? 0) > last.steps ? status : last
+  return {
+    returnMean: latest?.returnMean ?? replica.returnMean,
+    successRate: record === null ? null : lastStatistic(record, SUCCESS_RATE),
+    bestEvaluation: evaluated.length === 0 ? null : Math.max(...evaluated),
+    solvedSteps: solved?.event === 'solved' ? solved.steps : null,
+    steps: Math.max(replica.steps, latest?.steps ?? 0),
+  }
+}
+
+function tiles(report: RunReport): [string, string][] {
+  const { record, replica } = report
+  const { returnMean, successRate, bestEvaluation, solvedSteps, steps } = resultsOf(report)
+  const status = record?.standing?.status
   const known = record?.standing?.peersKnown ?? 0
   return [
-    ['Mean return', mean(record?.returns.points.at(-1)?.returnMean ?? replica.returnMean)],
-    ...(Number.isFinite(best) ? [['Best evaluation', mean(best)] satisfies [string, string]] : []),
-    ...(solved?.event === 'solved' ? [['Solved after', `${compact(solved.steps)} steps`] satisfies [string, string]] : []),
-    ['Steps', compact(Math.max(replica.steps, status?.steps ?? 0))],
+    ['Mean return', mean(returnMean)],
+    ...(successRate === null ? [] : [['Success rate', percent(successRate)] satisfies [string, string]]),
+    ...(bestEvaluation === null ? [] : [['Best evaluation', mean(bestEvaluation)] satisfies [string, string]]),
+    ...(solvedSteps === null ? [] : [['Solved after', `${compact(solvedSteps)} steps`] satisfies [string, string]]),
+    ['Steps', compact(steps)],
     ...(replica.updates === null ? [] : [['Updates', compact(Math.max(replica.updates, status?.updates ?? 0))] satisfies [string, string]]),
     ...(record === null ? [] : ofRecord(record)),
     ...(known > 0 ? [['Other peers', count(known)] satisfies [string, string]] : []),
-    ...(status?.consensusDistance == null ? [] : [['Consensus distance', distance(status.consensusDistance)] satisfies [string, string]]),
   ]
 }
 

@@ -1,27 +1,33 @@
 /** The tables of a report, as HTML: each a card, or nothing where there is nothing to tell. Every value goes through `escaped`. */
 import type { PeerEvent } from '../events.ts'
-import { compact, count, date, distance, duration, mean, peerLabel, plural, shortId } from '../format.ts'
+import { compact, count, date, distance, duration, mean, peerLabel, percent, plural } from '../format.ts'
+import { MAX_RECORDED_EVENTS } from '../limits.ts'
 import { causes, stateOf, trust } from '../terminal/status-text.ts'
+import { lineStyle } from './charts.ts'
+import type { PeerCurves } from './peer-curves.ts'
 import type { Recorded, RunRecord } from './run-record.ts'
 import type { ReportedCheckpoint } from './run-report.ts'
 import { escaped } from './self-contained.ts'
 
-/** Rows of a table that are shown at once; the record keeps a few more. */
-const MAX_ROWS = 100
+/** Rows of a table: every warning that the record keeps has one. */
+const MAX_ROWS = MAX_RECORDED_EVENTS
 
-/** A cell's text; numbers are aligned right. */
-type Cell = string | { readonly number: string }
+/** A cell's text; numbers are aligned right. `line`: the number of the curve whose colour stands before the text. */
+export type Cell = string | { readonly number: string } | { readonly text: string; readonly line: number }
 
-const number = (text: string): Cell => ({ number: text })
+export const number = (text: string): Cell => ({ number: text })
 
 function cell(tag: 'td' | 'th', value: Cell): string {
-  return typeof value === 'string' ? `<${tag}>${escaped(value)}</${tag}>` : `<${tag} class="number">${escaped(value.number)}</${tag}>`
+  if (typeof value === 'string') return `<${tag}>${escaped(value)}</${tag}>`
+  if ('number' in value) return `<${tag} class="number">${escaped(value.number)}</${tag}>`
+  const { stroke, dash } = lineStyle(value.line)
+  return `<${tag} class="named"><i style="border-top: 3px ${dash} var(${stroke})"></i>${escaped(value.text)}</${tag}>`
 }
 
 type Rows = readonly (readonly Cell[])[]
 
 /** A card with its title above; nothing where there are no rows. */
-function card(title: string, about: string, head: readonly Cell[], rows: Rows): string {
+export function card(title: string, about: string, head: readonly Cell[], rows: Rows): string {
   return rows.length === 0 ? '' : `<section><h2>${escaped(title)}</h2>${table(title, about, head, rows)}</section>`
 }
 
@@ -42,14 +48,21 @@ function table(title: string, about: string, head: readonly Cell[], rows: Rows):
 
 export function evaluationTable({ evaluations, best }: RunRecord): string {
   const all = [...evaluations.points].reverse()
+  const succeeds = all.some(({ event }) => event.successRate !== undefined)
   const rows = all.map(({ event }) => [
     number(count(event.steps)),
     number(mean(event.deterministic)),
     number(mean(event.stochastic)),
+    ...(succeeds ? [number(event.successRate === undefined ? '-' : percent(event.successRate))] : []),
     number(count(event.episodes)),
   ])
   const about = `Whole episodes with the policy as it was, latest first.${best === null ? '' : ` Best: ${mean(best.event.deterministic)} after ${count(best.event.steps)} steps.`}`
-  return card('Evaluations', about, [number('Steps'), number('Greedy actions'), number('Sampled'), number('Episodes each')], rows)
+  return card(
+    'Evaluations',
+    about,
+    [number('Steps'), number('Greedy actions'), number('Sampled'), ...(succeeds ? [number('Success')] : []), number('Episodes each')],
+    rows,
+  )
 }
 
 export function checkpointTable(checkpoints: readonly ReportedCheckpoint[], nowUnixSeconds: number): string {
@@ -71,13 +84,25 @@ export function checkpointTable(checkpoints: readonly ReportedCheckpoint[], nowU
   )
 }
 
-export function troubleTable({ trouble, damaged }: RunRecord): string {
-  const rows = merged(trouble).map(({ at, times, event }) => [number(at), kindOf(event), messageOf(event), number(times)])
+export function warningTable({ trouble, damaged, peers }: RunRecord): string {
+  const items = merged(
+    trouble.filter(({ event }) => event.event !== 'refused'),
+    peers,
+  ).map(({ at, times, event, message }) => {
+    const when = `${kindOf(event)}, ${times === 1 ? `at ${at}` : `${count(times)} times from ${at} on`}`
+    return `<li>${escaped(message)} <small>${escaped(when)}</small></li>`
+  })
   const note = damaged === 0 ? '' : ` ${plural(damaged, 'line')} of the record could not be read.`
-  if (rows.length === 0) {
-    return `<section><h2>Warnings, faults and refusals</h2><p>None.${escaped(note)}</p></section>`
-  }
-  return card('Warnings, faults and refusals', `Latest first.${note}`, [number('Time'), 'Kind', 'What happened', number('Times')], rows)
+  const about = items.length === 0 ? 'None.' : "What this peer's terminal showed, in that order."
+  const list =
+    items.length === 0 ? '' : `<div class="scroll" tabindex="0" role="region" aria-label="Warnings"><ul>${items.join('')}</ul></div>`
+  return `<section><h2>Warnings</h2><p>${escaped(about + note)}</p>${list}</section>`
+}
+
+export function refusalTable({ trouble, peers }: RunRecord): string {
+  const refusals = trouble.filter(({ event }) => event.event === 'refused')
+  const rows = merged(refusals, peers).map(({ at, times, message }) => [number(at), message, number(count(times))])
+  return folded('Refused messages', 'Of other peers; the latest ones.', [number('First at'), 'What was refused', number('Times')], rows)
 }
 
 export function peerTable({ standing }: RunRecord): string {
@@ -98,12 +123,12 @@ export function peerTable({ standing }: RunRecord): string {
   return card('Peers', about, head, rows)
 }
 
-export function mixTable({ standing }: RunRecord): string {
+export function mixTable({ standing, peers }: RunRecord): string {
   const rows = [...(standing?.mixes ?? [])]
     .reverse()
     .map(({ seconds, event }) => [
       number(duration(seconds)),
-      shortId(event.with),
+      labelOf(event.with, peers),
       event.strategy,
       number(distance(event.distance)),
       number(event.staleness === null ? '-' : count(event.staleness)),
@@ -114,8 +139,8 @@ export function mixTable({ standing }: RunRecord): string {
   return folded('The latest mixes', 'Snapshots of other peers that were averaged into this replica, latest first.', head, rows)
 }
 
-export function swarmTable({ swarm }: RunRecord): string {
-  const rows = [...swarm].reverse().map(({ seconds, event }) => [number(duration(seconds)), messageOf(event)])
+export function swarmTable({ swarm, peers }: RunRecord): string {
+  const rows = [...swarm].reverse().map(({ seconds, event }) => [number(duration(seconds)), messageOf(event, peers)])
   return folded('Joins and departures', 'Latest first.', [number('Time'), 'What happened'], rows)
 }
 
@@ -138,7 +163,7 @@ export function factTable(title: string, about: string, value: unknown): string 
   return folded(title, about, ['Name', 'Value'], flattened(value, ''))
 }
 
-function flattened(value: unknown, name: string): [string, string][] {
+export function flattened(value: unknown, name: string): [string, string][] {
   if (value === null || value === undefined || typeof value !== 'object') return name === '' ? [] : [[name, plainly(value)]]
   const entries = Object.entries(value)
   if (entries.length === 0) return name === '' ? [] : [[name, 'none']]
@@ -151,34 +176,35 @@ function plainly(value: unknown): string {
   return value === null || value === undefined ? '-' : typeof value === 'boolean' ? (value ? 'yes' : 'no') : String(value)
 }
 
-/** Latest first. Equal ones in a row are shown once, with their number. */
-function merged(trouble: readonly Recorded[]): { at: string; times: string; event: PeerEvent }[] {
-  const rows: { at: string; count: number; event: PeerEvent }[] = []
-  for (const { seconds, event } of [...trouble].reverse()) {
-    const last = rows.at(-1)
-    if (last !== undefined && kindOf(last.event) === kindOf(event) && messageOf(last.event) === messageOf(event)) last.count++
-    else rows.push({ at: duration(seconds), count: 1, event })
-  }
-  return rows.map(({ at, count: times, event }) => ({ at, times: count(times), event }))
+/** Equal ones are given once, with the time of the first and their number. */
+function merged(trouble: readonly Recorded[], peers: PeerCurves): { at: string; times: number; event: PeerEvent; message: string }[] {
+  return [...Map.groupBy(trouble, ({ event }) => messageOf(event, peers))].map(([message, all]) => {
+    const { seconds, event } = all[0]!
+    return { at: duration(seconds), times: all.length, event, message }
+  })
 }
 
 function kindOf(event: PeerEvent): string {
   return event.event === 'warning' || event.event === 'error' ? `${event.event} ${event.code}` : event.event
 }
 
-function messageOf(event: PeerEvent): string {
+function labelOf(id: string, peers: PeerCurves): string {
+  return peerLabel({ id, name: peers.nameOf(id) })
+}
+
+function messageOf(event: PeerEvent, peers: PeerCurves): string {
   switch (event.event) {
     case 'warning':
     case 'error':
       return event.message
     case 'refused':
-      return `a message of ${shortId(event.peer)}: ${event.code}`
+      return `a message of ${labelOf(event.peer, peers)}: ${event.code}`
     case 'peer':
-      return `peer ${shortId(event.id)} is ${event.state}`
+      return `peer ${labelOf(event.id, peers)} is ${event.state}`
     case 'joined':
-      return `took over the weights of ${shortId(event.from)} at version ${count(event.version)}`
+      return `took over the weights of ${labelOf(event.from, peers)} at version ${count(event.version)}`
     case 'served':
-      return `gave the weights of version ${count(event.version)} to ${shortId(event.peer)}`
+      return `gave the weights of version ${count(event.version)} to ${labelOf(event.peer, peers)}`
     default:
       return event.event
   }

@@ -5,10 +5,10 @@
  * On disk a record is lines of JSON. Each line that is added says what happened; `lines()` is the whole record anew, no longer than
  * MAX_RECORD_BYTES or so. Reading takes what it understands and counts the rest: a crash may have torn a line.
  */
-import { z } from 'zod'
 import { keep, Mean, MixMeans, type Point, pointOf } from '../dashboard/history.ts'
 import type { PeerEvent, PeerStatus } from '../events.ts'
 import {
+  MAX_EARLY_STATISTICS,
   MAX_POINTS,
   MAX_RECORD_BYTES,
   MAX_RECORDED_EVALUATIONS,
@@ -19,6 +19,8 @@ import {
   MAX_RECORDED_TEXT,
 } from '../limits.ts'
 import { Spaced } from '../spaced.ts'
+import { PeerCurves } from './peer-curves.ts'
+import { type RecordLine, recordLine } from './record-line.ts'
 
 /** One start of the daemon. Times of the record are seconds of running: those of all lives, one after the other. */
 export interface Life {
@@ -51,6 +53,8 @@ export interface RecordedReturn {
   readonly steps: number
   /** Of the last 100 training episodes. */
   readonly returnMean: number
+  /** Only the first points have them. */
+  readonly statistics?: Readonly<Record<string, number | null>> | undefined
 }
 
 export interface Recorded<Event = PeerEvent> {
@@ -73,28 +77,10 @@ const SWARM = ['joined', 'served', 'peer'] as const
 const TROUBLE = ['warning', 'error', 'refused'] as const
 const OUTCOMES = ['solved', 'stopped'] as const
 
-const line = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('run'), peer: z.string(), run: z.string(), version: z.string(), manifest: z.json(), settings: z.json() }),
-  z.object({ kind: z.literal('life'), seconds: z.number(), unixSeconds: z.number(), incarnation: z.number(), steps: z.number() }),
-  z
-    .object({ kind: z.literal('point'), seconds: z.number(), steps: z.number(), statistics: z.record(z.string(), z.number().nullable()) })
-    .loose(),
-  z.object({ kind: z.literal('return'), seconds: z.number(), steps: z.number(), returnMean: z.number() }),
-  z.object({ kind: z.literal('event'), seconds: z.number(), event: z.object({ event: z.string() }).loose() }),
-  z.object({
-    kind: z.literal('standing'),
-    seconds: z.number(),
-    peersKnown: z.number(),
-    status: z
-      .object({ peer: z.string(), counters: z.record(z.string(), z.number()), peers: z.array(z.object({ id: z.string() }).loose()) })
-      .loose(),
-    mixes: z.array(z.object({ seconds: z.number() }).loose()),
-  }),
-])
-
 export class RunRecord {
   readonly curves = new Spaced<RecordedPoint>(MAX_POINTS)
   readonly returns = new Spaced<RecordedReturn>(MAX_POINTS)
+  readonly peers = new PeerCurves()
   readonly evaluations = new Spaced<Recorded<Named<'evaluation'>>>(MAX_RECORDED_EVALUATIONS)
   readonly swarm: Recorded[] = []
   readonly trouble: Recorded[] = []
@@ -149,6 +135,14 @@ export class RunRecord {
       case 'warning':
       case 'error':
         return this.#add({ kind: 'event', seconds, event: { ...event, message: event.message.slice(0, MAX_RECORDED_TEXT) } })
+      case 'host':
+        return event.state === 'failed' || event.state === 'disconnected'
+          ? this.take(
+              { event: 'warning', code: `host_${event.state}`, message: `Host ${event.host}: ${event.message}` },
+              seconds,
+              statistics,
+            )
+          : ''
       case 'listening':
       case 'checkpoint':
         return ''
@@ -158,9 +152,18 @@ export class RunRecord {
   }
 
   /** Takes how well training goes; null: no episode has ended yet. Returns the line to add, or none. */
-  takeReturn(seconds: number, steps: number, returnMean: number | null): string {
+  takeReturn(seconds: number, steps: number, returnMean: number | null, statistics?: () => Readonly<Record<string, number>>): string {
     if (returnMean === null || !this.returns.wants(seconds)) return ''
-    return this.#add({ kind: 'return', seconds, steps, returnMean })
+    const early = statistics !== undefined && this.returns.points.length < MAX_EARLY_STATISTICS ? { statistics: statistics() } : {}
+    return this.#add({ kind: 'return', seconds, steps, returnMean, ...early })
+  }
+
+  /** Takes the returns of the other peers. Returns the lines to add. */
+  takePeers(peers: PeerStatus['peers'], seconds: number): string {
+    return this.peers
+      .news(peers, seconds)
+      .map((curve) => this.#add({ kind: 'peer', ...curve }))
+      .join('')
   }
 
   /** How the peer stands now, with the peers that count. */
@@ -178,6 +181,7 @@ export class RunRecord {
       ...this.lives.map((life) => ({ kind: 'life', ...life })),
       ...this.returns.points.map((point) => ({ kind: 'return', ...point })),
       ...this.curves.points.map((point) => ({ kind: 'point', ...point })),
+      ...this.peers.all.map((curve) => ({ kind: 'peer', ...curve })),
       ...events.map((recorded) => ({ kind: 'event', ...recorded })),
       ...(this.standing === null ? [] : [{ kind: 'standing', ...this.standing }]),
     ]
@@ -195,7 +199,7 @@ export class RunRecord {
 
   /** Takes in what a line says; returns the line. */
   #add(value: { readonly kind: string; readonly [name: string]: unknown }): string {
-    this.#apply(value as z.infer<typeof line>)
+    this.#apply(value as RecordLine)
     return this.#text(value)
   }
 
@@ -211,12 +215,12 @@ export class RunRecord {
       this.damaged++
       return
     }
-    const parsed = line.safeParse(value)
+    const parsed = recordLine.safeParse(value)
     if (parsed.success) this.#apply(parsed.data)
     else this.damaged++
   }
 
-  #apply(value: z.infer<typeof line>): void {
+  #apply(value: RecordLine): void {
     switch (value.kind) {
       case 'run': {
         const { kind: _, ...run } = value
@@ -243,6 +247,9 @@ export class RunRecord {
         this.standing = standing as unknown as Standing
         break
       }
+      case 'peer':
+        this.peers.add(value)
+        break
       case 'event':
         this.#file(value as unknown as Recorded)
     }
@@ -255,10 +262,19 @@ export class RunRecord {
       if ((event.deterministic ?? -Infinity) > (this.best?.event.deterministic ?? -Infinity)) this.best = evaluation
       this.evaluations.add(evaluation)
     } else if (among(SWARM, event.event)) keep(this.swarm, recorded, MAX_RECORDED_EVENTS)
-    else if (among(TROUBLE, event.event)) keep(this.trouble, recorded, MAX_RECORDED_EVENTS)
+    else if (among(TROUBLE, event.event)) keepTrouble(this.trouble, recorded)
     else if (among(OUTCOMES, event.event)) keep(this.outcomes, recorded, MAX_RECORDED_EVENTS)
     else this.damaged++
   }
+}
+
+/** A full list loses the oldest of its most frequent kind, so that a flood of refusals or of one warning leaves the other warnings. */
+function keepTrouble(trouble: Recorded[], recorded: Recorded): void {
+  trouble.push(recorded)
+  if (trouble.length <= MAX_RECORDED_EVENTS) return
+  const kinds = Map.groupBy(trouble, ({ event }) => (event.event === 'warning' ? event.code : event.event))
+  const most = [...kinds.values()].reduce((a, b) => (b.length > a.length ? b : a))
+  trouble.splice(trouble.indexOf(most[0]!), 1)
 }
 
 function among(names: readonly string[], name: string): boolean {

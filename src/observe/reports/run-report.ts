@@ -27,7 +27,24 @@ export interface ReplicaFacts {
   readonly returnMean: number | null
 }
 
+/** One episode of the policy at one stage of training. */
+export interface Film {
+  readonly stage: 'Beginning' | 'Middle' | 'End'
+  /** Of training, behind the policy. */
+  readonly trainedSteps: number
+  readonly episode: { readonly episodeReturn: number; readonly steps: number; readonly isOver: boolean }
+  readonly gif: Uint8Array
+}
+
+export interface Playing {
+  readonly films: readonly Film[]
+  /** Why one or all are missing, and how the environment differs from training, in sentences. */
+  readonly notes: readonly string[]
+}
+
 export interface RunReport {
+  /** The data folder or file, with `~` for the user's home. */
+  readonly path: string
   /** Such as "CartPole-v1 with a2c". */
   readonly title: string
   /** Of the run, as its founder called it; null where that is not known. */

@@ -5,15 +5,23 @@ import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import axe from 'axe-core'
 import { pageParts } from '../../../src/cli/pages/page-parts.ts'
+import { comparisonPage, labelled } from '../../../src/observe/reports/comparison-page.ts'
+import { encodeGif } from '../../../src/observe/reports/gif.ts'
 import { reportPage } from '../../../src/observe/reports/report-page.ts'
 import { RunRecord } from '../../../src/observe/reports/run-record.ts'
-import type { RunReport } from '../../../src/observe/reports/run-report.ts'
+import type { Playing, RunReport } from '../../../src/observe/reports/run-report.ts'
 import { status } from '../../cli/fake.ts'
 import { launchBrowser, skipWithoutBrowser } from '../../support/browser.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 
 const EVIL = `</script><img src=x onerror="alert('evil')">`
 const parts = await pageParts('report-page')
+const UNPLAYED: Playing = { films: [], notes: [`It does not render. ${EVIL}`] }
+const gif = encodeGif([new Uint8Array(12)], 2, 2, 40)
+const PLAYED: Playing = {
+  films: [{ stage: 'End', trainedSteps: 5_000, episode: { episodeReturn: 0.925, steps: 7, isOver: true }, gif }],
+  notes: [],
+}
 
 function recordOf(evil: string): RunRecord {
   const record = new RunRecord()
@@ -30,9 +38,12 @@ function recordOf(evil: string): RunRecord {
       seconds,
       () => ({
         'train/value_loss': 1 / i,
-        [evil]: i,
+        'rollout/success_rate': i / 100,
+        'train/approx_kl': 0.01,
+        [`info/${evil}`]: i,
       }),
     )
+    record.takePeers([{ ...status.peers[0]!, name: `gpu ${evil}`, steps: 90 * i, returnMean: 9 * i }], seconds)
   }
   record.begin(
     { peer: 'me', run: 'ab'.repeat(32), version: 'grapevine/1.0', manifest: {}, settings: {} },
@@ -67,6 +78,7 @@ function recordOf(evil: string): RunRecord {
 
 function reportOf(record: RunRecord | null, changes: Partial<RunReport> = {}): RunReport {
   return {
+    path: `~/runs/${EVIL}`,
     title: `CartPole-v1 with a2c ${EVIL}`,
     name: EVIL,
     running: false,
@@ -96,18 +108,19 @@ function reportOf(record: RunRecord | null, changes: Partial<RunReport> = {}): R
 const textOf = (html: string) => html.replace(/<script[\s\S]*?<\/script>|<style[\s\S]*?<\/style>/g, '').replace(/<[^>]*>/g, '\n')
 
 test('it tells how the run stands, ended, and what went wrong', () => {
-  const text = textOf(reportPage(reportOf(recordOf('12D3KooWfriend1')), parts)).replace(/\n+/g, ' ')
+  const text = textOf(reportPage(reportOf(recordOf('12D3KooWfriend1')), PLAYED, parts)).replace(/\n+/g, ' ')
   for (const told of [
     'run abababababab',
     'stopped: interrupted',
-    'Mean return 500.0',
+    'Mean return 500.0 Success rate 50%',
+    'End , after 5.00k steps of training Return 0.925 in 7 steps',
     'Best evaluation 321.5',
     'Solved after 2.00k steps',
     'Steps 5.00k',
     'Other peers 1',
     'Starts 2',
     'a message of ..Wfriend1: not_finite 3',
-    'warning far_apart',
+    'far 12D3KooWfriend1  warning far_apart, at 50.0 s',
     'damaged: its checksum',
     '480.0 in training 126kB',
     'environment.id CartPole-v1',
@@ -120,14 +133,14 @@ test('it tells how the run stands, ended, and what went wrong', () => {
 })
 
 test('without a record it says what is missing and has no curves', () => {
-  const page = reportPage(reportOf(null, { missing: ['This is one checkpoint: it has no curves.'], checkpoints: [] }), parts)
+  const page = reportPage(reportOf(null, { missing: ['This is one checkpoint: it has no curves.'], checkpoints: [] }), UNPLAYED, parts)
   assert.match(page, /This is one checkpoint: it has no curves\./)
   assert.match(page, /id="data">null</)
-  assert.doesNotMatch(textOf(page), /Warnings|Evaluations|Checkpoints/)
+  assert.doesNotMatch(textOf(page), /Warnings|Evaluations|Checkpoints|The policy playing/)
 })
 
 test('what others named stays text, and nothing is loaded from anywhere', () => {
-  const page = reportPage(reportOf(recordOf(EVIL)), parts)
+  const page = reportPage(reportOf(recordOf(EVIL)), UNPLAYED, parts)
   assert.ok(!page.includes(EVIL))
   assert.ok(!/<img/.test(page))
   assert.equal(page.match(/<script/g)?.length, 4)
@@ -135,12 +148,33 @@ test('what others named stays text, and nothing is loaded from anywhere', () => 
   assert.ok(!/(src|href)\s*=\s*["']/.test(textOf(page)))
 })
 
+test('runs are called by what tells them apart', () => {
+  const run = (id: string, name: string | null, path: string, rate: number) =>
+    reportOf(null, {
+      name,
+      path,
+      replica: { ...reportOf(null).replica, run: id.repeat(32) },
+      manifest: { seed: id, algorithm: { hyperparameters: { learningRate: rate } } },
+    })
+  const labels = (...reports: RunReport[]) => labelled(reports).map(({ label }) => label)
+  assert.deepEqual(labels(run('aa', 'fast', '/x/one', 1), run('bb', null, '/x/two', 1)), ['fast', 'two'])
+  assert.deepEqual(labels(run('aa', null, '/x', 1), run('bb', null, '/x', 2), run('cc', null, '/x', 2)), [
+    'learningRate 1',
+    'bbbbbb',
+    'cccccc',
+  ])
+  assert.deepEqual(labels(run('aa', 'same', '/x/data', 1), run('aa', 'same', '/y/data', 1)), ['/x/data', '/y/data'])
+})
+
 describe('in a browser', { skip: skipWithoutBrowser }, () => {
   const folder = scratchFolder()
 
   test('it draws its curves from the file alone, over time and over steps, wide and narrow, light and dark, for everyone', async (context) => {
     const file = join(folder, 'report.html')
-    writeFileSync(file, reportPage(reportOf(recordOf(EVIL)), parts))
+    writeFileSync(file, reportPage(reportOf(recordOf(EVIL)), PLAYED, parts))
+    const several = join(folder, 'several.html')
+    const runs = [1, 2, 3].map((seed) => reportOf(recordOf(EVIL), { name: `${seed} ${EVIL}`, manifest: { [EVIL]: seed } }))
+    writeFileSync(several, comparisonPage(labelled(runs), [EVIL], parts))
     for (const options of [{ width: 1200 }, { width: 390, dark: true }]) {
       const browser = await launchBrowser(options)
       context.after(() => browser.close())
@@ -154,25 +188,32 @@ describe('in a browser', { skip: skipWithoutBrowser }, () => {
         void dialog.dismiss()
       })
       page.on('request', (request) => requests.push(request.url()))
-      await page.goto(`file://${file}`)
-      await page.waitForSelector('.uplot canvas')
-      // Return, rate, distance, distance of mixes, staleness, peers, network, two statistics: some hold one value only.
-      const plots = await page.$$eval('.uplot', (all) => all.length)
-      assert.ok(plots >= 6, `${plots} plots`)
-      assert.equal(await page.$eval('.uplot canvas', (canvas) => (canvas as HTMLCanvasElement).width > 200), true)
-      await page.click('button:has-text("over steps")')
-      assert.equal(await page.$$eval('.uplot', (all) => all.length), plots)
-      assert.match(await page.innerText('.u-legend'), /steps/)
-      const wider = await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth)
-      assert.equal(wider, 0, 'nothing sticks out sideways')
-      await page.evaluate(axe.source)
-      const { violations } = await page.evaluate(() => (globalThis as unknown as { axe: typeof axe }).axe.run())
-      assert.deepEqual(
-        violations.map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`),
-        [],
-      )
+      for (const [path, lines] of [
+        [file, ['this peer', `gpu ${EVIL}`, 'evaluation, greedy', 'evaluation, sampled']],
+        [several, runs.map(({ name }) => name)],
+      ] as const) {
+        await page.goto(`file://${path}`)
+        await page.waitForSelector('.uplot canvas')
+        const titles = () =>
+          page.locator('section:has(.uplot) h2').evaluateAll((all) => all.map(({ firstChild }) => firstChild!.textContent))
+        const drawn = await titles()
+        assert.deepEqual(drawn.slice(0, 5), ['Mean return', 'Success rate', 'KL divergence', `info/${EVIL}`, 'train/value_loss'])
+        assert.equal(await page.$eval('.uplot canvas', (canvas) => (canvas as HTMLCanvasElement).width > 200), true)
+        await page.click('button:has-text("over steps")')
+        assert.deepEqual(await titles(), drawn)
+        assert.deepEqual(await page.locator('.u-legend').first().locator('.u-label').allTextContents(), ['steps', ...lines])
+        assert.deepEqual(await page.$$eval('img', (all) => all.map(({ naturalWidth }) => naturalWidth)), path === file ? [2] : [])
+        const wider = await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth)
+        assert.equal(wider, 0, 'nothing sticks out sideways')
+        await page.evaluate(axe.source)
+        const { violations } = await page.evaluate(() => (globalThis as unknown as { axe: typeof axe }).axe.run())
+        assert.deepEqual(
+          violations.map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`),
+          [],
+        )
+      }
       assert.deepEqual(complaints, [])
-      assert.deepEqual(requests, [`file://${file}`])
+      assert.deepEqual(requests, [`file://${file}`, `file://${several}`])
     }
   })
 })

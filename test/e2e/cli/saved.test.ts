@@ -207,6 +207,12 @@ test('a report tells of a data folder, of a checkpoint and of an export, each wi
   assert.equal(told.bytes, readFileSync(at('report.html')).length)
   for (const text of ['CartPole-v1 with a2c', 'stopped: reached 30000 steps', 'Evaluations', 'Checkpoints'])
     assert.ok(page.includes(text), text)
+  const films = [...page.matchAll(/<b>(\w+)<\/b>, after \S+ steps of training<br>Return (\S+) in/g)]
+  const [first, last] = [films[0]!, films.at(-1)!]
+  assert.deepEqual([first[1], last[1], films.length], ['Beginning', 'End', told.animations])
+  const played = await grapevine('eval', data, '--of', 'self', '--episodes', '1', '--json')
+  assert.equal(Number(last[2]), JSON.parse(played.out).mean)
+  assert.ok(Number(first[2]) < Number(last[2]), 'the first policy has not learned yet')
   const checkpoint = join(data, 'checkpoints', readdirSync(join(data, 'checkpoints')).sort().at(0)!)
   const ofCheckpoint = await grapevine('report', checkpoint, '--out', at('report.html'))
   assert.equal(ofCheckpoint.code, 0)

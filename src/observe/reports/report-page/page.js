@@ -1,85 +1,50 @@
-/* Draws the curves of a report from the data that the page carries, over time or over steps. */
+/* Draws the charts that a report carries (charts.ts), over time or over steps. */
 ;(() => {
   const data = JSON.parse(document.getElementById('data').textContent)
-  const host = document.getElementById('plots')
+  const [results, details] = ['results', 'details'].map((id) => document.getElementById(id))
   if (data === null) return
-  let axis = 'time'
+  let { axis } = data
 
-  /** 3725 -> "1:02:05" */
+  /** 2.5 -> "2.5 s", 3725 -> "1:02:05" */
   function clock(seconds) {
     const whole = Math.max(0, Math.round(seconds))
+    if (seconds < 60) return `${Number(seconds.toFixed(1))} s`
     const two = (part) => String(part).padStart(2, '0')
     const [h, m, s] = [Math.floor(whole / 3600), Math.floor((whole % 3600) / 60), whole % 60]
     return h > 0 ? `${h}:${two(m)}:${two(s)}` : `${m}:${two(s)}`
   }
-  const TIME_MARKS = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1_200, 1_800, 3_600, 7_200, 14_400, 43_200, 86_400, 604_800]
+  const TIME_MARKS = [0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1_200, 1_800, 3_600, 7_200, 14_400, 43_200, 86_400, 604_800]
 
-  /** Steps go back where a life began again at its last checkpoint: what it did anew stands for both. */
-  function kept(steps) {
-    if (axis === 'time') return steps.map((_, i) => i)
-    const from = []
-    let least = Number.POSITIVE_INFINITY
-    for (let i = steps.length - 1; i >= 0; i--) {
-      if (steps[i] >= least) continue
-      least = steps[i]
-      from.push(i)
+  /** [x, y] of a line, x rising. Steps go back where a peer resumed from its last checkpoint: what it did again stands for both. */
+  function columns(points) {
+    const [xs, ys] = [[], []]
+    for (const [seconds, steps, value] of points.toReversed()) {
+      const x = axis === 'time' ? seconds : steps
+      if (x >= xs.at(-1)) continue
+      xs.push(x)
+      ys.push(value)
     }
-    return from.reverse()
+    return [xs.reverse(), ys.reverse()]
   }
 
-  function xOf(seconds, steps, places) {
-    const values = places.map((i) => (axis === 'time' ? seconds[i] : steps[i]))
-    return axis === 'time' ? { label: 'time', values, show: clock, marks: TIME_MARKS } : { label: 'steps', values }
-  }
-
-  const spans = () =>
-    data.restarts.map(([seconds, steps]) => (axis === 'time' ? { from: seconds, to: seconds } : { from: steps, to: steps }))
-
-  function small(parent, title, about, lines, log) {
-    const places = kept(data.steps)
-    const shown = lines.filter(({ values }) => values !== null)
-    if (shown.length === 0 || places.length < 2) return
+  function draw({ lines, ...chart }, parent, height) {
+    const [values, ...joined] = uPlot.join(lines.map(({ points }) => columns(points)))
     plots.draw({
-      title,
-      about,
+      ...chart,
       parent,
-      height: 170,
-      log,
-      legend: shown.length > 1 ? undefined : false,
-      spans: spans(),
-      x: xOf(data.seconds, data.steps, places),
-      series: shown.map((line) => ({ ...line, values: places.map((i) => line.values[i]) })),
+      height,
+      legend: lines.length > 1 || data.namesLines,
+      spans: data.restarts.map(([seconds, steps]) => (axis === 'time' ? { from: seconds, to: seconds } : { from: steps, to: steps })),
+      x: axis === 'time' ? { label: 'time', values, show: clock, marks: TIME_MARKS } : { label: 'steps', values },
+      series: lines.map(({ points, dots, ...line }, i) => ({ ...line, dots: dots || points.length === 1, values: joined[i] })),
     })
   }
 
-  /** Training and evaluations lie on different places of the axis: one row for every place. */
-  function returns(parent) {
-    const rows = [
-      ...data.returns.map(([seconds, steps, value]) => [seconds, steps, value, null, null]),
-      ...data.evaluations.map(([seconds, steps, best, sampled]) => [seconds, steps, null, best, sampled]),
-    ]
-    rows.sort((a, b) => (axis === 'time' ? a[0] - b[0] : a[1] - b[1]))
-    if (rows.length === 0) return
-    const column = (i) => rows.map((row) => row[i])
-    const all = rows.map((_, i) => i)
-    const evaluated = data.evaluations.length > 0
-    plots.draw({
-      title: 'Mean return',
-      about: `Last 100 training episodes${evaluated ? ', and evaluations of whole episodes' : ''}.${
-        data.restarts.length > 0 ? ' Shaded: the daemon was started again.' : ''
-      }`,
-      parent,
-      height: 300,
-      spans: spans(),
-      x: xOf(column(0), column(1), all),
-      series: [
-        { label: 'training', stroke: '--curve', values: column(2) },
-        ...(evaluated ? [{ label: 'greedy actions', stroke: '--third', values: column(3), dots: true }] : []),
-        ...(evaluated && data.evaluations.some((row) => row[3] !== null)
-          ? [{ label: 'sampled actions', stroke: '--fault', values: column(4), dots: true }]
-          : []),
-      ],
-    })
+  /** The cards are laid out before the first is drawn, which takes its width from there. */
+  function grid(charts, parent, className, height) {
+    const all = plots.element('div', null, parent, className)
+    const places = charts.map(() => plots.element('div', null, all))
+    for (const [i, chart] of charts.entries()) draw(chart, places[i], height)
   }
 
   function chooser(parent) {
@@ -96,42 +61,19 @@
       button.addEventListener('click', () => {
         axis = name
         again()
-        host.querySelector('[aria-pressed="true"]').focus()
+        results.querySelector('[aria-pressed="true"]').focus()
       })
     }
   }
 
-  const again = plots.page(host, () => {
-    chooser(host)
-    returns(host)
-    const grid = plots.element('div', null, host, 'grid')
-    small(grid, 'Steps per second', 'Environment steps of this peer.', [{ label: 'steps/s', stroke: '--second', values: data.rate }])
-    small(
-      grid,
-      'Consensus distance',
-      'Distance of the replicas from their mean, divided by the norm of the mean.',
-      [{ label: 'distance', stroke: '--second', values: data.distance }],
-      true,
-    )
-    small(
-      grid,
-      'Distance of mixes',
-      "Relative distance of averaged snapshots from this peer's parameters.",
-      [{ label: 'distance', stroke: '--second', values: data.mixDistance }],
-      true,
-    )
-    small(grid, 'Staleness of mixes', 'Updates that the sender had made since the snapshot.', [
-      { label: 'updates', stroke: '--second', values: data.staleness },
-    ])
-    small(grid, 'Peers', 'Other peers that are alive.', [{ label: 'peers', stroke: '--third', values: data.peers }])
-    if (data.traffic !== null) {
-      small(grid, 'Network', 'Bytes per second.', [
-        { label: 'received', stroke: '--third', values: data.traffic.received },
-        { label: 'sent', stroke: '--fault', values: data.traffic.sent },
-      ])
-    }
-    for (const { name, meaning, values } of data.statistics) {
-      small(grid, name.replace(/^\w+\//, '').replaceAll('_', ' '), meaning, [{ label: name, stroke: '--curve', values }])
+  const again = plots.page(results, () => {
+    details.replaceChildren()
+    chooser(results)
+    grid(data.results, results, 'pair', 280)
+    for (const { title, charts } of data.groups) {
+      if (charts.length === 0) continue
+      plots.element('h2', title, details, 'group')
+      grid(charts, details, 'grid', 170)
     }
     if (data.present.length > 0) {
       plots.timeline({
@@ -141,7 +83,7 @@
         first: 0,
         last: data.end,
         show: clock,
-        parent: host,
+        parent: details,
         good: true,
       })
     }

@@ -4,8 +4,8 @@ globalThis.plots = (() => {
 
   const colour = (name) => getComputedStyle(document.documentElement).getPropertyValue(name).trim()
 
-  /** Three digits and a unit. */
-  function short(value) {
+  /** Three digits, or as many as are asked for, and a unit. */
+  function short(value, digits = 3) {
     if (value === null || value === undefined) return '-'
     if (value === 0) return '0'
     const size = Math.abs(value)
@@ -15,9 +15,22 @@ globalThis.plots = (() => {
       ['M', 1e6],
       ['k', 1e3],
     ]) {
-      if (size >= scale) return `${Number((value / scale).toPrecision(3))}${unit}`
+      if (size >= scale) return `${Number((value / scale).toPrecision(digits))}${unit}`
     }
-    return size >= 1e-3 ? String(Number(value.toPrecision(3))) : value.toExponential(1)
+    return size >= 1e-3 ? String(Number(value.toPrecision(digits))) : Number(value.toPrecision(digits)).toExponential()
+  }
+
+  const percent = (value) => (value === null || value === undefined ? '-' : `${Math.round(100 * value)}%`)
+
+  const DASHES = { dashed: [7, 4], dotted: [2, 3] }
+
+  /** The place of the value nearest to `at`, since lines need not have their points at the same places; `at` itself beyond a line's ends. */
+  function nearest(plot, line, at) {
+    const values = plot.data[line]
+    const before = values.findLastIndex((value, i) => i <= at && value != null)
+    const after = values.findIndex((value, i) => i >= at && value != null)
+    if (before < 0 || after < 0) return at
+    return at - before <= after - at ? before : after
   }
 
   function element(tag, text, parent, className) {
@@ -62,49 +75,59 @@ globalThis.plots = (() => {
 
   /**
    * Draws `series` ({ label, stroke, values, width, dots, dash }) over `x` ({ label, values, show }) into a new card of `parent`.
-   * `bands`: two indices of series, from 1, with what lies between filled. `legend` false: the last value stands beside the title instead.
+   * `bands`: two indices of series, from 1, with what lies between filled. `legend` false: the last value stands beside the title instead;
+   * a legend shows the values under the pointer, or the last ones. `isShare`: the values are from 0 to 1.
    */
-  function draw({ title, about, x, series, bands, log, parent, height, spans, legend }) {
+  function draw({ title, about, x, series, bands, log, parent, height, spans, legend, isShare }) {
+    const shown = isShare ? percent : (value) => short(value)
+    const last = (values) => values.findLast((value) => value != null)
     const target = element('div', null, card(title, about, parent), 'plot')
-    if (legend === false) {
-      const last = series[0].values.findLast((value) => value !== null && value !== undefined)
-      element('b', short(last), target.parentElement.firstElementChild, 'last')
-    }
-    const show = x.show ?? short
+    if (legend === false) element('b', shown(last(series[0].values)), target.parentElement.firstElementChild, 'last')
+    const show = x.show ?? ((value) => short(value))
     const axis = {
       stroke: colour('--muted'),
       grid: { stroke: colour('--line'), width: 1 },
       ticks: { stroke: colour('--line'), width: 1 },
       font: '12px system-ui',
     }
-    const named = legend === false ? { size: 28 } : { label: x.label, labelSize: 22, labelFont: '12px system-ui' }
+    const named = { size: 28, label: x.label, labelSize: 18, labelFont: '12px system-ui' }
     const options = {
       width: target.clientWidth,
       height,
-      legend: { show: legend !== false, live: true },
-      cursor: { sync: { key: 'page' } },
-      scales: { x: { time: false }, y: log ? { distr: 3 } : { range: around } },
+      legend: { show: legend !== false, live: true, markers: { width: 0 } },
+      cursor: { sync: { key: 'page' }, dataIdx: nearest },
+      scales: { x: { time: false }, y: log ? { distr: 3 } : { range: isShare ? [-0.02, 1.02] : around } },
       series: [
-        { label: x.label, value: (_, value) => show(value) },
-        ...series.map(({ label, stroke, width, dots, dash }) => ({
+        { label: x.label, value: (_, value) => (value === null ? show(x.values.at(-1)) : show(value)) },
+        ...series.map(({ label, stroke, width, dots, dash, values }) => ({
           label,
           stroke: colour(stroke),
-          width: dots ? 0 : (width ?? 2),
+          width: width ?? 2,
+          ...(dots ? { paths: () => null } : {}),
           spanGaps: true,
-          dash,
+          dash: DASHES[dash],
           points: dots ? { show: true, size: 6, fill: colour(stroke) } : { show: false },
-          value: (_, value) => short(value),
+          value: (_, value, __, at) => shown(at === null ? last(values) : value),
         })),
       ],
       bands: bands ? [{ series: bands, fill: colour('--band') }] : [],
       axes: [
-        { ...axis, ...named, incrs: x.marks, space: legend === false ? 60 : 50, values: (_, ticks) => ticks.map(show) },
-        { ...axis, size: 62, values: (_, ticks) => ticks.map((tick) => (tick === null ? '' : short(tick))) },
+        { ...axis, ...named, incrs: x.marks, space: 60, values: (_, ticks) => ticks.map((tick) => show(tick)) },
+        { ...axis, size: 56, values: (_, ticks) => ticks.map((tick) => (tick === null ? '' : isShare ? percent(tick) : short(tick, 5))) },
       ],
       hooks: { drawClear: [shaded(spans ?? [])] },
     }
     const values = series.map(({ values }) => (log ? values.map((value) => (value > 0 ? value : null)) : values))
     made.push({ plot: new uPlot(options, [x.values, ...values], target), target, height })
+    // The first is that of the x axis.
+    for (const [i, marker] of [...target.querySelectorAll('.u-marker')].entries()) marker.style.cssText = markerStyle(series[i - 1])
+  }
+
+  /** A piece of the line, or a dot. */
+  function markerStyle(line) {
+    if (line === undefined) return 'display: none'
+    if (line.dots) return `width: 8px; height: 8px; border-radius: 4px; background: var(${line.stroke})`
+    return `width: 18px; height: 0; border-top: 3px ${line.dash ?? 'solid'} var(${line.stroke})`
   }
 
   /** A row for each label with its bars: `bars` are { label, from, to }, from `first` to `last`; `good`: of something welcome. */

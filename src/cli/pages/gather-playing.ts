@@ -1,0 +1,127 @@
+/**
+ * The animations of a report: the policy at the beginning, in the middle and at the end of its run. It is loaded and played as `eval --gif` does it,
+ * so a custom environment runs only where the user has named it. Never rejects: what cannot be shown becomes a sentence.
+ */
+import { stat } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import { createEngine } from '../../engines/create.ts'
+import type { Engine } from '../../engines/engine.ts'
+import { Curves } from '../../observe/dashboard/history.ts'
+import { encodeGif } from '../../observe/reports/gif.ts'
+import type { Film, Playing } from '../../observe/reports/run-report.ts'
+import { systemClock } from '../../platform/node/clock.ts'
+import { interruptible } from '../../platform/node/interrupts.ts'
+import { registerSavedNetwork } from '../../platform/node/modules/own-network.ts'
+import { folderStorage } from '../../platform/node/storage.ts'
+import { type EnvironmentChoice, playedHere } from '../../policies/files/played-environment.ts'
+import { fromCheckpoint, loadSavedPolicy, type SavedPolicy } from '../../policies/files/saved-policy.ts'
+import { playPictures } from '../../policies/play.ts'
+import { listCheckpoints, readCheckpoint } from '../../store/checkpoints.ts'
+import { withTilde } from '../../store/data-folder.ts'
+import { digitsOf } from '../../store/numbered-files.ts'
+import { listSnapshots } from '../../store/snapshots.ts'
+import { GrapevineError, messageOf } from '../../util/errors.ts'
+import {
+  EVAL_SEED,
+  FILM_HEIGHT,
+  FILM_MS,
+  FILM_STEP_MS,
+  FILM_WIDTH,
+  GIF_FRAME_MS,
+  MAX_FILM_BYTES,
+  MAX_FILM_FRAMES,
+  MAX_FILM_PLAY_MS,
+  MAX_FILM_STEPS,
+} from '../limits.ts'
+import { hinted } from '../policies/saved.ts'
+import type { RunAt } from '../runs/choice.ts'
+
+/** Each earlier stage: the share of the run's steps that it means, and how far from that a kept policy may be. */
+const EARLIER = [
+  { stage: 'Beginning', share: 0, within: 0.1 },
+  { stage: 'Middle', share: 0.5, within: 0.3 },
+] as const
+
+/** Where nothing can be done about it. */
+const FINAL_CODES = ['no_picture', 'program_learns', 'no_checkpoint', 'bad_checkpoint']
+
+/** `network`: the value of `--network`. `advice`: the sentence on why nothing is shown, where the user can change that. */
+export async function gatherPlaying(
+  { path, run }: RunAt,
+  choice: EnvironmentChoice,
+  network: string | null,
+): Promise<Playing & { readonly advice: string | null }> {
+  const films: Film[] = []
+  try {
+    const last = await hinted(() => loadSavedPolicy(path, 'self', choice, run))
+    const { played, differences } = await hinted(() => playedHere(last, choice, last.checkpoint !== null))
+    const engine = await createEngine(await registerSavedNetwork(last.facts.network, network), { deterministic: true })
+    films.push(interruptible(() => filmOf('End', played, engine)))
+    const notes = differences.length === 0 ? [] : [withTilde(`The environment differs from training: ${differences.join('; ')}.`)]
+    for (const { stage, policy } of (await stat(path)).isDirectory() ? await earlierPolicies(path, last, choice) : []) {
+      if (policy === null) notes.push(`No policy from the ${stage.toLowerCase()} of this run was kept.`)
+      else {
+        const here = { ...policy, facts: { ...policy.facts, environment: played.facts.environment } }
+        films.splice(
+          -1,
+          0,
+          interruptible(() => filmOf(stage, here, engine)),
+        )
+      }
+    }
+    return { films, notes, advice: null }
+  } catch (error) {
+    const what = films.length === 0 ? 'The policy is not shown playing.' : 'Not every stage is shown.'
+    const note = withTilde(`${what} ${messageOf(error).replace('; leave out --gif', '')}`)
+    return { films, notes: [note], advice: error instanceof GrapevineError && FINAL_CODES.includes(error.code) ? null : note }
+  }
+}
+
+/** From the run's snapshots, and its checkpoints where they are missing, as in folders of earlier versions. */
+async function earlierPolicies(path: string, last: SavedPolicy, choice: EnvironmentChoice) {
+  const { run, steps } = last.facts
+  const storage = folderStorage(resolve(path))
+  const digits = digitsOf(run)
+  const snapshots = await listSnapshots(storage, run)
+  const files = snapshots.length > 0 ? snapshots : (await listCheckpoints(storage)).filter((file) => file.run === digits)
+  const read = await Promise.all(files.map(({ name }) => readCheckpoint(storage, name, digits)))
+  const kept = read.flatMap(({ checkpoint }) => (checkpoint !== null && checkpoint.facts.steps < steps ? [checkpoint] : []))
+  return EARLIER.map(({ stage, share, within }) => {
+    const off = ({ facts }: (typeof kept)[number]) => Math.abs(facts.steps / steps - share)
+    const [nearest] = kept.filter((one) => off(one) <= within).sort((a, b) => off(a) - off(b))
+    return { stage, policy: nearest === undefined ? null : fromCheckpoint(nearest, stage, choice) }
+  })
+}
+
+function filmOf(stage: Film['stage'], policy: SavedPolicy, engine: Engine): Film {
+  let deadlineMs: number | undefined
+  const isLate = () => {
+    // From the first frame on: creating an environment may take longer than playing it.
+    deadlineMs ??= systemClock.now() + MAX_FILM_PLAY_MS
+    return systemClock.now() > deadlineMs
+  }
+  const how = { deterministic: false, seed: EVAL_SEED, width: FILM_WIDTH, height: FILM_HEIGHT, maxFrames: MAX_FILM_STEPS + 1, isLate }
+  const pictures = playPictures(policy, engine, how)
+  const frames = new Curves<Uint8Array>(MAX_FILM_FRAMES)
+  let final: Uint8Array | undefined
+  let next = pictures.next()
+  for (; next.done !== true; next = pictures.next()) {
+    final = next.value
+    frames.add(final)
+  }
+  const episode = next.value
+  const lastsMs = Math.min(FILM_MS[1], Math.max(FILM_MS[0], episode.steps * FILM_STEP_MS))
+  return { stage, trainedSteps: policy.facts.steps, episode, gif: boundedGif([...new Set([...frames.points, final!])], lastsMs) }
+}
+
+/** Frames are left out until it fits; the last one, which shows how the episode ended, stays. */
+function boundedGif(frames: readonly Uint8Array[], lastsMs: number): Uint8Array {
+  const gif = encodeGif(frames, FILM_WIDTH, FILM_HEIGHT, Math.max(GIF_FRAME_MS, lastsMs / frames.length))
+  const every = Math.ceil(gif.length / MAX_FILM_BYTES)
+  return every === 1
+    ? gif
+    : boundedGif(
+        frames.filter((_, i) => (frames.length - 1 - i) % every === 0),
+        lastsMs,
+      )
+}

@@ -1,0 +1,145 @@
+/** The charts of a report as plain values, and those that one run and several runs have in common: a line for each record. */
+import type { RecordedPoint, RunRecord } from './run-record.ts'
+
+export type LinePoint = readonly [seconds: number, steps: number, value: number]
+
+export interface Line {
+  readonly label: string
+  /** A colour of the style sheet. */
+  readonly stroke: string
+  readonly dash?: string
+  readonly dots?: boolean
+  readonly points: readonly LinePoint[]
+}
+
+export interface Chart {
+  readonly title: string
+  readonly about: string
+  readonly lines: readonly Line[]
+  readonly log?: boolean
+  /** Its values are from 0 to 1. */
+  readonly isShare?: boolean
+}
+
+export interface ReportData {
+  readonly axis: 'time' | 'steps'
+  /** The large charts at the top. */
+  readonly results: readonly Chart[]
+  readonly groups: readonly { readonly title: string; readonly charts: readonly Chart[] }[]
+  /** Whether a chart with one line names it, too. */
+  readonly namesLines: boolean
+  readonly restarts: readonly (readonly [seconds: number, steps: number])[]
+  /** When other peers were there, up to `end` seconds. */
+  readonly present: readonly { readonly label: string; readonly from: number; readonly to: number }[]
+  readonly end: number
+}
+
+/** A record, and how its lines look. */
+export interface Drawn extends Omit<Line, 'points'> {
+  readonly record: RunRecord
+}
+
+export const SUCCESS_RATE = 'rollout/success_rate'
+const INFO_PREFIX = 'info/'
+
+/** Statistics that come first, with their titles and what they show. */
+const LEADING: readonly (readonly [name: string, title: string, about?: string])[] = [
+  ['rollout/ep_len_mean', 'Episode length', 'Mean steps of the last 100 training episodes.'],
+  ['train/approx_kl', 'KL divergence', 'Estimated between the policy that collected a rollout and the updated one.'],
+  ['train/explained_variance', 'Explained variance', 'Of the returns, by the value function: 1 is perfect, 0 no better than their mean.'],
+]
+const SHOWN_ELSEWHERE = ['rollout/ep_rew_mean', 'train/n_updates', SUCCESS_RATE, ...LEADING.map(([name]) => name)]
+
+/** Colours `--peer-N` of the style sheet; further lines repeat them with dashes. */
+const COLOURS = 6
+const DASHES = ['solid', 'dashed', 'dotted'] as const
+
+/** Points of a line in a small chart, which has about as many pixels. */
+const MAX_SMALL_POINTS = 300
+
+/** Digits of a value in the page: more than an axis shows, and a third of the bytes. */
+const DIGITS = 6
+
+export function lineStyle(number: number): { readonly stroke: string; readonly dash: string } {
+  return { stroke: `--peer-${number % COLOURS}`, dash: DASHES[Math.floor(number / COLOURS) % DASHES.length]! }
+}
+
+/** Where `pick` gives a number. */
+export function pointsOf<T extends { readonly seconds: number; readonly steps: number }>(
+  points: readonly T[],
+  pick: (point: T, i: number) => number | null | undefined,
+): LinePoint[] {
+  return points.flatMap((point, i) => {
+    const value = pick(point, i)
+    return typeof value === 'number' && Number.isFinite(value) ? [[point.seconds, point.steps, Number(value.toPrecision(DIGITS))]] : []
+  })
+}
+
+/** The curve of its own, which begins earlier; of old records that of the points. */
+export function returnPoints({ returns, curves }: RunRecord): LinePoint[] {
+  const points: readonly Pick<RecordedPoint, 'seconds' | 'steps' | 'returnMean'>[] =
+    returns.points.length > 0 ? returns.points : curves.points
+  return pointsOf(points, ({ returnMean }) => returnMean)
+}
+
+export function lastStatistic(record: RunRecord, name: string): number | null {
+  return statisticPoints(record, name).at(-1)?.[2] ?? null
+}
+
+/** Nothing where no line has a point. */
+export function chartOf({ lines, ...chart }: Chart): Chart[] {
+  const drawn = lines.filter(({ points }) => points.length > 0)
+  return drawn.length === 0 ? [] : [{ ...chart, lines: drawn }]
+}
+
+/** Nothing where no line has two points. */
+export function smallChart({ lines, ...chart }: Chart): Chart[] {
+  const thinned = lines.map(({ points, ...line }) => {
+    const every = Math.ceil(points.length / MAX_SMALL_POINTS)
+    return { ...line, points: points.filter((_, i) => i % every === 0 || i === points.length - 1) }
+  })
+  return thinned.some(({ points }) => points.length > 1) ? chartOf({ ...chart, lines: thinned }) : []
+}
+
+export function linesOf(drawn: readonly Drawn[], points: (record: RunRecord) => LinePoint[]): Line[] {
+  return drawn.map(({ record, ...line }) => ({ ...line, points: points(record) }))
+}
+
+/** `more`: lines beside those of training. */
+export function successChart(drawn: readonly Drawn[], about: string, more: readonly Line[] = []): Chart[] {
+  const lines = [...linesOf(drawn, (record) => statisticPoints(record, SUCCESS_RATE)), ...more]
+  return chartOf({ title: 'Success rate', about, lines, isShare: true })
+}
+
+/** `meanings`: of statistics, by name. */
+export function statisticGroups(drawn: readonly Drawn[], meanings: Readonly<Record<string, string>>): ReportData['groups'] {
+  const all = drawn.flatMap(({ record }) => withStatistics(record).flatMap(({ statistics }) => Object.keys(statistics ?? {})))
+  const names = [...new Set(all)].filter((name) => !SHOWN_ELSEWHERE.includes(name)).sort()
+  const chart = (name: string, title: string, about = Object.hasOwn(meanings, name) ? meanings[name]! : '') => {
+    const lines = linesOf(drawn, (record) => statisticPoints(record, name))
+    const neverHappened = name.endsWith('/skipped_updates') && lines.every(({ points }) => points.every(([, , value]) => value === 0))
+    return neverHappened ? [] : smallChart({ title, about, lines })
+  }
+  const ofInfo = (name: string) => chart(name, name, 'From the last info of an episode; mean of the last 100 training episodes.')
+  return [
+    { title: 'Learning', charts: LEADING.flatMap((leading) => chart(...leading)) },
+    { title: 'Metrics of the environment', charts: names.filter((name) => name.startsWith(INFO_PREFIX)).flatMap(ofInfo) },
+    {
+      title: 'Other training statistics',
+      charts: names.filter((name) => !name.startsWith(INFO_PREFIX)).flatMap((name) => chart(name, name)),
+    },
+  ]
+}
+
+export function speedChart(drawn: readonly Drawn[], about: string): Chart[] {
+  const lines = linesOf(drawn, ({ curves }) => pointsOf(curves.points, ({ stepsPerSecond }) => stepsPerSecond))
+  return smallChart({ title: 'Steps per second', about, lines })
+}
+
+function statisticPoints(record: RunRecord, name: string): LinePoint[] {
+  return pointsOf(withStatistics(record), ({ statistics }) => statistics?.[name])
+}
+
+function withStatistics({ returns, curves }: RunRecord) {
+  return [...returns.points.filter(({ statistics }) => statistics !== undefined), ...curves.points].sort((a, b) => a.seconds - b.seconds)
+}

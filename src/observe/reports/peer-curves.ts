@@ -1,0 +1,63 @@
+/** The returns of a run's other peers as their heartbeats gave them, in constant memory. */
+import type { PeerStatus } from '../events.ts'
+import { MAX_RECORDED_PEERS, MAX_RETURN_POINTS } from '../limits.ts'
+import { Spaced } from '../spaced.ts'
+
+/** Seconds of the record, steps of that peer, and its mean return. */
+type PeerPoint = readonly [seconds: number, steps: number, returnMean: number]
+
+/** A piece of one peer's curve, or all of it. */
+export interface PeerCurve {
+  readonly id: string
+  readonly name?: string | undefined
+  readonly points: readonly PeerPoint[]
+}
+
+interface Kept {
+  name: string | undefined
+  readonly curve: Spaced<{ readonly seconds: number; readonly point: PeerPoint }>
+}
+
+export class PeerCurves {
+  readonly #peers = new Map<string, Kept>()
+
+  /** In the order in which the peers came. */
+  get all(): PeerCurve[] {
+    return [...this.#peers].map(([id, { name, curve }]) => ({ id, name, points: curve.points.map(({ point }) => point) }))
+  }
+
+  nameOf(id: string): string | undefined {
+    return this.#peers.get(id)?.name
+  }
+
+  /** What `peers` add at `seconds`; nothing is kept of it yet. */
+  news(peers: PeerStatus['peers'], seconds: number): PeerCurve[] {
+    return peers.flatMap(({ id, name, steps, returnMean }) => {
+      if (steps === null || returnMean === null) return []
+      const curve = this.#peers.get(id)?.curve
+      const isNew = curve === undefined ? this.#hasRoom(name) : curve.wants(seconds) && curve.points.at(-1)?.point[1] !== steps
+      return isNew ? [{ id, name, points: [[seconds, steps, returnMean]] }] : []
+    })
+  }
+
+  /** Where there are too many, a peer with a name, which only trusted ones have, takes the place of one without. */
+  add({ id, name, points }: PeerCurve): void {
+    let kept = this.#peers.get(id)
+    if (kept === undefined) {
+      if (!this.#hasRoom(name)) return
+      if (this.#peers.size >= MAX_RECORDED_PEERS) this.#peers.delete(this.#unnamed()!)
+      kept = { name, curve: new Spaced(MAX_RETURN_POINTS) }
+      this.#peers.set(id, kept)
+    }
+    kept.name = name ?? kept.name
+    for (const point of points) kept.curve.add({ seconds: point[0], point })
+  }
+
+  #hasRoom(name: string | undefined): boolean {
+    return this.#peers.size < MAX_RECORDED_PEERS || (name !== undefined && this.#unnamed() !== undefined)
+  }
+
+  #unnamed(): string | undefined {
+    return [...this.#peers].find(([, { name }]) => name === undefined)?.[0]
+  }
+}

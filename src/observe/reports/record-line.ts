@@ -1,0 +1,35 @@
+/** One line of a record on disk. Only what reading relies on is checked; a line that fails counts as damaged. */
+import { z } from 'zod'
+
+const statisticsSchema = z.record(z.string(), z.number().nullable())
+
+export const recordLine = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('run'), peer: z.string(), run: z.string(), version: z.string(), manifest: z.json(), settings: z.json() }),
+  z.object({ kind: z.literal('life'), seconds: z.number(), unixSeconds: z.number(), incarnation: z.number(), steps: z.number() }),
+  z.object({ kind: z.literal('point'), seconds: z.number(), steps: z.number(), statistics: statisticsSchema }).loose(),
+  z.object({
+    kind: z.literal('return'),
+    seconds: z.number(),
+    steps: z.number(),
+    returnMean: z.number(),
+    statistics: statisticsSchema.optional(),
+  }),
+  z.object({
+    kind: z.literal('peer'),
+    id: z.string(),
+    name: z.string().optional(),
+    points: z.array(z.tuple([z.number(), z.number(), z.number()])),
+  }),
+  z.object({ kind: z.literal('event'), seconds: z.number(), event: z.object({ event: z.string() }).loose() }),
+  z.object({
+    kind: z.literal('standing'),
+    seconds: z.number(),
+    peersKnown: z.number(),
+    status: z
+      .object({ peer: z.string(), counters: z.record(z.string(), z.number()), peers: z.array(z.object({ id: z.string() }).loose()) })
+      .loose(),
+    mixes: z.array(z.object({ seconds: z.number() }).loose()),
+  }),
+])
+
+export type RecordLine = z.infer<typeof recordLine>
