@@ -71,8 +71,16 @@ test('a report runs a custom environment only where it is named', async () => {
   const out = join(home, 'custom.html')
   const { code, out: printed } = await said(['report', join(newer, 'crlf'), '--out', out])
   assert.equal(code, 0)
-  for (const text of [printed, readFileSync(out, 'utf8')]) assert.match(text, /The policy is not shown playing\. .*needs --env MODULE/)
+  for (const text of [printed, readFileSync(out, 'utf8')])
+    assert.match(text, /The policy is not shown playing\. .*name it with --env MODULE/)
   assert.doesNotMatch(readFileSync(out, 'utf8'), /<img|The policy playing/)
+})
+
+test('eval names the one file of an environment that has changed since training', async () => {
+  const file = join(newer, 'tasks', 'crlf.ts')
+  writeFileSync(file, `${readFileSync(file, 'utf8')}// changed\r\n`)
+  const { code, err } = await said(['eval', join(newer, 'crlf'), '--env', file, '--episodes', '1'])
+  assert.deepEqual([code, err], [0, "grapevine: The environment differs from training: crlf.ts differs from the run's copy.\n"])
 })
 
 test('--run chooses among the runs of a folder, with or without its path', async () => {

@@ -72,9 +72,15 @@ export async function gatherPlaying(
     return { films, notes, advice: null }
   } catch (error) {
     const what = films.length === 0 ? 'The policy is not shown playing.' : 'Not every stage is shown.'
-    const note = withTilde(`${what} ${messageOf(error).replace('; leave out --gif', '')}`)
+    const note = withTilde(`${what} ${reasonOf(error)}`)
     return { films, notes: [note], advice: error instanceof GrapevineError && FINAL_CODES.includes(error.code) ? null : note }
   }
+}
+
+function reasonOf(error: unknown): string {
+  if (error instanceof GrapevineError && error.code === 'unknown_environment')
+    return 'Its environment is a custom one, and a run does not store its code; name it with --env MODULE.'
+  return messageOf(error).replace('; leave out --gif', '').replace('This policy cannot be played yet: its', 'Its')
 }
 
 /** From the run's snapshots, and its checkpoints where they are missing, as in folders of earlier versions. */

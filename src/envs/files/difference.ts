@@ -44,6 +44,10 @@ export function trainingDifferences(trained: StatedEnvironment, here: StatedEnvi
   if (trained.files !== undefined && here.files !== undefined)
     return [...options, ...fileClauses(fileDifference(trained.files.digests, here.files.digests))]
   if (trained.version === here.version) return options
+  // A run with a single file, and one of a release, has only a digest of all.
+  const names = here.files?.digests.map(([name]) => name) ?? []
+  if (names.length > 0)
+    return [...options, `${names.length === 1 ? '' : 'at least one of '}${shownNames(names)} differs from the run's copy`]
   return [...options, `${here.id} has changed: it is version ${here.version} here and was ${trained.version} in training`]
 }
 

@@ -68,12 +68,12 @@ function statedHere(trained: StatedEnvironment, { id, options }: { id: string; o
     options[name] === trained.options[name] ? options[name] : value,
   ])
   const here = { id, version: hasVersion(spec, trained.version) ? trained.version : spec.version, options: Object.fromEntries(shown) }
-  if (trained.files === undefined) return here
-  const listing = listFiles(spec, options, { include: [], exclude: [] }, trained.files.excluded)
+  if (trained.files === undefined && here.version === trained.version) return here
+  const listing = listFiles(spec, options, { include: [], exclude: [] }, trained.files?.excluded)
   if (listing === null) return here
   // What the run included is not opened on its word, so it is unknown here, and no difference.
   const listed = new Set(listing.files.digests.map(([name]) => name))
   const isIncluded = (name: string) => trained.files?.included?.some((path) => path === '.' || `${name}/`.startsWith(`${path}/`))
-  const unknown = trained.files.digests.filter(([name]) => !listed.has(name) && isIncluded(name))
+  const unknown = (trained.files?.digests ?? []).filter(([name]) => !listed.has(name) && isIncluded(name))
   return { ...here, files: { digests: [...listing.files.digests, ...unknown] } }
 }
