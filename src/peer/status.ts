@@ -84,8 +84,10 @@ function cooperationOf({ commonRounds, collectsAlone, run }: Peer, mode: Sharing
   }
   const standing = commonRounds.standing()
   if (standing.kind !== 'rounds') return { cooperation: roundsText(standing), way: 'averaging', rounds: null }
-  const { kind: _, ...rounds } = standing
-  return { cooperation: roundsText(standing), way: 'rounds', rounds }
+  // r is a mean over past rounds, which may have had more peers.
+  const shown = { ...standing, r: Math.min(standing.r, standing.peers) }
+  const { kind: _, ...rounds } = shown
+  return { cooperation: roundsText(shown), way: 'rounds', rounds }
 }
 
 function forecastOf({ collecting }: Progress, pooling: number, against: PeerReason | null): Pick<PeerStatus, 'collecting' | 'forecast'> {

@@ -92,11 +92,14 @@ export class WatchedSwarm implements Observed {
     const { peer, network } = founder!
     if (peer !== null && network !== null && !this.#over) {
       const own = peerStatus(peer, { network, clock: founder!.clock }, this.#onlooker.now() - this.#startedAtMs)
+      const peers = others.map((node, i) => ({ ...rowOf(node, own), name: `node-${i + 1}` }))
       this.#last = {
         ...own,
+        peerName: 'node-0',
+        swarm: { steps: peers.reduce((sum, { steps }) => sum + (steps ?? 0), own.steps), stepsPerSecond: null },
         stepsPerSecond: this.#stepsPerSecond,
         consensusDistance: this.#distance,
-        peers: others.map((node) => rowOf(node, own)),
+        peers,
       }
     }
     if (this.#last === null) throw new GrapevineError('not_running', 'local', 'The simulation has not begun.')

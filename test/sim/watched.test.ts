@@ -53,6 +53,8 @@ describe('a simulation that is watched', () => {
         ['alive', 30],
       ],
     )
+    assert.deepEqual([status.peerName, ...status.peers.map(({ name }) => name)], ['node-0', 'node-1', 'node-2', 'node-3'])
+    assert.equal(status.swarm?.steps, 4 * status.steps)
     const stats = events.filter((event) => event.event === 'stats')
     assert.equal(stats.length, 7)
     assert.equal(stats.at(-1)!.steps, status.steps)

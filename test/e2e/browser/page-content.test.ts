@@ -96,7 +96,7 @@ describe('what the page shows', { skip: skipWithoutBrowser }, () => {
     }
   })
 
-  test('a peer keeps its name and its line while others come and go', async (context) => {
+  test('a peer keeps its name and its line while others come and go, and after a reload', async (context) => {
     let present = (peers: PeerStatus['peers']) => peers.slice(4)
     const page = await open(context, 8, (fake) => ({
       watch: null,
@@ -112,6 +112,10 @@ describe('what the page shows', { skip: skipWithoutBrowser }, () => {
     const later = await lines()
     assert.deepEqual(later.slice(0, 5), first)
     assert.equal(new Set(later.map(([, line]) => line)).size, 9)
+    present = (peers) => peers.toReversed()
+    await page.reload()
+    await page.waitForSelector('#returns >> text=host0')
+    assert.deepEqual(await lines(), later)
     assert.equal(await page.locator('#policy-card').isVisible(), false)
   })
 
@@ -121,6 +125,6 @@ describe('what the page shows', { skip: skipWithoutBrowser }, () => {
       async (path) => [499.25, 0.1 + 0.2, -12_500, 1_002, 0.00025, 0].map((await import(path)).mark),
       '/format.js',
     )
-    assert.deepEqual(marks, ['499.25', '0.3', '-12.5k', '1.002k', '2.5e-4', '0'])
+    assert.deepEqual(marks, ['499.25', '0.3', '-12.5k', '1002', '2.5e-4', '0'])
   })
 })

@@ -20,7 +20,7 @@ export function showCooperation({ peers, way = 'averaging', cooperation, rounds,
   byId('swarm-r').hidden = !rounds
   if (!rounds) return
   const { r, peers: most } = rounds
-  byId('swarm-r-bar').style.setProperty('--share', `${Math.min(100, Math.max(0, (100 * (r - 1)) / (most - 1)))}%`)
+  byId('swarm-r-bar').style.setProperty('--share', `${(100 * Math.max(0, r - 1)) / Math.max(1, most - 1)}%`)
   write(
     byId('swarm-r-line'),
     `Why: together, what the ${most} peers learn is worth r = ${r.toFixed(1)} independent changes. The higher r, the more a longer common step gains over plain averaging.`,

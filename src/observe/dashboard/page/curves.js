@@ -74,7 +74,8 @@ export class Curves {
   show(standing) {
     const last = this.#points.at(-1)
     if (last === undefined) return
-    this.#returns.add(standing, last.seconds)
+    // In tenths of a second, like the daemon's.
+    this.#returns.add(standing, Math.round(10 * last.seconds) / 10)
     this.#later(['returns'])
   }
 

@@ -36,7 +36,7 @@ export function mark(value) {
   // Marks are round numbers, but for what adding them up leaves.
   const round = (/** @type {number} */ exact) => Number(exact.toPrecision(12))
   const size = Math.abs(value)
-  const [unit, scale] = UNITS.find(([, least]) => size >= least) ?? ['', 1]
+  const [unit, scale] = UNITS.find(([, least]) => size >= Math.max(1e4, least)) ?? ['', 1]
   return size > 0 && size < 0.001 ? round(value).toExponential() : `${round(value / scale)}${unit}`
 }
 

@@ -104,7 +104,7 @@ function showFigures(standing) {
     'swarm-steps': totals === undefined ? '' : `all peers: ${compact(totals.steps)} steps`,
     rate: compact(standing.stepsPerSecond),
     updates: `${count(standing.updates)} updates so far`,
-    'swarm-rate': totals === undefined ? '' : `all peers: ${compact(totals.stepsPerSecond)}/s`,
+    'swarm-rate': typeof totals?.stepsPerSecond !== 'number' ? '' : `all peers: ${compact(totals.stepsPerSecond)}/s`,
     peers: String(alive.length),
     known: `alive, of ${peers.length} known`,
     trusted: trusts === undefined || alive.length === 0 ? '' : `${alive.filter((peer) => peer.trusted).length} trusted`,

@@ -1,5 +1,5 @@
 /**
- * How the page tells peers apart: by name, and by a colour and a kind of line that each keeps for as long as the page is open. Names come from other
+ * How the page tells peers apart: by name, and by a colour and a kind of line that each keeps in this tab, also after a reload. Names come from other
  * machines, and are only ever used as text.
  */
 import { shortId } from './format.js'
@@ -17,20 +17,24 @@ let self = ''
 /** Also of peers that the daemon has forgotten since. @type {Map<string, string | undefined>} */
 const names = new Map()
 /** @type {Map<string, number>} */
-const looks = new Map()
+let looks = new Map()
 /** Those that have not left. @type {Set<string>} */
 let present = new Set()
 
-/** @param {Pick<LinkedStatus, 'peer' | 'peerName'> & { peers: readonly Pick<LinkedStatus['peers'][number], 'id' | 'name' | 'state'>[] }} standing */
-export function learnPeers({ peer, peerName, peers }) {
+/** @param {LinkedStatus} standing */
+export function learnPeers({ peer, peerName, peers, run }) {
+  const stored = `grapevine-looks ${run} ${peer}`
+  if (self === '') looks = new Map([[peer, 0], ...JSON.parse(sessionStorage.getItem(stored) ?? '[]')])
   self = peer
   names.set(peer, peerName)
-  looks.set(peer, 0)
   present = new Set(peers.filter(({ state }) => state !== 'left' && state !== 'banned').map(({ id }) => id))
-  for (const { id, name } of peers) {
+  const known = looks.size
+  // The daemon's order changes as peers come and go; in this one, other tabs mostly choose the same.
+  for (const { id, name } of peers.toSorted((a, b) => (a.id < b.id ? -1 : 1))) {
     names.set(id, name)
     peerLook(id)
   }
+  if (looks.size > known) sessionStorage.setItem(stored, JSON.stringify([...looks]))
 }
 
 /** A peer by its name, or by the end of its id where it has none. @param {string} id */

@@ -14,7 +14,11 @@ const INFO = 'info/'
 
 /** @param {string} key @param {string} title @param {string} about @param {Panel['scale']} [scale] @returns {Panel} */
 function statistic(key, title, about, scale = 'linear') {
-  return { key, title, about, scale, lines: [{ name: '', of: (point) => point.statistics[key] }] }
+  // Until their first update, learners report 0 for what an update measures.
+  const ofUpdates = key.startsWith('train/') || key.startsWith('losses/')
+  /** @type {Of} */
+  const of = ({ statistics }) => (ofUpdates && statistics['train/n_updates'] === 0 ? null : statistics[key])
+  return { key, title, about, scale, lines: [{ name: '', of }] }
 }
 
 /** Of this peer. No algorithm reports all of them. */
@@ -32,7 +36,7 @@ export const TRAINING = [
   statistic('rollout/exploration_rate', 'Exploration rate', 'Share of random actions (epsilon), mean over the environments.'),
   statistic('train/ent_coef', 'Entropy coefficient', 'Weight of the entropy bonus; the lower, the less the policy explores.'),
   statistic('train/critic_loss', 'Critic loss', 'Half the mean squared error of both Q networks together.'),
-  statistic('train/actor_loss', 'Actor loss', 'Falls as the policy finds actions with higher Q values.'),
+  statistic('train/actor_loss', 'Actor loss', "Minus the Q value and entropy bonus of the policy's actions."),
   statistic('train/entropy_loss', 'Entropy loss', "Minus the policy's entropy; it rises as the policy becomes more certain."),
   statistic('train/clip_fraction', 'Clip fraction', 'Share of samples whose probability ratio left the clip range.'),
   statistic('train/value_loss', 'Value loss', 'Mean squared error of the value function.'),

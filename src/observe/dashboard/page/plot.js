@@ -165,7 +165,7 @@ function valueAt(values, at) {
 /** A curve that never changed lies in the middle. @param {uPlot} _ @param {number | null} low @param {number | null} high @returns {uPlot.Range.MinMax} */
 function aroundValues(_, low, high) {
   if (low === null || high === null) return [0, 1]
-  const room = low === high ? Math.max(1, Math.abs(low) / 10) : 0
+  const room = low === high ? Math.abs(low) / 10 || 1 : 0
   return uPlot.rangeNum(low - room, high + room, 0.08, true)
 }
 

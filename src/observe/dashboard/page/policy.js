@@ -142,7 +142,7 @@ export class Policy {
       const row = document.createElement('div')
       row.className = 'action'
       const name = document.createElement('span')
-      name.textContent = names[i] ?? `value ${i - names.length}`
+      name.textContent = names[i] ?? `${names.length === 0 ? 'action' : 'value'} ${i - names.length}`
       const track = document.createElement('span')
       track.className = 'bar'
       const bar = document.createElement('i')
@@ -190,7 +190,7 @@ function paint(picture) {
   const unit = Math.min(width / (picture.right - picture.left), height / (picture.top - picture.bottom))
   const hex = (/** @type {number} */ value) => `#${value.toString(16).padStart(6, '0')}`
   pen.setTransform(scale, 0, 0, scale, 0, 0)
-  pen.fillStyle = colour('--ground')
+  pen.fillStyle = colour('--card')
   pen.fillRect(0, 0, width, height)
   const [w, h] = [(picture.right - picture.left) * unit, (picture.top - picture.bottom) * unit]
   const [left, top] = [(width - w) / 2, (height - h) / 2]
