@@ -15,10 +15,14 @@ const available = (shell: string) => (spawnSync(shell, ['-c', 'true']).status ==
 test('bash completes commands, flags and values', { skip: available('bash') }, async () => {
   const completed = async (...words: string[]) => {
     const program = `${await script('bash')}
+grapevine() { printf 'ID NAME\\n3f9a61c07d2e fast\\nb20c55e1a9f4 -\\n'; }
 COMP_WORDS=(grapevine ${words.map((word) => `'${word}'`).join(' ')}); COMP_CWORD=${words.length}; _grapevine; printf '%s\\n' "\${COMPREPLY[@]}"`
     return spawnSync('bash', ['-c', program], { encoding: 'utf8' }).stdout.trim().split('\n')
   }
   assert.deepEqual(await completed('res'), ['resume'])
+  assert.deepEqual(await completed('ru'), ['runs'])
+  assert.deepEqual(await completed('report', '--ru'), ['--run'])
+  assert.deepEqual(await completed('eval', '--run', ''), ['3f9a61c07d2e', 'b20c55e1a9f4'])
   assert.deepEqual(await completed('start', '--unt'), ['--until'])
   assert.deepEqual(await completed('start', '--env', 'Acro'), ['Acrobot-v1'])
   assert.deepEqual(await completed('status', '--wa'), ['--watch'])

@@ -34,7 +34,9 @@ export async function knownValues(program: Command): Promise<Values> {
     '--outer': ['auto', 'none', 'nesterov'],
     '--metrics': ['tensorboard', 'csv'],
     '--format': ['safetensors', 'onnx', 'tfjs'],
-    '--of': ['best', 'self', 'mean'],
+    '--of': ['best', 'self', 'mean', 'swarm'],
+    // All three shells run this when the word is completed.
+    '--run': ['$(grapevine runs 2>/dev/null | grep -Eo "^[0-9a-f]+")'],
     '--mode': ['lockstep', 'free'],
     '--learning': ['on', 'off'],
     '--init': ['shared', 'independent'],

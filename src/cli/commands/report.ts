@@ -48,6 +48,8 @@ export const addReport: AddCommand = (program, { io, version }, finish) => {
     const [first, ...others] = await namedRuns('report', paths, flags.run, io.err)
     const { REPORT_GENERATOR } = await import('../../observe/reports/report-page.ts')
     await requireReplaceable(out, REPORT_GENERATOR)
+    if (others.length > 0 && (flags.env ?? flags.set ?? flags.network) !== undefined)
+      io.err.write('grapevine: A report of several runs plays no policy, so --env, --set and --network have no effect.\n')
     const made = others.length === 0 ? await ofOne(first, flags, version, io.err) : await ofSeveral([first, ...others], version)
     const page = Buffer.from(made.html)
     await writePage(out, '--out', page)
