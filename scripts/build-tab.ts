@@ -100,6 +100,10 @@ const LEFT_OUT: readonly [RegExp, string | ((text: string) => string)][] = [
       : version === here.version ? null : 'environment ' + id + ' is version ' + version + ' there and ' + here.version + ' here'`,
   ],
   [/src\/envs\/pettingzoo-names\.ts$/, 'export const pettingZooMeant = () => null'],
+  // None of those has an info.
+  [/src\/envs\/infos\/read\.ts$/, 'export const readInfo = () => {}'],
+  [/src\/envs\/infos\/table\.ts$/, 'export const InfoTable = null, infoTableBytes = () => 0'],
+  [/src\/envs\/infos\/metrics\.ts$/, 'export const infoMetrics = () => {}, infoStatistics = infoMetrics'],
   // No training loop starts it, so all that is left is the refusal of a run that needs one.
   [
     /src\/peer\/joining\/program-run\.ts$/,

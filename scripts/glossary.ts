@@ -35,13 +35,16 @@ export function glossary(): string {
     '',
     '## Training statistics',
     '',
-    'In the same files, as `grapevine_training{name}` and in `statistics` of `/api/curves`: of the last update. A table has those that were known when it began.',
+    'In the same files, as `grapevine_training{name}` and in `statistics` of `/api/curves`: of the last update. A CSV file gains a column when one first appears.',
     '',
     row('name', 'unit', 'meaning', 'of', 'in CleanRL'),
     '|---|---|---|---|---|',
     ...Object.entries(STATISTICS).map(([name, { meaning, unit, cleanRl }]) =>
       row(`\`${name}\``, unit, meaning, algorithmsWith(({ statistics }) => statistics?.includes(name)).join(', ') || 'all', cleanRl ?? '-'),
     ),
+    row('`info/NAME`', '-', 'mean of NAME in the last info of the last 100 training episodes, over those that have it', 'all', '-'),
+    '',
+    'Success rate and `info/NAME` are there only where the environment [reports them](environments.md#success-rate-and-other-metrics).',
     '',
   ].join('\n')
 }

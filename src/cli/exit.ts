@@ -5,7 +5,7 @@ export const DONE = 0
 export const FAILURE = 1
 export const BAD_USAGE = 2
 const CANNOT_JOIN = 3
-/** `--until solved` came to another limit first. */
+/** `--until solved` or `success=R` came to another limit first. */
 export const UNSOLVED = 4
 const STOPPED_BY_WATCHDOG = 75
 
@@ -38,6 +38,7 @@ const USAGE_CODES = [
   'swarm_key_file',
   'allow_file',
   'scenario',
+  'no_success',
 ]
 
 /** A joiner that fails through another peer or the network cannot join. These codes are its own doing. */

@@ -118,7 +118,7 @@ async function live(daemon: PeerDaemon, until: Until, leaving: AbortSignal): Pro
   else leaving.addEventListener('abort', leave, { once: true })
   const { reason } = await daemon.finished
   // A limit is reached; who stops the daemon, by a signal or a command, has what was asked for.
-  return until.kind === 'solved' && reason.startsWith('reached ') ? UNSOLVED : DONE
+  return (until.kind === 'solved' || until.kind === 'success') && reason.startsWith('reached ') ? UNSOLVED : DONE
 }
 
 /** null: it carries nothing that an address does not. Also where output is piped, because peers are run under nohup and tee. */
@@ -152,6 +152,8 @@ function afterwards(until: Until): string {
       return 'continuing, Ctrl-C stops'
     case 'solved':
       return ''
+    case 'success':
+      return `continuing until a success rate of ${until.rate}`
     case 'steps':
       return `continuing until ${until.steps.toLocaleString('en-US')} steps`
     case 'minutes':

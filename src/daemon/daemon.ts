@@ -291,7 +291,8 @@ class Daemon implements PeerDaemon {
     const compared = { status: () => this.status(), clock: ports.clock, emit: this.#emit }
     this.#life.closers.push(watchReturns(run, { ...compared, on: (listener) => this.on(listener) }))
     this.#life.closers.push(peer.onEvaluated((evaluated) => keeper.evaluated(evaluated)))
-    this.#life.closers.push(watchUntil(settings.until, systemClock, peer, (reason) => this.#end(reason, true)))
+    const ends = { stop: (reason: string) => this.#end(reason, true), fail: (error: unknown) => this.#fail(error, 'failed') }
+    this.#life.closers.push(watchUntil(settings.until, systemClock, peer, { ...ends, warn: this.#warn }))
   }
 
   /** What the event that says so tells of it: the link, without the key of a private swarm. */
@@ -350,11 +351,12 @@ class Daemon implements PeerDaemon {
     if (kinds.length === 0) return
     const files = new MetricFiles({
       kinds,
-      append: (name, bytes) => storage.append(name, bytes),
+      storage,
       unixSeconds: () => systemClock.unixSeconds(),
       statistics: () => peer.run.learner.progress().statistics,
       failed: (message) => this.#warn('metrics_not_written', message),
     })
+    this.#life.closers.push(() => files.written())
     this.#life.closers.push(this.on((event) => files.take(event)))
   }
 

@@ -68,3 +68,9 @@ export const FAR_OUTSIDE_WIDTHS = 1
 /** Steps and milliseconds for which `envs --check` plays one instance on where no episode has ended: a year of hours takes 8,760. */
 export const LONG_EPISODE_STEPS = 30_000
 export const LONG_EPISODE_MS = 10_000
+
+/** Names of metrics from `info`, `is_success` among them: each is a curve, a column and a time series, and an info may have a thousand keys. */
+export const INFO_NAMES_MAX = 32
+
+/** Characters of such a name: what fits over a chart. A longer one loses its middle. */
+export const INFO_NAME_CHARACTERS_MAX = 64

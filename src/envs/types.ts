@@ -169,6 +169,11 @@ export interface VectorEnvironment {
    * between. Only environments that step elsewhere offer it: in other processes, while the caller has something else to do.
    */
   begin?(actions: Int32Array | Float32Array): void
+  /**
+   * The last info of the episode that the last `step` or `restart` ended in `row` (with several agents: in the environment that begins there), for
+   * metrics such as the success rate. Asked of no other row.
+   */
+  finalInfo?(row: number): StepResult['info'] | undefined
   /** Offered where several workers step its rows. */
   readonly lanes?: Lanes | undefined
   /** Where others have acted already: what they did, as learners sample it, in the place of the `actions` that a learner chose for the observations written last. */

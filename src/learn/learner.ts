@@ -5,6 +5,7 @@
 
 import { createEngine } from '../engines/create.ts'
 import type { Engine } from '../engines/engine.ts'
+import { infoStatistics } from '../envs/infos/metrics.ts'
 import type { RunningMoments } from '../envs/wrappers/moments.ts'
 import type {
   LearnerDescription,
@@ -147,12 +148,12 @@ export class LearnerCore {
   /** `within`: steps made since the last update boundary, where an update is under way; null: none is. Statistics are of the last update. */
   progress(holding: boolean, cpuMs: number | null, within: number | null = null): Progress {
     const { episodes } = this.#algorithm
-    const { returnMean, lengthMean } = episodes
+    const { returnMean, lengthMean, infos } = episodes
     if (within === null) {
       this.#statistics = this.#algorithm.statistics()
       for (const [name, value] of Object.entries(this.#statistics)) if (!Number.isFinite(value)) delete this.#statistics[name]
     }
-    const statistics = { ...this.#statistics }
+    const statistics = { ...this.#statistics, ...infoStatistics(infos) }
     statistics['train/n_updates'] = this.#updates
     statistics['train/skipped_updates'] = this.#badUpdates
     if (returnMean !== null) statistics['rollout/ep_rew_mean'] = returnMean
@@ -166,6 +167,7 @@ export class LearnerCore {
       episodes: episodes.finished,
       returnMean,
       lengthMean,
+      ...infos,
       solved: this.solved,
       holding,
       statistics,

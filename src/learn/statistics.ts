@@ -18,6 +18,10 @@ export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
     cleanRl: 'charts/episodic_return',
   },
   'rollout/ep_len_mean': { meaning: 'mean length of those episodes', unit: 'steps', cleanRl: 'charts/episodic_length' },
+  'rollout/success_rate': {
+    meaning: 'share of successes among the last 100 training episodes, of those whose last info has is_success',
+    unit: 'fraction',
+  },
   'rollout/exploration_rate': {
     meaning: 'mean epsilon over the environments: the share of random actions',
     unit: 'fraction',

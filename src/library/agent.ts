@@ -22,7 +22,10 @@ export interface Agent<Action> {
   act(observation: unknown, options?: { readonly mask?: unknown }): Action
   /** Adds to what the last action earned. */
   reward(amount: number): void
-  /** The episode is over. `truncated`: not because of the task, but because time was up; `observation`: what is seen at the end (that of the last `act`). */
+  /**
+   * The episode is over. `truncated`: not because of the task, but because time was up; `observation`: what is seen at the end (that of the last
+   * `act`); `info`: metrics of the episode, such as `{ is_success: true }`.
+   */
   end(how?: Ending): void
 }
 

@@ -105,7 +105,7 @@ export interface PeerFlags {
   readonly checkpointReplay?: boolean
   /** Exit if this peer uses more memory: 512MiB, 2GiB. */
   readonly maxMemory?: string
-  /** Stop at: solved, steps=N, minutes=M (never). */
+  /** Stop at: solved, success=R, steps=N, minutes=M (never). */
   readonly until?: 'solved' | (string & {})
   /** Mean return that counts as solved. */
   readonly threshold?: number

@@ -3,6 +3,7 @@
 import type { PeerDaemon } from '../daemon/daemon.ts'
 import { Listeners } from '../daemon/listeners.ts'
 import { createEngine } from '../engines/create.ts'
+import { infoMetrics } from '../envs/infos/metrics.ts'
 import type { DeclaredSpace } from '../envs/module/declared.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { type AgentSpaces, type AgentTask, declareAgent, isTaskOf } from '../platform/node/agents/task.ts'
@@ -15,6 +16,7 @@ import { type EnvironmentChoice, playedHere } from '../policies/files/played-env
 import { loadSavedPolicy, type SavedPolicy } from '../policies/files/saved-policy.ts'
 import { policyOf } from '../policies/trained-policy.ts'
 import type { Policy } from '../policy.ts'
+import type { InfoMetrics } from '../ports/info.ts'
 import { ENVIRONMENT_PREFIX, environmentOptions } from '../settings/assignments.ts'
 import { readAssignments } from '../settings/readers.ts'
 import { wholeNumber } from '../settings/values.ts'
@@ -37,7 +39,7 @@ export interface EvaluationChoice extends ReplicaChoice {
   readonly set?: Readonly<Record<string, unknown>> | readonly string[]
 }
 
-export interface EvaluatedPolicy {
+export interface EvaluatedPolicy extends InfoMetrics {
   readonly mean: number
   /** Standard deviation of the returns. */
   readonly deviation: number
@@ -221,10 +223,11 @@ export class ProgramPeer implements Peer {
     const environment = { id: env, options: optionsOf(set ?? {}) }
     const { played: policy, differences } = playedHere(await this.#saved(choice), environment, true)
     const engine = await createEngine(await registerSavedNetwork(policy.facts.network, this.#network), { deterministic: true })
-    const { mean, deviation, returns, lengths } = evaluatePolicy(policy, engine, { episodes, deterministic, seed })
+    const { mean, deviation, returns, lengths, ...metrics } = evaluatePolicy(policy, engine, { episodes, deterministic, seed })
     return {
       mean,
       deviation,
+      ...infoMetrics(metrics),
       returns: [...returns],
       lengths: [...lengths],
       version: policy.facts.version,
@@ -308,15 +311,15 @@ function optionsOf(set: NonNullable<EvaluationChoice['set']>): NonNullable<Envir
   throw new GrapevineError('usage', 'local', `An evaluation can only set options of the environment; write env.${other} for ${other}.`)
 }
 
-/** Codes of what depends on the spaces of a task. */
-const OF_SPACES = ['action_space', 'unsupported_space']
+/** Codes of what depends on the task. */
+const OF_TASK = ['action_space', 'unsupported_space', 'no_success']
 
 /** Throws what is wrong with any task. */
 function made(create: (task: null) => PeerDaemon): PeerDaemon | null {
   try {
     return create(null)
   } catch (error) {
-    if (error instanceof GrapevineError && OF_SPACES.includes(error.code)) return null
+    if (error instanceof GrapevineError && OF_TASK.includes(error.code)) return null
     throw error
   }
 }

@@ -68,3 +68,6 @@ export const MAX_RECORD_BYTES = 8_388_608
 
 /** Peers named in the progress line: three host names fit beside its figures in a wide terminal. */
 export const MAX_NAMES_IN_LINE = 3
+
+/** Metrics from `info` in the line of progress, beside the success rate: a line is for a glance, and `status` has them all. */
+export const MAX_INFOS_IN_LINE = 4

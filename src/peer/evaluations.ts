@@ -2,6 +2,7 @@
  * Evaluation at intervals of this peer's environment steps, beside training: one at a time, on a copy of the replica, each on episodes of its
  * own. The learner does no more for it than a snapshot. Where evaluations take longer than the interval, some are left out.
  */
+import { infoMetrics } from '../envs/infos/metrics.ts'
 import type { EvaluationReturns, ReplicaEvaluator } from '../ports/evaluator.ts'
 import type { Progress } from '../ports/learner.ts'
 import { messageOf } from '../util/errors.ts'
@@ -83,7 +84,7 @@ export class Evaluations {
     this.#nextSteps = (Math.floor(steps / everySteps) + 1) * everySteps
     const turn = this.#made++
     const returns = await evaluator.evaluate(replica, seededRandom(seed, 'evaluation', turn).uint32())
-    emit({ event: 'evaluation', steps, ...finite(returns) })
+    emit({ event: 'evaluation', steps, ...finite(returns), ...infoMetrics(returns) })
     const again =
       returns.deterministic >= this.#best ? await evaluator.evaluate(replica, seededRandom(seed, 'once more', turn).uint32()) : null
     const best = again !== null && again.deterministic >= this.#best ? again : null

@@ -1,4 +1,5 @@
 /** How learning goes, told every STATS_PERIOD_MS as the event `stats`. */
+import { infoMetrics } from '../envs/infos/metrics.ts'
 import type { SwarmTotals } from '../observe/events.ts'
 import { STATS_PERIOD_MS } from './limits.ts'
 import type { PeerContext } from './members/context.ts'
@@ -41,6 +42,7 @@ export class Stats {
       updates: progress.updates,
       stepsPerSecond: this.stepsPerSecond,
       returnMean: progress.returnMean,
+      ...infoMetrics(progress),
       episodes: progress.episodes,
       peers: peers(),
       consensusDistance: consensusDistance(),

@@ -1,6 +1,7 @@
 /** What a peer says of itself when asked: one plain, cloneable value. */
 import { graphNamed } from '../average/partners/graph.ts'
 import { sizeOfGraph } from '../average/partners/graph-text.ts'
+import { infoMetrics } from '../envs/infos/metrics.ts'
 import { findAlgorithm } from '../learn/algorithms/registry.ts'
 import type { PeerStatus } from '../observe/events.ts'
 import type { Progress } from '../ports/learner.ts'
@@ -59,6 +60,7 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
     updates: progress.updates,
     stepsPerSecond: peer.stepsPerSecond,
     returnMean: progress.returnMean,
+    ...infoMetrics(progress),
     episodes: progress.episodes,
     swarm: peer.swarm(),
     trusts: peer.trusted.scope,

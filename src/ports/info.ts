@@ -10,3 +10,9 @@ export interface InfoMetrics {
   /** Of the others, by name. A name is the environment's own text, of limited length and without control characters. */
   readonly info?: Readonly<Record<string, number>>
 }
+
+/** Of the last training episodes. */
+export interface TrainingInfo extends InfoMetrics {
+  /** How many of them succeeded, and how many did not say; absent with `successRate`. */
+  readonly successes?: { readonly count: number; readonly unreported: number }
+}

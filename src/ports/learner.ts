@@ -3,7 +3,7 @@
  * (daemon) or inline on virtual time (simulator). All parameter vectors that pass here are canonical: slices in the order of
  * `LearnerDescription.slices`, row-major, no padding.
  */
-import type { InfoMetrics } from './info.ts'
+import type { TrainingInfo } from './info.ts'
 import type { Chosen, MachineUse } from './machine.ts'
 
 export type Activation = 'tanh' | 'relu' | 'silu' | 'linear'
@@ -236,7 +236,7 @@ export interface SharedRollout {
 export type SharedExperience = SharedTransitions | SharedRollout
 
 /** Counters of this peer, also from the middle of an update that takes long; `returnMean` is over the last 100 finished training episodes (fewer at the start), null before the first. */
-export interface Progress extends InfoMetrics {
+export interface Progress extends TrainingInfo {
   readonly steps: number
   readonly updates: number
   readonly episodes: number

@@ -115,6 +115,8 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
   ) {
     faults.add('usage', `--until solved needs --threshold: no mean return counts as solved for ${environment} by itself.`)
   }
+  if (given.until?.kind === 'success' && !faults.has('env') && sourceOf(environment).kind === 'builtin')
+    faults.add('no_success', `--until success needs is_success in the info of an episode, and ${environment} has none; use --until solved.`)
   const sharing = givenSharing(given)
   const base = faults.has('env') || faults.has('algo') ? undefined : faults.try(() => preset(algorithm, environment, given.preset))
   const definition = algorithmNamed(algorithm)

@@ -123,8 +123,8 @@ export function localOf(settings: Map, inPython: boolean) {
     settings
   const { checkpointReplay, continues, memoryLimitBytes, minPeriodMs, maxStepsPerSecond, checkpointMs, environmentOptions } = settings
   const { host, port } = mapOf(http)
-  const { kind, steps, minutes } = mapOf(until)
-  const limits = Object.entries({ steps, minutes }).filter(([, most]) => most !== undefined)
+  const { kind, rate, steps, minutes } = mapOf(until)
+  const limits = Object.entries({ success: rate, steps, minutes }).filter(([, most]) => most !== undefined)
   const goals = [...(kind === 'solved' ? [kind] : []), ...limits.map(([name, most]) => `${name}=${most}`)]
   const some = (list: unknown) => (Array.isArray(list) && list.length === 0 ? undefined : list)
   // Null stands for what nobody chose.

@@ -116,10 +116,11 @@ export function readHttp(value: unknown): Read<{ readonly host: string; readonly
 
 type UntilGiven =
   | { readonly kind: 'solved'; readonly steps?: number; readonly minutes?: number }
+  | { readonly kind: 'success'; readonly rate: number; readonly steps?: number; readonly minutes?: number }
   | { readonly kind: 'steps'; readonly steps: number }
   | { readonly kind: 'minutes'; readonly minutes: number }
 
-/** One goal, or `solved` with what ends the run where it is not: solved,steps=1M. Of other goals that are given one after the other the last counts. */
+/** One goal, or `solved` or `success=R` with what ends the run where it is not: solved,steps=1M. Of other goals that are given one after the other the last counts. */
 export function readUntil(value: unknown): Read<UntilGiven> {
   const values: readonly unknown[] = Array.isArray(value) ? value : [value]
   const given = values.flatMap((one) => (typeof one === 'string' ? one.split(',') : [one]))
@@ -129,18 +130,24 @@ export function readUntil(value: unknown): Read<UntilGiven> {
     if ('fault' in read) return read
     goals.push(read.value)
   }
-  if (goals.some(({ kind }) => kind === 'solved')) return { value: Object.assign({}, ...goals, { kind: 'solved' }) }
+  const [kind, other] = new Set(goals.map((goal) => goal.kind).filter((each) => each === 'solved' || each === 'success'))
+  if (other !== undefined) return { fault: 'takes either solved or success=R, not both' }
+  if (kind !== undefined) return { value: Object.assign({}, ...goals, { kind }) }
   const last = goals.at(-1)
   if (last === undefined || given.length > values.length)
-    return { fault: `takes several goals only where one is solved, as in solved,steps=1M, not ${shown(given.join(','))}` }
+    return { fault: `takes several goals only where one is solved or success=R, as in solved,steps=1M, not ${shown(given.join(','))}` }
   return { value: last }
 }
 
 function readGoal(value: unknown): Read<UntilGiven> {
   if (value === 'solved') return { value: { kind: 'solved' } }
-  const [, kind, amount] = typeof value === 'string' ? (/^(steps|minutes)=(.+)$/.exec(value) ?? []) : []
-  if (kind === undefined) return { fault: `must be solved, steps=N or minutes=M, not ${shown(value)}` }
+  const [, kind, amount] = typeof value === 'string' ? (/^(success|steps|minutes)=(.+)$/.exec(value) ?? []) : []
+  if (kind === undefined) return { fault: `must be solved, success=R, steps=N or minutes=M, not ${shown(value)}` }
   const number = asNumber(amount)
+  if (kind === 'success') {
+    if (number > 0 && number <= 1) return { value: { kind, rate: number } }
+    return { fault: `success must be a share of episodes above 0 and at most 1, such as 0.9, not ${shown(amount)}` }
+  }
   if (kind === 'steps') {
     const steps = wholeNumber(amount, 1, Number.MAX_SAFE_INTEGER)
     return 'value' in steps ? { value: { kind, steps: steps.value } } : { fault: `steps ${steps.fault}` }

@@ -37,6 +37,8 @@ export type Until =
   | { readonly kind: 'forever' }
   /** `steps` or `minutes` end it unsolved. */
   | { readonly kind: 'solved'; readonly steps?: number; readonly minutes?: number }
+  /** The same for a share of successful episodes. */
+  | { readonly kind: 'success'; readonly rate: number; readonly steps?: number; readonly minutes?: number }
   | { readonly kind: 'steps'; readonly steps: number }
   | { readonly kind: 'minutes'; readonly minutes: number }
 
@@ -287,7 +289,7 @@ function refuseLearning(command: 'start' | 'join', given: GivenSettings, faults:
     )
   const needs = [
     ['eval-every', given['eval-every'] !== undefined, 'evaluate its checkpoints with grapevine eval'],
-    ['until', given.until?.kind === 'steps' || given.until?.kind === 'solved', 'choose --until minutes=M'],
+    ['until', given.until !== undefined && given.until.kind !== 'minutes', 'choose --until minutes=M'],
     ['actors', typeof given.actors === 'number' && given.actors > 0, 'leave it out'],
   ] as const
   for (const [name, isGiven, instead] of needs) {

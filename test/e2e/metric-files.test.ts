@@ -26,7 +26,11 @@ function recorded(statistics: Record<string, number>) {
   const failures: string[] = []
   const writer = new MetricFiles({
     kinds: ['tensorboard', 'csv'],
-    append: async (name, bytes) => void files.set(name, Buffer.concat([files.get(name) ?? Buffer.alloc(0), bytes])),
+    storage: {
+      read: async (name) => files.get(name) ?? null,
+      write: async (name, bytes) => void files.set(name, Buffer.from(bytes)),
+      append: async (name, bytes) => void files.set(name, Buffer.concat([files.get(name) ?? Buffer.alloc(0), bytes])),
+    },
     unixSeconds: () => 1_700_000_000,
     statistics: () => statistics,
     failed: (message) => failures.push(message),
@@ -46,20 +50,24 @@ test('a file begins with the version that TensorBoard looks for', () => {
   assert.equal(Buffer.from(header.subarray(12 + 9, 12 + 24)).toString('latin1'), '\u001a\u000dbrain.Event:2')
 })
 
-test('CSV: a table with the columns of its first line', async () => {
+test('CSV: a statistic that appears late gets a column, and its name stays one cell', async () => {
   const statistics: Record<string, number> = { 'train/loss': 0.5 }
   const { writer, files } = recorded(statistics)
   writer.take({ ...stats, updates: 0 })
   writer.take({ event: 'mix', with: 'p', strategy: 'broadcast', distance: 0.1, staleness: 4, stalenessMs: 20, bytes: 1 })
   writer.take(stats)
-  statistics['train/late'] = 1
+  statistics['info/=a,"b"'] = 1
   writer.take(stats)
+  delete statistics['train/loss']
+  writer.take(stats)
+  await writer.written()
   assert.equal(
     files.get('metrics/metrics-1700000000.csv')?.toString('utf8'),
     [
-      'unix_seconds,time/steps,time/updates,time/episodes,time/steps_per_second,rollout/return_mean,swarm/peers,swarm/consensus_distance,swarm/staleness_updates,swarm/staleness_ms,network/bytes_in,network/bytes_out,train/loss',
-      '1700000000,5000000000,10,3,,42.5,1,0.25,4,20,7,8,0.5',
-      '1700000000,5000000000,10,3,,42.5,1,0.25,,,7,8,0.5',
+      'unix_seconds,time/steps,time/updates,time/episodes,time/steps_per_second,rollout/return_mean,swarm/peers,swarm/consensus_distance,swarm/staleness_updates,swarm/staleness_ms,network/bytes_in,network/bytes_out,train/loss,"info/=a,""b"""',
+      '1700000000,5000000000,10,3,,42.5,1,0.25,4,20,7,8,0.5,',
+      '1700000000,5000000000,10,3,,42.5,1,0.25,,,7,8,0.5,1',
+      '1700000000,5000000000,10,3,,42.5,1,0.25,,,7,8,,1',
       '',
     ].join('\n'),
   )
@@ -67,18 +75,17 @@ test('CSV: a table with the columns of its first line', async () => {
 
 test('what cannot be written is told of once', async () => {
   const failures: string[] = []
+  const full = () => Promise.reject(new Error('disk full'))
   const writer = new MetricFiles({
     kinds: ['csv'],
-    append: async () => {
-      throw new Error('disk full')
-    },
+    storage: { read: async () => null, write: full, append: full },
     unixSeconds: () => 1,
     statistics: () => ({}),
     failed: (message) => failures.push(message),
   })
   writer.take(stats)
   writer.take(stats)
-  await new Promise((next) => setImmediate(next))
+  await writer.written()
   assert.deepEqual(failures, ['Metrics cannot be written (disk full); training continues without them.'])
 })
 
@@ -86,11 +93,12 @@ const python = process.env.PYTHON ?? 'python3'
 const hasTensorboard = spawnSync(python, ['-c', 'import tensorboard']).status === 0
 const skip = hasTensorboard || process.env.CI === 'true' ? false : `no tensorboard in ${python}`
 
-test('TensorBoard’s own reader reads the file', { skip }, () => {
+test('TensorBoard’s own reader reads the file', { skip }, async () => {
   const folder = scratchFolder()
   const { writer, files } = recorded({ 'train/loss': -0.125 })
   writer.take({ ...stats, steps: 100 })
   writer.take(stats)
+  await writer.written()
   for (const [name, content] of files) writeFileSync(join(folder, name.replace('metrics/', '')), content)
   const program = `
 import json, sys

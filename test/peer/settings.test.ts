@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { registerEnv } from '../../src/envs/registry.ts'
 import { resolveAveraging } from '../../src/peer/averaging/strategies/registry.ts'
 import type { MomentKind } from '../../src/ports/learner.ts'
 import type { Founding } from '../../src/settings/founding.ts'
 import { MAX_ADDRESSES_GIVEN } from '../../src/settings/limits.ts'
+import { localOf } from '../../src/settings/printed.ts'
 import { type PeerSettings, resolveSettings, type SettingsSources } from '../../src/settings/settings.ts'
 import { resolveSimulation } from '../../src/sim/options.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
+import { make as makeScored } from '../support/scored-env.ts'
 
 const ADDRESS = '/ip4/127.0.0.1/tcp/4001'
 
@@ -165,8 +168,21 @@ test('until and threshold', () => {
   assert.deepEqual(resolve({ flags: { until: ['steps=1M', 'solved', 'minutes=5'] } }).until, both)
   assert.deepEqual(resolve({ flags: { until: ['minutes=5', 'steps=7'] } }).until, { kind: 'steps', steps: 7 })
   assert.deepEqual(faults({ flags: { until: 'steps=7,minutes=5' } }).lines, [
-    '--until takes several goals only where one is solved, as in solved,steps=1M, not "steps=7,minutes=5".',
+    '--until takes several goals only where one is solved or success=R, as in solved,steps=1M, not "steps=7,minutes=5".',
   ])
+})
+
+test('until success: a share of episodes, of an environment that may report it', () => {
+  registerEnv('Test/Scored-v0', makeScored)
+  const flags = { env: 'Test/Scored-v0', until: 'success=0.9,steps=1M' }
+  assert.deepEqual(resolve({ flags }).until, { kind: 'success', rate: 0.9, steps: 1_000_000 })
+  assert.partialDeepStrictEqual(localOf({ ...resolve({ flags }) }, false), { until: 'success=0.9,steps=1000000' })
+  for (const [until, fault] of Object.entries({
+    'success=90': '--until success must be a share of episodes above 0 and at most 1, such as 0.9, not "90".',
+    'success=0.9,solved': '--until takes either solved or success=R, not both.',
+    'success=1': '--until success needs is_success in the info of an episode, and CartPole-v1 has none; use --until solved.',
+  }))
+    assert.deepEqual(faults({ flags: { until } }).lines, [fault])
 })
 
 test("actor threads: none unless asked for, as many as asked for, or one for each core but the learner's", () => {

@@ -7,8 +7,10 @@ import subprocess
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
 
 import grapevine
+import gymnasium
 import numpy as np
 import torch
 from grapevine import sb3
@@ -75,6 +77,22 @@ class Callback(WithPeers):
     def callback(self, name="a", **options):
         self.addCleanup(_idle.release)
         return sb3.Swarm(**self.options(name, **{"verbose": 0, "every": 0.0, **options}))
+
+    def test_the_last_infos_of_episodes_become_metrics(self):
+        class Reporting(gymnasium.Wrapper):
+            def step(self, action):
+                *result, _ = self.env.step(action)
+                return *result, {"is_success": np.True_, "cost": torch.tensor([2.5]), "path": np.zeros(3), "nan": np.nan}
+
+        env = make_vec_env("CartPole-v1", 2, wrapper_class=Reporting)
+        events = []
+        model = quiet(PPO("MlpPolicy", env, n_steps=64, batch_size=64, n_epochs=1, **small(1)))
+        watching = Watching(lambda: None)
+        end = time.monotonic() + MIXING_SECONDS
+        watching._on_step = lambda: not any("info" in event for event in events) and time.monotonic() < end
+        with mock.patch.object(grapevine.Swarm, "_event", lambda _, event: events.append(event)):
+            model.learn(10**9, callback=[self.callback(), watching])
+        self.assertIn((1, {"cost": 2.5}), [(event.get("successRate"), event.get("info")) for event in events])
 
     def test_a_second_model_joins_and_every_tensor_is_averaged_target_networks_too(self):
         # Nothing is learned and no target network is updated, so only a mix changes a tensor.

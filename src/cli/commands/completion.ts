@@ -43,7 +43,7 @@ export async function knownValues(program: Command): Promise<Values> {
     '--env': listEnvironments().map(({ id }) => id),
     '--algo': ALGORITHMS,
     '--engine': ENGINE_NAMES,
-    '--until': ['solved', 'steps=', 'minutes='],
+    '--until': ['solved', 'success=', 'steps=', 'minutes='],
   }
 }
 

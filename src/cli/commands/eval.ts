@@ -1,8 +1,10 @@
 /** `grapevine eval PATH`: plays whole episodes with a trained policy. */
 import { basename, dirname, resolve } from 'node:path'
 import type { Engine } from '../../engines/engine.ts'
+import { infoMetrics } from '../../envs/infos/metrics.ts'
 import type { EvaluationOptions } from '../../learn/evaluate/evaluate.ts'
 import { harmless, mean as shownMean } from '../../observe/format.ts'
+import { infoTexts, successText } from '../../observe/terminal/info-text.ts'
 import { interruptible } from '../../platform/node/interrupts.ts'
 import type { Importance } from '../../ports/play.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
@@ -56,7 +58,7 @@ export const addEval: AddCommand = (program, { io }, finish) => {
     ])
     await warnOfStatistics(policy, io.err)
     const engine = await createEngine(await registerSavedNetwork(policy.facts.network, network ?? null), { deterministic: true })
-    const { returns, lengths, mean, deviation, sampled } =
+    const { returns, lengths, mean, deviation, sampled, ...metrics } =
       swarm?.evaluation ?? (await hinted(() => interruptible(() => evaluatePolicy(policy, engine, play))))
     const parts = explain === true ? await explained(policy, engine, play) : null
     if (gif !== undefined) await writeGif(policy, engine, { deterministic, seed }, gif)
@@ -71,10 +73,12 @@ export const addEval: AddCommand = (program, { io }, finish) => {
       ...how,
       mean,
       deviation,
+      ...infoMetrics(metrics),
       ...(differences.length === 0 ? {} : { differences }),
       ...(swarm === null ? {} : { peers: swarm.peers }),
     }
-    const text = `${harmless(environment.id)}, version ${version}, from ${policy.from}: mean return ${shownMean(mean)} ± ${shownMean(deviation)} over ${episodes} episodes with ${sampled ? 'sampled actions' : 'greedy actions'}`
+    const result = `${harmless(environment.id)}, version ${version}, from ${policy.from}: mean return ${shownMean(mean)} ± ${shownMean(deviation)} over ${episodes} episodes with ${sampled ? 'sampled actions' : 'greedy actions'}`
+    const text = [[result, ...successText(metrics)].join('; '), ...infoTexts(metrics).map((line) => `  info/${line}`)].join('\n')
     const all = { ...report, returns: [...returns], lengths: [...lengths], ...(parts === null ? {} : { parts }) }
     io.out.write(json ? `${JSON.stringify(all)}\n` : `${swarm?.table ?? ''}${text}\n${parts === null ? '' : ranking(parts)}`)
     finish(DONE)

@@ -13,7 +13,7 @@ import { readTextFile } from '../../platform/node/text-file.ts'
 import { earlyOptions } from '../../settings/assignments.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { wholeNumber } from '../../settings/values.ts'
-import { type Cell, type CellResult, nameOf, planCell } from '../../sim/compare/cell.ts'
+import { type Cell, type CellResult, measureOf, nameOf, planCell } from '../../sim/compare/cell.ts'
 import { panelsOf } from '../../sim/compare/curves.ts'
 import { type Given, gridOf } from '../../sim/compare/grid.ts'
 import { commonTitle, goalOf, heldAt } from '../../sim/compare/groups.ts'
@@ -82,13 +82,16 @@ export async function compare(given: Given, command: string, { io }: Pick<Contex
   const held = goalOf(results, solved)
   const title = commonTitle(results)
   say(
-    `\n${title}\nThousand environment steps per peer to reach and sustain a mean return of ${mean(held)}${held === solved ? '' : REACHED}: medians\n`,
+    `\n${title}\nThousand environment steps per peer to reach and sustain a mean ${measureOf(results)} of ${mean(held)}${held === solved ? '' : REACHED}: medians\n`,
   )
   say(comparisonTable(results.map((result) => heldAt(result, held))))
   say(`\n${command}`)
   if (given.csv !== undefined) await writeFile(String(given.csv), comparisonCsv(results))
   if (given.svg !== undefined)
-    await writeFile(String(given.svg), drawPicture({ title, panels: panelsOf(results), threshold: solved, command }))
+    await writeFile(
+      String(given.svg),
+      drawPicture({ title, panels: panelsOf(results), threshold: solved, measure: measureOf(results), command }),
+    )
   return code
 }
 
@@ -120,9 +123,11 @@ function impossible(peer: PeerSettings): GrapevineError | null {
   }
 }
 
-function told({ cell: { nodes, seed }, sustained, steps, finalReturn }: CellResult): string {
-  const end = sustained === null ? `return ${mean(finalReturn)} after ${compact(steps)}` : `sustained after ${compact(sustained)}`
-  return `${plural(nodes, 'peer')}, seed ${seed}: ${end} steps of each`
+function told(result: CellResult): string {
+  const { cell, sustained, steps, finalReturn } = result
+  const end =
+    sustained === null ? `${measureOf([result])} ${mean(finalReturn)} after ${compact(steps)}` : `sustained after ${compact(sustained)}`
+  return `${plural(cell.nodes, 'peer')}, seed ${cell.seed}: ${end} steps of each`
 }
 
 /** What files hold is a part of each run, so that a changed one makes others. */

@@ -2,8 +2,9 @@
 import { stat } from 'node:fs/promises'
 import { fetchSwarmPolicies } from '../../daemon/swarm-policies.ts'
 import { createEngine } from '../../engines/create.ts'
+import { infoMetrics } from '../../envs/infos/metrics.ts'
 import type { EvaluationOptions } from '../../learn/evaluate/evaluate.ts'
-import { count, duration, harmless, mean, peerLabel, plural } from '../../observe/format.ts'
+import { count, duration, harmless, mean, peerLabel, percent, plural } from '../../observe/format.ts'
 import { table } from '../../observe/terminal/status-text.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { interruptible } from '../../platform/node/interrupts.ts'
@@ -11,13 +12,14 @@ import { registerSavedNetwork } from '../../platform/node/modules/own-network.ts
 import { evaluatePolicy, type PolicyEvaluation } from '../../policies/evaluate-policy.ts'
 import type { EnvironmentChoice } from '../../policies/files/played-environment.ts'
 import { loadKeptPolicies, type SavedPolicy } from '../../policies/files/saved-policy.ts'
+import type { InfoMetrics } from '../../ports/info.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Output } from '../io.ts'
 import type { RunAt } from '../runs/choice.ts'
 import { hinted, reportedPlay, savedPolicy } from './saved.ts'
 
 /** One peer, as `--json` gives it; the numbers are null where there is no policy of it. */
-interface PeerResult {
+interface PeerResult extends InfoMetrics {
   readonly peer: string
   readonly name: string | null
   /** `kept`: from an earlier fetch, `ageSeconds` ago. */
@@ -78,7 +80,7 @@ export async function bestOfSwarm(
     const played = policy === null ? null : { ...policy, facts: { ...policy.facts, environment } }
     const evaluation = played === null ? null : await hinted(() => interruptible(() => evaluatePolicy(played, engine, how)))
     const numbers = { version: policy?.facts.version ?? null, mean: evaluation?.mean ?? null, deviation: evaluation?.deviation ?? null }
-    results.push({ policy, played, evaluation, row: { ...entry, ...numbers } })
+    results.push({ policy, played, evaluation, row: { ...entry, ...numbers, ...infoMetrics(evaluation ?? {}) } })
   }
   // A tie goes to the policy that has learned more.
   results.sort(({ row: a }, { row: b }) => rank(b) - rank(a) || (b.version ?? -1) - (a.version ?? -1))
@@ -94,13 +96,22 @@ function rank({ mean: value }: PeerResult): number {
 }
 
 function tableOf(peers: readonly PeerResult[]): string {
+  const ofSuccess = <T>(cell: T) => (peers.some(({ successRate }) => successRate !== undefined) ? [cell] : [])
   const rows = peers.map((row) => {
     const { peer: id, name } = row
     const isShared = name !== null && peers.filter((other) => other.name === name).length > 1
     const label = peerLabel({ id, name: name ?? undefined }) + (isShared ? ` ${peerLabel({ id })}` : '')
-    return [label, count(row.version), row.mean === null ? '-' : `${mean(row.mean)} ± ${mean(row.deviation)}`, sourceText(row)]
+    const returned = row.mean === null ? '-' : `${mean(row.mean)} ± ${mean(row.deviation)}`
+    return [
+      label,
+      count(row.version),
+      returned,
+      ...ofSuccess(row.successRate === undefined ? '-' : percent(row.successRate)),
+      sourceText(row),
+    ]
   })
-  return `${table([['PEER', 'VERSION', 'RETURN', 'POLICY'], ...rows], [false, true, true, false]).join('\n')}\n`
+  const head = ['PEER', 'VERSION', 'RETURN', ...ofSuccess('SUCCESS'), 'POLICY']
+  return `${table([head, ...rows], [false, true, true, ...ofSuccess(true), false]).join('\n')}\n`
 }
 
 function sourceText({ source, ageSeconds, problem }: PeerResult): string {

@@ -3,7 +3,8 @@
  *
  *   -> {"command":"act","observation":[0.1,0.2]}               and with "reward" what the last action earned, with "mask" which choices are allowed
  *   <- {"ok":true,"result":2}
- *   -> {"command":"end","reward":1}                            and with "truncated":true time was up, with "observation" what is seen at the end
+ *   -> {"command":"end","reward":1}                            and with "truncated":true time was up, with "observation" what is seen at the end,
+ *                                                              with "info" metrics such as {"is_success":true}
  *   <- {"ok":true,"result":null}
  */
 import { TellingAgent } from '../../platform/node/agents/agent.ts'
@@ -34,9 +35,9 @@ export function agentCommands(modules: readonly OwnModule[]): ControlHandlers {
       await task!.episodes.waitInTurns()
       return listed(agent.act(observation, { reward, mask }))
     },
-    end({ observation, reward, truncated = false }, caller) {
+    end({ observation, reward, info, truncated = false }, caller) {
       if (typeof truncated !== 'boolean') throw new GrapevineError('usage', 'local', '"truncated" is true or false.')
-      agentOf(caller).end({ observation, reward, truncated })
+      agentOf(caller).end({ observation, reward, info, truncated })
     },
   }
 }

@@ -3,6 +3,7 @@ import type { Peer } from '../../peer/peer.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Until } from '../../settings/settings.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { type Ends, successWatch } from './success-goal.ts'
 
 const GIB = 1_073_741_824
 
@@ -21,7 +22,7 @@ export function identityInUse(): GrapevineError {
 
 /** Then what the learner knows is worth a last checkpoint. */
 export function learnerIsWell(error: unknown): boolean {
-  return error instanceof GrapevineError && ['out_of_memory', 'identity_in_use'].includes(error.code)
+  return error instanceof GrapevineError && ['out_of_memory', 'identity_in_use', 'no_success'].includes(error.code)
 }
 
 /** Another daemon has taken the data folder over. */
@@ -29,12 +30,13 @@ export function isFolderLost(error: unknown): boolean {
   return error instanceof GrapevineError && error.code === 'data_dir_lost'
 }
 
-/** Calls `stop` at the first that comes: the task is solved, some minutes are over, some steps of its own are made. The returned function ends the watch. */
-export function watchUntil(until: Until, clock: Clock, peer: Peer, stop: (reason: string) => void): () => void {
+/** Calls `stop` at the first that comes: the task is solved, a success rate is reached, some minutes are over, some steps of its own are made. The returned function ends the watch. */
+export function watchUntil(until: Until, clock: Clock, peer: Peer, { stop, ...others }: Ends): () => void {
   const { learner } = peer.run
   const { steps, minutes }: { readonly kind: string; readonly steps?: number; readonly minutes?: number } = until
   const ends: (() => void)[] = []
   if (until.kind === 'solved') ends.push(learner.onProgress((progress) => progress.solved !== null && stop('solved')))
+  if (until.kind === 'success') ends.push(learner.onProgress(successWatch(until.rate, learner.progress(), { stop, ...others })))
   if (minutes !== undefined) ends.push(clock.after(minutes * 60_000, () => stop(`reached ${minutes} minutes`)))
   if (steps !== undefined) {
     // In the middle of the last rollout its update is still to come: the learner holds after it.

@@ -3,6 +3,7 @@
  * of their event loop, because a loop that runs by itself may leave it none, and a learner waits in the middle of a step.
  */
 import { BroadcastChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
+import type { EpisodeInfo } from '../../ports/info.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
 
 /** Words that both share: steps that the program told, those that the learner took, and whether it rests (1). */
@@ -21,6 +22,8 @@ export interface Told {
   readonly mask: Uint8Array | null
   readonly reward: number
   readonly over: 'terminated' | 'truncated' | null
+  /** Of an episode that is over. */
+  readonly info?: EpisodeInfo | undefined
   /** As learners sample it. */
   readonly action: ArrayLike<number>
 }

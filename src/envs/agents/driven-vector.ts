@@ -3,6 +3,7 @@
  * already, so `taken` says what they did. A step waits until there is one more, however long that takes.
  */
 
+import type { EpisodeInfo } from '../../ports/info.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { choicesOf, sampleAction } from '../spaces.ts'
@@ -19,6 +20,7 @@ export class DrivenVector implements VectorEnvironment {
   /** What is seen now; null: the beginning of an episode that no agent acts in. */
   #now: Told | null = null
   #beginning: Float32Array = new Float32Array(0)
+  #finalInfo: EpisodeInfo | undefined
 
   /** `line`: null where nothing is learned, so that only the spaces count. Throws `usage` for several rows. */
   constructor(rows: number, observationSpace: BoxSpace, actionSpace: Space, masked: boolean, line: Line | null) {
@@ -53,6 +55,7 @@ export class DrivenVector implements VectorEnvironment {
     const cut = { observation: this.#beginning, mask: null, reward: 0, over: 'truncated', action: [] } as const
     let now: Told = this.#now === null ? cut : inbox.next()
     const { reward, over, observation, mask } = now
+    this.#finalInfo = now.info
     out.rewards[0] = reward
     out.terminated[0] = over === 'terminated' ? 1 : 0
     out.truncated[0] = over === 'truncated' ? 1 : 0
@@ -64,6 +67,10 @@ export class DrivenVector implements VectorEnvironment {
     this.#now = now
     out.observations.set(now.observation)
     allow(this.actionMasks?.observations, now.mask)
+  }
+
+  finalInfo(): EpisodeInfo | undefined {
+    return this.#finalInfo
   }
 
   close(): void {

@@ -3,10 +3,14 @@
  * and checks alike. With several agents an episode is that of their environment: its length counts the environment's steps, and its return is the
  * mean over the agents that took part. Nothing is allocated per step.
  */
+import type { EpisodeInfo } from '../../ports/info.ts'
 import type { TeamStep } from '../types.ts'
 
 /** `row`: the first of the environment whose episode ended. */
-export type EpisodeEnd = (row: number, episodeReturn: number, length: number) => void
+export type EpisodeEnd = (row: number, episodeReturn: number, length: number, info?: EpisodeInfo) => void
+
+/** The info of the episode that a step ended in one of its rows. */
+export type FinalInfo = (row: number) => EpisodeInfo | undefined
 
 export class RunningEpisodes {
   /** [rows] */
@@ -25,7 +29,7 @@ export class RunningEpisodes {
   }
 
   /** One step of the rows from `first` on, as many as there are rewards; `team`: where they are agents. */
-  add(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array, team?: TeamStep, first = 0): void {
+  add(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array, team?: TeamStep, finalInfo?: FinalInfo, first = 0): void {
     const agents = team?.agents ?? 1
     for (let at = 0; at < rewards.length; at += agents) {
       for (let i = at; i < at + agents; i++) {
@@ -38,7 +42,7 @@ export class RunningEpisodes {
       const episodeReturn = this.returnOf(row, agents)
       const length = this.lengths[row]!
       this.forget(row, agents)
-      this.#ended(row, episodeReturn, length)
+      this.#ended(row, episodeReturn, length, finalInfo?.(at))
     }
   }
 

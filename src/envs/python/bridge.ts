@@ -5,8 +5,10 @@
  */
 import { writeSync } from 'node:fs'
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads'
+import type { EpisodeInfo } from '../../ports/info.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { besideOthers, hasIndex } from '../indexed.ts'
+import { readInfo } from '../infos/read.ts'
 import type { Picture } from '../picture.ts'
 import { WORKER } from './files.ts'
 import { HEADER_BYTES, KIND, newFrame, setSequence } from './frames.ts'
@@ -54,6 +56,8 @@ export interface LaneAnswer {
 export class Bridge {
   /** Where the actions of the next step go: Int32Array [n] of a discrete space, Float32Array [n, a] of a box. */
   readonly actions: Int32Array | Float32Array
+  /** [n] The last info of each episode that the last step of its lane, or a reset since, has ended; without autoreset, the info of that step. */
+  readonly infos: (EpisodeInfo | undefined)[]
   readonly #plan: BridgePlan
   readonly #answers: readonly (readonly [LaneAnswer, LaneAnswer])[]
   readonly #patienceMs: number
@@ -84,6 +88,7 @@ export class Bridge {
     const { lanes, shared, description, options } = plan
     this.#plan = plan
     this.#tell = tell
+    this.infos = Array(plan.count).fill(undefined)
     const numbers = (plan.count * plan.actionBytesPerRow) / 4
     this.actions = description.action.kind === 'discrete' ? new Int32Array(shared, 0, numbers) : new Float32Array(shared, 0, numbers)
     this.#answers = lanes.map((lane) => [answerOf(plan, lane, 0), answerOf(plan, lane, 1)])
@@ -122,6 +127,7 @@ export class Bridge {
     if (this.#begun[lane] === 1) return
     const { lanes, shared, actionBytesPerRow } = this.#plan
     const { first, layout, words } = lanes[lane]!
+    this.infos.fill(undefined, first, first + layout.count)
     Atomics.store(words, WRITING, 1)
     const isReady = this.#over === null && Atomics.compareExchange(words, STATE, READY, BUSY) === READY
     if (isReady) {
@@ -268,6 +274,7 @@ export class Bridge {
       const notice = packet.message as BridgeNotice
       if (notice.kind === 'failed') return new GrapevineError(notice.code, 'local', notice.message, notice.data)
       if (notice.kind === 'drawn') this.#drawn = notice.drawn
+      else if (notice.kind === 'info') this.infos[notice.row] = readInfo(notice.info)
       else this.#tell(notice.message)
     }
     return null

@@ -27,11 +27,8 @@ export class ChildFailure extends Error {
   }
 }
 
-/** An episode that was lost, and the environment made anew; `row` counts from the first of the child, `reason` continues "it ...". */
-export interface RowFault {
-  readonly row: number
-  readonly reason: string
-}
+/** An episode that was lost, and the environment made anew (`reason` continues "it ..."), or one that ended with an `info`. `row` counts from the first of the child. */
+export type RowNotice = { readonly row: number } & ({ readonly reason: string } | { readonly info: unknown })
 
 /** Rows that answer a step which the caller wrote to the child itself. */
 export interface Steps {
@@ -56,7 +53,7 @@ interface Request {
 export class PythonChild {
   readonly #id: string
   readonly #python: string
-  readonly #onFault: (fault: RowFault) => void
+  readonly #onNotice: (notice: RowNotice) => void
   readonly #steps: Steps
   /** Where requests are written; null: to the stream of the process. */
   #requests: number | null
@@ -83,13 +80,13 @@ export class PythonChild {
   #over: Error | null = null
 
   /**
-   * `id` is how the person named the task, for messages; `onFault` hears of lost episodes before the answer that shows them. What the task prints is
+   * `id` is how the person named the task, for messages; `onNotice` hears of episodes before the answer that shows them. What the task prints is
    * shown where it is the person's own.
    */
-  constructor(id: string, python: string, started: Started, isOwn: boolean, onFault: (fault: RowFault) => void, steps: Steps) {
+  constructor(id: string, python: string, started: Started, isOwn: boolean, onNotice: (notice: RowNotice) => void, steps: Steps) {
     this.#id = id
     this.#python = python
-    this.#onFault = onFault
+    this.#onNotice = onNotice
     this.#steps = steps
     this.#process = started.process
     this.#requests = started.requests
@@ -279,9 +276,9 @@ export class PythonChild {
       return
     }
     if (header.kind === KIND.notice) {
-      const fault = readJson(payload) as RowFault | undefined
-      if (fault === undefined) this.#end(new ChildFailure('reported a fault with text that is not JSON'))
-      else this.#onFault(fault)
+      const notice = readJson(payload) as RowNotice | undefined
+      if (notice === undefined) this.#end(new ChildFailure('reported a fault with text that is not JSON'))
+      else this.#onNotice(notice)
       return
     }
     if (header.kind === KIND.failed) {

@@ -12,7 +12,7 @@ import {
   ENVIRONMENT_FAULTS_MAX,
   ENVIRONMENT_RECOVERED_STEPS,
 } from '../limits.ts'
-import { ChildFailure, PythonChild } from './child.ts'
+import { ChildFailure, PythonChild, type RowNotice } from './child.ts'
 import { endLost, finalsAgree, HEADER_BYTES, KIND, keepRow, newFrame, renderFrame, resetFrame } from './frames.ts'
 import { type Started, startWorker } from './life/start.ts'
 import { FAILURES_MAX, RECOVERED_STEPS } from './limits.ts'
@@ -29,6 +29,8 @@ const SEED_STRIDE = 0x9e3779b1
 export interface LaneOwner {
   /** A sentence for each lost episode, and before a child is started again. */
   lost(message: string): void
+  /** The last info of an episode in a row of the vector. */
+  info(row: number, info: unknown): void
   /** The step that the caller wrote is answered. */
   stepped(): void
   /** The child is lost while no request of the thread is under way: in a step that the caller wrote, or in none. */
@@ -169,8 +171,7 @@ export class Lane {
       options.python,
       await this.#starting,
       'file' in task || 'module' in task,
-      ({ row, reason }) =>
-        this.#owner.lost(`Environment ${this.#lane.first + row} of ${id} ${reason}; it was recreated and its episode was cut.`),
+      (notice) => this.#pass(notice),
       {
         target: (sequence) => {
           const number = (Atomics.load(this.#lane.words, ANSWERED) + 1) | 0
@@ -209,6 +210,12 @@ export class Lane {
     throw new GrapevineError('environment_failed', 'local', `${id} has other spaces than it had a moment ago; correct the environment.`, {
       id,
     })
+  }
+
+  #pass(notice: RowNotice): void {
+    const row = this.#lane.first + notice.row
+    if ('info' in notice) this.#owner.info(row, notice.info)
+    else this.#owner.lost(`Environment ${row} of ${this.#plan.id} ${notice.reason}; it was recreated and its episode was cut.`)
   }
 
   /** The step that the caller wrote is answered in the next slot. */

@@ -14,7 +14,7 @@ import type { BridgeOptions } from './tasks/options.ts'
 
 /** Control words. PULSE changes whenever there is news: an answer, or a child that is started again (its deadline begins anew). */
 export const PULSE = 0
-/** Changes with everything that is told on the port: a failure, an episode that was lost, a child that was started again, a picture. */
+/** Changes with everything that is told on the port: a failure, an episode that was lost, a child that was started again, an info, a picture. */
 export const TOLD = 1
 const CONTROL_WORDS = 2
 
@@ -55,6 +55,7 @@ export type BridgeRequest =
 export type BridgeNotice =
   | { readonly kind: 'failed'; readonly code: string; readonly message: string; readonly data: Readonly<Record<string, unknown>> }
   | { readonly kind: 'lost'; readonly message: string }
+  | { readonly kind: 'info'; readonly row: number; readonly info: unknown }
   | { readonly kind: 'drawn'; readonly drawn: Drawn }
 
 /** What a row looks like, or why that cannot be seen ("raised ..."). */

@@ -60,6 +60,7 @@ class Server {
         this.#tell({ kind: 'lost', message })
         pulse(plan)
       },
+      info: (row, info) => this.#tell({ kind: 'info', row, info }),
       stepped: () => this.#settle(),
       broken: (error) => void this.#mend(error),
       alive: () => {

@@ -1,4 +1,4 @@
-/** The scalar form of a bridged environment, without time limit. `info` has the action mask, where there is one; what else Python tells beside the step stays there. */
+/** The scalar form of a bridged environment, without time limit. `info` has the action mask, where there is one, and after a step what `readInfo` keeps. */
 import { blankObservation } from '../agents/team-rows.ts'
 import { episodeOver } from '../builtin/rows.ts'
 import type { Picture } from '../picture.ts'
@@ -51,7 +51,8 @@ export class BridgeSingle implements Environment {
     const terminated = answer.terminated[0] === 1
     const truncated = answer.truncated[0] === 1
     if (terminated || truncated) this.#phase = 'over'
-    return { ...this.#seen(), reward: answer.rewards[0]!, terminated, truncated }
+    const { observation, info } = this.#seen()
+    return { observation, reward: answer.rewards[0]!, terminated, truncated, info: { ...this.#bridge.infos[0], ...info } }
   }
 
   close(): void {
@@ -80,7 +81,14 @@ export class BridgeSingle implements Environment {
     if (over) this.#phase = 'over'
     const { observation, info } = this.#seen((agent) => absent[agent] === 1 && team.present[agent] === 0)
     const reward = answer.rewards.reduce((sum, value) => sum + value, 0)
-    return { observation, reward, terminated: over && !cut, truncated: cut, info: { ...info, rewards: team.rewards }, team }
+    return {
+      observation,
+      reward,
+      terminated: over && !cut,
+      truncated: cut,
+      info: { ...this.#bridge.infos[0], ...info, rewards: team.rewards },
+      team,
+    }
   }
 
   #seen(seesNothing: (agent: number) => boolean = () => false): Pick<StepResult, 'observation' | 'info'> {

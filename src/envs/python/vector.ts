@@ -1,4 +1,5 @@
 /** The vector form of a bridged environment. What is not finite never comes this far: it cost its episode in Python. */
+import type { EpisodeInfo } from '../../ports/info.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { endAbsentSteps, teamRows } from '../agents/team-rows.ts'
 import type { Picture } from '../picture.ts'
@@ -79,6 +80,10 @@ export class BridgeVector implements VectorEnvironment {
     this.#bridge.step()
     for (let lane = 0; lane < this.#bridge.lanes; lane++) this.#readStep(this.#bridge.answer(lane), out, 0)
     if (this.team !== undefined) endAbsentSteps(this.team, out)
+  }
+
+  finalInfo(row: number): EpisodeInfo | undefined {
+    return this.#bridge.infos[row]
   }
 
   close(): void {

@@ -1,6 +1,8 @@
 /** The vector form of any environment: `count` of them stepped one after another, with same-step autoreset. */
+import type { EpisodeInfo } from '../../ports/info.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { endAbsentSteps, teamRows } from '../agents/team-rows.ts'
+import { readInfo } from '../infos/read.ts'
 import { checkActions, choicesOf, sizeOf } from '../spaces.ts'
 import type {
   ActionMasks,
@@ -49,6 +51,9 @@ class SinglesVector implements VectorEnvironment {
   readonly #width: number
   readonly #actionWidth: number
   readonly #masked: () => boolean
+  /** Of each single: the info of its last step, and a copy of that with which its last episode ended, because `reset` may write into it. */
+  readonly #infos: (StepResult['info'] | undefined)[]
+  readonly #finalInfos: (EpisodeInfo | undefined)[]
   #masks: ActionMasks | undefined
   #begun = false
   /** Whether somebody was told that there are no masks. */
@@ -66,6 +71,8 @@ class SinglesVector implements VectorEnvironment {
     this.#width = this.#agents * sizeOf(first.observationSpace)
     this.#actionWidth = this.#agents * sizeOf(first.actionSpace)
     this.#masked = masked
+    this.#infos = singles.map(() => undefined)
+    this.#finalInfos = singles.map(() => undefined)
   }
 
   get actionMasks(): ActionMasks | undefined {
@@ -85,6 +92,7 @@ class SinglesVector implements VectorEnvironment {
     for (const [i, single] of this.#singles.entries()) {
       const result = single.step(this.#actionOf(actions, i))
       const over = result.terminated || result.truncated
+      this.#infos[i] = result.info
       if (team === undefined) {
         out.rewards[i] = result.reward
         out.terminated[i] = result.terminated ? 1 : 0
@@ -101,6 +109,10 @@ class SinglesVector implements VectorEnvironment {
     for (const [i, single] of this.#singles.entries()) if (flags[i * this.#agents] === 1) this.#begin(single, i, observations, {})
   }
 
+  finalInfo(row: number): EpisodeInfo | undefined {
+    return this.#finalInfos[row / this.#agents]
+  }
+
   close(): void {
     const errors: unknown[] = []
     for (const single of this.#singles) {
@@ -114,6 +126,8 @@ class SinglesVector implements VectorEnvironment {
   }
 
   #begin(single: Environment, i: number, observations: Float32Array, options: { readonly seed?: number }): void {
+    this.#finalInfos[i] = readInfo(this.#infos[i])
+    this.#infos[i] = undefined
     this.#show(single.reset(options), i, observations)
   }
 

@@ -19,6 +19,7 @@ export function mendedVector(make: () => VectorEnvironment, id: string, tell: (m
       ? { saveState: () => mending.inner.saveState!(), restoreState: (bytes: Uint8Array) => mending.inner.restoreState!(bytes) }
       : {},
     first.taken === undefined ? {} : { taken: (actions: Int32Array | Float32Array) => mending.inner.taken!(actions) },
+    first.finalInfo === undefined ? {} : { finalInfo: (row: number) => (mending.isNew ? undefined : mending.inner.finalInfo!(row)) },
     first.render === undefined ? {} : { render: (row: number) => mending.inner.render!(row) },
     first.restart === undefined
       ? {}
@@ -37,6 +38,8 @@ class MendedVector implements VectorEnvironment {
   readonly actionMasks?: ActionMasks
   readonly team?: TeamRows
   inner: VectorEnvironment
+  /** Whether `inner` has replaced another and made no step yet. */
+  isNew = false
   readonly #make: () => VectorEnvironment
   readonly #tell: (message: string) => void
   readonly #patience: Patience
@@ -79,6 +82,7 @@ class MendedVector implements VectorEnvironment {
   step(actions: Int32Array | Float32Array, out: VectorBuffers): void {
     try {
       refusePromise(this.inner.step(actions, out), 'step()')
+      this.isNew = false
       for (const reward of out.rewards) requireNumber('reward', reward)
       this.#see(out.observations)
       this.team?.absent.set(this.inner.team!.absent)
@@ -125,6 +129,7 @@ class MendedVector implements VectorEnvironment {
       this.#tell(told)
       try {
         this.inner = this.#make()
+        this.isNew = true
         this.inner.reset(this.#patience.freshSeed(this.#seed), observations)
         const { finalObservations } = this.actionMasks ?? {}
         const last = finalObservations?.slice()

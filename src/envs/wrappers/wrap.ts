@@ -89,7 +89,7 @@ function forNetworks(space: BoxSpace): BoxSpace {
 
 /** The methods of an environment that may be a class instance, whose methods a spread leaves behind. */
 function bound(environment: VectorEnvironment): VectorEnvironment {
-  const { actionMasks, team, begin, taken, ignore, restart, saveState, restoreState, render } = environment
+  const { actionMasks, team, begin, taken, finalInfo, ignore, restart, saveState, restoreState, render } = environment
   return {
     count: environment.count,
     observationSpace: environment.observationSpace,
@@ -101,6 +101,7 @@ function bound(environment: VectorEnvironment): VectorEnvironment {
     ...(team === undefined ? {} : { team }),
     ...(begin === undefined ? {} : { begin: begin.bind(environment) }),
     ...(taken === undefined ? {} : { taken: taken.bind(environment) }),
+    ...(finalInfo === undefined ? {} : { finalInfo: finalInfo.bind(environment) }),
     ...(ignore === undefined ? {} : { ignore: ignore.bind(environment) }),
     ...(restart === undefined ? {} : { restart: restart.bind(environment) }),
     ...(saveState === undefined ? {} : { saveState: saveState.bind(environment) }),

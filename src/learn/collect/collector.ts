@@ -7,6 +7,8 @@
  */
 
 import type { Arena, EngineNetwork } from '../../engines/engine.ts'
+import type { FinalInfo } from '../../envs/agents/running-episodes.ts'
+import { readInfo } from '../../envs/infos/read.ts'
 import { sizeOf } from '../../envs/spaces.ts'
 import type { TeamStep } from '../../envs/types.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
@@ -22,7 +24,7 @@ import type { TrainingVector } from './lanes.ts'
 
 /** Counts steps and episodes: one call per step of all environments. */
 export interface EpisodeRecord {
-  record(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array, team?: TeamStep): void
+  record(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array, team?: TeamStep, finalInfo?: FinalInfo): void
 }
 
 export interface CollectorOptions {
@@ -169,8 +171,8 @@ export class Collector {
     let done = steps.length
     for (const { at } of this.#parts) done = Math.min(done, at)
     for (let t = from; t < done; t++) {
-      const { rawRewards, out, team } = steps[t]!
-      this.#options.episodes?.record(rawRewards, out.terminated, out.truncated, team)
+      const { rawRewards, out, team, finalInfo } = steps[t]!
+      this.#options.episodes?.record(rawRewards, out.terminated, out.truncated, team, finalInfo)
     }
     return done
   }
@@ -211,7 +213,9 @@ export class Collector {
     team?.absent.set(environment.team!.absent)
     team?.over.set(environment.team!.over)
     const before = into.finalRows.length
-    keepFinals(step, environment, into, (part.at % steps) * environments + first)
+    const row = (part.at % steps) * environments + first
+    keepFinals(step, environment, into, row)
+    if (environment.finalInfo !== undefined) keepInfos(step, environment, into, row)
     if (into.finalRows.length > before) {
       this.#policy.bootstrap?.(step, part, before, into.finalRows.length)
       if (values === true) into.finalRows.length = 0
@@ -229,6 +233,14 @@ function keepFinals({ out }: ExperienceStep, { actionMasks }: WrappedVector, int
     const place = into.finalRows.push(first + row) - 1
     copyRow(out.finalObservations, row, into.finalObservations, place, into.shape.observationSize)
     if (into.finalMasks !== null) copyRow(actionMasks!.finalObservations, row, into.finalMasks, place, into.shape.maskSize!)
+  }
+}
+
+function keepInfos({ out, team }: ExperienceStep, environment: WrappedVector, into: Experience, first: number): void {
+  for (let row = 0; row < environment.count; row += team?.agents ?? 1) {
+    if ((team?.over[row] ?? out.terminated[row]! | out.truncated[row]!) === 0) continue
+    const info = readInfo(environment.finalInfo!(row))
+    if (info !== undefined) into.finalInfos.set(first + row, info)
   }
 }
 

@@ -1,10 +1,12 @@
 /**
- * Environment steps and finished training episodes of one peer: raw returns and lengths of the last 100, and when they first solved the task.
+ * Environment steps and finished training episodes of one peer: raw returns, lengths and infos of the last 100, and when they first solved the task.
  * With several agents an episode is that of their environment, and each agent's row counts as a step. One record per vector step; nothing is allocated.
  */
 
-import { RunningEpisodes } from '../../envs/agents/running-episodes.ts'
+import { type FinalInfo, RunningEpisodes } from '../../envs/agents/running-episodes.ts'
+import { InfoTable, infoTableBytes } from '../../envs/infos/table.ts'
 import type { TeamStep } from '../../envs/types.ts'
+import type { EpisodeInfo, TrainingInfo } from '../../ports/info.ts'
 import type { LearnerState } from '../../ports/learner.ts'
 import { ABSURD_RETURN_RATIO, ABSURD_THRESHOLD_RATIO, EPISODE_WINDOW, MAX_ABSURD_RETURNS } from '../limits.ts'
 import { requireLength } from '../maths/shapes.ts'
@@ -21,6 +23,8 @@ export class Episodes {
   readonly #running: RunningEpisodes
   readonly #lastReturns = new Float64Array(EPISODE_WINDOW)
   readonly #lastLengths = new Float64Array(EPISODE_WINDOW)
+  /** null until an episode has an info. */
+  #lastInfos: InfoTable | null = null
 
   /** Episodes behind the means so far. */
   #recorded = 0
@@ -28,9 +32,9 @@ export class Episodes {
   /** `environments` rows; `threshold` null: never solved; `counted` [rows]: 1 where returns and lengths enter the means (null: everywhere). */
   constructor(environments: number, threshold: number | null, counted: Uint8Array | null = null) {
     this.#threshold = threshold
-    this.#running = new RunningEpisodes(environments, (row, episodeReturn, length) => {
+    this.#running = new RunningEpisodes(environments, (row, episodeReturn, length, info) => {
       if (counted !== null && counted[row] !== 1) this.finished++
-      else this.recordFinished(episodeReturn, length)
+      else this.recordFinished(episodeReturn, length, info)
     })
   }
 
@@ -44,19 +48,34 @@ export class Episodes {
     return this.#mean(this.#lastLengths)
   }
 
+  /** Metrics from `info` over the same episodes. */
+  get infos(): TrainingInfo {
+    if (this.#lastInfos === null) return {}
+    const { sum, count } = this.#lastInfos.successes()
+    const unreported = Math.min(this.#recorded, EPISODE_WINDOW) - count
+    return { ...this.#lastInfos.means(), ...(count === 0 ? {} : { successes: { count: sum, unreported } }) }
+  }
+
   /** One step of every environment: rewards, terminated and truncated, each one per row. */
-  record(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array, team?: TeamStep): void {
+  record(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array, team?: TeamStep, finalInfo?: FinalInfo): void {
     const rows = this.#running.returns.length
     requireLength('rewards', rewards, rows)
     requireLength('terminated', terminated, rows)
     requireLength('truncated', truncated, rows)
-    this.recordFrom(0, rewards, terminated, truncated, team)
+    this.recordFrom(0, rewards, terminated, truncated, team, finalInfo)
   }
 
   /** One step of the environments from row `first` on, as many as there are rewards. */
-  recordFrom(first: number, rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array, team?: TeamStep): void {
+  recordFrom(
+    first: number,
+    rewards: Float32Array,
+    terminated: Uint8Array,
+    truncated: Uint8Array,
+    team?: TeamStep,
+    finalInfo?: FinalInfo,
+  ): void {
     this.steps += rewards.length
-    this.#running.add(rewards, terminated, truncated, team, first)
+    this.#running.add(rewards, terminated, truncated, team, finalInfo, first)
   }
 
   /** Forgets the episodes that run in the `count` rows from `first` on: their environments began anew. */
@@ -68,6 +87,8 @@ export class Episodes {
   state(fields: StateFields): void {
     fields.array('returns', this.#lastReturns)
     fields.array('lengths', this.#lastLengths)
+    if (fields.restoring) this.#lastInfos = fields.has('infos', infoTableBytes(EPISODE_WINDOW)) ? new InfoTable(EPISODE_WINDOW) : null
+    if (this.#lastInfos !== null) fields.array('infos', this.#lastInfos.bytes)
     fields.numbers(
       'counters',
       () => [this.steps, this.finished, this.#recorded, this.solved?.steps ?? -1, this.solved?.returnMean ?? 0],
@@ -90,11 +111,13 @@ export class Episodes {
   }
 
   /** An episode that was counted elsewhere. */
-  recordFinished(episodeReturn: number, length: number): void {
+  recordFinished(episodeReturn: number, length: number, info?: EpisodeInfo): void {
     this.finished++
     const slot = this.#recorded++ % EPISODE_WINDOW
     this.#lastReturns[slot] = episodeReturn
     this.#lastLengths[slot] = length
+    if (info !== undefined) this.#lastInfos ??= new InfoTable(EPISODE_WINDOW)
+    this.#lastInfos?.set(slot, info)
     if (this.solved !== null || this.#threshold === null || this.#recorded < EPISODE_WINDOW) return
     if ((this.returnMean ?? Number.NEGATIVE_INFINITY) < this.#threshold) return
     const returnMean = soundMean(this.#lastReturns, this.#threshold)

@@ -4,7 +4,9 @@
  */
 
 import type { Arena } from '../../engines/engine.ts'
+import type { FinalInfo } from '../../envs/agents/running-episodes.ts'
 import type { TeamStep, VectorBuffers } from '../../envs/types.ts'
+import type { EpisodeInfo } from '../../ports/info.ts'
 import type { Progress } from '../../ports/learner.ts'
 import type { Actions } from '../networks/heads/head.ts'
 import type { StateFields } from '../state.ts'
@@ -44,6 +46,7 @@ export interface ExperienceStep {
   readonly nextValues: Float32Array
   readonly out: VectorBuffers
   readonly team: TeamStep | undefined
+  readonly finalInfo: FinalInfo
 }
 
 /** Floats of the head, two doubles: version of the policy, and whether its environments begin here. */
@@ -85,7 +88,9 @@ export class Experience {
   /** What the actor's network remembered at the start [B, units]; empty without a memory. */
   readonly memory: Float32Array
   readonly steps: readonly ExperienceStep[]
-  /** All of it. */
+  /** Of the episodes that ended with one, by row. */
+  readonly finalInfos = new Map<number, EpisodeInfo>()
+  /** All of it but those. */
   readonly bytes: Uint8Array
   /** While it is written: the row of each final observation. */
   finalRows: number[] = []
@@ -160,6 +165,7 @@ export class Experience {
         values: perStep(this.values),
         nextValues: perStep(this.nextValues),
         team: agents === undefined ? undefined : { agents, absent: perStep(this.absent!), over: perStep(this.#over!) },
+        finalInfo: (row: number) => this.finalInfos.get(from + row),
         out: {
           observations: observations.subarray((from + environments) * width, (from + environments + count) * width),
           rewards: perStep(this.rewards),
@@ -188,12 +194,15 @@ export class Experience {
     this.#head[0] = version
     this.#head[1] = fresh ? 1 : 0
     this.finalRows.length = 0
+    if (this.finalInfos.size > 0) this.finalInfos.clear()
   }
 
   /** Becomes `other`, which has the same shape. */
   copy(other: Experience): void {
     this.bytes.set(other.bytes)
     this.finalRows = other.finalRows.slice()
+    this.finalInfos.clear()
+    for (const [row, info] of other.finalInfos) this.finalInfos.set(row, info)
   }
 
   /** Brings final observations that were written in any order into that of their rows. */

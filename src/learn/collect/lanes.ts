@@ -41,6 +41,7 @@ export function splitOf(
       reset: (_, observations) => observations.set(own(begun)),
       begin: (actions) => lanes.begin(lane, actions),
       step: (_, out) => lanes.finish(lane, out),
+      ...(inner.finalInfo && { finalInfo: (row: number) => inner.finalInfo!(first + row) }),
       close: () => undefined,
     })
   })

@@ -11,7 +11,8 @@
  */
 
 import type { Arena, Engine, EngineNetwork } from '../../engines/engine.ts'
-import { type EpisodeEnd, RunningEpisodes } from '../../envs/agents/running-episodes.ts'
+import { type EpisodeEnd, type FinalInfo, RunningEpisodes } from '../../envs/agents/running-episodes.ts'
+import { readInfo } from '../../envs/infos/read.ts'
 import type { VectorBuffers } from '../../envs/types.ts'
 import type { Moments } from '../../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
@@ -43,6 +44,7 @@ export class EpisodeRunner {
   readonly #parameters: Arena
   readonly #remembered: Remembered | null
   readonly #out: VectorBuffers
+  readonly #finalInfo: FinalInfo = (row) => readInfo(this.environment.finalInfo?.(row))
 
   /** Takes over the environment and freezes its normalisers. Throws `network_mismatch` when the network's outputs do not fit its actions. */
   constructor(environment: WrappedVector, network: NetworkSpec, engine: Engine, ended: EpisodeEnd) {
@@ -90,7 +92,7 @@ export class EpisodeRunner {
     policy.act(random, actions)
     environment.step(policy.executable(actions), this.#out)
     this.#remembered?.forget(terminated, truncated)
-    this.running.add(environment.rawRewards ?? rewards, terminated, truncated, environment.team)
+    this.running.add(environment.rawRewards ?? rewards, terminated, truncated, environment.team, this.#finalInfo)
   }
 
   dispose(): void {

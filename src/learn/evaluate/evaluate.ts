@@ -11,6 +11,7 @@
 
 import type { Engine } from '../../engines/engine.ts'
 import type { EpisodeEnd } from '../../envs/agents/running-episodes.ts'
+import { InfoTable } from '../../envs/infos/table.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { InfoMetrics } from '../../ports/info.ts'
 import type { NetworkSpec } from '../../ports/learner.ts'
@@ -82,11 +83,14 @@ export class Evaluator {
     const next = Int32Array.of(0, ...end.subarray(0, count - 1))
     const random = deterministic ? null : seededRandom(seed, 'evaluation')
     let left = episodes
-    const finish = (row: number, episodeReturn: number, length: number): void => {
+    let infos = null as InfoTable | null
+    const finish: EpisodeEnd = (row, episodeReturn, length, info) => {
       const i = row / agents
       if (next[i] === end[i]) return
       returns[next[i]!] = episodeReturn
       lengths[next[i]!] = length
+      if (info !== undefined) infos ??= new InfoTable(episodes)
+      infos?.set(next[i]!, info)
       left--
       if (++next[i]! === end[i]) this.#played.fill(1, row, row + agents)
     }
@@ -100,7 +104,7 @@ export class Evaluator {
       yield
     }
     for (let row = 0; row < rows; row += agents) finish(row, running.returnOf(row, agents), running.lengths[row]!)
-    return { returns, lengths, ...summary(returns) }
+    return { returns, lengths, ...summary(returns), ...infos?.means() }
   }
 
   dispose(): void {

@@ -4,6 +4,7 @@
  */
 
 import { createEngine } from '../../engines/create.ts'
+import { infoMetrics } from '../../envs/infos/metrics.ts'
 import { makeVectorEnv } from '../../envs/registry.ts'
 import { wrapFor } from '../../envs/wrappers/channels-first.ts'
 import type { Clock } from '../../ports/clock.ts'
@@ -32,7 +33,12 @@ export function* playBoth(evaluator: Evaluator, replica: ActingReplica, seed: nu
   })
   const deterministic = yield* evaluator.play(replica, options(true))
   const stochastic = evaluator.samples ? yield* evaluator.play(replica, options(false)) : null
-  return { deterministic: deterministic.mean, stochastic: stochastic?.mean ?? null, episodes: EVALUATION_EPISODES }
+  return {
+    deterministic: deterministic.mean,
+    stochastic: stochastic?.mean ?? null,
+    episodes: EVALUATION_EPISODES,
+    ...infoMetrics(deterministic),
+  }
 }
 
 /** In the caller's own thread, a slice at a time between what else it has to do; takes none of the clock's time. */

@@ -38,7 +38,7 @@ export class ReplayFeed {
       for (let i = 0; i < count; i++) transitions.forget(firstRow + i)
     }
     let final = 0
-    for (const { observations, actions, masks, rawRewards, bestQ, actionQ, out, team } of steps) {
+    for (const { observations, actions, masks, rawRewards, bestQ, actionQ, out, team, finalInfo } of steps) {
       const { rewards, terminated, truncated } = out
       for (let i = 0; i < count; i++) {
         if (team?.absent[i] === 1) continue
@@ -47,7 +47,7 @@ export class ReplayFeed {
         transitions.follow(firstRow + i, slot, bestQ[i] ?? 0)
         transitions.act(firstRow + i, actions[i]!, actionQ[i] ?? 0)
       }
-      this.#episodes.recordFrom(firstRow, rawRewards, terminated, truncated, team)
+      this.#episodes.recordFrom(firstRow, rawRewards, terminated, truncated, team, finalInfo)
       for (let i = 0; i < count; i++) {
         if (team?.absent[i] === 1) continue
         if (!Number.isFinite(rewards[i]!)) this.badRewards++

@@ -2,6 +2,7 @@
  * Metrics of a run in files, for other tools: TensorBoard's event files and CSV, a line every two seconds (at each `stats` event). Every start begins
  * new files. A file that cannot be written is reported once, and training goes on.
  */
+import type { Storage } from '../../ports/storage.ts'
 import { csvLine } from '../../util/csv.ts'
 import { messageOf } from '../../util/errors.ts'
 import { MixMeans } from '../dashboard/history.ts'
@@ -13,8 +14,8 @@ export type MetricFile = (typeof METRIC_FILES)[number]
 
 export interface MetricFilesOptions {
   readonly kinds: readonly MetricFile[]
-  /** Appends to a file of the data folder. */
-  readonly append: (name: string, bytes: Uint8Array) => Promise<void>
+  /** The data folder. */
+  readonly storage: Pick<Storage, 'read' | 'write' | 'append'>
   readonly unixSeconds: () => number
   /** Named training statistics of the last update. */
   readonly statistics: () => Readonly<Record<string, number>>
@@ -43,8 +44,9 @@ export class MetricFiles {
   readonly #options: MetricFilesOptions
   readonly #mixes = new MixMeans()
   readonly #startedAt: number
-  /** Columns of the CSV file; null before the first line. */
-  #header: readonly string[] | null = null
+  /** Columns of the CSV file. */
+  #header: readonly string[] = []
+  #writing = Promise.resolve()
   #begun = false
   #broken = false
 
@@ -76,6 +78,11 @@ export class MetricFiles {
     if (this.#options.kinds.includes('csv') && event.updates > 0) this.#writeRow(line, statistics)
   }
 
+  /** Resolves when all that was taken is written, or could not be. */
+  written(): Promise<void> {
+    return this.#writing
+  }
+
   #writeScalars(line: Line, statistics: Readonly<Record<string, number>>): void {
     const nowSeconds = this.#options.unixSeconds()
     const name = `metrics/events.out.tfevents.${this.#startedAt}.grapevine`
@@ -85,20 +92,33 @@ export class MetricFiles {
     this.#append(name, scalars(nowSeconds, line['time/steps'] ?? 0, { ...Object.fromEntries(known), ...statistics }))
   }
 
-  /** Statistics that appear later than the first are left out: a table has the columns that it began with. */
   #writeRow(line: Line, statistics: Readonly<Record<string, number>>): void {
+    const { storage, unixSeconds } = this.#options
     const name = `metrics/metrics-${this.#startedAt}.csv`
-    const values: Readonly<Record<string, number | null>> = { unix_seconds: this.#options.unixSeconds(), ...line, ...statistics }
-    if (this.#header === null) {
-      this.#header = Object.keys(values)
-      this.#append(name, new TextEncoder().encode(csvLine(this.#header)))
-    }
-    const row = this.#header.map((column) => values[column] ?? '')
-    this.#append(name, new TextEncoder().encode(csvLine(row)))
+    const values: Readonly<Record<string, number | null>> = { unix_seconds: unixSeconds(), ...line, ...statistics }
+    this.#inTurn(async () => {
+      const added = Object.keys(values).filter((column) => !this.#header.includes(column))
+      if (added.length > 0) await this.#addColumns(name, added)
+      await storage.append(name, new TextEncoder().encode(csvLine(this.#header.map((column) => values[column] ?? ''))))
+    })
+  }
+
+  /** Some statistics appear late, as the success rate does with the first episode: the file is written again, with empty cells in the earlier rows. */
+  async #addColumns(name: string, added: readonly string[]): Promise<void> {
+    const { storage } = this.#options
+    const header = [...this.#header, ...added]
+    const [, ...rows] = new TextDecoder().decode((await storage.read(name)) ?? undefined).split('\n')
+    const widened = rows.filter((row) => row !== '').map((row) => `${row}${','.repeat(added.length)}\n`)
+    await storage.write(name, new TextEncoder().encode(csvLine(header) + widened.join('')))
+    this.#header = header
   }
 
   #append(name: string, bytes: Uint8Array): void {
-    this.#options.append(name, bytes).catch((error: unknown) => {
+    this.#inTurn(() => this.#options.storage.append(name, bytes))
+  }
+
+  #inTurn(write: () => Promise<void>): void {
+    this.#writing = this.#writing.then(write).catch((error: unknown) => {
       if (this.#broken) return
       this.#broken = true
       this.#options.failed(`Metrics cannot be written (${messageOf(error)}); training continues without them.`)

@@ -1,6 +1,7 @@
 /** The answer of `grapevine status` for a person: what the run is, how this peer stands, and a table of the others. */
 import type { PeerStatus, SwarmTotals, TrustScope } from '../events.ts'
-import { count, distance, duration, harmless, mean, plural } from '../format.ts'
+import { count, distance, duration, harmless, mean, percent, plural } from '../format.ts'
+import { infoTexts } from './info-text.ts'
 
 /** What is said of a peer that has no direct connection to any other of its run. */
 export const RELAYED_ONLY = 'reachable only through a relay; learning alone until a direct connection is made'
@@ -20,6 +21,8 @@ export function statusText(status: PeerStatus): string[] {
     ['progress', `${plural(status.steps, 'step')}${rate}, ${plural(status.updates, 'update')}, ${plural(status.episodes, 'episode')}`],
     ...row('swarm', status.swarm && swarmText(status.swarm)),
     ['mean return', `${mean(status.returnMean)} over the last 100 episodes`],
+    ...row('success rate', status.successRate === undefined ? undefined : percent(status.successRate)),
+    ...infoTexts(status).map((text, i): [string, string] => [i === 0 ? 'info' : '', text]),
     ['averaging', `${status.strategy}, consensus distance ${distance(status.consensusDistance)}`],
     ...row('sharing', status.cooperation),
     ...row('trusts', status.trusts && TRUSTS[status.trusts]),

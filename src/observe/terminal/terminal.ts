@@ -3,8 +3,9 @@
  */
 import { renderUnicodeCompact } from 'uqr'
 import type { PeerEvent, PeerStatus, TrustScope } from '../events.ts'
-import { compact, count, distance, duration, harmless, mean, peerLabel, plural, shortId } from '../format.ts'
-import { MAX_NAMES_IN_LINE } from '../limits.ts'
+import { compact, count, distance, duration, harmless, mean, peerLabel, percent, plural, shortId } from '../format.ts'
+import { MAX_INFOS_IN_LINE, MAX_NAMES_IN_LINE } from '../limits.ts'
+import { infoTexts, successText } from './info-text.ts'
 import { TRUSTS } from './status-text.ts'
 
 type EventNamed<Name extends PeerEvent['event']> = Extract<PeerEvent, { event: Name }>
@@ -101,7 +102,7 @@ function dashboardLines({ dashboard, dataDir }: Greeting): string[] {
 
 /** How a peer stands: what `stats` and a status have in common. */
 export type LiveStatus = Pick<EventNamed<'stats'>, 'steps' | 'stepsPerSecond' | 'returnMean' | 'episodes' | 'peers' | 'consensusDistance'> &
-  Pick<PeerStatus, 'observing' | 'swarm'> & {
+  Pick<PeerStatus, 'observing' | 'swarm' | 'successRate' | 'info'> & {
     /** Of the peers that have one; absent: none has. */
     readonly names?: readonly string[]
   }
@@ -118,11 +119,12 @@ function partnerCount({ peers }: Pick<PeerStatus, 'peers'>): number {
 
 /** The line that a terminal keeps updating, at most `columns` wide. */
 export function liveLine(standing: LiveStatus, curve: string, columns: number): string {
-  const { steps, stepsPerSecond, returnMean, peers, consensusDistance } = standing
+  const { steps, stepsPerSecond, returnMean, successRate, peers, consensusDistance } = standing
   const learned = [
     `${compact(steps)} steps`,
     ...(stepsPerSecond === null ? [] : [`${compact(stepsPerSecond)}/s`]),
     `return ${mean(returnMean)}${curve === '' ? '' : ` ${curve}`}`,
+    ...(successRate === undefined ? [] : [`success ${percent(successRate)}`]),
   ]
   const parts = [
     ...(standing.observing === true ? ['following'] : learned),
@@ -131,7 +133,14 @@ export function liveLine(standing: LiveStatus, curve: string, columns: number): 
     ...(consensusDistance === null ? [] : [`distance ${distance(consensusDistance)}`]),
     ...namesText(standing),
   ]
-  return parts.join('  ').slice(0, Math.max(0, columns))
+  let line = parts.join('  ').slice(0, Math.max(0, columns))
+  // Whole or not at all, and a character beyond ASCII may take two columns.
+  let room = columns - line.length
+  for (const text of infoTexts(standing, MAX_INFOS_IN_LINE)) {
+    room -= 2 + text.length + text.replace(/[ -~]/g, '').length
+    if (room >= 0) line += `  ${text}`
+  }
+  return line
 }
 
 /** The same for a file or a pipe: whole numbers, no curve. */
@@ -139,10 +148,9 @@ export function plainLine(standing: LiveStatus): string {
   const { steps, stepsPerSecond, returnMean, episodes, peers, consensusDistance } = standing
   const rate = stepsPerSecond === null ? '' : ` (${count(stepsPerSecond)}/s)`
   const apart = consensusDistance === null ? '' : `, consensus distance ${distance(consensusDistance)}`
+  const learned = [`mean return ${mean(returnMean)}`, ...successText(standing), ...infoTexts(standing, MAX_INFOS_IN_LINE)]
   const own =
-    standing.observing === true
-      ? 'following'
-      : `${plural(steps, 'step')}${rate}, ${plural(episodes, 'episode')}, mean return ${mean(returnMean)},`
+    standing.observing === true ? 'following' : `${plural(steps, 'step')}${rate}, ${plural(episodes, 'episode')}, ${learned.join(', ')},`
   const swarm = swarmText(standing, (total, rate) => `swarm ${plural(total, 'step')}${rate === null ? '' : ` (${count(rate)}/s)`}`)
   return [`${own} ${plural(peers, 'peer')}${apart}`, ...swarm, ...namesText(standing)].join('; ')
 }
@@ -183,7 +191,8 @@ export function eventLine(event: PeerEvent, nameOf: (peer: string) => string | u
     case 'evaluation': {
       const { stochastic } = event
       const sampled = stochastic === null ? '' : `, ${mean(stochastic)} with sampled actions`
-      return `evaluated after ${plural(event.steps, 'step')}: mean return ${mean(event.deterministic)}${sampled}`
+      const success = event.successRate === undefined ? '' : `; success rate ${percent(event.successRate)} with greedy actions`
+      return `evaluated after ${plural(event.steps, 'step')}: mean return ${mean(event.deterministic)}${sampled}${success}`
     }
     default:
       return null

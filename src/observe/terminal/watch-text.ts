@@ -1,6 +1,6 @@
 /** What `status --watch` shows, again and again: this peer in a few lines, then a row for each other one, with curves of what was seen. */
 import type { PeerStatus } from '../events.ts'
-import { compact, count, distance, duration, harmless, mean, peerLabel } from '../format.ts'
+import { compact, count, distance, duration, harmless, mean, peerLabel, percent } from '../format.ts'
 import { Sparkline } from './sparkline.ts'
 import { stateOf, table } from './status-text.ts'
 
@@ -9,18 +9,21 @@ const PEER_CURVE_WIDTH = 12
 
 export class Watch {
   readonly #returns = new Sparkline(CURVE_WIDTH)
+  readonly #successes = new Sparkline(CURVE_WIDTH)
   readonly #distances = new Sparkline(CURVE_WIDTH)
   readonly #peers = new Map<string, Sparkline>()
 
   /** The screen for `status`, each line at most `columns` wide. */
   lines(status: PeerStatus, columns: number): string[] {
     if (status.returnMean !== null) this.#returns.add(status.returnMean)
+    if (status.successRate !== undefined) this.#successes.add(status.successRate)
     if (status.consensusDistance !== null) this.#distances.add(Math.log(Math.max(1e-12, status.consensusDistance)))
     const alive = status.peers.filter((peer) => peer.state === 'alive').length
-    const { swarm } = status
+    const { swarm, successRate } = status
     const head = [
       `${harmless(status.name)} with ${status.algorithm}, up ${duration(status.uptimeSeconds)}${status.paused ? ', paused' : ''}`,
       `return    ${mean(status.returnMean).padStart(8)}  ${this.#returns}`,
+      ...(successRate === undefined ? [] : [`success   ${percent(successRate).padStart(8)}  ${this.#successes}`]),
       `distance  ${distance(status.consensusDistance).padStart(8)}  ${this.#distances}`,
       `steps     ${compact(status.steps).padStart(8)}${rateOf(status)}  ${count(status.updates)} updates`,
       ...(swarm === undefined ? [] : [`swarm     ${compact(swarm.steps).padStart(8)}${rateOf(swarm)}`]),

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from ._loop import idle as _idle
+from ._loop.episodes import Episodes
 from ._loop.essential import digests
 from ._line import LEAVING_SECONDS, Line, engine
 from ._moments import SharedMoments, take
@@ -147,7 +148,7 @@ class Swarm:
         self.address, self.invitation, self.dashboard = "", None, None
         self.alive = False
         self._steps = 0
-        self._returns: list[float] = []
+        self._episodes = Episodes()
         #: Updates and steps that the daemon knows of, and those of its folder from before this program.
         self._told = (0, 0)
         self._before: tuple[int, int] | None = None
@@ -178,18 +179,19 @@ class Swarm:
             self._line.close(0.0)
             raise
 
-    def updated(self, steps: int | None = None, returns: Iterable[float] = ()) -> bool:
+    def updated(self, steps: int | None = None, returns: Iterable[float] = (), infos: Iterable[Mapping[str, Any]] | None = None) -> bool:
         """To be called after each update of the parameters, or after each optimiser's step. True: something of others was added to them.
 
         Where each call ends an iteration on a rollout of `steps`, trusted peers wait here for each other, briefly, and take one common step.
 
         steps: environment steps made since the last call
         returns: of the episodes that have ended since
+        infos: the last info of each of them; its numbers and booleans become metrics, `is_success` the success rate
         """
+        self._episodes.add(returns, infos)
         self.updates += 1
         if steps is not None:
             self._steps += int(steps)
-        self._returns.extend(returns)
         before, self._called = self._called, time.perf_counter()
         is_iteration = self._takes_rounds and (steps or 0) >= ITERATION_STEPS and self._called - before >= ITERATION_SECONDS
         self._iterations = self._iterations + 1 if is_iteration else 0
@@ -352,12 +354,12 @@ class Swarm:
                 "steps": self._steps - steps,
                 "save": save,
                 "iteration": not save and self._iterations >= max(2, self.updates - updates),
-                "returns": [float(each) for each in self._returns if math.isfinite(each)],
+                **self._episodes.told(),
                 "normalisers": [each._told() for each in self._normalisers],
             }
         )
         self._told = (self.updates, self._steps)
-        self._returns.clear()
+        self._episodes.clear()
         self._asked, self._asked_at, self._saving = True, time.perf_counter(), save
 
     def _hear(self, seconds: float, mixes: bool = True) -> bool:

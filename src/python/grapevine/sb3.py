@@ -27,11 +27,15 @@ from stable_baselines3.common.vec_env import VecEnv, VecNormalize, unwrap_vec_no
 
 from . import _swarm
 from ._loop import idle as _idle
+from ._loop.episodes import numbers_of
 from ._loop.essential import digests
 from ._parameters import Parameters, log
 
 # The callback whose `learn` runs in each thread. One that was interrupted, as a notebook's cell is, is told by nobody: the next one ends it.
 _training: dict[int, Swarm] = {}
+
+# Keys of an info that are not the environment's.
+_ADDED_BY_VEC_ENV = ("TimeLimit.truncated", "terminal_observation")
 
 
 class Swarm(BaseCallback):
@@ -77,6 +81,7 @@ class Swarm(BaseCallback):
             self._restore.append(self._rollouts.restore)
         self._updates, self._steps = self.model._n_updates, self.num_timesteps
         self._returns: list[float] = []
+        self._infos: list[dict[str, float]] = []
         if self.verbose > 0 and not self._is_reused:
             print(_introduced(self.swarm))
 
@@ -105,7 +110,10 @@ class Swarm(BaseCallback):
         return self._peer
 
     def _on_step(self) -> bool:
-        self._returns += [float(info["episode"]["r"]) for info in self.locals.get("infos", ()) if "episode" in info]
+        for info in self.locals.get("infos", ()):
+            if "episode" in info:
+                self._returns.append(float(info["episode"]["r"]))
+                self._infos.append(numbers_of({key: value for key, value in info.items() if key not in _ADDED_BY_VEC_ENV}))
         return True
 
     def _on_rollout_start(self) -> None:
@@ -130,8 +138,8 @@ class Swarm(BaseCallback):
         # Algorithms with a replay memory collect for a while before they learn.
         if self.swarm is None or self.model._n_updates == self._updates:
             return
-        self.swarm.updated(self.num_timesteps - self._steps, self._returns)
-        self._updates, self._steps, self._returns = self.model._n_updates, self.num_timesteps, []
+        self.swarm.updated(self.num_timesteps - self._steps, self._returns, self._infos)
+        self._updates, self._steps, self._returns, self._infos = self.model._n_updates, self.num_timesteps, [], []
 
     def _leave(self, rests: bool = False) -> None:
         _training.pop(threading.get_ident(), None)

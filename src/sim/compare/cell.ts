@@ -35,6 +35,8 @@ export interface Cell {
   readonly episodes?: number
   /** null: the environment's. */
   readonly threshold: number | null
+  /** The success rate stands wherever a mean return would: in the threshold, and in the result. */
+  readonly ofSuccess?: true
   /** Goes on to its last step when the threshold is held, and needs none. */
   readonly whole?: true
 }
@@ -62,6 +64,11 @@ const EVALUATION_SEED = 1_000_000
 
 /** What peers collect together takes time, and it is made for tasks that take some: 5 ms a step, unless said otherwise. */
 const SLOW_TASK = { 'set.maxStepsPerSecond': '200' }
+
+/** What the runs of a comparison are judged by. */
+export function measureOf(results: readonly CellResult[]): 'return' | 'success rate' {
+  return results[0]?.cell.ofSuccess === true ? 'success rate' : 'return'
+}
 
 export function nameOf(cell: Cell): string {
   return JSON.stringify(cell)
@@ -94,7 +101,7 @@ export function planCell(cell: Cell, environment: string): CellPlan {
 /** Evaluates replicas of such a cell, by the number of the evaluation: mean raw return of whole episodes with sampled actions. */
 export async function evaluatorFor(
   { environment, settings }: CellPlan,
-  { seed, episodes = SUSTAINED_EPISODES }: Cell,
+  { seed, episodes = SUSTAINED_EPISODES, ofSuccess }: Cell,
 ): Promise<(replica: ActingReplica, index: number) => number> {
   const { run } = settings.peer
   if (!('found' in run)) throw new Error('a comparison creates its runs')
@@ -103,7 +110,11 @@ export async function evaluatorFor(
   const evaluator = new Evaluator(made, network, await createEngine('wasm', { deterministic: true }))
   return (replica, index) => {
     const options = { episodes, deterministic: false, seed: EVALUATION_SEED * (seed + 1) + 1_000 * index }
-    return evaluator.evaluate(replica, options).mean
+    const { mean, successRate } = evaluator.evaluate(replica, options)
+    if (ofSuccess !== true) return mean
+    if (successRate !== undefined) return successRate
+    const message = `--until success needs is_success in the last info of every episode, and ${environment} gave none in ${episodes}; report it there, or use --until solved.`
+    throw new GrapevineError('no_success', 'local', message)
   }
 }
 

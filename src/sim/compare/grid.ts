@@ -26,18 +26,21 @@ export function gridOf(given: Given, task: { readonly env: string; readonly dige
   const peers = list(given.peers ?? '1,2,4').map((text) => read('peers', wholeNumber(text, 1, MAX_NODES)))
   const seeds = read('seeds', wholeNumber(given.seeds ?? 3, 1, MAX_SEEDS))
   const first = read('seed', wholeNumber(given.seed ?? 1, 0, Number.MAX_SAFE_INTEGER))
-  const { steps, solved } = endOf(given.until)
+  const { steps, solved, rate } = endOf(given.until)
   const every = read('eval-every', wholeNumber(given['eval-every'] ?? Math.ceil(steps / EVALUATIONS_OF_A_RUN), 1, steps))
   const episodes = given.episodes === undefined ? {} : { episodes: read('episodes', wholeNumber(given.episodes, 1, MAX_EPISODES)) }
   const threshold = given.threshold === undefined ? null : asNumber(given.threshold)
   if (Number.isNaN(threshold)) throw usage(`--threshold must be a number, not "${given.threshold}".`)
+  if (threshold !== null && rate !== null)
+    throw usage('--threshold is a return, and --until success compares success rates; leave one out.')
   const sets = assignments('set', given.set).map(([name, value]) => [`set.${name}`, [value]] as const)
   const varied = assignments('vary', given.vary).map(([name, values]) => [`set.${name}`, list(values)] as const)
   const common = {
     ...(task.digest === undefined ? {} : { task: task.digest }),
     ...episodes,
     ...(solved ? {} : { whole: true as const }),
-    threshold: solved ? threshold : null,
+    threshold: solved ? (rate ?? threshold) : null,
+    ...(rate === null ? {} : { ofSuccess: true as const }),
   }
   const cells: Cell[] = []
   for (let seed = first; seed < first + seeds; seed++) {
@@ -91,12 +94,13 @@ function assignments(flag: 'set' | 'vary', value: unknown): readonly (readonly [
   })
 }
 
-function endOf(value: unknown): { readonly steps: number; readonly solved: boolean } {
+/** `solved`: a run ends at a threshold; `rate`: that is a success rate. */
+function endOf(value: unknown): { readonly steps: number; readonly solved: boolean; readonly rate: number | null } {
   const until = read('until', readUntil(value ?? `steps=${DEFAULT_STEPS}`))
-  if (until.kind === 'minutes' || (until.kind === 'solved' && until.minutes !== undefined)) {
+  if (until.kind === 'minutes' || (until.kind !== 'steps' && until.minutes !== undefined)) {
     throw usage('--until counts steps of each peer here, so that runs can be compared: steps=50k, or solved,steps=50k.')
   }
-  return { steps: until.steps ?? DEFAULT_STEPS, solved: until.kind === 'solved' }
+  return { steps: until.steps ?? DEFAULT_STEPS, solved: until.kind !== 'steps', rate: until.kind === 'success' ? until.rate : null }
 }
 
 function read<T>(flag: string, value: Read<T>): T {

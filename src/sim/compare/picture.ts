@@ -9,6 +9,8 @@ export interface Picture {
   readonly panels: readonly Panel[]
   /** A dashed line where the task counts as solved; null: none. */
   readonly threshold: number | null
+  /** What the curves are the mean of (return). */
+  readonly measure?: string
   /** Below the curves. */
   readonly command: string
 }
@@ -35,7 +37,7 @@ const COMMAND_COLUMNS = 112
 /** Characters of the legend are about so wide. */
 const LETTER = 7.2
 
-export function drawPicture({ title, panels, threshold, command }: Picture): string {
+export function drawPicture({ title, panels, threshold, measure = 'return', command }: Picture): string {
   const names = [...new Set(panels.flatMap(({ curves }) => curves.map(({ name }) => name)))]
   const columns = panels.length === 1 ? 1 : 2
   const [width, height] = [(WIDTH - 2 * EDGE) / columns, columns === 1 ? 400 : 290]
@@ -54,7 +56,7 @@ export function drawPicture({ title, panels, threshold, command }: Picture): str
     ...legend.marks,
     ...panels.map((panel, i) => {
       const at = `translate(${EDGE + (i % columns) * width} ${top + Math.floor(i / columns) * height})`
-      return `<g transform="${at}">${drawPanel(panel, names, scale, width, height)}</g>`
+      return `<g transform="${at}">${drawPanel(panel, names, measure, scale, width, height)}</g>`
     }),
     ...commandLines.map(
       (line, i) =>
@@ -87,7 +89,14 @@ function scaleOf(panels: readonly Panel[], threshold: number | null, width: numb
   }
 }
 
-function drawPanel({ title, curves }: Panel, names: readonly string[], scale: Scale, width: number, height: number): string {
+function drawPanel(
+  { title, curves }: Panel,
+  names: readonly string[],
+  measure: string,
+  scale: Scale,
+  width: number,
+  height: number,
+): string {
   const { x, y, xTicks, yTicks, threshold } = scale
   const [left, right, bottom] = [MARGIN.left, width - MARGIN.right, height - MARGIN.bottom]
   const middle = (left + right) / 2
@@ -108,7 +117,7 @@ function drawPanel({ title, curves }: Panel, names: readonly string[], scale: Sc
       (steps) => `<text class="muted" x="${x(steps)}" y="${bottom + 18}" text-anchor="middle">${steps.toLocaleString('en-US')}</text>`,
     ),
     `<text class="text" x="${middle}" y="${bottom + 36}" text-anchor="middle">environment steps of each peer</text>`,
-    `<text class="text" transform="translate(14 ${(MARGIN.top + bottom) / 2}) rotate(-90)" text-anchor="middle">mean return</text>`,
+    `<text class="text" transform="translate(14 ${(MARGIN.top + bottom) / 2}) rotate(-90)" text-anchor="middle">mean ${measure}</text>`,
     ...curves.map((curve) => band(curve, names.indexOf(curve.name), scale)),
     ...curves.map(({ name, points }) => {
       const line = points.map(({ steps, median }) => `${x(steps)},${y(median)}`).join(' ')

@@ -1,7 +1,7 @@
 /** A comparison as a table, in Markdown that also reads well on a terminal, and as CSV with every evaluation. */
 
 import { csvLine } from '../../util/csv.ts'
-import type { CellResult } from './cell.ts'
+import { type CellResult, measureOf } from './cell.ts'
 import { type Group, groupsOf, quantile, timesFewer } from './groups.ts'
 
 export interface Column {
@@ -15,7 +15,7 @@ const MIN_INTERVAL_SEEDS = 3
 
 const INTERVAL = ' [95 %]'
 
-const COLUMNS: readonly Column[] = [
+const columnsOf = (measure: string): readonly Column[] => [
   { name: 'swarm', of: ({ label, nodes }) => (label === '' ? (nodes === 1 ? 'alone' : 'together') : label) },
   { name: 'peers', of: ({ nodes }) => String(nodes) },
   {
@@ -33,7 +33,7 @@ const COLUMNS: readonly Column[] = [
     },
   },
   {
-    name: 'last return',
+    name: `last ${measure}`,
     of: ({ results }) =>
       short(
         quantile(
@@ -57,7 +57,7 @@ const COLUMNS: readonly Column[] = [
 /** A row for each group: medians over its seeds, and how many times fewer steps it needed than one peer alone. */
 export function comparisonTable(results: readonly CellResult[], more: readonly Column[] = []): string {
   const groups = groupsOf(results)
-  const columns = [...COLUMNS, ...more]
+  const columns = [...columnsOf(measureOf(results)), ...more]
   const rows = groups.map((group) => {
     const alone = group.nodes === 1 ? undefined : groups.find(({ study, nodes }) => study === group.study && nodes === 1)
     return columns.map(({ of }) => of(group, alone))
@@ -86,6 +86,6 @@ export function comparisonCsv(results: readonly CellResult[]): string {
     const run = [env, algo, ...names.map((name) => flags[name] ?? ''), nodes, seed]
     return curve.map(([steps, value]) => [...run, steps, value])
   })
-  const header = ['env', 'algo', ...names.map((name) => name.replace(/^set\./, '')), 'peers', 'seed', 'steps', 'return']
+  const header = ['env', 'algo', ...names.map((name) => name.replace(/^set\./, '')), 'peers', 'seed', 'steps', measureOf(results)]
   return [header, ...lines].map(csvLine).join('')
 }

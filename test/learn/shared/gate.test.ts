@@ -32,7 +32,7 @@ test('a worker reports its steps, and its episodes as they finish', () => {
   const learner = new WorkerReport(buffer)
   const episodes = new ReportedEpisodes(2, new WorkerReport(buffer), () => false)
   const finished: number[][] = []
-  const drain = () => learner.drain((...episode) => finished.push(episode))
+  const drain = () => learner.drain((episodeReturn, length) => finished.push([episodeReturn, length]))
   episodes.record(Float32Array.of(1, 2), Uint8Array.of(0, 1), Uint8Array.of(0, 0))
   episodes.record(Float32Array.of(3, 4), Uint8Array.of(0, 0), Uint8Array.of(1, 0))
   drain()

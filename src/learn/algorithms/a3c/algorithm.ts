@@ -111,8 +111,8 @@ class InlineWorkers implements A3CWorkers {
     this.#order = seededRandom(settings.actorSeed, 'turns')
     this.#turns = environments.map((environment, i) => {
       const first = i * environment.count
-      const record: Episodes['record'] = (rewards, terminated, truncated, team) =>
-        episodes.recordFrom(first, rewards, terminated, truncated, team)
+      const record: Episodes['record'] = (rewards, terminated, truncated, team, finalInfo) =>
+        episodes.recordFrom(first, rewards, terminated, truncated, team, finalInfo)
       const random = seededRandom(settings.actorSeed, 'actions', i)
       const worker = new ActorCriticWorker({
         settings: own,

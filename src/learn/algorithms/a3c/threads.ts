@@ -95,7 +95,7 @@ export class ThreadedWorkers implements A3CWorkers {
     this.#updates = updates
     this.#bad = bad
     this.#episodes.steps = this.#stepsBefore + this.#sum('steps')
-    for (const report of this.#reports) report.drain((episodeReturn, length) => this.#episodes.recordFinished(episodeReturn, length))
+    for (const report of this.#reports) report.drain((...episode) => this.#episodes.recordFinished(...episode))
   }
 
   describe(statistics: Record<string, number>): void {

@@ -175,7 +175,8 @@ export class Impala implements Algorithm {
 
   #record({ firstRow, fresh, shape, steps }: Experience): void {
     if (fresh) this.episodes.forget(firstRow, shape.environments)
-    for (const { rawRewards, out, team } of steps) this.episodes.recordFrom(firstRow, rawRewards, out.terminated, out.truncated, team)
+    for (const { rawRewards, out, team, finalInfo } of steps)
+      this.episodes.recordFrom(firstRow, rawRewards, out.terminated, out.truncated, team, finalInfo)
   }
 
   #descend(experience: Experience): void {

@@ -2,9 +2,11 @@
  * Rollouts of one actor on their way to the learner: a ring of ROLLOUTS_AHEAD in shared memory with one writer and one reader. A full ring holds
  * its actor back. All rings of one learner share two words: numbers of arrival given out, and rollouts that can be read, at which the learner wakes.
  *
- * Words of a ring: rollouts written, rollouts read, then for each place the number at which its rollout arrived.
+ * Words of a ring: rollouts written, rollouts read, then for each place the number at which its rollout arrived, then for each whether it
+ * has infos. Those lie in a table behind the rollouts, a slot for each row.
  */
 
+import { InfoTable, infoTableBytes } from '../../../envs/infos/table.ts'
 import { ROLLOUTS_AHEAD } from '../../limits.ts'
 import { Experience, type ExperienceShape, experienceBytes } from '../experience.ts'
 import { waitWhile } from './waiting.ts'
@@ -17,23 +19,30 @@ export const SHARED_WORDS = 2
 const WRITTEN = 0
 const READ = 1
 const ARRIVED = 2
-const HEAD_BYTES = Math.ceil(((ARRIVED + ROLLOUTS_AHEAD) * Int32Array.BYTES_PER_ELEMENT) / 8) * 8
+const HAS_INFOS = ARRIVED + ROLLOUTS_AHEAD
+const WORDS = HAS_INFOS + ROLLOUTS_AHEAD
+const HEAD_BYTES = Math.ceil((WORDS * Int32Array.BYTES_PER_ELEMENT) / 8) * 8
 
 export function ringBytes(shape: ExperienceShape): number {
-  return HEAD_BYTES + ROLLOUTS_AHEAD * experienceBytes(shape)
+  return HEAD_BYTES + ROLLOUTS_AHEAD * experienceBytes(shape) + infoTableBytes(ROLLOUTS_AHEAD * shape.steps * shape.environments)
 }
 
 export class ExperienceRing {
   readonly #words: Int32Array
   readonly #arrivals: Int32Array
   readonly #places: readonly Experience[]
+  /** Of one rollout. */
+  readonly #rows: number
+  readonly #infos: InfoTable
 
   /** `buffer`: ringBytes(shape); `arrivals`: SHARED_WORDS words; `firstRow`: the number of the actor's first environment. */
   constructor(shape: ExperienceShape, firstRow: number, buffer: SharedArrayBuffer, arrivals: Int32Array) {
     const bytes = experienceBytes(shape)
-    this.#words = new Int32Array(buffer, 0, ARRIVED + ROLLOUTS_AHEAD)
+    this.#words = new Int32Array(buffer, 0, WORDS)
     this.#arrivals = arrivals
     this.#places = Array.from({ length: ROLLOUTS_AHEAD }, (_, i) => new Experience(shape, firstRow, buffer, HEAD_BYTES + i * bytes))
+    this.#rows = shape.steps * shape.environments
+    this.#infos = new InfoTable(ROLLOUTS_AHEAD * this.#rows, buffer, HEAD_BYTES + ROLLOUTS_AHEAD * bytes)
   }
 
   /** The actor's: the place to write the next rollout to; null: all are full, after a wait. */
@@ -48,7 +57,11 @@ export class ExperienceRing {
   /** The actor's: the rollout that `next` gave a place to is complete. */
   commit(): void {
     const written = Atomics.load(this.#words, WRITTEN)
-    this.#words[ARRIVED + place(written)] = Atomics.add(this.#arrivals, NUMBERS, 1)
+    const at = place(written)
+    const { finalInfos } = this.#places[at]!
+    this.#words[HAS_INFOS + at] = Math.sign(finalInfos.size)
+    if (finalInfos.size > 0) for (let row = 0; row < this.#rows; row++) this.#infos.set(at * this.#rows + row, finalInfos.get(row))
+    this.#words[ARRIVED + at] = Atomics.add(this.#arrivals, NUMBERS, 1)
     Atomics.store(this.#words, WRITTEN, (written + 1) | 0)
     Atomics.add(this.#arrivals, ARRIVALS, 1)
     Atomics.notify(this.#arrivals, ARRIVALS)
@@ -63,7 +76,15 @@ export class ExperienceRing {
 
   /** The learner's: the oldest rollout, where there is one; it stays as it is until `release`. */
   peek(): Experience {
-    return this.#places[place(Atomics.load(this.#words, READ))]!
+    const at = place(Atomics.load(this.#words, READ))
+    const experience = this.#places[at]!
+    experience.finalInfos.clear()
+    if (this.#words[HAS_INFOS + at] === 0) return experience
+    for (let row = 0; row < this.#rows; row++) {
+      const info = this.#infos.get(at * this.#rows + row)
+      if (info !== undefined) experience.finalInfos.set(row, info)
+    }
+    return experience
   }
 
   /** The learner's: the oldest rollout was used, its place may be written again. */

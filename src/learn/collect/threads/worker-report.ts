@@ -3,10 +3,13 @@
  * reader. A full ring holds the worker back until the learner has read.
  *
  * Doubles: the counters in the order of COUNTERS, then for each place of the ring a return and a length. Words: episodes written, and read.
+ * Then a table with the info of each place.
  */
 
-import { RunningEpisodes } from '../../../envs/agents/running-episodes.ts'
+import { type FinalInfo, RunningEpisodes } from '../../../envs/agents/running-episodes.ts'
+import { InfoTable, infoTableBytes } from '../../../envs/infos/table.ts'
 import type { TeamStep } from '../../../envs/types.ts'
+import type { EpisodeInfo } from '../../../ports/info.ts'
 import { EPISODES_AHEAD } from '../../limits.ts'
 import type { EpisodeRecord } from '../collector.ts'
 import { waitWhile } from './waiting.ts'
@@ -28,20 +31,23 @@ const COUNTERS = [
 const DOUBLES = COUNTERS.length + 2 * EPISODES_AHEAD
 const WRITTEN = 0
 const READ = 1
+const INFOS_AT = DOUBLES * Float64Array.BYTES_PER_ELEMENT + 2 * Int32Array.BYTES_PER_ELEMENT
 
 type Counter = (typeof COUNTERS)[number]
 
 export function reportBuffer(): SharedArrayBuffer {
-  return new SharedArrayBuffer(DOUBLES * Float64Array.BYTES_PER_ELEMENT + 2 * Int32Array.BYTES_PER_ELEMENT)
+  return new SharedArrayBuffer(INFOS_AT + infoTableBytes(EPISODES_AHEAD))
 }
 
 export class WorkerReport {
   readonly #doubles: Float64Array
   readonly #words: Int32Array
+  readonly #infos: InfoTable
 
   constructor(buffer: SharedArrayBuffer) {
     this.#doubles = new Float64Array(buffer, 0, DOUBLES)
     this.#words = new Int32Array(buffer, DOUBLES * Float64Array.BYTES_PER_ELEMENT, 2)
+    this.#infos = new InfoTable(EPISODES_AHEAD, buffer, INFOS_AT)
   }
 
   /** One writer, so that a reader is off by the last change at most. */
@@ -58,7 +64,7 @@ export class WorkerReport {
   }
 
   /** The worker's: false where the ring is full, after a wait. */
-  push(episodeReturn: number, length: number): boolean {
+  push(episodeReturn: number, length: number, info?: EpisodeInfo): boolean {
     const written = Atomics.load(this.#words, WRITTEN)
     const read = Atomics.load(this.#words, READ)
     if (((written - read) | 0) >= EPISODES_AHEAD) {
@@ -68,17 +74,18 @@ export class WorkerReport {
     const at = COUNTERS.length + 2 * place(written)
     this.#doubles[at] = episodeReturn
     this.#doubles[at + 1] = length
+    this.#infos.set(place(written), info)
     Atomics.store(this.#words, WRITTEN, (written + 1) | 0)
     return true
   }
 
   /** The learner's: hands over all finished episodes. */
-  drain(take: (episodeReturn: number, length: number) => void): void {
+  drain(take: (episodeReturn: number, length: number, info?: EpisodeInfo) => void): void {
     let read = Atomics.load(this.#words, READ)
     const written = Atomics.load(this.#words, WRITTEN)
     for (; read !== written; read = (read + 1) | 0) {
       const at = COUNTERS.length + 2 * place(read)
-      take(this.#doubles[at]!, this.#doubles[at + 1]!)
+      take(this.#doubles[at]!, this.#doubles[at + 1]!, this.#infos.get(place(read)))
     }
     Atomics.store(this.#words, READ, read)
     Atomics.notify(this.#words, READ)
@@ -92,14 +99,14 @@ export class ReportedEpisodes implements EpisodeRecord {
 
   constructor(environments: number, report: WorkerReport, stopped: () => boolean) {
     this.#report = report
-    this.#running = new RunningEpisodes(environments, (_, episodeReturn, length) => {
-      while (!report.push(episodeReturn, length)) if (stopped()) return
+    this.#running = new RunningEpisodes(environments, (_, episodeReturn, length, info) => {
+      while (!report.push(episodeReturn, length, info)) if (stopped()) return
     })
   }
 
-  record(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array, team?: TeamStep): void {
+  record(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array, team?: TeamStep, finalInfo?: FinalInfo): void {
     this.#report.add('steps', rewards.length)
-    this.#running.add(rewards, terminated, truncated, team)
+    this.#running.add(rewards, terminated, truncated, team, finalInfo)
   }
 }
 

@@ -4,6 +4,7 @@
  */
 
 import type { ToldPolicy } from '../../../envs/agents/channel.ts'
+import { readInfo } from '../../../envs/infos/read.ts'
 import { statedFlags } from '../../../envs/module/masks.ts'
 import { sampleAction } from '../../../envs/spaces.ts'
 import { policyOf, type TrainedPolicy } from '../../../policies/trained-policy.ts'
@@ -25,6 +26,8 @@ export interface Ending {
   readonly truncated?: boolean
   /** What is seen at the end (that of the last `act`). */
   readonly observation?: unknown
+  /** As the last `info` of an environment: its numbers and booleans become metrics, `is_success` the success rate. */
+  readonly info?: unknown
 }
 
 export class TellingAgent {
@@ -77,14 +80,14 @@ export class TellingAgent {
   }
 
   /** Throws as `act` does. */
-  end({ truncated = false, observation, reward = 0 }: Ending & Pick<Moment, 'reward'> = {}): void {
+  end({ truncated = false, observation, info, reward = 0 }: Ending & Pick<Moment, 'reward'> = {}): void {
     const last = observation === undefined ? {} : { observation: this.#see(observation), mask: null }
     this.reward(reward)
     const episode = this.#episode
     this.#episode = null
     this.#policy?.reset()
     if (episode === null || episode.over) return
-    this.#episodes.tell(episode, { ...episode.last!, ...last, over: truncated ? 'truncated' : 'terminated' })
+    this.#episodes.tell(episode, { ...episode.last!, ...last, over: truncated ? 'truncated' : 'terminated', info: readInfo(info) })
   }
 
   /** A row of its own. */

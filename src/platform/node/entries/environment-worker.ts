@@ -1,6 +1,7 @@
 /** Entry of one worker of a vector over threads (modules/threaded): it creates its instances of a module, and sleeps between requests. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { receiveMessageOnPort, workerData } from 'node:worker_threads'
+import { readInfo } from '../../../envs/infos/read.ts'
 import { closeAtExit, watchCalls } from '../../../envs/python/life/instances.ts'
 import { vectorOfInstances } from '../../../envs/registry.ts'
 import type { FaultTeller } from '../../../envs/types.ts'
@@ -14,6 +15,7 @@ import {
   CALLS,
   type Created,
   ENDED,
+  type FinalInfos,
   LIFE,
   type Notice,
   type Request,
@@ -54,14 +56,16 @@ let rows: SharedRows
 function serve(request: Request | undefined): unknown {
   switch (request?.kind) {
     case undefined:
-      return vector.step(rows.actions, rows)
+      vector.step(rows.actions, rows)
+      return finalInfos((row) => team?.over[row] ?? rows.terminated[row]! | rows.truncated[row]!)
     case 'share':
       rows = request.rows
       return undefined
     case 'reset':
       return vector.reset(request.seed, rows.observations)
     case 'restart':
-      return vector.restart!(request.flags, rows.observations)
+      vector.restart!(request.flags, rows.observations)
+      return finalInfos((row) => request.flags[row]!)
     case 'save':
       return vector.saveState!()
     case 'restore':
@@ -72,6 +76,16 @@ function serve(request: Request | undefined): unknown {
       // The exit closes every instance, and ends the processes that they started.
       return process.exit()
   }
+}
+
+/** Of the rows whose flag is 1; undefined, which needs no message, where they have none. */
+function finalInfos(flagOf: (row: number) => number): FinalInfos | undefined {
+  const found: FinalInfos[number][] = []
+  for (let row = 0; row < vector.count; row += team?.agents ?? 1) {
+    const info = flagOf(row) === 1 ? readInfo(vector.finalInfo!(row)) : undefined
+    if (info !== undefined) found.push([row, info])
+  }
+  return found.length === 0 ? undefined : found
 }
 
 function shareFlags(): void {

@@ -4,6 +4,8 @@
  * neither side waits for the other, except in rounds with a common start (rounds.ts).
  */
 import { z } from 'zod'
+import { infoStatistics } from '../../../envs/infos/metrics.ts'
+import { readInfo } from '../../../envs/infos/read.ts'
 import { RunningMoments } from '../../../envs/wrappers/moments.ts'
 import { Episodes } from '../../../learn/collect/episodes.ts'
 import type { LeashedCore } from '../../../learn/leash.ts'
@@ -36,6 +38,7 @@ const boundary = z.object({
   updates: count,
   steps: count,
   returns: z.array(z.number()),
+  infos: z.array(z.unknown()).optional(),
   save: z.boolean().optional(),
   iteration: z.boolean().optional(),
   normalisers: z.array(z.object({ count, mean: z.array(z.number()), m2: z.array(z.number().nonnegative()) })),
@@ -158,10 +161,10 @@ export class ProgramLearner implements Learner {
   }
 
   progress(): Progress {
-    const { steps, finished, returnMean, solved } = this.#episodes
+    const { steps, finished, returnMean, solved, infos } = this.#episodes
     return {
-      ...{ steps, updates: this.#updates, episodes: finished, returnMean, lengthMean: null, solved },
-      ...{ holding: this.#holding, statistics: {}, actors: null, cpuMs: null },
+      ...{ steps, updates: this.#updates, episodes: finished, returnMean, lengthMean: null, solved, ...infos },
+      ...{ holding: this.#holding, statistics: infoStatistics(infos), actors: null, cpuMs: null },
     }
   }
 
@@ -310,7 +313,7 @@ export class ProgramLearner implements Learner {
     const values = this.#link.memory.read()
     const fault = faultOfValues(values, this.#slices)
     if (fault !== null) throw refused(fault)
-    const { updates, steps, returns, normalisers, save, iteration = false } = said.data
+    const { updates, steps, returns, infos = [], normalisers, save, iteration = false } = said.data
     for (const [i, { count: samples, mean, m2 }] of normalisers.entries())
       this.#normalisers[i]?.setOwn({ count: samples, mean: Float64Array.from(mean), m2: Float64Array.from(m2) })
     const [pending, replica] = [this.#pending, this.#replica]
@@ -318,7 +321,7 @@ export class ProgramLearner implements Learner {
     keepPositive(this.#variances, replica, pending)
     this.#updates += updates
     this.#episodes.steps += steps
-    for (const each of returns) this.#episodes.recordFinished(each, 0)
+    for (const [i, each] of returns.entries()) this.#episodes.recordFinished(each, 0, readInfo(infos.at(i - returns.length)))
     this.#rounds.boundary(iteration)
     this.#settle(this.#updates)
     this.#tell()

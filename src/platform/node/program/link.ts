@@ -13,6 +13,7 @@
  *   {"stopped": "why"}          this daemon leaves; a program that hears nothing of it starts another one
  * and the program at its update boundaries, never twice without an answer in between,
  *   {"updates": 3, "steps": 2048, "returns": [21.5], "normalisers": [...]}      all since the last one; its parameters are in the memory
+ * "infos" may hold the last info of each of the last of those episodes.
  * With "save": true the program asks for a checkpoint of them. With "iteration": true it has just learned from a whole rollout, and can take
  * part in rounds with a common start.
  */

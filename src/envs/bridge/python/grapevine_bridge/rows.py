@@ -11,6 +11,7 @@ import numpy
 
 from .chance import seed_globals
 from .form import Form, make_world
+from .infos import mean_of, numbers_of
 from .instances import instances
 from .mask_sources import MASK, mask_of, says_mask
 from .observations import require_numbers, surely_numbers
@@ -79,6 +80,8 @@ class Rows:
         self.agents = form.agents
         self.count = count = self.agents * len(self.worlds)
         self.notices = []
+        # Of each row: the info of its last step.
+        self.infos = [None] * count
         # Whether the episode of any row ended in this step.
         self.ended = False
         self.told_of_masks = False
@@ -126,6 +129,9 @@ class Rows:
         self.flags[:] = 0
         for at, seed in enumerate(seeds):
             if flags[at]:
+                # A time limit on the other side may have ended its episode.
+                if self.autoreset:
+                    self.report(at)
                 self.returns[at * self.agents : (at + 1) * self.agents] = 0
                 self.begin(at, seed, options)
         return 0
@@ -152,6 +158,9 @@ class Rows:
                 except Trouble as trouble:
                     self.lose(at, str(trouble))
         self.returns += self.rewards
+        if not self.autoreset:
+            # Any step may be the last: the time limit is the other side's.
+            self.report(0)
         return self.pack_finals() if self.autoreset and self.ended else 0
 
     def render(self, row):
@@ -178,6 +187,7 @@ class Rows:
         observation, reward, terminated, truncated, info = answer
         self.write(at, observation)
         self.rewards[at] = reward_of(reward)
+        self.infos[at] = info
         if self.form.mask or (info and not self.told_of_masks):
             self.write_mask(at, world, observation, info, terminated or truncated)
         if terminated or truncated:
@@ -192,6 +202,9 @@ class Rows:
         self.see(at, observations, infos)
         self.require_numbers(at)
         for agent in range(self.agents):
+            if self.present[first + agent]:
+                # One that leaves keeps a copy, because the environment may go on writing into its info.
+                self.infos[first + agent] = infos[agent] if world.present[agent] else numbers_of(infos[agent])
             if terminated[agent] or truncated[agent]:
                 self.end(first + agent, terminated[agent], truncated[agent])
         self.admit(at)
@@ -214,12 +227,21 @@ class Rows:
         self.faults[at].whole(float(self.returns[rows].sum() + self.rewards[rows].sum()))
         self.returns[rows] = -self.rewards[rows]
         if self.autoreset:
+            self.report(at)
             self.begin(at, None, None)
+
+    def report(self, at):
+        """Tells the numbers in the last info of a world; with several agents, their means."""
+        first = at * self.agents
+        info = numbers_of(self.infos[at]) if self.agents == 1 else mean_of(self.infos[first : first + self.agents])
+        if info:
+            self.notices.append({"row": first, "info": info})
 
     def begin(self, at, seed, options):
         """Until an episode has begun; a world that fails is made anew with another seed."""
         if seed is not None:
             self.faults[at].seed = seed
+        self.forget_infos(at)
         while True:
             instances.turn(at)
             if seed is not None:
@@ -240,6 +262,7 @@ class Rows:
         faults = self.faults[at]
         self.ended = True
         self.over[rows] = 1
+        self.forget_infos(at)
         faults.count_episode(1)
         self.replace(at, reason)
         over = faults.of_task
@@ -270,6 +293,9 @@ class Rows:
                 reason = refusal.json["reason"]
 
     # What is written
+
+    def forget_infos(self, at):
+        self.infos[at * self.agents : (at + 1) * self.agents] = [None] * self.agents
 
     def see(self, at, observations, infos):
         """An agent without an observation keeps its last one."""

@@ -5,6 +5,7 @@
 import type { MessagePort } from 'node:worker_threads'
 import { choicesOf, sizeOf } from '../../../../envs/spaces.ts'
 import type { ActionMasks, BoxSpace, Space, TeamRows, VectorBuffers } from '../../../../envs/types.ts'
+import type { EpisodeInfo } from '../../../../ports/info.ts'
 import type { OwnModule } from '../../../../ports/learner.ts'
 import type { PlainError } from '../../threads/thread-errors.ts'
 
@@ -48,6 +49,9 @@ export interface Created {
   readonly saves: boolean
   readonly draws: boolean
 }
+
+/** The answer to a step or a restart that ended episodes with infos, by the worker's rows. */
+export type FinalInfos = readonly (readonly [row: number, info: EpisodeInfo])[]
 
 export type Request =
   | { readonly kind: 'share'; readonly rows: SharedRows }

@@ -21,9 +21,10 @@ import type {
   VectorBuffers,
   VectorEnvironment,
 } from '../../../../envs/types.ts'
+import type { EpisodeInfo } from '../../../../ports/info.ts'
 import type { OwnModule } from '../../../../ports/learner.ts'
 import { GrapevineError } from '../../../../util/errors.ts'
-import { type Created, type Request, type SharedRows, sharedRows, sharedWords } from './protocol.ts'
+import { type Created, type FinalInfos, type Request, type SharedRows, sharedRows, sharedWords } from './protocol.ts'
 import { EnvironmentWorker } from './worker.ts'
 
 /** Milliseconds in one call after which the other lanes wait for a lane: longer than most simulators take to reset, and a third of a hang. */
@@ -97,6 +98,8 @@ class ThreadedVector implements VectorEnvironment {
   readonly #choices: number
   readonly #close: () => void
   readonly #pulse: Int32Array
+  /** [rows] Of the episodes that ended in the last step of each lane. */
+  readonly #finalInfos: (EpisodeInfo | undefined)[]
   /** The lane that `next` gave last. */
   #turn = -1
   #closed = false
@@ -113,6 +116,7 @@ class ThreadedVector implements VectorEnvironment {
     this.#choices = choicesOf(actionSpace)
     this.#pulse = pulse
     this.#close = close
+    this.#finalInfos = Array(this.count).fill(undefined)
     this.#lanes = shares.map((share) => {
       const [first, end] = [share.from * agents, share.to * agents]
       return { ...share, first, end, rows: sharedRows(end - first, facts, masked), stepping: false }
@@ -146,7 +150,8 @@ class ThreadedVector implements VectorEnvironment {
   }
 
   restart(flags: Uint8Array, observations: Float32Array): void {
-    this.#ask(({ first, end }) => ({ kind: 'restart', flags: flags.slice(first, end) }))
+    const answers = this.#ask(({ first, end }) => ({ kind: 'restart', flags: flags.slice(first, end) }))
+    this.#keepInfos(this.#lanes, answers)
     for (const lane of this.#lanes)
       for (let row = lane.first; row < lane.end; row += this.#agents)
         if (flags[row] === 1) this.#show(lane, row, row + this.#agents, observations)
@@ -161,6 +166,10 @@ class ThreadedVector implements VectorEnvironment {
     if (!this.#lanes[0]!.stepping) this.begin(actions)
     this.#settle(this.#lanes)
     for (const lane of this.#lanes) this.#write(lane, out, lane.first)
+  }
+
+  finalInfo(row: number): EpisodeInfo | undefined {
+    return this.#finalInfos[row]
   }
 
   close(): void {
@@ -239,8 +248,16 @@ class ThreadedVector implements VectorEnvironment {
   #settle(lanes: readonly Lane[]): void {
     if (this.#closed) throw new GrapevineError('closed', 'local', `${this.#id} was closed and takes no more calls; make it again.`)
     const stepping = lanes.filter((lane) => lane.stepping)
-    for (const lane of stepping) lane.stepping = false
-    answersOf(stepping)
+    for (const lane of stepping) {
+      lane.stepping = false
+      this.#finalInfos.fill(undefined, lane.first, lane.end)
+    }
+    this.#keepInfos(stepping, answersOf(stepping))
+  }
+
+  #keepInfos(lanes: readonly Lane[], answers: readonly unknown[]): void {
+    for (const [i, { first }] of lanes.entries())
+      for (const [row, info] of (answers[i] ?? []) as FinalInfos) this.#finalInfos[first + row] = info
   }
 }
 

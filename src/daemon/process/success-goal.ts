@@ -1,0 +1,57 @@
+/**
+ * `--until success=R`: reached when that share of the last EPISODE_WINDOW training episodes succeeded. An episode without `is_success` counts as a
+ * failure here, or an environment that reports successes alone would reach every goal with its first.
+ */
+import { SUCCESS } from '../../envs/infos/read.ts'
+import { EPISODE_WINDOW } from '../../learn/limits.ts'
+import type { Progress } from '../../ports/learner.ts'
+import { GrapevineError } from '../../util/errors.ts'
+
+export interface Ends {
+  stop(reason: string): void
+  fail(error: GrapevineError): void
+  warn(code: string, message: string): void
+}
+
+type Seen = Pick<Progress, 'episodes' | 'successRate' | 'successes' | 'info'>
+
+/** Names from `info` that a message lists, for whoever has called the key otherwise. */
+const SHOWN_NAMES = 8
+
+/** Episodes of a window without the key that are not worth a warning: a fault of the environment costs one. */
+const MAX_QUIETLY_UNREPORTED = 5
+
+const REMEDY = `let the last step of every episode return an info with ${SUCCESS} true or false`
+
+/** What to call with each progress. Fails with `no_success` where a whole window of episodes after `start` never had the key. */
+export function successWatch(rate: number, start: Seen, ends: Ends): (progress: Seen) => void {
+  let isReported = start.successes !== undefined
+  let isOver = false
+  const warned = new Set<string>()
+  const warnOnce = (code: string, message: string) => {
+    if (!warned.has(code)) ends.warn(code, message)
+    warned.add(code)
+  }
+  return ({ episodes, successRate = 0, successes, info = {} }) => {
+    isReported ||= successes !== undefined
+    if (isOver || episodes === start.episodes) return
+    if (!isReported) {
+      const names = Object.keys(info).slice(0, SHOWN_NAMES)
+      const fault = `--until success=${rate} needs ${SUCCESS} in the last info of an episode`
+      const others = names.length === 0 ? '' : ` (they have ${names.join(', ')})`
+      isOver = episodes - start.episodes >= EPISODE_WINDOW
+      if (!isOver) warnOnce('no_success', `${fault}, and no episode has had it yet${others}; ${REMEDY}.`)
+      else {
+        const message = `${fault}, and none of ${EPISODE_WINDOW} episodes had it${others}; ${REMEDY}, or choose another --until.`
+        ends.fail(new GrapevineError('no_success', 'local', message))
+      }
+    }
+    if (successes === undefined || episodes < EPISODE_WINDOW) return
+    isOver = successes.count / EPISODE_WINDOW >= rate
+    if (isOver) ends.stop('success')
+    else if (successRate >= rate && successes.unreported > MAX_QUIETLY_UNREPORTED) {
+      const fault = `${successes.unreported} of the last ${EPISODE_WINDOW} episodes had no ${SUCCESS}`
+      warnOnce('success_unreported', `${fault}: the success rate leaves them out, and --until counts them as failures; ${REMEDY}.`)
+    }
+  }
+}

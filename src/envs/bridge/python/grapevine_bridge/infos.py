@@ -1,0 +1,55 @@
+"""The numbers and booleans of an `info`. Whatever else it holds costs nothing but those keys: nothing here raises."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from .observations import NUMBER_MAX
+
+SUCCESS = "is_success"
+#: Names beside `is_success` that are sent: as many as the other side keeps (INFO_NAMES_MAX).
+NAMES_MAX = 32
+#: Characters that are sent of each end of a long key; the other side keeps fewer.
+KEY_END_CHARACTERS = 64
+
+
+def numbers_of(info: Any) -> dict[str, float]:
+    """A copy of `is_success` and of the first others that are finite."""
+    found: dict[str, float] = {}
+    if not isinstance(info, Mapping):
+        return found
+    for key, value in info.items():
+        number = _number(value) if isinstance(key, str) and key != SUCCESS else None
+        if number is None:
+            continue
+        found[key if len(key) <= 2 * KEY_END_CHARACTERS else key[:KEY_END_CHARACTERS] + key[-KEY_END_CHARACTERS:]] = number
+        if len(found) == NAMES_MAX:
+            break
+    success = _number(info[SUCCESS]) if SUCCESS in info else None
+    if success is not None:
+        found[SUCCESS] = success
+    return found
+
+
+def mean_of(infos: Iterable[Any]) -> dict[str, float]:
+    """Of the agents of one world: each name over those that have it."""
+    values: dict[str, list[float]] = {}
+    for info in infos:
+        for name, number in numbers_of(info).items():
+            values.setdefault(name, []).append(number)
+    return numbers_of({name: sum(each) / len(each) for name, each in values.items()})
+
+
+def _number(value: Any) -> float | None:
+    """Also of a list, an array or a tensor with one element."""
+    try:
+        if isinstance(value, (list, tuple)):
+            (value,) = value
+        if hasattr(value, "item"):
+            value = value.item()
+        return float(value) if math.fabs(value) <= NUMBER_MAX else None
+    except Exception:  # noqa: BLE001
+        # No number, several, or one too large for a float.
+        return None

@@ -1,0 +1,38 @@
+/** What counts of the last `info` of an episode. Whatever else it holds, and however much, costs nothing but those keys: nothing here throws. */
+import type { EpisodeInfo } from '../../ports/info.ts'
+import { INFO_NAME_CHARACTERS_MAX, INFO_NAMES_MAX, NUMBER_MAX } from '../limits.ts'
+
+/** The key of the success rate, as in Gymnasium-Robotics and Stable-Baselines3. */
+export const SUCCESS = 'is_success'
+
+/** A copy of `is_success` and of the first INFO_NAMES_MAX other finite numbers and booleans; undefined where there are none. Reading it again changes nothing. */
+export function readInfo(info: unknown): EpisodeInfo | undefined {
+  if (typeof info !== 'object' || info === null || Array.isArray(info) || ArrayBuffer.isView(info)) return undefined
+  const found = new Map<string, number>()
+  for (const key of Object.keys(info)) {
+    const value = key === SUCCESS || key === '' ? null : numberAt(info, key)
+    if (value !== null) found.set(nameOf(key), value)
+    if (found.size === INFO_NAMES_MAX) break
+  }
+  const success = numberAt(info, SUCCESS)
+  if (success !== null) found.set(SUCCESS, success)
+  return found.size === 0 ? undefined : Object.fromEntries(found)
+}
+
+function numberAt(info: object, key: string): number | null {
+  try {
+    const value: unknown = Reflect.get(info, key)
+    const number = typeof value === 'number' || typeof value === 'boolean' || typeof value === 'bigint' ? Number(value) : Number.NaN
+    return Math.abs(number) <= NUMBER_MAX ? number : null
+  } catch {
+    // A getter that throws has no number.
+    return null
+  }
+}
+
+/** One line of text, without anything that a terminal would act on. Long keys often differ at their ends alone, so both stay. */
+function nameOf(key: string): string {
+  const half = INFO_NAME_CHARACTERS_MAX / 2
+  const short = key.length > INFO_NAME_CHARACTERS_MAX ? `${key.slice(0, half)}…${key.slice(1 - half)}` : key
+  return short.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, ' ')
+}

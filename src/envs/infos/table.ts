@@ -1,0 +1,98 @@
+/**
+ * The infos of some episodes, one in each slot, in one block of bytes that can be saved, or shared by one writing thread with a reader that knows
+ * which slots are written. The first column is `is_success`; the others go to the first names that come, for good.
+ *
+ * Layout: values f64[slots, COLUMNS], names u16[COLUMNS, INFO_NAME_CHARACTERS_MAX] padded with zeros, whether a value is there u8[slots, COLUMNS].
+ */
+import type { EpisodeInfo, InfoMetrics } from '../../ports/info.ts'
+import { INFO_NAME_CHARACTERS_MAX, INFO_NAMES_MAX } from '../limits.ts'
+import { SUCCESS } from './read.ts'
+
+const COLUMNS = 1 + INFO_NAMES_MAX
+const NAMES_BYTES = COLUMNS * INFO_NAME_CHARACTERS_MAX * Uint16Array.BYTES_PER_ELEMENT
+
+export function infoTableBytes(slots: number): number {
+  return slots * COLUMNS * (Float64Array.BYTES_PER_ELEMENT + 1) + NAMES_BYTES
+}
+
+export class InfoTable {
+  /** All of it; only a new table may be overwritten. */
+  readonly bytes: Uint8Array
+  readonly #values: Float64Array
+  readonly #characters: Uint16Array
+  readonly #there: Uint8Array
+  /** As far as they were read. */
+  readonly #names = [SUCCESS]
+
+  /** `buffer` holds `infoTableBytes(slots)` from `offset`, a multiple of 8. */
+  constructor(slots: number, buffer: ArrayBufferLike = new ArrayBuffer(infoTableBytes(slots)), offset = 0) {
+    const cells = slots * COLUMNS
+    this.bytes = new Uint8Array(buffer, offset, infoTableBytes(slots))
+    this.#values = new Float64Array(buffer, offset, cells)
+    this.#characters = new Uint16Array(buffer, offset + this.#values.byteLength, COLUMNS * INFO_NAME_CHARACTERS_MAX)
+    this.#there = this.bytes.subarray(-cells)
+  }
+
+  /** `info`: as `readInfo` gives it. */
+  set(slot: number, info: EpisodeInfo | undefined): void {
+    const first = slot * COLUMNS
+    this.#there.fill(0, first, first + COLUMNS)
+    if (info === undefined) return
+    for (const [name, value] of Object.entries(info)) {
+      const column = this.#columnOf(name)
+      if (column === null) continue
+      this.#values[first + column] = value
+      this.#there[first + column] = 1
+    }
+  }
+
+  get(slot: number): EpisodeInfo | undefined {
+    const entries: [string, number][] = []
+    for (let column = 0, at = slot * COLUMNS; column < COLUMNS; column++, at++)
+      if (this.#there[at] === 1) entries.push([this.#name(column), this.#values[at]!])
+    return entries.length === 0 ? undefined : Object.fromEntries(entries)
+  }
+
+  /** Over all slots, INFO_NAMES_MAX at most: the name that came last gives way to `is_success`. */
+  means(): InfoMetrics {
+    const entries: [string, number][] = []
+    for (let column = 0; column < COLUMNS && entries.length < INFO_NAMES_MAX; column++) {
+      const { sum, count } = this.#total(column)
+      if (count > 0) entries.push([this.#name(column), sum / count])
+    }
+    const success = entries[0]?.[0] === SUCCESS ? { successRate: entries.shift()![1] } : {}
+    return entries.length === 0 ? success : { ...success, info: Object.fromEntries(entries) }
+  }
+
+  /** The sum of `is_success`, and the number of slots that have it. */
+  successes(): { readonly sum: number; readonly count: number } {
+    return this.#total(0)
+  }
+
+  #total(column: number): { readonly sum: number; readonly count: number } {
+    let [sum, count] = [0, 0]
+    for (let at = column; at < this.#there.length; at += COLUMNS) {
+      if (this.#there[at] === 0) continue
+      sum += this.#values[at]!
+      count++
+    }
+    return { sum, count }
+  }
+
+  /** Takes a free one for a new name; null: none is left. */
+  #columnOf(name: string): number | null {
+    for (let column = 0; column < COLUMNS; column++) {
+      const known = this.#name(column)
+      if (known === '') for (let i = 0; i < name.length; i++) this.#characters[column * INFO_NAME_CHARACTERS_MAX + i] = name.charCodeAt(i)
+      if (known === '' || known === name) return column
+    }
+    return null
+  }
+
+  /** Empty where the column is free. */
+  #name(column: number): string {
+    const first = column * INFO_NAME_CHARACTERS_MAX
+    this.#names[column] ||= String.fromCharCode(...this.#characters.subarray(first, first + INFO_NAME_CHARACTERS_MAX).filter(Boolean))
+    return this.#names[column]
+  }
+}
