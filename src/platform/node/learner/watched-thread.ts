@@ -10,6 +10,7 @@ import type { GrapevineError } from '../../../util/errors.ts'
 import { asError } from '../../../util/errors.ts'
 import { startWorker } from '../entries/start-worker.ts'
 import { LEARNER_WATCH_MS } from '../limits.ts'
+import { shareKernelRanking } from '../threads/kernel-ranking.ts'
 import { crashed, restoredError } from '../threads/thread-errors.ts'
 import { type LearnerMessage, type LearnerReply, type LearnerThreadData, MAILBOX_WORDS, MESSAGES, STEPPING } from './learner-protocol.ts'
 
@@ -38,6 +39,7 @@ export function raiseLearnerThread(): RaisedThread {
   const channel = new MessageChannel()
   const mailbox = new Int32Array(new SharedArrayBuffer(MAILBOX_WORDS * Int32Array.BYTES_PER_ELEMENT))
   const data: LearnerThreadData = { port: channel.port2, mailbox }
+  shareKernelRanking()
   const worker = startWorker('learner-worker', { workerData: data, transferList: [channel.port2], name: 'learner' })
   let crash: Error | null = null
   worker.on('error', (error) => {
