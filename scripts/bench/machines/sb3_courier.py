@@ -5,6 +5,7 @@ one of JSON: the seconds until the mean of the last 100 episodes reached the thr
 """
 
 import json
+import math
 import sys
 import time
 from pathlib import Path
@@ -22,11 +23,14 @@ STEPS_MAX = 300_000
 
 
 class Watch(BaseCallback):
-    def __init__(self, steps: int, threshold: float) -> None:
+    """Ends training once the threshold is reached and `steps` are made, or at the `deadline` of time.monotonic()."""
+
+    def __init__(self, steps: int, threshold: float, deadline: float = math.inf) -> None:
         super().__init__()
-        self.steps, self.threshold = steps, threshold
+        self.steps, self.threshold, self.deadline = steps, threshold, deadline
         self.seconds: float | None = None
         self.mean = 0.0
+        self.ended = False
 
     def _on_training_start(self) -> None:
         print("ready", flush=True)
@@ -34,11 +38,13 @@ class Watch(BaseCallback):
 
     def _on_step(self) -> bool:
         episodes = self.model.ep_info_buffer
-        if len(episodes) == EPISODES:
+        # Stable-Baselines3 notes an episode after this call, so it shows in the next one.
+        if self.ended and len(episodes) == EPISODES:
             self.mean = float(np.mean([episode["r"] for episode in episodes]))
+        self.ended = any(self.locals["dones"])
         if self.seconds is None and self.mean >= self.threshold:
             self.seconds = time.perf_counter() - self.began
-        return self.seconds is None or self.num_timesteps < self.steps
+        return (self.seconds is None or self.num_timesteps < self.steps) and time.monotonic() < self.deadline
 
 
 def main() -> None:
