@@ -11,6 +11,7 @@ import { withOwnNetwork } from '../peer/joining/found.ts'
 import { withSharingChosen } from '../peer/sharing/choice.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { availableCores } from '../platform/node/cores.ts'
+import { raiseAhead } from '../platform/node/learner/watched-thread.ts'
 import { readNetworkModule } from '../platform/node/modules/own-network.ts'
 import { withSurvey } from '../platform/node/modules/surveyed.ts'
 import { systemRandom } from '../platform/node/random.ts'
@@ -75,9 +76,11 @@ async function resolveAndRun(command: 'start' | 'join', flags: PeerFlags, { io, 
     variables: io.env,
     randomSeed: systemRandom.uint32(),
   })
+  // Threads take over the priority of the one that starts them.
+  if (resolved.nice !== null && !flags.dryRun) setPriority(resolved.nice)
   // This thread is idle while Python is surveyed, whose steps are timed already.
   const loadsMeanwhile = !flags.dryRun && own !== null && sourceOf(own.id).inPython
-  const [surveyed] = await Promise.all([withSurvey(resolved), loadsMeanwhile && loadDaemon().then(rankKernels)])
+  const [surveyed] = await Promise.all([withSurvey(resolved), loadsMeanwhile && prepare(founds && resolved.modules.length > 0)])
   const planned = await withOwnNetwork(surveyed, tryNetwork)
   // At a rendezvous only the creator's machine is timed.
   const settings = planned.rendezvous === undefined || flags.dryRun ? await withSharingChosen(planned, timeTask) : planned
@@ -86,10 +89,15 @@ async function resolveAndRun(command: 'start' | 'join', flags: PeerFlags, { io, 
     io.out.write(dryRun(settings, { flags: onLine, file }, flags.json))
     return DONE
   }
-  // Threads take over the priority of the one that starts them.
-  if (settings.nice !== null) setPriority(settings.nice)
   const create = settings.hosts === undefined ? await loadDaemon() : await launcher(io)
   return runDaemon(around?.(create) ?? create, settings, { ...flags, command, version, program: programOf(io) }, io, systemClock)
+}
+
+/** What a daemon needs whatever its settings are. `withThread`: its environment is described for good, which a thread must know when it starts. */
+async function prepare(withThread: boolean): Promise<void> {
+  await loadDaemon()
+  rankKernels()
+  if (withThread) raiseAhead()
 }
 
 /** Loaded only where it is needed: libp2p and its parts take longer than everything else here. */

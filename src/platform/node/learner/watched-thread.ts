@@ -34,8 +34,23 @@ export interface RaisedThread {
   readonly exited: Promise<Error | null>
 }
 
+let ahead: RaisedThread | null = null
+
+/** Lets the thread of the next `raiseLearnerThread` load now. Until then it keeps no process alive. */
+export function raiseAhead(): void {
+  ahead = raiseLearnerThread()
+  ahead.worker.unref()
+}
+
 /** May come long before the settings are known: a third of a learner's start is done meanwhile. Who gives it up terminates its worker. */
 export function raiseLearnerThread(): RaisedThread {
+  const thread = ahead ?? startThread()
+  ahead = null
+  thread.worker.ref()
+  return thread
+}
+
+function startThread(): RaisedThread {
   const channel = new MessageChannel()
   const mailbox = new Int32Array(new SharedArrayBuffer(MAILBOX_WORDS * Int32Array.BYTES_PER_ELEMENT))
   const data: LearnerThreadData = { port: channel.port2, mailbox }
