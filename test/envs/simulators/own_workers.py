@@ -2,11 +2,16 @@
 
 import os
 import queue
+import sys
 import threading
 import time
 
 import gymnasium as gym
 import numpy as np
+
+# It fails where Python takes these streams for files.
+sys.stdout.reconfigure(encoding="utf-8")
+sys.stderr.reconfigure(encoding="utf-8")
 
 questions: queue.Queue = queue.Queue()
 

@@ -28,7 +28,7 @@ export interface Started {
   readonly warden: Warden
 }
 
-/** `step`: null where it was not measured. Never rejects: a process that cannot start emits `error`. */
+/** `step`: null where it was not measured. A process that cannot start emits `error`. */
 export async function startWorker({ python, processes, separateRandom }: BridgeOptions, step: StepCost | null): Promise<Started> {
   // Sums over several threads round otherwise, so a run that must not depend on its number of workers has one everywhere.
   const oneThread = processes > 1 || separateRandom || (step !== null && step.cpuMs < THREADED_STEP_MS)

@@ -15,6 +15,7 @@ import { SCRIPT } from '../files.ts'
 import { spawnOptions } from '../interpreter.ts'
 import { openPipe, type Pipe } from '../pipe.ts'
 import { DEFAULT_PYTHON, isCommand } from '../tasks/options.ts'
+import { closeAtExit } from './instances.ts'
 import { FORK_TIMEOUT_MS } from './limits.ts'
 import { openInProcess } from './threads.ts'
 import { newMark } from './warden.ts'
@@ -32,17 +33,33 @@ let running: { readonly child: ChildProcess; readonly ended: Promise<void> } | n
 export function startTemplate(python: unknown = DEFAULT_PYTHON): void {
   if (process.platform !== 'linux' || running !== null || !isCommand(python)) return
   const folder = mkdtempSync(join(tmpdir(), 'grapevine-'))
+  const removeFolder = () => rmSync(folder, { recursive: true, force: true })
   const mark = newMark()
-  const child = spawn(python, [SCRIPT, '--template', folder, String(process.pid), mark], { stdio: 'ignore', ...spawnOptions(mark, true) })
-  const ended = new Promise((resolve) => child.once('exit', resolve).once('error', resolve)).then(() =>
-    rmSync(folder, { recursive: true, force: true }),
-  )
+  let child: ChildProcess
+  try {
+    // Its outputs are sockets, as those of a worker: Python notes once whether it can seek in them.
+    child = spawn(python, [SCRIPT, '--template', folder, String(process.pid), mark], {
+      stdio: ['ignore', 'pipe', 'pipe'],
+      ...spawnOptions(mark, true),
+    })
+  } catch {
+    removeFolder()
+    return
+  }
+  for (const output of [child.stdout, child.stderr]) (output as Socket | null)?.resume().unref()
+  const ended = new Promise((resolve) => child.once('exit', resolve).once('error', resolve)).then(removeFolder)
+  // In this order, so that its workers close their instances first.
+  closeAtExit()
+  process.once('exit', () => {
+    child.kill('SIGKILL')
+    removeFolder()
+  })
   child.unref()
   setEnvironmentData(SHARED, { python, folder } satisfies Template)
   running = { child, ended }
 }
 
-/** Where instances are still closing it ends with this process instead, because its workers end with it. */
+/** Where instances are still closing it is left to the exit of this process, because its workers end with it. */
 export async function endTemplate(): Promise<void> {
   if (running === null || openInProcess() > 0) return
   const { child, ended } = running
