@@ -2,7 +2,7 @@
 
 `bridge.py --describe` reads one JSON request from standard input and prints what the task is like as JSON; where the request is
 `timed`, a second line follows with what its steps and resets cost.
-`bridge.py --template FOLDER PARENT MARK` forks processes that go on as `bridge.py` (grapevine_bridge/template.py).
+`bridge.py --template FOLDER PARENT MARK` forks processes that go on as `bridge.py` (grapevine_bridge/life/template.py).
 `bridge.py` answers frames on its standard input with frames on its standard output until the input ends; what the environments print
 goes to standard error. A frame is a header of four little-endian 32-bit words (MAGIC, kind, sequence, length of the payload) and the payload:
 
@@ -38,8 +38,8 @@ sys.dont_write_bytecode, WRITES = True, sys.dont_write_bytecode
 if not sys.path or os.path.realpath(sys.path[0]) != HERE:
     sys.path.insert(0, HERE)
 import grapevine_bridge.tasks as tasks  # noqa: E402
-from grapevine_bridge.chance import SeparateGlobals, seed_globals  # noqa: E402
-from grapevine_bridge.instances import Leave, instances  # noqa: E402
+from grapevine_bridge.life.chance import SeparateGlobals, seed_globals  # noqa: E402
+from grapevine_bridge.life.instances import Leave, instances  # noqa: E402
 from grapevine_bridge.files import FileWatch  # noqa: E402
 from grapevine_bridge.refusal import Refusal  # noqa: E402
 from grapevine_bridge.unsaved import unsaved_statistics  # noqa: E402
@@ -194,7 +194,7 @@ def leave_with_parent():
 
 def be_template(folder, parent, mark):
     """Returns only in its forks."""
-    from grapevine_bridge.template import fork_workers
+    from grapevine_bridge.life.template import fork_workers
 
     signal.signal(signal.SIGTERM, lambda *_: sys.exit())
     leave_with_parent()

@@ -1,5 +1,5 @@
 /**
- * Workers that begin as forks of one Python process which has imported Gymnasium (bridge/python/grapevine_bridge/template.py): a few milliseconds each
+ * Workers that begin as forks of one Python process which has imported Gymnasium (bridge/python/grapevine_bridge/life/template.py): a few milliseconds each
  * instead of a third of a second. The main thread starts the template, and the threads that it starts later know of it. It is only a shorter way:
  * wherever it is missing, fails or is late, Python is started as usual. Linux only: Windows cannot fork, and macOS's system libraries do not bear it.
  */

@@ -38,7 +38,7 @@ def note_failure(error: BaseException, reason: str) -> None:
     chain = []
     link: traceback.TracebackException | None = traceback.TracebackException.from_exception(error, lookup_lines=False)
     while link is not None:
-        frames = [frame for frame in link.stack if os.path.dirname(frame.filename) != os.path.dirname(__file__)]
+        frames = [frame for frame in link.stack if not frame.filename.startswith(os.path.dirname(__file__) + os.sep)]
         places = [(frame.filename, frame.lineno, frame.name) for frame in frames if not frame.filename.startswith("<frozen ")]
         chain.append({"frames": places, "text": "".join(link.format_exception_only())})
         link = link.__cause__ or (None if link.__suppress_context__ else link.__context__)

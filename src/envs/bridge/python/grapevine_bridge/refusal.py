@@ -30,8 +30,8 @@ def reason_of(error: BaseException) -> str:
         return str(error)
     text = str(error).strip().split("\n")[0]
     name = f"{type(error).__name__}: {text}" if text else type(error).__name__
-    own = os.path.dirname(__file__)
-    frames = [frame for frame in traceback.extract_tb(error.__traceback__) if is_code(frame.filename) and os.path.dirname(frame.filename) != own]
+    own = os.path.dirname(__file__) + os.sep
+    frames = [frame for frame in traceback.extract_tb(error.__traceback__) if is_code(frame.filename) and not frame.filename.startswith(own)]
     # A SyntaxError says itself where it is.
     where = f" ({os.path.basename(frames[-1].filename)}, line {frames[-1].lineno})" if frames and not isinstance(error, SyntaxError) else ""
     old = isinstance(error, TypeError) and re.search(r"reset\(\) got an unexpected keyword argument '(seed|options)'", text)

@@ -9,10 +9,10 @@ import sys
 
 import numpy
 
-from .chance import seed_globals
+from .life.chance import seed_globals
 from .form import Form, make_world
 from .infos import mean_of, numbers_of
-from .instances import instances
+from .life.instances import instances
 from .mask_sources import MASK, mask_of, says_mask
 from .observations import require_numbers, surely_numbers
 from .refusal import Refusal, Trouble, reason_of

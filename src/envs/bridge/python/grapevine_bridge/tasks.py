@@ -13,8 +13,8 @@ import os
 import re
 import sys
 
-from .chance import seed_globals
-from .instances import instances
+from .life.chance import seed_globals
+from .life.instances import instances
 from .known import packages_of
 from .refusal import Refusal, reason_of
 

@@ -15,7 +15,7 @@ from typing import Any
 
 import numpy
 
-from .instances import set_alarm
+from .life.instances import set_alarm
 from .mask_sources import mask_of
 
 # Steps that are timed, and seconds after which no further one begins: enough for a mean, and little beside the start of Python.

@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from .refusal import reason_of
+from ..refusal import reason_of
 
 # Seconds between two signs of life at least: far below any deadline, and rare enough to cost nothing.
 ALIVE_EVERY_S = 0.05
