@@ -48,7 +48,7 @@ test('without a folder the default ones are listed, and only the latest run of a
 })
 
 test("the folders of Python's train are default folders", async (context) => {
-  const folder = join(home, '.grapevine', 'runs', 'Pendulum')
+  const folder = join(home, '.grapevine', 'Pendulum-20260314-ab12')
   cpSync(join(newer, 'sac'), folder, { recursive: true })
   context.after(() => rmSync(folder, { recursive: true }))
   assert.deepEqual(new Set((await listed()).runs.map((run) => run.folder)), new Set([folder, both]))
@@ -59,7 +59,7 @@ test('a report takes several runs, by --run or by folder, and names the settings
   const made = await said(['report', both, join(newer, 'sac'), '--run', PPO, '--run', '9926', '--out', out, '--json'])
   assert.deepEqual(
     JSON.parse(made.out).runs.map(({ label }: { label: string }) => label),
-    ['d6f98b', '992602', 'sac'],
+    ['algorithm=ppo', 'algorithm=a2c', 'sac'],
   )
   const page = readFileSync(out, 'utf8')
   assert.ok(page.includes('<tr><td>algorithm</td><td>ppo</td><td>a2c</td><td>sac</td></tr>'))

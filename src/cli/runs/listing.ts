@@ -47,14 +47,14 @@ export interface Listing {
   readonly problems: readonly Problem[]
 }
 
-/** Where data folders are made unless one is named: the command line's directly in it, and those of Python's `train` in its `runs`. */
+/** Where data folders are made unless one is named, by the command line and by Python's `train`. */
 export function defaultPlace(): string {
   return join(homeFolder(), '.grapevine')
 }
 
 /** `paths`: data folders, or folders of such; none: the default ones, where it is no problem that there is nothing. */
 export async function listRuns(paths: readonly string[]): Promise<Listing> {
-  const places = paths.length === 0 ? [defaultPlace(), join(defaultPlace(), 'runs')] : paths.map((path) => resolve(path))
+  const places = paths.length === 0 ? [defaultPlace()] : paths.map((path) => resolve(path))
   const runs: ListedRun[] = []
   const problems: Problem[] = []
   const seen = new Set<string>()

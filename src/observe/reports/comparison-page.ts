@@ -2,7 +2,7 @@
 import { compact, count, date, duration, mean, percent, plural } from '../format.ts'
 import { chartOf, lineStyle, linesOf, type ReportData, returnPoints, speedChart, statisticGroups, successChart } from './charts.ts'
 import { differingSettings } from './differences.ts'
-import { ended, missingNotes, REPORT_GENERATOR, resultsOf } from './report-page.ts'
+import { missingNotes, REPORT_GENERATOR, resultsOf } from './report-page.ts'
 import { type Cell, card, number } from './report-tables.ts'
 import type { RunReport } from './run-report.ts'
 import { escaped, type PageParts, selfContainedPage } from './self-contained.ts'
@@ -15,12 +15,17 @@ export interface LabelledReport extends RunReport {
 /** Digits of a run's id in a label: enough for `--run`. */
 const LABEL_DIGITS = 6
 
-/** Each by the first of these that no other shares: its name, its folder's name, the one setting that varies, its id, its path. */
+/** Characters of a setting with its value that still fit the legend of a small chart. */
+const MAX_SETTING_LABEL = 28
+
+/** Each by the first of these that no other shares: its name, its folder's name, a setting that each run has another value of, its id, its path. */
 export function labelled(reports: readonly RunReport[]): LabelledReport[] {
-  const [setting, ...more] = differingSettings(reports).filter(([name]) => name !== 'seed')
+  const setting = differingSettings(reports).find(
+    ([name, values]) => new Set(values).size === values.length && values.every((value) => name.length + value.length < MAX_SETTING_LABEL),
+  )
   const choices = reports.map(({ name, path, replica }, i) => {
     const id = replica.run.slice(0, LABEL_DIGITS)
-    const varied = setting === undefined || more.length > 0 ? null : `${setting[0]} ${setting[1][i]}`
+    const varied = setting === undefined ? null : `${setting[0]}=${setting[1][i]}`
     return [name || null, path.split(/[/\\]/).at(-1)!, varied, name ? `${name} ${id}` : id, path]
   })
   return reports.map((report, i) => {
@@ -48,7 +53,7 @@ ${differenceTable(reports)}
 function comparisonData(reports: readonly LabelledReport[]): ReportData | null {
   const drawn = reports.flatMap(({ record, label }, i) => (record === null ? [] : [{ record, label, ...lineStyle(i) }]))
   if (drawn.length === 0) return null
-  const about = "Last 100 training episodes of each run. Returns and steps are those of its data folder's peer."
+  const about = 'Last 100 training episodes of each run; in a swarm, of one peer.'
   return {
     axis: 'steps',
     results: [
@@ -85,7 +90,7 @@ function resultTable(reports: readonly LabelledReport[]): string {
     ...figures('Time', ({ record }) => record?.seconds ?? null, duration),
     ...figures('Other peers', ({ record }) => record?.standing?.peersKnown || null, count),
     ...figures('Warnings', warnings, count),
-    ['State', ...all.map(({ running, record }) => (running ? 'running' : record === null ? '-' : ended(record)))],
+    ['State', ...all.map(({ running }) => (running ? 'running' : 'stopped'))],
     ['Id', ...all.map(({ replica }) => replica.run.slice(0, 12))],
     ['Path', ...all.map(({ path }) => path)],
   ]

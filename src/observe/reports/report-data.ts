@@ -70,7 +70,11 @@ function returnChart(record: RunRecord, own: readonly Drawn[]): Chart[] {
 type Evaluation = RunRecord['evaluations']['points'][number]['event']
 
 function evaluationLine(record: RunRecord, label: string, stroke: string, pick: (event: Evaluation) => number | null | undefined): Line {
-  const evaluations = record.evaluations.points.map(({ seconds, event }) => ({ ...event, seconds }))
+  const evaluations = record.evaluations.points.map(({ seconds, event }) => {
+    // It stands where its policy was taken, not where its last episode ended.
+    const taken = record.returns.points.findLast((point) => point.seconds <= seconds && point.steps <= event.steps)
+    return { ...event, seconds: taken?.seconds ?? seconds }
+  })
   return { label, stroke, dots: true, points: pointsOf(evaluations, pick) }
 }
 

@@ -34,7 +34,8 @@ ${missingNotes(missing)}
 ${playingCard(playing)}
 ${record === null ? '' : warningTable(record)}
 <div id="details"></div>
-<div class="pair">${record === null ? '' : evaluationTable(record)}${checkpointTable(checkpoints, unixSeconds)}</div>
+${record === null ? '' : evaluationTable(record)}
+${checkpointTable(checkpoints)}
 ${record === null ? '' : [peerTable(record), mixTable(record), refusalTable(record), swarmTable(record), lifeTable(record)].join('\n')}
 ${factTable('Manifest', 'What all peers of the run agree on.', report.manifest)}
 ${factTable('Settings', 'Of this peer.', report.settings)}
@@ -75,7 +76,7 @@ function subtitle({ name, running, record, replica }: RunReport): string {
   ].join(' · ')
 }
 
-export function ended({ outcomes }: RunRecord): string {
+function ended({ outcomes }: RunRecord): string {
   const stopped = outcomes.findLast(({ event }) => event.event === 'stopped')?.event
   return stopped?.event === 'stopped' ? `stopped: ${stopped.reason}` : 'stopped'
 }

@@ -65,21 +65,20 @@ export function evaluationTable({ evaluations, best }: RunRecord): string {
   )
 }
 
-export function checkpointTable(checkpoints: readonly ReportedCheckpoint[], nowUnixSeconds: number): string {
+export function checkpointTable(checkpoints: readonly ReportedCheckpoint[]): string {
   const rows = checkpoints.map(({ name, best, problem, facts, bytes }): Cell[] => {
     const label = `${name}${best ? ' (best)' : ''}`
     if (facts === null) return [label, `damaged: ${problem ?? ''}`, '', '', number(`${compact(bytes)}B`)]
     const score =
       facts.evaluation === null
-        ? `${mean(facts.returnMean)} in training`
+        ? `${mean(facts.returnMean)}${facts.returnMean === null ? '' : ' in training'}`
         : `${mean(facts.evaluation.mean)} over ${facts.evaluation.episodes}`
-    const age = `${date(facts.savedAtUnixSeconds)}, ${duration(Math.max(0, nowUnixSeconds - facts.savedAtUnixSeconds))} old`
-    return [label, age, number(count(facts.steps)), number(score), number(`${compact(bytes)}B`)]
+    return [label, number(date(facts.savedAtUnixSeconds)), number(count(facts.steps)), number(score), number(`${compact(bytes)}B`)]
   })
   return card(
     'Checkpoints',
     'Stored in the data folder, newest first.',
-    ['File', 'Saved', number('Steps'), number('Return'), number('Size')],
+    ['File', number('Saved'), number('Steps'), number('Return'), number('Size')],
     rows,
   )
 }

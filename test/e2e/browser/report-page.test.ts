@@ -154,15 +154,12 @@ test('runs are called by what tells them apart', () => {
       name,
       path,
       replica: { ...reportOf(null).replica, run: id.repeat(32) },
-      manifest: { seed: id, algorithm: { hyperparameters: { learningRate: rate } } },
+      manifest: { algorithm: { hyperparameters: { learningRate: rate } } },
     })
   const labels = (...reports: RunReport[]) => labelled(reports).map(({ label }) => label)
   assert.deepEqual(labels(run('aa', 'fast', '/x/one', 1), run('bb', null, '/x/two', 1)), ['fast', 'two'])
-  assert.deepEqual(labels(run('aa', null, '/x', 1), run('bb', null, '/x', 2), run('cc', null, '/x', 2)), [
-    'learningRate 1',
-    'bbbbbb',
-    'cccccc',
-  ])
+  assert.deepEqual(labels(run('aa', null, '/x', 1), run('bb', null, '/x', 2)), ['learningRate=1', 'learningRate=2'])
+  assert.deepEqual(labels(run('aa', null, '/x', 1), run('bb', null, '/x', 1)), ['aaaaaa', 'bbbbbb'])
   assert.deepEqual(labels(run('aa', 'same', '/x/data', 1), run('aa', 'same', '/y/data', 1)), ['/x/data', '/y/data'])
 })
 
