@@ -24,7 +24,7 @@ const FLAGS: readonly [string, string][] = [
   ['--vary <key=a,b>', 'a hyperparameter with several values; repeatable'],
   ['--seeds <n>', 'seeds per configuration (3)'],
   ['--seed <n>', 'the first seed (1)'],
-  ['--until <goal>', 'steps=N per peer (100k), also with solved or success=R'],
+  ['--until <goal>', 'steps=N per peer (100k), and solved or success=R'],
   ['--threshold <return>', 'mean return that counts as solved'],
   ['--eval-every <steps>', 'evaluation interval, in total steps of all peers'],
   ['--episodes <n>', 'episodes per evaluation (20)'],
