@@ -81,8 +81,8 @@ class Callback(WithPeers):
     def test_the_last_infos_of_episodes_become_metrics(self):
         class Reporting(gymnasium.Wrapper):
             def step(self, action):
-                *result, _ = self.env.step(action)
-                return *result, {"is_success": np.True_, "cost": torch.tensor([2.5]), "path": np.zeros(3), "nan": np.nan}
+                *result, info = self.env.step(action)
+                return *result, {**info, "is_success": np.True_, "cost": torch.tensor([2.5]), "path": np.zeros(3), "nan": np.nan}
 
         env = make_vec_env("CartPole-v1", 2, wrapper_class=Reporting)
         events = []
