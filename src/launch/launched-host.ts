@@ -4,6 +4,7 @@
  */
 import { createReadStream } from 'node:fs'
 import { join, posix } from 'node:path'
+import { DEFAULT_PYTHON } from '../envs/python/tasks/options.ts'
 import type { HostEvent } from '../observe/events.ts'
 import { compact, plural } from '../observe/format.ts'
 import type { HostRow } from '../observe/terminal/hosts-text.ts'
@@ -74,7 +75,7 @@ export class LaunchedHost {
   prepare(task: Task, files: () => Promise<readonly SourceFile[]>): Promise<boolean> {
     return this.#attempt(async () => {
       const link = await this.#connect(this.#leaving.signal)
-      this.#facts = await link.call('facts')
+      this.#facts = await link.call('facts', task.python)
       if (isLocal(this.host)) return true
       await this.#copy(link, (await this.#context.ssh.package()).files, await files())
       this.#setAll('checking')
@@ -200,14 +201,15 @@ export class LaunchedHost {
   }
 
   #flags(task: Task, number: number): object {
-    const { peers, python, cores } = this.host
-    const { home, cores: available } = this.#facts!
+    const { peers, python: named, cores } = this.host
+    const { home, cores: available, hasPython } = this.#facts!
+    const python = named === task.python && !hasPython ? DEFAULT_PYTHON : named
     // The launcher is the first peer of this machine.
     const before = isLocal(this.host) ? 1 : 0
     const share = cores ?? (before + peers > 1 ? coresOfEach(available, before + peers) : undefined)
     const inHome = python?.startsWith('~/') || (before === 0 && python?.includes('/'))
     const command = inHome ? posix.resolve(home, python!.replace(/^~\//, '')) : python
-    return { ...task.flags(before + number, command), 'peer-name': this.#peers[number]!.name, cores: share }
+    return { ...task.flags(before + number, command, before === 0), 'peer-name': this.#peers[number]!.name, cores: share }
   }
 
   /** The address from which ssh came is tried first: the launcher may have many. */

@@ -30,8 +30,10 @@ export interface Task {
   readonly layout: Layout
   /** Whether a host may lack something that it needs. */
   readonly needsCheck: boolean
-  /** The settings of the peer with this number among those of its machine, counted from 0. */
-  flags(number: number, python: string | undefined): Options
+  /** The launcher's own, where it was given by its path: a host that has no such file takes the default. */
+  readonly python: string | null
+  /** The settings of the peer with this number among those of its machine, counted from 0. `isCopy`: it runs on copies of the files. */
+  flags(number: number, python: string | undefined, isCopy: boolean): Options
 }
 
 /** The settings that mean the same on every machine. */
@@ -90,11 +92,14 @@ export async function taskOf(settings: PeerSettings, folder: string): Promise<Ta
     paths: new Map([...places].map(([place, path]) => [nameOf(place), path])),
     layout: { cwd: nameOf(cwd), importRoot: byId && listing?.named != null ? nameOf(listing.folder) : null },
     needsCheck: 'env' in shared || network !== null,
-    flags(number, python) {
+    python: typeof options.python === 'string' && isAbsolute(options.python) ? options.python : null,
+    flags(number, python, isCopy) {
       const moved = withOffset(passed, number * INDEX_STRIDE)
       // Outside of Python a joiner takes all other options from the manifest.
       const own = inPython ? { ...moved, ...(python === undefined ? {} : { python }) } : differing(moved, passed)
-      return { ...shared, set: { ...local.set, ...environmentSet(own, inPython) } }
+      // The file of a pickled environment is in the environment's folder only in a copy.
+      const original = byId || isCopy ? {} : { env: fromCwd(listing!.paths.get(listing!.named!)!) }
+      return { ...shared, ...original, set: { ...local.set, ...environmentSet(own, inPython) } }
     },
   }
 }

@@ -25,7 +25,7 @@ import type { Io } from '../io.ts'
 import { launch } from '../launch.ts'
 import { LIVE_PERIOD_MS } from '../limits.ts'
 import type { CreateDaemon } from '../run-daemon.ts'
-import { continuedRun, requireSameRun } from './continued.ts'
+import { continuedRun, endedSchedule, requireSameRun } from './continued.ts'
 import { callOf, type TrainRequest } from './request.ts'
 
 const EXPORTS = 'exports'
@@ -44,17 +44,18 @@ export async function trainAttached({ io, version }: Context): Promise<number> {
   }
 }
 
+/** Whatever ends the daemon does so once, and as Ctrl-C does: no peer that it launched outlives the call. */
 function leavingWith(hungUp: Promise<null>, io: Io): Io {
   return {
     ...io,
     onLeave(listener) {
       let isWaiting = true
-      const leave = (why: Parameters<typeof listener>[0]) => {
-        if (isWaiting) listener(why)
+      const leave = () => {
+        if (isWaiting) listener('SIGINT')
         isWaiting = false
       }
-      void hungUp.then(() => leave('SIGINT'))
-      const release = io.onLeave((why) => leave(why === 'pipe' ? 'SIGINT' : why))
+      void hungUp.then(leave)
+      const release = io.onLeave(leave)
       return () => {
         isWaiting = false
         release()
@@ -73,7 +74,9 @@ async function train(request: TrainRequest, context: Context): Promise<number> {
     (create: CreateDaemon): CreateDaemon =>
     (settings, overrides) => {
       if (continued !== null && 'found' in settings.run) requireSameRun(continued, settings.run.found, flags, settings)
+      const message = continued === null ? null : endedSchedule(continued)
       const daemon = create(settings, overrides)
+      if (message !== null) daemon.on(({ event }) => event === 'listening' && say({ event: 'warning', code: 'schedule_ended', message }))
       reporter = new Reporter(daemon, request.join === null ? null : namedId(request, settings), say)
       return daemon
     }
@@ -119,7 +122,7 @@ class Reporter {
 
   #ready(): void {
     const { dataDir, dashboard, invitation = null, tabLink = null } = this.#daemon
-    const { run, environment, algorithm, steps } = this.#daemon.status()
+    const { environment, algorithm, steps } = this.#daemon.status()
     const plain = (id: string) => id.replace(/^gym:/, '').toLowerCase()
     if (this.#named !== null && plain(this.#named) !== plain(environment)) {
       const message = `Cannot take part in this run: it trains ${environment}, and the environment here is ${this.#named}; give the run's.`
@@ -128,7 +131,7 @@ class Reporter {
       return
     }
     this.folder = dataDir
-    this.#say({ event: 'ready', run, environment, algorithm, steps, dataDir, dashboard: dashboard?.url ?? null, invitation, tabLink })
+    this.#say({ event: 'ready', environment, algorithm, steps, dataDir, dashboard: dashboard?.url ?? null, invitation, tabLink })
     const tick = () => {
       this.#progress()
       this.#cancel = systemClock.after(LIVE_PERIOD_MS, tick)
@@ -137,9 +140,9 @@ class Reporter {
   }
 
   #progress(): void {
-    const { steps, updates, episodes, stepsPerSecond, returnMean, successRate, info, swarm } = this.#daemon.status()
-    const { peers } = liveStatus(this.#daemon.status())
-    this.#say({ event: 'progress', steps, updates, episodes, stepsPerSecond, returnMean, successRate, info, swarm, peers })
+    const status = this.#daemon.status()
+    const { steps, updates, episodes, returnMean, successRate, info, swarm } = status
+    this.#say({ event: 'progress', steps, updates, episodes, returnMean, successRate, info, swarm, peers: liveStatus(status).peers })
   }
 }
 

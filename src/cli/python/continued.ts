@@ -1,5 +1,6 @@
 /** The run in the data folder that a call of `grapevine.train` continues, and whether the call means that run. */
 import { isDeepStrictEqual } from 'node:util'
+import { count } from '../../observe/format.ts'
 import { planRun } from '../../peer/joining/found.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { earlyAssignments } from '../../settings/assignments.ts'
@@ -24,6 +25,13 @@ export async function continuedRun({ dataDir, join, keywords }: TrainRequest): P
   })
   if (stored === null || (join !== null && readJoinWords(join).runId !== stored.facts.run)) return null
   return { manifest: requireOwn(decodeManifest(stored.manifestBytes)), steps: stored.facts.steps }
+}
+
+/** A warning where the learning rate has fallen to its final value, since a run's schedules cannot change; null: it has not. */
+export function endedSchedule({ manifest: { algorithm }, steps }: Continued): string | null {
+  const { learningRate, finalLearningRate = learningRate } = algorithm.hyperparameters
+  if (steps < algorithm.horizonSteps || Number(finalLearningRate) >= Number(learningRate)) return null
+  return `This run's learning rate fell from ${learningRate} to ${finalLearningRate} by step ${count(algorithm.horizonSteps)}, and stays there. To train in several calls, give the first horizon_steps= the steps of all; init_from= begins a new schedule with what was learned.`
 }
 
 /** `--continue` takes the run as it is, whatever the flags say. A call that says otherwise is refused instead: throws `usage`. */

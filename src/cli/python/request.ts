@@ -38,7 +38,7 @@ export interface Continued {
 }
 
 /** Of `train` itself, so that a misspelt one is recognised. */
-const PARAMETERS = ['steps', 'env_kwargs', 'data_dir', 'callback', 'join', 'verbose']
+const PARAMETERS = ['steps', 'env_kwargs', 'data_dir', 'callback', 'join', 'restart_envs', 'verbose']
 
 /** `train` decides these, or has nothing to return with them. */
 const NO_KEYWORDS = ['env', 'set', 'data-dir', 'resume', 'continue', 'observe', 'network', 'program']

@@ -5,7 +5,7 @@
  */
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync } from 'node:fs'
+import { existsSync, mkdirSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { delimiter, join, resolve } from 'node:path'
@@ -61,9 +61,15 @@ export class HostAgent {
     this.#tunnel = new Tunnel(news.carry)
   }
 
-  /** `client`: the launcher's address as sshd sees it. */
-  facts(): { readonly home: string; readonly cores: number; readonly client: string | null } {
-    return { home: homeFolder(), cores: availableCores(), client: process.env.SSH_CONNECTION?.split(' ')[0] ?? null }
+  /** `client`: the launcher's address as sshd sees it. `hasPython`: there is a file at the path `python`. */
+  facts(python: string | null): {
+    readonly home: string
+    readonly cores: number
+    readonly client: string | null
+    readonly hasPython: boolean
+  } {
+    const client = process.env.SSH_CONNECTION?.split(' ')[0] ?? null
+    return { home: homeFolder(), cores: availableCores(), client, hasPython: python !== null && existsSync(python) }
   }
 
   /** Resolves with the digests of the files to send. */

@@ -150,6 +150,10 @@ class Policy:
         """Writes a .safetensors file for `load_policy`, or an .onnx model, which includes the normalisation of observations."""
         saved.save(self._data, Path(path))
 
+    def __getstate__(self) -> dict[str, Any]:
+        """Without the instance that `load_policy` was given, which may not bear pickling."""
+        return {**vars(self), "_env": self._env if isinstance(self._env, Environment) else None}
+
     def reset(self) -> None:
         """An episode begins: what was seen in the one before is forgotten."""
         self._state = None

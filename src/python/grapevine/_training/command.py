@@ -6,7 +6,6 @@ import contextlib
 import json
 import linecache
 import logging
-import os
 import pickle
 import queue
 import shutil
@@ -18,10 +17,10 @@ import time
 import traceback
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
-from typing import IO, Any
+from typing import IO, Any, NamedTuple
 
 from .. import _daemon
-from .errors import TrainingError, error_of, in_keywords
+from .errors import Raised, TrainingError, error_of, in_keywords
 
 log = logging.getLogger("grapevine")
 
@@ -124,32 +123,36 @@ class Command:
                 log.warning("Grapevine: %s", in_keywords(remark))
             return None
         if self._error is not None:
-            return error_of(self._error["code"], self._error["message"], code, self.traceback_of(self._error["message"]))
+            return error_of(self._error["code"], self._error["message"], code, self.raised(self._error["message"]))
         how = f"was ended by signal {-code}" if code < 0 else f"exited with code {code}"
         return TrainingError("\n".join([f"Grapevine's daemon {how}.", *self._remarks, *self._last]))
+
+    @property
+    def exit_code(self) -> int | None:
+        return self._process.returncode
 
     @property
     def error_code(self) -> str | None:
         return None if self._error is None else str(self._error["code"])
 
     def spaces(self) -> tuple[Any, Any] | None:
-        """Of observations and actions; None for an environment that is not in Python."""
-        path = self.folder / "spaces.pickle"
-        found: tuple[Any, Any] | None = pickle.loads(path.read_bytes()) if path.exists() else None
-        return found
-
-    def traceback_of(self, sentence: str) -> str | None:
-        """Of the environment's exception that a sentence of the daemon mentions."""
-        notes = [json.loads(path.read_bytes()) for path in sorted(self.folder.glob("failure-*"))]
-        note = next((one for one in notes if one["reason"] in sentence), None)
-        if note is None or not any(link["frames"] for link in note["chain"]):
+        """Of observations and actions; None for an environment that is not in Python, and for spaces whose class only the workers can import."""
+        try:
+            observations, actions = pickle.loads((self.folder / "spaces.pickle").read_bytes())
+        except (FileNotFoundError, ImportError):
             return None
-        linecache.checkcache()
-        parts = [
-            f"Traceback of the environment (most recent call last):\n{''.join(map(_frame_text, link['frames']))}{link['text']}"
-            for link in note["chain"]
-        ]
-        return "\nThat led to:\n\n".join(parts).rstrip()
+        return observations, actions
+
+    def raised(self, sentence: str | None = None) -> Raised | None:
+        """The environment's exception that a sentence of the daemon mentions, or else any but one of `close`."""
+        for path in sorted(self.folder.glob("failure-*")):
+            note = json.loads(path.read_bytes())
+            # Without frames it is a value that could not be read, not an exception of the environment.
+            calls = [name for _, _, name in note["chain"][-1]["frames"]]
+            if calls and ("close" not in calls if sentence is None else note["reason"] in sentence):
+                linecache.checkcache()
+                return Raised(note["reason"], "\nThat led to:\n\n".join(map(_traceback_text, note["chain"])).rstrip())
+        return None
 
     def _read(self, pipe: IO[bytes]) -> None:
         with pipe:
@@ -170,11 +173,17 @@ class Command:
             self._show(text)
 
 
-def answer(words: Callable[[Path], Sequence[str]], remarks: bool = True) -> tuple[Message, bytes]:
-    """
-    Runs a command that ends by itself, and raises its error. `words` gets a folder for its files; the bytes are those of the file `out` there, if
-    it was written.
-    """
+class Answer(NamedTuple):
+    #: The last line.
+    said: Message
+    #: The file `out` in the command's folder, if it wrote one.
+    out: bytes
+    #: What the environment raised without ending the command.
+    raised: Raised | None
+
+
+def answer(words: Callable[[Path], Sequence[str]], remarks: bool = True) -> Answer:
+    """Runs a command that ends by itself, and raises its error. `words` gets a folder for its files."""
     with tempfile.TemporaryDirectory(prefix="grapevine-") as folder, Command(words(Path(folder))) as command:
         try:
             said = list(command.messages())
@@ -182,12 +191,13 @@ def answer(words: Callable[[Path], Sequence[str]], remarks: bool = True) -> tupl
             command.kill()
         if failure := command.failure(remarks=remarks):
             raise failure
-        out = os.path.join(folder, "out")
-        return said[-1], Path(out).read_bytes() if os.path.exists(out) else b""
+        out = Path(folder, "out")
+        return Answer(said[-1], out.read_bytes() if out.exists() else b"", command.raised())
 
 
-def _frame_text(frame: tuple[str, int, str]) -> str:
-    return traceback.format_list([traceback.FrameSummary(*frame)])[0]
+def _traceback_text(link: Message) -> str:
+    frames = "".join(traceback.format_list([traceback.FrameSummary(*frame) for frame in link["frames"]]))
+    return f"Traceback of the environment (most recent call last):\n{frames}{link['text']}"
 
 
 def _parsed(text: str) -> Message | None:

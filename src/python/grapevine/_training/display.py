@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 import warnings
+from collections.abc import Mapping
 from typing import Any
 
 from .command import Message, log
@@ -24,7 +25,8 @@ class Display:
         self._bar: Any = None
         self._first = self._shown = 0
 
-    def begin(self, ready: Message, invites: bool) -> None:
+    def begin(self, ready: Message, access: Mapping[str, object]) -> None:
+        """`access`: the keywords that a joiner repeats."""
         self._first = ready["steps"]
         resuming = f", continuing from step {self._first:,}" if self._first > 0 else ""
         self.line(f"Grapevine: training {ready['name']} with {ready['algorithm']}{resuming}")
@@ -33,8 +35,9 @@ class Display:
             self.line(f"  dashboard    {ready['dashboard']}")
         if ready["tabLink"] is not None:
             self.line(f"  browsers     {ready['tabLink']}")
-        if invites:
-            self.line(f'  to join      grapevine.train(..., join="{ready["invitation"]}", lan=True)')
+        if ready["invitation"] is not None:
+            keywords = ", ".join(f"{name}={value!r}" for name, value in {"join": ready["invitation"], **access}.items())
+            self.line(f"  others add   {keywords}")
         if self._verbose:
             with warnings.catch_warnings():
                 # In a notebook without ipywidgets the bar is text, which needs no warning.

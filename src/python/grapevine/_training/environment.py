@@ -37,22 +37,29 @@ EXACT_MAX = 2**53
 
 @dataclasses.dataclass(frozen=True)
 class Environment:
-    """
-    `source`: the value of `--env`, or the pickle. `options`: the arguments that the daemon passes on. `unknown`: Gymnasium's words for an id that it does
-    not have, which may be built in.
-    """
-
+    #: Fit for a file's name.
     name: str
+    #: The value of `--env`, or the pickle.
     source: str | Pickled
+    #: The arguments that the daemon passes on.
     options: Mapping[str, Any]
+    #: Where the daemon cannot see it.
     threshold: float | None = None
+    #: Gymnasium's words for an id that it does not have, which may be built in.
     unknown: str | None = None
+    #: A policy's file said it, not the user, so it must not reach `--env`.
+    is_stated: bool = False
+    #: An exception costs its episode, and the instance is created again.
+    restarts: bool = False
     #: The environment and its arguments, as the user gave them.
     given: tuple[Any, Mapping[str, Any]] | None = None
 
     def with_arguments(self, env_kwargs: Mapping[str, Any] | None) -> Environment:
         """With these over its own."""
-        return self if not env_kwargs or self.given is None else environment_of(self.given[0], {**self.given[1], **env_kwargs})
+        if not env_kwargs or self.given is None:
+            return self
+        env, own = self.given
+        return dataclasses.replace(environment_of(env, {**own, **env_kwargs}), restarts=self.restarts)
 
     def env_flag(self, folder: Path) -> str:
         """A pickle is written below `folder`."""

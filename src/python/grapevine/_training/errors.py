@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from typing import NamedTuple
 
 BAD_USAGE = 2
 
@@ -11,6 +12,10 @@ OF_ENVIRONMENT = ("environment_module", "environment_failed")
 
 # A command to paste keeps its flags.
 COMMAND = r"(`[^`]*`|(?:python -m )?grapevine [a-z]+ (?:--|\S+ --).*$)"
+
+# Flags without a value, and words that messages give as the value of one.
+SWITCHES = ("lan", "trust", "deterministic", "allow_python", "checkpoint_replay", "browsers")
+WORDS = "solved|auto|all|none|nesterov|wasm|tfjs|ppo|a2c|sac|apex"
 
 
 class TrainingError(RuntimeError):
@@ -21,10 +26,21 @@ class TrainingError(RuntimeError):
         self.code = code
 
 
-def error_of(code: str, sentence: str, exit_code: int, trace: str | None) -> Exception:
+class Raised(NamedTuple):
+    """An exception of the environment, in another process."""
+
+    #: As in "raised KeyError: 3 (env.py, line 7)".
+    reason: str
+    traceback: str
+
+    def error(self, sentence: str, code: str = "environment_failed") -> TrainingError:
+        return TrainingError(f"{sentence}\n\n{self.traceback}", code)
+
+
+def error_of(code: str, sentence: str, exit_code: int, raised: Raised | None) -> Exception:
     text = in_keywords(sentence)
-    if trace is not None:
-        return TrainingError(f"{text}\n\n{trace}", code)
+    if raised is not None:
+        return raised.error(text, code)
     if code == "keyword":
         return TypeError(text)
     return ValueError(text) if exit_code == BAD_USAGE and code not in OF_ENVIRONMENT else TrainingError(text, code)
@@ -45,9 +61,12 @@ def _without_flags(text: str) -> str:
     text = re.sub(r"--set env\.(\w+)=(\w+)", r'env_kwargs={"\1": \2}', text)
     text = re.sub(r"--set env\.(\w+)", r'env_kwargs["\1"]', text)
     text = re.sub(r"--set (?=\w+=)", "", text)
-    text = re.sub(r"(?<![\w-])--([a-z][a-z-]*)(?: ([A-Z]+|\d+)\b)?", _keyword, text)
+    text = re.sub(rf"(?<![\w-])--([a-z][a-z-]*)(?: ([A-Z]+|\d+|{WORDS})\b)?", _keyword, text)
     return re.sub(r"(?<=did you mean )[a-z]+[A-Z]\w*", lambda name: re.sub("[A-Z]", r"_\g<0>", name[0]).lower(), text)
 
 
 def _keyword(flag: re.Match[str]) -> str:
-    return f"{flag[1].replace('-', '_')}={flag[2] or ''}"
+    name, value = flag[1].replace("-", "_"), flag[2] or ""
+    if name in SWITCHES:
+        return f"{name}=True {value}".rstrip()
+    return f'{name}="{value}"' if value.islower() else f"{name}={value}"

@@ -9,9 +9,11 @@ from __future__ import annotations
 import base64
 import hashlib
 import io
+import marshal
 import os
 import pathlib
 import sys
+import types
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
@@ -72,6 +74,10 @@ def pickled(create: Callable[..., Any], folder: str | None = None) -> Pickled:
             rest = below(str(value), root) if is_path or type(value) is str else None
             return None if rest is None else (is_path, rest)
 
+        def reducer_override(self, value: object) -> Any:
+            """Code keeps its file's name for tracebacks, which newer versions of cloudpickle leave out."""
+            return (marshal.loads, (marshal.dumps(value),)) if isinstance(value, types.CodeType) else super().reducer_override(value)
+
     data = io.BytesIO()
     Pickler(data).dump(create)
     found = Fingerprint(create, root)
@@ -81,7 +87,7 @@ def pickled(create: Callable[..., Any], folder: str | None = None) -> Pickled:
     text = TEMPLATE.format(
         digest=digest,
         short=digest[:DIGEST_DIGITS],
-        python="{}.{}".format(*sys.version_info[:2]),
+        python="{}.{}".format(*sys.version_info[:2]) if found.code else None,
         folder=root,
         paths=[_from(root, os.path.abspath(path)) for path in [root, *sys.path] if isinstance(path, str)],
         payload=base64.b64encode(data.getvalue()).decode(),

@@ -11,7 +11,7 @@ from typing import Any
 from .._spaces import Spaces
 from .command import answer
 from .environment import Environment, environment_of
-from .statistics import Evaluation
+from .statistics import Evaluation, info_metrics
 
 CHECKPOINT = b'"grapevine checkpoint 1"'
 
@@ -42,7 +42,7 @@ def played_in(env: Any, env_kwargs: Mapping[str, Any] | None, facts: Mapping[str
     stated = facts["environment"]
     if stated["id"].startswith("gym:") and stated["version"] != "1":
         raise ValueError("A policy's file does not hold its custom environment; give it: policy.evaluate(env=MyEnv).")
-    return Environment(stated["id"], stated["id"], {**stated["options"], **(env_kwargs or {})})
+    return Environment("", stated["id"], env_kwargs or {}, is_stated=True)
 
 
 def kept_export(folder: Path) -> bytes | None:
@@ -55,7 +55,7 @@ def kept_export(folder: Path) -> bytes | None:
 def exported(path: Path, environment: Environment | None) -> bytes:
     """The newest policy of a data folder, or that of a checkpoint. `environment` has its spaces; None: it is built in, or an id."""
     words = ["export", os.path.abspath(path), "--of", "self"]
-    return answer(lambda folder: [*words, "--out", str(folder / "out"), *_flags(environment, folder)], remarks=False)[1]
+    return answer(lambda folder: [*words, "--out", str(folder / "out"), *_flags(environment, folder)], remarks=False).out
 
 
 def _with_spaces_of(env: Any) -> Environment:
@@ -83,10 +83,11 @@ def evaluated(data: bytes, environment: Environment, episodes: int, deterministi
         how = [*(["--deterministic"] if deterministic else []), *([] if seed is None else [f"--seed={seed}"])]
         return ["eval", _written(data, folder), f"--episodes={episodes}", *how, *_flags(environment, folder)]
 
-    said, _ = answer(words)
+    said, _, raised = answer(words)
+    if raised is not None and not environment.restarts:
+        raise raised.error(f"The environment {raised.reason} while it was evaluated.")
     returns = [float(one) for one in said["returns"]]
-    info: Mapping[str, float] = said.get("info", {})
-    return Evaluation(statistics.fmean(returns), statistics.pstdev(returns), said.get("successRate"), info, returns, said["lengths"])
+    return Evaluation(statistics.fmean(returns), statistics.pstdev(returns), returns=returns, lengths=said["lengths"], **info_metrics(said))
 
 
 def save(data: bytes, path: Path) -> None:
@@ -95,7 +96,7 @@ def save(data: bytes, path: Path) -> None:
         raise ValueError(f'A policy is saved as .safetensors or .onnx, not as "{path.name}"; write "{path.stem or "policy"}.safetensors".')
     if path.suffix.lower() == ".onnx":
         source = data
-        _, data = answer(lambda folder: ["export", _written(source, folder), "--format", "onnx", "--out", str(folder / "out")])
+        data = answer(lambda folder: ["export", _written(source, folder), "--format", "onnx", "--out", str(folder / "out")]).out
     path.parent.mkdir(parents=True, exist_ok=True)
     draft = path.with_name(f".{path.name}.{os.urandom(4).hex()}")
     try:
@@ -114,4 +115,5 @@ def _written(data: bytes, folder: Path) -> str:
 def _flags(environment: Environment | None, folder: Path) -> list[str]:
     if environment is None:
         return []
-    return [f"--env={environment.env_flag(folder)}", *(f"--set={one}" for one in environment.sets())]
+    named = [] if environment.is_stated else [f"--env={environment.env_flag(folder)}"]
+    return [*named, *(f"--set={one}" for one in environment.sets())]

@@ -4,6 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from typing import Any
+
+
+def info_metrics(said: Mapping[str, Any]) -> dict[str, Any]:
+    """The fields `success_rate` and `info`, from a message of the daemon. JSON writes 1.0 as 1."""
+    rate = said.get("successRate")
+    return {"success_rate": None if rate is None else float(rate), "info": {name: float(mean) for name, mean in said.get("info", {}).items()}}
 
 
 @dataclass(frozen=True)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import dataclasses
 import json
 import numbers
 import os
@@ -21,14 +22,17 @@ from . import saved
 from .command import Command, Message, answer
 from .display import Display
 from .environment import Environment, EnvLike, environment_of
-from .errors import TrainingError, in_keywords
-from .statistics import Statistics
+from .errors import Raised, TrainingError, in_keywords
+from .statistics import Statistics, info_metrics
 
 # Exit codes: done, and a limit came before the goal of `until`.
 DONE, UNSOLVED = 0, 4
 
 # Seconds that a daemon has to leave before it has a run or hosts: nothing is lost, and an environment's constructor may hang.
 EARLY_LEAVING_SECONDS = 3.0
+
+# Seconds that the callback waits at most for lines to be read: an environment may print them faster.
+CATCHING_UP_SECONDS = 0.5
 
 
 def train(
@@ -46,6 +50,7 @@ def train(
     lan: bool = False,
     rendezvous: str | None = None,
     swarm_key: str | os.PathLike[str] | None = None,
+    restart_envs: bool = False,
     verbose: bool = True,
     **settings: Any,
 ) -> Policy:
@@ -68,6 +73,7 @@ def train(
     lan: accept peers from other machines
     rendezvous: "HOST:PORT" or "auto", where processes that run the same script meet; across machines it needs `swarm_key`
     swarm_key: the file of `grapevine keygen` that closes the swarm
+    restart_envs: an exception of the environment costs only its episode, as on the command line, instead of ending training
     verbose: show the progress bar and the dashboard's link
     settings: hyperparameters by Grapevine's, Stable-Baselines3's or CleanRL's names (`learning_rate`, `n_steps`, `layers=[64, 64]`), and other flags
         of `grapevine start` (`cores=4`, `init_from="run"`, `metrics="tensorboard"`)
@@ -88,7 +94,7 @@ def train(
     display = Display(bool(verbose), request["steps"])
     # The daemon loads while the environment is pickled.
     with contextlib.closing(display), Command(["start", "--attached"], display.printed) as command:
-        environment = environment_of(env, env_kwargs)
+        environment = dataclasses.replace(environment_of(env, env_kwargs), restarts=restart_envs)
         folder = _new_folder(environment) if data_dir is None else Path(data_dir).expanduser().absolute()
         call = _Call(command, environment, display, callback, request["keywords"])
         try:
@@ -117,23 +123,26 @@ class _Call:
         self._began = 0.0
         self._latest: Message | None = None
         self._told_steps = 0
-        self._has_hosts = False
-        self._traces: set[str] = set()
+        self._raised: list[Raised] = []
 
     def result(self) -> Policy:
         try:
             self._follow()
         except KeyboardInterrupt:
-            # A second one ends the wait, and the daemon with it.
             self._stop()
-            self._follow()
+            self._follow_to_end()
             if self._ready is None:
                 raise
         self._display.close()
+        if self._raised and self._ready is not None and not self._environment.restarts:
+            kept = f"What was learned is in {self._ready['dataDir']}; with restart_envs=True an exception costs only its episode."
+            raise self._raised[0].error(f"The environment {self._raised[0].reason}. {kept}")
         if failure := self._command.failure((DONE, UNSOLVED)):
             raise self._explained(failure)
         if self._ready is None:
             raise TrainingError("Grapevine's daemon was stopped before it began to train.")
+        if self._command.exit_code == UNSOLVED:
+            self._display.warn(f'Training ended at its limit, before until="{self._keywords["until"]}" was reached.')
         folder = Path(self._ready["dataDir"])
         policy = policy_of(saved.kept_export(folder) or saved.exported(folder, self._environment))
         policy.data_dir, policy._env = str(folder), self._environment
@@ -144,9 +153,8 @@ class _Call:
     def end(self) -> None:
         """However the call ends, the daemon does, and the peers on its hosts: they would outlive one that failed."""
         self._stop()
-        for message in self._command.messages():
-            self._note_hosts(message)
-        if self._has_hosts and self._ready is not None:
+        self._follow_to_end()
+        if "hosts" in self._keywords and self._ready is not None and self._command.exit_code not in (DONE, UNSOLVED):
             words = ["stop", "--all", f"--data-dir={self._ready['dataDir']}"]
             try:
                 answer(lambda _: words)
@@ -159,21 +167,29 @@ class _Call:
             self._command.hang_up(EARLY_LEAVING_SECONDS)
         self._command.hang_up()
 
+    def _follow_to_end(self) -> None:
+        """Of a daemon that is leaving. Ctrl-C ends it at once."""
+        try:
+            self._follow()
+        finally:
+            self._command.kill()
+
     def _follow(self) -> None:
+        told_at = time.monotonic()
         for message in self._command.messages():
             self._take(message)
             # A slow callback gets the newest figures, not a queue of old ones.
-            if not self._command.is_behind:
+            if not self._command.is_behind or time.monotonic() - told_at > CATCHING_UP_SECONDS:
                 self._tell()
+                told_at = time.monotonic()
         self._tell()
 
     def _take(self, message: Message) -> None:
         event = message["event"]
-        self._note_hosts(message)
         if event == "ready":
             self._ready, self._began, self._told_steps = message, time.monotonic(), message["steps"]
             name = self._environment.name.removesuffix("-env") if not isinstance(self._environment.source, str) else message["environment"]
-            self._display.begin({**message, "name": name}, invites="lan" in self._keywords)
+            self._display.begin({**message, "name": name}, {key: self._keywords[key] for key in ("lan", "swarm_key") if key in self._keywords})
         elif event == "progress":
             self._latest = message
         elif event == "line":
@@ -181,22 +197,19 @@ class _Call:
         elif event == "host":
             is_bad = message["state"] in ("failed", "disconnected")
             (self._display.warn if is_bad else self._display.line)(f"host {message['host']}: {in_keywords(message['message'])}")
-        elif event == "warning" and message["code"] != "hosts_running":
+        # After an error, `end` stops the hosts.
+        elif event == "warning" and not (message["code"] == "hosts_running" and self._command.error_code):
             self._warn(message["message"])
-        elif event == "stopped" and message["reason"].startswith("reached") and "=" not in self._keywords.get("until", "=").replace("success=", ""):
-            self._display.warn(f'Training {message["reason"]} before until="{self._keywords["until"]}".')
-
-    def _note_hosts(self, message: Message) -> None:
-        if message["event"] == "ready":
-            self._has_hosts = "hosts" in self._keywords
-        elif message["event"] == "stopped" and message["reason"] != "failed":
-            self._has_hosts = False
 
     def _warn(self, sentence: str) -> None:
-        trace = self._command.traceback_of(sentence)
-        is_new = trace is not None and trace not in self._traces
-        self._traces.add(trace or "")
-        self._display.warn(f"{in_keywords(sentence)}\n{trace}" if is_new else in_keywords(sentence))
+        raised, text = self._command.raised(sentence), in_keywords(sentence)
+        if raised is not None and raised not in self._raised:
+            self._raised.append(raised)
+            text = f"{text}\n{raised.traceback}"
+        if raised is None or self._environment.restarts:
+            self._display.warn(text)
+        else:
+            self._stop()
 
     def _tell(self) -> None:
         latest, ready = self._latest, self._ready
@@ -209,9 +222,8 @@ class _Call:
             updates=latest["updates"],
             episodes=latest["episodes"],
             seconds=time.monotonic() - self._began,
-            return_mean=latest["returnMean"],
-            success_rate=latest.get("successRate"),
-            info=latest.get("info", {}),
+            return_mean=None if latest["returnMean"] is None else float(latest["returnMean"]),
+            **info_metrics(latest),
             peers=latest["peers"],
             data_dir=ready["dataDir"],
             dashboard=ready["dashboard"],

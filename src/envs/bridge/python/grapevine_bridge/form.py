@@ -48,7 +48,8 @@ def make_world(task, arguments, limit):
         if type(error).__name__ == "DependencyNotInstalled":
             raise Refusal("dependency", message=str(error).strip().split("\n")[0]) from None
         # Gymnasium says it again in words of its own.
-        cause = error.__cause__ or error
+        is_repeated = traceback_end(error).tb_frame.f_globals.get("__name__") == "gymnasium.envs.registration"
+        cause = (is_repeated and error.__cause__) or error
         raise misfit(cause, arguments) or Refusal("make", reason=reason_of(cause)) from None
     try:
         return world_of(env, limit)

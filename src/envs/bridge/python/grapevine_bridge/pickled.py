@@ -21,10 +21,13 @@ from .refusal import Refusal
 folders: dict[str, str] = {}
 
 
-def load(file: str, *, digest: str, python: str, folder: str, paths: Sequence[str], payload: str) -> Callable[..., Any]:
-    """The function `make` of `file`. `paths`: what the script imports from, relative where that is in its `folder`. Raises Refusal."""
+def load(file: str, *, digest: str, python: str | None, folder: str, paths: Sequence[str], payload: str) -> Callable[..., Any]:
+    """
+    The function `make` of `file`. `python`: the version of the bytecode in it, if any. `paths`: what the script imports from, relative where that is in
+    its `folder`. Raises Refusal.
+    """
     here = "{}.{}".format(*sys.version_info[:2])
-    if here != python:
+    if python not in (None, here):
         raise Refusal("dependency", message=f"it is Python {here}, and the environment was pickled by Python {python}; use the same")
     beside = os.path.dirname(file)
     is_original = os.path.basename(beside) == digest and os.path.isdir(folder)
