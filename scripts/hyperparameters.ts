@@ -18,7 +18,7 @@ export function hyperparameterReference(): string {
     '',
     'Made by `node scripts/hyperparameters.ts > docs/hyperparameters.md` from the definitions of the algorithms; a test compares.',
     '',
-    "Set a hyperparameter with `--set NAME=VALUE`, or under `set` in a settings file or in the library. Stable-Baselines3's and CleanRL's names are accepted wherever ours are, so `--set learning_rate=3e-4` is `--set learningRate=3e-4`. The manifest and `--dry-run` show our names.",
+    "Set a hyperparameter with `--set NAME=VALUE`, or under `set` in a settings file or in the library. Stable-Baselines3's and CleanRL's names, and ours in snake_case, are accepted wherever ours are, so `--set learning_rate=3e-4` is `--set learningRate=3e-4`. The manifest and `--dry-run` show our names.",
     '',
     '- A preset overrides the defaults below. `grapevine start --env ID --algo NAME --dry-run` prints the values that a run would use.',
     '- `learningRate` and `clipRange` move linearly to their final values over `horizonSteps` steps of each peer (`--set horizonSteps=N`). If you set only the first value, the final one keeps its ratio to it. For a constant learning rate, set both.',

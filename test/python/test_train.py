@@ -1,0 +1,129 @@
+"""`grapevine.train` in one process: what its policy does, how a run is continued, and how a call fails."""
+
+import functools
+import importlib.util
+import os
+import pickle
+import signal
+import sys
+import tempfile
+import threading
+import unittest
+from pathlib import Path
+from unittest import mock
+
+import grapevine
+import gymnasium as gym
+import numpy as np
+from coins import Coin
+
+train = functools.partial(grapevine.train, verbose=False)
+NO_END = 10**9
+
+
+class InHome(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.folder = Path(folder.name)
+        patch = mock.patch.dict(os.environ, HOME=folder.name, USERPROFILE=folder.name)
+        patch.start()
+        self.addCleanup(patch.stop)
+
+    def tearDown(self):
+        if sys.platform == "linux":
+            self.assertEqual(Path(f"/proc/self/task/{os.getpid()}/children").read_text(), "")
+
+
+class Policies(InHome):
+    def test_a_class_is_trained_evaluated_saved_and_continued(self):
+        run, seen = self.folder / "run", []
+        call = {"data_dir": run, "env_kwargs": {"prizes": (2.0, 0.0)}, "seed": 1, "n_steps": 32, "num_envs": 4, "final_learning_rate": 1e-3}
+        policy = train(Coin, 4_096, learning_rate=3e-3, callback=seen.append, **call)
+        self.assertEqual((policy.facts["steps"], seen[-1].steps, seen[-1].info, policy.data_dir), (4_096, 4_096, {"age": 10}, str(run)))
+        self.assertGreater(seen[-1].success_rate, 0.8)
+
+        noise = np.zeros((2, 2), np.float32)
+        batch = {"side": np.array([1, 0]), "noise": noise}
+        self.assertEqual(policy.predict({"side": 1, "noise": noise[0]}, deterministic=True), (6, None))
+        for same in (policy, pickle.loads(pickle.dumps(policy)), grapevine.load_policy(run, Coin())):
+            self.assertEqual(same.predict(batch, deterministic=True)[0].tolist(), [6, 5])
+        self.assertEqual(policy.predict(batch, deterministic=True, action_masks=np.array([[1, 0], [1, 0]]))[0].tolist(), [5, 5])
+
+        result = policy.evaluate(episodes=3)
+        self.assertEqual((result.mean, result.std, result.returns, result.lengths, result.success_rate), (20, 0, [20] * 3, [10] * 3, 1))
+        with self.assertLogs("grapevine"), self.assertRaisesRegex(grapevine.TrainingError, "(?s)while it was evaluated.*in wear"):
+            policy.evaluate(episodes=1, env_kwargs={"breaks": 4})
+
+        policy.save(self.folder / "new/policy.safetensors")
+        self.assertEqual(grapevine.load_policy(self.folder / "new/policy.safetensors").facts, policy.facts)
+        with self.assertRaisesRegex(ValueError, "safetensors or .onnx"):
+            policy.save(self.folder / "policy.zip")
+
+        with self.assertLogs("grapevine") as logs:
+            more = train(Coin, 256, **call)
+        self.assertRegex(logs.output[0], "fell from 0.003 to 0.001 by step 4,096")
+        self.assertEqual((more.facts["run"], more.facts["steps"]), (policy.facts["run"], 4_096 + 256))
+        with self.assertRaisesRegex(ValueError, "learning_rate is 0.003 there and 0.01 here, and the network or its wrappers differ"):
+            train(Coin, 256, learning_rate=0.01, layers=[8], **call)
+
+        # As in a folder that the command line wrote.
+        for path in run.glob("exports/*"):
+            path.unlink()
+        with self.assertRaisesRegex(ValueError, r"give an instance: load_policy\(path, env\)"):
+            grapevine.load_policy(run)
+        self.assertEqual(grapevine.load_policy(run, Coin()).facts, more.facts)
+
+    @unittest.skipUnless(importlib.util.find_spec("stable_baselines3") or "CI" in os.environ, "needs Stable-Baselines3")
+    def test_stable_baselines3_plays_the_policies_of_sac_and_dqn(self):
+        from stable_baselines3.common.evaluation import evaluate_policy
+
+        policies = []
+        for env, algo, more in [("Pendulum-v1", "sac", {}), ("CartPole-v1", "DQN", {"frame_stack": 2})]:
+            policies.append(train(env, 256, algo=algo, learning_starts=200, layers=[16], **more))
+            returns, _ = evaluate_policy(policies[-1], gym.make(env), 2, warn=False, return_episode_rewards=True)
+            self.assertEqual(len(returns), 2)
+        self.assertEqual([policy.facts["algorithm"] for policy in policies], ["sac", "apex"])
+        # Each call has a folder of its own.
+        self.assertEqual(sorted(map(str, (self.folder / ".grapevine").iterdir())), sorted(policy.data_dir for policy in policies))
+
+
+class Ends(InHome):
+    def test_a_callback_ends_training_and_so_does_ctrl_c(self):
+        run = self.folder / "run"
+        first = train("CartPole-v1", NO_END, data_dir=run, callback=lambda now: now.steps < 1_000)
+        self.assertGreaterEqual(first.facts["steps"], 1_000)
+        second = train("CartPole-v1", NO_END, data_dir=run, callback=lambda _: signal.raise_signal(signal.SIGINT))
+        self.assertGreater(second.facts["steps"], first.facts["steps"])
+        with self.assertRaisesRegex(ValueError, "the environment is CartPole-v1 there and Acrobot-v1 here"):
+            train("Acrobot-v1", 100, data_dir=run)
+
+    def test_an_exception_of_the_environment_comes_with_its_traceback(self):
+        trace = r'(?s)raised OSError: the coin is worn.*coins.py", line \d+, in {}\n.*raise OSError\("the coin is worn"\)'
+        with self.assertRaisesRegex(grapevine.TrainingError, trace.format("__init__")):
+            train(Coin, 100, env_kwargs={"breaks": 0})
+        self.assertEqual(list((self.folder / ".grapevine").iterdir()), [])
+        with self.assertRaisesRegex(grapevine.TrainingError, trace.format("step")):
+            train(Coin(breaks=45), NO_END)
+        with self.assertLogs("grapevine") as logs:
+            policy = train(Coin, 256, env_kwargs={"breaks": 45}, restart_envs=True, n_envs=2, n_steps=64, until="success=1")
+        self.assertRegex(logs.output[0], trace.format("step"))
+        self.assertRegex(logs.output[-1], 'before until="success=1" was reached')
+        self.assertEqual(policy.facts["steps"], 256)
+
+    def test_a_wrong_call_says_what_to_write(self):
+        with self.assertRaisesRegex(TypeError, r'(?s)"learning_rat"; did you mean learning_rate\?.*"policy_kwargs".*layers='):
+            train("CartPole-v1", 100, learning_rat=1, policy_kwargs={"activation_fn": object})
+        with self.assertRaisesRegex(ValueError, "Did you mean: `HalfCheetah`"):
+            train("HalfCheeta-v5", 100)
+        locked = Coin()
+        locked.lock = threading.Lock()
+        with self.assertRaisesRegex(TypeError, r"cannot be copied .*grapevine.train\(lambda: Coin\(...\)\)"):
+            train(locked, 100)
+        for error, text, call in [
+            (TypeError, "needs an end", {}),
+            (ValueError, "whole number above 0", {"steps": 0.5}),
+            (TypeError, "final_learning_rate=", {"steps": 1, "learning_rate": lambda left: left}),
+        ]:
+            with self.assertRaisesRegex(error, text):
+                train(Coin, **call)
