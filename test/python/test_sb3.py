@@ -2,6 +2,7 @@
 
 import contextlib
 import io
+import os
 import pickle
 import subprocess
 import sys
@@ -19,6 +20,7 @@ from peers import MIXING_SECONDS, WithPeers
 from stable_baselines3 import DQN, PPO, SAC
 from stable_baselines3.common.callbacks import BaseCallback
 from stable_baselines3.common.env_util import make_vec_env
+from stable_baselines3.common.evaluation import evaluate_policy
 from stable_baselines3.common.logger import Logger
 from stable_baselines3.common.running_mean_std import RunningMeanStd
 from stable_baselines3.common.vec_env import VecNormalize
@@ -214,3 +216,16 @@ class Callback(WithPeers):
         self.assertTrue(peer.alive)
         dqn(1).learn(16, self.callback("b"))
         self.assertFalse(peer.alive)
+
+
+class TrainedPolicies(WithPeers):
+    def test_evaluate_policy_plays_what_train_returns_for_sac_and_dqn(self):
+        policies = []
+        for env, algo, more in [("Pendulum-v1", "sac", {}), ("CartPole-v1", "DQN", {"frame_stack": 2})]:
+            with mock.patch.dict(os.environ, HOME=str(self.folder), USERPROFILE=str(self.folder)):
+                policies.append(grapevine.train(env, 256, algo=algo, learning_starts=200, layers=[16], verbose=False, **more))
+            returns, _ = evaluate_policy(policies[-1], gymnasium.make(env), 2, warn=False, return_episode_rewards=True)
+            self.assertEqual(len(returns), 2)
+        self.assertEqual([policy.facts["algorithm"] for policy in policies], ["sac", "apex"])
+        # Each call has a folder of its own.
+        self.assertEqual(sorted(map(str, (self.folder / ".grapevine").iterdir())), sorted(policy.data_dir for policy in policies))

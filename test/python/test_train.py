@@ -1,7 +1,6 @@
 """`grapevine.train` in one process: what its policy does, how a run is continued, and how a call fails."""
 
 import functools
-import importlib.util
 import os
 import pickle
 import signal
@@ -13,7 +12,6 @@ from pathlib import Path
 from unittest import mock
 
 import grapevine
-import gymnasium as gym
 import numpy as np
 from coins import Coin
 
@@ -73,19 +71,6 @@ class Policies(InHome):
         with self.assertRaisesRegex(ValueError, r"give an instance: load_policy\(path, env\)"):
             grapevine.load_policy(run)
         self.assertEqual(grapevine.load_policy(run, Coin()).facts, more.facts)
-
-    @unittest.skipUnless(importlib.util.find_spec("stable_baselines3") or "CI" in os.environ, "needs Stable-Baselines3")
-    def test_stable_baselines3_plays_the_policies_of_sac_and_dqn(self):
-        from stable_baselines3.common.evaluation import evaluate_policy
-
-        policies = []
-        for env, algo, more in [("Pendulum-v1", "sac", {}), ("CartPole-v1", "DQN", {"frame_stack": 2})]:
-            policies.append(train(env, 256, algo=algo, learning_starts=200, layers=[16], **more))
-            returns, _ = evaluate_policy(policies[-1], gym.make(env), 2, warn=False, return_episode_rewards=True)
-            self.assertEqual(len(returns), 2)
-        self.assertEqual([policy.facts["algorithm"] for policy in policies], ["sac", "apex"])
-        # Each call has a folder of its own.
-        self.assertEqual(sorted(map(str, (self.folder / ".grapevine").iterdir())), sorted(policy.data_dir for policy in policies))
 
 
 class Ends(InHome):

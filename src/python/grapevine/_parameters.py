@@ -52,7 +52,7 @@ class Parameters:
         if module is not None:
             given = dict(module.named_parameters())
         if not isinstance(given, Mapping) or not given:
-            raise TypeError("parameters must be a mapping from names to arrays or tensors, or a torch.nn.Module, and not be empty")
+            raise TypeError("parameters must be a mapping from names to arrays or tensors, or a torch.nn.Module, and not be empty; to train in an environment, call grapevine.train")
         entries = dict([*_held(dict(given)), *_buffers(module, all_buffers), *_held(beside or {})])
         plain = {plain_name(name): entry for name, entry in entries.items()}
         self.entries = plain if len(plain) == len(entries) else entries
