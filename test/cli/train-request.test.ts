@@ -1,0 +1,44 @@
+/** The keywords of `grapevine.train` as flags. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { callOf, type TrainRequest } from '../../src/cli/python/request.ts'
+import { preset } from '../../src/learn/presets.ts'
+import { resolveSettings } from '../../src/settings/settings.ts'
+
+function call(keywords: TrainRequest['keywords'], more: Partial<TrainRequest> = {}) {
+  return callOf({ env: 'CartPole-v1', set: [], threshold: null, dataDir: '/run', steps: 5_000, join: null, keywords, ...more }, null)
+}
+
+function resolved(keywords: TrainRequest['keywords']) {
+  const { settings: flags, faults } = call(keywords).flags
+  const settings = resolveSettings({ command: 'start', addresses: [], flags, faults, file: null, randomSeed: 1 })
+  assert.ok('found' in settings.run)
+  return { ...settings, ...settings.run.found }
+}
+
+test("a keyword is a hyperparameter under any library's name, or a flag", () => {
+  const given = { n_epochs: 3, num_envs: 2, rollout_length: 16, finalClipRange: 0.1, lambda_: 0.5, layers: [8], eval_every: 9, http: false }
+  const { hyperparameters, algorithm, layers, evalEvery, http } = resolved(given)
+  const { epochs, environments, rolloutLength, finalClipRange, lambda } = hyperparameters
+  assert.deepEqual([epochs, environments, rolloutLength, finalClipRange, lambda], [3, 2, 16, 0.1, 0.5])
+  assert.deepEqual([algorithm, layers, evalEvery, http], ['ppo', [8], 9, null])
+  assert.equal(resolved({ gamma: 0.9 }).algorithm, 'a2c')
+})
+
+test('schedules end with the steps, unless those are the limit of a goal or a horizon is given', () => {
+  const calls = [{}, { horizon_steps: 70_000 }, { until: 'solved' }].map(resolved)
+  assert.deepEqual(
+    calls.map(({ horizonSteps, until }) => [horizonSteps, until]),
+    [
+      [5_000, { kind: 'steps', steps: 5_000 }],
+      [70_000, { kind: 'steps', steps: 5_000 }],
+      [preset('a2c', 'CartPole-v1').horizonSteps, { kind: 'solved', steps: 5_000 }],
+    ],
+  )
+})
+
+test('a joiner keeps what is its own, and leaves the rest to the run', () => {
+  const { flags, ignored } = call({ seed: 1, gamma: 0.9, cores: 1, checkpoint_seconds: 5 }, { join: ['127.0.0.1:1'] })
+  assert.deepEqual(ignored, ['seed', 'gamma'])
+  assert.deepEqual(flags.settings, { cores: 1, until: 'steps=5000', 'data-dir': '/run', set: ['checkpointSeconds=5'] })
+})
