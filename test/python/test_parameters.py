@@ -106,7 +106,8 @@ class Loops(WithPeers):
         second.close()
         grapevine.load_parameters(self.folder / "b", loaded)
         for each in (joined, loaded):
-            self.assertEqual([values[1, 2] for values in each.values()], list(range(1000)))
+            # Averaging equal replicas may round the last bit of a float32, where it brings an earlier snapshot forward.
+            np.testing.assert_allclose([values[1, 2] for values in each.values()], range(1000), rtol=1e-6)
 
     def test_the_last_checkpoint_has_the_last_values_and_an_equal_model_is_not_announced(self):
         weights, loaded = {"w": np.zeros(2)}, {"w": np.zeros(2)}
