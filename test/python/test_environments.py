@@ -75,6 +75,13 @@ class Digests(unittest.TestCase):
             other = digests(SCRIPT.replace("USE", "").replace(old, new), 1)
             self.assertEqual([one != before for one, before in zip(other, first)], changed, new)
 
+    def test_an_instance_of_gymnasium_is_known_by_its_arguments(self):
+        lakes = [gym.make("FrozenLake-v1", is_slippery=slippery) for slippery in (True, True, False)]
+        lakes[1].reset()
+        first, used, other = (environment_of(lake, None).source.digest for lake in lakes)
+        self.assertEqual(first, used)
+        self.assertNotEqual(first, other)
+
 
 class Kinds(unittest.TestCase):
     def register(self, name, *arguments, **options):

@@ -182,7 +182,7 @@ def _settings_of(env: Any) -> Iterator[tuple[str, Any]]:
     # A library's wrapper notes when it was made.
     is_installed = "-packages" in (getattr(sys.modules.get(type(env).__module__), "__file__", None) or "")
     for name, value in vars(env).items():
-        is_given = name.lstrip("_") in arguments or name == "_ezpickle_kwargs" or (not is_installed and _is_plain(value))
+        is_given = name.lstrip("_") in arguments or name in ("spec", "_ezpickle_kwargs") or (not is_installed and _is_plain(value))
         if _is_space(value) or (is_given and name not in changing and name != "render_mode" and not name.startswith("_np_random")):
             yield name, value
 
