@@ -7,7 +7,7 @@
  * A swarm has twice the one peer's steps in all, and with 4 peers or more four times. The same swarm with `--outer none` runs only until it is known to
  * need as many steps as the rounds did. Results are kept in --results as they come, so the same command resumes, and processes with other --tasks can
  * share the file. --steps replaces the length of the one peer's run. --tasks also takes those that the rule was developed on: cheetah, reacher, lander,
- * invaders. Most need python3 with Gymnasium and MuJoCo, and CPU time needs Linux. The defaults take about 45 minutes of one core.
+ * invaders. Most need python3 with Gymnasium and MuJoCo, and CPU time needs Linux. The defaults take about 80 minutes of one core.
  */
 import { parseArgs } from 'node:util'
 import { Kept } from '../../src/cli/compare/kept.ts'
