@@ -4,13 +4,14 @@ import { test } from 'node:test'
 
 const source = (path: string) => JSON.stringify(new URL(`../../src/${path}`, import.meta.url).href)
 
-/** Compiles the kernels and collects garbage in a Node that calls its V8 `version`. */
-function onV8(version: string) {
+/** Compiles the kernels and collects garbage in a Node that calls its V8 `version` and its processor `arch`. */
+function onV8(version: string, arch = 'x64') {
   const script = `
     import v8 from 'node:v8'
     import { syncBuiltinESMExports } from 'node:module'
     import { setTimeout as sleep } from 'node:timers/promises'
     Object.defineProperty(process.versions, 'v8', { value: '${version}' })
+    Object.defineProperty(process, 'arch', { value: '${arch}' })
     const flags = []
     v8.setFlagsFromString = (flag) => flags.push(flag)
     syncBuiltinESMExports()
@@ -32,6 +33,14 @@ test('a V8 that was not tried gets no flag, and the kernels and garbage collecti
 })
 
 test('from V8 14 on inlining is off for as long as the baseline compiler is', () => {
-  const first = onV8('14.1.146.11-node.25').flags.filter((flag: string) => /inlining|liftoff/.test(flag))
+  const { flags } = onV8('14.1.146.11-node.25')
+  assert.ok(flags.includes('--experimental-wasm-revectorize'))
+  const first = flags.filter((flag: string) => /inlining|liftoff/.test(flag))
   assert.deepEqual(first.slice(0, 4), ['--no-wasm-inlining', '--no-liftoff', '--liftoff', '--wasm-inlining'])
+})
+
+test('V8 for Arm does not get the flag that only V8 for x86 knows', () => {
+  const { flags } = onV8('12.4.254.21-node.33', 'arm64')
+  assert.ok(flags.includes('--no-liftoff'))
+  assert.doesNotMatch(String(flags), /revectorize/)
 })

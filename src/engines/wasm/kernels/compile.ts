@@ -14,8 +14,9 @@ import { triedV8, withFlags } from '../../../util/v8-flags.ts'
 const V8_THAT_NEEDS_FEEDBACK = 14
 
 const EAGER = [...((triedV8 ?? 0) >= V8_THAT_NEEDS_FEEDBACK ? ['--no-wasm-inlining'] : []), '--no-liftoff', '--no-wasm-lazy-compilation']
-const WIDE = '--experimental-wasm-revectorize'
+/** V8 for other processors has no such flag, and prints an error when it is set. */
+const WIDE = process.arch === 'x64' ? ['--experimental-wasm-revectorize'] : []
 
 export function compileEagerly(bytes: Uint8Array<ArrayBuffer>, wide: boolean): WebAssembly.Module {
-  return withFlags(wide ? [...EAGER, WIDE] : EAGER, () => new WebAssembly.Module(bytes))
+  return withFlags(wide ? [...EAGER, ...WIDE] : EAGER, () => new WebAssembly.Module(bytes))
 }
