@@ -1,12 +1,16 @@
 import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { nameTask } from '../../src/envs/python/tasks/names.ts'
 import { checkCompatible } from '../../src/peer/joining/compatible.ts'
 import { planRun } from '../../src/peer/joining/found.ts'
 import { type PeerSettings, resolveSettings } from '../../src/settings/settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
+import { sha256Hex } from '../../src/util/sha256.ts'
 import type { Manifest } from '../../src/wire/manifest.ts'
 import { examplePeerId } from '../support/peer-ids.ts'
+import { scratchFolder } from '../support/scratch.ts'
 
 const settings = resolveSettings({ command: 'start', addresses: [], flags: {}, file: null, randomSeed: 1 })
 assert.ok('found' in settings.run)
@@ -81,6 +85,14 @@ describe('can this peer run that manifest?', () => {
     assert.equal(
       refusal({ network: theirs }, GIB, false, given(own.digest, 'wasm')).message,
       `${before} a model of module net (digest abababababab), which needs --engine tfjs.`,
+    )
+    // A release on Windows digested the file with its CRLF.
+    const file = join(scratchFolder(), 'net.ts')
+    writeFileSync(file, 'a\n')
+    const released = { ...theirs, own: { ...own, digest: sha256Hex(Buffer.from('a\r\n')) } }
+    assert.match(
+      refusal({ network: released }, GIB, false, { networkModule: { file, version: own.digest }, engine: 'wasm' }).message,
+      /which needs --engine tfjs\.$/,
     )
     assert.match(
       refusal({ network: wide }, GIB, false, given(own.digest)).message,

@@ -75,6 +75,11 @@ export function argumentDigest(path: string, earlierForm?: number): string {
   return (earlierForm === undefined ? fileDigest(path) : earlierDigests(path)[earlierForm]!).slice(0, DIGEST_DIGITS)
 }
 
+/** Whether a module's file has this SHA-256: now, or as a release computed it with other line endings. */
+export function isFileOf({ file, version }: { readonly file: string; readonly version: string }, digest: string): boolean {
+  return version === digest || earlierDigests(file).includes(digest)
+}
+
 /** The paths of what counts without corrections, by name, and which of the names are modules. */
 function found(used: UsedFiles | null, nameOf: (path: string) => string, skipped: SkippedFolders) {
   const paths = new Map<string, string>()

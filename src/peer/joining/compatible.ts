@@ -4,6 +4,7 @@
  */
 import { ROBUST_RULES } from '../../average/combine.ts'
 import { ENGINES, engineWith } from '../../engines/capabilities.ts'
+import { isFileOf } from '../../envs/files/listing.ts'
 import { optionsHere, requireNamed } from '../../envs/python/tasks/arguments.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
 import { sourceOf } from '../../envs/source.ts'
@@ -137,7 +138,7 @@ function checkOwnModel({ own }: NetworkSpec, { networkModule, engine }: Pick<Pee
   const theirs = `module ${own.id} (digest ${short(own.digest)})`
   if (networkModule === null)
     throw cannotJoin('network', `its network is a model of ${theirs}, which is missing here; name its file with --network`)
-  if (networkModule.version !== own.digest)
+  if (!isFileOf(networkModule, own.digest))
     throw cannotJoin(
       'network',
       `its network is a model of ${theirs} there, and the file of --network differs here (digest ${short(networkModule.version)})`,

@@ -1,12 +1,12 @@
 /** A module with a model of one's own: read, built the same way for the same seed, tried, and refused in a sentence. */
 import assert from 'node:assert/strict'
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { exitCodeOf } from '../../../src/cli/exit.ts'
 import { findOwnModel } from '../../../src/engines/own-models.ts'
 import { preset, presetNetwork } from '../../../src/learn/presets.ts'
-import { buildOwnNetwork, readNetworkModule } from '../../../src/platform/node/modules/own-network.ts'
+import { buildOwnNetwork, readNetworkModule, registerSavedNetwork } from '../../../src/platform/node/modules/own-network.ts'
 import { tryNetwork } from '../../../src/platform/node/threads/trial.ts'
 import { sha256Hex } from '../../../src/util/sha256.ts'
 import { temporaryFolder } from '../../platform/node/folder.ts'
@@ -33,6 +33,20 @@ test('the example serves every algorithm and kind of environment', async () => {
     assert.equal(network!.own!.id, 'my-model')
     assert.equal(network!.own!.weights[0]!.name, 'dense1/kernel')
   }
+})
+
+test('a module has one digest with LF, CRLF and a byte-order mark, and what a release made of its bytes is accepted', async (context) => {
+  const text = readFileSync(EXAMPLE, 'utf8').replaceAll('\r\n', '\n')
+  const sha256 = (saved: string) => sha256Hex(Buffer.from(saved))
+  const windows = `\ufeff${text.replaceAll('\n', '\r\n')}`
+  assert.equal((await moduleOf(context, windows)).version, sha256(text))
+
+  const built = await buildOwnNetwork(readNetworkModule(EXAMPLE), CARTPOLE, 1)
+  const withDigest = (digest: string) => ({ ...built, own: { ...built.own!, digest } })
+  const released = withDigest(sha256(windows))
+  assert.equal(await registerSavedNetwork(released, EXAMPLE), 'tfjs')
+  assert.deepEqual(findOwnModel(released).spec, released)
+  await assert.rejects(registerSavedNetwork(withDigest(sha256(`${text}//`)), EXAMPLE), { code: 'network_module' })
 })
 
 test('initial weights follow from the seed, though no initialiser was given one', async (context) => {

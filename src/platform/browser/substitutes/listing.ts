@@ -7,3 +7,7 @@ export function listFiles(): null {
 export function argumentDigest(path: string): never {
   throw new Error(`A browser tab cannot read ${path}.`)
 }
+
+export function isFileOf(): false {
+  return false
+}

@@ -1,30 +1,30 @@
 /**
  * Models of one's own: a module file that the user named on their own command line, never one that a peer named. Its default export is a function
  * (NetworkContext in learn/engines/own-models.ts) that returns a tf.LayersModel. The manifest carries the SHA-256 of the file, so that only peers
- * with the very same file learn together.
+ * with the same file learn together, whatever its line endings.
  *
  * Initial weights follow from the run's seed: the model is built on the plain backend, whose bits are the same on every machine, while the
  * chance that unseeded initialisers ask for (Math.random) is a seeded stream.
  */
-import { readFileSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { DEFAULT_ENGINE, engineWith } from '../../../engines/capabilities.ts'
 import { judge, networkModuleError, outputsNeeded, registerOwnModel } from '../../../engines/own-models.ts'
 import { loadBackend } from '../../../engines/tfjs/backend.ts'
+import { fileDigest } from '../../../envs/files/digest.ts'
+import { isFileOf } from '../../../envs/files/listing.ts'
 import { describeDifference } from '../../../learn/networks/difference.ts'
 import { layout } from '../../../learn/networks/layout.ts'
 import type { EngineName, LearnerSettings, NetworkSpec, OwnModule } from '../../../ports/learner.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
 import { seededRandom } from '../../../util/random.ts'
-import { sha256Hex } from '../../../util/sha256.ts'
 import { registerOwnModule } from './own-module.ts'
 
 /** Reads the file at once: its digest is part of the settings. Throws `network_module`. */
 export function readNetworkModule(path: string): OwnModule {
   const file = resolve(path)
   try {
-    return { file, version: sha256Hex(new Uint8Array(readFileSync(file))) }
+    return { file, version: fileDigest(file) }
   } catch (error) {
     throw networkModuleError(path, `it cannot be read (${messageOf(error)}).`)
   }
@@ -35,7 +35,8 @@ export async function registerOwn(settings: Pick<LearnerSettings, 'modules' | 'n
   for (const module of settings.modules) await registerOwnModule(module)
   const { network, networkModule, weightsSeed } = settings
   if (network.own === undefined || networkModule === undefined || networkModule === null) return
-  const here = await buildOwnNetwork(networkModule, network, weightsSeed)
+  // A release may have written another digest of the same file, and engines ask for the model by that.
+  const here = await buildOwnNetwork({ ...networkModule, version: network.own.digest }, network, weightsSeed)
   const difference = describeDifference(layout(here).slices, layout(network).slices)
   if (difference === null) return
   const message = `Cannot take part in this run: ${difference}, though the modules are the same; what they import differs.`
@@ -57,7 +58,7 @@ export async function registerSavedNetwork(network: NetworkSpec, path: string | 
     throw new GrapevineError('network_module', 'local', message)
   }
   const module = readNetworkModule(path)
-  if (module.version !== own.digest) throw networkModuleError(path, `it is not the file that this policy was trained with (${own.id}).`)
+  if (!isFileOf(module, own.digest)) throw networkModuleError(path, `it is not the file that this policy was trained with (${own.id}).`)
   await registerOwn({ modules: [], networkModule: module, network, weightsSeed: 0 })
   return engineWith('customModels')
 }
