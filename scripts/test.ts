@@ -1,6 +1,6 @@
 /**
  * `node scripts/test.ts TIER [PART...]` runs the test files of a tier, or those whose path contains one of the PARTs, each once, with Node's runner.
- * The slow tiers first install their tools. Exits with code 1 when a test fails. With CI=true a skipped test is a failure.
+ * The slow tiers first install their tools. Exits with code 1 when a test fails or none ran. With CI=true a skipped test is a failure.
  */
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
@@ -15,7 +15,7 @@ const FILE_TIMEOUT_MS = 600_000
 const [name, ...parts] = process.argv.slice(2)
 const tier = TIERS.find((known) => known === name)
 if (tier === undefined) refuse(`There is no tier '${name}'. Name one of ${TIERS.join(', ')}.`)
-const files = filesOf(tier).filter((path) => parts.length === 0 || parts.some((part) => path.includes(part)))
+const files = filesOf(tier).filter((path) => parts.length === 0 || parts.some((part) => path.includes(part.replaceAll('\\', '/'))))
 if (files.length === 0) refuse(`No file of the tier ${tier} has ${parts.join(' or ')} in its path.`)
 
 if (tier !== 'quick') installTools()
@@ -34,6 +34,16 @@ events.on('test:pass', ({ skip, name, file }) => {
   if (!skip || process.env.CI !== 'true') return
   process.exitCode = 1
   console.error(`Skipped, which CI=true forbids: ${name} (${file}): ${skip}`)
+})
+let ran = 0
+events.on('test:complete', ({ skip, name, details }) => {
+  // The runner reports a file as a test of that name, also where it holds none.
+  if (!skip && details.type !== 'suite' && !files.includes(name)) ran++
+})
+events.on('end', () => {
+  if (ran > 0) return
+  process.exitCode = 1
+  console.error('No test ran, which counts as a failure.')
 })
 events.compose(process.stdout.isTTY ? new spec() : tap).pipe(process.stdout)
 

@@ -10,7 +10,7 @@ for (const name of namesIn('node/node_modules')) {
 }
 // Binaryen's nine commands, each a whole copy of it. The compiler of the kernels imports the library.
 for (const name of namesIn('binaryen/bin')) {
-  if (name.startsWith('wasm')) remove(`binaryen/bin/${name}`, `.bin/${name}`)
+  if (name.startsWith('wasm')) remove(`binaryen/bin/${name}`, ...['', '.cmd', '.ps1'].map((ending) => `.bin/${name}${ending}`))
 }
 
 function namesIn(folder: string): string[] {

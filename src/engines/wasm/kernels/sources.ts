@@ -15,6 +15,8 @@ export function sourcesDigest(): string | null {
   if (!existsSync(`${folder}assembly`)) return null
   const files = readdirSync(`${folder}assembly`, { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.ts'))
+    // In one order on every system.
+    .map((name) => name.replaceAll('\\', '/'))
     .sort()
     .map((name) => `assembly/${name}`)
     .concat('limits.ts')

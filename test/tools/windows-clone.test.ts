@@ -1,0 +1,47 @@
+/** What a clone needs on Windows: LF in its files, npm scripts that cmd runs, builds that know `\`, and a test run that fails where no test ran. */
+import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { FILTERS } from '../../scripts/build-tab-left-out.ts'
+import { scratchFolder } from '../support/scratch.ts'
+import { filesUnder, ROOT } from '../support/tiers.ts'
+
+const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8')
+
+test('text is checked out with LF', () => {
+  assert.match(read('.gitattributes'), /^\* text=auto eol=lf$/m)
+})
+
+test('no npm script has what only sh understands: single quotes, variables, patterns, a command of Unix', () => {
+  const scripts = Object.values<string>(JSON.parse(read('package.json')).scripts)
+  assert.deepEqual(
+    scripts.filter((script) => /['$*;]|(^|&& )(\w+=|\.\/|(rm|cp|mv|mkdir|bash|sh) )/.test(script)),
+    [],
+  )
+})
+
+test("the tab's build leaves out the same files where paths have backslashes", () => {
+  const libraries = ['libp2p', '@libp2p/crypto', '@libp2p/utils'].flatMap((name) => filesUnder(`node_modules/${name}/dist/src`))
+  const paths = [...filesUnder('src'), ...libraries]
+  const leftOut = (slash: string) => FILTERS.map(({ filter }) => paths.filter((path) => filter.test(path.replaceAll('/', slash))))
+  assert.ok(leftOut('/').filter((found) => found.length > 0).length > 20, 'the files were found')
+  assert.deepEqual(leftOut('\\'), leftOut('/'))
+})
+
+test('a run of the tests takes a path with backslashes, and fails where no test ran', () => {
+  const clone = scratchFolder()
+  const needed = ['scripts/test.ts', 'test/support/tiers.ts', 'test/support/tools.ts', 'test/package.json', 'package.json']
+  for (const path of [...needed, 'src/platform/node/strip-cache.cjs']) cpSync(join(ROOT, path), join(clone, path))
+  const run = (text: string) => {
+    writeFileSync(join(clone, 'test/one.test.ts'), `import { test } from 'node:test'\n${text}`)
+    const env = { ...process.env, NODE_TEST_CONTEXT: undefined }
+    return spawnSync(process.execPath, ['scripts/test.ts', 'quick', 'test\\one'], { cwd: clone, env, encoding: 'utf8' })
+  }
+  const passed = run("test('it', () => {})")
+  assert.equal(passed.status, 0, passed.stderr)
+  const empty = run('')
+  assert.equal(empty.status, 1)
+  assert.match(empty.stderr, /No test ran/)
+})
