@@ -29,6 +29,8 @@ import { BAD_USAGE, DONE, exitCodeOf } from './exit.ts'
 import { type Io, processIo } from './io.ts'
 import { LINGER_MS } from './limits.ts'
 import { programOf, withProgram } from './program-words.ts'
+import { takeNpmFlags } from './typed/npm-flags.ts'
+import { restoreValues } from './typed/values.ts'
 import { unknownFlag } from './unknown-flag.ts'
 
 /** Resolves with the exit code. `takeOver`: see processIo. */
@@ -42,12 +44,13 @@ export async function main(argv: readonly string[], takeOver: () => void): Promi
 }
 
 export async function run(words: readonly string[], io: Io): Promise<number> {
-  const argv = asFlags(words)
+  let argv = asFlags(words)
   let code = DONE
   const program = buildProgram({ io, version: await packageVersion() }, (given) => {
     code = given
   })
   try {
+    argv = takeNpmFlags(argv, program, io.env)
     if (argv.length === 0) program.outputHelp({ error: true })
     else await program.parseAsync(argv, { from: 'user' })
     return argv.length === 0 ? BAD_USAGE : code
@@ -73,6 +76,7 @@ function buildProgram(context: Context, finish: (code: number) => void): Command
     .helpOption('-h, --help', 'show this help')
     .helpCommand(false)
     .exitOverride()
+    .hook('preAction', (_, command) => restoreValues(command, process.platform))
     .showSuggestionAfterError(false)
     .configureOutput({
       writeOut: (text) => out.write(text),

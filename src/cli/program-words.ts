@@ -2,12 +2,14 @@
  * How to write this program's name so that a pasted line starts it: as the package for Python says where that started it, through npm where npm did, by
  * its bare name where the shell would find this very file, else by the path of node and of the launcher.
  */
-import { realpathSync } from 'node:fs'
-import { delimiter, join, relative } from 'node:path'
-import { quoted } from '../util/shell/quoted.ts'
+import { readFileSync, realpathSync } from 'node:fs'
+import { delimiter, dirname, join, relative } from 'node:path'
+import { quoted, quotedProgram } from '../util/shell/quoted.ts'
+import { isThroughNpm, type Shell, userShell, type Variables } from '../util/shell/user-shell.ts'
 
 export interface Started {
-  readonly env: Readonly<Record<string, string | undefined>>
+  readonly env: Variables
+  readonly shell: Shell
   /** The launcher as it was named: process.argv[1]. */
   readonly launcher: string
   /** process.execPath */
@@ -17,7 +19,8 @@ export interface Started {
 
 /** Of this process. */
 export function programOf({ env }: Pick<Started, 'env'>): string {
-  return programWords({ env, launcher: process.argv[1] ?? '', node: process.execPath, cwd: process.cwd() })
+  const shell = userShell(process.platform, env)
+  return programWords({ env, shell, launcher: process.argv[1] ?? '', node: process.execPath, cwd: process.cwd() })
 }
 
 /** A message whose commands to paste, those with arguments after a colon, a bracket or a backtick, begin with `program`. Mentions of a command stay short. */
@@ -25,30 +28,45 @@ export function withProgram(message: string, program: string): string {
   return message.replace(/(?<=`|: |\(|then )grapevine(?= [a-z]+ (?!--help))/g, () => program)
 }
 
-export function programWords({ env, launcher, node, cwd }: Started): string {
+export function programWords({ env, shell, launcher, node, cwd }: Started): string {
   if (env.GRAPEVINE_COMMAND !== undefined) return env.GRAPEVINE_COMMAND
-  if (env.npm_package_name === 'grapevine-rl' && (env.npm_lifecycle_event ?? '') !== '') return 'npm run grapevine --'
+  const onWindows = shell !== 'sh'
+  // PowerShell prefers npm's .ps1 files, which 5.1 refuses to run by default; the older npm.ps1 also drops the `--`.
+  if (isThroughNpm(env)) return `${onWindows && shell !== 'git-bash' ? 'npm.cmd' : 'npm'} run grapevine --`
   // What `npx` or `npm exec` put into PATH is gone when the line is pasted.
   const path = env.npm_command === 'exec' ? [] : (env.PATH ?? env.Path ?? '').split(delimiter)
-  const finds = (name: string, file: string) => firstOnPath(path, name) === real(file)
-  if (finds('grapevine', launcher)) return 'grapevine'
+  const finds = (name: string, file: string) => firstOnPath(path, onWindows ? [`${name}.exe`, `${name}.cmd`] : [name]) === real(file)
+  if (finds('grapevine', launcher)) return shell === 'legacy-powershell' ? 'grapevine.cmd' : 'grapevine'
   const shown = relative(cwd, launcher)
   const short = shown !== '' && !shown.startsWith('..') && shown.length < launcher.length ? shown : launcher
-  return `${finds('node', node) ? 'node' : quoted(node)} ${quoted(short)}`
+  // With forward slashes most paths need quotes in none of Windows' shells.
+  const slashed = (file: string) => (onWindows ? file.replaceAll('\\', '/') : file)
+  return `${finds('node', node) ? 'node' : quotedProgram(slashed(node), shell)} ${quoted(slashed(short), shell)}`
 }
 
-function firstOnPath(path: readonly string[], name: string): string | null {
-  for (const folder of path) {
-    const found = folder === '' ? null : real(join(folder, name))
-    if (found !== null) return found
+/** The file that the shell would run for the first of `names` that it finds. */
+function firstOnPath(path: readonly string[], names: readonly string[]): string | null {
+  for (const file of path.flatMap((folder) => (folder === '' ? [] : names.map((name) => join(folder, name))))) {
+    const found = real(file)
+    if (found !== undefined) return file.endsWith('.cmd') ? shimTarget(file) : found
   }
   return null
 }
 
-function real(path: string): string | null {
+/** Where Unix has a link, npm writes a batch file that names the script from its own folder, last on its line. */
+function shimTarget(shim: string): string | null {
+  try {
+    const [, script] = /"%~?dp0%?\\([^"]+)" +%\*/.exec(readFileSync(shim, 'utf8')) ?? []
+    return script === undefined ? null : realpathSync(join(dirname(shim), ...script.split('\\')))
+  } catch {
+    return null
+  }
+}
+
+function real(path: string): string | undefined {
   try {
     return realpathSync(path)
   } catch {
-    return null
+    return undefined
   }
 }

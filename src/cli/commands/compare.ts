@@ -67,7 +67,7 @@ export const addCompare: AddCommand = (program, { io }, finish) => {
     'after',
     examples(
       'grapevine compare --env ./my-env.ts --until steps=50k --svg curves.svg',
-      'grapevine compare --strategy broadcast,pairwise --peers 1,4 --seeds 5',
+      'grapevine compare --strategy "broadcast,pairwise" --peers "1,4" --seeds 5',
     ),
   )
   command.action(async () => {

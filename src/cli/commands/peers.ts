@@ -29,7 +29,7 @@ export const addPeers: AddCommand = (program, { io }, finish) => {
     .option('--why <text>', 'with --ban: the reason, shown in the list of bans')
     .option('--unban <peer>', 'lift the ban on this peer')
     .option('--json', 'print one JSON object')
-    .addHelpText('after', examples('grapevine peers', "grapevine peers --ban 12D3KooW... --for 1h --why 'sends noise'"))
+    .addHelpText('after', examples('grapevine peers', 'grapevine peers --ban 12D3KooW... --for 1h --why "sends noise"'))
   command.action(async (flags: Flags) => {
     checkFlags(flags)
     const seconds = flags.for === undefined ? null : readTime(flags.for)

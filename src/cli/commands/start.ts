@@ -9,7 +9,7 @@ export const addStart: AddCommand = (program, context, finish) => {
   command.addOption(new Option('--attached').hideHelp())
   command.addHelpText(
     'after',
-    examples('grapevine start', 'grapevine start --lan --until solved', 'grapevine start --env ./my_env.py --hosts a,b'),
+    examples('grapevine start', 'grapevine start --lan --until solved', 'grapevine start --env ./my_env.py --hosts "a,b"'),
   )
   command.action(async ({ attached }: { attached?: boolean }) => {
     if (attached === true) return finish(await (await import('../python/attached.ts')).trainAttached(context))
