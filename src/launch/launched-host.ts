@@ -4,7 +4,7 @@
  */
 import { createReadStream } from 'node:fs'
 import { join, posix } from 'node:path'
-import { DEFAULT_PYTHON } from '../envs/python/tasks/options.ts'
+import { POSIX_PYTHON } from '../envs/python/command.ts'
 import type { HostEvent } from '../observe/events.ts'
 import { compact, plural } from '../observe/format.ts'
 import type { HostRow } from '../observe/terminal/hosts-text.ts'
@@ -203,7 +203,7 @@ export class LaunchedHost {
   #flags(task: Task, number: number): object {
     const { peers, python: named, cores } = this.host
     const { home, cores: available, hasPython } = this.#facts!
-    const python = named === task.python && !hasPython ? DEFAULT_PYTHON : named
+    const python = named === task.python && !hasPython ? POSIX_PYTHON : named
     // The launcher is the first peer of this machine.
     const before = isLocal(this.host) ? 1 : 0
     const share = cores ?? (before + peers > 1 ? coresOfEach(available, before + peers) : undefined)

@@ -8,6 +8,8 @@ test('tensors are shared, joined and loaded by their names, and tied ones move o
 
 test('an optimiser takes part by itself, and a checkpoint loads back into its loop', { skip }, () => runPython('test_loop'))
 
+test('with the sockets, files and paths of Windows loops mix and leave nothing behind', { skip }, () => runPython('test_windows'))
+
 test('statistics that peers share are those of all samples, each counted once', { skip }, () => runPython('test_moments'))
 
 test('loops that are started together with one rendezvous make one run', { skip }, () => runPython('test_rendezvous'))

@@ -7,7 +7,7 @@ import { SCRIPT } from './files.ts'
 import { CLOSE_TIMEOUT_MS } from './life/limits.ts'
 import { countOpen } from './life/threads.ts'
 import { HAS_WARDENS, newMark, Warden } from './life/warden.ts'
-import { CLOSE_BEGIN_MS, INTERRUPT_AFTER_MS, TEXT_BYTES_MAX } from './limits.ts'
+import { CLOSE_BEGIN_MS, INTERRUPT_AFTER_MS, REMOVAL_RETRIES, TEXT_BYTES_MAX } from './limits.ts'
 
 /** NumPy and PyTorch start a thread for each core, in every process, unless these say otherwise. */
 const ONE_THREAD = { OMP_NUM_THREADS: '1', OPENBLAS_NUM_THREADS: '1', MKL_NUM_THREADS: '1' }
@@ -23,7 +23,7 @@ export function spawnOptions(mark: string, oneThread = false) {
 /** Interrupts a child whose input ends, and kills it where it is silent for too long. Call `alive` at each sign of life, `ended` when it is gone. */
 export function endProcess(child: { kill(signal: NodeJS.Signals): unknown }, failed: boolean): { alive(): void; ended(): void } {
   const killAfter = (ms: number) => setTimeout(() => child.kill('SIGKILL'), ms)
-  // On Windows every signal kills.
+  // On Windows every signal kills; there the child interrupts itself when its input ends.
   const interrupt = setTimeout(() => process.platform === 'win32' || child.kill('SIGTERM'), failed ? 0 : INTERRUPT_AFTER_MS)
   let deadline = killAfter(CLOSE_BEGIN_MS + (failed ? 0 : CLOSE_TIMEOUT_MS))
   return {
@@ -68,7 +68,8 @@ export function runDescribe(python: string, input: string, timeoutMs: number): D
     countOpen(-1)
     closeSync(out)
     closeSync(err)
-    rmSync(folder, { recursive: true, force: true })
+    // On Windows what the instance started holds the files until its job has ended it.
+    rmSync(folder, { recursive: true, force: true, maxRetries: REMOVAL_RETRIES })
   }
 }
 

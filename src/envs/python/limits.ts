@@ -3,6 +3,9 @@
 /** Milliseconds until Python has imported gymnasium or made one more instance: a second when warm; minutes only where something hangs. */
 export const START_TIMEOUT_MS = 60_000
 
+/** Milliseconds that `python --version` may take: a few, and seconds where a virus scanner sees it for the first time. */
+export const VERSION_TIMEOUT_MS = 20_000
+
 /** Milliseconds that one step or reset of one instance may take: that of a slow simulator takes seconds. */
 export const STEP_TIMEOUT_MS = 30_000
 
@@ -23,6 +26,9 @@ export const WORKER_GRACE_MS = 10_000
 
 /** Milliseconds that the last lines of a child that has ended may take to arrive. */
 export const LAST_WORDS_MS = 100
+
+/** Further attempts to remove a folder whose files are still open: with Node's growing pauses, 1.5 s in all. */
+export const REMOVAL_RETRIES = 5
 
 /** Failures of one child without RECOVERED_STEPS good steps in between, after which it is not started again. */
 export const FAILURES_MAX = 5

@@ -14,7 +14,9 @@ export interface Pipe {
 }
 
 /** null: the system has no such pipes. */
-export function makePipe(): Pipe | null {
+export function makePipe(platform = process.platform): Pipe | null {
+  // The mkfifo of Git Bash makes something that only its own programs can open.
+  if (platform === 'win32') return null
   const folder = mkdtempSync(join(tmpdir(), 'grapevine-'))
   try {
     const path = join(folder, 'requests')

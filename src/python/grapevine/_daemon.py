@@ -5,8 +5,10 @@ from __future__ import annotations
 import os
 import shlex
 import shutil
+import subprocess
 import sys
 from pathlib import Path
+from typing import Any
 
 HERE = Path(__file__).resolve().parent
 # What `npm run build` made, beside this file in the wheel.
@@ -18,11 +20,13 @@ def command() -> list[str]:
     """Those of the variable GRAPEVINE, of the wheel, or of the clone that this file lies in. Raises FileNotFoundError with what to do."""
     given = os.environ.get("GRAPEVINE")
     if given:
-        return shlex.split(given, posix=os.name != "nt")
+        # On Windows a backslash escapes nothing.
+        return shlex.split(given) if sys.platform != "win32" else [word.strip('"') for word in shlex.split(given, posix=False)]
     if BUNDLED.exists():
         return [_packaged_node(), str(BUNDLED)]
-    modules = HERE.parents[2] / "node_modules/.bin"
-    node = shutil.which("node", path=os.pathsep.join([str(modules), os.environ.get("PATH", os.defpath)]))
+    # Not npm's node.cmd, whose cmd.exe would read the arguments again and be killed in Node's place.
+    pinned = HERE.parents[2] / "node_modules/node/bin"
+    node = shutil.which("node.exe" if sys.platform == "win32" else "node", path=os.pathsep.join([str(pinned), os.environ.get("PATH", os.defpath)]))
     if CLONED.exists() and node is not None:
         return [node, str(CLONED)]
     raise FileNotFoundError(f"Grapevine's daemon is not beside {HERE}; install the package with pip, or run npm ci in the clone.")
@@ -31,7 +35,23 @@ def command() -> list[str]:
 def environment() -> dict[str, str]:
     """Tasks in Python run in this Python, whether or not its folder is in the PATH; what the daemon prints to paste begins as this package is called."""
     path = os.pathsep.join([os.path.dirname(sys.executable), os.environ.get("PATH", os.defpath)])
-    return {**os.environ, "PATH": path, "GRAPEVINE_COMMAND": "python -m grapevine"}
+    return {**os.environ, "PATH": path, "GRAPEVINE_PYTHON": sys.executable, "GRAPEVINE_COMMAND": f"{_python_name()} -m grapevine"}
+
+
+def apart() -> dict[str, Any]:
+    """Keywords of Popen with which Ctrl-C reaches only this process, which then hangs up. On Windows the daemon also opens no window."""
+    if sys.platform == "win32":
+        return {"creationflags": subprocess.CREATE_NEW_PROCESS_GROUP | subprocess.CREATE_NO_WINDOW}
+    return {"start_new_session": True}
+
+
+def _python_name() -> str:
+    """What starts this Python in the user's shell: macOS has no `python`, and on Windows it may not be in the PATH."""
+    for name in ("python", "python3"):
+        found = shutil.which(name)
+        if found is not None and Path(found).parent == Path(sys.executable).parent:
+            return name
+    return "py" if sys.platform == "win32" and sys.prefix == sys.base_prefix and shutil.which("py") else "python"
 
 
 def _packaged_node() -> str:

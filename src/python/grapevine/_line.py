@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import mmap
 import os
@@ -11,6 +12,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import time
 import weakref
 from typing import Any, BinaryIO
 
@@ -20,6 +22,9 @@ from . import _daemon
 
 #: Seconds that a daemon has to leave once its program has hung up; it takes at most two.
 LEAVING_SECONDS = 10.0
+
+#: Seconds in which what connects over TCP has to say the secret: a daemon does at once, unless the machine is very busy.
+SECRET_SECONDS = 5.0
 
 #: Bytes read from the socket at once.
 _CHUNK = 1 << 20
@@ -42,6 +47,8 @@ class Line:
         self._lines: list[bytes] = []
         self._folder: str | None
         self._folder, self._memory = _shared(8 * size)
+        if os.path.dirname(path := _memory_of(self._folder)) != self._folder:
+            offer["memory"] = path
         both = np.frombuffer(self._memory, np.float32)
         self.mine, self.theirs = both[:size], both[size:]
         _open.add(self)
@@ -74,8 +81,7 @@ class Line:
             stdout=self._log,
             stderr=subprocess.STDOUT,
             env=_daemon.environment(),
-            # Ctrl-C is for the program, which then hangs up.
-            start_new_session=True,
+            **_daemon.apart(),
         )
 
     def next(self, seconds: float) -> dict[str, Any] | None:
@@ -153,6 +159,8 @@ class Line:
         if self._secret is not None and not _says(daemon, f"{self._secret}\n".encode()):
             daemon.close()
             return False
+        if self._secret is not None:
+            daemon.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self._socket = daemon
         self._listener.close()
         self._remove()
@@ -167,21 +175,26 @@ class Line:
 
 def _says(stranger: socket.socket, secret: bytes) -> bool:
     """Whether the one that connected is the daemon: any program of this machine can."""
-    stranger.settimeout(1.0)
-    try:
-        return secrets.compare_digest(stranger.recv(len(secret), socket.MSG_WAITALL), secret)
-    except OSError:
-        return False
+    said, end = b"", time.monotonic() + SECRET_SECONDS
+    # Windows refuses MSG_WAITALL on a socket with a timeout.
+    with contextlib.suppress(OSError):
+        while len(said) < len(secret) and (left := end - time.monotonic()) > 0:
+            stranger.settimeout(left)
+            part = stranger.recv(len(secret) - len(said))
+            if not part:
+                break
+            said += part
+    return secrets.compare_digest(said, secret)
 
 
 def _shared(size: int) -> tuple[str, mmap.mmap]:
-    """A folder for this user only with a file `memory` of `size` bytes, in memory where there is room for it."""
+    """A folder for this user only with a file of `size` bytes, in memory where there is room for it."""
     for place in ("/dev/shm", None):
         if place is not None and not os.access(place, os.W_OK):
             continue
         folder = tempfile.mkdtemp(prefix="grapevine-", dir=place)
         try:
-            with open(os.path.join(folder, "memory"), "w+b") as file:
+            with open(_memory_of(folder), "x+b", opener=_open_temporary) as file:
                 file.truncate(size)
                 # What is only promised ends the process where it is not there, as in a container with little shared memory.
                 if hasattr(os, "posix_fallocate"):
@@ -192,6 +205,16 @@ def _shared(size: int) -> tuple[str, mmap.mmap]:
             if place is None:
                 raise
     raise AssertionError("the loop returns or raises")
+
+
+def _memory_of(folder: str) -> str:
+    """Windows removes no file that is mapped, so there it lies beside the folder, and goes by itself."""
+    return f"{folder}.memory" if hasattr(os, "O_TEMPORARY") else os.path.join(folder, "memory")
+
+
+def _open_temporary(path: str, flags: int) -> int:
+    """Windows keeps such a file in memory if it can, and removes it when the last process that has it open has ended."""
+    return os.open(path, flags | getattr(os, "O_TEMPORARY", 0) | getattr(os, "O_SHORT_LIVED", 0), 0o600)
 
 
 def engine() -> str:

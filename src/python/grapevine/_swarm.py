@@ -295,7 +295,8 @@ class Swarm:
         # A loop that comes again soon does not wait for the answer; one that collects for a while begins with what others know.
         until = time.perf_counter() + (HANGING_SECONDS if self._waits else 0.0 if is_quick else ANSWER_SECONDS)
         while self._asked and time.perf_counter() < until:
-            self._hear(max(0.0, until - time.perf_counter()))
+            # On Windows Ctrl-C takes effect only between two waits.
+            self._hear(min(ANSWER_SECONDS, max(0.0, until - time.perf_counter())))
         return paused
 
     def _lost(self) -> None:

@@ -20,7 +20,7 @@ test('no Python', () => {
     code: 'python_missing',
     fault: 'local',
     message:
-      'gym:CartPole-v1 needs Python, but there is no command "/nowhere/python3" here; install Python 3, then gymnasium with: /nowhere/python3 -m pip install gymnasium',
+      'gym:CartPole-v1 needs Python, but there is no command "/nowhere/python3" here; name yours with --set env.python=PATH, or install Python 3, then gymnasium with: /nowhere/python3 -m pip install gymnasium',
   })
   assert.throws(() => makeEnv('gym:CartPole-v1', { python: import.meta.dirname }), {
     code: 'python_missing',

@@ -40,6 +40,8 @@ if not sys.path or os.path.realpath(sys.path[0]) != HERE:
 import grapevine_bridge.tasks as tasks  # noqa: E402
 from grapevine_bridge.life.chance import SeparateGlobals, seed_globals  # noqa: E402
 from grapevine_bridge.life.instances import Leave, instances  # noqa: E402
+from grapevine_bridge.life.interrupts import on_sigint  # noqa: E402
+from grapevine_bridge.life.windows import watch_over  # noqa: E402
 from grapevine_bridge.files import FileWatch  # noqa: E402
 from grapevine_bridge.refusal import Refusal  # noqa: E402
 from grapevine_bridge.unsaved import unsaved_statistics  # noqa: E402
@@ -65,8 +67,9 @@ class Pipes:
         os.dup2(nothing, 0)
         os.close(nothing)
         os.dup2(2, 1)
-        # What a task prints is seen when it prints it.
-        sys.stdout.reconfigure(line_buffering=True)
+        # What a task prints is seen when it prints it, and read as UTF-8 whatever the system's code page is.
+        for stream in (sys.stdout, sys.stderr):
+            stream.reconfigure(line_buffering=True, encoding="utf-8", errors="backslashreplace", newline="\n")
         if os.name == "nt":
             import msvcrt
 
@@ -207,7 +210,9 @@ def work(pipes):
     try:
         signal.signal(signal.SIGTERM, instances.leave)
         leave_with_parent()
-        (describe_once if "--describe" in sys.argv else serve)(pipes)
+        describes = "--describe" in sys.argv
+        watch_over(None if describes else pipes.reader.fileno(), instances.leave)
+        (describe_once if describes else serve)(pipes)
     except (Leave, BrokenPipeError):
         pass
     except SystemExit as error:
@@ -222,8 +227,8 @@ def work(pipes):
 
 
 def main():
-    # Ctrl-C is the other side's to act on. A handler rather than SIG_IGN, which the simulators that an environment starts would inherit.
-    signal.signal(signal.SIGINT, lambda *_: None)
+    # A handler rather than SIG_IGN, which the simulators that an environment starts would inherit.
+    signal.signal(signal.SIGINT, on_sigint)
     if sys.argv[1:2] == ["--template"]:
         be_template(*sys.argv[2:])
     own, code = os.getpid(), 1

@@ -11,10 +11,11 @@ import { constants, getPriority, setPriority, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
+import { defaultPython } from '../command.ts'
 import { SCRIPT } from '../files.ts'
 import { spawnOptions } from '../interpreter.ts'
 import { openPipe, type Pipe } from '../pipe.ts'
-import { DEFAULT_PYTHON, isCommand } from '../tasks/options.ts'
+import { isCommand } from '../tasks/options.ts'
 import { closeAtExit } from './instances.ts'
 import { FORK_TIMEOUT_MS } from './limits.ts'
 import { openInProcess } from './threads.ts'
@@ -29,9 +30,11 @@ interface Template {
 
 let running: { readonly child: ChildProcess; readonly ended: Promise<void> } | null = null
 
-/** `python`: the option of that name, as it was given; what cannot be one is refused where the environment is described. */
-export function startTemplate(python: unknown = DEFAULT_PYTHON): void {
-  if (process.platform !== 'linux' || running !== null || !isCommand(python)) return
+/** `given`: the option `python`, as it was given; what cannot be one is refused where the environment is described. */
+export function startTemplate(given?: unknown): void {
+  if (process.platform !== 'linux' || running !== null) return
+  const python = given ?? defaultPython()
+  if (!isCommand(python)) return
   const folder = mkdtempSync(join(tmpdir(), 'grapevine-'))
   const removeFolder = () => rmSync(folder, { recursive: true, force: true })
   const mark = newMark()

@@ -1,7 +1,8 @@
 /**
  * Ends the processes that an environment leaves behind, also after this process was killed: a shell in a session of its own that waits for the end
  * of its input. It finds them by a variable in their environment, which survives `setsid` and double forks, and by a process group, which
- * survives a cleared environment. They get SIGTERM, and SIGKILL after LEFTOVER_GRACE_MS. Windows has no warden; there Node's job object ends them.
+ * survives a cleared environment. They get SIGTERM, and SIGKILL after LEFTOVER_GRACE_MS. Windows has no warden; there job objects end
+ * them (bridge/python/grapevine_bridge/life/windows.py).
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'

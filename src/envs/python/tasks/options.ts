@@ -5,6 +5,7 @@
  */
 import { GrapevineError } from '../../../util/errors.ts'
 import { rangesOf } from '../../singles/varying.ts'
+import { defaultPython } from '../command.ts'
 import { PROCESSES_MAX, START_TIMEOUT_MS, STEP_TIMEOUT_MS } from '../limits.ts'
 
 export interface BridgeOptions {
@@ -28,14 +29,12 @@ export const DRAWING = 'rgb_array'
 /** The option for `separateRandom`: no keyword argument can have this name. */
 export const SEPARATE_RANDOM = 'separate random'
 
-export const DEFAULT_PYTHON = 'python3'
-
 /** What JSON can say. */
 export type Argument = string | number | boolean | null | readonly Argument[] | { readonly [name: string]: Argument }
 
 /** Throws `option` for a value that cannot be. Names that are not the bridge's go to the environment, which knows them or refuses them. */
 export function readBridgeOptions(id: string, options: Readonly<Record<string, unknown>>): BridgeOptions {
-  const { python = DEFAULT_PYTHON, processes = 1, startTimeoutMs = START_TIMEOUT_MS, stepTimeoutMs = STEP_TIMEOUT_MS, ...rest } = options
+  const { python = defaultPython(), processes = 1, startTimeoutMs = START_TIMEOUT_MS, stepTimeoutMs = STEP_TIMEOUT_MS, ...rest } = options
   const { [SEPARATE_RANDOM]: separateRandom, ...given } = rest
   if (!isCommand(python)) throw wrong(id, 'python', 'must be the command that starts Python 3')
   for (const name of Object.keys(rangesOf(given)))

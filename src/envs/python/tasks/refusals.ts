@@ -1,22 +1,30 @@
 /** Why a bridged environment cannot be, each as one sentence with what to do. */
 import { GrapevineError } from '../../../util/errors.ts'
 import { nearest } from '../../../util/nearest.ts'
+import { quotedProgram } from '../../../util/shell/quoted.ts'
+import { userShell } from '../../../util/shell/user-shell.ts'
 import { ONE_INSTANCE_HINT } from '../../indexed.ts'
 import { pettingZooMeant, TURNS_REMEDY } from '../../pettingzoo-names.ts'
 import { gymnasiumId, namedSource } from '../../source.ts'
 
 /** The command could not be started. */
 export function startFailure(id: string, python: string, error: Error): GrapevineError {
-  const missing = 'code' in error && error.code === 'ENOENT'
-  return new GrapevineError(
-    'python_missing',
-    'local',
-    missing
-      ? `${id} needs Python, but there is no command "${python}" here; install Python 3, then gymnasium with: ${python} -m pip install gymnasium`
-      : `${id} needs Python, but "${python}" cannot be started (${error.message}); check the command.`,
-    { id, python },
-  )
+  if ('code' in error && error.code === 'ENOENT') return noPython(id, python, `there is no command "${python}" here`)
+  const message = `${id} needs Python, but "${python}" cannot be started (${error.message}); check the command.`
+  return new GrapevineError('python_missing', 'local', message, { id, python })
 }
+
+function noPython(id: string, python: string, why: string): GrapevineError {
+  const remedy = `name yours with --set env.python=PATH, or install Python 3, then gymnasium with: ${pipInstall(python, 'gymnasium')}`
+  return new GrapevineError('python_missing', 'local', `${id} needs Python, but ${why}; ${remedy}`, { id, python })
+}
+
+function pipInstall(python: string, what: unknown): string {
+  return `${quotedProgram(python, userShell())} -m pip install ${what}`
+}
+
+/** Of the `python` and `python3` that Windows has where no Python is installed. */
+const STORE_STUB_EXIT_CODE = 9009
 
 export function slowStart(
   id: string,
@@ -32,6 +40,7 @@ export function slowStart(
 
 /** Python ended without an answer. */
 export function badAnswer(id: string, python: string, status: number | null, signal: string | null, stderr: string): GrapevineError {
+  if (status === STORE_STUB_EXIT_CODE) return noPython(id, python, `"${python}" is only a shortcut to the Microsoft Store`)
   return new GrapevineError('environment_failed', 'local', `${id} cannot be made: "${python}" ${ending(status, signal, stderr)}.`, {
     id,
     python,
@@ -49,7 +58,7 @@ export function refused(words: string, python: string, refusal: unknown): Grapev
   const said = (refusal ?? {}) as Readonly<Record<string, unknown>>
   const fail = (code: string, message: string, data: Readonly<Record<string, unknown>> = {}) =>
     new GrapevineError(code, 'local', message, { id: words, python, ...data })
-  const install = (what: unknown) => `install it with: ${python} -m pip install ${what}`
+  const install = (what: unknown) => `install it with: ${pipInstall(python, what)}`
   const zoo =
     NOT_FOUND.includes(String(said.code)) && namedSource(words)?.kind === 'python-id'
       ? pettingZooMeant(words, said.module === undefined)
@@ -65,7 +74,7 @@ export function refused(words: string, python: string, refusal: unknown): Grapev
     case 'version':
       return fail(
         'python_package_missing',
-        `${words} needs gymnasium 1.0 or later, but "${python}" has ${said.version}; upgrade it with: ${python} -m pip install --upgrade gymnasium`,
+        `${words} needs gymnasium 1.0 or later, but "${python}" has ${said.version}; upgrade it with: ${pipInstall(python, '--upgrade gymnasium')}`,
         { package: 'gymnasium' },
       )
     case 'dependency':

@@ -111,7 +111,7 @@ export class ProgramLink implements ProgramLine {
   static async connect(offer: ProgramOffer): Promise<ProgramLink> {
     const { folder, tcp } = offer
     const memory = openMemory(offer)
-    const socket = tcp === undefined ? createConnection(join(folder, 'socket')) : createConnection(tcp.port, '127.0.0.1')
+    const socket = tcp === undefined ? createConnection(join(folder, 'socket')) : createConnection(tcp.port, '127.0.0.1').setNoDelay()
     try {
       await once(socket, 'connect')
     } catch (error) {

@@ -1,4 +1,4 @@
-/** The file `memory` in a program's folder, which the program and its daemon share: two vectors [n] of float32, one written by each side. */
+/** The file that a program and its daemon share: two vectors [n] of float32, one written by each side. */
 import { closeSync, fstatSync, openSync, readSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { programSlices } from '../../../learn/networks/slices.ts'
@@ -17,11 +17,11 @@ export interface ProgramMemory {
 }
 
 /** Throws `program` where it has another size. */
-export function openMemory({ folder, spec }: Pick<ProgramOffer, 'folder' | 'spec'>): ProgramMemory {
+export function openMemory({ folder, memory, spec }: Pick<ProgramOffer, 'folder' | 'memory' | 'spec'>): ProgramMemory {
   const count = lengthOf(programSlices(spec))
   let values = new Float32Array(count)
   let stretches: readonly Stretch[] = [{ inProgram: 0, inRun: 0, length: count }]
-  const file = openSync(join(folder, 'memory'), 'r+')
+  const file = openSync(memory ?? join(folder, 'memory'), 'r+')
   const { size } = fstatSync(file)
   if (size !== 2 * values.byteLength) {
     closeSync(file)

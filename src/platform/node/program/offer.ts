@@ -25,6 +25,7 @@ const offerSchema: z.ZodType<Omit<ProgramOffer, 'folder'>> = z.strictObject({
     .exactOptional(),
   engine: z.string().min(1).max(64),
   goesOn: z.boolean(),
+  memory: z.string().min(1).exactOptional(),
   tcp: z.strictObject({ port: z.int().positive(), secret: z.string().min(1) }).exactOptional(),
 })
 

@@ -57,9 +57,7 @@ class Command:
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
             env={**_daemon.environment(), "GRAPEVINE_NOTES": str(self.folder)},
-            # Ctrl-C is for this process, which then hangs up.
-            start_new_session=True,
-            creationflags=getattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0) | getattr(subprocess, "CREATE_NO_WINDOW", 0),
+            **_daemon.apart(),
         )
         pipes = (self._process.stdout, self._process.stderr)
         self._readers = [threading.Thread(target=self._read, args=(pipe,), daemon=True) for pipe in pipes]
@@ -184,7 +182,7 @@ class Answer(NamedTuple):
 
 def answer(words: Callable[[Path], Sequence[str]], remarks: bool = True) -> Answer:
     """Runs a command that ends by itself, and raises its error. `words` gets a folder for its files."""
-    with tempfile.TemporaryDirectory(prefix="grapevine-") as folder, Command(words(Path(folder))) as command:
+    with tempfile.TemporaryDirectory(prefix="grapevine-", ignore_cleanup_errors=True) as folder, Command(words(Path(folder))) as command:
         try:
             said = list(command.messages())
         finally:

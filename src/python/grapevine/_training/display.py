@@ -38,12 +38,13 @@ class Display:
         if ready["invitation"] is not None:
             keywords = ", ".join(f"{name}={value!r}" for name, value in {"join": ready["invitation"], **access}.items())
             self.line(f"  others add   {keywords}")
-        if self._verbose:
+        # Under pythonw there is no stream to draw on.
+        if self._verbose and sys.stderr is not None:
             with warnings.catch_warnings():
                 # In a notebook without ipywidgets the bar is text, which needs no warning.
                 warnings.simplefilter("ignore")
                 from tqdm.auto import tqdm
-            is_live = "ipykernel" in sys.modules or (sys.stderr is not None and sys.stderr.isatty())
+            is_live = "ipykernel" in sys.modules or sys.stderr.isatty()
             interval = 0 if is_live else PLAIN_SECONDS
             self._bar = tqdm(total=self._steps, unit="step", unit_scale=True, dynamic_ncols=True, miniters=1, mininterval=interval)
 

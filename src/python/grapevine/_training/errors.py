@@ -53,8 +53,8 @@ def in_keywords(sentence: str) -> str:
 
 
 def _without_flags(text: str) -> str:
-    # The file of a pickle stands for the class.
-    text = re.sub(r"\S*[/\\]environments[/\\][0-9a-f]{16}[/\\]([\w-]+?)(?:-env)?\.py", r"\1", text)
+    # The file of a pickle stands for the class. A home folder on Windows often has a space.
+    text = re.sub(r"(?:\b[A-Za-z]:\\[^:]*|\S*)[/\\]environments[/\\][0-9a-f]{16}[/\\]([\w-]+?)(?:-env)?\.py", r"\1", text)
     text = re.sub(r"(?:gym:|\./)?([\w-]+)-env(?:-v0|\.py)", r"\1", text)
     text = text.replace(" (--set)", "")
     text = re.sub(r'--set "env\.(\w+)=([^"]+)"', r'env_kwargs={"\1": "\2"}', text)

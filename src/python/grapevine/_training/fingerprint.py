@@ -41,7 +41,7 @@ class Fingerprint:
 
     def _of(self, value: Any) -> str:
         if isinstance(value, pathlib.PurePath):
-            value = str(value)
+            value = value.as_posix() if below(str(value), self._folder) is None else str(value)
         if type(value) is str and (rest := below(value, self._folder)) is not None:
             return f"./{rest}"
         if type(value) in PLAIN:
@@ -59,7 +59,7 @@ class Fingerprint:
         if type(value) in (dict, types.MappingProxyType):
             return self._items(value.items())
         if isinstance(value, types.ModuleType):
-            return value.__name__
+            return _module_name(value.__name__)
         if isinstance(value, type):
             return self._class(value)
         if isinstance(value, types.FunctionType):
@@ -166,12 +166,17 @@ def _is_space(value: object) -> bool:
     return any(base.__module__ == "gymnasium.spaces.space" for base in type(value).__mro__)
 
 
+def _module_name(name: str) -> str:
+    """`os.path` is one module on every system."""
+    return "posixpath" if name == "ntpath" else name
+
+
 def _imported_name(value: Any) -> str | None:
     """None where a worker cannot import it."""
     found: Any = None if value.__module__ == "__main__" else sys.modules.get(value.__module__)
     for name in value.__qualname__.split("."):
         found = getattr(found, name, None)
-    return f"{value.__module__}.{value.__qualname__}" if found is value else None
+    return f"{_module_name(value.__module__)}.{value.__qualname__}" if found is value else None
 
 
 def _settings_of(env: Any) -> Iterator[tuple[str, Any]]:

@@ -18,6 +18,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
+from .files import write_whole
 from .fingerprint import Fingerprint, below, names_in
 
 # Hex digits of the digest in the name of the file's folder: 64 bits tell accidents apart.
@@ -54,10 +55,7 @@ class Pickled:
         path = folder / "environments" / self.digest / f"{stem}.py"
         for part in (folder, path.parent):
             part.mkdir(mode=0o700, parents=True, exist_ok=True)
-        draft = path.with_name(f"draft-{os.urandom(4).hex()}")
-        with open(os.open(draft, os.O_WRONLY | os.O_CREAT, 0o600), "wb") as file:
-            file.write(self.text.encode())
-        os.replace(draft, path)
+        write_whole(path, self.text.encode(), 0o600)
         return path
 
 
@@ -75,7 +73,9 @@ def pickled(create: Callable[..., Any], folder: str | None = None) -> Pickled:
             return None if rest is None else (is_path, rest)
 
         def reducer_override(self, value: object) -> Any:
-            """Code keeps its file's name for tracebacks, which newer versions of cloudpickle leave out."""
+            """Code keeps its file's name for tracebacks, which newer versions of cloudpickle leave out. Linux has no WindowsPath."""
+            if type(value) is pathlib.WindowsPath:
+                return pathlib.Path, (value.as_posix(),)
             return (marshal.loads, (marshal.dumps(value),)) if isinstance(value, types.CodeType) else super().reducer_override(value)
 
     data = io.BytesIO()

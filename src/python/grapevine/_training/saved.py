@@ -11,6 +11,7 @@ from typing import Any
 from .._spaces import Spaces
 from .command import answer
 from .environment import Environment, environment_of
+from .files import write_whole
 from .statistics import Evaluation, info_metrics
 
 CHECKPOINT = b'"grapevine checkpoint 1"'
@@ -98,12 +99,7 @@ def save(data: bytes, path: Path) -> None:
         source = data
         data = answer(lambda folder: ["export", _written(source, folder), "--format", "onnx", "--out", str(folder / "out")]).out
     path.parent.mkdir(parents=True, exist_ok=True)
-    draft = path.with_name(f".{path.name}.{os.urandom(4).hex()}")
-    try:
-        draft.write_bytes(data)
-        os.replace(draft, path)
-    finally:
-        draft.unlink(missing_ok=True)
+    write_whole(path, data)
 
 
 def _written(data: bytes, folder: Path) -> str:

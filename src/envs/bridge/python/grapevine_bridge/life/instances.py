@@ -5,13 +5,13 @@ SIGTERM raises `Leave` in whatever call is running, except in a constructor or i
 
 from __future__ import annotations
 
-import signal
 import sys
 import time
 from collections.abc import Callable
 from typing import Any
 
 from ..refusal import reason_of
+from .interrupts import set_alarm
 
 # Seconds between two signs of life at least: far below any deadline, and rare enough to cost nothing.
 ALIVE_EVERY_S = 0.05
@@ -95,12 +95,6 @@ class Instances:
 
 def _identity(env: Any) -> int:
     return id(getattr(env, "unwrapped", env))
-
-
-def set_alarm(seconds: float, handler: Callable[..., None]) -> None:
-    if sys.platform != "win32":
-        signal.signal(signal.SIGALRM, handler)
-        signal.setitimer(signal.ITIMER_REAL, seconds)
 
 
 instances = Instances()
