@@ -48,6 +48,8 @@ test('the dashboard’s token is shown on a terminal only', () => {
   const lines = (token: string | null) => greeting({ ...facts, addresses: [HERE], dashboard: { url: 'http://127.0.0.1:8080/', token } })
   assert.deepEqual(lines('abc').slice(4, 6), ['  dashboard    http://127.0.0.1:8080/', '  its token    abc'])
   assert.equal(lines(null)[5], '  its token    in /home/u/.grapevine/default/http-token')
+  const onWindows = greeting({ ...facts, addresses: [HERE], dataDir: 'C:\\run', dashboard: { url: 'http://127.0.0.1:8080/', token: null } })
+  assert.ok(onWindows.includes('  its token    in C:\\run\\http-token'))
 })
 
 test('the greeting says how many edges a graph has', () => {

@@ -45,3 +45,16 @@ test('a run of the tests takes a path with backslashes, and fails where no test 
   assert.equal(empty.status, 1)
   assert.match(empty.stderr, /No test ran/)
 })
+
+test("the manual's commands mean the same in sh, cmd and PowerShell", () => {
+  const pages = ['README.md', ...filesUnder('docs').filter((path) => path.endsWith('.md'))]
+  const blocks = pages.flatMap((page) => [...read(page).matchAll(/```(?:sh|console)\n(.*?)```/gs)])
+  const commands = blocks.flatMap(([, block]) => block!.split('\n')).filter((line) => /^(\$ )?(\w+=\S* )*(grapevine|pip) /.test(line))
+  assert.ok(commands.length > 40, 'the commands were found')
+  // PowerShell makes a list at a comma, and cmd knows neither comments nor single quotes.
+  const outsideQuotes = (line: string) => line.replace(/^\$ /, '').replace(/"[^"$`%]*"/g, '')
+  assert.deepEqual(
+    commands.filter((line) => /^\w+=|[,#'"\\$%@{}()&*]/.test(outsideQuotes(line))),
+    [],
+  )
+})

@@ -96,7 +96,7 @@ function doing({ command, observing }: Greeting): string {
 
 function dashboardLines({ dashboard, dataDir }: Greeting): string[] {
   if (dashboard === null) return []
-  const where = `${dataDir}/http-token`
+  const where = `${dataDir}${dataDir.startsWith('/') ? '/' : '\\'}http-token`
   return [`  dashboard    ${dashboard.url}`, `  its token    ${dashboard.token ?? `in ${where}`}`]
 }
 

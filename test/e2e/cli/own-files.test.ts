@@ -82,6 +82,9 @@ test("a released manifest's digest of CRLF files is accepted with either line en
   const version = `${digestOf(crlf['shop.ts']!).slice(0, 16)}+${digestOf(`lib/tax.ts ${digestOf(crlf['lib/tax.ts']!)}`).slice(0, 16)}`
   const released = { ...rest, environment: { id: environment.id, version, options: {} } }
   for (const files of [SHOP, crlf]) assert.equal(await refusalOf(released, written(files)), null)
+  // On Windows a release also digested the names with backslashes.
+  const onWindows = `${version.split('+')[0]}+${digestOf(`lib\\tax.ts ${digestOf(crlf['lib/tax.ts']!)}`).slice(0, 16)}`
+  assert.equal(await refusalOf({ ...released, environment: { ...released.environment, version: onWindows } }, written(SHOP)), null)
   const here = { ...resolveSettings({ command: 'start', addresses: [], flags: {}, file: null, randomSeed: 1 }), exclude: ['lib'] }
   assert.match(
     uncomparedFiles(released, findEnvironment(environment.id), here)!,
