@@ -1,6 +1,7 @@
 /** Modules as people write them, and what their version covers. */
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import nodeModule from 'node:module'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
@@ -54,6 +55,21 @@ import { two } from './two'`
     'two.js': 'exports.two = 2',
   })
   assert.equal((await rewardOf(file)).reward, 11)
+})
+
+test('on a Node that only strips types, as Node 26, enums and parameter properties load, and the rest is refused with its line', async (context) => {
+  const strip = nodeModule.stripTypeScriptTypes
+  const asked = context.mock.method(nodeModule, 'stripTypeScriptTypes', (source: string, options?: object) => {
+    if (options === undefined) return strip(source)
+    throw Object.assign(new TypeError("The property 'options.mode' must be one of: 'strip'"), { code: 'ERR_INVALID_ARG_VALUE' })
+  })
+  assert.equal((await rewardOf(write(context, { 'newest.ts': classOf('this.bonus') }))).reward, 3)
+  assert.ok(asked.mock.calls.some(({ error }) => error instanceof TypeError))
+  const spaced = write(context, { 'spaced.ts': `${classOf('1')}namespace Rules { export const size = 1 }` })
+  await assert.rejects(loadOwnModule(spaced), {
+    code: 'environment_module',
+    message: /namespace.*write it without that, or use Node 24" \(spaced\.ts, line 10\)/,
+  })
 })
 
 test('a byte-order mark before an import of types, and a statement behind an import, change nothing', async (context) => {

@@ -6,6 +6,7 @@
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import nodeModule from 'node:module'
 import { fileURLToPath, pathToFileURL } from 'node:url'
+import { lowered } from './lowered.ts'
 
 /** What each file of the user's own that was loaded in this thread imports: files by relative paths, as URLs, and packages. */
 const imports = new Map<string, { readonly files: Set<string>; readonly packages: Set<string> }>()
@@ -116,7 +117,7 @@ function written(specifier: string, importer: string): string {
   return ending === undefined ? specifier : bare + ending
 }
 
-/** Node only strips types by itself; what has to become code, such as an enum, it transforms where it is asked to. */
+/** Node only strips types by itself; what has to become code, such as an enum, it transforms where it is asked to, until Node 26. */
 function withoutTypes(source: string, url: string): string {
   const { emitWarning } = process
   // That stripping by call is experimental is nothing to tell people who train.
@@ -137,7 +138,18 @@ function stripped(source: string): string {
     return nodeModule.stripTypeScriptTypes(source)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX') throw error
+  }
+  try {
     return nodeModule.stripTypeScriptTypes(source, { mode: 'transform' })
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ERR_INVALID_ARG_VALUE') throw error
+  }
+  try {
+    return nodeModule.stripTypeScriptTypes(lowered(source))
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX')
+      (error as Error).message += `, the only one of Node ${process.versions.node}; write it without that, or use Node 24`
+    throw error
   }
 }
 
