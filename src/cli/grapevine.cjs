@@ -26,7 +26,7 @@ function hideTypeStrippingWarning() {
 }
 
 function leaveOnSignals() {
-  const signals = ['SIGINT', 'SIGTERM']
+  const signals = ['SIGINT', 'SIGTERM', 'SIGBREAK']
   const leave = () => process.exit(0)
   // What writes to no terminal outlives the one that it was started from.
   const hangUp = () => process.stdout.isTTY && leave()

@@ -20,7 +20,8 @@ export interface Io {
   readonly droppedWrites: () => number
   /**
    * SIGINT, SIGTERM, `SIGHUP` when the terminal that shows `out` was closed, and `pipe` when the reader of `out` is gone. Whatever writes to no
-   * terminal outlives the one that it was started from, as nohup wants. The returned function unsubscribes.
+   * terminal outlives the one that it was started from, as nohup wants, except on Windows, which ends every process of a window seconds after
+   * its SIGHUP. Ctrl-Break there counts as SIGINT. The returned function unsubscribes.
    */
   onLeave(listener: (why: 'SIGINT' | 'SIGTERM' | 'SIGHUP' | 'pipe') => void): () => void
   /** Ends the process at once. */
@@ -59,16 +60,18 @@ export function processIo(takeOver: () => void): Io {
       const interrupt = () => listener('SIGINT')
       const terminate = () => listener('SIGTERM')
       const hangUp = () => {
-        if (process.stdout.isTTY) listener('SIGHUP')
+        if (process.stdout.isTTY || process.platform === 'win32') listener('SIGHUP')
       }
       const closed = () => listener('pipe')
       process.on('SIGINT', interrupt)
+      process.on('SIGBREAK', interrupt)
       process.on('SIGTERM', terminate)
       process.on('SIGHUP', hangUp)
       process.stdout.on('error', closed)
       takeOver()
       return () => {
         process.off('SIGINT', interrupt)
+        process.off('SIGBREAK', interrupt)
         process.off('SIGTERM', terminate)
         process.off('SIGHUP', hangUp)
         process.stdout.off('error', closed)

@@ -37,7 +37,7 @@ import { unknownFlag } from './unknown-flag.ts'
 export async function main(argv: readonly string[], takeOver: () => void): Promise<number> {
   const code = await run(argv, processIo(takeOver))
   // The command is over, so a signal now only ends the process.
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(code))
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGBREAK'] as const) process.on(signal, () => process.exit(code))
   // Nothing should be left running; a stray handle must not keep the process.
   setTimeout(() => process.exit(code), LINGER_MS).unref()
   return code

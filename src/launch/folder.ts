@@ -1,9 +1,10 @@
 /** The data folder of a launcher. It is known before the daemon opens it, because it says which peers an earlier launcher left running. */
 
 import { randomBytes } from 'node:crypto'
-import { mkdir, writeFile } from 'node:fs/promises'
+import { mkdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { swarmKeyOf } from '../daemon/control/access-files.ts'
+import { writeNewFile } from '../platform/node/system/new-file.ts'
 import { hasRemote } from '../settings/machines/hosts.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { defaultFolders, freeDefaultFolder } from '../store/data-folder.ts'
@@ -38,7 +39,7 @@ export async function withSwarmKey(settings: PeerSettings, folder: string): Prom
   const file = join(settings.dataDir ?? folder, 'swarm.key')
   try {
     await mkdir(folder, { recursive: true, mode: 0o700 })
-    await writeFile(file, encodeSwarmKey(randomBytes(SWARM_KEY_BYTES)), { mode: 0o600, flag: 'wx' })
+    await writeNewFile(file, encodeSwarmKey(randomBytes(SWARM_KEY_BYTES)), true)
   } catch (error) {
     const isThere = (error as NodeJS.ErrnoException).code === 'EEXIST'
     const message = `Cannot use the data folder ${folder}: ${messageOf(error)}; choose another with --data-dir.`

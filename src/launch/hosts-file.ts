@@ -16,7 +16,7 @@ export async function withHostsFiles<Values>(values: Values): Promise<Values> {
 async function isFile(text: string): Promise<boolean> {
   if (isLocal({ name: text })) return false
   const found = await stat(text).catch(() => null)
-  return found?.isDirectory() === false || /^(\.{0,2}\/[^,]*|[\w./-]+\.txt)$/.test(text)
+  return found?.isDirectory() === false || /^((\.{0,2}[\\/]|[A-Za-z]:\\)[^,]*|[\w./\\-]+\.txt)$/.test(text)
 }
 
 async function readHostsFile(path: string): Promise<Host[]> {

@@ -3,7 +3,7 @@
  * whatever goes wrong is one `host` event with the cause and the fix.
  */
 import { createReadStream } from 'node:fs'
-import { join, posix } from 'node:path'
+import { join, posix, resolve } from 'node:path'
 import { POSIX_PYTHON } from '../envs/python/command.ts'
 import type { HostEvent } from '../observe/events.ts'
 import { compact, plural } from '../observe/format.ts'
@@ -208,7 +208,7 @@ export class LaunchedHost {
     const before = isLocal(this.host) ? 1 : 0
     const share = cores ?? (before + peers > 1 ? coresOfEach(available, before + peers) : undefined)
     const inHome = python?.startsWith('~/') || (before === 0 && python?.includes('/'))
-    const command = inHome ? posix.resolve(home, python!.replace(/^~\//, '')) : python
+    const command = inHome ? (before === 0 ? posix.resolve : resolve)(home, python!.replace(/^~\//, '')) : python
     return { ...task.flags(before + number, command, before === 0), 'peer-name': this.#peers[number]!.name, cores: share }
   }
 

@@ -89,7 +89,8 @@ export function loginCause({ stages, stderr, code }: FailedLogin, name: string, 
   if (UNKNOWN_KEY.test(stderr)) return `its host key is not known; log in once with \`ssh ${name}\` to accept it`
   if (WANTS_PASSWORD.test(stderr))
     return `ssh cannot log in without a password (${said}); install your key with \`ssh-copy-id ${name}\`, or load it with ssh-add`
-  if (code === COMMAND_NOT_FOUND) return `ssh, or /bin/sh on the host, was not found (${said}); install OpenSSH, or set GRAPEVINE_SSH`
+  if (code === COMMAND_NOT_FOUND || /^spawn .* ENOENT$/.test(said))
+    return `ssh, or /bin/sh on the host, was not found (${said}); install OpenSSH, or set GRAPEVINE_SSH`
   const why = code === null ? `no answer within ${LOGIN_MS / 1_000} s` : said || `ssh exited with code ${code}`
   return `unreachable (${why}); check its name, that it is up, and that \`ssh ${name}\` logs in without questions`
 }

@@ -4,10 +4,11 @@
  */
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { move, remove } from '../platform/node/system/busy-files.ts'
 import { messageOf } from '../util/errors.ts'
 import { BUILD_KEPT_MS } from './limits.ts'
 import { pathsBelow, type SourceFile, sourceFiles, treeId } from './tree.ts'
@@ -55,9 +56,15 @@ async function built(): Promise<string> {
     await mkdir(cache, { recursive: true })
     await removeOld(cache)
     const draft = await mkdtemp(`${folder}-`)
-    await promisify(execFile)(process.execPath, ['scripts/build.ts', draft, '--no-types', '--no-prebuild'], { cwd: ROOT })
+    await promisify(execFile)(process.execPath, ['scripts/build.ts', draft, '--no-types', '--no-prebuild'], {
+      cwd: ROOT,
+      windowsHide: true,
+    })
     // Another launcher may have been quicker.
-    await rename(draft, folder).catch(() => rm(draft, { recursive: true }))
+    await move(draft, folder).catch(async (error: unknown) => {
+      await remove(draft, { recursive: true })
+      if (!existsSync(folder)) throw error
+    })
     return folder
   } catch (error) {
     const reason = /^.*(?:ERROR|Error \[).*/m.exec(messageOf(error))?.[0] ?? messageOf(error).split('\n')[0]
@@ -68,6 +75,6 @@ async function built(): Promise<string> {
 async function removeOld(cache: string): Promise<void> {
   for (const name of await readdir(cache)) {
     const { mtimeMs = 0 } = await stat(join(cache, name)).catch(() => ({}) as { mtimeMs?: number })
-    if (Date.now() - mtimeMs > BUILD_KEPT_MS) await rm(join(cache, name), { recursive: true, force: true })
+    if (Date.now() - mtimeMs > BUILD_KEPT_MS) await remove(join(cache, name), { recursive: true })
   }
 }

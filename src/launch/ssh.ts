@@ -87,7 +87,13 @@ function spawnSsh(command: string, host: string, asks: boolean): ChildProcessWit
     ...['RequestTTY=no', 'RemoteCommand=none', 'ClearAllForwardings=yes', 'Compression=yes'],
   ]
   const words = [...options.flatMap((option) => ['-o', option]), host, REMOTE_COMMAND]
-  if (process.platform === 'win32') return spawn(command, words, { windowsHide: true })
+  if (process.platform === 'win32') {
+    const [program = command, ...own] = existsSync(command)
+      ? []
+      : (command.match(/"[^"]*"|\S+/g) ?? []).map((word) => word.replaceAll('"', ''))
+    // A hidden process has a console of its own, in which nobody would see a question.
+    return spawn(program, [...own, ...words], { windowsHide: !asks })
+  }
   const script = `trap '' INT; exec ${existsSync(command) && command.includes('/') ? quoted(command) : command} "$@"`
   return spawn('/bin/sh', ['-c', script, 'grapevine-ssh', ...words], { detached: !asks })
 }
@@ -167,7 +173,11 @@ class Session implements Link {
   /** With what it started for a jump host. */
   #kill(): void {
     const { pid, exitCode, signalCode } = this.#child
-    if (pid !== undefined && exitCode === null && signalCode === null) process.kill(this.#leadsGroup ? -pid : pid, 'SIGKILL')
+    try {
+      if (pid !== undefined && exitCode === null && signalCode === null) process.kill(this.#leadsGroup ? -pid : pid, 'SIGKILL')
+    } catch {
+      // Windows and macOS refuse it for a process that has just ended.
+    }
   }
 
   #end(): string {

@@ -12,6 +12,7 @@ import { findEnvironment } from '../envs/registry.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
 import { modulesOf } from '../platform/node/modules/sources.ts'
 import { folderStorage } from '../platform/node/storage.ts'
+import { hasRemote } from '../settings/machines/hosts.ts'
 import { environmentSet, localOf } from '../settings/printed.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { loadCheckpoint } from '../store/checkpoints.ts'
@@ -67,7 +68,7 @@ export async function taskOf(settings: PeerSettings, folder: string): Promise<Ta
   const passed = inPython
     ? withFileArguments(options, (path) => {
         places.set(resolve(path), resolve(path))
-        return isAbsolute(path) ? fromCwd(path) : path
+        return isAbsolute(path) ? fromCwd(path) : slashed(path)
       })
     : options
   const network = settings.networkModule === null ? null : realpathSync(settings.networkModule.file)
@@ -75,6 +76,11 @@ export async function taskOf(settings: PeerSettings, folder: string): Promise<Ta
 
   const byId = module === undefined || namedSource(module.file)?.kind === 'python-id'
   const root = commonFolder([cwd, listing?.folder ?? cwd, ...[...places.keys()].map((place) => dirname(place))])
+  const apart = [...places.keys()].find((place) => isAbsolute(relative(root, place)))
+  if (apart !== undefined && hasRemote(settings.hosts)) {
+    const message = `--hosts copies files with their places relative to ${cwd}, and ${apart} is on another drive; start from a folder on its drive, and keep all files of the environment there.`
+    throw new GrapevineError('usage', 'local', message)
+  }
   const nameOf = (path: string) => slashed(relative(root, path))
   const local = localOf({ ...settings, environmentOptions: {} }, false)
   const shared = {

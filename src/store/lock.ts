@@ -7,7 +7,7 @@
  * that long, and lives, finds the token of its successor in the file: `verify` tells it before it writes.
  */
 import { randomUUID } from 'node:crypto'
-import { link, mkdir, open, readFile, rename, rm, stat, utimes } from 'node:fs/promises'
+import { link, mkdir, open, readFile, stat, utimes } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import {
@@ -21,6 +21,8 @@ import {
 } from '../platform/node/limits.ts'
 import { distance, isRunning, ownName, ownPlace, type Place, type ProcessName } from '../platform/node/processes.ts'
 import { isDiskFull } from '../platform/node/storage.ts'
+import { move, remove } from '../platform/node/system/busy-files.ts'
+import { hasPipe } from '../platform/node/system/windows.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { commandLine } from '../util/shell/command.ts'
 
@@ -113,8 +115,10 @@ function hold(folder: string, path: string, mine: LockFile): FolderLock {
  */
 async function isAlive(path: string, lock: LockFile, patient: boolean): Promise<boolean> {
   const far = lock.place === null ? 'here' : distance(lock.place, await ownPlace())
-  if (far === 'here') return isRunning(lock)
+  if (far === 'here' && !(await isRunning(lock))) return false
   const first = await signOfLife(path)
+  // Windows does not tell when a process began, and its id may be another's by now.
+  if (far === 'here') return lock.began !== null || ageOf(first) < LOCK_QUIET_MS || hasPipe(dirname(path))
   if (far === 'elsewhere') return ageOf(first) < LOCK_STALE_MS
   for (let last = first; ageOf(last) < LOCK_QUIET_MS; last = await signOfLife(path)) {
     if (!patient || last !== first) return true
@@ -190,7 +194,7 @@ async function create(path: string, lock: LockFile): Promise<boolean> {
       await file.writeFile(JSON.stringify(lock))
     } catch (error) {
       // A full disk: half a lock would keep the next one waiting.
-      await rm(path, { force: true })
+      await remove(path)
       throw error
     } finally {
       await file.close()
@@ -225,8 +229,9 @@ function parseLock(text: string): LockFile | null {
 }
 
 function placeOf(value: unknown): Place | null {
-  const { host, boot, container } = (value ?? {}) as Record<string, unknown>
-  return typeof host === 'string' ? { host, boot: textOrNull(boot), container: textOrNull(container) } : null
+  const { host, boot, container, machine } = (value ?? {}) as Record<string, unknown>
+  if (typeof host !== 'string') return null
+  return { host, boot: textOrNull(boot), container: textOrNull(container), ...(typeof machine === 'string' ? { machine } : {}) }
 }
 
 function textOrNull(value: unknown): string | null {
@@ -247,9 +252,9 @@ async function removeDead(path: string, dead: LockFile | 'broken', mine: LockFil
   try {
     const now = await readLock(path)
     const same = typeof now === 'object' && typeof dead === 'object' ? now.token === dead.token : now === dead
-    if (same) await rm(path, { force: true })
+    if (same) await remove(path)
   } finally {
-    await rm(guard, { force: true })
+    await remove(guard)
   }
 }
 
@@ -259,13 +264,13 @@ async function removeDeadGuard(guard: string, mine: LockFile): Promise<void> {
   if (found === 'absent' || !(await isDeadGuard(guard, found))) return
   const aside = `${guard}.${mine.token}`
   try {
-    await rename(guard, aside)
+    await move(guard, aside)
     const moved = await readLock(aside)
     if (typeof moved === 'object' && typeof found === 'object' && moved.token !== found.token) await link(aside, guard)
   } catch {
     // Somebody was quicker.
   } finally {
-    await rm(aside, { force: true })
+    await remove(aside)
   }
 }
 
@@ -277,5 +282,5 @@ async function isDeadGuard(guard: string, found: LockFile | 'broken'): Promise<b
 async function removeOwn(path: string, token: string): Promise<void> {
   // Another token means that the folder was taken since.
   const now = await readLock(path)
-  if (typeof now === 'object' && now.token === token) await rm(path, { force: true })
+  if (typeof now === 'object' && now.token === token) await remove(path)
 }

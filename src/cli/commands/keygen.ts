@@ -1,6 +1,6 @@
 /** `grapevine keygen`: makes the key of a private swarm. A peer with the file may enter; without it a peer cannot even speak to the others. */
-import { open } from 'node:fs/promises'
 import { systemRandom } from '../../platform/node/random.ts'
+import { writeNewFile } from '../../platform/node/system/new-file.ts'
 import { encodeSwarmKey } from '../../store/formats/swarm-key.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { commandLine } from '../../util/shell/command.ts'
@@ -18,7 +18,11 @@ export const addKeygen: AddCommand = (program, { io }, finish) => {
     .addHelpText('after', examples('grapevine keygen', 'grapevine start --lan --swarm-key swarm.key'))
   command.action(async (file: string, { json }: { json?: boolean }) => {
     const words = Uint32Array.from({ length: SWARM_KEY_BYTES / 4 }, () => systemRandom.uint32())
-    await writeNew(file, encodeSwarmKey(new Uint8Array(words.buffer)))
+    const { isPrivate } = await writeNew(file, encodeSwarmKey(new Uint8Array(words.buffer)))
+    if (!isPrivate)
+      io.err.write(
+        `warning: ${file} could not be restricted to you, so whoever may read its folder can read it; move it into your user folder.\n`,
+      )
     const start = withProgram(`then: ${commandLine(['start'], { lan: true, 'swarm-key': file })}`, programOf(io))
     const text = `wrote ${file}; copy it to every machine of the swarm, ${start}`
     io.out.write(json ? `${JSON.stringify({ file })}\n` : `${text}\n`)
@@ -27,15 +31,9 @@ export const addKeygen: AddCommand = (program, { io }, finish) => {
 }
 
 /** Never overwrites another key: its swarm would be lost. */
-async function writeNew(path: string, bytes: Uint8Array): Promise<void> {
+async function writeNew(path: string, bytes: Uint8Array): ReturnType<typeof writeNewFile> {
   try {
-    const file = await open(path, 'wx', 0o600)
-    try {
-      await file.writeFile(bytes)
-      await file.sync()
-    } finally {
-      await file.close()
-    }
+    return await writeNewFile(path, bytes, true)
   } catch (error) {
     const exists = error instanceof Error && 'code' in error && error.code === 'EEXIST'
     const reason = messageOf(error)

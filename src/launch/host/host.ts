@@ -191,7 +191,7 @@ function commandIn([grapevine, environment]: readonly string[], { cwd, importRoo
 function check({ program, cwd, env }: Command, settings: string, signal: AbortSignal): Promise<void> {
   const words = [program, 'join', '127.0.0.1:1', '--config', settings, '--dry-run']
   return new Promise((done, fail) => {
-    execFile(process.execPath, words, { cwd, env, signal, maxBuffer: Number.POSITIVE_INFINITY }, (error, _, stderr) => {
+    execFile(process.execPath, words, { cwd, env, signal, windowsHide: true, maxBuffer: Number.POSITIVE_INFINITY }, (error, _, stderr) => {
       const said = /^grapevine(?: failed)?: (.*)/m.exec(stderr)?.[1] ?? (stderr.trim().split('\n').at(-1) || error?.message)
       if (error === null) done()
       else fail(new Error(said))

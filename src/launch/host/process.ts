@@ -4,15 +4,18 @@
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, createReadStream, existsSync, fstatSync, mkdirSync, openSync, writeFileSync } from 'node:fs'
-import { readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { closeSync, createReadStream, existsSync, fstatSync, mkdirSync, openSync } from 'node:fs'
+import { readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as wait } from 'node:timers/promises'
 import type { PeerStatus } from '../../observe/events.ts'
 import { askDaemon } from '../../platform/node/control.ts'
+import { LOCK_MAX_MS } from '../../platform/node/limits.ts'
 import { isRunning, nameOf, type ProcessName } from '../../platform/node/processes.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
+import { remove } from '../../platform/node/system/busy-files.ts'
+import { lockHolder } from '../../store/lock.ts'
 import { saveRunSecret } from '../../store/run-secret.ts'
 import { KEPT_OUTPUT_CHARACTERS, PEER_STOP_MS, POLL_MS, WATCH_MS } from '../limits.ts'
 
@@ -58,12 +61,12 @@ export async function ensurePeer(folder: string, { program, cwd, env }: Command,
   const running = await runningIn(folder)
   if (running !== null) return { adopted: true, ended: untilGone(running, WATCH_MS).then(() => causeOfEnd(folder, running, null)) }
   mkdirSync(folder, { recursive: true, mode: 0o700 })
-  const privateFile = (name: string, content: string) => {
-    writeFileSync(join(folder, name), content, { mode: 0o600 })
+  const privateFile = async (name: string, content: string) => {
+    await folderStorage(folder).write(name, Buffer.from(content), { secret: true })
     return join(folder, name)
   }
-  const key = job.swarmKey === null ? {} : { 'swarm-key': privateFile('swarm.key', job.swarmKey) }
-  const settings = privateFile('settings.json', JSON.stringify({ ...flags, ...key }, null, 2))
+  const key = job.swarmKey === null ? {} : { 'swarm-key': await privateFile('swarm.key', job.swarmKey) }
+  const settings = await privateFile('settings.json', JSON.stringify({ ...flags, ...key }, null, 2))
   if (job.secret !== null) await saveRunSecret(folderStorage(folder), job.run, Buffer.from(job.secret, 'hex'))
   const log = openSync(join(folder, LOG_FILE), 'a', 0o600)
   const logFrom = fstatSync(log).size
@@ -97,7 +100,7 @@ export async function stopPeer(folder: string): Promise<boolean> {
   const deadline = setTimeout(() => signal(running, 'SIGKILL'), PEER_STOP_MS)
   await untilGone(running, POLL_MS)
   clearTimeout(deadline)
-  await rm(join(folder, PROCESS_FILE), { force: true })
+  await remove(join(folder, PROCESS_FILE))
   return true
 }
 
@@ -114,8 +117,15 @@ async function runningIn(folder: string): Promise<Launched | null> {
     .then(JSON.parse)
     .catch(() => null)
   // Without the time at which it began, the id may be another process's by now.
-  const isKnown = launched !== null && (launched.began !== null || process.platform === 'win32')
+  const isKnown = launched !== null && (launched.began !== null || (process.platform === 'win32' && (await isPeerOf(folder, launched))))
   return isKnown && (await isRunning(launched)) ? launched : null
+}
+
+/** It holds the folder, or was started a moment ago and has not come to it yet. */
+async function isPeerOf(folder: string, { pid }: ProcessName): Promise<boolean> {
+  if ((await lockHolder(folder))?.pid === pid) return true
+  const { mtimeMs = 0 } = (await stat(join(folder, PROCESS_FILE)).catch(() => null)) ?? {}
+  return Math.abs(Date.now() - mtimeMs) < LOCK_MAX_MS
 }
 
 async function untilGone(name: ProcessName, periodMs: number): Promise<void> {

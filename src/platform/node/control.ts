@@ -6,11 +6,10 @@
  *   -> {"command":"status"}   (what a command takes beside its name stands next to it)
  *   <- {"ok":true,"result":{...}}   or   {"ok":false,"error":{"code":"...","message":"..."}}
  */
-import { createHash } from 'node:crypto'
 import { chmod, mkdtemp, readFile, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises'
 import { createConnection, createServer, type Server, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
-import { dirname, join, resolve } from 'node:path'
+import { dirname, join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { lockHolder } from '../../store/lock.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
@@ -25,6 +24,7 @@ import {
   STOP_WAIT_MS,
 } from './limits.ts'
 import { isRunning } from './processes.ts'
+import { pipeName } from './system/windows.ts'
 
 export type ControlCommand =
   | 'status'
@@ -289,11 +289,6 @@ async function socketElsewhere(dataDir: string): Promise<string | null> {
 
 function fitsSocket(path: string): boolean {
   return Buffer.byteLength(path) <= MAX_SOCKET_PATH_BYTES
-}
-
-/** Pipe names are global on Windows, so the name is drawn from the folder's. */
-function pipeName(dataDir: string): string {
-  return `\\\\.\\pipe\\grapevine-${createHash('sha256').update(resolve(dataDir).toLowerCase()).digest('hex').slice(0, 32)}`
 }
 
 async function unreachable(dataDir: string, error: unknown): Promise<GrapevineError> {

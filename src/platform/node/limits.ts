@@ -17,7 +17,7 @@ export const TAKEOVER_MAX_MS = 2_000
 /** Milliseconds between two signs of life of a lock's holder: one change of a time stamp, which a network folder hardly notices. */
 export const LOCK_REFRESH_MS = 5_000
 
-/** Milliseconds without a sign after which the holder in another container of this machine is gone, or ended with the machine's last start: it missed two. */
+/** Milliseconds without a sign after which the holder in another container of this machine is gone, or ended with the machine's last start, or left its id to another process: it missed two. */
 export const LOCK_QUIET_MS = 15_000
 
 /** And the holder on another machine, which may sleep or have lost the network for a while. */
@@ -145,3 +145,12 @@ export const PASSED_GARBAGE_BYTES = 268_435_456
 
 /** Updates that are timed before a run is founded, of which the quickest counts: the first ones warm up. */
 export const TIMED_UPDATES = 5
+
+/** Milliseconds for which another program may keep a file from being replaced or removed: a virus scanner reads a checkpoint in less. */
+export const BUSY_FILE_MS = 3_000
+
+/** Milliseconds between two attempts meanwhile. */
+export const BUSY_FILE_POLL_MS = 50
+
+/** Milliseconds in which a small program of the system must answer; it takes a hundredth of that, unless a domain's server is away. */
+export const SYSTEM_PROGRAM_MS = 5_000

@@ -5,6 +5,7 @@
 import { execFile } from 'node:child_process'
 import { readFile, readlink } from 'node:fs/promises'
 import { hostname } from 'node:os'
+import { SYSTEM_PROGRAM_MS } from './limits.ts'
 
 export interface ProcessName {
   readonly pid: number
@@ -18,6 +19,8 @@ export interface Place {
   /** Of the kernel since it started, and of the container in it; null where the system does not tell. */
   readonly boot: string | null
   readonly container: string | null
+  /** Of a Mac's hardware, because its host name changes with the network; absent elsewhere. */
+  readonly machine?: string
 }
 
 let place: Promise<Place> | null = null
@@ -29,7 +32,17 @@ export function ownPlace(): Promise<Place> {
 
 async function findPlace(): Promise<Place> {
   const [boot, container] = await Promise.all([bootId().catch(() => null), readlink('/proc/self/ns/pid').catch(() => null)])
-  return { host: hostname(), boot, container }
+  const machine = process.platform === 'darwin' ? await hardwareId() : undefined
+  return { host: hostname(), boot, container, ...(machine === undefined ? {} : { machine }) }
+}
+
+function hardwareId(): Promise<string | undefined> {
+  const options = { env: { PATH: `${process.env.PATH ?? '/usr/bin'}:/usr/sbin` }, timeout: SYSTEM_PROGRAM_MS }
+  return new Promise((resolve) => {
+    execFile('ioreg', ['-rd1', '-c', 'IOPlatformExpertDevice'], options, (_, stdout) =>
+      resolve(/"IOPlatformUUID" = "(.+)"/.exec(stdout)?.[1]),
+    )
+  })
 }
 
 /**
@@ -37,8 +50,9 @@ async function findPlace(): Promise<Place> {
  * anew, so that ids tell nothing. `elsewhere`: another machine.
  */
 export function distance(a: Place, b: Place): 'here' | 'near' | 'elsewhere' {
-  if (a.boot === b.boot && a.container === b.container && (a.boot !== null || a.host === b.host)) return 'here'
-  return (a.boot !== null && a.boot === b.boot) || a.host === b.host ? 'near' : 'elsewhere'
+  const isOneHost = a.machine !== undefined && b.machine !== undefined ? a.machine === b.machine : a.host === b.host
+  if (a.boot === b.boot && a.container === b.container && (a.boot !== null || isOneHost)) return 'here'
+  return (a.boot !== null && a.boot === b.boot) || isOneHost ? 'near' : 'elsewhere'
 }
 
 export function ownName(): Promise<ProcessName> {

@@ -3,16 +3,15 @@
  * one name happen one after the other. Names are relative with forward slashes and cannot leave the folder (`storage_name`).
  * What the system refuses (a full disk, missing rights) fails with `storage` naming the file and the reason.
  */
-import { appendFile, type FileHandle, mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises'
+import { appendFile, mkdir, open, readdir, readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { Storage } from '../../ports/storage.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { mayBeOpen, move, remove } from './system/busy-files.ts'
+import { sync, writeNewFile } from './system/new-file.ts'
 
 /** One fixed temporary name per file: what a crash left behind is overwritten by the next write. */
 const TEMPORARY_SUFFIX = '.new'
-
-/** Of folders in which nothing can be synced (some network and shared ones): what was written there is as safe as it gets. */
-const NO_SYNC = ['EINVAL', 'ENOTSUP', 'ENOSYS']
 
 /** `called`: what the folder is to a person who reads that something in it failed. `verify` is asked before each change and rejects where none may be made. */
 export function folderStorage(folder: string, called = 'the data folder', verify = async (): Promise<void> => undefined): Storage {
@@ -53,7 +52,7 @@ export function folderStorage(folder: string, called = 'the data folder', verify
         }),
       ),
 
-    remove: (name) => inTurn(name, () => attempt(called, 'remove', name, () => rm(join(folder, checked(name)), { force: true }))),
+    remove: (name) => inTurn(name, () => attempt(called, 'remove', name, () => remove(join(folder, checked(name))))),
 
     list: (name) =>
       attempt(called, 'list', name, async () => {
@@ -72,19 +71,13 @@ export function folderStorage(folder: string, called = 'the data folder', verify
 async function replaceFile(path: string, bytes: Uint8Array, secret: boolean): Promise<void> {
   const temporary = path + TEMPORARY_SUFFIX
   await mkdir(dirname(path), { recursive: true, mode: 0o700 })
-  await rm(temporary, { force: true })
+  await remove(temporary)
   try {
-    const file = await open(temporary, 'wx', secret ? 0o600 : 0o644)
-    try {
-      await file.writeFile(bytes)
-      await sync(file)
-    } finally {
-      await file.close()
-    }
-    await rename(temporary, path)
+    await writeNewFile(temporary, bytes, secret)
+    await move(temporary, path)
   } catch (error) {
     // On a full disk every byte counts.
-    await rm(temporary, { force: true }).catch(() => undefined)
+    await remove(temporary).catch(() => undefined)
     throw error
   }
   await syncFolder(dirname(path))
@@ -98,14 +91,6 @@ async function syncFolder(path: string): Promise<void> {
     await sync(folder)
   } finally {
     await folder.close()
-  }
-}
-
-async function sync(file: FileHandle): Promise<void> {
-  try {
-    await file.sync()
-  } catch (error) {
-    if (!NO_SYNC.includes(String(codeOf(error)))) throw error
   }
 }
 
@@ -130,7 +115,7 @@ async function attempt<T>(called: string, verb: string, name: string, work: () =
     const reason = messageOf(error)
     const message = isDiskFull(error)
       ? `The disk of ${called} is full, and ${name} could not be written; make room there.`
-      : `Cannot ${verb} ${name} in ${called}: ${reason}.`
+      : `Cannot ${verb} ${name} in ${called}: ${reason}${mayBeOpen(error) ? '; close the program that has the file open' : ''}.`
     throw new GrapevineError('storage', 'local', message, { name, reason })
   }
 }

@@ -54,3 +54,12 @@ test('a wait longer than one timer holds does not fire at once', async () => {
   cancel()
   assert.equal(fired, false)
 })
+
+test('a wait for a moment that has passed gives Node no negative time, of which it would warn', async (context) => {
+  const timers = context.mock.method(globalThis, 'setTimeout')
+  await systemClock.sleep(-105)
+  assert.deepEqual(
+    timers.mock.calls.map((call) => call.arguments[1]),
+    [0],
+  )
+})

@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdir, readFile, rm, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { LOCK_QUIET_MS, LOCK_STALE_MS } from '../../../src/platform/node/limits.ts'
-import { ownPlace, type Place } from '../../../src/platform/node/processes.ts'
+import { distance, ownPlace, type Place } from '../../../src/platform/node/processes.ts'
+import { pipeName } from '../../../src/platform/node/system/windows.ts'
 import { acquireLock, lockHolder } from '../../../src/store/lock.ts'
+import { program } from '../../support/hosts.ts'
+import { asPlatform, replacing } from '../../support/other-systems.ts'
 import { temporaryFolder } from './folder.ts'
 
 test('a held folder is refused naming its process; a released one is free', async (context) => {
@@ -147,4 +150,45 @@ test('a holder that slept finds its successor before it writes; one whose lock w
   assert.equal((await lock.lost).message, message)
   await lock.release()
   assert.match(await readFile(join(folder, 'lock'), 'utf8'), /theirs/)
+})
+
+test('where the system does not tell when a process began, a silent lock is stale although its id is in use', async (context) => {
+  const folder = await temporaryFolder(context)
+  await lockOf(folder, await ownPlace(), LOCK_QUIET_MS - 10_000)
+  await assert.rejects(acquireLock(folder), { code: 'data_dir_in_use' })
+  await lockOf(folder, await ownPlace(), LOCK_QUIET_MS + 1_000)
+  assert.equal(await lockHolder(folder), null)
+  await (await acquireLock(folder)).release()
+})
+
+test('on Windows a daemon that stands still keeps its folder for as long as its pipe is there', async (context) => {
+  const folder = await temporaryFolder(context)
+  await lockOf(folder, await ownPlace(), 86_400_000)
+  asPlatform(context, 'win32')
+  const pipes = ['another', pipeName(folder).split('\\').at(-1)]
+  replacing(context, 'readdir', async () => pipes)
+  await assert.rejects(acquireLock(folder), { code: 'data_dir_in_use' })
+  pipes.pop()
+  await (await acquireLock(folder)).release()
+})
+
+test('a Mac takes over its own lock under another host name, and not that of another Mac with its name', async (context) => {
+  const folder = await temporaryFolder(context)
+  program(join(folder, 'ioreg'), `#!/bin/sh\necho '    "IOPlatformUUID" = "A-1"'\n`)
+  const place = { host: 'cafe.local', boot: null, container: null, machine: 'A-1' }
+  await writeFile(join(folder, 'lock'), JSON.stringify({ pid: 2 ** 30, began: 'Mon', token: 'old', place }))
+  const script = `
+    import fs from 'node:fs/promises'
+    import { syncBuiltinESMExports } from 'node:module'
+    const { acquireLock } = await import(${JSON.stringify(import.meta.resolve('../../../src/store/lock.ts'))})
+    Object.defineProperty(process, 'platform', { value: 'darwin' })
+    for (const [name, real] of [['readFile', fs.readFile], ['readlink', fs.readlink]])
+      fs[name] = (path, ...rest) => real(path.replace(/^.proc/, '/no-proc'), ...rest)
+    syncBuiltinESMExports()
+    await acquireLock(${JSON.stringify(folder)})`
+  execFileSync(process.execPath, ['--input-type=module', '-e', script], { env: { PATH: folder } })
+  const now: Place = JSON.parse(await readFile(join(folder, 'lock'), 'utf8')).place
+  assert.deepEqual([now.machine, now.host === place.host], ['A-1', false])
+  assert.equal(distance(place, { ...place, machine: 'B-2' }), 'elsewhere')
+  assert.equal(distance(place, { host: place.host, boot: null, container: null }), 'here', 'an earlier version names no machine')
 })

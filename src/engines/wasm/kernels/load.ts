@@ -3,6 +3,7 @@
  * which npm's prepare step makes. Instances hold no state: all of it lies in the memory they are given, and several threads may run on one memory.
  */
 import { existsSync, readFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
 import { GrapevineError } from '../../../util/errors.ts'
 import { compileEagerly } from './compile.ts'
 import { isFrom, sourcesDigest } from './sources.ts'
@@ -86,11 +87,11 @@ function compiled(build: KernelBuild): WebAssembly.Module | null {
 
 function read(build: KernelBuild): Uint8Array<ArrayBuffer> {
   const file = new URL(`./kernels-${build}.wasm`, import.meta.url)
-  if (!existsSync(file)) throw missing(`The compiled kernels are missing at ${file.pathname}`)
+  if (!existsSync(file)) throw missing(`The compiled kernels are missing at ${fileURLToPath(file)}`)
   const bytes = new Uint8Array(readFileSync(file))
   const digest = sourcesDigest()
   if (digest !== null && !isFrom(bytes, digest))
-    throw missing(`The kernels at ${file.pathname} were compiled from other sources than are here`)
+    throw missing(`The kernels at ${fileURLToPath(file)} were compiled from other sources than are here`)
   return bytes
 }
 

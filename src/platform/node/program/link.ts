@@ -18,12 +18,13 @@
  * part in rounds with a common start.
  */
 import { once } from 'node:events'
-import { rm, rmdir } from 'node:fs/promises'
+import { rmdir } from 'node:fs/promises'
 import { createConnection, type Socket } from 'node:net'
 import { join } from 'node:path'
 import type { ProgramOffer } from '../../../ports/program.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
 import { readLines } from '../control.ts'
+import { remove } from '../system/busy-files.ts'
 import { MAX_BOUNDARY_BYTES, MAX_UNREAD_BYTES } from './limits.ts'
 import { openMemory, type ProgramMemory } from './memory.ts'
 
@@ -116,7 +117,7 @@ export class ProgramLink implements ProgramLine {
       await once(socket, 'connect')
     } catch (error) {
       memory.close()
-      for (const name of ['memory', 'socket', 'program.json']) await rm(join(folder, name), { force: true })
+      for (const name of ['memory', 'socket', 'program.json']) await remove(join(folder, name)).catch(() => undefined)
       await rmdir(folder).catch(() => undefined)
       const message = `The program that started this daemon has ended (${messageOf(error)}); start it again.`
       throw new GrapevineError('program', 'local', message)
