@@ -26,6 +26,7 @@ import { PLAY_REPLICA_MS } from '../platform/node/limits.ts'
 import { systemLog } from '../platform/node/log.ts'
 import { withSurvey } from '../platform/node/modules/surveyed.ts'
 import { folderStorage } from '../platform/node/storage.ts'
+import { Awake } from '../platform/node/system/awake.ts'
 import { playPolicy } from '../platform/node/threads/play-thread.ts'
 import { timeTask } from '../platform/node/threads/task-times.ts'
 import { tryNetwork } from '../platform/node/threads/trial.ts'
@@ -62,6 +63,7 @@ import { meetAtRendezvous } from './process/rendezvous.ts'
 import { RecordKeeper } from './record-keeper.ts'
 import { keepSnapshots } from './snapshot-keeper.ts'
 import { type Tabs, tabLink } from './tabs.ts'
+import { withSystemAdvice } from './unreached.ts'
 
 /** One peer of a run as a program holds it. It starts once and stops once. */
 export interface PeerDaemon {
@@ -214,7 +216,7 @@ class Daemon implements PeerDaemon {
       timeTask,
       signal,
       warn: this.#warn,
-    })
+    }).catch((error: unknown) => Promise.reject(withSystemAdvice(error)))
     signal.throwIfAborted()
     this.#chosen = chosen
     this.#watchLearner(run)
@@ -226,6 +228,8 @@ class Daemon implements PeerDaemon {
     signal.throwIfAborted()
     const knownAddresses = [...new Set([...('join' in settings.run ? settings.run.join : []), ...stored])]
     const name = settings.peerName ?? hostname()
+    const awake = new Awake((message) => this.#emit({ event: 'awake', message }))
+    this.#life.closers.push(() => awake.close())
     const peer = new Peer(run, ports, {
       incarnation,
       minPeriodMs: settings.minPeriodMs,
@@ -238,6 +242,7 @@ class Daemon implements PeerDaemon {
       evaluation: evaluationOf(run, settings, network.id),
       adopted: joined,
       onUsurped: () => this.#fail(identityInUse(), 'identity in use'),
+      onLearning: (isLearning) => awake.keep(isLearning),
       emit: this.#emit,
     })
     this.#peer = peer

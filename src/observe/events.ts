@@ -68,6 +68,8 @@ export type PeerEvent =
       readonly episodes: number
     } & InfoMetrics)
   | HostEvent
+  /** Once, when the system has granted that this machine does not go to sleep for being idle while the peer learns. */
+  | { readonly event: 'awake'; readonly message: string }
   | { readonly event: 'refused'; readonly peer: string; readonly code: string }
   | { readonly event: 'warning'; readonly code: string; readonly message: string }
   | { readonly event: 'checkpoint'; readonly path: string }

@@ -66,6 +66,8 @@ export interface PeerOptions {
   readonly adopted?: Pick<Adopted, 'standing' | 'heard'> | null
   /** Another peer that began later has the identity of this one, so that others do not hear this one any more. May be called again. */
   readonly onUsurped?: () => void
+  /** Learning begins or resumes (true), or is paused (false). */
+  readonly onLearning?: (isLearning: boolean) => void
   readonly emit: (event: PeerEvent) => void
 }
 
@@ -145,7 +147,7 @@ export class Peer {
     const { scaler } = this.#averaging
     const driven = options.pace === 'driven'
     this.commonRounds = commonRoundsOf({ ...context, scaler, view: () => this.#averaging.view(), minPeriodMs, driven })
-    this.#training = new Training({ ...context, isReady: () => this.alive >= options.waitForPeers })
+    this.#training = new Training({ ...context, isReady: () => this.alive >= options.waitForPeers, onLearning: options.onLearning })
     this.#observer = observing ? new Observer(context) : null
     this.#staysAlone = participation(sharing, context.trusted.scope !== 'none') === 'alone'
     const format = learner.describe().experience

@@ -5,6 +5,7 @@ import type { PeerContext } from './members/context.ts'
 interface TrainingOptions extends PeerContext {
   /** Are as many others alive as training holds for? */
   readonly isReady: () => boolean
+  readonly onLearning: ((isLearning: boolean) => void) | undefined
 }
 
 export class Training {
@@ -33,23 +34,28 @@ export class Training {
 
   /** Nothing happens where it is too early, or was done. */
   async begin(): Promise<void> {
-    const { learner, clock, observing, isReady } = this.#options
+    const { clock, observing, isReady } = this.#options
     if (observing || this.#begun || this.#paused || !isReady()) return
     this.#begun = true
     this.#startedAtMs = clock.now()
-    await learner.run()
+    await this.#run()
+  }
+
+  #run(): Promise<void> {
+    this.#options.onLearning?.(true)
+    return this.#options.learner.run()
   }
 
   /** Learning holds at the next update boundary. */
   async pause(): Promise<void> {
     this.#paused = true
+    this.#options.onLearning?.(false)
     await this.#options.learner.hold()
   }
 
   async resume(): Promise<void> {
-    const { learner, observing } = this.#options
     this.#paused = false
-    if (this.#begun && !observing) await learner.run()
+    if (this.#begun) await this.#run()
     else await this.begin()
   }
 

@@ -31,7 +31,7 @@ import { callOf, type TrainRequest } from './request.ts'
 const EXPORTS = 'exports'
 
 /** Events that a terminal shows, beside warnings and errors. */
-const SHOWN: readonly PeerEvent['event'][] = ['joined', 'peer', 'evaluation']
+const SHOWN: readonly PeerEvent['event'][] = ['joined', 'peer', 'evaluation', 'awake']
 
 export async function trainAttached({ io, version }: Context): Promise<number> {
   const input = createInterface({ input: process.stdin })
@@ -157,7 +157,8 @@ async function keepExport(folder: string, { set }: TrainRequest): Promise<void> 
     const name = basename(policy.from)
     await exportPolicy(policy, 'safetensors', join(folder, EXPORTS, name), { engine: null, played: null })
     const earlier = (await readdir(join(folder, EXPORTS))).filter((other) => other !== name && /^\d+-[0-9a-f]+\.safetensors$/.test(other))
-    await Promise.all(earlier.map((other) => rm(join(folder, EXPORTS, other))))
+    // One that a program has open is removed with the next export.
+    await Promise.allSettled(earlier.map((other) => rm(join(folder, EXPORTS, other))))
   } catch (error) {
     if (!(error instanceof GrapevineError)) throw error
   }

@@ -12,6 +12,7 @@ import type { Rendezvous } from '../../settings/machines/rendezvous.ts'
 import { defaultListen, type PeerSettings } from '../../settings/settings.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { RENDEZVOUS_CONNECT_MS, RENDEZVOUS_MS, RENDEZVOUS_PATIENCE_MS, RENDEZVOUS_POLL_MS } from '../limits.ts'
+import { BLOCKED_BY_SYSTEM } from '../unreached.ts'
 import type { Closers } from './closers.ts'
 import { isFree } from './free-port.ts'
 
@@ -44,7 +45,7 @@ export async function meetAtRendezvous(settings: PeerSettings, { clock, closers,
     const what = `${host}:${port} is no free address of this machine, and no peer listens there`
     const check = 'check that one of the processes runs on that host, and that no firewall blocks the port'
     if (waitedMs >= RENDEZVOUS_MS)
-      throw new GrapevineError('timeout', 'network', `${what} after ${RENDEZVOUS_MS / 60_000} minutes; ${check}.`)
+      throw new GrapevineError('timeout', 'network', `${what} after ${RENDEZVOUS_MS / 60_000} minutes; ${check}. ${BLOCKED_BY_SYSTEM}`)
     if (waitedMs >= RENDEZVOUS_PATIENCE_MS && !isTold) {
       isTold = true
       warn('rendezvous_waits', `${what} yet. This peer waits up to ${RENDEZVOUS_MS / 60_000} minutes; ${check}.`)

@@ -182,6 +182,8 @@ export function eventLine(event: PeerEvent, nameOf: (peer: string) => string | u
       return event.state === 'connecting' ? null : `peer ${peerLabel({ id: event.id, name: nameOf(event.id) })} ${PEER_STATES[event.state]}`
     case 'host':
       return `host ${harmless(event.host)}: ${harmless(event.message)}`
+    case 'awake':
+      return event.message
     case 'warning':
       return `warning: ${harmless(event.message)}`
     case 'error':

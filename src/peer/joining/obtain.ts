@@ -198,7 +198,7 @@ function leadsNowhere(error: unknown, addresses: readonly string[]): unknown {
   return new GrapevineError(error.code, error.fault, `${error.message} ${hint}`, error.data)
 }
 
-function isThisMachine(address: string): boolean {
+export function isThisMachine(address: string): boolean {
   const read = readAddress(address, 'dial')
   return 'target' in read && (isLoopback(read.target) || read.target.startsWith('/dns/localhost/'))
 }

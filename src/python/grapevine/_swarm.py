@@ -439,6 +439,8 @@ class Swarm:
         # Advice on training comes too late for a loop that has ended.
         elif self._over == CLOSED and not event.get("code", "").startswith("checkpoint"):
             return
+        elif event["event"] == "awake":
+            log.warning("Grapevine: %s.", event["message"])
         # Where no folder is named, nobody means to go on with what an earlier loop left in the usual one.
         elif event["event"] == "warning" and (self._named or event["code"] != "run_left"):
             warnings.warn(f"Grapevine: {for_programs(event['message'])}", stacklevel=5)

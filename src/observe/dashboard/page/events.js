@@ -95,6 +95,7 @@ function describe(event) {
       return `with ${peerLabel(event.with)} (${event.strategy}): distance ${short(event.distance)}, staleness ${short(event.staleness)} updates, ${event.stalenessMs ?? '–'} ms, ${event.bytes} bytes`
     case 'refused':
       return `${peerLabel(event.peer)}: ${event.code}`
+    case 'awake':
     case 'host':
     case 'warning':
     case 'error':
