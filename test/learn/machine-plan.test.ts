@@ -63,9 +63,9 @@ test('a step costs its mean without the slowest one, and its share of the quicke
     [900, 900],
     [400, 0],
   ] as const
-  assert.deepEqual(stepCostOf({ steps, resets, episodes: 0, workerBytes: 7 }, 100), { stepMs: 7, cpuMs: 1, workerBytes: 7 })
-  assert.equal(stepCostOf({ steps, resets, episodes: 3, workerBytes: 7 }, 100)?.stepMs, 403)
+  assert.deepEqual(stepCostOf({ steps, resets, episodes: 0, workerBytes: 7 }, 100, 'linux'), { stepMs: 7, cpuMs: 1, workerBytes: 7 })
+  assert.equal(stepCostOf({ steps, resets, episodes: 3, workerBytes: 7 }, 100, 'linux')?.stepMs, 403)
   const noisy = [0.02, 0.02, 0.1, 0.15, 9].map((ms) => [ms, ms] as const)
-  assert.equal(stepCostOf({ steps: noisy, resets: [], episodes: 0, workerBytes: 7 }, null)?.stepMs, 0.02)
-  assert.equal(stepCostOf({ steps: [], resets, episodes: 0, workerBytes: 7 }, null), null)
+  assert.equal(stepCostOf({ steps: noisy, resets: [], episodes: 0, workerBytes: 7 }, null, 'linux')?.stepMs, 0.02)
+  assert.equal(stepCostOf({ steps: [], resets, episodes: 0, workerBytes: 7 }, null, 'linux'), null)
 })

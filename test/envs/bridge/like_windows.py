@@ -1,11 +1,10 @@
-"""The bridge's stand-ins for signals and CPU time, with Windows' kernel imitated."""
+"""The bridge's stand-ins for signals, with Windows' kernel imitated."""
 
 import signal
 import time
 import unittest
 from unittest import mock
 
-from grapevine_bridge import timing
 from grapevine_bridge.life import interrupts, windows
 from grapevine_bridge.life.instances import Instances, Leave
 
@@ -56,11 +55,3 @@ class LikeWindows(unittest.TestCase):
         self.assertEqual((job.value, kind, size), (44, 9, 144))
         self.assertEqual(bytes(limits._obj), bytes(16) + (0x2800).to_bytes(4, "little") + bytes(124))
         kernel.AssignProcessToJobObject.assert_called_once_with(job, windows.CURRENT_PROCESS)
-
-    def test_steps_between_two_ticks_of_the_cpu_clock_do_not_look_like_waiting(self):
-        computing, waiting, quick = [[4.0, 0.0] for _ in range(16)], [[20.0, 0.0] for _ in range(8)], [[0.1, 0.0] for _ in range(200)]
-        for one in [*computing[::4], waiting[0]]:
-            one[1] = 16.0
-        for times, each in [(computing, 4.0), (waiting, 2.0), (quick, 0.1)]:
-            timing.spread_ticks(times)
-            self.assertEqual({cpu for _, cpu in times}, {each})

@@ -9,6 +9,7 @@ import { defaultPython, systemPython } from '../../../src/envs/python/command.ts
 import { SCRIPT } from '../../../src/envs/python/files.ts'
 import { makePipe } from '../../../src/envs/python/pipe.ts'
 import { badAnswer } from '../../../src/envs/python/tasks/refusals.ts'
+import { type CallTime, stepCostOf } from '../../../src/envs/step-cost.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 import { livesIn, running, simulator, until } from '../../support/simulators.ts'
 import { command, withoutGymnasium } from './support.ts'
@@ -50,6 +51,14 @@ test('on Windows requests go through no pipe of mkfifo', () => {
   assert.equal(makePipe('win32'), null)
 })
 
+test("steps between two ticks of Windows' CPU clock do not look like waiting", () => {
+  const cpuMs = (count: number, wallMs: number, ticks: number) => {
+    const steps = Array.from({ length: count }, (_, at): CallTime => [wallMs, at < ticks ? 16 : 0])
+    return stepCostOf({ steps, resets: [], episodes: 0, workerBytes: null }, null, 'win32')!.cpuMs
+  }
+  assert.deepEqual([cpuMs(16, 4, 4), cpuMs(8, 20, 1), cpuMs(200, 0.125, 0)], [4, 2, 0.125])
+})
+
 test('what an environment prints arrives as UTF-8 whatever the code page is', { skip }, () => {
   const file = join(scratchFolder(), 'arrow.py')
   const prints = `import sys\nprint("out → ü")\nprint("err → \\udc80", file=sys.stderr)\n`
@@ -63,7 +72,7 @@ test('what an environment prints arrives as UTF-8 whatever the code page is', { 
   assert.equal(JSON.parse(stdout).description.action.n, 2)
 })
 
-test('without signals a hanging call is interrupted, and without a fine CPU clock a step is timed', { skip }, () => {
+test('without signals a hanging call is interrupted', { skip }, () => {
   const env = { ...process.env, PYTHONPATH: join(SCRIPT, '..'), PYTHONDONTWRITEBYTECODE: '1' }
   const { status, stderr } = spawnSync('python3', ['-m', 'unittest', 'like_windows'], { cwd: import.meta.dirname, env, encoding: 'utf8' })
   assert.equal(status, 0, stderr)

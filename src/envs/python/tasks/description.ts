@@ -117,7 +117,7 @@ export function describe(task: PythonTask, options: BridgeOptions, id = wordsOf(
 
 /** null: it was not timed, or timing failed. */
 export function measuredCost({ times, maxEpisodeSteps }: Description): StepCost | null {
-  return times ? stepCostOf(times, maxEpisodeSteps) : null
+  return times ? stepCostOf(times, maxEpisodeSteps, process.platform) : null
 }
 
 export function observationSpaceOf({ observation: { shape: native, parts } }: Form): BoxSpace {

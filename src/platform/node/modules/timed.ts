@@ -27,6 +27,6 @@ function timeOf(call: () => void): CallTime {
   const [queuedMs, cpuMs, beganMs] = [threadQueuedMs(), threadCpuMs(), performance.now()]
   call()
   const wallMs = performance.now() - beganMs
-  const busyMs = cpuMs === null ? wallMs : Math.min(wallMs, threadCpuMs()! - cpuMs)
-  return [Math.max(busyMs, wallMs - (threadQueuedMs() - queuedMs)), busyMs]
+  const busyMs = cpuMs === null ? wallMs : threadCpuMs()! - cpuMs
+  return [Math.max(Math.min(wallMs, busyMs), wallMs - (threadQueuedMs() - queuedMs)), busyMs]
 }

@@ -39,7 +39,7 @@ export function tryOut(id: string, trying: Trying): Trial {
   try {
     const { masked, stepMs, times, saves } = stepped(id, trying, 1, TRIAL_STEPS)
     const { maxEpisodeSteps } = findEnvironment(id, trying.options)
-    return { id, problems: [], masked, stepMs, saves, cost: stepCostOf(times, maxEpisodeSteps) }
+    return { id, problems: [], masked, stepMs, saves, cost: stepCostOf(times, maxEpisodeSteps, process.platform) }
   } catch (error) {
     return { id, problems: [problemOf(error, trying.path)], masked: false }
   }

@@ -27,8 +27,6 @@ STEPS_MIN = 2
 RESET_S = 0.25
 # Seconds after which timing is interrupted.
 PATIENCE_S = 3.0
-# Milliseconds of calls below which Windows' CPU time says nothing: it advances in ticks of 15.6.
-TICKED_MS_MIN = 50.0
 
 
 class _Late(BaseException):
@@ -65,9 +63,6 @@ class Stopwatch:
                 set_alarm(0, late)
         except (Exception, SystemExit, _Late):  # noqa: BLE001, S110
             pass
-        if sys.platform == "win32":
-            for times in (self._steps, self._resets):
-                spread_ticks(times)
         return {"steps": self._steps, "resets": self._resets, "episodes": self._episodes, "workerBytes": _resident_bytes()}
 
     def _play(self, form: Any) -> None:
@@ -111,14 +106,6 @@ class Stopwatch:
             return answer
 
         return timed
-
-
-def spread_ticks(times: list[list[float]]) -> None:
-    """Gives each call the share of CPU time that all have together. Most calls see no tick, and would look as if they only waited."""
-    wall, cpu = sum(one[0] for one in times), sum(one[1] for one in times)
-    share = 1.0 if wall < TICKED_MS_MIN else min(1.0, cpu / wall)
-    for one in times:
-        one[1] = share * one[0]
 
 
 def _proc_field(path: str, index: int) -> int | None:
