@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdir, readFile, rm, utimes, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { LOCK_QUIET_MS, LOCK_STALE_MS } from '../../../src/platform/node/limits.ts'
@@ -9,7 +10,8 @@ import { distance, ownPlace, type Place } from '../../../src/platform/node/proce
 import { pipeName } from '../../../src/platform/node/system/windows.ts'
 import { acquireLock, lockHolder } from '../../../src/store/lock.ts'
 import { program } from '../../support/hosts.ts'
-import { asPlatform, replacing } from '../../support/other-systems.ts'
+import { asPlatform } from '../../support/other-systems.ts'
+import { scratchFolder } from '../../support/scratch.ts'
 import { temporaryFolder } from './folder.ts'
 
 test('a held folder is refused naming its process; a released one is free', async (context) => {
@@ -165,10 +167,14 @@ test('on Windows a daemon that stands still keeps its folder for as long as its 
   const folder = await temporaryFolder(context)
   await lockOf(folder, await ownPlace(), 86_400_000)
   asPlatform(context, 'win32')
-  const pipes = ['another', pipeName(folder).split('\\').at(-1)]
-  replacing(context, 'readdir', async () => pipes)
+  // Elsewhere the name of a pipe is that of a socket in the current folder.
+  const cwd = process.cwd()
+  process.chdir(scratchFolder())
+  context.after(() => process.chdir(cwd))
+  const pipe = createServer().listen(pipeName(folder)).unref()
+  await once(pipe, 'listening')
   await assert.rejects(acquireLock(folder), { code: 'data_dir_in_use' })
-  pipes.pop()
+  await once(pipe.close(), 'close')
   await (await acquireLock(folder)).release()
 })
 
