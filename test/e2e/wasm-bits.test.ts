@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { newerNodes, withoutNewerNodes } from '../support/newer-nodes.ts'
+import { newerNodes, without } from '../support/platforms.ts'
 
 const script = join(import.meta.dirname, '../support/wasm-digest.ts')
 const run = (node: string, flags: readonly string[]) =>
@@ -31,7 +31,7 @@ for (const flags of [
   })
 }
 
-test('the same bits on newer Nodes', { skip: withoutNewerNodes }, () => {
+test('the same bits on newer Nodes', { skip: without('nodes') }, () => {
   for (const node of newerNodes()) {
     assert.equal(run(node, []).digest, expected.digest)
     assert.equal(run(node, ['--liftoff-only']).digest, expected.digest)

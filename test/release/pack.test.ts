@@ -26,7 +26,7 @@ import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { launchBrowser, skipWithoutBrowser } from '../support/browser.ts'
 import { TestDaemon } from '../support/daemon.ts'
 import { NatNetwork } from '../support/nat.ts'
-import { newerNodes, withoutNewerNodes } from '../support/newer-nodes.ts'
+import { newerNodes, without } from '../support/platforms.ts'
 import { olderNode } from '../support/older-node.ts'
 import { readmeCommands, typeCommand } from '../support/readme.ts'
 
@@ -34,7 +34,7 @@ const root = join(import.meta.dirname, '../..')
 const folder = mkdtempSync(join(tmpdir(), 'grapevine-pack-'))
 const [fromGit, fromTarball, fromFolder] = [join(folder, 'from-git'), join(folder, 'from-tarball'), join(folder, 'from-folder')]
 /** The newest that the package is for, which continuous integration has. */
-const newerNode = withoutNewerNodes ? process.execPath : newerNodes().at(-1)!
+const newerNode = without('nodes') ? process.execPath : newerNodes().at(-1)!
 /** Seconds that npm took, by project. */
 const installing = new Map<string, number>()
 /** Where npm keeps its cache and its clones. */
@@ -244,7 +244,7 @@ function assertGif(path: string): void {
   assert.ok(bytes.length > 1_000, `${bytes.length} bytes`)
 }
 
-test('the installed package trains, evaluates with --gif and exports on every Node, in silence', { skip: withoutNewerNodes }, () => {
+test('the installed package trains, evaluates with --gif and exports on every Node, in silence', { skip: without('nodes') }, () => {
   for (const node of [process.execPath, ...newerNodes()]) {
     const cwd = mkdtempSync(join(folder, 'node-'))
     const grapevine = (...args: readonly string[]) => {

@@ -4,12 +4,13 @@ import { join } from 'node:path'
 
 export const ROOT = join(import.meta.dirname, '../..')
 
-export const TIERS = ['quick', 'e2e', 'release'] as const
+export const TIERS = ['quick', 'e2e', 'release', 'platforms'] as const
 export type Tier = (typeof TIERS)[number]
 
 const SLOW_FOLDERS: Readonly<Record<Exclude<Tier, 'quick'>, readonly string[]>> = {
   e2e: ['test/e2e', 'test/python', 'test/envs/bridge'],
   release: ['test/release'],
+  platforms: ['test/platforms'],
 }
 
 /** Every file under `folder`, sorted, without installed packages. */
