@@ -38,5 +38,8 @@ test('a tab in Firefox joins, learns and mixes', { skip: withoutFirefox() }, asy
     process.kill(-firefox.pid!, 'SIGKILL')
     await ended
   })
-  await daemon.status(WAIT_MS, ({ peers: [tab] }) => tab !== undefined && tab.mixes >= MIXES && tab.refused === 0 && (tab.returnMean ?? 0) > 100)
+  await daemon.status(
+    WAIT_MS,
+    ({ peers: [tab] }) => tab !== undefined && tab.mixes >= MIXES && tab.refused === 0 && (tab.returnMean ?? 0) > 100,
+  )
 })

@@ -31,7 +31,9 @@ describe('Python on Windows', { skip: without('python') || withoutNumpy() }, () 
   async function python(...args: readonly string[]): Promise<unknown> {
     const line = `set -o pipefail; : | wine python.exe "$@" 2>&1 | cat`
     const options = { cwd: folder, env: { ...process.env, ...WINE_ENV }, timeout: WAIT_MS }
-    const { stdout } = await promisify(execFile)('bash', ['-c', line, 'python', ...args], options).catch((error) => assert.fail(error.stdout))
+    const { stdout } = await promisify(execFile)('bash', ['-c', line, 'python', ...args], options).catch((error) =>
+      assert.fail(error.stdout),
+    )
     return JSON.parse(stdout.trim().split('\n').at(-1)!)
   }
 

@@ -26,8 +26,8 @@ import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { launchBrowser, skipWithoutBrowser } from '../support/browser.ts'
 import { TestDaemon } from '../support/daemon.ts'
 import { NatNetwork } from '../support/nat.ts'
-import { newerNodes, without } from '../support/platforms.ts'
 import { olderNode } from '../support/older-node.ts'
+import { newerNodes, without } from '../support/platforms.ts'
 import { readmeCommands, typeCommand } from '../support/readme.ts'
 
 const root = join(import.meta.dirname, '../..')
