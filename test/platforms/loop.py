@@ -4,9 +4,8 @@ import json
 import sys
 import time
 
-import numpy as np
-
 import grapevine
+import numpy as np
 
 MIXES = 3
 

@@ -3,7 +3,6 @@
 import json
 
 import arrow_env
-
 import grapevine
 
 
