@@ -65,7 +65,11 @@ interface Passes {
  * own passes know nothing of them: each backward pass overwrites its own part of a gradient.
  */
 export interface Critics extends Passes {
-  /** dL/d(actions) [batch, a] for the last forward's batch, of `outputGradient`; a view that the next call overwrites. */
+  /** Whether layers normalise over the batch of a `forward`, so that a row's output depends on the other rows. */
+  readonly normalisesBatches: boolean
+  /** As `forward`, but those layers keep the statistics of the last one. */
+  forwardHeld(parameters: Arena, inputs: Float32Array, batch: number): void
+  /** dL/d(actions) [batch, a] for the last forward's batch with its statistics as constants, of `outputGradient`; a view that the next call overwrites. */
   actionGradient(parameters: Arena, batch: number): Float32Array
 }
 
@@ -89,8 +93,18 @@ export interface EngineNetwork extends Passes {
   /** target += share (parameters - target) */
   follow(target: Arena, parameters: Arena, share: number): void
   createOptimiser(spec: OptimiserSpec): OptimiserState
-  /** Clips `gradient` to `maxNorm` (global L2; null: no clipping), takes one step, returns the norm before clipping. A non-finite norm changes nothing and is returned. */
-  step(optimiser: OptimiserState, parameters: Arena, gradient: Arena, learningRate: number, maxNorm: number | null): number
+  /**
+   * Clips `gradient` to `maxNorm` (global L2; null: no clipping), takes one step, returns the norm before clipping. A non-finite norm changes nothing and
+   * is returned. `actorPeriod`, where there are critics: what acts takes part only where the optimiser's count before the step is a multiple of it.
+   */
+  step(
+    optimiser: OptimiserState,
+    parameters: Arena,
+    gradient: Arena,
+    learningRate: number,
+    maxNorm: number | null,
+    actorPeriod?: number,
+  ): number
   dispose(): void
 }
 

@@ -10,7 +10,8 @@ export type Activation = 'tanh' | 'relu' | 'silu' | 'linear'
 
 /** Dense kernels are [inputs, units]; convolution kernels [height, width, inputs, filters], valid padding, NHWC; a convolution's output is flattened row-major where a dense layer follows. */
 export type LayerSpec =
-  | { readonly kind: 'dense'; readonly units: number; readonly activation: Activation }
+  /** `batchNorm`, in critics only: the product is normalised over the batch before a gain and the bias, and each unit's weights keep length 1. */
+  | { readonly kind: 'dense'; readonly units: number; readonly activation: Activation; readonly batchNorm?: true }
   | { readonly kind: 'conv'; readonly filters: number; readonly kernel: number; readonly stride: number; readonly activation: Activation }
   | { readonly kind: 'layerNorm' }
 

@@ -48,9 +48,11 @@ export function snakeCase(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
 }
 
-/** All hyperparameters of the algorithm. */
+/** All hyperparameters of the algorithm, but for `added` ones that have their default. */
 export function overPreset(algorithm: string, preset: Assigned, given: Assigned): Assigned {
-  return withDefaults(algorithmNamed(algorithm).hyperparameters, { ...preset, ...given, ...scaledFinals(algorithm, preset, given) })
+  const rules = algorithmNamed(algorithm).hyperparameters
+  const all = withDefaults(rules, { ...preset, ...given, ...scaledFinals(algorithm, preset, given) })
+  return Object.fromEntries(Object.entries(all).filter(([name, value]) => !rules[name]?.added || value !== rules[name].initial))
 }
 
 /** Hyperparameters that go linearly from a first to a final value, such as `learningRate` and `finalLearningRate`. */

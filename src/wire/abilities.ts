@@ -7,6 +7,7 @@
  *
  * A new run names the lowest one that can describe it.
  */
+import type { NetworkSpec } from '../ports/learner.ts'
 import { PROTOCOL_VERSION } from './protocol.ts'
 
 /** Stored runs rely on this number. */
@@ -19,13 +20,18 @@ const GROWING_MINOR = 2
 interface Plan {
   readonly protocol: readonly [number, number]
   readonly environment?: { readonly id: string; readonly files?: unknown }
-  readonly algorithm?: { readonly id: string }
+  readonly algorithm?: { readonly id: string; readonly hyperparameters?: Readonly<Record<string, unknown>> }
+  readonly wrappers?: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
+  readonly network?: NetworkSpec
   readonly experience?: { readonly share: number; readonly auto?: true | undefined } | undefined
 }
 
 /** The abilities of this version, and whether a run uses each. A new field that a peer must not skip gets an entry here. Names never change. */
 const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'environment-files': ({ environment }) => environment?.files !== undefined,
+  'delayed-actor': ({ algorithm }) => algorithm?.hyperparameters?.actorPeriod !== undefined,
+  'deferred-rewards': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'normaliseRewards' && 'deferred' in options),
+  'batch-norm': ({ network }) => network?.critics?.heads.some(({ layers }) => layers.some((layer) => 'batchNorm' in layer)) === true,
 }
 
 /** The plan of a new run with its `protocol` and, where it uses an ability, its `needs`. */

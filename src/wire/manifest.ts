@@ -130,18 +130,25 @@ const configured = { id, options: z.record(key, option) }
 const MAX_WEIGHT_AXES = 6
 
 const activation = z.enum(['tanh', 'relu', 'silu', 'linear'])
-const layer = z.discriminatedUnion('kind', [
-  z.strictObject({ kind: z.literal('dense'), units: count, activation }),
+const dense = { kind: z.literal('dense'), units: count, activation }
+const otherLayers = [
   z.strictObject({ kind: z.literal('conv'), filters: count, kernel: count, stride: count, activation }),
   z.strictObject({ kind: z.literal('layerNorm') }),
+] as const
+const layer = z.discriminatedUnion('kind', [z.strictObject(dense), ...otherLayers])
+const criticLayer = z.discriminatedUnion('kind', [
+  z.strictObject({ ...dense, batchNorm: z.exactOptional(z.literal(true)) }),
+  ...otherLayers,
 ])
 
 const input = z.array(count).check(z.minLength(1), z.maxLength(4))
 const shape = z.array(count).check(z.minLength(1), z.maxLength(3))
 const parts = z.array(z.strictObject({ name: id, shape, layers: z.array(layer) })).check(z.minLength(2))
+const headsOf = (each: typeof layer | typeof criticLayer) =>
+  z.array(z.strictObject({ name: id, layers: z.array(each), size: count, gain: z.number() })).check(z.minLength(1))
 const layers = {
   torso: z.array(layer),
-  heads: z.array(z.strictObject({ name: id, layers: z.array(layer), size: count, gain: z.number() })).check(z.minLength(1)),
+  heads: headsOf(layer),
   vectors: z.array(z.strictObject({ name: id, size: count, initial: z.number() })),
 }
 
@@ -150,7 +157,7 @@ export const networkSchema = z.strictObject({
   parts: z.exactOptional(parts),
   ...layers,
   memory: z.exactOptional(count),
-  critics: z.exactOptional(z.strictObject({ input, parts, ...layers })),
+  critics: z.exactOptional(z.strictObject({ input, parts, ...layers, heads: headsOf(criticLayer) })),
   own: z.exactOptional(
     z.strictObject({
       id,

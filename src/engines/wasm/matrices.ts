@@ -99,9 +99,9 @@ export class Matrices {
     return { name, size, output: this.#allocate(rows * size * 4), gradient: this.#allocate(rows * size * 4) }
   }
 
-  /** Room for a transposed kernel. */
-  transposed(floats: number): number {
-    return this.#allocate(floats * 4)
+  /** Room that does not grow with the batch, as for a transposed kernel. */
+  floats(count: number): number {
+    return this.#allocate(count * 4)
   }
 
   /** Makes the block in which the steps of a layer say which units have gradients (live.ts) large enough for a layer with this kernel. */

@@ -3,7 +3,7 @@
 import { requireLength } from '../../learn/maths/shapes.ts'
 import { layout } from '../../learn/networks/layout.ts'
 import type { NetworkSpec, Slice } from '../../ports/learner.ts'
-import type { Arena, Critics, EngineNetwork, Memory, NetworkOutput, OptimiserSpec, OptimiserState } from '../engine.ts'
+import type { Arena, EngineNetwork, Memory, NetworkOutput, OptimiserSpec, OptimiserState } from '../engine.ts'
 import type { Helpers } from './kernels/helper.ts'
 import type { Kernels } from './kernels/load.ts'
 import type { Heap } from './kernels/memory.ts'
@@ -35,7 +35,7 @@ export class KernelNetwork implements WasmNetwork {
   readonly slices: readonly Slice[]
   readonly parameterCount: number
   readonly outputs: readonly NetworkOutput[]
-  readonly critics: Critics | null
+  readonly critics: KernelPasses | null
   readonly #kernels: Kernels['exports']
   readonly #heap: Heap
   readonly #packing = new Packing()
@@ -128,24 +128,50 @@ export class KernelNetwork implements WasmNetwork {
     return { spec, moments: Array.from({ length: count }, () => this.allocate()), count: 0 }
   }
 
-  step(optimiser: OptimiserState, parameters: Arena, gradient: Arena, learningRate: number, maxNorm: number | null): number {
+  step(
+    optimiser: OptimiserState,
+    parameters: Arena,
+    gradient: Arena,
+    learningRate: number,
+    maxNorm: number | null,
+    actorPeriod = 1,
+  ): number {
     const p = this.address(parameters)
     const g = this.address(gradient)
     const size = this.#packing.size
-    const { spec, moments } = optimiser
-    const norm = Math.sqrt(this.#kernels.dot(g, g, size))
+    // What acts lies in front, and has taken fewer steps where it waits.
+    const waiting = actorPeriod > 1 ? (this.critics?.from ?? 0) : 0
+    const from = optimiser.count % actorPeriod === 0 ? 0 : waiting
+    const norm = Math.sqrt(this.#kernels.dot(g + from * 4, g + from * 4, size - from))
     if (!Number.isFinite(norm)) return norm
     const scale = maxNorm !== null && norm > maxNorm ? maxNorm / norm : 1
-    optimiser.count++
-    const first = this.address(moments[0]!)
-    const second = moments[1] === undefined ? 0 : this.address(moments[1])
-    takeStep(this.#kernels, this.#coefficients, spec, optimiser.count, p, g, first, second, size, learningRate, scale)
+    const count = ++optimiser.count
+    if (from < waiting) this.#stepRange(optimiser, Math.ceil(count / actorPeriod), p, g, 0, waiting, learningRate, scale)
+    this.#stepRange(optimiser, count, p, g, waiting, size, learningRate, scale)
+    this.critics?.afterStep(p)
     return norm
   }
 
   dispose(): void {
     for (const address of this.#owned) this.#heap.free(address)
     this.#owned.length = 0
+  }
+
+  /** Step number `count` of the floats in [from, to). */
+  #stepRange(
+    { spec, moments }: OptimiserState,
+    count: number,
+    p: number,
+    g: number,
+    from: number,
+    to: number,
+    rate: number,
+    scale: number,
+  ): void {
+    const at = from * 4
+    const first = this.address(moments[0]!) + at
+    const second = moments[1] === undefined ? 0 : this.address(moments[1]) + at
+    takeStep(this.#kernels, this.#coefficients, spec, count, p + at, g + at, first, second, to - from, rate, scale)
   }
 
   #allocate(bytes: number): number {

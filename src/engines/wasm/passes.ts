@@ -57,14 +57,18 @@ export interface PassOptions {
 
 export class KernelPasses implements Critics {
   readonly inputs: Float32Array
+  /** Where the parameters of these passes begin in an arena, in floats. */
+  readonly from: number
+  readonly normalisesBatches: boolean
   readonly #options: PassOptions
   readonly #inputSize: number
   readonly #chunk: number
   readonly #forward: Pass
+  /** The same with the batch statistics that are there. */
+  readonly #heldForward: Pass
   readonly #backward: Pass
+  readonly #afterStep: Loaded
   readonly #toActions: (Pass & { readonly actions: Output }) | null
-  /** Where the parameters of these passes lie in an arena, in floats. */
-  readonly #from: number
   readonly #size: number
   /** Gradients of the parts after the first: one for each with helpers, else one for all in turn. Also what nobody wants to know of a gradient. */
   readonly #partials: number
@@ -79,17 +83,23 @@ export class KernelPasses implements Critics {
     const { maxBatch, heap, allocate, helpers, packing } = options
     this.#options = options
     this.#inputSize = layout.inputSize
-    this.#from = packing.size
+    this.from = packing.size
     const made = plan(layout, { maxBatch, allocate, memory: heap.memory, packing }, critics)
-    this.#size = packing.size - this.#from
+    this.#size = packing.size - this.from
     this.#chunk = made.chunk
-    this.#forward = { ...this.#pass(made.forward), helperStride: 0 }
+    this.#afterStep = this.#load(made.afterStep)
+    // Statistics are of all rows, so such a batch is not cut into parts.
+    const isWhole = made.afterStep.length > 0
+    this.normalisesBatches = isWhole
+    this.#forward = { ...this.#pass(made.forward), helperStride: isWhole ? null : 0 }
+    const held = made.forward.perChunk.filter(({ kind }) => kind !== 'batchStatistics')
+    this.#heldForward = isWhole ? this.#pass({ ...made.forward, perChunk: held }) : this.#forward
     const { once, perChunk } = made.backward
     const ofHelpers = Array.from({ length: helpers?.count ?? 0 }, () => made.helperBackward()).flat()
     this.#backward = {
       once: this.#load(once),
       perChunk: { ...this.#load([...perChunk, ...ofHelpers]), count: perChunk.length },
-      helperStride: perChunk.length * STEP_WORDS * 4,
+      helperStride: isWhole ? null : perChunk.length * STEP_WORDS * 4,
     }
     this.#toActions = made.toActions === null ? null : { ...this.#pass(made.toActions), actions: this.#actionOutput(made.toActions) }
     // Steps of a layer norm give both gradients at once.
@@ -104,11 +114,17 @@ export class KernelPasses implements Critics {
   }
 
   forward(parameters: Arena, observations: Float32Array, batch: number, _memory: Memory | null = null): void {
-    const address = this.#options.address(parameters)
-    this.#checkBatch(batch, observations)
-    this.#observations = this.#locate(observations)
-    this.#batch = batch
-    this.#run(this.#forward, address, 0, batch)
+    this.#forwardBy(this.#forward, parameters, observations, batch)
+  }
+
+  forwardHeld(parameters: Arena, observations: Float32Array, batch: number): void {
+    this.#forwardBy(this.#heldForward, parameters, observations, batch)
+  }
+
+  /** To be called after an optimiser has changed `parameters`. */
+  afterStep(parameters: number): void {
+    const { address, count } = this.#afterStep
+    if (count > 0) this.#options.kernels.run(address, count, 0, 1, parameters, 0, 0, 0, 0)
   }
 
   output(name: string): Float32Array {
@@ -136,6 +152,14 @@ export class KernelPasses implements Critics {
     this.#checkPaired(batch)
     this.#run(pass, this.#options.address(parameters), this.#partials, batch)
     return this.#view(pass.actions, pass.actions.gradientViews, pass.actions.buffers.gradient)
+  }
+
+  #forwardBy(pass: Pass, parameters: Arena, observations: Float32Array, batch: number): void {
+    const address = this.#options.address(parameters)
+    this.#checkBatch(batch, observations)
+    this.#observations = this.#locate(observations)
+    this.#batch = batch
+    this.#run(pass, address, 0, batch)
   }
 
   #actionOutput({ actions }: WayToActions): Output {
@@ -189,7 +213,7 @@ export class KernelPasses implements Critics {
   #add(gradient: number, partial: number): void {
     const { kernels, coefficients } = this.#options
     coefficients[0] = 1
-    kernels.axpy(gradient + this.#from * 4, partial + this.#from * 4, this.#size, coefficients.byteOffset)
+    kernels.axpy(gradient + this.from * 4, partial + this.from * 4, this.#size, coefficients.byteOffset)
   }
 
   /** Where the observations lie in the memory: where they are, or where they are copied to. */

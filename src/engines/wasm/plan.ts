@@ -3,6 +3,7 @@
  */
 import type { ConvLayer, DenseLayer, Layer, NormLayer } from '../../learn/networks/layers.ts'
 import type { NetworkLayout, Part } from '../../learn/networks/layout.ts'
+import type { Slice } from '../../ports/learner.ts'
 import { type HeadBuffers, Matrices, type PlanOptions, read, type Value } from './matrices.ts'
 import type { PackedKernel, Packing } from './packing.ts'
 import { ACTIVATIONS, EPILOGUES, type Program, type Step } from './steps.ts'
@@ -18,6 +19,8 @@ export interface Plan {
   readonly chunk: number
   readonly forward: Program
   readonly backward: Program
+  /** What follows an optimiser's step: weights below a batch normalisation go back to unit length. Empty: there is no such layer. */
+  readonly afterStep: readonly Step[]
   /** The steps of `backward` per chunk for one more thread: the same, with gradients of activations in room of its own. */
   helperBackward(): readonly Step[]
   readonly outputs: readonly HeadBuffers[]
@@ -43,6 +46,7 @@ class Planner {
   readonly #forward: Step[] = []
   readonly #backwardOnce: Step[] = []
   readonly #reverse: Reverse[] = []
+  readonly #afterStep: Step[] = []
   /** How many of them lie below where the parts of an input come together. */
   #below = 0
 
@@ -50,7 +54,8 @@ class Planner {
     this.#layout = layout
     this.#packing = packing
     const all = [...layout.parts, { layers: layout.torso }, ...layout.heads].flatMap(({ layers }) => layers)
-    this.#chunk = Math.min(maxBatch, all.some((layer) => layer.kind === 'conv') ? CONV_CHUNK : DENSE_CHUNK)
+    const chunk = Math.min(maxBatch, all.some((layer) => layer.kind === 'conv') ? CONV_CHUNK : DENSE_CHUNK)
+    this.#chunk = all.some((layer) => layer.kind === 'dense' && layer.gain !== undefined) ? maxBatch : chunk
     this.#matrices = new Matrices(memory, allocate, maxBatch, this.#chunk)
   }
 
@@ -79,6 +84,7 @@ class Planner {
       chunk: this.#chunk,
       forward: { once: this.#forwardOnce, perChunk: this.#forward },
       backward: { once: this.#backwardOnce, perChunk },
+      afterStep: this.#afterStep,
       helperBackward: () => this.#matrices.twin(perChunk),
       outputs: this.#layout.outputs.map(({ name }) => this.#outputs.get(name)!),
       toActions: critics ? toActions(above, this.#backwardOnce, input, this.#layout.parts.at(-1)!.outputSize, this.#matrices) : null,
@@ -121,8 +127,24 @@ class Planner {
 
   #dense(layer: DenseLayer, input: Value): Value {
     const output = this.#matrices.value(1, layer.units, layer.activation)
-    this.#product([layer.kernel], [layer.bias], layer.units, input, output)
+    if (layer.gain === undefined) this.#product([layer.kernel], [layer.bias], layer.units, input, output)
+    else this.#normalisedProduct(layer, layer.gain, input, output)
     return output
+  }
+
+  /** The product has a place of its own for the way back, on which its gradient replaces that of `output`. */
+  #normalisedProduct({ kernel, bias, units }: DenseLayer, gain: Slice, input: Value, output: Value): void {
+    const address = this.#matrices.perRow(output.stride * 4)
+    const product: Value = { ...output, address, before: 0, activation: 'linear' }
+    const { offset, panelRows, columns } = this.#product([kernel], [], units, input, product)
+    const shared = {
+      ...{ ...read(product), columns, saved: this.#matrices.floats(2 * columns) },
+      ...{ weights: this.#packing.flat([gain]) * 4, bias: this.#packing.flat([bias]) * 4 },
+    }
+    this.#forward.push({ kind: 'batchStatistics', ...shared }, { kind: 'batchNorm', ...shared, ...this.#target(output) })
+    this.#activate(output)
+    this.#reverse.push(() => [{ kind: 'batchNormGradient', ...shared, target: output.gradient, targetStride: output.stride * 4 }])
+    this.#afterStep.push({ kind: 'unitLengths', weights: offset * 4, panelRows, columns })
   }
 
   /** Output layers on one value as a single product, split into the heads' own buffers. */
@@ -166,10 +188,10 @@ class Planner {
     units: number,
     input: Value,
     output: Value,
-  ): void {
+  ): PackedKernel {
     const packed = this.#packing.kernel(kernels, input.run, input.paddedRun)
     const weights = packed.offset * 4
-    const bias = this.#packing.flat(biases) * 4
+    const bias = biases.length === 0 ? 0 : this.#packing.flat(biases) * 4
     // Padding behind the last run is never multiplied; padding between runs meets rows of zeros.
     const depth = (input.runs - 1) * input.paddedRun + input.run
     const shape = { panelRows: packed.panelRows, columns: packed.columns }
@@ -196,6 +218,7 @@ class Planner {
       }
       return steps
     })
+    return packed
   }
 
   #conv(layer: ConvLayer, input: Value): Value {
@@ -265,7 +288,7 @@ class Planner {
   /** Address of the transposed copy of a kernel that the gradient at `input` needs, made anew at the start of each backward pass; 0: not needed. */
   #transposed(packed: PackedKernel, input: Value): number {
     if (input.gradient === 0) return 0
-    const transposed = this.#matrices.transposed(packed.panelRows * packed.columns)
+    const transposed = this.#matrices.floats(packed.panelRows * packed.columns)
     const { panelRows, columns } = packed
     this.#backwardOnce.push({ kind: 'transpose', weights: packed.offset * 4, transposed, panelRows, columns })
     return transposed

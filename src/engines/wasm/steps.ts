@@ -22,6 +22,11 @@ const STEP_KINDS = [
   'gather',
   'scatter',
   'emit',
+  'batchStatistics',
+  'batchNorm',
+  'batchNormGradient',
+  'heldNormGradient',
+  'unitLengths',
 ] as const
 
 const STEP_FIELDS = [

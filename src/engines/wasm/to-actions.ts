@@ -17,7 +17,12 @@ export function toActions(above: readonly Step[], once: readonly Step[], input: 
   const emit: Step = { kind: 'emit', inner, innerStride: input.stride * 4, target: actions.gradient, targetStride: width * 4, width }
   return {
     once: once.filter(({ kind }) => kind === 'transpose'),
-    perChunk: [...above.filter(({ kind }) => !OF_PARAMETERS.includes(kind)), emit],
+    perChunk: [...above.filter(({ kind }) => !OF_PARAMETERS.includes(kind)).map(held), emit],
     actions,
   }
+}
+
+/** Each action is judged by itself, with the statistics of another batch. */
+function held(step: Step): Step {
+  return step.kind === 'batchNormGradient' ? { ...step, kind: 'heldNormGradient' } : step
 }

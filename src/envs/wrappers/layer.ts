@@ -11,6 +11,8 @@ export interface Layer {
   /** [n] rewards of the last step as they were before this wrapper changed them. */
   readonly rawRewards?: Float32Array
   readonly scaling?: Scaling
+  /** Of a normaliser that lets rewards pass: scales them in place by what it knows now. */
+  readonly scaleRewards?: (rewards: Float32Array) => void
 }
 
 /** How a normaliser scales observations by what it knows now. */

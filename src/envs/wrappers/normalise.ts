@@ -10,6 +10,9 @@ import { changingObservations, forEnded, type Layer, overlay, type Scaling } fro
 import { RunningMoments } from './moments.ts'
 import { normalisedSpans } from './spans.ts'
 
+/** With deferred scaling, the mean return that critics are left to learn at most: returns that hardly vary would else grow without bound. [SimbaV2, arXiv 2502.15280] */
+const MOST_MEAN_RETURN = 5
+
 type Options = Readonly<Record<string, unknown>>
 
 /**
@@ -89,10 +92,15 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
 
 /**
  * Rewards over the running deviation of the discounted return (`gamma` 0.99), clipped to +-`clip` (10); the mean is left alone, so that
- * no reward changes its sign. `epsilon` (1e-8) is added to the variance.
+ * no reward changes its sign. `epsilon` (1e-8) is added to the variance. `deferred`: rewards pass as they are, and whoever keeps them scales them later.
  */
 export function normaliseRewards(inner: VectorEnvironment, options: Options, shared?: RunningMoments): Layer {
-  const { gamma, clip, epsilon } = readOptions('normaliseRewards', options, { gamma: 0.99, clip: 10, epsilon: 1e-8 })
+  const { gamma, clip, epsilon, deferred } = readOptions('normaliseRewards', options, {
+    gamma: 0.99,
+    clip: 10,
+    epsilon: 1e-8,
+    deferred: false,
+  })
   requirePositive('normaliseRewards', { clip, epsilon })
   if (gamma < 0 || gamma > 1)
     throw new GrapevineError('option', 'local', `Option "gamma" of normaliseRewards must lie in 0 to 1, but it is ${gamma}.`)
@@ -102,6 +110,12 @@ export function normaliseRewards(inner: VectorEnvironment, options: Options, sha
   const rawRewards = new Float32Array(count)
   const mean = new Float64Array(1)
   const variance = new Float64Array(1)
+  const scaleRewards = (rewards: Float32Array): void => {
+    moments.read(mean, variance)
+    const least = deferred ? (mean[0]! * mean[0]!) / (MOST_MEAN_RETURN * MOST_MEAN_RETURN) : 0
+    const scale = 1 / Math.sqrt(Math.max(variance[0]!, least) + epsilon)
+    for (let row = 0; row < rewards.length; row++) rewards[row] = Math.max(-clip, Math.min(clip, rewards[row]! * scale))
+  }
   const environment = overlay(
     inner,
     {
@@ -116,9 +130,7 @@ export function normaliseRewards(inner: VectorEnvironment, options: Options, sha
         const { absent } = inner.team ?? {}
         const counted = absent?.includes(1) ? returns.filter((_, row) => absent[row] === 0) : returns
         moments.add(counted, counted.length)
-        moments.read(mean, variance)
-        const scale = 1 / Math.sqrt(variance[0]! + epsilon)
-        for (let row = 0; row < count; row++) out.rewards[row] = Math.max(-clip, Math.min(clip, out.rewards[row]! * scale))
+        if (!deferred) scaleRewards(out.rewards)
         forEnded(out, (row) => {
           returns[row] = 0
         })
@@ -129,7 +141,7 @@ export function normaliseRewards(inner: VectorEnvironment, options: Options, sha
     },
     [...moments.memory, returns],
   )
-  return { environment, moments, rawRewards }
+  return { environment, moments, rawRewards, ...(deferred ? { scaleRewards } : {}) }
 }
 
 function requirePositive(id: string, options: Readonly<Record<string, number>>): void {

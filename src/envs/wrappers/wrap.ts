@@ -47,6 +47,8 @@ export interface WrappedVector extends VectorEnvironment {
   readonly rawRewards: Float32Array | null
   /** Of normaliseObservations, where nothing changes observations after it; null elsewhere. */
   readonly scaling: Scaling | null
+  /** Of a deferred normaliseRewards; null without one. */
+  readonly scaleRewards: ((rewards: Float32Array) => void) | null
   /** Of the outermost episodeStatistics; null without one. */
   readonly statistics: EpisodeStatistics | null
 }
@@ -70,15 +72,25 @@ export function wrapVector(
   let rawRewards: Float32Array | null = null
   let statistics: EpisodeStatistics | null = null
   let scaling: Scaling | null = null
+  let scaleRewards: WrappedVector['scaleRewards'] = null
   for (const { id, options } of uses) {
     const layer = findWrapper(id)(wrapped, options, shared[moments.length])
     if (layer.environment.observationSpace !== wrapped.observationSpace) scaling = layer.scaling ?? null
     wrapped = layer.environment
     if (layer.moments !== undefined) moments.push(layer.moments)
     rawRewards ??= layer.rawRewards ?? null
+    scaleRewards ??= layer.scaleRewards ?? null
     statistics = layer.statistics ?? statistics
   }
-  return { ...bound(wrapped), observationSpace: forNetworks(wrapped.observationSpace), moments, rawRewards, scaling, statistics }
+  return {
+    ...bound(wrapped),
+    observationSpace: forNetworks(wrapped.observationSpace),
+    moments,
+    rawRewards,
+    scaling,
+    scaleRewards,
+    statistics,
+  }
 }
 
 /** Networks take [n] or [height, width, channels]: matrices, and whatever has more dimensions, become vectors. */

@@ -14,6 +14,8 @@ interface Described {
   readonly theirValues?: Readonly<Record<string, HyperValue>>
   /** It may change during a run: no buffer, stored return or normaliser depends on it. */
   readonly mutable?: true
+  /** Released peers do not know it, so a manifest names it only where it differs from `initial`. It has an entry in wire/abilities.ts. */
+  readonly added?: true
 }
 
 export type HyperparameterRule = Described &

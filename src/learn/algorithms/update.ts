@@ -26,6 +26,8 @@ interface StepSettings {
   readonly finalLearningRate?: number
   /** Absent or null: no clipping. */
   readonly maxGradientNorm?: number | null
+  /** Steps of the critics for each one of the actor; absent: 1. */
+  readonly actorPeriod?: number
 }
 
 export class UpdateStep {
@@ -81,8 +83,8 @@ export class UpdateStep {
 
   /** One optimiser step; false, and nothing changed, where the gradient is not finite. */
   apply(gradient: Arena): boolean {
-    const { maxGradientNorm = null } = this.#settings
-    this.gradientNorm = this.#network.step(this.optimiser, this.#parameters, gradient, this.learningRate, maxGradientNorm)
+    const { maxGradientNorm = null, actorPeriod } = this.#settings
+    this.gradientNorm = this.#network.step(this.optimiser, this.#parameters, gradient, this.learningRate, maxGradientNorm, actorPeriod)
     const finite = Number.isFinite(this.gradientNorm)
     if (finite) this.iteration.updates++
     else this.skip('gradient')

@@ -11,6 +11,8 @@ export interface DenseLayer {
   readonly activation: Activation
   readonly kernel: Slice
   readonly bias: Slice
+  /** With batch normalisation: y = activation(gain normalised(x kernel) + bias). */
+  readonly gain?: Slice
 }
 
 /** Valid padding, NHWC; kernel [size, size, channels, filters]. `input` and `output` are [height, width, channels] of one row. */
@@ -67,7 +69,8 @@ export function resolve(specs: readonly LayerSpec[], input: readonly number[], p
     const name = `${prefix}${kind}${++counts[kind]}`
     if (spec.kind === 'dense') {
       positive(spec.units, name)
-      layers.push(dense(name, product(shape), spec.units, spec.activation, slices))
+      const layer = dense(name, product(shape), spec.units, spec.activation, slices)
+      layers.push(spec.batchNorm ? { ...layer, gain: slices.add(`${name}/gain`, [spec.units]) } : layer)
       shape = [spec.units]
     } else if (spec.kind === 'conv') {
       const layer = conv(name, spec, shape, slices)

@@ -23,6 +23,8 @@ export interface NetworkPlan {
   readonly memory?: number
   /** Log standard deviation of actions at the start, where they are numbers and the algorithm is an actor-critic one; absent: 0. */
   readonly logStd?: number
+  /** Of critics of actions; absent: plain layers, and an entropy coefficient that begins at 1. */
+  readonly critics?: { readonly batchNorm: boolean; readonly logTemperature: number }
 }
 
 /** Policy and value heads for actor-critic algorithms: outputs `logits` (of choices), `mean` and the vector `logStd` (of numbers), and `value`. */
@@ -61,6 +63,10 @@ export function softActorCriticNetwork(plan: NetworkPlan, observationSpace: BoxS
   const parts = acting.parts ?? [{ name: 'observation', shape: input, layers: torso.slice(0, seeing) }]
   const name = parts.some((part) => part.name === 'action') ? 'actionTaken' : 'action'
   const gain = POLICY_GAIN
+  const { batchNorm = false, logTemperature = 0 } = plan.critics ?? {}
+  const layers = [...torso.slice(seeing), ...plan.head].map((layer) =>
+    batchNorm && layer.kind === 'dense' ? { ...layer, batchNorm } : layer,
+  )
   return {
     ...acting,
     heads: ['mean', 'logStd'].map((head) => ({ name: head, layers: plan.head, size, gain })),
@@ -69,8 +75,8 @@ export function softActorCriticNetwork(plan: NetworkPlan, observationSpace: BoxS
       input: [observationSpace.low.length + size],
       parts: [...parts, { name, shape: [size], layers: [] }],
       torso: [],
-      heads: ['q1', 'q2'].map((head) => ({ name: head, layers: [...torso.slice(seeing), ...plan.head], size: 1, gain: 1 })),
-      vectors: [{ name: 'logTemperature', size: 1, initial: 0 }],
+      heads: ['q1', 'q2'].map((head) => ({ name: head, layers, size: 1, gain: 1 })),
+      vectors: [{ name: 'logTemperature', size: 1, initial: logTemperature }],
     },
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Soft actor-critic [Haarnoja et al. 2018, arXiv 1812.05905] with twin critics and a temperature that is learned: an actor whose actions tanh squashes
  * into their bounds, learning from a uniform replay memory. Needs the outputs `mean` and `logStd` [a], and critics with `q1`, `q2` and `logTemperature`.
- * Actor, critics and temperature take each step together, all from the parameters before it, so that one optimiser and one replica hold them all. An
+ * Critics, temperature and, at every `actorPeriod`th step, the actor step together, all from the parameters before it, so that one optimiser and one replica hold them all. An
  * update whose loss or gradient is not finite is skipped and named; a transition whose reward is not is left out and named as "reward".
  */
 
@@ -28,6 +28,8 @@ import { withDefaults } from '../rules.ts'
 import type { Iteration, UpdateStep } from '../update.ts'
 import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 
+const CRITICS = ['q1', 'q2'] as const
+
 export class SAC implements Algorithm {
   readonly network: EngineNetwork
   readonly parameters: Arena
@@ -39,7 +41,11 @@ export class SAC implements Algorithm {
   readonly #targetEntropy: number
   /** The memory holds observations as they are; null: so they are learned from. */
   readonly #scaling: Scaling | null
+  readonly #scaleRewards: WrappedVector['scaleRewards']
   readonly #critics: Critics
+  readonly #jointInputs: Float32Array
+  readonly #nextQ1: Float32Array
+  readonly #nextQ2: Float32Array
   readonly #gradient: Arena
   readonly #replay: PrioritisedReplay
   readonly #source: InlineActors
@@ -75,7 +81,7 @@ export class SAC implements Algorithm {
       // Priorities are all equal.
       alpha: 0,
     })
-    this.network = engine.build(settings.network, Math.max(rows, count))
+    this.network = engine.build(settings.network, Math.max(2 * rows, count))
     this.#critics = requireCritics(this.network, observationSize, width)
     this.parameters = this.network.allocate()
     this.target = this.network.allocate()
@@ -94,6 +100,10 @@ export class SAC implements Algorithm {
     this.#noise = new Float32Array(rows * width)
     this.#acted = new Float32Array(rows * width)
     this.#logProbs = new Float32Array(rows)
+    this.#scaleRewards = environment.scaleRewards
+    this.#jointInputs = this.#critics.inputs.subarray(0, 2 * this.#inputs.length)
+    this.#nextQ1 = new Float32Array(rows)
+    this.#nextQ2 = new Float32Array(rows)
     this.#targets = new Float32Array(rows)
   }
 
@@ -148,43 +158,72 @@ export class SAC implements Algorithm {
   }
 
   #descend(): void {
-    const { network, parameters, target } = this
-    const { batchSize: rows, targetShare } = this.#settings
-    const { observations, actions, rewards, discounts, nextObservations } = this.#batch
-    const critics = this.#critics
+    const { network, parameters, target, update } = this
+    const { observations, rewards, nextObservations } = this.#batch
+    const { actorPeriod, targetShare } = this.#settings
     const last = this.#last
     if (this.sharing === null) this.#replay.sample(this.#draws, 0, this.#batch)
     else this.sharing.sample(this.#draws, 0)
     this.#scaling?.apply(observations)
     this.#scaling?.apply(nextObservations)
-
-    this.#act(observations)
-    this.#judge(parameters, observations, this.#acted)
-    const temperature = exp(critics.output('logTemperature')[0]!)
-    const [q1, q2] = [critics.output('q1'), critics.output('q2')]
-    const [dQ1, dQ2] = [critics.outputGradient('q1'), critics.outputGradient('q2')]
-    last.actorLoss = actorLoss(q1, q2, this.#logProbs, temperature, dQ1, dQ2)
-    const dActions = critics.actionGradient(parameters, rows)
-    const [mean, logStd] = [network.output('mean'), network.output('logStd')]
-    const [dMean, dLogStd] = [network.outputGradient('mean'), network.outputGradient('logStd')]
-    squashedGradient(mean, logStd, this.#noise, dActions, temperature / rows, dMean, dLogStd)
-    network.backward(parameters, observations, rows, this.#gradient)
-    const temperatureSlope = temperatureGradient(this.#logProbs, this.#targetEntropy)
-
-    this.#act(nextObservations)
-    this.#judge(target, nextObservations, this.#acted)
-    softTargets(rewards, discounts, q1, q2, this.#logProbs, temperature, this.#targets)
-
-    this.#judge(parameters, observations, actions)
-    last.criticLoss = criticLoss(q1, this.#targets, dQ1) + criticLoss(q2, this.#targets, dQ2)
-    critics.outputGradient('logTemperature')[0] = temperatureSlope
-    critics.backward(parameters, this.#inputs, rows, this.#gradient)
-
-    last.temperature = temperature
-    last.logProb = -temperatureSlope - this.#targetEntropy
-    if (!this.update.accepts(last.actorLoss + last.criticLoss) || !this.update.apply(this.#gradient)) return
+    this.#scaleRewards?.(rewards)
+    this.#criticsGradient()
+    const withActor = update.optimiser.count % actorPeriod === 0
+    if (withActor) this.#actorGradient()
+    if (!update.accepts(last.criticLoss + (withActor ? last.actorLoss : 0)) || !update.apply(this.#gradient)) return
     network.follow(target, parameters, targetShare)
     this.#intake.updates++
+  }
+
+  /** Of critics and temperature. Critics that normalise batches see (s, a) and (s', a') together, so that both have the same statistics. */
+  #criticsGradient(): void {
+    const { observations, actions, rewards, discounts, nextObservations } = this.#batch
+    const critics = this.#critics
+    const last = this.#last
+    const rows = rewards.length
+    const joint = critics.normalisesBatches
+    const inputs = joint ? this.#jointInputs : this.#inputs
+    const batch = joint ? 2 * rows : rows
+    const next = batch - rows
+
+    this.#act(nextObservations)
+    if (joint) this.#write(0, observations, actions)
+    this.#write(next, nextObservations, this.#acted)
+    critics.forward(this.target, inputs, batch)
+    this.#nextQ1.set(critics.output('q1').subarray(next))
+    this.#nextQ2.set(critics.output('q2').subarray(next))
+
+    if (!joint) this.#write(0, observations, actions)
+    critics.forward(this.parameters, inputs, batch)
+    last.temperature = exp(critics.output('logTemperature')[0]!)
+    last.criticLoss = 0
+    softTargets(rewards, discounts, this.#nextQ1, this.#nextQ2, this.#logProbs, last.temperature, this.#targets)
+    for (const name of CRITICS) {
+      const dQ = critics.outputGradient(name).fill(0, rows)
+      last.criticLoss += criticLoss(critics.output(name).subarray(0, rows), this.#targets, dQ.subarray(0, rows))
+    }
+    const temperatureSlope = temperatureGradient(this.#logProbs, this.#targetEntropy)
+    critics.outputGradient('logTemperature')[0] = temperatureSlope
+    critics.backward(this.parameters, inputs, batch, this.#gradient)
+    last.logProb = -temperatureSlope - this.#targetEntropy
+  }
+
+  /** Follows that of the critics, whose batch statistics it keeps. */
+  #actorGradient(): void {
+    const { network, parameters } = this
+    const { observations } = this.#batch
+    const critics = this.#critics
+    const rows = this.#logProbs.length
+    const { temperature } = this.#last
+    this.#act(observations)
+    this.#write(0, observations, this.#acted)
+    critics.forwardHeld(parameters, this.#inputs, rows)
+    const [dQ1, dQ2] = [critics.outputGradient('q1'), critics.outputGradient('q2')]
+    this.#last.actorLoss = actorLoss(critics.output('q1'), critics.output('q2'), this.#logProbs, temperature, dQ1, dQ2)
+    const dActions = critics.actionGradient(parameters, rows)
+    const [dMean, dLogStd] = [network.outputGradient('mean'), network.outputGradient('logStd')]
+    squashedGradient(network.output('mean'), network.output('logStd'), this.#noise, dActions, temperature / rows, dMean, dLogStd)
+    network.backward(parameters, observations, rows, this.#gradient)
   }
 
   /** An action of the policy for each of `observations`. */
@@ -195,17 +234,16 @@ export class SAC implements Algorithm {
     squashedSample(network.output('mean'), network.output('logStd'), this.#noise, this.#acted, this.#logProbs)
   }
 
-  /** What the critics of `arena` say of `actions`. */
-  #judge(arena: Arena, observations: Float32Array, actions: Float32Array): void {
+  /** A batch as the critics read it, into their inputs from row `first` on. */
+  #write(first: number, observations: Float32Array, actions: Float32Array): void {
     const rows = this.#logProbs.length
     const d = observations.length / rows
     const a = actions.length / rows
-    const inputs = this.#inputs
-    for (let row = 0, to = 0; row < rows; row++) {
+    const { inputs } = this.#critics
+    for (let row = 0, to = first * (d + a); row < rows; row++) {
       for (let k = row * d; k < (row + 1) * d; k++) inputs[to++] = observations[k]!
       for (let k = row * a; k < (row + 1) * a; k++) inputs[to++] = actions[k]!
     }
-    this.#critics.forward(arena, inputs, rows)
   }
 }
 

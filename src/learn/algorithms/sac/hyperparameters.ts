@@ -20,6 +20,14 @@ export const HYPERPARAMETERS = {
     cleanRl: 'tau',
     about: 'coefficient of the soft (Polyak) update of the target critics',
   },
+  actorPeriod: {
+    kind: 'integer',
+    initial: 1,
+    min: 1,
+    max: 1_000,
+    added: true,
+    about: 'updates of the critics for each one of the actor',
+  },
   targetEntropy: {
     kind: 'optional',
     initial: null,
@@ -45,7 +53,8 @@ export const UNMATCHED: Unmatched = [
   { names: ['policy_lr', 'q_lr'], about: 'actor and critics share one optimiser; set learningRate' },
   {
     names: ['target_update_interval', 'target_network_frequency', 'policy_frequency'],
-    about: 'the actor and the target critics are updated at every gradient step; targetShare is tau',
+    about:
+      'the target critics follow at every gradient step, and targetShare is tau; actorPeriod delays the actor, without repeating its updates',
   },
   { names: ['n_steps'], about: 'returns are always one-step; rolloutLength is the number of steps between rounds of updates' },
 ]

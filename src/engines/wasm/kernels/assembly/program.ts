@@ -8,6 +8,7 @@
  * MLP 4-64-64 1.07; updates of both of 256 and 320 rows hardly more (1.04 and 1.02).
  */
 import { activate, slope } from './activations'
+import { batchNorm, batchNormGradient, batchStatistics, heldNormGradient, unitLengths } from './batch-norm'
 import { conv } from './convolution/conv'
 import { convInputGradient } from './convolution/conv-input-gradient'
 import { convWeightGradient } from './convolution/conv-weight-gradient'
@@ -38,6 +39,11 @@ const LIVE: i32 = 15
 const GATHER: i32 = 16
 const SCATTER: i32 = 17
 const EMIT: i32 = 18
+const BATCH_STATISTICS: i32 = 19
+const BATCH_NORM: i32 = 20
+const BATCH_NORM_GRADIENT: i32 = 21
+const HELD_NORM_GRADIENT: i32 = 22
+const UNIT_LENGTHS: i32 = 23
 
 /**
  * One step; the fields in the order of STEP_FIELDS in src/engines/wasm/steps.ts. Addresses and strides are in bytes.
@@ -58,7 +64,7 @@ class Step {
   /** What was saved for the way back: SiLU's input, or a layer norm's statistics (stride below). */
   saved: usize
   savedStride: usize
-  /** Byte offsets in an arena. */
+  /** Byte offsets in an arena. A bias never comes first: 0 is none. */
   weights: usize
   bias: usize
   /** Address of a transposed copy of the weights; where observations are read: bytes of a row before the part that is. */
@@ -85,7 +91,7 @@ class Step {
 
 const STEP_BYTES: usize = offsetof<Step>()
 
-/** Added to the variance by layer normalisation; LAYER_NORM_EPSILON of src/learn/networks/layout.ts. */
+/** Added to the variance by layer and batch normalisation; LAYER_NORM_EPSILON of src/learn/networks/layout.ts. */
 const EPSILON: f32 = 1e-5
 
 /**
@@ -116,7 +122,7 @@ function walk(s: Step, parameters: usize, observations: usize, gradient: usize, 
   const first = <usize>row
   const source = (s.source ? s.source : observations + s.transposed) + first * s.sourceStride
   const weights = parameters + s.weights
-  const bias = parameters + s.bias
+  const bias = s.bias ? parameters + s.bias : 0
   const saved = s.saved + first * s.savedStride
   switch (s.kind) {
     case DENSE: {
@@ -173,7 +179,7 @@ function walk(s: Step, parameters: usize, observations: usize, gradient: usize, 
         break
       }
       weightGradient(source, s.sourceStride, s.target, s.targetStride, gradient + s.weights, s.panelRows, rows, s.depth, s.columns, accumulate)
-      columnSums(s.target, s.targetStride, gradient + s.bias, rows, s.columns, accumulate)
+      if (s.bias) columnSums(s.target, s.targetStride, gradient + s.bias, rows, s.columns, accumulate)
       break
     case DENSE_INPUT:
       // The slope of the layer below needs that layer's output, which is this layer's input and lies in rows of the same stride as `inner`.
@@ -204,6 +210,21 @@ function walk(s: Step, parameters: usize, observations: usize, gradient: usize, 
         source, s.sourceStride, s.target, s.targetStride, s.inner, s.innerStride, weights, gradient + s.weights, gradient + s.bias,
         saved, rows, s.groups, s.width, s.run, s.columns, accumulate, s.add,
       )
+      break
+    case BATCH_STATISTICS:
+      batchStatistics(source, s.sourceStride, saved, rows, s.columns, EPSILON)
+      break
+    case BATCH_NORM:
+      batchNorm(source, s.target, s.targetStride, weights, bias, saved, rows, s.columns, s.mode)
+      break
+    case BATCH_NORM_GRADIENT:
+      batchNormGradient(source, s.target, s.targetStride, weights, gradient + s.weights, gradient + s.bias, saved, rows, s.columns)
+      break
+    case HELD_NORM_GRADIENT:
+      heldNormGradient(s.target, s.targetStride, weights, saved, rows, s.columns)
+      break
+    case UNIT_LENGTHS:
+      unitLengths(weights, s.panelRows, s.columns)
       break
     case SLOPE:
       slope(s.target, saved, s.targetStride, rows, s.columns, s.mode)
