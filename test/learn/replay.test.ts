@@ -4,6 +4,7 @@ import { MAX_REPLAY_BYTES } from '../../src/learn/limits.ts'
 import { importanceWeights, priorityOf } from '../../src/learn/replay/priorities.ts'
 import { PrioritisedReplay, type ReplayOptions, replayBatch } from '../../src/learn/replay/replay.ts'
 import { replayBytes } from '../../src/learn/replay/size.ts'
+import { restoreFields, saveFields } from '../../src/learn/state.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { assertClose } from './helpers.ts'
 
@@ -166,4 +167,32 @@ test('the memory takes what is said beforehand, in shared buffers, and no more h
   } finally {
     globalThis.SharedArrayBuffer = plain
   }
+})
+
+/** Five slots of eight filled, of which 1 and 4 hold no transition. */
+function uniformReplay(alpha = 0): PrioritisedReplay {
+  const replay = replayOf({ alpha })
+  for (const value of [0, 1, 2, 3, 4]) push(replay, value)
+  for (const slot of [0, 2, 3]) replay.transition(slot, 0, 1, 0.9, slot + 1, 1 - 1e-6)
+  return replay
+}
+
+test('with alpha 0 every transition is equally likely, and a slot without one is never drawn', () => {
+  const replay = uniformReplay()
+  assertClose(shares(replay), [333, 0, 333, 333, 0, 0, 0, 0], 30, 0)
+  assert.deepEqual(shares(replay).map(Math.sign), [1, 0, 1, 1, 0, 0, 0, 0])
+  for (const value of [5, 6, 7, 8, 9, 10]) push(replay, value)
+  assert.deepEqual(shares(replay), [0, 0, 0, 1_000, 0, 0, 0, 0])
+  push(replay, 11)
+  assert.equal(replay.ready, false)
+  assert.throws(() => shares(replay), { code: 'replay_empty' })
+})
+
+test('with alpha 0 the saved state is that of a sum tree of equal priorities, as in earlier checkpoints', () => {
+  const saved = (replay: PrioritisedReplay) => saveFields((fields) => replay.state(fields))
+  const ofTree = saved(uniformReplay(1))
+  assert.deepEqual(saved(uniformReplay()), ofTree)
+  const restored = replayOf({ alpha: 0 })
+  restoreFields(ofTree, (fields) => restored.state(fields))
+  assert.deepEqual(shares(restored), shares(uniformReplay()))
 })

@@ -18,6 +18,7 @@ import type { TransitionSink } from './n-step.ts'
 import { errorOf, importanceWeights, priorityOf } from './priorities.ts'
 import { requireReplayFits } from './size.ts'
 import { SumTree } from './sum-tree.ts'
+import { UniformSlots } from './uniform-slots.ts'
 
 export interface ReplayOptions {
   /** Observations held. */
@@ -82,7 +83,7 @@ export class PrioritisedReplay implements TransitionSink {
   readonly #rewards: Float32Array
   readonly #discounts: Float32Array
   readonly #next: Int32Array
-  readonly #tree: SumTree
+  readonly #priorities: SumTree | UniformSlots
   /** Priorities of the batch: as drawn, or anew. */
   #drawn = new Float64Array(0)
   #pushed = 0
@@ -101,7 +102,7 @@ export class PrioritisedReplay implements TransitionSink {
     this.#rewards = new Float32Array(words())
     this.#discounts = new Float32Array(words())
     this.#next = new Int32Array(words())
-    this.#tree = new SumTree(capacity)
+    this.#priorities = options.alpha === 0 ? new UniformSlots(capacity) : new SumTree(capacity)
   }
 
   /** Observations held. */
@@ -116,7 +117,7 @@ export class PrioritisedReplay implements TransitionSink {
 
   /** Whether there is a transition to draw. */
   get ready(): boolean {
-    return this.#tree.total > 0
+    return this.#priorities.total > 0
   }
 
   /**
@@ -129,7 +130,7 @@ export class PrioritisedReplay implements TransitionSink {
     const stored = this.#observations
     const to = slot * width
     const from = row * width
-    this.#tree.set(slot, 0)
+    this.#priorities.set(slot, 0)
     for (let k = 0; k < width; k++) stored[to + k] = observations[from + k]!
     if (this.#options.bytes) this.#requireExact(observations, from, to)
     if (this.#masks !== null) this.#storeMask(this.#masks, slot, masks, row)
@@ -152,17 +153,21 @@ export class PrioritisedReplay implements TransitionSink {
     this.#rewards[slot] = reward
     this.#discounts[slot] = discount
     this.#next[slot] = nextSlot
-    this.#tree.set(slot, this.#priority(tdError))
+    this.#priorities.set(slot, this.#priority(tdError))
   }
 
   /** Fills `batch` with transitions drawn by priority, one from each of n equal parts of the total. Throws `replay_empty`. */
   sample(random: Random, beta: number, batch: ReplayBatch<Actions>): void {
     const { slots, weights } = batch
     const n = slots.length
-    if (this.#drawn.length !== n) this.#drawn = new Float64Array(n)
-    this.#tree.sample(random, slots)
+    this.#priorities.sample(random, slots, this.size)
     this.copy(batch)
-    for (let i = 0; i < n; i++) this.#drawn[i] = this.#tree.get(slots[i]!)
+    if (this.#options.alpha === 0) {
+      weights.fill(1)
+      return
+    }
+    if (this.#drawn.length !== n) this.#drawn = new Float64Array(n)
+    for (let i = 0; i < n; i++) this.#drawn[i] = this.#priorities.get(slots[i]!)
     importanceWeights(this.#drawn, beta, weights)
   }
 
@@ -188,7 +193,7 @@ export class PrioritisedReplay implements TransitionSink {
     let found = 0
     for (let number = Math.max(from, this.#pushed - this.capacity); number < to; number++) {
       const slot = number % this.capacity
-      const priority = this.#tree.get(slot)
+      const priority = this.#priorities.get(slot)
       if (priority === 0 || (found === most && priority <= priorities[most - 1]!)) continue
       let place = found < most ? found++ : most - 1
       for (; place > 0 && priorities[place - 1]! < priority; place--) {
@@ -203,7 +208,7 @@ export class PrioritisedReplay implements TransitionSink {
 
   /** Size of the error behind the priority of the transition in `slot`; 0 where priorities are all equal. */
   tdError(slot: number): number {
-    return errorOf(this.#tree.get(slot), this.#options.alpha)
+    return errorOf(this.#priorities.get(slot), this.#options.alpha)
   }
 
   /** Gives the transitions in `slots`, just drawn, the priorities of their new errors; both [n]. */
@@ -211,7 +216,7 @@ export class PrioritisedReplay implements TransitionSink {
     requireLength('tdErrors', tdErrors, slots.length)
     if (this.#drawn.length !== slots.length) this.#drawn = new Float64Array(slots.length)
     for (let i = 0; i < slots.length; i++) this.#drawn[i] = this.#priority(tdErrors[i]!)
-    this.#tree.setAll(slots, this.#drawn)
+    this.#priorities.setAll(slots, this.#drawn)
   }
 
   /** Mean over `slots` of the number of observations pushed since. */
@@ -228,7 +233,7 @@ export class PrioritisedReplay implements TransitionSink {
     fields.array('rewards', this.#rewards)
     fields.array('discounts', this.#discounts)
     fields.array('next', this.#next)
-    this.#tree.state(fields)
+    this.#priorities.state(fields)
     fields.numbers(
       'counters',
       () => [this.#pushed, this.refused],
@@ -246,8 +251,8 @@ export class PrioritisedReplay implements TransitionSink {
   #priority(tdError: number): number {
     const priority = priorityOf(tdError, this.#options.alpha)
     if (priority <= MAX_PRIORITY_RATIO) return priority
-    const most = MAX_PRIORITY_RATIO * Math.max(1, this.#tree.total / this.size)
-    return Math.min(Number.isFinite(priority) ? priority : this.#tree.largest, most)
+    const most = MAX_PRIORITY_RATIO * Math.max(1, this.#priorities.total / this.size)
+    return Math.min(Number.isFinite(priority) ? priority : this.#priorities.largest, most)
   }
 
   #read(slot: number, into: Float32Array, row: number): void {

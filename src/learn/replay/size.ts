@@ -11,14 +11,19 @@ interface ReplaySize {
   readonly actionWidth?: number
 }
 
-/** Bytes that a sum tree of this capacity takes. */
-export function sumTreeBytes(capacity: number): number {
+/** Leaves of a sum tree of this capacity: the next power of two. */
+export function leavesFor(capacity: number): number {
   let leaves = 1
   while (leaves < capacity) leaves *= 2
-  return 2 * leaves * Float64Array.BYTES_PER_ELEMENT
+  return leaves
 }
 
-/** Bytes that a replay buffer takes. */
+/** Bytes that a sum tree of this capacity takes. */
+export function sumTreeBytes(capacity: number): number {
+  return 2 * leavesFor(capacity) * Float64Array.BYTES_PER_ELEMENT
+}
+
+/** Bytes that a replay buffer takes at most: a uniform one has a byte for each slot in the place of the sum tree. */
 export function replayBytes({ capacity, observationSize, bytes, maskSize = 0, actionWidth = 0 }: ReplaySize): number {
   // Reward, discount, next slot, and each number of an action: 4 bytes.
   const words = 3 + Math.max(actionWidth, 1)
