@@ -16,9 +16,9 @@ import { loadKernels } from '../../src/engines/wasm/kernels/load.ts'
 import { createMemory } from '../../src/engines/wasm/kernels/memory.ts'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
 import { numberOf } from '../usage.ts'
-import { prepare } from './engine/ours.ts'
+import { prepare, stretch } from './engine/ours.ts'
 import { operations, requiredRatios, type Task, tasks, titleOf } from './engine/tasks.ts'
-import { type PythonProgram, startPython } from './python/program.ts'
+import { ask, type PythonProgram, startPython } from './python/program.ts'
 
 /** A run of a task longer than this is not worth repeating: the contestant sits the task out. */
 const LONGEST_RUN_MS = 1500
@@ -143,14 +143,6 @@ function ours(engine: Engine): Contestant {
   }
 }
 
-/** Processor time, not time on the wall: what others do on the machine then only disturbs caches. */
-function stretch(run: () => void, count: number): number {
-  const start = process.cpuUsage()
-  for (let i = 0; i < count; i++) run()
-  const { user, system } = process.cpuUsage(start)
-  return (user + system) / count
-}
-
 /** PyTorch in a child process; each of its variants is measured, and the best of a round counts. */
 class Torch implements Contestant {
   readonly name = 'torch'
@@ -167,23 +159,17 @@ class Torch implements Contestant {
   }
 
   async enter(task: Task, milliseconds: number): Promise<Measure> {
-    let { variants } = (await this.#ask(task)) as { variants: string[] }
+    let { variants } = (await ask(this.#program, task)) as { variants: string[] }
     return async () => {
       const times: { readonly variant: string; readonly microseconds: number }[] = []
       for (const variant of variants) {
-        const { microseconds } = (await this.#ask({ ...task, variant, milliseconds })) as { microseconds: number }
+        const { microseconds } = (await ask(this.#program, { ...task, variant, milliseconds })) as { microseconds: number }
         times.push({ variant, microseconds })
       }
       times.sort((a, b) => a.microseconds - b.microseconds)
       variants = times.slice(0, VARIANTS_KEPT).map(({ variant }) => variant)
       return times[0]!.microseconds
     }
-  }
-
-  async #ask(question: object): Promise<unknown> {
-    this.#program.child.stdin.write(`${JSON.stringify(question)}\n`)
-    const { value } = await this.#program.lines.next()
-    return JSON.parse(value)
   }
 
   close(): void {

@@ -132,7 +132,7 @@ async function makeEvaluator({
   return new Evaluator(environment, network, await createEngine(engine, { deterministic }))
 }
 
-function replicaOf(learner: LearnerCore) {
+export function replicaOf(learner: LearnerCore) {
   const parameters = new Float32Array(learner.description.parameterCount)
   learner.snapshot({ parameters, target: null })
   return { parameters, normalisers: learner.normalisers().all }

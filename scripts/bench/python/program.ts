@@ -29,3 +29,12 @@ export async function startPython(
   const first = await lines.next()
   return first.done === true ? null : { child, lines, first: first.value }
 }
+
+/** One line of JSON there, and one back. */
+export async function ask({ child, lines }: PythonProgram, question: object): Promise<unknown> {
+  child.stdin.write(`${JSON.stringify(question)}\n`)
+  const { value, done } = await lines.next()
+  if (done === true)
+    throw new Error(`Python exited without an answer; to see why, run ${child.spawnargs.join(' ')} and enter ${JSON.stringify(question)}`)
+  return JSON.parse(value)
+}

@@ -2,26 +2,43 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { evaluatorFor } from '../../../src/learn/evaluate/replica-evaluation.ts'
 import { createLearner } from '../../../src/learn/learner.ts'
 import type { LearnerSettings } from '../../../src/ports/learner.ts'
-import { type TrainPlan, train } from '../learn/train.ts'
+import { replicaOf, type TrainPlan, train } from '../learn/train.ts'
 import type { Cost } from './python.ts'
 
 /** In a second, in /proc: the same on every Linux. */
 const CLOCK_TICKS = 100
 
-export type Plan =
-  | { readonly kind: 'train'; readonly plan: TrainPlan }
-  /** `steps` steps after the first `from`. */
-  | { readonly kind: 'speed'; readonly settings: LearnerSettings; readonly from: number; readonly steps: number }
+/** Episodes behind the return of a timed run. */
+export const EPISODES = 100
+
+/** `steps` steps after the first `from`. */
+export interface SpeedPlan {
+  readonly kind: 'speed'
+  readonly settings: LearnerSettings
+  readonly from: number
+  readonly steps: number
+  /** Steps, among those that are timed, whose policy is evaluated afterwards with sampled actions; absent: none is. */
+  readonly evaluateAt?: number
+}
+
+export type Plan = { readonly kind: 'train'; readonly plan: TrainPlan } | SpeedPlan
+
+/** A cost, and for a `SpeedPlan` what was done for it. */
+export interface Work extends Cost {
+  readonly updates?: number
+  readonly returnMean?: number
+}
 
 /** Runs `plan` in a child process; null where training never sustained the threshold. */
-export async function runInChild(plan: Plan): Promise<Cost | null> {
+export async function runInChild(plan: Plan): Promise<Work | null> {
   const child: ChildProcess = fork(process.argv[1]!, ['vs-sb3', '--child'])
   const exit = once(child, 'exit')
-  let result: Cost | null | undefined
+  let result: Work | null | undefined
   child.once('message', (message) => {
-    result = message as Cost | null
+    result = message as Work | null
   })
   child.send(plan)
   const [code] = await exit
@@ -32,20 +49,30 @@ export async function runInChild(plan: Plan): Promise<Cost | null> {
 /** The child's side: one plan comes, one result goes. */
 export async function serveOne(): Promise<void> {
   const [plan] = (await once(process, 'message')) as [Plan]
-  const result = plan.kind === 'train' ? (await train(plan.plan)).sustained : await speed(plan.settings, plan.from, plan.steps)
+  const result = plan.kind === 'train' ? (await train(plan.plan)).sustained : await speed(plan)
   process.send!(result, () => process.disconnect())
 }
 
-async function speed(settings: LearnerSettings, from: number, steps: number): Promise<Cost> {
+async function speed({ settings, from, steps, evaluateAt }: SpeedPlan): Promise<Work> {
   const learner = await createLearner(settings)
-  while (learner.steps < from) learner.update()
-  const first = learner.steps
+  const learnUntil = (end: number): void => {
+    while (learner.steps < end) learner.update()
+  }
+  learnUntil(from)
+  const [first, updates] = [learner.steps, learner.updates]
   const cpu = cpuSeconds()
   const beginMs = performance.now()
-  while (learner.steps < first + steps) learner.update()
-  const cost = { steps: learner.steps - first, cpuSeconds: cpuSeconds() - cpu, seconds: (performance.now() - beginMs) / 1000 }
+  learnUntil(evaluateAt ?? 0)
+  const replica = evaluateAt === undefined ? null : replicaOf(learner)
+  learnUntil(first + steps)
+  const cost = { cpuSeconds: cpuSeconds() - cpu, seconds: (performance.now() - beginMs) / 1000 }
+  const work = { steps: learner.steps - first, updates: learner.updates - updates, ...cost }
   learner.dispose()
-  return cost
+  if (replica === null) return work
+  const evaluator = await evaluatorFor(settings)
+  const { mean } = evaluator.evaluate(replica, { episodes: EPISODES, deterministic: false, seed: 0 })
+  evaluator.dispose()
+  return { ...work, returnMean: mean }
 }
 
 /** Of this process and, where /proc tells, of its children, which step environments of Python. */
