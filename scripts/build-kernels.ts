@@ -11,9 +11,12 @@ import { isFrom, sourcesDigest, withSources } from '../src/engines/wasm/kernels/
 const root = join(import.meta.dirname, '..')
 const folder = join(root, 'src/engines/wasm/kernels')
 
+/** A second entry file, for the one build that workspaces run. */
+const MATHS = 'src/engines/wasm/kernels/assembly/maths/index.ts'
+
 const builds = [
   { file: 'kernels-relaxed.wasm', flags: ['--enable', 'relaxed-simd', '--use', 'RELAXED=1', '--use', 'WIDE=0'] },
-  { file: 'kernels-deterministic.wasm', flags: ['--use', 'RELAXED=0', '--use', 'WIDE=0'] },
+  { file: 'kernels-deterministic.wasm', flags: [MATHS, '--use', 'RELAXED=0', '--use', 'WIDE=0'] },
   { file: 'kernels-wide.wasm', flags: ['--use', 'RELAXED=0', '--use', 'WIDE=1'] },
 ]
 

@@ -44,10 +44,11 @@ export class SeededRandom {
 
   /** Uniform integer in [0, n), n <= 2^32, without bias (rejection). */
   below(n: number): number {
-    const limit = 4_294_967_296 - (4_294_967_296 % n)
     for (;;) {
       const word = this.uint32()
-      if (word < limit) return word % n
+      const rest = word % n
+      // Only whole runs of n words count.
+      if (word - rest + n <= 4_294_967_296) return rest
     }
   }
 

@@ -6,7 +6,7 @@ import {
   gaussianEntropy,
   gaussianGradient,
   gaussianLogProbs,
-} from '../../src/learn/maths/distributions.ts'
+} from '../../src/learn/maths/log-probs.ts'
 import {
   clippedSurrogateLoss,
   clippedValueLoss,

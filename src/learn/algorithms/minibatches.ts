@@ -31,6 +31,8 @@ export interface Samples {
 /** Floats of an observation from which on a call that copies them is faster than a loop. */
 const LONG_ROW = 64
 
+const COLUMNS = ['observations', 'actions', 'masks', 'absent', 'logProbs', 'values', 'advantages', 'returns'] as const
+
 export class Minibatches {
   /** Minibatches of one epoch. */
   readonly count: number
@@ -41,6 +43,8 @@ export class Minibatches {
   readonly #steps: number
   /** Numbers of samples, or of environments, in the order of this epoch. */
   readonly #order: Uint32Array
+  /** For each row of the last minibatch, which sample it is. */
+  readonly #from: Uint32Array
   readonly #whole: Samples
   readonly #rest: Samples
 
@@ -56,6 +60,7 @@ export class Minibatches {
     this.#size = Math.max(1, Math.min(Math.floor(size / this.#steps), sequences))
     this.count = Math.ceil(sequences / this.#size)
     this.#order = Uint32Array.from({ length: sequences }, (_, i) => i)
+    this.#from = new Uint32Array(this.#size * this.#steps)
     this.#whole = room(source, this.#size, this.#steps, inputs)
     const rest = sequences % this.#size
     if (rest === 0) this.#rest = this.#whole
@@ -90,34 +95,30 @@ export class Minibatches {
     const into = index === this.count - 1 ? this.#rest : this.#whole
     const source = this.#source
     const rows = into.logProbs.length
-    const all = source.logProbs.length
-    const width = source.observations.length / all
-    const actionWidth = source.actions.length / all
-    const flags = (source.masks?.length ?? 0) / all
     const first = index * this.#size
     const sequences = rows / this.#steps
-    for (let row = 0; row < rows; row++) {
-      const step = Math.floor(row / sequences)
-      const from = step * this.#order.length + this.#order[first + row - step * sequences]!
-      if (width >= LONG_ROW) into.observations.set(source.observations.subarray(from * width, (from + 1) * width), row * width)
-      else for (let i = 0; i < width; i++) into.observations[row * width + i] = source.observations[from * width + i]!
-      for (let i = 0; i < actionWidth; i++) into.actions[row * actionWidth + i] = source.actions[from * actionWidth + i]!
-      for (let i = 0; i < flags; i++) into.masks![row * flags + i] = source.masks![from * flags + i]!
-      if (into.absent) into.absent[row] = source.absent![from]!
-      into.logProbs[row] = source.logProbs[from]!
-      into.values[row] = source.values[from]!
-      into.advantages[row] = source.advantages[from]!
-      into.returns[row] = source.returns[from]!
-      if (into.memory !== null) into.memory.begins[row] = source.memory!.begins[from]!
-    }
+    const order = this.#order
+    const from = this.#from
+    for (let row = 0, step = 0; row < rows; step += order.length) for (let i = 0; i < sequences; i++) from[row++] = step + order[first + i]!
+    for (const name of COLUMNS) gather(source[name], from, rows, into[name])
     if (into.memory !== null) {
-      const units = into.memory.states.length / sequences
-      for (let i = 0; i < into.memory.states.length; i++) {
-        into.memory.states[i] = source.memory!.states[this.#order[first + Math.floor(i / units)]! * units + (i % units)]!
-      }
+      gather(source.memory!.begins, from, rows, into.memory.begins)
+      // The rows of the first step are numbered as their environments.
+      gather(source.memory!.states, from, sequences, into.memory.states)
     }
     return into
   }
+}
+
+type Column = Actions | Uint8Array | null | undefined
+
+/** Fills `into`, of `rows` rows, with those rows of `source` that `from` names. */
+function gather(source: Column, from: Uint32Array, rows: number, into: Column): void {
+  if (!source || !into) return
+  const width = (into.length / rows) | 0
+  if (width >= LONG_ROW) {
+    for (let row = 0; row < rows; row++) into.set(source.subarray(from[row]! * width, (from[row]! + 1) * width), row * width)
+  } else for (let i = 0; i < width; i++) for (let row = 0; row < rows; row++) into[row * width + i] = source[from[row]! * width + i]!
 }
 
 /** Arrays for `sequences` times `steps` samples like those of `source`. */

@@ -31,7 +31,7 @@ export interface RolloutSource {
   readonly absent: Uint8Array | null
   /** Values of the observations under the parameters of now [rows] */
   readonly values: Float32Array
-  /** Log-probabilities of the actions under the policies that took them [rows]; null: this peer's current one did, and nobody computed them yet. */
+  /** Log-probabilities of the actions under the policies that took them [rows]; null: this peer's current one did, and they were not asked for. */
   readonly logProbs: Float32Array | null
   /** Null: the network has none. */
   readonly memory: RolloutMemory | null
@@ -59,6 +59,8 @@ export interface RolloutOptions {
   readonly gamma: number
   /** Row i of the environments is seeded with `seed` + i. */
   readonly seed: number
+  /** Whether `logProbs` are recorded, as they always are with a recurrent layer. */
+  readonly scores?: boolean
 }
 
 export class Rollout implements RolloutSource {
@@ -69,7 +71,6 @@ export class Rollout implements RolloutSource {
   readonly masks: Uint8Array | null
   readonly absent: Uint8Array | null
   readonly values: Float32Array
-  /** Null without a recurrent layer: then they can be computed later, for any rows together. */
   readonly logProbs: Float32Array | null
   readonly memory: RolloutMemory | null
   readonly othersSteps = 0
@@ -84,9 +85,10 @@ export class Rollout implements RolloutSource {
     const { rewards, truncated, values, nextValues } = experience
     const rows = rewards.length
     const recurrent = network.spec.memory !== undefined
+    const scores = recurrent || options.scores === true
     this.#options = options
     this.#experience = experience
-    this.#collector = before === null ? new Collector(options, (acting) => valuingPolicy(acting, policy, recurrent)) : before.#collector
+    this.#collector = before === null ? new Collector(options, (acting) => valuingPolicy(acting, policy, scores)) : before.#collector
     this.trajectory = {
       steps: length,
       environments: environment.count,
@@ -102,7 +104,7 @@ export class Rollout implements RolloutSource {
     this.masks = experience.masks
     this.absent = experience.absent
     this.values = values
-    this.logProbs = recurrent ? experience.logProbs : null
+    this.logProbs = scores ? experience.logProbs : null
     this.memory = recurrent ? { steps: length, states: experience.memory, begins: new Uint8Array(rows) } : null
   }
 

@@ -1,9 +1,9 @@
 /**
  * Losses of actor-critic algorithms as pure functions over a batch of n samples. Each returns a mean over the batch and writes its derivative
- * by the policy's log-probabilities or by the values into an array of the caller; `distributions` carries those on to the network's outputs.
- * A wrong length throws GrapevineError `shape`. Nothing is allocated.
+ * by the policy's log-probabilities or by the values into an array of the caller; log-probs.ts carries those on to the network's outputs.
+ * A wrong length throws GrapevineError `shape`.
  */
-import { exp } from '../../util/maths.ts'
+import { workspace } from '../../engines/wasm/kernels/workspace.ts'
 import { requireLength } from './shapes.ts'
 
 /**
@@ -25,17 +25,7 @@ export function policyGradientLoss(logProbs: Float32Array, advantages: Float32Ar
 
 /** Mean squared error mean((R - v)^2); targets are constants. Writes coefficient * dL/dv [n]. All arrays [n]. */
 export function valueLoss(values: Float32Array, returns: Float32Array, coefficient: number, dValues: Float32Array): number {
-  const n = values.length
-  requireLength('returns', returns, n)
-  requireLength('dValues', dValues, n)
-  const scale = (2 * coefficient) / n
-  let sum = 0
-  for (let i = 0; i < n; i++) {
-    const error = values[i]! - returns[i]!
-    sum += error * error
-    dValues[i] = scale * error
-  }
-  return sum / n
+  return squaredError(values, null, returns, 0, coefficient, dValues)
 }
 
 /** What `clippedSurrogateLoss` found; one object, reused. */
@@ -46,6 +36,9 @@ export interface SurrogateStatistics {
   /** Fraction of samples whose ratio left [1 - epsilon, 1 + epsilon]. */
   clipFraction: number
 }
+
+/** Where the kernel's approximate KL and clip fraction are read. */
+const means = new Float32Array(2)
 
 /**
  * PPO's clipped surrogate mean(max(-A ratio, -A clip(ratio, 1 - epsilon, 1 + epsilon))) with ratio = exp(logProbs - oldLogProbs).
@@ -63,23 +56,14 @@ export function clippedSurrogateLoss(
   requireLength('oldLogProbs', oldLogProbs, n)
   requireLength('advantages', advantages, n)
   requireLength('dLogProbs', dLogProbs, n)
-  let loss = 0
-  let kl = 0
-  let outside = 0
-  for (let i = 0; i < n; i++) {
-    const logRatio = logProbs[i]! - oldLogProbs[i]!
-    const ratio = exp(logRatio)
-    const advantage = advantages[i]!
-    const plain = -advantage * ratio
-    const clipped = -advantage * Math.min(Math.max(ratio, 1 - epsilon), 1 + epsilon)
-    loss += Math.max(plain, clipped)
-    dLogProbs[i] = plain >= clipped ? plain / n : 0
-    kl += ratio - 1 - logRatio
-    if (Math.abs(ratio - 1) > epsilon) outside++
-  }
-  statistics.loss = loss / n
-  statistics.approximateKl = kl / n
-  statistics.clipFraction = outside / n
+  const space = workspace()
+  const at = space.put(logProbs)
+  const meansAt = space.room(means.length)
+  statistics.loss = space.kernels.clippedSurrogate(at, space.put(oldLogProbs), space.put(advantages), epsilon, meansAt, n)
+  space.take(at, dLogProbs)
+  space.take(meansAt, means)
+  statistics.approximateKl = means[0]!
+  statistics.clipFraction = means[1]!
 }
 
 /**
@@ -94,25 +78,25 @@ export function clippedValueLoss(
   coefficient: number,
   dValues: Float32Array,
 ): number {
+  requireLength('oldValues', oldValues, values.length)
+  return squaredError(values, oldValues, returns, epsilon, coefficient, dValues)
+}
+
+function squaredError(
+  values: Float32Array,
+  oldValues: Float32Array | null,
+  returns: Float32Array,
+  epsilon: number,
+  coefficient: number,
+  dValues: Float32Array,
+): number {
   const n = values.length
-  requireLength('oldValues', oldValues, n)
   requireLength('returns', returns, n)
   requireLength('dValues', dValues, n)
-  const scale = (2 * coefficient) / n
-  let sum = 0
-  for (let i = 0; i < n; i++) {
-    const old = oldValues[i]!
-    const moved = values[i]! - old
-    const error = values[i]! - returns[i]!
-    const clippedError = old + Math.min(Math.max(moved, -epsilon), epsilon) - returns[i]!
-    if (error * error >= clippedError * clippedError) {
-      sum += error * error
-      dValues[i] = scale * error
-    } else {
-      sum += clippedError * clippedError
-      // The clipped branch is the larger and constant in v: outside the range nothing pulls.
-      dValues[i] = 0
-    }
-  }
-  return sum / n
+  const space = workspace()
+  const at = space.put(values)
+  const oldAt = oldValues === null ? 0 : space.put(oldValues)
+  const loss = space.kernels.valueLoss(at, oldAt, space.put(returns), epsilon, (2 * coefficient) / n, n)
+  space.take(at, dValues)
+  return loss
 }

@@ -4,6 +4,7 @@
  * final observation (`nextValues`), and cut the trace: nothing of the next episode flows into them.
  * A wrong length throws GrapevineError `shape`. Sums run in double precision; results are stored as float32.
  */
+import { workspace } from '../../engines/wasm/kernels/workspace.ts'
 import { requireLength } from './shapes.ts'
 
 /** Experience in time: T steps of B environments. */
@@ -121,18 +122,11 @@ export function discountsOf(terminated: Uint8Array, gamma: number, discounts: Fl
 
 /** Scales `values` in place to mean 0 and standard deviation 1 (N - 1, as PyTorch; + 1e-8). Fewer than two values are left as they are. */
 export function standardise(values: Float32Array): void {
-  const n = values.length
-  if (n < 2) return
-  let sum = 0
-  for (let i = 0; i < n; i++) sum += values[i]!
-  const mean = sum / n
-  let squares = 0
-  for (let i = 0; i < n; i++) {
-    const difference = values[i]! - mean
-    squares += difference * difference
-  }
-  const scale = 1 / (Math.sqrt(squares / (n - 1)) + 1e-8)
-  for (let i = 0; i < n; i++) values[i] = (values[i]! - mean) * scale
+  if (values.length < 2) return
+  const space = workspace()
+  const at = space.put(values)
+  space.kernels.standardise(at, values.length)
+  space.take(at, values)
 }
 
 /** 1 - Var(returns - values) / Var(returns): 1 is a perfect critic, 0 no better than a constant; NaN when the returns do not vary. */

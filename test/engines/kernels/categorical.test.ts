@@ -1,8 +1,7 @@
-/** The kernels' categorical head against the plain functions. */
+/** The kernels' categorical head against its definition in double precision. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import * as kernels from '../../../src/engines/wasm/kernels/categorical.ts'
-import * as plain from '../../../src/learn/maths/distributions.ts'
+import * as kernels from '../../../src/learn/maths/log-probs.ts'
 import { seededRandom } from '../../../src/util/random.ts'
 
 interface Result {
@@ -12,7 +11,27 @@ interface Result {
   readonly dLogits: Float32Array
 }
 
-function run(maths: typeof kernels | typeof plain, logits: Float32Array, classes: number, dEntropy: number): Result {
+const plain: Pick<typeof kernels, 'categoricalLogProbs' | 'categoricalGradient'> = {
+  categoricalLogProbs(logits, classes, actions, logPolicy, logProbs, entropies) {
+    for (const [i, action] of actions.entries()) {
+      const row = [...logits.subarray(i * classes, (i + 1) * classes)]
+      const logSum = Math.log(row.reduce((sum, logit) => sum + Math.exp(logit), 0))
+      const logs = row.map((logit) => logit - logSum)
+      logPolicy.set(logs, i * classes)
+      logProbs[i] = logs[action]!
+      entropies[i] = logs.reduce((sum, log) => (log === -Infinity ? sum : sum - Math.exp(log) * log), 0)
+    }
+  },
+  categoricalGradient(logPolicy, classes, actions, entropies, dLogProbs, dEntropy, dLogits) {
+    for (const [at, log] of logPolicy.entries()) {
+      const i = Math.floor(at / classes)
+      const byEntropy = log === -Infinity ? 0 : -Math.exp(log) * (log + entropies[i]!)
+      dLogits[at] = dLogProbs[i]! * (Number(at % classes === actions[i]) - Math.exp(log)) + dEntropy * byEntropy
+    }
+  },
+}
+
+function run(maths: typeof plain, logits: Float32Array, classes: number, dEntropy: number): Result {
   const n = logits.length / classes
   const random = seededRandom('categorical', n)
   const actions = Int32Array.from({ length: n }, () => random.below(classes))
@@ -81,7 +100,7 @@ test('refuses arrays of wrong lengths', () => {
   const f = (length: number) => new Float32Array(length)
   assert.throws(() => kernels.categoricalLogProbs(f(5), 2, new Int32Array(3), f(6), f(3), f(3)), {
     code: 'shape',
-    message: 'An array of 5 elements was given where 6 are needed.',
+    message: "The array 'logits' has 5 elements where 6 are needed.",
   })
   assert.throws(() => kernels.categoricalGradient(f(6), 2, new Int32Array(3), f(3), f(3), 0, f(5)), { code: 'shape' })
 })

@@ -37,7 +37,7 @@ export class Heap {
       return reused
     }
     const address = RESERVED_BYTES + Atomics.add(this.#words, USED_LINES, lines) * BLOCK_ALIGNMENT
-    this.#reach(address + lines * BLOCK_ALIGNMENT)
+    this.reach(address + lines * BLOCK_ALIGNMENT)
     this.#sizes.set(address, lines)
     return address
   }
@@ -56,7 +56,8 @@ export class Heap {
     return new Float32Array(this.memory.buffer, address, length)
   }
 
-  #reach(end: number): void {
+  /** Grows the memory to `end` bytes at least. */
+  reach(end: number): void {
     const missing = Math.ceil((end - this.memory.buffer.byteLength) / PAGE_BYTES)
     if (missing <= 0) return
     const room = MEMORY_MAXIMUM_PAGES - this.memory.buffer.byteLength / PAGE_BYTES

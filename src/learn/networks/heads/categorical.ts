@@ -1,14 +1,12 @@
 /** One of several choices, from the output `logits`. */
-import * as kernels from '../../../engines/wasm/kernels/categorical.ts'
 import type { Random } from '../../../ports/random.ts'
-import * as plain from '../../maths/distributions.ts'
 import { likeliestCategorical, sampleCategorical } from '../../maths/distributions.ts'
+import { categoricalGradient, categoricalLogProbs } from '../../maths/log-probs.ts'
 import { type Actions, type Outputs, type PolicyHead, prefix } from './head.ts'
 
 export class CategoricalHead implements PolicyHead {
   readonly samples = true
   readonly width = 1
-  readonly #maths: typeof kernels | typeof plain = kernels.hasCategoricalKernels() ? kernels : plain
   readonly #outputs: Outputs
   readonly #classes: number
   readonly #logPolicy: Float32Array
@@ -42,7 +40,7 @@ export class CategoricalHead implements PolicyHead {
     const logits = this.#outputs.output('logits')
     const logPolicy = prefix(this.#logPolicy, n * this.#classes)
     const entropies = prefix(this.#entropies, n)
-    this.#maths.categoricalLogProbs(logits, this.#classes, actions as Int32Array, logPolicy, logProbs, entropies)
+    categoricalLogProbs(logits, this.#classes, actions as Int32Array, logPolicy, logProbs, entropies)
     let sum = 0
     for (let i = 0; i < n; i++) sum += entropies[i]!
     return sum / n
@@ -53,7 +51,7 @@ export class CategoricalHead implements PolicyHead {
     const dLogits = this.#outputs.outputGradient('logits')
     const logPolicy = prefix(this.#logPolicy, n * this.#classes)
     const entropies = prefix(this.#entropies, n)
-    this.#maths.categoricalGradient(logPolicy, this.#classes, actions as Int32Array, entropies, dLogProbs, dEntropy, dLogits)
+    categoricalGradient(logPolicy, this.#classes, actions as Int32Array, entropies, dLogProbs, dEntropy, dLogits)
   }
 
   on(outputs: Outputs, maxRows: number): PolicyHead {

@@ -1,7 +1,7 @@
 /** Numbers between bounds: a diagonal Gaussian from the output `mean` and the vector `logStd`. */
 import type { Random } from '../../../ports/random.ts'
 import { exp } from '../../../util/maths.ts'
-import { gaussianEntropy, gaussianGradient, gaussianLogProbs, sampleGaussian } from '../../maths/distributions.ts'
+import { gaussianActions, gaussianEntropy, gaussianGradient, gaussianLogProbs } from '../../maths/log-probs.ts'
 import type { Actions, Outputs, PolicyHead } from './head.ts'
 
 export class GaussianHead implements PolicyHead {
@@ -24,7 +24,7 @@ export class GaussianHead implements PolicyHead {
   }
 
   sample(random: Random, actions: Actions): void {
-    sampleGaussian(this.#outputs.output('mean'), this.#outputs.output('logStd'), random, actions as Float32Array)
+    gaussianActions(this.#outputs.output('mean'), this.#outputs.output('logStd'), random, actions as Float32Array)
   }
 
   likeliest(actions: Actions): void {

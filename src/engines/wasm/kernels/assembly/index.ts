@@ -1,6 +1,5 @@
-/** What the module exports. */
+/** What every build exports. */
 export { allFinite, axpy, difference, dot, follow, largest, scale, squares } from './arrays'
-export { categorical, categoricalGradient } from './categorical'
 export { decodeF16, encodeF16 } from './codecs/f16'
 export { decodeInt8, encodeInt8 } from './codecs/int8'
 export { adam, rmsprop, sgd } from './optimisers'

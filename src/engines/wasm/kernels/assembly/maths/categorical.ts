@@ -4,8 +4,8 @@
  * 2 to 18 classes: one row after another takes 3 times as long; the lanes along each row 3 (2 classes) to 1.3 times (18), and their gradient 1.5 to 0.8.
  * An action that is no class counts as the last one, so that nothing outside the arrays is touched.
  */
-import { exp4, log4 } from './maths'
-import { madd, max4, splat, zero } from './simd'
+import { exp4, log4 } from '../maths'
+import { madd, max4, zero } from '../simd'
 
 /** Logits this far below the largest have probability 0; exp4 would give e^-87, and times minus infinity that is no number. */
 const FAR: f32 = -87
@@ -66,7 +66,7 @@ export function categorical(logits: usize, classes: i32, actions: usize, logPoli
 }
 
 /**
- * dL/d(logits) from dL/d(log-probability of the action taken) [rows] and the float at `dEntropy`, dL/d(entropy) of every row:
+ * dL/d(logits) from dL/d(log-probability of the action taken) [rows] and `dEntropy`, dL/d(entropy) of every row:
  * d(log p_a)/dz_j = [j = a] - p_j; dH/dz_j = -p_j (log p_j + H).
  */
 export function categoricalGradient(
@@ -75,13 +75,13 @@ export function categoricalGradient(
   actions: usize,
   entropies: usize,
   dLogProbs: usize,
-  dEntropy: usize,
+  dEntropy: f32,
   dLogits: usize,
   rows: i32,
 ): void {
   const width = <usize>classes << 2
   const last = rows - 1
-  const rate = splat(dEntropy)
+  const rate = f32x4.splat(dEntropy)
   const far = f32x4.splat(FAR)
   for (let i = 0; i < rows; i += 4) {
     const i1 = <usize>min(i + 1, last), i2 = <usize>min(i + 2, last), i3 = <usize>min(i + 3, last)

@@ -1,0 +1,119 @@
+/**
+ * Where the functions of learn/maths run their kernels: a memory of this thread, which arrays are copied into and out of. So they serve every engine,
+ * and, in the deterministic build, give the same bits on every machine. The copies of a minibatch take about a microsecond.
+ *
+ *   const space = workspace()
+ *   const at = space.put(values)
+ *   space.kernels.standardise(at, values.length)
+ *   space.take(at, values)
+ */
+import { GrapevineError } from '../../../util/errors.ts'
+import { RESERVED_BYTES } from './limits.ts'
+import { loadKernels } from './load.ts'
+import { createMemory, Heap } from './memory.ts'
+
+/** Those of assembly/maths. Arrays are addresses in bytes. */
+interface MathsKernels {
+  categorical(logits: number, classes: number, actions: number, logPolicy: number, logProbs: number, entropies: number, rows: number): void
+  categoricalGradient(
+    logPolicy: number,
+    classes: number,
+    actions: number,
+    entropies: number,
+    dLogProbs: number,
+    dEntropy: number,
+    dLogits: number,
+    rows: number,
+  ): void
+  gaussianActions(mean: number, logStd: number, actions: number, rows: number, width: number): void
+  gaussianLogProbs(mean: number, logStd: number, actions: number, logProbs: number, rows: number, width: number): void
+  gaussianGradient(mean: number, logStd: number, actions: number, dLogProbs: number, dEntropy: number, rows: number, width: number): void
+  clippedSurrogate(logProbs: number, oldLogProbs: number, advantages: number, epsilon: number, means: number, count: number): number
+  valueLoss(values: number, oldValues: number, returns: number, epsilon: number, scale: number, count: number): number
+  standardise(values: number, count: number): void
+  normals(words: number, count: number): void
+}
+
+/** Elements up to which a loop copies faster than a call of `set`. */
+const SHORT = 32
+
+export class Workspace {
+  readonly kernels: MathsKernels
+  readonly #heap = new Heap(createMemory())
+  /** All of the memory. */
+  #floats: Float32Array = new Float32Array(0)
+  #words: Int32Array = new Int32Array(0)
+  /** Index of the first float that is not in use. */
+  #end = 0
+
+  constructor() {
+    const kernels = loadKernels(this.#heap.memory, 'deterministic')
+    if (kernels === null) {
+      throw new GrapevineError('no_simd', 'local', 'This machine runs no WebAssembly SIMD; use Node 22 or newer on a 64-bit CPU.')
+    }
+    this.kernels = kernels.exports as unknown as MathsKernels
+  }
+
+  /** Gives up all addresses. */
+  clear(): this {
+    this.#end = RESERVED_BYTES / 4
+    return this
+  }
+
+  /** Address of room for `length` floats, which zeros follow up to a whole number of vectors of four. */
+  room(length: number): number {
+    const first = this.#end
+    const end = first + ((length + 3) & ~3)
+    if (end > this.#floats.length) this.#grow(end)
+    for (let i = first + length; i < end; i++) this.#floats[i] = 0
+    this.#end = end
+    return first * 4
+  }
+
+  /** Address of a copy of `values` in such room. */
+  put(values: Float32Array): number {
+    const address = this.room(values.length)
+    const floats = this.#floats
+    if (values.length > SHORT) floats.set(values, address >>> 2)
+    else for (let i = 0, at = address >>> 2; i < values.length; i++) floats[at + i] = values[i]!
+    return address
+  }
+
+  putIntegers(values: Int32Array): number {
+    const address = this.room(values.length)
+    this.#words.set(values, address >>> 2)
+    return address
+  }
+
+  /** Address of `length` standard normal numbers, each made of one word of `random`. */
+  noise(random: { uint32(): number }, length: number): number {
+    const address = this.room(length)
+    const words = this.#words
+    for (let i = 0, at = address >>> 2; i < length; i++) words[at + i] = random.uint32()
+    this.kernels.normals(address, length)
+    return address
+  }
+
+  /** Fills `into` with the floats from `address` on. */
+  take(address: number, into: Float32Array): void {
+    const floats = this.#floats
+    const at = address >>> 2
+    if (into.length > SHORT) into.set(floats.subarray(at, at + into.length))
+    else for (let i = 0; i < into.length; i++) into[i] = floats[at + i]!
+  }
+
+  #grow(floats: number): void {
+    this.#heap.reach(floats * 4)
+    const { buffer } = this.#heap.memory
+    this.#floats = new Float32Array(buffer)
+    this.#words = new Int32Array(buffer)
+  }
+}
+
+let shared: Workspace | null = null
+
+/** That of this thread, empty: addresses hold until the next call. Throws GrapevineError `no_simd` where the machine runs no kernels. */
+export function workspace(): Workspace {
+  shared ??= new Workspace()
+  return shared.clear()
+}
