@@ -11,7 +11,7 @@ import { isFrom, sourcesDigest, withSources } from '../src/engines/wasm/kernels/
 const root = join(import.meta.dirname, '..')
 const folder = join(root, 'src/engines/wasm/kernels')
 
-/** A second entry file, for the one build that workspaces run. */
+/** A second entry file, for what runs in the deterministic build alone: a tab then loads it once. */
 const MATHS = 'src/engines/wasm/kernels/assembly/maths/index.ts'
 
 const builds = [

@@ -46,9 +46,9 @@ export class SeededRandom {
   below(n: number): number {
     for (;;) {
       const word = this.uint32()
-      const rest = word % n
-      // Only whole runs of n words count.
-      if (word - rest + n <= 4_294_967_296) return rest
+      // Exact, and several times as fast as the remainder of doubles.
+      const first = Math.floor(word / n) * n
+      if (first + n <= 4_294_967_296) return word - first
     }
   }
 

@@ -1,8 +1,8 @@
 /**
  * The samples of one rollout, dealt out as shuffled minibatches: every epoch each sample comes once, the last minibatch holds what is left. Where the
  * network has a memory, a minibatch has all steps of some environments, since what is remembered comes from the steps before.
- * A minibatch's arrays are filled by `take` and overwritten by the next; nothing is allocated after construction. Its observations lie where the network
- * reads them, so a pass over others overwrites them, too.
+ * `shuffle` copies the samples into the epoch's order, a column at a time while that is in the cache, and minibatches are views of the copy. Only long
+ * observations are gathered by `take`, to where the network reads them, so a pass over others overwrites them.
  */
 import type { SeededRandom } from '../../util/random.ts'
 import type { RolloutMemory } from '../collect/rollout.ts'
@@ -28,7 +28,7 @@ export interface Samples {
   readonly memory: RolloutMemory | null
 }
 
-/** Floats of an observation from which on a call that copies them is faster than a loop. */
+/** Floats of an observation from which on a call that copies them is faster than a loop, and a second copy of all is not worth its memory. */
 const LONG_ROW = 64
 
 const COLUMNS = ['observations', 'actions', 'masks', 'absent', 'logProbs', 'values', 'advantages', 'returns'] as const
@@ -43,28 +43,35 @@ export class Minibatches {
   readonly #steps: number
   /** Numbers of samples, or of environments, in the order of this epoch. */
   readonly #order: Uint32Array
-  /** For each row of the last minibatch, which sample it is. */
+  /** The samples in that order, without long observations, and the row of `source` that each came from. */
+  readonly #dealt: Samples
   readonly #from: Uint32Array
-  readonly #whole: Samples
-  readonly #rest: Samples
+  readonly #batches: readonly Samples[]
 
   /**
    * Minibatches of `size` samples of `source`, of all of them where it has fewer; with a memory those of one environment at least.
    * `inputs`: room for the observations of one.
    */
   constructor(source: Samples, size: number, random: SeededRandom, inputs: Float32Array) {
-    this.#steps = source.memory?.steps ?? 1
-    const sequences = source.logProbs.length / this.#steps
+    const rows = source.logProbs.length
+    const steps = source.memory?.steps ?? 1
+    const sequences = rows / steps
+    const width = source.observations.length / rows
+    const isLong = width >= LONG_ROW
     this.#source = source
     this.#random = random
-    this.#size = Math.max(1, Math.min(Math.floor(size / this.#steps), sequences))
+    this.#steps = steps
+    this.#size = Math.max(1, Math.min(Math.floor(size / steps), sequences))
     this.count = Math.ceil(sequences / this.#size)
     this.#order = Uint32Array.from({ length: sequences }, (_, i) => i)
-    this.#from = new Uint32Array(this.#size * this.#steps)
-    this.#whole = room(source, this.#size, this.#steps, inputs)
-    const rest = sequences % this.#size
-    if (rest === 0) this.#rest = this.#whole
-    else this.#rest = source.memory === null ? rowsOf(this.#whole, 0, rest) : room(source, rest, this.#steps, inputs)
+    this.#from = new Uint32Array(rows)
+    this.#dealt = copyOf(isLong ? { ...source, observations: new Float32Array(0) } : source)
+    this.#batches = Array.from({ length: this.count }, (_, i) => {
+      const first = i * this.#size * steps
+      const end = Math.min(first + this.#size * steps, rows)
+      const batch = rowsOf(this.#dealt, first, end)
+      return isLong ? { ...batch, observations: inputs.subarray(0, (end - first) * width) } : batch
+    })
   }
 
   /** Forgets the orders so far: the next ones follow from `random` alone. */
@@ -73,7 +80,7 @@ export class Minibatches {
     for (let i = 0; i < this.#order.length; i++) this.#order[i] = i
   }
 
-  /** Begins an epoch: a new order of the samples. [Fisher and Yates 1938] */
+  /** Begins an epoch: a new order of the samples, as they are now. [Fisher and Yates 1938] */
   shuffle(): void {
     const order = this.#order
     for (let i = order.length - 1; i > 0; i--) {
@@ -82,6 +89,7 @@ export class Minibatches {
       order[i] = order[other]!
       order[other] = moved
     }
+    this.#deal()
   }
 
   state(fields: StateFields): void {
@@ -90,61 +98,57 @@ export class Minibatches {
     if (!fields.restoring || fields.has('order', this.#order.length)) fields.array('order', this.#order)
   }
 
-  /** Gathers minibatch `index` of the epoch, 0 <= index < count. */
+  /** Minibatch `index` of the epoch, 0 <= index < count. */
   take(index: number): Samples {
-    const into = index === this.count - 1 ? this.#rest : this.#whole
-    const source = this.#source
-    const rows = into.logProbs.length
-    const first = index * this.#size
-    const sequences = rows / this.#steps
-    const order = this.#order
-    const from = this.#from
-    for (let row = 0, step = 0; row < rows; step += order.length) for (let i = 0; i < sequences; i++) from[row++] = step + order[first + i]!
-    for (const name of COLUMNS) gather(source[name], from, rows, into[name])
-    if (into.memory !== null) {
-      gather(source.memory!.begins, from, rows, into.memory.begins)
-      // The rows of the first step are numbered as their environments.
-      gather(source.memory!.states, from, sequences, into.memory.states)
+    const batch = this.#batches[index]!
+    if (this.#dealt.observations.length > 0) return batch
+    const rows = batch.logProbs.length
+    const width = batch.observations.length / rows
+    const first = index * this.#size * this.#steps
+    for (let row = 0; row < rows; row++) {
+      const at = this.#from[first + row]! * width
+      batch.observations.set(this.#source.observations.subarray(at, at + width), row * width)
     }
-    return into
+    return batch
+  }
+
+  #deal(): void {
+    const [source, dealt, order, from] = [this.#source, this.#dealt, this.#order, this.#from]
+    if (dealt.memory === null) from.set(order)
+    else {
+      for (let first = 0, row = 0; first < order.length; first += this.#size) {
+        const sequences = order.subarray(first, first + this.#size)
+        for (let step = 0; step < this.#steps; step++) for (const sequence of sequences) from[row++] = step * order.length + sequence
+      }
+      gather(source.memory!.begins, from, dealt.memory.begins)
+      gather(source.memory!.states, order, dealt.memory.states)
+    }
+    for (const name of COLUMNS) if (dealt[name]) gather(source[name]!, from, dealt[name])
   }
 }
 
-type Column = Actions | Uint8Array | null | undefined
-
-/** Fills `into`, of `rows` rows, with those rows of `source` that `from` names. */
-function gather(source: Column, from: Uint32Array, rows: number, into: Column): void {
-  if (!source || !into) return
+/** Fills `into` with the rows of `source` that `from` names. */
+function gather(source: Actions | Uint8Array, from: Uint32Array, into: Actions | Uint8Array): void {
+  const rows = from.length
   const width = (into.length / rows) | 0
-  if (width >= LONG_ROW) {
-    for (let row = 0; row < rows; row++) into.set(source.subarray(from[row]! * width, (from[row]! + 1) * width), row * width)
-  } else for (let i = 0; i < width; i++) for (let row = 0; row < rows; row++) into[row * width + i] = source[from[row]! * width + i]!
+  if (width === 1) for (let row = 0; row < rows; row++) into[row] = source[from[row]!]!
+  else for (let row = 0, to = 0; row < rows; row++) for (let at = from[row]! * width, i = 0; i < width; i++) into[to++] = source[at++]!
 }
 
-/** Arrays for `sequences` times `steps` samples like those of `source`. */
-function room(source: Samples, sequences: number, steps: number, inputs: Float32Array): Samples {
-  const rows = sequences * steps
-  const of = (array: Float32Array) => new Float32Array((array.length / source.logProbs.length) * rows)
-  const actions = source.actions instanceof Int32Array ? new Int32Array(rows) : of(source.actions)
-  const { observations, masks, logProbs, values, advantages, returns, memory } = source
+function copyOf(samples: Samples): Samples {
+  const { memory } = samples
   return {
-    observations: inputs.subarray(0, (observations.length / source.logProbs.length) * rows),
-    actions,
-    masks: masks === null ? null : new Uint8Array((masks.length / source.logProbs.length) * rows),
-    absent: source.absent ? new Uint8Array(rows) : null,
-    logProbs: of(logProbs),
-    values: of(values),
-    advantages: of(advantages),
-    returns: of(returns),
-    memory: memory === null ? null : { steps, states: of(memory.states), begins: new Uint8Array(rows) },
+    ...samples,
+    ...Object.fromEntries(COLUMNS.map((name) => [name, samples[name]?.slice() ?? null])),
+    memory: memory && { steps: memory.steps, states: memory.states.slice(), begins: memory.begins.slice() },
   }
 }
 
-/** Views of the samples from row `first` to before row `end`, as of a network without a memory. */
+/** Views of the samples from row `first` to before row `end`. Those of a memory hold where these rows are whole sequences, as a minibatch's are. */
 export function rowsOf(samples: Samples, first: number, end: number): Samples {
   const all = samples.logProbs.length
-  const view = <T extends Actions | Uint8Array>(array: T) => array.subarray((array.length / all) * first, (array.length / all) * end) as T
-  const { observations, actions, masks, logProbs, values, advantages, returns } = samples
+  const view = <T extends Actions | Uint8Array>(array: T) => array.subarray((array.length * first) / all, (array.length * end) / all) as T
+  const { observations, actions, masks, logProbs, values, advantages, returns, memory } = samples
   return {
     observations: view(observations),
     actions: view(actions),
@@ -154,6 +158,6 @@ export function rowsOf(samples: Samples, first: number, end: number): Samples {
     values: view(values),
     advantages: view(advantages),
     returns: view(returns),
-    memory: null,
+    memory: memory && { steps: memory.steps, states: view(memory.states), begins: view(memory.begins) },
   }
 }

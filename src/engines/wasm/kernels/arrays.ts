@@ -7,6 +7,19 @@ import { type KernelExports, loadKernels } from './load.ts'
 import { createMemory, Heap } from './memory.ts'
 import { type ArrayMaths, plain, SUMMED, sameLength } from './plain.ts'
 
+/** With those that only the deterministic build has (assembly/maths/index.ts). */
+interface ArrayKernels extends KernelExports {
+  difference(x: number, y: number, count: number, weight: number): number
+  squares(x: number, count: number): number
+  scale(x: number, count: number, weight: number): void
+  allFinite(x: number, count: number): number
+  largest(x: number, count: number): number
+  encodeInt8(x: number, q: number, count: number, inverse: number): void
+  decodeInt8(q: number, x: number, count: number, scale: number): void
+  encodeF16(x: number, h: number, count: number): void
+  decodeF16(h: number, x: number, count: number): void
+}
+
 /** Elements that pass at a time: the three blocks of an operation stay in a first-level cache. */
 const BLOCK = SUMMED
 /** Arrays shorter than this are done in TypeScript: copying them would cost more. */
@@ -23,7 +36,7 @@ export function arrayMaths(): ArrayMaths {
 function create(): ArrayMaths {
   const memory = createMemory()
   const kernels = loadKernels(memory, 'deterministic')
-  return kernels === null ? plain : new KernelArrays(kernels.exports, new Heap(memory))
+  return kernels === null ? plain : new KernelArrays(kernels.exports as ArrayKernels, new Heap(memory))
 }
 
 /** A place for BLOCK elements in the memory, seen as every type that passes through it. */
@@ -43,12 +56,12 @@ class Block {
 }
 
 class KernelArrays implements ArrayMaths {
-  readonly #kernels: KernelExports
+  readonly #kernels: ArrayKernels
   readonly #a: Block
   readonly #b: Block
   readonly #coefficient: Block
 
-  constructor(kernels: KernelExports, heap: Heap) {
+  constructor(kernels: ArrayKernels, heap: Heap) {
     this.#kernels = kernels
     this.#a = new Block(heap)
     this.#b = new Block(heap)

@@ -28,15 +28,6 @@ export interface KernelExports {
   /** `count` is a multiple of 8. */
   follow(y: number, x: number, count: number, k: number): void
   dot(x: number, y: number, count: number): number
-  difference(x: number, y: number, count: number, weight: number): number
-  squares(x: number, count: number): number
-  scale(x: number, count: number, weight: number): void
-  allFinite(x: number, count: number): number
-  largest(x: number, count: number): number
-  encodeInt8(x: number, q: number, count: number, inverse: number): void
-  decodeInt8(q: number, x: number, count: number, scale: number): void
-  encodeF16(x: number, h: number, count: number): void
-  decodeF16(h: number, x: number, count: number): void
   /** Counts are multiples of 8; coefficients in the order of assembly/optimisers.ts. */
   sgd(parameters: number, gradient: number, velocity: number, count: number, coefficients: number): void
   rmsprop(parameters: number, gradient: number, square: number, count: number, coefficients: number): void
