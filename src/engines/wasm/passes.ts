@@ -3,6 +3,7 @@
  * built. A network has such passes for what acts, and, where it has critics, others for those.
  */
 
+import { copy } from '../../learn/maths/copy.ts'
 import { requireLength } from '../../learn/maths/shapes.ts'
 import type { NetworkLayout } from '../../learn/networks/layout.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -221,7 +222,7 @@ export class KernelPasses implements Critics {
     const { buffer } = observations
     // A memory that has grown since has another buffer.
     if (buffer === this.#options.heap.memory.buffer || buffer === this.inputs.buffer) return observations.byteOffset
-    this.inputs.set(observations)
+    copy(observations, this.inputs)
     return this.inputs.byteOffset
   }
 

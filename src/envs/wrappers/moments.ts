@@ -85,15 +85,17 @@ export class RunningMoments {
   add(values: Float32Array | Float64Array, rows: number): void {
     if (this.frozen || rows === 0) return
     const { size } = this
-    const mean = this.#batchMean.fill(0)
-    const m2 = this.#batchM2.fill(0)
-    for (let row = 0, at = 0; row < rows; row++) for (let i = 0; i < size; i++) mean[i]! += values[at++]!
-    for (let i = 0; i < size; i++) mean[i]! /= rows
-    for (let row = 0, at = 0; row < rows; row++) {
-      for (let i = 0; i < size; i++) {
-        const off = values[at++]! - mean[i]!
-        m2[i]! += off * off
-      }
+    const mean = this.#batchMean
+    const m2 = this.#batchM2
+    const end = rows * size
+    for (let i = 0; i < size; i++) {
+      let sum = 0
+      for (let at = i; at < end; at += size) sum += values[at]!
+      const middle = sum / rows
+      let squares = 0
+      for (let at = i; at < end; at += size) squares += (values[at]! - middle) * (values[at]! - middle)
+      mean[i] = middle
+      m2[i] = squares
     }
     this.#count[0] = merge(this.#ownMean, this.#ownM2, this.#count[0]!, mean, m2, rows)
   }

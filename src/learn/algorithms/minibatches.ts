@@ -4,6 +4,7 @@
  * `shuffle` copies the samples into the epoch's order, a column at a time while that is in the cache, and minibatches are views of the copy. Only long
  * observations are gathered by `take`, to where the network reads them, so a pass over others overwrites them.
  */
+import { workspace } from '../../engines/wasm/kernels/workspace.ts'
 import type { SeededRandom } from '../../util/random.ts'
 import type { RolloutMemory } from '../collect/rollout.ts'
 import type { Actions } from '../networks/heads/head.ts'
@@ -123,7 +124,7 @@ export class Minibatches {
       gather(source.memory!.begins, from, dealt.memory.begins)
       gather(source.memory!.states, order, dealt.memory.states)
     }
-    for (const name of COLUMNS) if (dealt[name]) gather(source[name]!, from, dealt[name])
+    for (const name of COLUMNS) if (dealt[name]?.length) gather(source[name]!, from, dealt[name])
   }
 }
 
@@ -131,8 +132,12 @@ export class Minibatches {
 function gather(source: Actions | Uint8Array, from: Uint32Array, into: Actions | Uint8Array): void {
   const rows = from.length
   const width = (into.length / rows) | 0
-  if (width === 1) for (let row = 0; row < rows; row++) into[row] = source[from[row]!]!
-  else for (let row = 0, to = 0; row < rows; row++) for (let at = from[row]! * width, i = 0; i < width; i++) into[to++] = source[at++]!
+  if (source instanceof Float32Array && into instanceof Float32Array) {
+    const space = workspace()
+    const at = space.room(into.length)
+    space.kernels.pick(space.put(source), space.putIntegers(from), at, rows, width)
+    space.take(at, into)
+  } else for (let row = 0, to = 0; row < rows; row++) for (let at = from[row]! * width, i = 0; i < width; i++) into[to++] = source[at++]!
 }
 
 function copyOf(samples: Samples): Samples {

@@ -15,6 +15,7 @@ import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { NetworkSpec } from '../../ports/learner.ts'
 import type { SeededRandom } from '../../util/random.ts'
 import { AHEAD_BYTES, MAX_ENVIRONMENT_SEED } from '../limits.ts'
+import { copy } from '../maths/copy.ts'
 import { maskSize } from '../maths/masks.ts'
 import type { Actions } from '../networks/heads/head.ts'
 import { Remembered } from '../networks/memory.ts'
@@ -209,7 +210,7 @@ export class Collector {
     const { out, rawRewards, team } = step
     const { steps, environments, values } = into.shape
     environment.step(this.#policy.executable(step.actions), out)
-    rawRewards.set(environment.rawRewards ?? out.rewards)
+    copy(environment.rawRewards ?? out.rewards, rawRewards)
     team?.absent.set(environment.team!.absent)
     team?.over.set(environment.team!.over)
     const before = into.finalRows.length

@@ -5,6 +5,7 @@
 
 import type { Arena, EngineNetwork, Memory } from '../../engines/engine.ts'
 import type { SeededRandom } from '../../util/random.ts'
+import { copy } from '../maths/copy.ts'
 import { discountsOf, generalisedAdvantages, type Trajectory } from '../maths/returns.ts'
 import type { Actions, PolicyHead } from '../networks/heads/head.ts'
 import type { StateFields } from '../state.ts'
@@ -145,7 +146,7 @@ function valuingPolicy(options: CollectorOptions, head: PolicyHead, scores: bool
   return {
     act(step, turn) {
       act(step, turn)
-      step.values.set(network.output('value'))
+      copy(network.output('value'), step.values)
     },
     executable,
     bootstrap({ out: { truncated }, nextValues }, { into, parameters, remembered }, from, to) {

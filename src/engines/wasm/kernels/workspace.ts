@@ -7,6 +7,7 @@
  *   space.kernels.standardise(at, values.length)
  *   space.take(at, values)
  */
+import { copy, SHORT_COPY } from '../../../learn/maths/copy.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { RESERVED_BYTES } from './limits.ts'
 import { loadKernels } from './load.ts'
@@ -31,11 +32,9 @@ interface MathsKernels {
   clippedSurrogate(logProbs: number, oldLogProbs: number, advantages: number, epsilon: number, means: number, count: number): number
   valueLoss(values: number, oldValues: number, returns: number, epsilon: number, scale: number, count: number): number
   standardise(values: number, count: number): void
+  pick(source: number, from: number, into: number, rows: number, width: number): void
   normals(words: number, count: number): void
 }
-
-/** Elements up to which a loop copies faster than a call of `set`. */
-const SHORT = 32
 
 export class Workspace {
   readonly kernels: MathsKernels
@@ -73,13 +72,11 @@ export class Workspace {
   /** Address of a copy of `values` in such room. */
   put(values: Float32Array): number {
     const address = this.room(values.length)
-    const floats = this.#floats
-    if (values.length > SHORT) floats.set(values, address >>> 2)
-    else for (let i = 0, at = address >>> 2; i < values.length; i++) floats[at + i] = values[i]!
+    copy(values, this.#floats, address >>> 2)
     return address
   }
 
-  putIntegers(values: Int32Array): number {
+  putIntegers(values: Int32Array | Uint32Array): number {
     const address = this.room(values.length)
     this.#words.set(values, address >>> 2)
     return address
@@ -98,7 +95,7 @@ export class Workspace {
   take(address: number, into: Float32Array): void {
     const floats = this.#floats
     const at = address >>> 2
-    if (into.length > SHORT) into.set(floats.subarray(at, at + into.length))
+    if (into.length > SHORT_COPY) into.set(floats.subarray(at, at + into.length))
     else for (let i = 0; i < into.length; i++) into[i] = floats[at + i]!
   }
 

@@ -27,10 +27,13 @@ export class PendulumRows extends ClassicRows {
   readonly observationSpace = boxSpace([3], [-1, -1, -SPEED_LIMIT], [1, 1, SPEED_LIMIT])
   readonly actionSpace: Space = boxSpace([1], -TORQUE_LIMIT, TORQUE_LIMIT)
   readonly #rewards: Float64Array
+  /** Of each row, the angle that was observed last and its sine, which the next step needs again. */
+  readonly #observed: Float64Array
 
   constructor(count: number) {
     super(count, 2)
     this.#rewards = new Float64Array(count)
+    this.#observed = new Float64Array(count * 2)
   }
 
   begin(row: number): void {
@@ -41,7 +44,8 @@ export class PendulumRows extends ClassicRows {
   observe(row: number, out: Float32Array, at: number): void {
     const angle = this.state[row * 2]!
     out[at] = cos(angle)
-    out[at + 1] = sin(angle)
+    this.#observed[row * 2] = angle
+    out[at + 1] = this.#observed[row * 2 + 1] = sin(angle)
     out[at + 2] = this.state[row * 2 + 1]!
   }
 
@@ -56,7 +60,8 @@ export class PendulumRows extends ClassicRows {
       const turned = angle + Math.PI - turns * TWO_PI_HIGH - turns * TWO_PI_LOW
       const wrapped = (turned < 0 ? turned + TWO_PI : turned) - Math.PI
       rewards[row] = this.#rewards[row] = -(wrapped * wrapped + 0.1 * (speed * speed) + f32(TORQUE_COST * f32(torque * torque)))
-      let faster = speed + (PULL * sin(angle) + f32(LEVER * torque)) * TAU
+      const sine = angle === this.#observed[at] ? this.#observed[at + 1]! : sin(angle)
+      let faster = speed + (PULL * sine + f32(LEVER * torque)) * TAU
       if (faster > SPEED_LIMIT) faster = SPEED_LIMIT
       else if (faster < -SPEED_LIMIT) faster = -SPEED_LIMIT
       state[at] = angle + faster * TAU
