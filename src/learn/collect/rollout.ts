@@ -64,6 +64,16 @@ export interface RolloutOptions {
   readonly scores?: boolean
 }
 
+/**
+ * A long rollout of small steps is collected in pieces of so many steps, and those are copied. Every step has a dozen views of its own: those of a
+ * piece stay in the cache, whereas fetching those of 1,024 steps of four Pendulums takes as long as stepping them.
+ */
+const PIECE_STEPS = 32
+/** Floats of a step's observations up to which copying them costs less than that. */
+const SMALL_STEP = 256
+/** The arrays of an experience that are read here, and that have a row for each step. */
+const PER_STEP = ['observations', 'actions', 'masks', 'absent', 'logProbs', 'rewards', 'terminated', 'truncated', 'values', 'nextValues'] as const
+
 export class Rollout implements RolloutSource {
   readonly trajectory: Trajectory
   readonly rows: number
@@ -78,6 +88,8 @@ export class Rollout implements RolloutSource {
   readonly #options: RolloutOptions
   readonly #collector: Collector
   readonly #experience: Experience
+  /** What the collector fills at a time; may be all. */
+  readonly #piece: Experience
 
   /** `before`: a rollout of another length whose episodes continue in this one; without it the environments are reset. */
   constructor(options: RolloutOptions, before: Rollout | null = null) {
@@ -89,6 +101,9 @@ export class Rollout implements RolloutSource {
     const scores = recurrent || options.scores === true
     this.#options = options
     this.#experience = experience
+    // Lanes would wait for each other at the end of every piece.
+    const inPieces = environment.split === undefined && length % PIECE_STEPS === 0 && experience.lastObservations.length <= SMALL_STEP
+    this.#piece = inPieces && length > PIECE_STEPS ? new Experience({ ...experience.shape, steps: PIECE_STEPS }) : experience
     this.#collector = before === null ? new Collector(options, (acting) => valuingPolicy(acting, policy, scores)) : before.#collector
     this.trajectory = {
       steps: length,
@@ -115,7 +130,10 @@ export class Rollout implements RolloutSource {
     const { environments: count, discounts } = this.trajectory
     const { lastObservations, terminated, truncated, values, nextValues } = this.#experience
     const beforeLast = this.rows - count
-    this.#collector.collect(parameters, 0, this.#experience)
+    for (let step = 0; step < this.trajectory.steps; step += this.#piece.shape.steps) {
+      this.#collector.collect(parameters, 0, this.#piece)
+      if (this.#piece !== this.#experience) this.#place(step)
+    }
     discountsOf(terminated, gamma, discounts)
     if (this.memory !== null) for (let i = 0; i < beforeLast; i++) this.memory.begins[i + count] = terminated[i]! | truncated[i]!
     network.forward(parameters, lastObservations, count, this.#collector.memory)
@@ -136,6 +154,14 @@ export class Rollout implements RolloutSource {
 
   dispose(): void {
     this.#collector.close()
+  }
+
+  /** Copies the piece to where it belongs, from `step` on. */
+  #place(step: number): void {
+    const [piece, whole] = [this.#piece, this.#experience]
+    for (const name of PER_STEP) whole[name]?.set(piece[name]!, (piece[name]!.length / PIECE_STEPS) * step)
+    whole.lastObservations.set(piece.lastObservations)
+    if (step === 0) whole.memory.set(piece.memory)
   }
 }
 
