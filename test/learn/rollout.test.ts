@@ -105,3 +105,15 @@ test('episodes run on across rollouts', () => {
     assert.deepEqual(short.observations, long.observations.slice(3 * t, 3 * t + 3))
   }
 })
+
+test('a rollout that is collected in pieces is that which is not', () => {
+  const [inPieces, whole] = [rolloutOf(64), rolloutOf(129)]
+  whole.collect(parameters)
+  for (const first of [0, 3 * 64]) {
+    inPieces.collect(parameters)
+    const same = (of: (rollout: Rollout) => Float32Array | Int32Array | Uint8Array) =>
+      assert.deepEqual(of(inPieces), of(whole).slice(first, first + 3 * 64))
+    for (const name of ['observations', 'actions'] as const) same((rollout) => rollout[name])
+    for (const name of ['rewards', 'discounts', 'truncated', 'values', 'nextValues'] as const) same(({ trajectory }) => trajectory[name])
+  }
+})

@@ -72,7 +72,18 @@ const PIECE_STEPS = 32
 /** Floats of a step's observations up to which copying them costs less than that. */
 const SMALL_STEP = 256
 /** The arrays of an experience that are read here, and that have a row for each step. */
-const PER_STEP = ['observations', 'actions', 'masks', 'absent', 'logProbs', 'rewards', 'terminated', 'truncated', 'values', 'nextValues'] as const
+const PER_STEP = [
+  'observations',
+  'actions',
+  'masks',
+  'absent',
+  'logProbs',
+  'rewards',
+  'terminated',
+  'truncated',
+  'values',
+  'nextValues',
+] as const
 
 export class Rollout implements RolloutSource {
   readonly trajectory: Trajectory
