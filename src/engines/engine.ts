@@ -69,7 +69,10 @@ export interface Critics extends Passes {
   readonly normalisesBatches: boolean
   /** As `forward`, but those layers keep the statistics of the last one. */
   forwardHeld(parameters: Arena, inputs: Float32Array, batch: number): void
-  /** dL/d(actions) [batch, a] for the last forward's batch with its statistics as constants, of `outputGradient`; a view that the next call overwrites. */
+  /**
+   * dL/d(actions) [batch, a] for the last forward's batch with its statistics as constants, of `outputGradient`; a view that the next call overwrites.
+   * Rows cost nothing in a critic whose output has no gradient there. It uses up that forward: outputs and `backward` need another.
+   */
   actionGradient(parameters: Arena, batch: number): Float32Array
 }
 

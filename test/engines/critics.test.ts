@@ -21,18 +21,25 @@ const actor = {
 
 const heads = (layers: readonly LayerSpec[]) => ['q1', 'q2'].map((name) => ({ name, layers, size: 1, gain: 1 }))
 const action = { name: 'action', shape: [3], layers: [] }
+const ofVectors = [{ name: 'observation', shape: [5], layers: [] }, action]
 const vectors = [{ name: 'logTemperature', size: 1, initial: 0 }]
 const critics: Readonly<Record<string, CriticSpec>> = {
   'of vectors': {
     input: [8],
-    parts: [{ name: 'observation', shape: [5], layers: [] }, action],
+    parts: ofVectors,
     torso: [],
     heads: heads([relu(24), relu(17)]),
     vectors,
   },
   'with layer norms': {
-    ...{ input: [8], parts: [{ name: 'observation', shape: [5], layers: [] }, action], torso: [], vectors },
+    ...{ input: [8], parts: ofVectors, torso: [], vectors },
     heads: heads([{ kind: 'dense', units: 24, activation: 'tanh' }, { kind: 'layerNorm' }]),
+  },
+  'that share a layer': { ...{ input: [8], parts: ofVectors, torso: [relu(12)], vectors }, heads: heads([relu(9)]) },
+  'without hidden layers': { input: [8], parts: ofVectors, torso: [], heads: heads([]), vectors },
+  'of long vectors, with SiLU': {
+    ...{ input: [22 + 3], parts: [{ name: 'observation', shape: [22], layers: [] }, action], torso: [], vectors },
+    heads: heads([{ kind: 'dense', units: 32, activation: 'silu' }, relu(40)]),
   },
   'of pictures': {
     ...{ input: [75 + 3], torso: [], heads: heads([relu(9)]), vectors },
@@ -58,8 +65,9 @@ describe('critics', () => {
         const inputs = passes!.inputs.subarray(0, rows * width)
         inputs.set(someValues(rows * width, -1, 1, 2))
         const d = new Map([
-          ['q1', someValues(rows, -0.5, 1, 3)],
-          ['q2', someValues(rows, -0.5, 1, 4)],
+          // Rows have a gradient in one critic, in both or in none; in the last chunk the second has none at all.
+          ['q1', someValues(rows, -0.5, 1, 3).map((value, row) => (row % 3 === 1 ? 0 : value))],
+          ['q2', someValues(rows, -0.5, 1, 4).map((value, row) => (row % 5 > 2 || row >= 256 ? 0 : value))],
           ['logTemperature', Float32Array.of(0.7)],
         ])
         const reference = referencePass(spec, own, inputs, rows)
@@ -82,16 +90,16 @@ describe('critics', () => {
 
         const byActions = passes!.actionGradient(arena, rows).slice()
         assert.equal(byActions.length, rows * 3)
-        const loss = (moved: Float64Array) => {
+        const losses = (k: number, distance: number) => {
+          const moved = Float64Array.from(inputs, (value, i) => (i % width === width - 3 + k ? value + distance : value))
           const { outputs } = referencePass(spec, own, moved, rows)
-          return ['q1', 'q2'].reduce((sum, name) => sum + outputs.get(name)!.reduce((all, q, row) => all + q * d.get(name)![row]!, 0), 0)
+          return Array.from(outputs.get('q1')!, (q, row) => q * d.get('q1')![row]! + outputs.get('q2')![row]! * d.get('q2')![row]!)
         }
-        const h = 1e-5
-        const differences = [0, 1, 2].map((k) => {
-          const at = (distance: number) => loss(Float64Array.from(inputs, (value, i) => (i === width - 3 + k ? value + distance : value)))
-          return (at(h) - at(-h)) / (2 * h)
-        })
-        close(byActions.subarray(0, 3), differences, 1e-4)
+        const h = 1e-7
+        const ends = [0, 1, 2].map((k) => [losses(k, h), losses(k, -h)] as const)
+        const differences = Array.from({ length: rows }, (_, row) => ends.map(([up, down]) => (up[row]! - down[row]!) / (2 * h)))
+        close(byActions, differences.flat(), 1e-4)
+        assert.throws(() => passes!.backward(arena, inputs, rows, gradient), { code: 'shape' })
         network.read(gradient, read)
         assert.ok(read.subarray(0, ownCount).every((value) => value === 9))
         network.dispose()

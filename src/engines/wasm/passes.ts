@@ -75,7 +75,7 @@ export class KernelPasses implements Critics {
   readonly #partials: number
   readonly #partialStride: number
   readonly #outputs = new Map<string, Output>()
-  /** Batch of the last forward pass (0: none yet), and where its observations lie. */
+  /** Batch of the last forward pass (0: none yet, or it is used up), and where its observations lie. */
   #batch = 0
   #observations = 0
 
@@ -152,7 +152,9 @@ export class KernelPasses implements Critics {
     if (pass === null) throw shape('The network has no critics, so there are no actions to differentiate by.')
     this.#checkPaired(batch)
     this.#run(pass, this.#options.address(parameters), this.#partials, batch)
-    return this.#view(pass.actions, pass.actions.gradientViews, pass.actions.buffers.gradient)
+    const gradient = this.#view(pass.actions, pass.actions.gradientViews, pass.actions.buffers.gradient)
+    this.#batch = 0
+    return gradient
   }
 
   #forwardBy(pass: Pass, parameters: Arena, observations: Float32Array, batch: number): void {

@@ -49,6 +49,8 @@ class Planner {
   readonly #afterStep: Step[] = []
   /** How many of them lie below where the parts of an input come together. */
   #below = 0
+  /** The parts side by side, where none has a layer: only the way to the actions needs the gradient there. */
+  #bare: Value | null = null
 
   constructor(layout: NetworkLayout, { maxBatch, allocate, memory, packing }: PlanOptions) {
     this.#layout = layout
@@ -78,12 +80,14 @@ class Planner {
       this.#backwardOnce.push({ kind: 'vectorGradient', source: gradient, weights, width: slice.length })
     }
     const reversed = this.#reverse.reverse().map((steps) => steps())
-    const perChunk = reversed.flat()
+    const unneeded = reversed.flat().filter(({ kind, inner }) => kind === 'denseInput' && inner === this.#bare?.gradient)
+    const perChunk = reversed.flat().filter((step) => !unneeded.includes(step))
+    const once = this.#backwardOnce.filter((step) => !unneeded.some(({ transposed }) => transposed === step.transposed))
     const above = reversed.slice(0, reversed.length - this.#below).flat()
     return {
       chunk: this.#chunk,
       forward: { once: this.#forwardOnce, perChunk: this.#forward },
-      backward: { once: this.#backwardOnce, perChunk },
+      backward: { once, perChunk },
       afterStep: this.#afterStep,
       helperBackward: () => this.#matrices.twin(perChunk),
       outputs: this.#layout.outputs.map(({ name }) => this.#outputs.get(name)!),
@@ -116,6 +120,7 @@ class Planner {
       column += outputSize
     }
     this.#below = this.#reverse.length
+    if (parts.every(({ layers }) => layers.length === 0)) this.#bare = joint
     return joint
   }
 
@@ -200,7 +205,7 @@ class Planner {
     this.#activate(output)
     const transposed = this.#transposed(packed, input)
     // Only ReLUs have gradients that are 0 for whole batches, and a layer that passes none on is not worth it.
-    const sparse = output.activation === 'relu' && transposed !== 0
+    const sparse = output.activation === 'relu' && transposed !== 0 && input !== this.#bare
     if (sparse) this.#matrices.reserveLive(packed)
     this.#reverse.push(() => {
       const live = sparse ? this.#matrices.live() : 0

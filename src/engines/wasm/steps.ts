@@ -27,6 +27,8 @@ const STEP_KINDS = [
   'batchNormGradient',
   'heldNormGradient',
   'unitLengths',
+  'pickRows',
+  'keepRows',
 ] as const
 
 const STEP_FIELDS = [
@@ -56,6 +58,7 @@ const STEP_FIELDS = [
   'width',
   'run',
   'live',
+  'picked',
 ] as const
 
 export const STEP_WORDS = STEP_FIELDS.length

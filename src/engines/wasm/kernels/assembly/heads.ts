@@ -4,6 +4,15 @@
  * forward passes of 1 to 320 rows of MLP 4-64-64, 1.1 for its update of 320, hardly more (1.02) for those of 17-256-256 and MinAtar.
  */
 
+/** As memory.copy, which on a shared memory is a call into the runtime and costs more than a short row. `to` may be `from`. */
+// @ts-ignore: decorator
+@inline
+export function copyFloats(to: usize, from: usize, bytes: usize): void {
+  let at: usize = 0
+  for (; at + 16 <= bytes; at += 16) v128.store(to + at, v128.load(from + at))
+  for (; at < bytes; at += 4) store<f32>(to + at, load<f32>(from + at))
+}
+
 /** `size` floats of each row at `from` (stride in bytes) to consecutive floats at `to`. */
 export function split(from: usize, stride: usize, to: usize, rows: i32, size: i32): void {
   for (let i = 0; i < rows; i++, from += stride) {
@@ -22,7 +31,7 @@ export function join(from: usize, to: usize, stride: usize, rows: i32, size: i32
 export function gather(from: usize, fromStride: usize, to: usize, toStride: usize, rows: i32, groups: i32, width: i32, run: i32): void {
   for (let i = 0; i < rows; i++, from += fromStride, to += toStride) {
     for (let group = 0; group < groups; group++) {
-      memory.copy(to + (<usize>(group * width) << 2), from + (<usize>(group * run) << 2), <usize>width << 2)
+      copyFloats(to + (<usize>(group * width) << 2), from + (<usize>(group * run) << 2), <usize>width << 2)
     }
   }
 }
@@ -31,7 +40,7 @@ export function gather(from: usize, fromStride: usize, to: usize, toStride: usiz
 export function scatter(from: usize, fromStride: usize, to: usize, toStride: usize, rows: i32, groups: i32, width: i32, run: i32): void {
   for (let i = 0; i < rows; i++, from += fromStride, to += toStride) {
     for (let group = 0; group < groups; group++) {
-      memory.copy(to + (<usize>(group * run) << 2), from + (<usize>(group * width) << 2), <usize>width << 2)
+      copyFloats(to + (<usize>(group * run) << 2), from + (<usize>(group * width) << 2), <usize>width << 2)
     }
   }
 }

@@ -16,6 +16,7 @@ import { gemm } from './gemm'
 import { gather, join, scatter, split } from './heads'
 import { findLive, liveInputGradient, liveWeightGradient } from './live'
 import { layerNorm, layerNormGradient } from './layer-norm'
+import { emitRows, keepRows, pickRows } from './picked-rows'
 import { transpose } from './transpose'
 import { columnSums, weightGradient } from './weight-gradient'
 
@@ -44,6 +45,8 @@ const BATCH_NORM: i32 = 20
 const BATCH_NORM_GRADIENT: i32 = 21
 const HELD_NORM_GRADIENT: i32 = 22
 const UNIT_LENGTHS: i32 = 23
+const PICK_ROWS: i32 = 24
+const KEEP_ROWS: i32 = 25
 
 /**
  * One step; the fields in the order of STEP_FIELDS in src/engines/wasm/steps.ts. Addresses and strides are in bytes.
@@ -87,6 +90,8 @@ class Step {
   run: i32
   /** Block of a layer whose units without a gradient are left out (live.ts). 0: all take part. */
   live: usize
+  /** Block that says how many rows are left for this step (picked-rows.ts, whose own steps have it in `offsets`). 0: all. */
+  picked: usize
 }
 
 const STEP_BYTES: usize = offsetof<Step>()
@@ -119,6 +124,10 @@ export function run(
 }
 
 function walk(s: Step, parameters: usize, observations: usize, gradient: usize, row: i32, rows: i32, accumulate: i32): void {
+  if (s.picked) {
+    rows = load<i32>(s.picked)
+    if (rows == 0) return
+  }
   const first = <usize>row
   const source = (s.source ? s.source : observations + s.transposed) + first * s.sourceStride
   const weights = parameters + s.weights
@@ -165,7 +174,13 @@ function walk(s: Step, parameters: usize, observations: usize, gradient: usize, 
       scatter(s.target, s.targetStride, s.inner, s.innerStride, rows, s.groups, s.width, s.run)
       break
     case EMIT:
-      split(s.inner, s.innerStride, s.target + first * s.targetStride, rows, s.width)
+      emitRows(s.inner, s.innerStride, s.target + first * s.targetStride, rows, s.width, s.add, s.offsets)
+      break
+    case PICK_ROWS:
+      pickRows(source, rows, s.width, s.offsets)
+      break
+    case KEEP_ROWS:
+      keepRows(source, s.sourceStride, s.offsets)
       break
     case LIVE:
       findLive(s.target, s.targetStride, rows, s.columns, s.live)
