@@ -61,14 +61,16 @@ interface Passes {
 }
 
 /**
- * What judges actions (`critics` of the spec): a row of input is an observation, then an action. Its parameters lie in the arenas of its network, whose
+ * What judges actions (`critics` of the spec): a row of input is an observation, then an action from `actions`. Its parameters lie in the arenas of its network, whose
  * own passes know nothing of them: each backward pass overwrites its own part of a gradient.
  */
 export interface Critics extends Passes {
+  /** [maxBatch, a] Where the caller writes the actions before a forward pass. */
+  readonly actions: Float32Array
   /** Whether layers normalise over the batch of a `forward`, so that a row's output depends on the other rows. */
   readonly normalisesBatches: boolean
   /** As `forward`, but those layers keep the statistics of the last one. */
-  forwardHeld(parameters: Arena, inputs: Float32Array, batch: number): void
+  forwardHeld(parameters: Arena, observations: Float32Array, batch: number): void
   /**
    * dL/d(actions) [batch, a] for the last forward's batch with its statistics as constants, of `outputGradient`; a view that the next call overwrites.
    * Rows cost nothing in a critic whose output has no gradient there. It uses up that forward: outputs and `backward` need another.

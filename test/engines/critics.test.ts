@@ -62,8 +62,9 @@ describe('critics', () => {
         const arena = network.allocate()
         network.write(arena, parameters)
         const width = spec.input[0]!
-        const inputs = passes!.inputs.subarray(0, rows * width)
-        inputs.set(someValues(rows * width, -1, 1, 2))
+        const inputs = someValues(rows * width, -1, 1, 2)
+        const observations = inputs.filter((_, i) => i % width < width - 3)
+        passes!.actions.set(inputs.filter((_, i) => i % width >= width - 3))
         const d = new Map([
           // Rows have a gradient in one critic, in both or in none; in the last chunk the second has none at all.
           ['q1', someValues(rows, -0.5, 1, 3).map((value, row) => (row % 3 === 1 ? 0 : value))],
@@ -72,14 +73,14 @@ describe('critics', () => {
         ])
         const reference = referencePass(spec, own, inputs, rows)
 
-        passes!.forward(arena, inputs, rows)
+        passes!.forward(arena, observations, rows)
         for (const [name, gradient] of d) {
           close(passes!.output(name), reference.outputs.get(name)!, 1e-5)
           passes!.outputGradient(name).set(gradient)
         }
         const gradient = network.allocate()
         network.write(gradient, new Float32Array(network.parameterCount).fill(9))
-        passes!.backward(arena, inputs, rows, gradient)
+        passes!.backward(arena, observations, rows, gradient)
         const read = new Float32Array(network.parameterCount)
         network.read(gradient, read)
         assert.ok(
@@ -99,7 +100,7 @@ describe('critics', () => {
         const ends = [0, 1, 2].map((k) => [losses(k, h), losses(k, -h)] as const)
         const differences = Array.from({ length: rows }, (_, row) => ends.map(([up, down]) => (up[row]! - down[row]!) / (2 * h)))
         close(byActions, differences.flat(), 1e-4)
-        assert.throws(() => passes!.backward(arena, inputs, rows, gradient), { code: 'shape' })
+        assert.throws(() => passes!.backward(arena, observations, rows, gradient), { code: 'shape' })
         network.read(gradient, read)
         assert.ok(read.subarray(0, ownCount).every((value) => value === 9))
         network.dispose()

@@ -58,6 +58,7 @@ export interface PassOptions {
 
 export class KernelPasses implements Critics {
   readonly inputs: Float32Array
+  readonly actions: Float32Array
   /** Where the parameters of these passes begin in an arena, in floats. */
   readonly from: number
   readonly normalisesBatches: boolean
@@ -83,9 +84,12 @@ export class KernelPasses implements Critics {
   constructor(layout: NetworkLayout, options: PassOptions, critics: boolean) {
     const { maxBatch, heap, allocate, helpers, packing } = options
     this.#options = options
-    this.#inputSize = layout.inputSize
+    const width = critics ? (layout.parts.at(-1)?.size ?? 0) : 0
+    const actions = width === 0 ? 0 : allocate(maxBatch * width * 4)
+    this.actions = heap.floats(actions, maxBatch * width)
+    this.#inputSize = layout.inputSize - width
     this.from = packing.size
-    const made = plan(layout, { maxBatch, allocate, memory: heap.memory, packing }, critics)
+    const made = plan(layout, { maxBatch, allocate, memory: heap.memory, packing }, actions)
     this.#size = packing.size - this.from
     this.#chunk = made.chunk
     this.#afterStep = this.#load(made.afterStep)
@@ -111,7 +115,7 @@ export class KernelPasses implements Critics {
     made.outputs.forEach((buffers, index) => {
       this.#outputs.set(buffers.name, { buffers, kind: layout.outputs[index]!.kind, views: [], gradientViews: [] })
     })
-    this.inputs = heap.floats(allocate(maxBatch * layout.inputSize * 4), maxBatch * layout.inputSize)
+    this.inputs = heap.floats(allocate(maxBatch * this.#inputSize * 4), maxBatch * this.#inputSize)
   }
 
   forward(parameters: Arena, observations: Float32Array, batch: number, _memory: Memory | null = null): void {

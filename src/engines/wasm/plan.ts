@@ -31,9 +31,9 @@ export interface Plan {
 /** Backward steps of one layer, made in reverse order once all layers are known. */
 type Reverse = () => Step[]
 
-/** `critics`: the last part of the input is an action, and there is a way back to it. */
-export function plan(layout: NetworkLayout, options: PlanOptions, critics: boolean): Plan {
-  return new Planner(layout, options).plan(critics)
+/** `actions`, of critics: where the last part of their input lies, to which there is a way back; 0: it is a part of the observation. */
+export function plan(layout: NetworkLayout, options: PlanOptions, actions: number): Plan {
+  return new Planner(layout, options).plan(actions)
 }
 
 class Planner {
@@ -61,9 +61,10 @@ class Planner {
     this.#matrices = new Matrices(memory, allocate, maxBatch, this.#chunk)
   }
 
-  plan(critics: boolean): Plan {
+  plan(actions: number): Plan {
     const { parts, torso, heads, vectors, inputSize } = this.#layout
-    const input = parts.length === 0 ? this.#observations(torso[0] ?? heads[0]!.layers[0], 0, inputSize) : this.#joined(parts)
+    const input =
+      parts.length === 0 ? this.#observations(torso[0] ?? heads[0]!.layers[0], inputSize, 0, inputSize) : this.#joined(parts, actions)
     const top = torso.reduce((value, layer) => this.#layer(layer, value), input)
     // Output layers come last, so that those on the same value can share one product.
     const ends = new Map<Value, DenseLayer[]>()
@@ -91,24 +92,29 @@ class Planner {
       afterStep: this.#afterStep,
       helperBackward: () => this.#matrices.twin(perChunk),
       outputs: this.#layout.outputs.map(({ name }) => this.#outputs.get(name)!),
-      toActions: critics ? toActions(above, this.#backwardOnce, input, this.#layout.parts.at(-1)!.outputSize, this.#matrices) : null,
+      toActions: actions === 0 ? null : toActions(above, this.#backwardOnce, input, parts.at(-1)!.outputSize, this.#matrices),
     }
   }
 
-  /** `size` floats of an observation from `offset` on, laid out for the layer that reads them first. */
-  #observations(first: Layer | undefined, offset: number, size: number): Value {
+  /** `size` floats of each row of `stride` from `offset` on, laid out for the layer that reads them first. */
+  #observations(first: Layer | undefined, stride: number, offset: number, size: number): Value {
     const run = first?.kind === 'conv' ? first.input[2] : first?.kind === 'layerNorm' ? first.width : size
-    return this.#matrices.observations(this.#layout.inputSize, offset, size, run)
+    return this.#matrices.observations(stride, offset, size, run)
   }
 
   /** What the layers of the observation's parts make, side by side. */
-  #joined(parts: readonly Part[]): Value {
+  #joined(parts: readonly Part[], actions: number): Value {
+    const observed = actions === 0 ? this.#layout.inputSize : parts.at(-1)!.offset
     const size = parts.reduce((total, { outputSize }) => total + outputSize, 0)
     const joint = this.#matrices.value(1, size, 'linear')
     const targetStride = joint.stride * 4
     let column = 0
     for (const { offset, size: floats, layers, outputSize } of parts) {
-      const part = layers.reduce((value, layer) => this.#layer(layer, value), this.#observations(layers[0], offset, floats))
+      const isAction = offset === observed
+      const raw = isAction
+        ? { ...this.#observations(layers[0], floats, 0, floats), address: actions }
+        : this.#observations(layers[0], observed, offset, floats)
+      const part = layers.reduce((value, layer) => this.#layer(layer, value), raw)
       const runs = { groups: part.runs, width: part.run, run: part.paddedRun }
       part.readers++
       this.#forward.push({ kind: 'gather', ...read(part), target: joint.address + column * 4, targetStride, ...runs })

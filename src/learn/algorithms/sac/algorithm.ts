@@ -43,7 +43,6 @@ export class SAC implements Algorithm {
   readonly #scaling: Scaling | null
   readonly #scaleRewards: WrappedVector['scaleRewards']
   readonly #critics: Critics
-  readonly #jointInputs: Float32Array
   readonly #nextQ1: Float32Array
   readonly #nextQ2: Float32Array
   readonly #gradient: Arena
@@ -52,8 +51,8 @@ export class SAC implements Algorithm {
   readonly #intake: Intake
   readonly #draws: SeededRandom
   readonly #batch: ReplayBatch<Float32Array>
-  /** Observations and actions as the critics read them [n, d + a]. */
-  readonly #inputs: Float32Array
+  /** The batch's observations, then its next ones, where actor and critics read them without a copy [2 n, d]. */
+  readonly #bothObservations: Float32Array
   /** Of a batch: what the policy draws and does, [n, a], and how likely that was [n]. */
   readonly #noise: Float32Array
   readonly #acted: Float32Array
@@ -94,14 +93,18 @@ export class SAC implements Algorithm {
     this.#draws = seededRandom(settings.actorSeed, 'replay')
     const { episodes } = this
     this.#intake = new Intake({ ...own, source: this.#source, replay: this.#replay, episodes, draws: this.#draws, rows: count, nStep: 1 })
-    this.#batch = { ...replayBatch(rows, observationSize), actions: new Float32Array(rows * width) }
-    this.#inputs = this.#critics.inputs.subarray(0, rows * (observationSize + width))
+    this.#bothObservations = this.#critics.inputs.subarray(0, 2 * rows * observationSize)
+    this.#batch = {
+      ...replayBatch(rows, 0),
+      observations: this.#bothObservations.subarray(0, rows * observationSize),
+      nextObservations: this.#bothObservations.subarray(rows * observationSize),
+      actions: new Float32Array(rows * width),
+    }
     this.sharing = this.#foreignReplay(settings.experienceShare ?? 0, count, { observationSize, actions: null, actionWidth: width })
     this.#noise = new Float32Array(rows * width)
     this.#acted = new Float32Array(rows * width)
     this.#logProbs = new Float32Array(rows)
     this.#scaleRewards = environment.scaleRewards
-    this.#jointInputs = this.#critics.inputs.subarray(0, 2 * this.#inputs.length)
     this.#nextQ1 = new Float32Array(rows)
     this.#nextQ2 = new Float32Array(rows)
     this.#targets = new Float32Array(rows)
@@ -159,14 +162,12 @@ export class SAC implements Algorithm {
 
   #descend(): void {
     const { network, parameters, target, update } = this
-    const { observations, rewards, nextObservations } = this.#batch
     const { actorPeriod, targetShare } = this.#settings
     const last = this.#last
     if (this.sharing === null) this.#replay.sample(this.#draws, 0, this.#batch)
     else this.sharing.sample(this.#draws, 0)
-    this.#scaling?.apply(observations)
-    this.#scaling?.apply(nextObservations)
-    this.#scaleRewards?.(rewards)
+    this.#scaling?.apply(this.#bothObservations)
+    this.#scaleRewards?.(this.#batch.rewards)
     this.#criticsGradient()
     const withActor = update.optimiser.count % actorPeriod === 0
     if (withActor) this.#actorGradient()
@@ -182,18 +183,18 @@ export class SAC implements Algorithm {
     const last = this.#last
     const rows = rewards.length
     const joint = critics.normalisesBatches
-    const inputs = joint ? this.#jointInputs : this.#inputs
+    const inputs = joint ? this.#bothObservations : observations
     const batch = joint ? 2 * rows : rows
     const next = batch - rows
 
     this.#act(nextObservations)
-    if (joint) this.#write(0, observations, actions)
-    this.#write(next, nextObservations, this.#acted)
-    critics.forward(this.target, inputs, batch)
+    if (joint) critics.actions.set(actions)
+    critics.actions.set(this.#acted, joint ? actions.length : 0)
+    critics.forward(this.target, joint ? inputs : nextObservations, batch)
     this.#nextQ1.set(critics.output('q1').subarray(next))
     this.#nextQ2.set(critics.output('q2').subarray(next))
 
-    if (!joint) this.#write(0, observations, actions)
+    if (!joint) critics.actions.set(actions)
     critics.forward(this.parameters, inputs, batch)
     last.temperature = exp(critics.output('logTemperature')[0]!)
     last.criticLoss = 0
@@ -216,8 +217,8 @@ export class SAC implements Algorithm {
     const rows = this.#logProbs.length
     const { temperature } = this.#last
     this.#act(observations)
-    this.#write(0, observations, this.#acted)
-    critics.forwardHeld(parameters, this.#inputs, rows)
+    critics.actions.set(this.#acted)
+    critics.forwardHeld(parameters, observations, rows)
     const [dQ1, dQ2] = [critics.outputGradient('q1'), critics.outputGradient('q2')]
     this.#last.actorLoss = actorLoss(critics.output('q1'), critics.output('q2'), this.#logProbs, temperature, dQ1, dQ2)
     const dActions = critics.actionGradient(parameters, rows)
@@ -232,18 +233,6 @@ export class SAC implements Algorithm {
     network.forward(this.parameters, observations, this.#logProbs.length)
     drawNoise(this.#draws, this.#noise)
     squashedSample(network.output('mean'), network.output('logStd'), this.#noise, this.#acted, this.#logProbs)
-  }
-
-  /** A batch as the critics read it, into their inputs from row `first` on. */
-  #write(first: number, observations: Float32Array, actions: Float32Array): void {
-    const rows = this.#logProbs.length
-    const d = observations.length / rows
-    const a = actions.length / rows
-    const { inputs } = this.#critics
-    for (let row = 0, to = first * (d + a); row < rows; row++) {
-      for (let k = row * d; k < (row + 1) * d; k++) inputs[to++] = observations[k]!
-      for (let k = row * a; k < (row + 1) * a; k++) inputs[to++] = actions[k]!
-    }
   }
 }
 
