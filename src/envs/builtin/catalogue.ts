@@ -6,12 +6,14 @@ import { AcrobotRows } from './classic/acrobot.ts'
 import { CARTPOLE_OPTIONS, CartPoleRows } from './classic/cartpole.ts'
 import { MountainCarContinuousRows, MountainCarRows } from './classic/mountain-car.ts'
 import { PendulumRows } from './classic/pendulum.ts'
-import { DEEP_SEA_OPTIONS, DeepSeaRows } from './deep-sea/deep-sea.ts'
+import { DeepSeaRows } from './deep-sea/deep-sea.ts'
+import { DEEP_SEA_OPTIONS } from './deep-sea/options.ts'
 import { LanderRows } from './lander/lander.ts'
 import { MINATAR } from './minatar/specs.ts'
 import { type Rows, singleOf, vectorOf } from './rows.ts'
+import { AGENTS } from './spread/agents.ts'
 import { withCompanions } from './spread/companions.ts'
-import { AGENTS, SpreadRows } from './spread/spread.ts'
+import { SpreadRows } from './spread/spread.ts'
 
 type Facts = Omit<EnvironmentSpec, 'make' | 'makeVector'>
 

@@ -7,22 +7,16 @@
  * diver is shows as a single 1 among zeros [size * size]; below the last row nothing does. Nothing is random: seeds change nothing.
  */
 import { seededRandom } from '../../../util/random.ts'
-import { MAX_DEEP_SEA_MAPPING, MAX_DEEP_SEA_SIZE } from '../../limits.ts'
 import type { StateArray } from '../../memory.ts'
-import type { NumberOption } from '../../options.ts'
 import { box, type Picture, type Shape } from '../../picture.ts'
 import { boxSpace } from '../../spaces.ts'
 import type { BoxSpace, Space } from '../../types.ts'
 import type { Rows } from '../rows.ts'
+import type { DEEP_SEA_OPTIONS } from './options.ts'
 
 const TREASURE = 1
 /** Of moving right all the way. */
 const MOVE_COST = 0.01
-
-export const DEEP_SEA_OPTIONS = {
-  size: { initial: 10, min: 2, max: MAX_DEEP_SEA_SIZE, whole: true, meaning: 'rows and columns, and steps of an episode' },
-  mapping: { initial: 0, min: 0, max: MAX_DEEP_SEA_MAPPING, whole: true, meaning: 'seed of what the actions mean' },
-} as const satisfies Readonly<Record<string, NumberOption>>
 
 type DeepSeaOptions = Readonly<Record<keyof typeof DEEP_SEA_OPTIONS, number>>
 

@@ -2,7 +2,8 @@
  * MinAtar Asterix: gather gold, 1 point each, and touch no enemy. Things cross rows 1 to 8, at most one a row. They come and move faster as
  * the game goes on. Channels: player, enemy, trail (the cell behind a thing), gold.
  */
-import { DOWN, GridRows, type GridSettings, LEFT, RIGHT, SIZE, UP } from './grid-rows.ts'
+import { DOWN, LEFT, RIGHT, UP } from './actions.ts'
+import { GridRows, type GridSettings, SIZE } from './grid-rows.ts'
 
 const X = 0
 const Y = 1

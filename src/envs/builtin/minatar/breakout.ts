@@ -2,7 +2,8 @@
  * MinAtar Breakout: keep a ball in play with a paddle on row 9 and break the bricks of rows 1 to 3, 1 point each; a cleared wall is rebuilt
  * when the ball next reaches the paddle's row. Over when the ball is missed. Channels: paddle, ball, trail, brick. Never gets harder.
  */
-import { GridRows, type GridSettings, LEFT, RIGHT, SIZE } from './grid-rows.ts'
+import { LEFT, RIGHT } from './actions.ts'
+import { GridRows, type GridSettings, SIZE } from './grid-rows.ts'
 
 const PADDLE = 0
 const BALL_X = 1

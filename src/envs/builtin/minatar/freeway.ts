@@ -2,7 +2,8 @@
  * MinAtar Freeway: lead a chicken from row 9 across eight lanes to row 0, 1 point each time; a car sends it back. Over after 2,501 frames.
  * Channels: chicken, car, then one for each speed (1, the fastest, to 5) with the cell behind a car. Never gets harder.
  */
-import { DOWN, GridRows, type GridSettings, SIZE, UP } from './grid-rows.ts'
+import { DOWN, UP } from './actions.ts'
+import { GridRows, type GridSettings, SIZE } from './grid-rows.ts'
 
 const Y = 0
 const MOVE_TIMER = 1

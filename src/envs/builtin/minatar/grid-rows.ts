@@ -9,17 +9,10 @@ import { box, type Picture, type Shape } from '../../picture.ts'
 import { boxSpace } from '../../spaces.ts'
 import type { BoxSpace, Space } from '../../types.ts'
 import type { Rows } from '../rows.ts'
+import { NOOP } from './actions.ts'
 
 export const SIZE = 10
 const CELLS = SIZE * SIZE
-
-export const NOOP = 0
-export const LEFT = 1
-export const UP = 2
-export const RIGHT = 3
-export const DOWN = 4
-export const FIRE = 5
-export const ALL_ACTIONS: readonly number[] = [NOOP, LEFT, UP, RIGHT, DOWN, FIRE]
 
 /** One random stream a row. */
 export interface Streams {

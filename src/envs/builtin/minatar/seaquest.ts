@@ -6,7 +6,8 @@
  *
  * As in the original, surfacing with six divers leaves a count of -1: the next diver is lost on it.
  */
-import { DOWN, FIRE, GridRows, type GridSettings, LEFT, RIGHT, SIZE, UP } from './grid-rows.ts'
+import { DOWN, FIRE, LEFT, RIGHT, UP } from './actions.ts'
+import { GridRows, type GridSettings, SIZE } from './grid-rows.ts'
 import { add, advance, find, remove, SHOT, STEP, THING, TIMER } from './things.ts'
 
 const X = 0

@@ -3,7 +3,8 @@
  * alien hits the cannon or an alien should leave the board below. A cleared wave returns, faster. Channels: cannon, alien, alien marching
  * left, alien marching right, own bullet, alien's bullet. Everything follows from the actions.
  */
-import { FIRE, GridRows, type GridSettings, LEFT, RIGHT, SIZE } from './grid-rows.ts'
+import { FIRE, LEFT, RIGHT } from './actions.ts'
+import { GridRows, type GridSettings, SIZE } from './grid-rows.ts'
 
 const X = 0
 /** -1 or 1. */

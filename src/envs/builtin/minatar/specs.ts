@@ -7,8 +7,9 @@ import { readOptions } from '../../options.ts'
 import type { EnvironmentSpec } from '../../types.ts'
 import { Pcg64Rows } from '../pcg64.ts'
 import { singleOf, vectorOf } from '../rows.ts'
+import { ALL_ACTIONS, DOWN, FIRE, LEFT, NOOP, RIGHT, UP } from './actions.ts'
 import { type GameName, makeGame } from './games.ts'
-import { ALL_ACTIONS, DOWN, FIRE, type GridRows, LEFT, NOOP, RIGHT, UP } from './grid-rows.ts'
+import type { GridRows } from './grid-rows.ts'
 
 const MAX_EPISODE_STEPS = 10_000
 

@@ -5,8 +5,9 @@
 
 import { sizeOf } from '../../spaces.ts'
 import type { Rows } from '../rows.ts'
+import { AGENTS } from './agents.ts'
 import { coverLandmark } from './heuristic.ts'
-import { AGENTS, SpreadRows } from './spread.ts'
+import { SpreadRows } from './spread.ts'
 
 export function withCompanions(): Rows {
   const rows = new SpreadRows(1)

@@ -2,8 +2,11 @@
 import type * as acrobot from '../../../envs/builtin/classic/acrobot.ts'
 import type * as car from '../../../envs/builtin/classic/mountain-car.ts'
 import type * as pendulum from '../../../envs/builtin/classic/pendulum.ts'
+import type * as sea from '../../../envs/builtin/deep-sea/deep-sea.ts'
 import type * as lander from '../../../envs/builtin/lander/lander.ts'
 import type * as games from '../../../envs/builtin/minatar/games.ts'
+import type * as companions from '../../../envs/builtin/spread/companions.ts'
+import type * as spread from '../../../envs/builtin/spread/spread.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 
 let wanted: (() => Promise<void>) | null = null
@@ -35,6 +38,18 @@ export let PendulumRows: typeof pendulum.PendulumRows = notYet('Pendulum', async
 export let LanderRows: typeof lander.LanderRows = notYet('LunarLander', async () => {
   ;({ LanderRows } = await import('../../../envs/builtin/lander/lander.ts'))
 })
+
+export let DeepSeaRows: typeof sea.DeepSeaRows = notYet('DeepSea', async () => {
+  ;({ DeepSeaRows } = await import('../../../envs/builtin/deep-sea/deep-sea.ts'))
+})
+
+export let SpreadRows: typeof spread.SpreadRows = notYet('Spread', loadSpread)
+export let withCompanions: typeof companions.withCompanions = notYet('Spread', loadSpread)
+
+async function loadSpread(): Promise<void> {
+  ;({ SpreadRows } = await import('../../../envs/builtin/spread/spread.ts'))
+  ;({ withCompanions } = await import('../../../envs/builtin/spread/companions.ts'))
+}
 
 export let makeGame: typeof games.makeGame = notYet('MinAtar', async () => {
   ;({ makeGame } = await import('../../../envs/builtin/minatar/games.ts'))

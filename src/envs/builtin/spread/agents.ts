@@ -1,0 +1,2 @@
+/** The number of agents of Spread-v0, known without loading it. */
+export const AGENTS = 3
