@@ -46,12 +46,16 @@ test('an environment comes once a run has asked for it', async () => {
     MountainCar: () => new environments.MountainCarRows(2),
     Pendulum: () => new environments.PendulumRows(2),
     LunarLander: () => new environments.LanderRows(2, false),
+    DeepSea: () => new environments.DeepSeaRows(2, { size: 4, mapping: 0 }),
   })) {
     assert.throws(make, { code: 'not_loaded', message: `${name} is not loaded yet.` })
     assert.equal(await environments.fetchEnvironment(), true)
     assert.equal(make().count, 2)
   }
   assert.equal(new environments.MountainCarContinuousRows(2).count, 2)
+  assert.throws(() => environments.withCompanions(), { code: 'not_loaded' })
+  await environments.fetchEnvironment()
+  assert.deepEqual([environments.withCompanions().agents, new environments.SpreadRows(1).agents], [1, 3])
 })
 
 test('a browser that keeps nothing is named as the cause', async (context) => {
