@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { actorLoss, criticLoss, softTargets, temperatureGradient } from '../../src/learn/maths/sac-losses.ts'
-import { squashedGradient, squashedSample } from '../../src/learn/maths/squashed.ts'
+import { squashedGradient, squashedSample } from '../../src/learn/maths/squashed-samples.ts'
 import { assertClose } from './helpers.ts'
 
 const vectors = JSON.parse(readFileSync(new URL('../vectors/sac.json', import.meta.url), 'utf8')) as Readonly<Record<string, number[]>>

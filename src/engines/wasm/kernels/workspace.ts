@@ -31,6 +31,26 @@ interface MathsKernels {
   gaussianGradient(mean: number, logStd: number, actions: number, dLogProbs: number, dEntropy: number, rows: number, width: number): void
   clippedSurrogate(logProbs: number, oldLogProbs: number, advantages: number, epsilon: number, means: number, count: number): number
   valueLoss(values: number, oldValues: number, returns: number, epsilon: number, scale: number, count: number): number
+  squashedSample(
+    mean: number,
+    logStd: number,
+    noise: number,
+    logProbs: number,
+    rows: number,
+    width: number,
+    least: number,
+    most: number,
+  ): void
+  squashedGradient(
+    mean: number,
+    logStd: number,
+    noise: number,
+    dActions: number,
+    dLogProb: number,
+    count: number,
+    least: number,
+    most: number,
+  ): void
   standardise(values: number, count: number): void
   pick(source: number, from: number, into: number, rows: number, width: number): void
   normals(words: number, count: number): void

@@ -4,7 +4,7 @@
  */
 import type { Random } from '../../../ports/random.ts'
 import { tanh } from '../../../util/maths.ts'
-import { drawNoise, squashedActions } from '../../maths/squashed.ts'
+import { squashedActions } from '../../maths/squashed.ts'
 import type { ActingHead, Actions, Outputs } from './head.ts'
 
 export class SquashedHead implements ActingHead {
@@ -12,7 +12,6 @@ export class SquashedHead implements ActingHead {
   readonly #outputs: Pick<Outputs, 'output'>
   readonly #low: Float32Array
   readonly #high: Float32Array
-  #noise = new Float32Array(0)
   #stretched = new Float32Array(0)
 
   /** Finite bounds. */
@@ -27,9 +26,7 @@ export class SquashedHead implements ActingHead {
   }
 
   sample(random: Random, actions: Actions): void {
-    if (this.#noise.length !== actions.length) this.#noise = new Float32Array(actions.length)
-    drawNoise(random, this.#noise)
-    squashedActions(this.#outputs.output('mean'), this.#outputs.output('logStd'), this.#noise, actions as Float32Array)
+    squashedActions(random, this.#outputs.output('mean'), this.#outputs.output('logStd'), actions as Float32Array)
   }
 
   /** The action of the mean. */
