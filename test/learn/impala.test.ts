@@ -39,7 +39,9 @@ test('IMPALA finds the action that pays from lagging actors, counts, and reports
 })
 
 test('IMPALA finds a continuous action', async () => {
-  const learner = await createLearner(settings('Toy/Target', { normaliseAdvantages: true, environments: 16 }))
+  // At four times this rate, every other seed overshoots the bound of the action and stays there.
+  const rates = { learningRate: 0.005, finalLearningRate: 0.0025 }
+  const learner = await createLearner(settings('Toy/Target', { ...rates, normaliseAdvantages: true, environments: 16 }))
   update(learner, 400)
   const { returnMean, statistics } = learner.progress(false, null)
   assert.ok(returnMean! > -0.5, `mean return ${returnMean}`)
