@@ -99,6 +99,7 @@ class Kinds(unittest.TestCase):
             ("LunarLander-v3", None, "gym:LunarLander-v3"),
             ("FrozenLake", {"map_name": "8x8"}, "gym:FrozenLake-v1"),
             ("ALE/Pong-v5", None, "gym:ALE/Pong-v5"),
+            ("PongNoFrameskip-v4", None, "gym:PongNoFrameskip-v4"),
             ("MinAtar/Breakout-v0", None, "MinAtar/Breakout-v0"),
         ]:
             self.assertEqual(environment_of(typed, arguments).source, source)

@@ -150,15 +150,15 @@ def _of_id(typed: str, arguments: Mapping[str, Any]) -> Environment:
     if module:
         importlib.import_module(module)
     found = _bridge("tasks").find(gymnasium, plain)
-    packages = dict(_bridge("known").packages_of(found or plain))
+    packages = _bridge("known").packages_of(found or plain)
     options = {"maxEpisodeSteps" if key == "max_episode_steps" else key: value for key, value in arguments.items()}
     if found is None:
-        return _of_unregistered(gymnasium, plain, options, any(packages.values()))
+        return _of_unregistered(gymnasium, plain, options, any(package for _, package in packages))
     spec: Any = gymnasium.registry[found]
     is_gymnasiums = _is_gymnasiums(gymnasium, spec)
     if is_gymnasiums and typed in SAME_BUILT_IN and not arguments:
         return Environment(typed, typed, {})
-    is_known = is_gymnasiums or (isinstance(spec.entry_point, str) and re.split(r"[.:]", spec.entry_point)[0] in packages)
+    is_known = is_gymnasiums or (isinstance(spec.entry_point, str) and re.split(r"[.:]", spec.entry_point)[0] in dict(packages))
     # These take 1 for 1.0.
     if is_known and all(_travels(key, value, whole_floats=True) for key, value in options.items()):
         return Environment(_file_name(found), f"gym:{found}", options)
