@@ -53,7 +53,7 @@ export interface StepResult {
   readonly terminated: boolean
   readonly truncated: boolean
   readonly info: Readonly<Record<string, unknown>>
-  /** With several agents: the step of each. `reward` is then the sum of theirs, and the flags above say that the episode is over for all. */
+  /** With several agents, or one with lives: the step of each. `reward` is then the sum of theirs, and the flags above say that the episode is over for all. */
   readonly team?: AgentSteps
 }
 
@@ -120,7 +120,7 @@ export interface ActionMasks {
 /**
  * A vector step whose rows are agents, `agents` neighbouring ones for each environment; flags [n], 0 or 1. A row's `terminated` and `truncated` are
  * the agent's own. The step of an absent agent is flagged terminated, so that no value, trace, stacked frame or recurrent state passes through it, and
- * nothing is learned from it.
+ * nothing is learned from it. One agent with lives is a team of one: a lost life terminates its row, and the episode is not `over`.
  */
 export interface TeamStep {
   readonly agents: number
@@ -158,7 +158,7 @@ export interface VectorEnvironment {
   readonly actionSpace: Space
   /** The same arrays for as long as the environment lives; absent: every choice is always allowed. */
   readonly actionMasks?: ActionMasks | undefined
-  /** The same arrays for as long as the environment lives; left out where each row is an environment. */
+  /** The same arrays for as long as the environment lives; left out where a row's episodes are those of an environment. */
   readonly team?: TeamRows | undefined
   /** Begins new episodes everywhere; row i is seeded with `seed` + i (null: streams go on). Writes [n, d]. */
   reset(seed: number | null, observations: Float32Array): void

@@ -48,8 +48,8 @@ export function* playPictures(
     let ended: PlayedEpisode | null = null
     // A vector resets within the step that ends an episode, so the image is taken inside that step.
     const filmed = afterEachStep(single, () => (picture = single.render!()))
-    // Without a mask in `info`, all discrete actions are allowed.
-    const vector = vectorOfSingles([filmed], () => choicesOf(single.actionSpace) > 0)
+    // Without a mask in `info`, all discrete actions are allowed. As a team, a lost life passes as it does in evaluation.
+    const vector = vectorOfSingles([filmed], () => choicesOf(single.actionSpace) > 0, true)
     runner = new EpisodeRunner(wrapFor(network.input, vector, wrappers), network, engine, (_, episodeReturn, steps) => {
       ended = { episodeReturn, steps, isOver: true }
     })

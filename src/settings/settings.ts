@@ -6,7 +6,7 @@
  */
 
 import { DEFAULT_ENGINE, ENGINES, engineWith } from '../engines/capabilities.ts'
-import { namedSource } from '../envs/source.ts'
+import { namedSource, sourceOf } from '../envs/source.ts'
 import { defaultAlgorithm } from '../learn/presets.ts'
 import type { MetricFile } from '../observe/metrics/metric-files.ts'
 import type { EngineName, OwnModule } from '../ports/learner.ts'
@@ -229,7 +229,8 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
     run,
     continues: given.continue === true,
     modules: sources.modules ?? [],
-    environmentOptions: 'found' in run ? run.found.environmentOptions : environmentOptions(assigned, true),
+    // Without the defaults of a new run, which one that is continued may not have.
+    environmentOptions: environmentOptions(assigned, !('found' in run) || sourceOf(run.found.environment).inPython),
     include: given.include ?? [],
     exclude: given.exclude ?? [],
     networkModule: sources.networkModule ?? null,

@@ -19,6 +19,9 @@ test('a new run names the lowest protocol that can describe it', () => {
   assert.deepEqual(named({ ...PPO, experience: AUTO }), [[1, 1], undefined, undefined])
   assert.deepEqual(named(CUSTOM), [[1, 2], ['environment-files'], undefined])
   assert.deepEqual(named({ ...CUSTOM, experience: AUTO }), [[1, 2], ['environment-files'], AUTO])
+  const game = (options: Manifest['environment']['options']) => ({ ...PPO, environment: { ...PPO.environment, options } })
+  assert.deepEqual(named(game({ atariPreprocessing: true })), [[1, 0], undefined, undefined])
+  assert.deepEqual(named(game({ atariPreprocessing: true, fireReset: false })), [[1, 2], ['atari-lives'], undefined])
 })
 
 test('only minor 1 implies shared rollouts', () => {

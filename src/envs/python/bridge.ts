@@ -43,7 +43,7 @@ export interface LaneAnswer {
   readonly rewards: Float64Array
   readonly terminated: Uint8Array
   readonly truncated: Uint8Array
-  /** With several agents [n] each, as of TeamRows; else empty. */
+  /** Of a team [n] each, as of TeamRows; else empty. */
   readonly present: Uint8Array
   readonly over: Uint8Array
   /** [n, choices] each; without columns where every choice is always allowed. */

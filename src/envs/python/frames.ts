@@ -2,7 +2,7 @@
  * The frames between a bridge's worker and one Python child, byte for byte as bridge.py has them: a header of four little-endian 32-bit
  * words (magic, kind, sequence, length of the payload) and the payload. Pure; whatever does not fit is refused, never guessed.
  */
-import { type Form, numbersOf } from './tasks/description.ts'
+import { type Form, isTeam, numbersOf } from './tasks/description.ts'
 
 const MAGIC = 0x31425647
 export const HEADER_BYTES = 16
@@ -80,7 +80,7 @@ export interface RowsLayout {
   readonly choices: number
   readonly terminatedAt: number
   readonly truncatedAt: number
-  /** With several agents: who is present now [n], and behind that in which rows the episode is over for all [n]. Else there are none, up to `masksAt`. */
+  /** Of a team: who is present now [n], and behind that in which rows the episode is over for all [n]. Else there are none, up to `masksAt`. */
   readonly presentAt: number
   /** Masks of the observations [n, choices], and behind them those of final ones. */
   readonly masksAt: number
@@ -90,13 +90,14 @@ export interface RowsLayout {
   readonly maxBytes: number
 }
 
-export function rowsLayout(count: number, { observation, action, mask, agents }: Form): RowsLayout {
+export function rowsLayout(count: number, form: Form): RowsLayout {
+  const { observation, action, mask } = form
   const width = observation.parts.reduce((sum, { shape }) => sum + numbersOf(shape), 0)
   const rowBytes = width * (observation.type === 'u8' ? 1 : 4)
   const choices = mask === null ? 0 : choicesOf(action)
   const terminatedAt = 8 * count
   const presentAt = terminatedAt + 2 * count
-  const masksAt = presentAt + (agents > 1 ? 2 * count : 0)
+  const masksAt = presentAt + (isTeam(form) ? 2 * count : 0)
   const observationsAt = padded(masksAt + 2 * count * choices)
   const finalsAt = observationsAt + count * rowBytes
   return {

@@ -6,7 +6,7 @@ import { asRow, checkActions, sizeOf } from '../spaces.ts'
 import type { AgentSteps, BoxSpace, Environment, ResetOptions, ResetResult, Space, StepResult } from '../types.ts'
 import { Bridge } from './bridge.ts'
 import type { BridgePlan } from './plan.ts'
-import { actionSpaceOf, observationSpaceOf } from './tasks/description.ts'
+import { actionSpaceOf, isTeam, observationSpaceOf } from './tasks/description.ts'
 import { DRAWING } from './tasks/options.ts'
 
 const NO_INFO = Object.freeze({})
@@ -18,6 +18,7 @@ export class BridgeSingle implements Environment {
   /** Where it was made for pictures. */
   readonly render?: () => Picture
   readonly #bridge: Bridge
+  readonly #isTeam: boolean
   readonly #width: number
   readonly #discrete = new Int32Array(1)
   #phase: 'fresh' | 'running' | 'over' = 'fresh'
@@ -27,6 +28,7 @@ export class BridgeSingle implements Environment {
     this.observationSpace = observationSpaceOf(plan.description)
     this.actionSpace = actionSpaceOf(plan.description)
     this.agents = plan.description.agents
+    this.#isTeam = isTeam(plan.description)
     this.#bridge = new Bridge(plan)
     this.#width = sizeOf(this.observationSpace)
     if (plan.options.arguments.render_mode === DRAWING) this.render = () => this.#bridge.render(0)
@@ -35,14 +37,14 @@ export class BridgeSingle implements Environment {
   reset({ seed, options }: ResetOptions = {}): ResetResult {
     this.#bridge.reset(seed ?? (this.#phase === 'fresh' ? 0 : null), null, options === undefined ? '' : JSON.stringify(options))
     this.#phase = 'running'
-    if (this.agents === 1) return this.#seen()
+    if (!this.#isTeam) return this.#seen()
     const present = this.#bridge.answer(0).present.slice()
     return { ...this.#seen((agent) => present[agent] === 0), team: { present } }
   }
 
   step(action: number | Float32Array): StepResult {
     if (this.#phase !== 'running') throw episodeOver(this.#phase === 'fresh')
-    if (this.agents > 1) return this.#stepAgents(action)
+    if (this.#isTeam) return this.#stepAgents(action)
     const actions = asRow(this.actionSpace, action, this.#discrete)
     checkActions(this.actionSpace, actions, 1)
     this.#bridge.actions.set(actions)

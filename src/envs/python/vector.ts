@@ -7,7 +7,7 @@ import { checkActions, sizeOf } from '../spaces.ts'
 import type { ActionMasks, BoxSpace, Lanes, Space, TeamRows, VectorBuffers, VectorEnvironment } from '../types.ts'
 import { Bridge, type LaneAnswer } from './bridge.ts'
 import type { BridgePlan } from './plan.ts'
-import { actionSpaceOf, observationSpaceOf } from './tasks/description.ts'
+import { actionSpaceOf, isTeam, observationSpaceOf } from './tasks/description.ts'
 import { DRAWING } from './tasks/options.ts'
 
 export class BridgeVector implements VectorEnvironment {
@@ -30,7 +30,7 @@ export class BridgeVector implements VectorEnvironment {
     this.#bridge = new Bridge(plan, tell)
     this.#width = sizeOf(this.observationSpace)
     if (plan.options.arguments.render_mode === DRAWING) this.render = (row) => this.#bridge.render(row)
-    if (plan.description.agents > 1) this.team = teamRows(plan.description.agents, plan.count)
+    if (isTeam(plan.description)) this.team = teamRows(plan.description.agents, plan.count)
     const flags = plan.count * plan.lanes[0]!.layout.choices
     if (flags > 0) this.actionMasks = { observations: new Uint8Array(flags), finalObservations: new Uint8Array(flags) }
     if (plan.lanes.length > 1) this.lanes = this.#lanesOf(plan)

@@ -19,10 +19,10 @@ import { packStates, unpackStates } from './states.ts'
 
 /**
  * Takes over `singles` (at least one, all of one kind) and closes them. Offers saved states and pictures where all of them do. `masked`: whether their
- * infos have action masks; asked where somebody wants to know before the first reset tells.
+ * infos have action masks; asked where somebody wants to know before the first reset tells. `asTeam`: it has `team` even for one agent.
  */
-export function vectorOfSingles(singles: readonly Environment[], masked = () => false): VectorEnvironment {
-  const vector: VectorEnvironment = new SinglesVector(singles, masked)
+export function vectorOfSingles(singles: readonly Environment[], masked = () => false, asTeam = false): VectorEnvironment {
+  const vector: VectorEnvironment = new SinglesVector(singles, masked, asTeam)
   const saves = singles.every(({ saveState, restoreState }) => saveState !== undefined && restoreState !== undefined)
   const draws = singles.every(({ render }) => render !== undefined)
   const { agents = 1 } = singles[0]!
@@ -59,13 +59,13 @@ class SinglesVector implements VectorEnvironment {
   /** Whether somebody was told that there are no masks. */
   #denied = false
 
-  constructor(singles: readonly Environment[], masked: () => boolean) {
+  constructor(singles: readonly Environment[], masked: () => boolean, asTeam: boolean) {
     const [first] = singles
     if (first === undefined) throw new GrapevineError('shape', 'local', 'A vector environment needs at least one environment.')
     this.#singles = singles
     this.#agents = first.agents ?? 1
     this.count = singles.length * this.#agents
-    if (this.#agents > 1) this.team = teamRows(this.#agents, this.count)
+    if (asTeam || this.#agents > 1) this.team = teamRows(this.#agents, this.count)
     this.observationSpace = first.observationSpace
     this.actionSpace = first.actionSpace
     this.#width = this.#agents * sizeOf(first.observationSpace)

@@ -10,10 +10,17 @@ import { wrapVector } from '../../../src/envs/wrappers/wrap.ts'
 import { planOverPreset } from '../../support/task-plan.ts'
 import { buffers, withoutGymnasium } from './support.ts'
 
-test('games of Atari are founded with small grey screens, unless their founder says otherwise', () => {
+test('games of Atari are founded with small grey screens, lives and FIRE, unless their founder says otherwise', () => {
   for (const id of ['gym:ALE/Pong-v5', 'gym:PongNoFrameskip-v4']) {
-    assert.deepEqual(foundingOptions(id, { difficulty: 1 }), { difficulty: 1, atariPreprocessing: true })
-    for (const options of [{ atariPreprocessing: false }, { obs_type: 'ram' }]) assert.equal(foundingOptions(id, options), options)
+    assert.deepEqual(foundingOptions(id, { difficulty: 1 }), {
+      difficulty: 1,
+      atariPreprocessing: true,
+      episodicLife: true,
+      fireReset: true,
+    })
+    assert.deepEqual(foundingOptions(id, { episodicLife: false }), { atariPreprocessing: true, episodicLife: false, fireReset: true })
+    for (const options of [{ atariPreprocessing: true }, { atariPreprocessing: false }, { obs_type: 'ram' }])
+      assert.equal(foundingOptions(id, options), options)
   }
   assert.deepEqual(foundingOptions('gym:CartPole-v1', {}), {})
   assert.equal(needsTyping({ atariPreprocessing: true }), false, 'a joiner takes it from the manifest')

@@ -6,12 +6,15 @@
 /** `--set env.atariPreprocessing=False` leaves the screens as they are. */
 const ATARI = 'atariPreprocessing'
 
+/** A lost life ends the episode for the learner, and each life begins with FIRE (see lives.py). */
+const LIVES = { episodicLife: true, fireReset: true }
+
 const GAMES = /^gym:(ALE\/[A-Za-z0-9]+(-v\d+)?|[A-Z][A-Za-z0-9]*NoFrameskip-v4)$/
 
-/** What a run of `id` is founded with, where its founder typed `options`. */
+/** What a run of `id` is founded with, where its founder typed `options`. Those that name the preprocessing, as the saved settings of a run do, are complete. */
 export function foundingOptions(id: string, options: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
   if (!GAMES.test(id) || ATARI in options || 'obs_type' in options) return options
-  return { ...options, [ATARI]: true }
+  return { ...LIVES, ...options, [ATARI]: true }
 }
 
 /** Whether `id` is one of Atari's games, whose presets they share. */

@@ -33,6 +33,13 @@ export interface Form {
   readonly mask: 'info' | 'observation' | 'method' | null
   /** Rows of one environment. */
   readonly agents: number
+  /** A lost life ends the agent's episode, while that of the environment goes on. */
+  readonly lives?: true
+}
+
+/** Whether the episode of a row may end before that of its environment, so that it has `TeamRows`. */
+export function isTeam({ agents, lives }: Form): boolean {
+  return agents > 1 || lives === true
 }
 
 export interface Description extends Form {

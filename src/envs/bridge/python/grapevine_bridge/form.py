@@ -1,6 +1,7 @@
 """What a task looks like from outside: its spaces, its masks, and what else the other side wants to know before it trains."""
 
 import copy
+import functools
 import inspect
 import os
 import re
@@ -8,6 +9,7 @@ import sys
 
 import numpy
 
+from . import lives
 from .actions import Actions, names_of
 from .caller import note_spaces
 from .mask_sources import MASK, PROBE_STEPS, has_flat_mask, has_mask, may_give_masks, says_mask, without_flat_mask
@@ -31,6 +33,9 @@ def make_world(task, arguments, limit):
         def make(given, steps):
             return atari.made(task.make, given, steps)
 
+    episodic, fires = lives.take_switches(task.id, arguments)
+    if episodic or fires:
+        make = functools.partial(lives.made, make, episodic, fires)
     draws = arguments.get("render_mode") == "rgb_array"
     if draws and sys.platform == "linux" and "DISPLAY" not in os.environ:
         os.environ.setdefault("MUJOCO_GL", "egl")
@@ -52,9 +57,11 @@ def make_world(task, arguments, limit):
         cause = (is_repeated and error.__cause__) or error
         raise misfit(cause, arguments) or Refusal("make", reason=reason_of(cause)) from None
     try:
-        return world_of(env, limit)
+        world = world_of(env, limit)
     except AttributeError as error:
         raise Refusal("make", reason=reason_of(error)) from None
+    world.lives = episodic
+    return world
 
 
 def misfit(error, arguments):
@@ -99,6 +106,7 @@ class Form:
         self.observations = Observations(space)
         self.mask = mask
         self.agents = world.agents
+        self.lives = world.lives
 
     def described(self):
         return {
@@ -106,6 +114,7 @@ class Form:
             "action": self.actions.described(),
             "mask": self.mask,
             "agents": self.agents,
+            **({"lives": True} if self.lives else {}),
         }
 
 

@@ -13,6 +13,7 @@ from .life.chance import seed_globals
 from .form import Form, make_world
 from .infos import mean_of, numbers_of
 from .life.instances import instances
+from .lives import LIFE_LOST
 from .mask_sources import MASK, mask_of, says_mask
 from .observations import require_numbers, surely_numbers
 from .refusal import Refusal, Trouble, reason_of
@@ -78,6 +79,8 @@ class Rows:
         self.worlds = [self.made(at) for at in range(request["count"])]
         self.form = form = Form(self.worlds[0], request["mask"])
         self.agents = form.agents
+        # Whether the episode of a row may end before that of its world.
+        self.is_team = self.agents > 1 or form.lives
         self.count = count = self.agents * len(self.worlds)
         self.notices = []
         # Of each row: the info of its last step.
@@ -92,7 +95,7 @@ class Rows:
         dtype = numpy.dtype("u1" if form.observations.is_byte else "<f4")
         self.row_bytes = width * dtype.itemsize
         flags_at, present_at = 8 * count, 10 * count
-        masks_at = present_at + (2 * count if self.agents > 1 else 0)
+        masks_at = present_at + (2 * count if self.is_team else 0)
         observations_at = padded(masks_at + 2 * count * masks)
         self.fixed_bytes = observations_at + count * self.row_bytes
         self.frame = bytearray(header + self.fixed_bytes + count * self.row_bytes)
@@ -105,8 +108,8 @@ class Rows:
         self.returns = numpy.zeros(count)
         self.flags = view("u1", 2 * count, flags_at)
         self.terminated, self.truncated = self.flags[:count], self.flags[count:]
-        # The other side hears of them only where a world has several agents.
-        of_agents = view("u1", 2 * count, present_at) if self.agents > 1 else numpy.zeros(2 * count, "u1")
+        # The other side hears of them only where a world has several agents, or lives.
+        of_agents = view("u1", 2 * count, present_at) if self.is_team else numpy.zeros(2 * count, "u1")
         self.present, self.over = of_agents[:count], of_agents[count:]
         both_masks = view("u1", 2 * count * masks, masks_at).reshape((2 * count, masks))
         self.masks, self.final_masks = both_masks[:count], both_masks[count:]
@@ -141,7 +144,7 @@ class Rows:
         self.flags[:] = 0
         self.steps += 1
         self.ended = False
-        if self.agents > 1:
+        if self.is_team:
             self.over[:] = 0
         for at in range(len(self.worlds)):
             instances.turn(at)
@@ -190,9 +193,11 @@ class Rows:
         self.infos[at] = info
         if self.form.mask or (info and not self.told_of_masks):
             self.write_mask(at, world, observation, info, terminated or truncated)
-        if terminated or truncated:
+        life_lost = self.form.lives and info.pop(LIFE_LOST, False)
+        if terminated or truncated or life_lost:
             self.require_numbers(at)
-            self.end(at, bool(terminated), bool(truncated))
+            self.end(at, bool(terminated or life_lost), bool(truncated))
+        if terminated or truncated:
             self.finish(at)
 
     def advance_agents(self, at, world, actions):

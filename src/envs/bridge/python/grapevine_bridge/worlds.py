@@ -18,6 +18,8 @@ class SoloWorld:
 
     agents = 1
     present = (True,)
+    # Whether its infos tell of lost lives (lives.py).
+    lives = False
 
     def __init__(self, env):
         self.env = env
@@ -49,6 +51,8 @@ class SoloWorld:
 
 class SharedWorld:
     """A parallel environment of PettingZoo, cut after `limit` steps; `None` stands for an observation that an agent was not given."""
+
+    lives = False
 
     def __init__(self, env, limit):
         self.env = env
