@@ -23,9 +23,11 @@ const dense = (units: number): LayerSpec => ({ kind: 'dense', units, activation:
 const ADAM = { learningRate: 1e-3, finalLearningRate: 1e-3, optimiserDecay: 0.999, optimiserEpsilon: 1e-8 }
 
 const SAC = {
-  ...{ ...ADAM, maxGradientNorm: null, environments: 1, rolloutLength: 1, updatesPerStep: 1 },
+  ...{ ...ADAM, maxGradientNorm: null, environments: 1, rolloutLength: 1, updatesPerStep: 1, actorPeriod: 1 },
   ...{ replayCapacity: 10_000, byteObservations: false, gamma: 0.99, targetShare: 0.005, targetEntropy: null },
 }
+
+const PLAIN_CRITICS = { batchNorm: false, logTemperature: 0 }
 
 const PPO = {
   ...{ ...ADAM, maxGradientNorm: 0.5, batchSize: 256, clipRange: 0.2, finalClipRange: 0.2, valueClipRange: null },
@@ -39,7 +41,7 @@ export const CASES: Readonly<Record<string, Case>> = {
     environment: 'Pendulum-v1',
     steps: 9_900,
     hyperparameters: { ...SAC, batchSize: 100, learningStarts: 100 },
-    network: { torso: [dense(64), dense(64)], head: [] },
+    network: { torso: [dense(64), dense(64)], head: [], critics: PLAIN_CRITICS },
   },
   b: {
     title: 'SAC, Pendulum, 2 x 256, batch 256',
@@ -47,7 +49,7 @@ export const CASES: Readonly<Record<string, Case>> = {
     environment: 'Pendulum-v1',
     steps: 2_000,
     hyperparameters: { ...SAC, batchSize: 256, learningStarts: 256 },
-    network: { torso: [dense(256), dense(256)], head: [] },
+    network: { torso: [dense(256), dense(256)], head: [], critics: PLAIN_CRITICS },
   },
   c: {
     title: 'PPO, Pendulum, 2 x 64, 4 x 1,024 steps, batch 256, 2 epochs',
