@@ -59,11 +59,8 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
   const apply = (values: Float32Array, row: number): void => {
     let i = 0
     for (const { from, size: floats } of spans) {
-      const start = row * width + from
-      for (let at = start; at < start + floats; at++, i++) {
-        const value = (values[at]! - mean[i]!) * scale[i]!
-        values[at] = value > clip ? clip : Math.max(-clip, value)
-      }
+      standardise(values, row * width + from, floats, mean, scale, i, clip)
+      i += floats
     }
   }
   const scaling: Scaling = {
@@ -142,6 +139,23 @@ export function normaliseRewards(inner: VectorEnvironment, options: Options, sha
     [...moments.memory, returns],
   )
   return { environment, moments, rawRewards, ...(deferred ? { scaleRewards } : {}) }
+}
+
+/** `count` values from `at` on, by the moments from `first` on. As a closure with Math.max it takes twice as long, which replayed batches notice. */
+function standardise(
+  values: Float32Array,
+  at: number,
+  count: number,
+  mean: Float64Array,
+  scale: Float64Array,
+  first: number,
+  clip: number,
+): void {
+  for (let k = 0; k < count; k++) {
+    const value = (values[at + k]! - mean[first + k]!) * scale[first + k]!
+    values[at + k] = value
+    if (Math.abs(value) > clip) values[at + k] = value > 0 ? clip : -clip
+  }
 }
 
 function requirePositive(id: string, options: Readonly<Record<string, number>>): void {
