@@ -50,6 +50,6 @@ test('Gaussian samples have the mean and deviation asked for', () => {
 test('a mean without room for all actions is refused', () => {
   assert.throws(() => sampleGaussian(new Float32Array(1), new Float32Array(1), seededRandom(1), new Float32Array(2)), {
     code: 'shape',
-    message: "The array 'mean' has 1 elements where at least 2 are needed.",
+    message: "The array 'mean' has 1 elements where 2 are needed.",
   })
 })

@@ -8,7 +8,7 @@ import type { Random } from '../../ports/random.ts'
 import { exp } from '../../util/maths.ts'
 import { standardNormal } from '../../util/normal.ts'
 import { possible } from './masks.ts'
-import { requireLength, requireRoom } from './shapes.ts'
+import { requireLength } from './shapes.ts'
 
 /** One action per row of `logits` [n, classes] into `actions` [n], by inverting the cumulative distribution; one uniform number per row. */
 export function sampleCategorical(logits: Float32Array, classes: number, random: Random, actions: Int32Array): void {
@@ -46,7 +46,7 @@ export function likeliestCategorical(logits: Float32Array, classes: number, acti
 /** One action per row of `mean` [n, a] into `actions` [n, a]; two uniform numbers per component. */
 export function sampleGaussian(mean: Float32Array, logStd: Float32Array, random: Random, actions: Float32Array): void {
   const width = logStd.length
-  requireRoom('mean', mean, actions.length)
+  requireLength('mean', mean, actions.length)
   for (let i = 0; i < actions.length; i++) {
     actions[i] = mean[i]! + exp(logStd[i % width]!) * standardNormal(random)
   }

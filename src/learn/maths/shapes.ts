@@ -11,14 +11,3 @@ export function requireLength(name: string, array: { readonly length: number }, 
     })
   }
 }
-
-/** Throws GrapevineError `shape` unless `array` holds at least `length` elements. */
-export function requireRoom(name: string, array: { readonly length: number }, length: number): void {
-  if (array.length < length) {
-    throw new GrapevineError('shape', 'local', `The array '${name}' has ${array.length} elements where at least ${length} are needed.`, {
-      name,
-      length: array.length,
-      needed: length,
-    })
-  }
-}
