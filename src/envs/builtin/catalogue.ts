@@ -141,7 +141,7 @@ export const BUILTIN: readonly EnvironmentSpec[] = [
       agents: AGENTS,
     },
     (count) => new SpreadRows(count),
-    withCompanions,
+    () => withCompanions(new SpreadRows(1)),
   ),
   tunable(
     {

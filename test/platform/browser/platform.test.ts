@@ -53,9 +53,9 @@ test('an environment comes once a run has asked for it', async () => {
     assert.equal(make().count, 2)
   }
   assert.equal(new environments.MountainCarContinuousRows(2).count, 2)
-  assert.throws(() => environments.withCompanions(), { code: 'not_loaded' })
+  assert.throws(() => new environments.SpreadRows(1), { code: 'not_loaded' })
   await environments.fetchEnvironment()
-  assert.deepEqual([environments.withCompanions().agents, new environments.SpreadRows(1).agents], [1, 3])
+  assert.equal(environments.withCompanions(new environments.SpreadRows(1)).agents, 1)
 })
 
 test('a browser that keeps nothing is named as the cause', async (context) => {

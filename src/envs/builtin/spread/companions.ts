@@ -7,10 +7,9 @@ import { sizeOf } from '../../spaces.ts'
 import type { Rows } from '../rows.ts'
 import { AGENTS } from './agents.ts'
 import { coverLandmark } from './heuristic.ts'
-import { SpreadRows } from './spread.ts'
 
-export function withCompanions(): Rows {
-  const rows = new SpreadRows(1)
+/** `rows`: one world of Spread-v0. */
+export function withCompanions(rows: Rows): Rows {
   const width = sizeOf(rows.observationSpace)
   const observations = new Float32Array(AGENTS * width)
   const rewards = new Float32Array(AGENTS)
