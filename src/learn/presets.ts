@@ -22,9 +22,20 @@ export function defaultAlgorithm(environment: string): string {
   return PREFERRED_ALGORITHMS.find((algorithm) => hasPreset(algorithm, environment)) ?? DEFAULT_ALGORITHM
 }
 
-/** Whether `algorithm` was tuned for `environment`. Throws `algorithm`. */
-export function hasPreset(algorithm: string, environment: string): boolean {
-  return Object.hasOwn(algorithmNamed(algorithm).presets, nativeId(environment))
+/** Whether `algorithm` was tuned for `environment`, under that name. Throws `algorithm`. */
+export function hasPreset(algorithm: string, environment: string, name = DEFAULT_PRESET): boolean {
+  return Object.hasOwn(algorithmNamed(algorithm).presets, entryOf(environment, name))
+}
+
+function entryOf(environment: string, name: string): string {
+  return name === DEFAULT_PRESET ? nativeId(environment) : `${nativeId(environment)} ${name}`
+}
+
+/** The presets for any environment, by name. A run of a built-in one stays open to released peers unless its creator chooses otherwise. */
+function generalPresets(algorithm: string, environment: string): Readonly<Record<string, Preset>> {
+  const { '*': modern, '* classic': classic } = algorithmNamed(algorithm).presets
+  if (classic === undefined) return { [DEFAULT_PRESET]: modern }
+  return { [DEFAULT_PRESET]: sourceOf(environment).kind === 'builtin' ? classic : modern, classic, modern }
 }
 
 /** What presets are kept under: Gymnasium's own environments, in Python, are the same tasks as those that come along, and Atari's games share one entry. */
@@ -37,10 +48,9 @@ function nativeId(environment: string): string {
  * Throws `algorithm`, and `unknown_preset` whose message names the choices.
  */
 export function preset(algorithm: string, environment: string, name = DEFAULT_PRESET): Preset {
-  const presets = algorithmNamed(algorithm).presets
-  const entry = name === DEFAULT_PRESET ? nativeId(environment) : `${nativeId(environment)} ${name}`
-  if (Object.hasOwn(presets, entry)) return presets[entry]!
-  if (name === DEFAULT_PRESET) return sourceOf(environment).kind === 'program' ? inOneRow(presets['*']) : presets['*']
+  if (hasPreset(algorithm, environment, name)) return algorithmNamed(algorithm).presets[entryOf(environment, name)]!
+  const general = generalPresets(algorithm, environment)
+  if (Object.hasOwn(general, name)) return sourceOf(environment).kind === 'program' ? inOneRow(general[name]!) : general[name]!
   const choices = presetNames(algorithm, environment)
   throw new GrapevineError(
     'unknown_preset',
@@ -65,7 +75,8 @@ function inOneRow({ hyperparameters, ...rest }: Preset): Preset {
 export function presetNames(algorithm: string, environment: string): readonly string[] {
   const prefix = `${nativeId(environment)} `
   const entries = Object.keys(algorithmNamed(algorithm).presets)
-  return [DEFAULT_PRESET, ...entries.filter((entry) => entry.startsWith(prefix)).map((entry) => entry.slice(prefix.length))]
+  const own = entries.filter((entry) => entry.startsWith(prefix)).map((entry) => entry.slice(prefix.length))
+  return [...Object.keys(generalPresets(algorithm, environment)), ...own]
 }
 
 /**

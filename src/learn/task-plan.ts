@@ -61,9 +61,12 @@ export function planTask(task: Task): TaskPlan {
   const chosen = preset(algorithm, environment, task.preset)
   const inner = makeVectorEnv(environment, 1, task.environmentOptions)
   try {
-    const tuned = hasPreset(algorithm, environment)
+    const tuned = hasPreset(algorithm, environment, task.preset)
     const { normalisation } = algorithmNamed(algorithm)
-    const suiting = taskWrappers(normalisation, inner, isFar(task.survey?.outside))
+    const suiting = [
+      ...taskWrappers(normalisation, inner, isFar(task.survey?.outside)),
+      ...(chosen.scalesRewards ? [DEFERRED_REWARDS] : []),
+    ]
     const untuned = isAtari(environment, task.environmentOptions) ? withClippedRewards(suiting) : suiting
     const given = tuned ? (chosen.wrappers ?? []) : untuned
     const framed = withFrames(task.wrappers ?? given, task.frameStack)
@@ -104,6 +107,8 @@ const WRAPPERS: readonly WrapperUse[] = [
   { id: 'rescaleAction', options: {} },
   { id: 'normaliseRewards', options: { epsilon: 1e-24 } },
 ]
+
+const DEFERRED_REWARDS: WrapperUse = { id: 'normaliseRewards', options: { ...WRAPPERS.at(-1)!.options, deferred: true } }
 
 /** `unbounded`: observations were seen far outside their bounds. */
 function taskWrappers(

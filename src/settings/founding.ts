@@ -144,7 +144,8 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
   if ((Object.keys(choices).length > 0 || definition.actions !== 'any') && base !== undefined && !sourceOf(environment).inPython)
     faults.try(() => planTask(task))
   // A task that nobody tuned has no horizon of its own.
-  const until = given.until?.kind === 'steps' && base !== undefined && !hasPreset(algorithm, environment) ? given.until.steps : undefined
+  const until =
+    given.until?.kind === 'steps' && base !== undefined && !hasPreset(algorithm, environment, given.preset) ? given.until.steps : undefined
   const averaging = averagingChoice(given, assigned, randomSeed, faults, {
     strategy: base?.swarm?.strategy ?? 'auto',
     period: (base?.period ?? 1) * (sharing.kind === 'none' ? 1 : SHARING_PERIOD_TIMES),

@@ -7,6 +7,7 @@ import { isPlainAveraging, type OuterSettings } from '../average/outer.ts'
 import { isRange } from '../envs/singles/varying.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
 import { ALGORITHMS } from '../learn/algorithms/registry.ts'
+import { hyperparameterRules } from '../learn/hyperparameters.ts'
 import { preset } from '../learn/presets.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { type Assigned, earlyOptions } from './assignments.ts'
@@ -97,6 +98,7 @@ function foundingOf(manifest: Map, settings: Map) {
     outer: outer === undefined ? undefined : isAuto ? 'auto' : 'nesterov',
     'share-experience': mapOf(experience).auto === true ? 'auto' : (mapOf(experience).share ?? unshared),
     set: {
+      ...addedDefaults(algo),
       ...mapOf(hyperparameters),
       ...(isDefaultCount(manifest, settings) ? { environments: undefined } : {}),
       ...{ horizonSteps, wrappers, consensusTarget: periodTarget, outerLearningRate: learningRate, outerMomentum: momentum },
@@ -106,6 +108,13 @@ function foundingOf(manifest: Map, settings: Map) {
       network: mapOf(network).own === undefined ? network : undefined,
     },
   }
+}
+
+/** What a manifest means where it does not name these hyperparameters; a preset must not fill them in. */
+function addedDefaults(id: unknown): Map {
+  const known = ALGORITHMS.find((name) => name === id)
+  const rules = known === undefined ? [] : Object.entries(hyperparameterRules(known))
+  return Object.fromEntries(rules.filter(([, { added }]) => added).map(([name, { initial }]) => [name, initial]))
 }
 
 /** Whether nobody chose the printed number of environments: a peer may then run more. */

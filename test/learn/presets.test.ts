@@ -41,11 +41,11 @@ for (const algorithm of ALGORITHMS) {
   })
 
   test(`the presets of ${algorithm} are valid, run, and say how they were measured`, async () => {
-    const own = new Set([preset(algorithm, 'None-v9')])
+    const own = new Set(presetNames(algorithm, 'None-v9').map((name) => preset(algorithm, 'None-v9', name)))
     for (const environment of ENVIRONMENTS) {
       for (const name of presetNames(algorithm, environment)) {
         const chosen = preset(algorithm, environment, name)
-        if (name === DEFAULT_PRESET && own.has(chosen)) continue
+        if (own.has(chosen)) continue
         own.add(chosen)
         const { hyperparameters, horizonSteps, period, result } = chosen
         const which = `${environment} ${name}`

@@ -37,6 +37,8 @@ test('it prints the same again', async () => {
     `${SHARING} --trust --lan`,
     '--lan --no-mdns --actors auto --threads auto --algo impala',
     '--algo ppo --set learningRate=0.0007 --set finalClipRange=0.3 --set memory=8',
+    '--env Pendulum-v1 --algo sac --preset modern',
+    '--env Pendulum-v1 --algo sac --preset modern --set actorPeriod=1',
     '--env Pendulum-v1 --algo sac --swarm-key key --max-memory 1.3GiB',
     '--strategy pairwise --expect 100 --engine tfjs --no-http',
     '--env LunarLander-v3',

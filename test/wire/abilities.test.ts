@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { decode, encode } from 'cborg'
+import { parse } from 'yaml'
 import { withProtocol } from '../../src/wire/abilities.ts'
 import { decodeManifest, encodeManifest, type Manifest, requireOwn, runId } from '../../src/wire/manifest.ts'
+import { said } from '../cli/fake.ts'
 import { EXAMPLE_MANIFEST } from '../support/manifest.ts'
 import { refusal } from '../support/refusal.ts'
 
@@ -48,4 +50,15 @@ test('an ability that this version lacks is named, before any field that comes w
   const error = refusal(() => decodeManifest(encode({ ...PPO, protocol: [1, 3], needs: ['environment-files', 'toString'], seed: 'new' })))
   assert.equal(error.code, 'protocol_version')
   assert.equal(error.message, 'This run needs toString, which this version of Grapevine lacks: install the version that the swarm runs.')
+})
+
+test("each part of SAC's modern default is an ability, and the classic one needs none", async () => {
+  const planned = async (...flags: string[]) => {
+    const { out } = await said(['start', '--env', 'MountainCarContinuous-v0', '--algo', 'sac', ...flags, '--dry-run'])
+    const { protocol, needs, algorithm } = parse(out).manifest
+    return [protocol, needs, 'actorPeriod' in algorithm.hyperparameters]
+  }
+  assert.deepEqual(await planned(), [[1, 0], undefined, false])
+  assert.deepEqual(await planned('--set', 'actorPeriod=2'), [[1, 2], ['delayed-actor'], true])
+  assert.deepEqual(await planned('--preset', 'modern'), [[1, 2], ['deferred-rewards', 'delayed-actor', 'entropy-per-action'], true])
 })

@@ -50,8 +50,8 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
   /** Its network needs the engine wasm and the built-in layers: neither `--engine tfjs` nor `--network`. */
   readonly needsWasm?: true
   /**
-   * For environments without a preset. `running`: observations and rewards are normalised as they arrive. `deferred`: observations are stored raw and
-   * normalised when they are learned from. Absent: neither, since a replay buffer or actor threads would mix different scales.
+   * For environments without a preset. `running`: observations and rewards are normalised as they arrive. `deferred`: observations, and rewards where the
+   * preset says so, are stored raw and normalised when they are learned from. Absent: neither, since a replay buffer or actor threads would mix different scales.
    */
   readonly normalisation?: 'running' | 'deferred'
   /** How far replicas may be apart; absent: not measured, so the cautious levels hold. */
@@ -65,7 +65,10 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
   loadActor?(): Promise<ActorLoop>
 }
 
-/** An entry is named after its environment, or `*` for all others; further presets of an environment are "ENVIRONMENT NAME". */
+/**
+ * An entry is named after its environment, or `*` for all others; further presets of an environment are "ENVIRONMENT NAME". Where `*` uses abilities
+ * that released peers lack, "* classic" does without them.
+ */
 export type Presets = Readonly<Record<string, Preset>> & { readonly '*': Preset }
 
 /** What a preset reached, and how to see it again. */
@@ -90,6 +93,8 @@ export interface Preset {
   readonly network: NetworkPlan
   /** Wrappers of the environment, innermost first; none when absent. Those of a task without a preset are chosen in task-plan.ts. */
   readonly wrappers?: readonly WrapperUse[]
+  /** Of `*`, with deferred normalisation: rewards are normalised too. */
+  readonly scalesRewards?: true
   /** Steps per peer over which the schedules run. */
   readonly horizonSteps: number
   /** Updates between two averaging rounds. */

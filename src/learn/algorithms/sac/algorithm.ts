@@ -69,7 +69,7 @@ export class SAC implements Algorithm {
     const observationSize = observationSpace.low.length
     const rows = own.batchSize
     this.#settings = own
-    this.#targetEntropy = own.targetEntropy ?? -width
+    this.#targetEntropy = own.targetEntropy ?? own.entropyPerAction * width
     this.#replay = new PrioritisedReplay({
       ...{
         capacity: requireCapacity('sac', own.replayCapacity, count, 1),
