@@ -9,7 +9,11 @@ const table = (header: readonly string[], rows: readonly string[]) => [row(...he
 const yes = (ability: unknown) => (ability === undefined ? 'no' : 'yes')
 
 const ACTIONS = { any: 'any', discrete: 'discrete', bounded: 'continuous, with finite bounds' }
-const NORMALISED = { running: 'observations and rewards', deferred: 'observations and, except with `--preset classic`, rewards', none: 'nothing' }
+const NORMALISED = {
+  running: 'observations and rewards',
+  deferred: 'observations and, except with `--preset classic`, rewards',
+  none: 'nothing',
+}
 
 export function hyperparameterReference(): string {
   const definitions = ALGORITHMS.map(algorithmNamed)
