@@ -10,11 +10,6 @@ import optax
 from programs import Program
 
 
-def breakout_programs(work: dict[str, Any]) -> list[Program]:
-    """With XLA's convolution, and with a matrix product of patches: which is faster depends on the CPU."""
-    return [ppo_program(work, patches) for patches in (False, True)]
-
-
 class Network(nn.Module):
     """From images to the log-probabilities of actions, and values."""
 
@@ -41,7 +36,8 @@ def chosen(log_probs: jax.Array, actions: jax.Array) -> jax.Array:
     return jnp.take_along_axis(log_probs, actions[:, None], 1)[:, 0]
 
 
-def ppo_program(work: dict[str, Any], patches: bool) -> Program:
+def breakout_program(work: dict[str, Any], patches: bool) -> Program:
+    """`patches`: a matrix product of the image's patches in the place of XLA's convolution."""
     given = work["hyperparameters"]
     envs, length, batch, epochs = (given[name] for name in ("environments", "rolloutLength", "batchSize", "epochs"))
     rows = envs * length

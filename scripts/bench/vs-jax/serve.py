@@ -4,6 +4,7 @@
 {products: {batch, units, layers, backward, count}} answers the CPU microseconds of NumPy's matrix products for one pass.
 """
 
+import functools
 import json
 import os
 import sys
@@ -20,7 +21,7 @@ sys.dont_write_bytecode = True
 import jax
 import numpy
 import threadpoolctl
-from breakout import breakout_programs
+from breakout import breakout_program
 from programs import Program, rejax_program
 from rejax.evaluate import evaluate
 
@@ -32,28 +33,36 @@ class Compiled:
         self.program = program
         self.train = jax.jit(program.train).lower(jax.random.PRNGKey(0)).compile()
 
-    def run(self, seed: int, episodes: int) -> dict[str, float]:
-        key, evaluation_key = jax.random.split(jax.random.PRNGKey(seed))
+    def timed(self, key: jax.Array) -> tuple[Any, dict[str, float]]:
+        """The policy's weights, and what they cost."""
         cpu, wall = time.process_time(), time.perf_counter()
         weights, steps, updates = jax.block_until_ready(self.train(key))
         cost = {"cpuSeconds": time.process_time() - cpu, "seconds": time.perf_counter() - wall}
-        program = self.program
-        _, returns = evaluate(lambda seen, key: program.act(weights, seen, key), evaluation_key, program.env, program.env_params, episodes)
-        return {"steps": int(steps), "updates": int(updates), **cost, "returnMean": float(returns.mean())}
+        return weights, {"steps": int(steps), "updates": int(updates), **cost}
 
 
-#: By case. After its first run only the fastest program is left.
-compiled: dict[str, list[Compiled]] = {}
+def program_of(work: dict[str, Any]) -> Program:
+    """Of Breakout, with the convolution that is faster on this CPU in two iterations."""
+    if not work["environment"].startswith("MinAtar/"):
+        return rejax_program(work)
+    trial = {**work, "steps": 2 * work["hyperparameters"]["environments"] * work["hyperparameters"]["rolloutLength"]}
+    native, patches = (Compiled(breakout_program(trial, each)).timed(jax.random.PRNGKey(0))[1] for each in (False, True))
+    return breakout_program(work, patches["cpuSeconds"] < native["cpuSeconds"])
+
+
+#: By case.
+compiled: dict[str, Compiled] = {}
 
 
 def train(work: dict[str, Any], seed: int, episodes: int) -> dict[str, float]:
     name = json.dumps(work)
     if name not in compiled:
-        programs = breakout_programs(work) if work["environment"].startswith("MinAtar/") else [rejax_program(work)]
-        compiled[name] = [Compiled(program) for program in programs]
-    result, fastest = min(((each.run(seed, episodes), each) for each in compiled[name]), key=lambda pair: pair[0]["cpuSeconds"])
-    compiled[name] = [fastest]
-    return result
+        compiled[name] = Compiled(program_of(work))
+    key, evaluation_key = jax.random.split(jax.random.PRNGKey(seed))
+    weights, cost = compiled[name].timed(key)
+    program = compiled[name].program
+    _, returns = evaluate(functools.partial(program.act, weights), evaluation_key, program.env, program.env_params, episodes)
+    return {**cost, "returnMean": float(returns.mean())}
 
 
 def products(batch: int, units: int, layers: int, backward: bool, count: int) -> float:

@@ -1,6 +1,7 @@
-"""Lives and FIRE in Atari games, as Stable-Baselines3's EpisodicLifeEnv and FireResetEnv have them, in a wrapper whose episodes stay whole games.
+"""Lives and FIRE in Atari games, as in Stable-Baselines3's EpisodicLifeEnv and FireResetEnv, in a wrapper whose episodes stay whole games.
 
-The steps that those take in `reset` after a lost life are part of the step that lost it, and so are their rewards: a game's rewards add up to its score.
+The steps that those take in `reset` after a lost life are part of the step that lost it, and so are their rewards: a game's rewards
+add up to its score.
 """
 
 from __future__ import annotations
