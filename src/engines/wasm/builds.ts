@@ -45,7 +45,15 @@ const probe: NetworkSpec = {
     { kind: 'dense', units: 72, activation: 'tanh' },
   ],
   heads: [
-    { name: 'a', layers: [{ kind: 'dense', units: 24, activation: 'relu' }], size: 5, gain: 1 },
+    {
+      name: 'a',
+      layers: [
+        { kind: 'dense', units: 24, activation: 'relu' },
+        { kind: 'dense', units: 72, activation: 'tanh' },
+      ],
+      size: 2,
+      gain: 1,
+    },
     { name: 'b', layers: [], size: 19, gain: 1 },
     { name: 'c', layers: [{ kind: 'dense', units: 9, activation: 'silu' }], size: 1, gain: 1 },
   ],
@@ -114,7 +122,7 @@ function everyBit(kernels: Kernels): readonly Uint32Array[] {
   const parameters = network.allocate()
   const gradient = network.allocate()
   const values = numbers(network.parameterCount)
-  // ReLUs that no row switches on are left out of the way back, by kernels of their own.
+  // So many zeros that the products with this layer leave them out, by kernels of their own.
   const silent = network.slices.find(({ name }) => name === 'a/dense1/bias')!
   values.fill(-100, silent.offset, silent.offset + silent.length / 2)
   network.write(parameters, values)

@@ -6,8 +6,11 @@
 
 import type { ConvLayer } from '../../learn/networks/layers.ts'
 import type { Activation } from '../../ports/learner.ts'
-import { type PackedKernel, type Packing, roundUp } from './packing.ts'
+import { type Packing, roundUp } from './packing.ts'
 import type { Step } from './steps.ts'
+
+/** COPY_BYTES of kernels/assembly/sparse.ts. */
+const SPARSE_COPY_BYTES = 16_384
 
 /** The address of so many zeroed bytes. */
 export type Allocate = (bytes: number) => number
@@ -57,9 +60,7 @@ export class Matrices {
   readonly #maxBatch: number
   readonly #chunk: number
   /** Where gradients of a chunk lie, and what else a thread has for itself. */
-  readonly #gradients: { readonly address: number; readonly bytes: number }[] = []
-  #liveBytes = 0
-  #live = 0
+  readonly #ofThread: { readonly address: number; readonly bytes: number }[] = []
 
   constructor(memory: WebAssembly.Memory, allocate: Allocate, maxBatch: number, chunk: number) {
     this.#memory = memory
@@ -88,9 +89,7 @@ export class Matrices {
     const batchBytes = this.#maxBatch * stride * 4
     const address = this.#allocate(batchBytes)
     const before = activation === 'silu' ? this.#allocate(batchBytes) : 0
-    const gradientBytes = this.#chunk * stride * 4
-    const gradient = this.#allocate(gradientBytes)
-    this.#gradients.push({ address: gradient, bytes: gradientBytes })
+    const gradient = this.#ownedByThread(this.#chunk * stride * 4)
     return { address, offset: 0, stride, runs, run, paddedRun, activation, before, gradient, readers: 0, written: false }
   }
 
@@ -104,18 +103,9 @@ export class Matrices {
     return this.#allocate(count * 4)
   }
 
-  /** Makes the block in which the steps of a layer say which units have gradients (live.ts) large enough for a layer with this kernel. */
-  reserveLive({ panelRows, columns }: PackedKernel): void {
-    this.#liveBytes = Math.max(this.#liveBytes, 64 + roundUp(columns * 4, 64) + panelRows * columns * 4)
-  }
-
-  /** Address of that block, which all layers use in turn. Nothing may be reserved any more. */
-  live(): number {
-    if (this.#live === 0) {
-      this.#live = this.#allocate(this.#liveBytes)
-      this.#gradients.push({ address: this.#live, bytes: this.#liveBytes })
-    }
-    return this.#live
+  /** Where products with a chunk of `value`, or of its gradient, keep track of the zeros (sparse.ts); 0: only ReLUs leave many. */
+  sparseRoom({ activation, stride }: Value): number {
+    return activation === 'relu' ? this.#ownedByThread(SPARSE_COPY_BYTES + (roundUp(this.#chunk, 64) * roundUp(stride, 64)) / 8) : 0
   }
 
   /** Byte offset in the image of the upper left corner of each place, the last one repeated up to a multiple of four. */
@@ -130,12 +120,18 @@ export class Matrices {
     return address
   }
 
-  /** `steps` for another thread: the same, but with room of its own for gradients of a chunk. */
-  twin(steps: readonly Step[]): readonly Step[] {
-    const moved = this.#gradients.map(({ address, bytes }) => ({ address, bytes, distance: this.#allocate(bytes) - address }))
+  /** What makes steps those of one more thread: the same, but with room of its own for gradients of a chunk. */
+  forHelper(): (step: Step) => Step {
+    const moved = this.#ofThread.map(({ address, bytes }) => ({ address, bytes, distance: this.#allocate(bytes) - address }))
     const move = (address = 0) =>
       address + (moved.find((old) => address >= old.address && address < old.address + old.bytes)?.distance ?? 0)
-    return steps.map((step) => ({ ...step, target: move(step.target), inner: move(step.inner), live: move(step.live) }))
+    return (step) => ({ ...step, target: move(step.target), inner: move(step.inner), room: move(step.room) })
+  }
+
+  #ownedByThread(bytes: number): number {
+    const address = this.#allocate(bytes)
+    this.#ofThread.push({ address, bytes })
+    return address
   }
 }
 

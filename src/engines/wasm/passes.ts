@@ -96,16 +96,11 @@ export class KernelPasses implements Critics {
     // Statistics are of all rows, so such a batch is not cut into parts.
     const isWhole = made.afterStep.length > 0
     this.normalisesBatches = isWhole
-    this.#forward = { ...this.#pass(made.forward), helperStride: isWhole ? null : 0 }
+    const ofHelpers = isWhole ? null : Array.from({ length: helpers?.count ?? 0 }, made.forHelper)
+    this.#forward = this.#pass(made.forward, ofHelpers)
     const held = made.forward.perChunk.filter(({ kind }) => kind !== 'batchStatistics')
     this.#heldForward = isWhole ? this.#pass({ ...made.forward, perChunk: held }) : this.#forward
-    const { once, perChunk } = made.backward
-    const ofHelpers = Array.from({ length: helpers?.count ?? 0 }, () => made.helperBackward()).flat()
-    this.#backward = {
-      once: this.#load(once),
-      perChunk: { ...this.#load([...perChunk, ...ofHelpers]), count: perChunk.length },
-      helperStride: isWhole ? null : perChunk.length * STEP_WORDS * 4,
-    }
+    this.#backward = this.#pass(made.backward, ofHelpers)
     this.#toActions = made.toActions === null ? null : { ...this.#pass(made.toActions), actions: this.#actionOutput(made.toActions) }
     // Steps of a layer norm give both gradients at once.
     const isTwofold = made.toActions?.perChunk.some(({ kind }) => kind === 'normGradient') === true
@@ -173,8 +168,14 @@ export class KernelPasses implements Critics {
     return { buffers: actions, kind: 'head', views: [], gradientViews: [] }
   }
 
-  #pass({ once, perChunk }: Program): Pass {
-    return { once: this.#load(once), perChunk: this.#load(perChunk), helperStride: null }
+  /** `ofHelpers`: what makes a step each helper's own; null: batches are not cut into parts. */
+  #pass({ once, perChunk }: Program, ofHelpers: readonly ((step: Step) => Step)[] | null = null): Pass {
+    const ofAll = [perChunk, ...(ofHelpers ?? []).map((own) => perChunk.map(own))].flat()
+    return {
+      once: this.#load(once),
+      perChunk: { ...this.#load(ofAll), count: perChunk.length },
+      helperStride: ofHelpers === null ? null : perChunk.length * STEP_WORDS * 4,
+    }
   }
 
   #load(steps: readonly Step[]): Loaded {

@@ -9,10 +9,11 @@ import type { PackedKernel, Packing } from './packing.ts'
 import { ACTIVATIONS, EPILOGUES, type Program, type Step } from './steps.ts'
 import { toActions, type WayToActions } from './to-actions.ts'
 
-/** Rows that pass through all steps together. 128 rows of two 64-unit layers with their gradients are 170 KB and stay in a second-level cache. */
-const DENSE_CHUNK = 128
-/** An image's activations are some ten times as large. */
-const CONV_CHUNK = 32
+/**
+ * Rows that pass through all steps together. 128 rows of two 64-unit layers with their gradients are 170 KB and stay in a second-level cache. Those of
+ * images do not, but the large layer behind a convolution is read once a chunk, which weighs more.
+ */
+const CHUNK = 128
 
 export interface Plan {
   /** Rows that pass through the steps together. */
@@ -21,8 +22,8 @@ export interface Plan {
   readonly backward: Program
   /** What follows an optimiser's step: weights below a batch normalisation go back to unit length. Empty: there is no such layer. */
   readonly afterStep: readonly Step[]
-  /** The steps of `backward` per chunk for one more thread: the same, with gradients of activations in room of its own. */
-  helperBackward(): readonly Step[]
+  /** What makes steps those of one more thread. */
+  forHelper(): (step: Step) => Step
   readonly outputs: readonly HeadBuffers[]
   /** Of critics; null elsewhere. */
   readonly toActions: WayToActions | null
@@ -56,8 +57,7 @@ class Planner {
     this.#layout = layout
     this.#packing = packing
     const all = [...layout.parts, { layers: layout.torso }, ...layout.heads].flatMap(({ layers }) => layers)
-    const chunk = Math.min(maxBatch, all.some((layer) => layer.kind === 'conv') ? CONV_CHUNK : DENSE_CHUNK)
-    this.#chunk = all.some((layer) => layer.kind === 'dense' && layer.gain !== undefined) ? maxBatch : chunk
+    this.#chunk = all.some((layer) => layer.kind === 'dense' && layer.gain !== undefined) ? maxBatch : Math.min(maxBatch, CHUNK)
     this.#matrices = new Matrices(memory, allocate, maxBatch, this.#chunk)
   }
 
@@ -90,7 +90,7 @@ class Planner {
       forward: { once: this.#forwardOnce, perChunk: this.#forward },
       backward: { once, perChunk },
       afterStep: this.#afterStep,
-      helperBackward: () => this.#matrices.twin(perChunk),
+      forHelper: () => this.#matrices.forHelper(),
       outputs: this.#layout.outputs.map(({ name }) => this.#outputs.get(name)!),
       toActions: actions === 0 ? null : toActions(above, this.#backwardOnce, input, parts.at(-1)!.outputSize, this.#matrices),
     }
@@ -205,25 +205,20 @@ class Planner {
     const bias = biases.length === 0 ? 0 : this.#packing.flat(biases) * 4
     // Padding behind the last run is never multiplied; padding between runs meets rows of zeros.
     const depth = (input.runs - 1) * input.paddedRun + input.run
-    const shape = { panelRows: packed.panelRows, columns: packed.columns }
+    const shape = { panelRows: packed.panelRows, columns: packed.columns, room: this.#matrices.sparseRoom(input) }
     const from = read(input)
-    this.#forward.push({ kind: 'dense', ...from, ...this.#target(output), weights, bias, depth, ...shape })
+    this.#forward.push({ kind: 'dense', ...from, ...this.#target(output), weights, bias, depth, width: units, ...shape })
     this.#activate(output)
     const transposed = this.#transposed(packed, input)
-    // Only ReLUs have gradients that are 0 for whole batches, and a layer that passes none on is not worth it.
-    const sparse = output.activation === 'relu' && transposed !== 0 && input !== this.#bare
-    if (sparse) this.#matrices.reserveLive(packed)
     this.#reverse.push(() => {
-      const live = sparse ? this.#matrices.live() : 0
-      const d = { target: output.gradient, targetStride: output.stride * 4, live }
+      const d = { target: output.gradient, targetStride: output.stride * 4 }
       const steps: Step[] = [{ kind: 'denseWeights', ...from, ...d, weights, bias, depth, ...shape }]
-      if (sparse) steps.unshift({ kind: 'live', ...d, columns: packed.columns })
       if (transposed !== 0) {
         const inner = this.#inner(input)
         const fused = this.#fusedSlope(input)
         const mode = fused ?? EPILOGUES.none
         // The transposed product: its depth are the units, its columns the inputs.
-        const back = { panelRows: packed.columns, depth: units, columns: packed.panelRows }
+        const back = { panelRows: packed.columns, depth: units, columns: packed.panelRows, room: this.#matrices.sparseRoom(output) }
         steps.push({ kind: 'denseInput', ...from, ...d, ...inner, transposed, ...back, mode })
         steps.push(...this.#slope(input, fused !== null))
       }

@@ -18,7 +18,6 @@ const STEP_KINDS = [
   'convInput',
   'normGradient',
   'slope',
-  'live',
   'gather',
   'scatter',
   'emit',
@@ -57,7 +56,7 @@ const STEP_FIELDS = [
   'groups',
   'width',
   'run',
-  'live',
+  'room',
   'picked',
 ] as const
 

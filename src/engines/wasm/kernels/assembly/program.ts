@@ -12,13 +12,13 @@ import { batchNorm, batchNormGradient, batchStatistics, heldNormGradient, unitLe
 import { conv } from './convolution/conv'
 import { convInputGradient } from './convolution/conv-input-gradient'
 import { convWeightGradient } from './convolution/conv-weight-gradient'
-import { gemm } from './gemm'
-import { gather, join, scatter, split } from './heads'
-import { findLive, liveInputGradient, liveWeightGradient } from './live'
+import { NONE } from './epilogue'
+import { DOTS_UNITS_MAX, dots, gather, join, scatter, split } from './heads'
 import { layerNorm, layerNormGradient } from './layer-norm'
 import { emitRows, keepRows, pickRows } from './picked-rows'
+import { sparseGemm, sparseWeightGradient } from './sparse'
 import { transpose } from './transpose'
-import { columnSums, weightGradient } from './weight-gradient'
+import { columnSums } from './weight-gradient'
 
 // What a step does. The numbers are those of STEP_KINDS in src/engines/wasm/steps.ts.
 const DENSE: i32 = 0
@@ -36,17 +36,16 @@ const CONV_WEIGHTS: i32 = 11
 const CONV_INPUT: i32 = 12
 const NORM_GRADIENT: i32 = 13
 const SLOPE: i32 = 14
-const LIVE: i32 = 15
-const GATHER: i32 = 16
-const SCATTER: i32 = 17
-const EMIT: i32 = 18
-const BATCH_STATISTICS: i32 = 19
-const BATCH_NORM: i32 = 20
-const BATCH_NORM_GRADIENT: i32 = 21
-const HELD_NORM_GRADIENT: i32 = 22
-const UNIT_LENGTHS: i32 = 23
-const PICK_ROWS: i32 = 24
-const KEEP_ROWS: i32 = 25
+const GATHER: i32 = 15
+const SCATTER: i32 = 16
+const EMIT: i32 = 17
+const BATCH_STATISTICS: i32 = 18
+const BATCH_NORM: i32 = 19
+const BATCH_NORM_GRADIENT: i32 = 20
+const HELD_NORM_GRADIENT: i32 = 21
+const UNIT_LENGTHS: i32 = 22
+const PICK_ROWS: i32 = 23
+const KEEP_ROWS: i32 = 24
 
 /**
  * One step; the fields in the order of STEP_FIELDS in src/engines/wasm/steps.ts. Addresses and strides are in bytes.
@@ -88,8 +87,8 @@ class Step {
   width: i32
   /** Floats from one group to the next in `source`. */
   run: i32
-  /** Block of a layer whose units without a gradient are left out (live.ts). 0: all take part. */
-  live: usize
+  /** Of a product with a factor that has many zeros (sparse.ts). 0: none has. */
+  room: usize
   /** Block that says how many rows are left for this step (picked-rows.ts, whose own steps have it in `offsets`). 0: all. */
   picked: usize
 }
@@ -136,7 +135,11 @@ function walk(s: Step, parameters: usize, observations: usize, gradient: usize, 
   switch (s.kind) {
     case DENSE: {
       const target = s.target + first * s.targetStride
-      gemm(source, s.sourceStride, weights, s.panelRows, bias, target, s.targetStride, rows, s.depth, s.columns, 0, s.mode, 0)
+      if (s.width <= DOTS_UNITS_MAX && s.mode == NONE && s.depth % 4 == 0) {
+        dots(source, s.sourceStride, weights, bias, target, s.targetStride, rows, s.depth, s.width)
+        break
+      }
+      sparseGemm(source, s.sourceStride, weights, s.panelRows, bias, target, s.targetStride, rows, s.depth, s.columns, 0, s.mode, 0, s.room)
       break
     }
     case CONV: {
@@ -182,30 +185,17 @@ function walk(s: Step, parameters: usize, observations: usize, gradient: usize, 
     case KEEP_ROWS:
       keepRows(source, s.sourceStride, s.offsets)
       break
-    case LIVE:
-      findLive(s.target, s.targetStride, rows, s.columns, s.live)
-      break
     case DENSE_WEIGHTS:
-      if (s.live) {
-        liveWeightGradient(
-          source, s.sourceStride, s.target, s.targetStride, gradient + s.weights, gradient + s.bias,
-          s.panelRows, rows, s.depth, s.columns, accumulate, s.live,
-        )
-        break
-      }
-      weightGradient(source, s.sourceStride, s.target, s.targetStride, gradient + s.weights, s.panelRows, rows, s.depth, s.columns, accumulate)
+      if (!accumulate) memory.fill(gradient + s.weights, 0, <usize>(s.panelRows * s.columns) << 2)
+      sparseWeightGradient(source, s.sourceStride, s.target, s.targetStride, gradient + s.weights, s.panelRows, rows, s.depth, s.columns, s.room)
       if (s.bias) columnSums(s.target, s.targetStride, gradient + s.bias, rows, s.columns, accumulate)
       break
     case DENSE_INPUT:
       // The slope of the layer below needs that layer's output, which is this layer's input and lies in rows of the same stride as `inner`.
-      if (s.live) {
-        liveInputGradient(
-          s.target, s.targetStride, s.transposed, s.panelRows, s.inner, s.innerStride,
-          rows, s.depth, s.columns, s.add, s.mode, source, s.live,
-        )
-        break
-      }
-      gemm(s.target, s.targetStride, s.transposed, s.panelRows, 0, s.inner, s.innerStride, rows, s.depth, s.columns, s.add, s.mode, source)
+      sparseGemm(
+        s.target, s.targetStride, s.transposed, s.panelRows, 0, s.inner, s.innerStride,
+        rows, s.depth, s.columns, s.add, s.mode, source, s.room,
+      )
       break
     case CONV_WEIGHTS:
       convWeightGradient(

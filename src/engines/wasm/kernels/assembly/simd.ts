@@ -12,6 +12,7 @@
  * and scalars spread over a vector, only loads that spread one; so constants of such loops lie in memory. And it follows a sum through a loop only
  * when the value leaves from the end of the body: such loops are do-while. V8 unrolls an inner loop by how deep it is nested (50 nodes a level), so tiles
  * are inlined into the loops over blocks and panels: as functions of their own they run at two thirds of the speed.
+ * V8 puts all loads of a loop's body before its arithmetic, and spills where they do not fit the registers; sparse.ts shows a way round that.
  *
  * What the wide build takes without these, over updates of MLP 4-64-64 (320 rows), 17-256-256 (256) and MinAtar (320): pointers without BEFORE 2.3,
  * 3.5 and 3.9 times as long, while loops 2.1, 2.5 and 2.5; constants spread from scalars 2.5 times as long for a pass of tanh, 1.16, 1.07 and 1.0.

@@ -1,9 +1,9 @@
 /**
- * The parameter gradients of a dense layer: dW = A^T D and db = column sums of D over `rows` samples, or added to what is there.
+ * The parameter gradients of a dense layer: dW += A^T D over `rows` samples; db = column sums of D, or added to what is there.
  * A [rows, depth] is the layer's input, D [rows, columns] the gradient at its output, both row-major with strides in bytes;
  * dW is packed like W (see gemm). `columns` is a multiple of 8.
  */
-import { BEFORE, high, low, madd, put, putSum, splat, zero } from './simd'
+import { BEFORE, high, low, madd, put, putSum, zero } from './simd'
 import { addRows } from './tile'
 
 export function weightGradient(
@@ -16,18 +16,12 @@ export function weightGradient(
   rows: i32,
   depth: i32,
   columns: i32,
-  accumulate: i32,
 ): void {
   const panel = <usize>panelRows << 5
   const dSpan = <usize>rows * dStride
-  if (!accumulate) for (let j = 0; j < columns; j += 8) memory.fill(dw + <usize>(j >> 3) * panel, 0, <usize>depth << 5)
-  const whole = depth & ~3
   let j = 0
-  if (WIDE) for (; j + 16 <= columns; j += 16) tiles(true, a, aStride, d + (<usize>j << 2), dStride, dSpan, dw + <usize>(j >> 3) * panel, panel, whole)
-  for (; j < columns; j += 8) tiles(false, a, aStride, d + (<usize>j << 2), dStride, dSpan, dw + <usize>(j >> 3) * panel, panel, whole)
-  const aRest = a + (<usize>whole << 2)
-  const dwRest = dw + (<usize>whole << 5)
-  for (j = 0; j < columns; j += 8) single(aRest, aStride, d + (<usize>j << 2), dStride, dSpan, dwRest + <usize>(j >> 3) * panel, depth - whole)
+  if (WIDE) for (; j + 16 <= columns; j += 16) tiles(true, a, aStride, d + (<usize>j << 2), dStride, dSpan, dw + <usize>(j >> 3) * panel, panel, depth)
+  for (; j < columns; j += 8) tiles(false, a, aStride, d + (<usize>j << 2), dStride, dSpan, dw + <usize>(j >> 3) * panel, panel, depth)
 }
 
 /** One panel of dW, or two with `wide` (see tile.ts): four rows of it at a time, summed over all samples in registers. */
@@ -38,7 +32,10 @@ function tiles(wide: bool, a: usize, aStride: usize, d: usize, dStride: usize, d
   const dEnd = dBegin + dSpan
   const target = dw - BEFORE
   for (let i = 0; i < depth; i += 4) {
-    let p = a + (<usize>i << 2)
+    // A last tile that would run over moves back, before the first input if need be, and adds only its new rows. Those one by one take 1.5 times as long
+    // for three inputs.
+    const begin = min(i, depth - 4)
+    let p = a + (<usize>begin << 2)
     let q = dBegin
     let c00 = zero(), c01 = c00, c10 = c00, c11 = c00, c20 = c00, c21 = c00, c30 = c00, c31 = c00
     let c02 = zero(), c03 = c02, c12 = c02, c13 = c02, c22 = c02, c23 = c02, c32 = c02, c33 = c02
@@ -62,31 +59,9 @@ function tiles(wide: bool, a: usize, aStride: usize, d: usize, dStride: usize, d
       p += aStride
       q += dStride
     } while (q < dEnd)
-    const row = target + (<usize>i << 5)
-    addRows(row, 0, c00, c01, c10, c11, c20, c21, c30, c31)
-    if (wide) addRows(row + panel, 0, c02, c03, c12, c13, c22, c23, c32, c33)
-  }
-}
-
-/**
- * The one to three rows of dW that fill no tile, one by one. This takes 0.96 to 1.04 of the time of a last tile moved back over rows that are done,
- * as conv-weight-gradient.ts has it (depths of 17, 27, 64 and 1024).
- */
-function single(a: usize, aStride: usize, d: usize, dStride: usize, dSpan: usize, dw: usize, depth: i32): void {
-  const dBegin = d - BEFORE
-  const dEnd = dBegin + dSpan
-  for (let i = 0; i < depth; i++) {
-    let c0 = zero(), c1 = c0
-    let p = a + (<usize>i << 2)
-    let q = dBegin
-    do {
-      const x = splat(p)
-      c0 = madd(x, low(q), c0)
-      c1 = madd(x, high(q), c1)
-      p += aStride
-      q += dStride
-    } while (q < dEnd)
-    putSum(dw + (<usize>i << 5) - BEFORE, c0, c1)
+    const row = target + (<usize>begin << 5)
+    addRows(row, i - begin, c00, c01, c10, c11, c20, c21, c30, c31)
+    if (wide) addRows(row + panel, i - begin, c02, c03, c12, c13, c22, c23, c32, c33)
   }
 }
 
