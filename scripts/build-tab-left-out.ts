@@ -5,7 +5,7 @@ import { DEFAULT_ALGORITHM } from '../src/learn/algorithms/registry.ts'
 
 /** The fields of definitions and their hyperparameters that no tab reads. It plans no network and has no actor threads. */
 const UNREAD =
-  /\b(?:(?:about|sb3|cleanRl):\s*(?:'[^']*'|"[^"]*")|statistics: \[[^:]*\]|unmatched: \w+|network: \w+|mutable: true|loadActor: .*),?/g
+  /\b(?:(?:about|sb3|cleanRl):\s*(?:'[^']*'|"[^"]*")|statistics: \[[^:]*\]|unmatched: \w+|search: SEARCH|network: \w+|mutable: true|loadActor: .*),?/g
 
 function withoutHelp(text: string): string {
   return text.replace(UNREAD, '')
@@ -79,6 +79,8 @@ const LEFT_OUT: readonly [RegExp, string | ((text: string) => string)][] = [
       export const programRun = null, checkProgram = ({ program }) => { throw noProgram(program.task) }
       ${text.slice(text.indexOf('function noProgram'))}`,
   ],
+  // It takes no part in a search.
+  [/src\/learn\/search\/ranges\.ts$/, "export const spaceFaults = () => ['a browser tab cannot search; join with grapevine join']"],
   // It makes no evaluations during training.
   [/src\/peer\/evaluations\.ts$/, 'export const Evaluations = null'],
   [/src\/learn\/evaluate\/replica-evaluation\.ts$/, 'export const InlineEvaluator = null'],

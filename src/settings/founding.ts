@@ -17,6 +17,7 @@ import { planTask, type Task } from '../learn/task-plan.ts'
 import { type SharingMode, shareOf } from '../peer/sharing/mode.ts'
 import type { HyperValue, MomentsPolicy } from '../ports/learner.ts'
 import type { ProgramSpec } from '../ports/program.ts'
+import type { SearchSpace } from '../ports/search-space.ts'
 import { listed } from '../util/listed.ts'
 import type { RateRule } from '../wire/manifest.ts'
 import { type Assigned, assignedBetween, ENVIRONMENT_PREFIX, environmentOptions, OWN_ASSIGNMENTS, wholeAssignment } from './assignments.ts'
@@ -60,6 +61,8 @@ interface AveragingChoice {
 export interface Founding extends Task, AveragingChoice {
   readonly horizonSteps: number
   readonly sharing: SharingMode
+  /** What its peers vary in place of averaging; absent: nothing. */
+  readonly search?: SearchSpace
   /** Present until `auto` has chosen `sharing`. `asked`: by the flag, not by default. `ifPooled`: what else changes if rollouts are pooled. */
   readonly undecided?: { readonly asked: boolean; readonly ifPooled: Pick<AveragingChoice, 'shrink'> }
 }

@@ -23,6 +23,7 @@ interface Plan {
   readonly algorithm?: { readonly id: string; readonly hyperparameters?: Readonly<Record<string, unknown>> }
   readonly wrappers?: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
   readonly network?: NetworkSpec
+  readonly search?: unknown
   readonly experience?: { readonly share: number; readonly auto?: true | undefined } | undefined
 }
 
@@ -33,6 +34,7 @@ const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'delayed-actor': ({ algorithm }) => algorithm?.hyperparameters?.actorPeriod !== undefined,
   'entropy-per-action': ({ algorithm }) => algorithm?.hyperparameters?.entropyPerAction !== undefined,
   'deferred-rewards': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'normaliseRewards' && 'deferred' in options),
+  search: ({ search }) => search !== undefined,
   'batch-norm': ({ network }) => network?.critics?.heads.some(({ layers }) => layers.some((layer) => 'batchNorm' in layer)) === true,
 }
 

@@ -10,6 +10,7 @@ import english from 'zod/v4/locales/en.js'
 import type { StatedEnvironment } from '../ports/files.ts'
 import type { HyperValue, MomentsPolicy, NetworkSpec } from '../ports/learner.ts'
 import type { ProgramSpec } from '../ports/program.ts'
+import type { SearchSpace } from '../ports/search-space.ts'
 import { equalBytes } from '../util/bytes.ts'
 import type { Fault } from '../util/errors.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
@@ -80,6 +81,8 @@ export interface Manifest extends Agreed {
         readonly auto?: true | undefined
       }
     | undefined
+  /** What its peers vary, each for itself, in place of averaging; when absent: nothing. */
+  readonly search?: SearchSpace
   /** SHA-256 (hex) of the initial parameters in canonical order, little-endian float32. */
   readonly initialDigest: string
 }
@@ -200,6 +203,13 @@ const files = z.strictObject({
   excluded: z.exactOptional(z.array(id)),
 })
 
+const searchRange = z.strictObject({
+  low: z.number(),
+  high: z.number(),
+  scale: z.enum(['linear', 'log', 'horizon']),
+  whole: z.exactOptional(z.literal(true)),
+})
+
 const ownSchema: z.ZodMiniType<Manifest> = z.strictObject({
   ...agreed,
   environment: z.strictObject({ ...configured, version: id, files: z.exactOptional(files) }),
@@ -207,6 +217,7 @@ const ownSchema: z.ZodMiniType<Manifest> = z.strictObject({
   algorithm: z.strictObject({ id, hyperparameters: z.record(key, hyperValue), horizonSteps: count }),
   network: networkSchema,
   experience: z.exactOptional(z.strictObject({ share: z.number().check(z.positive(), z.lte(1)), auto: z.exactOptional(z.literal(true)) })),
+  search: z.exactOptional(z.record(id, searchRange)),
   initialDigest: hex(32),
 })
 

@@ -9,7 +9,7 @@ import type { ConsensusLevels, HyperValue, NetworkSpec } from '../../ports/learn
 import type { ActorLoop } from '../collect/actors.ts'
 import type { NetworkPlan } from '../networks/networks.ts'
 import type { Algorithm, AlgorithmContext } from './algorithm.ts'
-import type { HyperparameterRules, Unmatched } from './rules.ts'
+import type { DefaultRanges, HyperparameterRules, Unmatched } from './rules.ts'
 
 export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue>>> {
   /** For `--algo` and manifests: a word in lower case. */
@@ -21,6 +21,8 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
   /** They include `environments` and `rolloutLength`. `finalX` is where the linear schedule of `x` ends. */
   readonly hyperparameters: HyperparameterRules
   readonly unmatched?: Unmatched
+  /** What `--search` varies by default, all of it `mutable`; absent: it cannot search. */
+  readonly search?: DefaultRanges
   readonly presets: Presets
   /** Throws `action_space` for actions that it does not support. */
   network(plan: NetworkPlan, observationSpace: BoxSpace, actionSpace: Space): NetworkSpec

@@ -3,6 +3,7 @@
  * algorithms share are here too. The tab's bundle leaves out `about`, `sb3` and `cleanRl` (scripts/build-tab-left-out.ts), so they are plain string literals.
  */
 import type { HyperValue } from '../../ports/learner.ts'
+import type { SearchScale } from '../../ports/search-space.ts'
 
 interface Described {
   readonly about: string
@@ -12,7 +13,7 @@ interface Described {
   readonly cleanRl?: string
   /** Values that are written differently under those names: theirs, as text, to ours. */
   readonly theirValues?: Readonly<Record<string, HyperValue>>
-  /** It may change during a run: no buffer, stored return or normaliser depends on it. */
+  /** It may change during a run, so `--search` may vary it. */
   readonly mutable?: true
   /** Released peers do not know it, so a manifest names it only where it differs from `initial`. It has an entry in wire/abilities.ts. */
   readonly added?: true
@@ -31,6 +32,17 @@ export type HyperparameterRules = Readonly<Record<string, HyperparameterRule>>
 
 /** Hyperparameters of other libraries that have no counterpart with the same meaning; `about` says what to use instead. */
 export type Unmatched = readonly { readonly names: readonly string[]; readonly about: string }[]
+
+/**
+ * The range that `--search` takes where none is named: between `ends`, widened to hold the run's value, or over a `factor` with that value in the middle.
+ * `unless`: a hyperparameter that takes this one's effect away where it is not null.
+ */
+export type DefaultRange = { readonly scale: SearchScale; readonly unless?: string } & (
+  | { readonly ends: readonly [low: number, high: number] }
+  | { readonly factor: number }
+)
+
+export type DefaultRanges = Readonly<Record<string, DefaultRange>>
 
 type ValueOf<Rule> = Rule extends { kind: 'integer' | 'number' }
   ? number
@@ -65,7 +77,7 @@ export const COMMON = {
     cleanRl: 'num_steps',
     about: 'steps of each environment per rollout',
   },
-  gamma: { kind: 'number', initial: 0.99, min: 0, max: 1, sb3: 'gamma', cleanRl: 'gamma', about: 'discount factor' },
+  gamma: { kind: 'number', initial: 0.99, min: 0, max: 1, mutable: true, sb3: 'gamma', cleanRl: 'gamma', about: 'discount factor' },
   lambda: {
     kind: 'number',
     initial: 1,
@@ -167,3 +179,12 @@ export const OFF_POLICY_UNMATCHED: Unmatched = [
     about: 'set updatesPerStep to gradient_steps / (train_freq * n_envs), and rolloutLength to train_freq',
   },
 ]
+
+/** Ranges that several algorithms search. */
+export const SEARCHED = {
+  learningRate: { scale: 'log', factor: 1_000 },
+  gamma: { scale: 'horizon', ends: [0.9, 0.999] },
+  entropyCoefficient: { scale: 'log', ends: [1e-4, 0.1] },
+  // A narrow one, since the time of a step grows with it.
+  updatesPerStep: { scale: 'log', factor: 4 },
+} as const satisfies DefaultRanges

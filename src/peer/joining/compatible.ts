@@ -17,6 +17,7 @@ import { MAX_FOREIGN_SHARE } from '../../learn/limits.ts'
 import { describeDifference } from '../../learn/networks/difference.ts'
 import { fitted } from '../../learn/networks/fit.ts'
 import { layout } from '../../learn/networks/layout.ts'
+import { spaceFaults } from '../../learn/search/ranges.ts'
 import { sharingFault } from '../../learn/sharing-support.ts'
 import type { NetworkSpec } from '../../ports/learner.ts'
 import { againWith, type CommandSettings } from '../../settings/machines/commands.ts'
@@ -62,6 +63,8 @@ export function checkCompatible(manifest: RunManifest, settings: Own, stored = f
   }
   const [fault] = hyperparameterFaults(id, hyperparameters)
   if (fault !== undefined) throw cannotJoin('algorithm', `its settings are not valid here: ${fault.replace(/\.$/, '')}`)
+  const [unsearchable] = manifest.search === undefined ? [] : spaceFaults(id, manifest.search)
+  if (unsearchable !== undefined) throw cannotJoin('search', unsearchable)
   checkExperience(manifest, settings.trust || stored || ('join' in settings.run && settings.run.secret !== undefined))
   const unknown = manifest.wrappers.find((wrapper) => !wrapperIds().includes(wrapper.id))
   if (unknown !== undefined) throw cannotJoin('wrappers', `wrapper ${unknown.id} is not known here (${wrapperIds().join(', ')} are)`)

@@ -60,6 +60,7 @@ export function planRun(founding: Founding, random: Random, self: PeerId, files:
     },
     network,
     ...sharingField(founding.sharing),
+    ...(founding.search === undefined ? {} : { search: founding.search }),
   }
   return withProtocol(plan)
 }

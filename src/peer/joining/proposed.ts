@@ -67,6 +67,10 @@ function settingsOf(plan: Plan): Settings {
       : [
           ...Object.entries({ '--env': plan.environment.id, '--algo': plan.algorithm.id, horizonSteps: plan.algorithm.horizonSteps }),
           ...prefixed('', plan.algorithm.hyperparameters),
+          ...prefixed(
+            '--search ',
+            Object.fromEntries(Object.entries(plan.search ?? {}).map(([name, { low, high }]) => [name, `${low}..${high}`])),
+          ),
           ...prefixed('env.', plan.environment.options),
           ...Object.entries({ 'the network': plan.network, 'the list of wrappers': plan.wrappers, '--share-experience': plan.experience }),
         ]

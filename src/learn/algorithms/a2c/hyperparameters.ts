@@ -1,5 +1,5 @@
 /** A2C's hyperparameters, with Stable-Baselines3's defaults where it has a counterpart. */
-import { COMMON, type HyperparameterRules, type Unmatched, type ValuesOf } from '../rules.ts'
+import { COMMON, type DefaultRanges, type HyperparameterRules, SEARCHED, type Unmatched, type ValuesOf } from '../rules.ts'
 
 export const HYPERPARAMETERS = {
   environments: COMMON.environments,
@@ -24,6 +24,13 @@ export const HYPERPARAMETERS = {
 } as const satisfies HyperparameterRules
 
 export type Hyperparameters = ValuesOf<typeof HYPERPARAMETERS>
+
+export const SEARCH: DefaultRanges = {
+  learningRate: SEARCHED.learningRate,
+  gamma: SEARCHED.gamma,
+  entropyCoefficient: SEARCHED.entropyCoefficient,
+  lambda: { scale: 'linear', ends: [0.8, 1] },
+}
 
 export const UNMATCHED: Unmatched = [
   { names: ['rms_prop_eps'], about: 'optimiserEpsilon is added inside the square root, as by RMSpropTFLike; PyTorch adds it outside' },

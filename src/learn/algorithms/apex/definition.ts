@@ -2,7 +2,7 @@ import { ladder } from '../../maths/epsilon.ts'
 import { duelingNetwork } from '../../networks/networks.ts'
 import { optimiserSpec } from '../../networks/optimisers.ts'
 import type { AlgorithmDefinition, Presets } from '../definition.ts'
-import { HYPERPARAMETERS, type Hyperparameters, UNMATCHED } from './hyperparameters.ts'
+import { HYPERPARAMETERS, type Hyperparameters, SEARCH, UNMATCHED } from './hyperparameters.ts'
 import presets from './presets.json' with { type: 'json' }
 
 export const apex: AlgorithmDefinition<Hyperparameters> = {
@@ -11,6 +11,7 @@ export const apex: AlgorithmDefinition<Hyperparameters> = {
   about: 'Ape-X (distributed DQN): off-policy, double dueling Q-learning with prioritised replay and one epsilon per environment.',
   hyperparameters: HYPERPARAMETERS,
   unmatched: UNMATCHED,
+  search: SEARCH,
   presets: presets as unknown as Presets,
   network: duelingNetwork,
   optimiser: optimiserSpec,

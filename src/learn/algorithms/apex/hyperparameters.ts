@@ -1,5 +1,14 @@
 /** Ape-X's hyperparameters: the paper's exponents, with rates and sizes for small environments on one machine. */
-import { COMMON, type HyperparameterRules, OFF_POLICY, OFF_POLICY_UNMATCHED, type Unmatched, type ValuesOf } from '../rules.ts'
+import {
+  COMMON,
+  type DefaultRanges,
+  type HyperparameterRules,
+  OFF_POLICY,
+  OFF_POLICY_UNMATCHED,
+  SEARCHED,
+  type Unmatched,
+  type ValuesOf,
+} from '../rules.ts'
 
 export const HYPERPARAMETERS = {
   environments: { ...COMMON.environments, about: 'parallel environments, each with its own epsilon' },
@@ -13,7 +22,7 @@ export const HYPERPARAMETERS = {
   gamma: COMMON.gamma,
   priorityExponent: { kind: 'number', initial: 0.6, min: 0, max: 1, about: 'alpha of prioritised replay; 0: uniform' },
   importanceExponent: { kind: 'number', initial: 0.4, min: 0, max: 1, mutable: true, about: 'beta of the importance weights; 0: none' },
-  epsilonBase: { kind: 'number', initial: 0.4, min: 1e-6, max: 1, about: 'epsilon of the environment that explores most' },
+  epsilonBase: { kind: 'number', initial: 0.4, min: 1e-6, max: 1, mutable: true, about: 'epsilon of the environment that explores most' },
   epsilonExponent: {
     kind: 'number',
     initial: 7,
@@ -46,6 +55,14 @@ export const HYPERPARAMETERS = {
 } as const satisfies HyperparameterRules
 
 export type Hyperparameters = ValuesOf<typeof HYPERPARAMETERS>
+
+export const SEARCH: DefaultRanges = {
+  learningRate: SEARCHED.learningRate,
+  gamma: SEARCHED.gamma,
+  epsilonBase: { scale: 'log', ends: [0.1, 0.8] },
+  targetPeriod: { scale: 'log', factor: 25 },
+  updatesPerStep: SEARCHED.updatesPerStep,
+}
 
 export const UNMATCHED: Unmatched = [
   ...OFF_POLICY_UNMATCHED,

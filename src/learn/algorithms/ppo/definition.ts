@@ -1,7 +1,7 @@
 import { actorCriticNetwork } from '../../networks/networks.ts'
 import { adamSpec } from '../../networks/optimisers.ts'
 import type { AlgorithmDefinition, Presets } from '../definition.ts'
-import { HYPERPARAMETERS, type Hyperparameters, UNMATCHED } from './hyperparameters.ts'
+import { HYPERPARAMETERS, type Hyperparameters, SEARCH, UNMATCHED } from './hyperparameters.ts'
 import presets from './presets.json' with { type: 'json' }
 
 export const ppo: AlgorithmDefinition<Hyperparameters> = {
@@ -9,6 +9,7 @@ export const ppo: AlgorithmDefinition<Hyperparameters> = {
   about: 'Proximal policy optimisation: on-policy, several epochs of minibatches per rollout.',
   hyperparameters: HYPERPARAMETERS,
   unmatched: UNMATCHED,
+  search: SEARCH,
   presets: presets as unknown as Presets,
   network: actorCriticNetwork,
   optimiser: adamSpec,

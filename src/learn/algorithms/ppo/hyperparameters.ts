@@ -1,5 +1,5 @@
 /** PPO's hyperparameters, with Stable-Baselines3's defaults where it has a counterpart. */
-import { COMMON, type HyperparameterRules, type Unmatched, type ValuesOf } from '../rules.ts'
+import { COMMON, type DefaultRanges, type HyperparameterRules, SEARCHED, type Unmatched, type ValuesOf } from '../rules.ts'
 
 export const HYPERPARAMETERS = {
   environments: COMMON.environments,
@@ -73,6 +73,15 @@ export const HYPERPARAMETERS = {
 } as const satisfies HyperparameterRules
 
 export type Hyperparameters = ValuesOf<typeof HYPERPARAMETERS>
+
+export const SEARCH: DefaultRanges = {
+  learningRate: SEARCHED.learningRate,
+  gamma: SEARCHED.gamma,
+  entropyCoefficient: SEARCHED.entropyCoefficient,
+  lambda: { scale: 'horizon', ends: [0.8, 0.99] },
+  clipRange: { scale: 'log', ends: [0.1, 0.4] },
+  epochs: { scale: 'log', ends: [2, 16] },
+}
 
 export const UNMATCHED: Unmatched = [
   { names: ['num_minibatches'], about: 'set batchSize to num_envs * num_steps / num_minibatches' },

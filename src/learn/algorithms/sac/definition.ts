@@ -1,7 +1,7 @@
 import { softActorCriticNetwork } from '../../networks/networks.ts'
 import { adamSpec } from '../../networks/optimisers.ts'
 import type { AlgorithmDefinition, Presets } from '../definition.ts'
-import { HYPERPARAMETERS, type Hyperparameters, UNMATCHED } from './hyperparameters.ts'
+import { HYPERPARAMETERS, type Hyperparameters, SEARCH, UNMATCHED } from './hyperparameters.ts'
 import presets from './presets.json' with { type: 'json' }
 
 export const sac: AlgorithmDefinition<Hyperparameters> = {
@@ -9,6 +9,7 @@ export const sac: AlgorithmDefinition<Hyperparameters> = {
   about: 'Soft actor-critic: off-policy, with twin critics and a learned entropy coefficient.',
   hyperparameters: HYPERPARAMETERS,
   unmatched: UNMATCHED,
+  search: SEARCH,
   presets: presets as unknown as Presets,
   network: softActorCriticNetwork,
   optimiser: adamSpec,

@@ -1,5 +1,14 @@
 /** SAC's hyperparameters, with Stable-Baselines3's defaults except for learningStarts and replayCapacity. */
-import { COMMON, type HyperparameterRules, OFF_POLICY, OFF_POLICY_UNMATCHED, type Unmatched, type ValuesOf } from '../rules.ts'
+import {
+  COMMON,
+  type DefaultRanges,
+  type HyperparameterRules,
+  OFF_POLICY,
+  OFF_POLICY_UNMATCHED,
+  SEARCHED,
+  type Unmatched,
+  type ValuesOf,
+} from '../rules.ts'
 
 export const HYPERPARAMETERS = {
   environments: { ...COMMON.environments, initial: 1 },
@@ -38,7 +47,7 @@ export const HYPERPARAMETERS = {
     theirValues: { auto: null },
     about: 'entropy in nats that the entropy coefficient is tuned for; null: entropyPerAction times the action dimension',
   },
-  entropyPerAction: { kind: 'number', initial: -1, min: -100, max: 1, added: true, about: 'see targetEntropy' },
+  entropyPerAction: { kind: 'number', initial: -1, min: -100, max: 1, mutable: true, added: true, about: 'see targetEntropy' },
   learningRate: COMMON.learningRate,
   finalLearningRate: COMMON.finalLearningRate,
   maxGradientNorm: { ...COMMON.maxGradientNorm, initial: null },
@@ -47,6 +56,14 @@ export const HYPERPARAMETERS = {
 } as const satisfies HyperparameterRules
 
 export type Hyperparameters = ValuesOf<typeof HYPERPARAMETERS>
+
+export const SEARCH: DefaultRanges = {
+  learningRate: SEARCHED.learningRate,
+  gamma: SEARCHED.gamma,
+  entropyPerAction: { scale: 'linear', ends: [-2, 0.5], unless: 'targetEntropy' },
+  targetShare: { scale: 'log', ends: [0.002, 0.05] },
+  updatesPerStep: SEARCHED.updatesPerStep,
+}
 
 export const UNMATCHED: Unmatched = [
   ...OFF_POLICY_UNMATCHED,

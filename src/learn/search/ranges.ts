@@ -1,0 +1,71 @@
+/** Which search spaces an algorithm can have: its default one, one of named ranges, and what is wrong with one that a person or a peer gave. */
+import type { HyperValue } from '../../ports/learner.ts'
+import type { SearchRange, SearchScale, SearchSpace } from '../../ports/search-space.ts'
+import { listed } from '../../util/listed.ts'
+import { algorithmNamed, algorithmsWith } from '../algorithms/registry.ts'
+import { type DefaultRange, type HyperparameterRule, withDefaults } from '../algorithms/rules.ts'
+
+export type Ends = readonly [low: number, high: number]
+
+/** Of the ends of a range around a given value, which people read. */
+const END_DIGITS = 2
+
+/** The hyperparameters that a search may vary. */
+export function searchable(algorithm: string): string[] {
+  const rules = algorithmNamed(algorithm).hyperparameters
+  return Object.keys(rules).filter((name) => rules[name]!.mutable)
+}
+
+/** The definition's space, which holds the run's `hyperparameters`. */
+export function defaultSpace(algorithm: string, hyperparameters: Readonly<Record<string, HyperValue>>): SearchSpace {
+  const { search = {}, hyperparameters: rules } = algorithmNamed(algorithm)
+  const given = withDefaults(rules, hyperparameters)
+  const ranges = Object.entries(search).filter(([, { unless }]) => unless === undefined || given[unless] === null)
+  return Object.fromEntries(
+    ranges.map(([name, range]) => [name, namedRange(algorithm, name, endsAround(range, Number(given[name]), rules[name]!))]),
+  )
+}
+
+function endsAround(range: DefaultRange, given: number, rule: HyperparameterRule): Ends {
+  const short = (end: number) => (rule.kind === 'integer' ? Math.round(end) : Number(end.toPrecision(END_DIGITS)))
+  const [low, high] = 'factor' in range ? [short(given / Math.sqrt(range.factor)), short(given * Math.sqrt(range.factor))] : range.ends
+  const [min, max] = limitsOf(rule)
+  return [Math.max(min, Math.min(low, given)), Math.min(max, Math.max(high, given))]
+}
+
+/** On the scale that the definition has for this hyperparameter; without one, logarithmic unless it has negative values. */
+export function namedRange(algorithm: string, name: string, [low, high]: Ends): SearchRange {
+  const { search = {}, hyperparameters: rules } = algorithmNamed(algorithm)
+  const scale: SearchScale = search[name]?.scale ?? (low < 0 ? 'linear' : 'log')
+  return { low, high, scale, ...(rules[name]?.kind === 'integer' ? { whole: true } : {}) }
+}
+
+/** Why this algorithm cannot search that space, a sentence each without its full stop; empty where it can. */
+export function spaceFaults(algorithm: string, space: SearchSpace): string[] {
+  const { search, hyperparameters: rules } = algorithmNamed(algorithm)
+  if (search === undefined) return [`${algorithm} cannot search; ${listed(algorithmsWith((other) => other.search !== undefined))} can`]
+  if (Object.keys(space).length === 0) return ['the search space is empty']
+  const others = `${algorithm} can search ${searchable(algorithm).join(', ')}`
+  return Object.entries(space).flatMap(([name, range]) => {
+    const rule = Object.hasOwn(rules, name) ? rules[name] : undefined
+    if (!rule?.mutable) return [`${name} cannot change during a run; ${others}`]
+    const fault = rangeFault(rule, range)
+    return fault === null ? [] : [`the range ${name}=${range.low}..${range.high} ${fault}`]
+  })
+}
+
+function rangeFault(rule: HyperparameterRule, { low, high, scale, whole }: SearchRange): string | null {
+  const [min, max] = limitsOf(rule)
+  const isWhole = rule.kind === 'integer'
+  if (low > high) return `is reversed; write ${high}..${low}`
+  if (low === high) return 'is empty; give two different ends, or fix the value with --set'
+  if (low < min || high > max) return `must lie within ${min}..${max}`
+  if (isWhole && !(Number.isInteger(low) && Number.isInteger(high))) return 'must have whole numbers as its ends'
+  if ((whole === true) !== isWhole || (scale === 'log' && low < 0) || (scale === 'horizon' && high > 1))
+    return 'has a scale that does not suit it'
+  return null
+}
+
+function limitsOf(rule: HyperparameterRule): Ends {
+  return 'min' in rule ? [rule.min, rule.max] : [0, 0]
+}
