@@ -3,6 +3,7 @@
  */
 import type { InfoMetrics } from '../ports/info.ts'
 import type { MachineUse } from '../ports/machine.ts'
+import type { SearchEvent, SearchStatus } from '../ports/search.ts'
 
 export type PeerState = 'connecting' | 'alive' | 'silent' | 'left' | 'banned'
 
@@ -68,6 +69,7 @@ export type PeerEvent =
       readonly episodes: number
     } & InfoMetrics)
   | HostEvent
+  | SearchEvent
   /** Once, when the system has granted that this machine does not go to sleep for being idle while the peer learns. */
   | { readonly event: 'awake'; readonly message: string }
   | { readonly event: 'refused'; readonly peer: string; readonly code: string }
@@ -120,6 +122,8 @@ export interface PeerStatus extends InfoMetrics {
    * none at present; absent: its run has none.
    */
   readonly rounds?: Readonly<Record<'peers' | 'r' | 'factor' | 'waiting', number>> | null
+  /** Absent: the run is no search. */
+  readonly search?: SearchStatus
   /** Share of its time that goes into environments, where peers collect rollouts together; absent: not known. */
   readonly collecting?: number
   /** What another machine would bring, in words; absent: not known. */
