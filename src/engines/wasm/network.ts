@@ -64,8 +64,8 @@ export class KernelNetwork implements WasmNetwork {
       helpers: partsOf(maxBatch) > 1 && helpers !== null ? helpers() : null,
       address: (arena: Arena) => this.address(arena),
     }
-    this.#acting = made.memory === null ? new KernelPasses(made, options, false) : new RecurrentPasses(made, made.memory, options)
-    this.critics = made.critics === null ? null : new KernelPasses(made.critics, options, true)
+    this.#acting = made.memory === null ? new KernelPasses(made, options, null) : new RecurrentPasses(made, made.memory, options)
+    this.critics = made.critics === null ? null : new KernelPasses(made.critics, options, 'actions')
   }
 
   allocate(): Arena {

@@ -80,16 +80,19 @@ export class KernelPasses implements Critics {
   #batch = 0
   #observations = 0
 
-  /** `critics`: the last part of the input is an action, by which outputs can be differentiated. */
-  constructor(layout: NetworkLayout, options: PassOptions, critics: boolean) {
+  /**
+   * What `actionGradient` differentiates `by`. 'actions': the last part of the input, which lies in `actions`. 'states': all of the input; asking
+   * again without another forward pass is then allowed, and right where there is no hidden layer.
+   */
+  constructor(layout: NetworkLayout, options: PassOptions, by: 'actions' | 'states' | null) {
     const { maxBatch, heap, allocate, helpers, packing } = options
     this.#options = options
-    const width = critics ? (layout.parts.at(-1)?.size ?? 0) : 0
+    const width = by === 'actions' ? (layout.parts.at(-1)?.size ?? 0) : 0
     const actions = width === 0 ? 0 : allocate(maxBatch * width * 4)
     this.actions = heap.floats(actions, maxBatch * width)
     this.#inputSize = layout.inputSize - width
     this.from = packing.size
-    const made = plan(layout, { maxBatch, allocate, memory: heap.memory, packing }, actions)
+    const made = plan(layout, { maxBatch, allocate, memory: heap.memory, packing }, by && { address: actions })
     this.#size = packing.size - this.from
     this.#chunk = made.chunk
     this.#afterStep = this.#load(made.afterStep)
@@ -152,7 +155,7 @@ export class KernelPasses implements Critics {
     this.#checkPaired(batch)
     this.#run(pass, this.#options.address(parameters), this.#partials, batch)
     const gradient = this.#view(pass.actions, pass.actions.gradientViews, pass.actions.buffers.gradient)
-    this.#batch = 0
+    if (this.actions.length > 0) this.#batch = 0
     return gradient
   }
 

@@ -32,9 +32,11 @@ export interface Plan {
 /** Backward steps of one layer, made in reverse order once all layers are known. */
 type Reverse = () => Step[]
 
-/** `actions`, of critics: where the last part of their input lies, to which there is a way back; 0: it is a part of the observation. */
-export function plan(layout: NetworkLayout, options: PlanOptions, actions: number): Plan {
-  return new Planner(layout, options).plan(actions)
+/** What there is a way back to: the last part of the input, which lies at `address`; 0: in the observations. */
+type Differentiated = { readonly address: number } | null
+
+export function plan(layout: NetworkLayout, options: PlanOptions, by: Differentiated): Plan {
+  return new Planner(layout, options).plan(by)
 }
 
 class Planner {
@@ -61,7 +63,8 @@ class Planner {
     this.#matrices = new Matrices(memory, allocate, maxBatch, this.#chunk)
   }
 
-  plan(actions: number): Plan {
+  plan(by: Differentiated): Plan {
+    const actions = by?.address ?? 0
     const { parts, torso, heads, vectors, inputSize } = this.#layout
     const input =
       parts.length === 0 ? this.#observations(torso[0] ?? heads[0]!.layers[0], inputSize, 0, inputSize) : this.#joined(parts, actions)
@@ -92,7 +95,7 @@ class Planner {
       afterStep: this.#afterStep,
       forHelper: () => this.#matrices.forHelper(),
       outputs: this.#layout.outputs.map(({ name }) => this.#outputs.get(name)!),
-      toActions: actions === 0 ? null : toActions(above, this.#backwardOnce, input, parts.at(-1)!.outputSize, this.#matrices),
+      toActions: by === null ? null : toActions(above, this.#backwardOnce, input, parts.at(-1)!.outputSize, this.#matrices),
     }
   }
 

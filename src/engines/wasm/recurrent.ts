@@ -32,10 +32,10 @@ export class RecurrentPasses {
     const { units } = cell
     const { maxBatch } = options
     this.#units = units
-    this.#inputs = new KernelPasses(toGates(layout, cell.input), options, false)
+    this.#inputs = new KernelPasses(toGates(layout, cell.input), options, null)
     const remembered = { ...layout, inputSize: units, parts: [partOf(units)], torso: [] }
-    this.#states = new KernelPasses(toGates(remembered, cell.state), options, true)
-    this.#heads = new KernelPasses(remembered, options, true)
+    this.#states = new KernelPasses(toGates(remembered, cell.state), options, 'states')
+    this.#heads = new KernelPasses(remembered, options, 'states')
     this.#gates = new Float32Array(maxBatch * GATES * units)
     this.#dStates = new Float32Array(maxBatch * 3 * units)
     this.#tanh = tanhOnKernels(maxBatch * 2 * units, options)
