@@ -36,19 +36,24 @@ function built(maxBatch: number, deterministic = true) {
     network.read(arena, all)
     return all
   }
-  return { network, critics: network.critics!, parameters, gradient, read }
+  /** The observations of rows of input, whose actions it gives to the critics. */
+  const split = (inputs: Float32Array) => {
+    network.critics!.actions.set(inputs.filter((_, i) => i % 5 >= 3))
+    return inputs.filter((_, i) => i % 5 < 3)
+  }
+  return { network, critics: network.critics!, parameters, gradient, read, split }
 }
 
 for (const deterministic of [true, false]) {
   test(`outputs, gradients, held statistics and a step onto the sphere, with ${deterministic ? 'deterministic' : 'the fastest'} kernels`, () => {
-    const { network, critics, parameters, gradient, read } = built(16, deterministic)
-    critics.forward(parameters, of('inputs'), 14)
+    const { network, critics, parameters, gradient, read, split } = built(16, deterministic)
+    critics.forward(parameters, split(of('inputs')), 14)
     near(critics.output('q'), 'q')
     critics.outputGradient('q').set(of('byQ'))
-    critics.backward(parameters, of('inputs'), 14, gradient)
+    critics.backward(parameters, split(of('inputs')), 14, gradient)
     near(read(gradient).subarray(ACTING), 'gradient')
 
-    critics.forwardHeld(parameters, of('heldInputs'), 7)
+    critics.forwardHeld(parameters, split(of('heldInputs')), 7)
     near(critics.output('q'), 'heldQ')
     critics.outputGradient('q').set(of('byHeldQ'))
     near(critics.actionGradient(parameters, 7), 'byActions')
@@ -61,11 +66,11 @@ for (const deterministic of [true, false]) {
 test('statistics are of the whole batch, also of one that would else be cut into chunks and parts', () => {
   const copies = 80
   const repeated = (values: Float32Array) => Float32Array.from({ length: copies * values.length }, (_, i) => values[i % values.length]!)
-  const { critics, parameters, gradient, read } = built(14 * copies)
-  critics.forward(parameters, repeated(of('inputs')), 14 * copies)
+  const { critics, parameters, gradient, read, split } = built(14 * copies)
+  critics.forward(parameters, split(repeated(of('inputs'))), 14 * copies)
   assertClose(critics.output('q').subarray(-14), vectors.q!, 1e-4, 1e-4)
   critics.outputGradient('q').set(repeated(of('byQ')).map((value) => value / copies))
-  critics.backward(parameters, repeated(of('inputs')), 14 * copies, gradient)
+  critics.backward(parameters, split(repeated(of('inputs'))), 14 * copies, gradient)
   assertClose(read(gradient).subarray(ACTING), vectors.gradient!, 1e-4, 1e-4)
 })
 
