@@ -16,6 +16,7 @@ const SHAPES: Readonly<Record<string, string>> = {
   // Nobody wants this list to change with each task.
   env: 'string',
   set: 'Readonly<Record<string, unknown>> | readonly string[]',
+  search: 'boolean | string | readonly string[] | Readonly<Record<string, string | true | readonly [low: number, high: number]>>',
   scenario: 'readonly Readonly<Record<string, unknown>>[]',
   include: 'string | readonly string[]',
   exclude: 'string | readonly string[]',
@@ -28,6 +29,7 @@ const SHAPES: Readonly<Record<string, string>> = {
 /** Where a program does otherwise than a person. */
 const HELP: Readonly<Record<string, string>> = {
   env: 'environment: one of `listEnvironments()`, or what `registerEnv` registered',
+  search: 'tune hyperparameters in place of averaging: true, or ranges such as { learningRate: [1e-5, 1e-2] }',
   partner: "partners: all, random, matching, exponential, ring, groups, or along a graph: 'graph:0-1 1-2'",
 }
 

@@ -13,11 +13,20 @@ export interface ConfigFile {
   readonly scaled: readonly string[]
 }
 
-/** `assigned`: what `--set` gives on the command line, which derived values follow. */
-export async function readConfigFile(path: string, assigned: Assigned = {}, note: GraphNote = () => undefined): Promise<ConfigFile> {
+/** `assigned`, `search`: what `--set` and `--search` give on the command line, which derived values follow. */
+export async function readConfigFile(
+  path: string,
+  assigned: Assigned = {},
+  note: GraphNote = () => undefined,
+  search?: unknown,
+): Promise<ConfigFile> {
   try {
     const parsed: unknown = parse(await readTextFile(path), { maxAliasCount: 100, merge: true })
-    return { path, values: await withPartnerGraph(settingsIn(parsed, assigned), note), scaled: Object.keys(scaledIn(parsed, assigned)) }
+    return {
+      path,
+      values: await withPartnerGraph(settingsIn(parsed, assigned, search), note),
+      scaled: Object.keys(scaledIn(parsed, assigned)),
+    }
   } catch (error) {
     const reason = error instanceof YAMLParseError ? (error.message.split('\n')[0] ?? '').replace(/:$/, '') : messageOf(error)
     throw new GrapevineError('config', 'local', `Cannot read the settings in ${path === '' ? '""' : path} (--config): ${reason}.`, { path })

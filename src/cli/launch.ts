@@ -49,7 +49,7 @@ async function resolveAndRun(command: 'start' | 'join', flags: PeerFlags, { io, 
   const faults = [...flags.faults]
   const note = graphNote(io, flags)
   const onLine = withSetParsed(flags.settings)
-  const file = await readConfig(flags.config, onLine.set, note).catch(told(faults, ['env', 'algo'], onLine))
+  const file = await readConfig(flags.config, onLine, note).catch(told(faults, ['env', 'algo'], onLine))
   const env = onLine.env ?? valueIn(file?.values, 'env')
   const options = earlyOptions([valueIn(file?.values, 'set'), onLine.set])
   timeDescribedTasks()
@@ -111,9 +111,9 @@ async function launcher(io: Io): Promise<CreateDaemon> {
 }
 
 /** Most daemons start without such a file, and need no YAML parser. */
-async function readConfig(path: string | null, set: unknown, note: GraphNote): Promise<ConfigFile | null> {
+async function readConfig(path: string | null, { set, search }: PeerFlags['settings'], note: GraphNote): Promise<ConfigFile | null> {
   if (path === null) return null
-  const file = await (await import('./config-file.ts')).readConfigFile(path, earlyAssignments([set]), note)
+  const file = await (await import('./config-file.ts')).readConfigFile(path, earlyAssignments([set]), note, search)
   return { ...file, values: withSetParsed(await withHostsFiles(file.values)) }
 }
 

@@ -24,6 +24,7 @@ const FOUNDING: readonly [string, string][] = [
   ['--outer <step>', 'step after averaging: auto, nesterov, none (auto)'],
   ['--robust <rule>', 'robust aggregation: clip, median, trimmed, none (clip)'],
   ['--share-experience <x>', "use other peers' experience: up to 0.2, all, auto, none"],
+  ['--search [ranges]', 'tune hyperparameters: default ranges, or NAME=LOW..HIGH,...'],
   ['--init-from <file>', 'initial weights from an export or checkpoint'],
   ['--name <text>', 'name of the run'],
   ['--rendezvous <addr>', 'same command on all machines: meet at HOST:PORT, or auto'],
@@ -81,7 +82,7 @@ const LOCAL: readonly [string, string][] = [
 const COMMON = ['--env', '--algo', '--set', '--data-dir', '--hosts', '--lan', '--until', '--json', '--dry-run', '--help-all']
 
 /** Flags that may come more than once. */
-const REPEATABLE = ['--set', '--include', '--exclude', '--hosts', '--listen', '--announce', '--until']
+const REPEATABLE = ['--set', '--search', '--include', '--exclude', '--hosts', '--listen', '--announce', '--until']
 
 /** These flags say how this command prints, and are no settings of the daemon. */
 const OF_THE_LINE = ['config', 'quiet', 'verbose', 'json', 'dry-run', 'help-all']
@@ -103,9 +104,7 @@ export interface PeerFlags {
 export function addPeerOptions(command: Command, founding: boolean): void {
   for (const [flags, description] of founding ? [...FOUNDING, ...LAUNCHING, ...LOCAL] : [...JOINING, ...LOCAL]) {
     const option = new Option(flags, description)
-    if (REPEATABLE.includes(option.long ?? '')) {
-      option.argParser((value: string, before: readonly string[] | undefined) => [...(before ?? []), value])
-    }
+    if (REPEATABLE.includes(option.long ?? '')) option.argParser(collected)
     command.addOption(option)
   }
   command.addOption(new Option('--wait-for-peers <n>').hideHelp())
@@ -113,6 +112,11 @@ export function addPeerOptions(command: Command, founding: boolean): void {
   addHelpAll(command, COMMON)
   // Commander would stop at the first.
   command.allowUnknownOption().allowExcessArguments()
+}
+
+/** The values of a flag that may come more than once. `before` is true where it came without one. */
+export function collected(value: string, before: readonly string[] | true | undefined): readonly string[] {
+  return [...(before === true ? [] : (before ?? [])), value]
 }
 
 /** `--help` shows the `common` flags, so that it fits a small terminal; `--help-all` shows every flag. */
@@ -177,7 +181,7 @@ function flagFault(command: Command, word: string): string {
   const [name = word] = word.split('=')
   const known = command.options.flatMap((option) => (option.hidden ? [] : (option.long ?? [])))
   if (known.includes(name)) {
-    const isSwitch = command.options.some(({ long, required }) => long === name && !required)
+    const isSwitch = command.options.some(({ long, required, optional }) => long === name && !required && !optional)
     if (isSwitch && name !== word) return `${name} takes no value; write ${name} alone.`
     // Everywhere else commander has taken it.
     return `${word} comes after a bare --, where nothing is a flag; leave that -- out.`

@@ -33,6 +33,8 @@ export interface PeerFlags {
   readonly robust?: 'clip' | 'none' | 'median' | 'trimmed'
   /** Use other peers' experience: up to 0.2, all, auto, none. */
   readonly shareExperience?: string | number | 'auto'
+  /** Tune hyperparameters in place of averaging: true, or ranges such as { learningRate: [1e-5, 1e-2] }. */
+  readonly search?: boolean | string | readonly string[] | Readonly<Record<string, string | true | readonly [low: number, high: number]>>
   /** Initial weights from an export or checkpoint. */
   readonly initFrom?: string
   /** Name of the run. */
@@ -149,6 +151,8 @@ export interface SimulationFlags {
   readonly outer?: 'auto' | 'none' | 'nesterov'
   /** Use other peers' experience: up to 0.2, all, none. */
   readonly shareExperience?: string | number | 'auto'
+  /** Tune hyperparameters in place of averaging: true, or ranges such as { learningRate: [1e-5, 1e-2] }. */
+  readonly search?: boolean | string | readonly string[] | Readonly<Record<string, string | true | readonly [low: number, high: number]>>
   /** Off: averaging only (on). */
   readonly learning?: 'on' | 'off' | boolean
   /** Shared, or independent: N(0,1) each (shared). */

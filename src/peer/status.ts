@@ -78,18 +78,19 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
 
 function cooperationOf({ commonRounds, collectsAlone, run }: Peer, mode: SharingMode): Pick<PeerStatus, 'cooperation' | 'way' | 'rounds'> {
   if (commonRounds === null && hasRounds(run.manifest)) return { cooperation: OUTSIDE_ROUNDS_TEXT, way: 'averaging', rounds: null }
+  const algorithm = findAlgorithm(algorithmOf(run.manifest))
+  const canSearch = algorithm?.search !== undefined
   if (commonRounds === null) {
-    const algorithm = findAlgorithm(algorithmOf(run.manifest))
     const agree = mode.kind === 'none' && algorithm?.changes === 'agree'
     const way = collectsAlone === null ? WAYS[mode.kind] : 'averaging'
-    return { cooperation: agree ? agreeingText(algorithm.id) : cooperationText(mode, collectsAlone), way }
+    return { cooperation: agree ? agreeingText(algorithm.id, canSearch) : cooperationText(mode, collectsAlone), way }
   }
   const standing = commonRounds.standing()
-  if (standing.kind !== 'rounds') return { cooperation: roundsText(standing), way: 'averaging', rounds: null }
+  if (standing.kind !== 'rounds') return { cooperation: roundsText(standing, canSearch), way: 'averaging', rounds: null }
   // r is a mean over past rounds, which may have had more peers.
   const shown = { ...standing, r: Math.min(standing.r, standing.peers) }
   const { kind: _, ...rounds } = shown
-  return { cooperation: roundsText(shown), way: 'rounds', rounds }
+  return { cooperation: roundsText(shown, canSearch), way: 'rounds', rounds }
 }
 
 function forecastOf({ collecting }: Progress, pooling: number, against: PeerReason | null): Pick<PeerStatus, 'collecting' | 'forecast'> {

@@ -6,6 +6,7 @@ import { type Assigned, earlyAssignments } from './assignments.ts'
 import { flagsOf } from './given.ts'
 import { schedulesOf } from './hyperparameters.ts'
 import { yesOrNo } from './readers.ts'
+import { readSearch, spaceText } from './search/read.ts'
 import type { PeerSettings } from './settings.ts'
 
 export interface Derived {
@@ -18,6 +19,8 @@ export interface Derived {
   readonly threads?: number
   /** First and final values of the schedules whose final value follows the first. */
   readonly schedules?: Assigned
+  /** The algorithm's default space, around the run's values. */
+  readonly search?: string
 }
 
 /** What the settings were resolved from. */
@@ -38,9 +41,14 @@ export function derivedOf({ run, trust, cores, actors, threads }: PeerSettings, 
     ...((given.threads ?? 'auto') === 'auto' ? { threads } : {}),
   }
   if (!('found' in run)) return local
-  const { algorithm, hyperparameters: values } = run.found
+  const { algorithm, hyperparameters: values, search } = run.found
   const isGiven = (name: string) =>
     name in earlyAssignments([flags.set]) || (name in earlyAssignments([inFile.set]) && !file?.scaled.includes(name))
   const names = schedulesOf(algorithm).flatMap((pair) => (isGiven(pair[1]) ? [] : pair))
-  return names.length === 0 ? local : { ...local, schedules: Object.fromEntries(names.map((name) => [name, values[name]!])) }
+  const asked = readSearch(given.search)
+  return {
+    ...local,
+    ...(names.length === 0 ? {} : { schedules: Object.fromEntries(names.map((name) => [name, values[name]!])) }),
+    ...(search !== undefined && 'value' in asked && asked.value === true ? { search: spaceText(search) } : {}),
+  }
 }

@@ -30,6 +30,7 @@ import {
   readUntil,
   yesOrNo,
 } from './readers.ts'
+import { readSearch } from './search/read.ts'
 import { strategyNames } from './strategy-names.ts'
 import { asNumber, chosen, field, oneOf, shown, unknown, wholeNumber } from './values.ts'
 
@@ -89,6 +90,7 @@ const foundingShape = {
   moments: field((value) => oneOf('policy of moments', value, MOMENTS)),
   robust: field((value) => oneOf('robust rule', value, ROBUST_RULES)),
   'share-experience': field(readShare),
+  search: field(readSearch),
   'init-from': field((value) => readFileName(value)),
   name: field(readName),
 }

@@ -27,6 +27,7 @@ import { overPreset } from './hyperparameters.ts'
 import { SHARING_PERIOD_TIMES } from './limits.ts'
 import { memoryFaults } from './memory-choice.ts'
 import { TASK_ASSIGNMENTS } from './readers.ts'
+import { chosenSpace, withoutAveraging } from './search/choice.ts'
 import { givenSharing, isAutoByDefault, type RoundsRequest, roundsRequest } from './sharing-request.ts'
 import { taskChoices } from './task-choices.ts'
 
@@ -99,7 +100,8 @@ const RATE_ASSIGNMENTS = ['rateRule', 'rateFrom', 'rateCap']
 const AVERAGING_ASSIGNMENTS = ['outerLearningRate', 'outerMomentum', 'consensusTarget', ...RATE_ASSIGNMENTS]
 export const EXTRA_ASSIGNMENTS = ['horizonSteps', 'shrink', ...AVERAGING_ASSIGNMENTS, ...TASK_ASSIGNMENTS, ...OWN_ASSIGNMENTS]
 
-export function found(given: GivenSettings, assigned: Assigned, randomSeed: number, faults: Faults): { readonly found: Founding } {
+export function found(asked: GivenSettings, set: Assigned, randomSeed: number, faults: Faults): { readonly found: Founding } {
+  const { given, assigned } = asked.search ? withoutAveraging(asked, set, faults) : { given: asked, assigned: set }
   const environment = given.env ?? DEFAULT_ENVIRONMENT
   const horizonSteps = wholeAssignment('horizonSteps', assigned, 1, Number.MAX_SAFE_INTEGER, faults)
   const own = Object.fromEntries(
@@ -146,9 +148,10 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
   // Whether choices, and the algorithm, suit the task shows when it is made, which is tried here where that starts nothing.
   if ((Object.keys(choices).length > 0 || definition.actions !== 'any') && base !== undefined && !sourceOf(environment).inPython)
     faults.try(() => planTask(task))
-  // A task that nobody tuned has no horizon of its own.
-  const until =
-    given.until?.kind === 'steps' && base !== undefined && !hasPreset(algorithm, environment, given.preset) ? given.until.steps : undefined
+  const search = given.search && isValid ? chosenSpace(algorithm, hyperparameters, given.search, EXTRA_ASSIGNMENTS, faults) : undefined
+  // A task that nobody tuned has no horizon of its own, and a search spreads its selections over the steps that it has.
+  const isUntuned = base !== undefined && !hasPreset(algorithm, environment, given.preset)
+  const until = given.until?.kind === 'steps' && (isUntuned || search !== undefined) ? given.until.steps : undefined
   const averaging = averagingChoice(given, assigned, randomSeed, faults, {
     strategy: base?.swarm?.strategy ?? 'auto',
     period: (base?.period ?? 1) * (sharing.kind === 'none' ? 1 : SHARING_PERIOD_TIMES),
@@ -168,6 +171,7 @@ export function found(given: GivenSettings, assigned: Assigned, randomSeed: numb
       ...shrinkOf(algorithm, assigned, shrink ?? 1, faults),
       horizonSteps: horizonSteps ?? until ?? base?.horizonSteps ?? 1,
       sharing,
+      ...(search === undefined ? {} : { search }),
       ...(given['share-experience'] === 'auto'
         ? {
             undecided: {
@@ -201,6 +205,7 @@ export function foundProgram(
 ): { readonly program: ProgramFounding } {
   for (const name of ['env', 'algo', 'preset', 'moments', 'share-experience', 'init-from'] as const)
     if (name in given) faults.add('usage', `--${name} is for the built-in learners, and your training loop trains this run; leave it out.`)
+  if (given.search) faults.add('usage', '--search is for the built-in learners, and your training loop trains this run; leave it out.')
   for (const name of Object.keys(assigned).filter((name) => !['shrink', ...AVERAGING_ASSIGNMENTS, ...OWN_ASSIGNMENTS].includes(name)))
     faults.add('usage', `"${name}" (--set) is for the built-in learners; set it in your training loop.`)
   const defaults = {

@@ -13,15 +13,17 @@ import { isLoopback } from '../util/addresses/address.ts'
 import { type Assigned, earlyOptions } from './assignments.ts'
 import { scaledFinals, schedulesOf, underOurNames } from './hyperparameters.ts'
 import { type Host, hasRemote } from './machines/hosts.ts'
+import { isOfAveraging } from './search/choice.ts'
+import { asksForSearch, spaceText } from './search/read.ts'
 import { defaultEngine, defaultListen } from './settings.ts'
 
 type Map = Readonly<Record<string, unknown>>
 
-/** The file's own values where it is no such print. `assigned`: what `--set` gives on the command line. */
-export function settingsIn(values: unknown, assigned: Assigned = {}): unknown {
+/** The file's own values where it is no such print. `assigned`, `search`: what `--set` and `--search` give on the command line. */
+export function settingsIn(values: unknown, assigned: Assigned = {}, search?: unknown): unknown {
   if (!isMap(values) || !isMap(values.settings)) return values
   const { manifest, settings, runDigits, resume } = values
-  const founding = isMap(manifest) ? foundingOf(withShapeOf(manifest, assigned), settings) : { set: {} }
+  const founding = isMap(manifest) ? withSearch(foundingOf(withShapeOf(manifest, assigned), settings), values, search) : { set: {} }
   const local = localOf(asGiven(settings, values), !isMap(manifest) || isInPython(manifest))
   const set = without(undefined, { ...founding.set, ...scaledIn(values, assigned), ...keptMemory(manifest, assigned), ...local.set })
   return without(undefined, { ...founding, ...local, resume: runDigits ?? resume, set })
@@ -108,6 +110,18 @@ function foundingOf(manifest: Map, settings: Map) {
       network: mapOf(network).own === undefined ? network : undefined,
     },
   }
+}
+
+/** With the printed search space. Where the run searches, or did and is told not to, how its peers would average is left to the defaults. */
+function withSearch(founding: Map & { readonly set: Map }, { manifest, derived }: Map, onLine: unknown): Map & { readonly set: Map } {
+  const space = mapOf(manifest).search
+  if (space === undefined && !asksForSearch(onLine)) return founding
+  const others = (values: Map) => Object.fromEntries(Object.entries(values).filter(([name]) => !isOfAveraging(name)))
+  const ranges = isMap(space) ? spaceText(Object.fromEntries(Object.entries(space).map(([name, range]) => [name, Object(range)]))) : space
+  // One that was edited is refused, not passed over.
+  const strategy = space !== undefined && founding.strategy !== 'none' ? founding.strategy : undefined
+  const search = ranges !== undefined && ranges === mapOf(derived).search ? true : ranges
+  return { ...others(founding), strategy, search, set: others(founding.set) }
 }
 
 /** What a manifest means where it does not name these hyperparameters; a preset must not fill them in. */

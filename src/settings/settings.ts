@@ -32,6 +32,8 @@ import {
 import { coresOfEach, type Host, hasRemote, isLocal, refuseWithHosts } from './machines/hosts.ts'
 import { type Rendezvous, rendezvousOf, type Variables } from './machines/rendezvous.ts'
 import { chooseRun, isRunDigits, type RunChoice } from './run-choice.ts'
+import { algorithmToSearch } from './search/choice.ts'
+import { withSearchText } from './search/read.ts'
 
 export type Until =
   | { readonly kind: 'forever' }
@@ -183,8 +185,9 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const given = { ...inFile, ...(onLine.http === undefined ? {} : { 'no-http': false }), ...onLine }
   // Only a new run of a built-in learner takes hyperparameters; elsewhere they are refused under the name that was typed.
   const takesNames = sources.command === 'start' && !given.resume && sources.program == null && !faults.has('algo')
-  const named = (set: Assigned = {}) =>
-    takesNames ? underOurNames(given.algo ?? defaultAlgorithm(given.env ?? DEFAULT_ENVIRONMENT), set, faults) : set
+  const usual = defaultAlgorithm(given.env ?? DEFAULT_ENVIRONMENT)
+  if (takesNames && given.search) given.algo ??= algorithmToSearch(usual, given.search)
+  const named = (set: Assigned = {}) => (takesNames ? underOurNames(given.algo ?? usual, set, faults) : set)
   const assigned = { ...named(inFile.set), ...named(onLine.set) }
   const target = readJoinWords(sources.addresses)
   for (const { code, message } of target.faults) faults.add(code, message)
@@ -215,6 +218,8 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
       'usage',
       '--eval-every needs an environment that can be played at any time, and agents step theirs themselves; leave it out.',
     )
+  if (isAgents && given.search)
+    faults.add('usage', '--search needs an environment that can be played at any time, and agents step theirs themselves; leave it out.')
   if (given.observe === true) refuseLearning(sources.command, given, faults)
   if (sources.program != null) refuseOwnLearner(given, assigned, faults)
   const rendezvous = sources.command === 'start' ? rendezvousOf(given, sources.variables ?? {}, faults) : null
@@ -277,7 +282,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
     maxMemoryBytes: given['max-memory'] ?? DEFAULT_MAX_MEMORY_BYTES,
     memoryLimitBytes: given['max-memory'] ?? null,
     waitForPeers: given['wait-for-peers'] ?? 0,
-    typed: typedFlags(sources.typed ?? sources.flags),
+    typed: typedFlags(withSearchText(sources.typed ?? sources.flags)),
   })
 }
 

@@ -3,17 +3,19 @@
  *
  * Mode: in lock step all peers make `period` updates, then one averaging step with one view of the members, and only updates take time. Free running
  * has peers go their own way on a network with latency, joins, beacons and faults. Lock step is the default. `--latency`, `--bandwidth`, `--slow`,
- * `--scenario` and `--share-experience all` need time, and mean free running where no `--mode` is given.
+ * `--scenario`, `--search` and `--share-experience all` need time, and mean free running where no `--mode` is given.
  */
 
 import { stringify } from 'yaml'
 import { z } from 'zod'
 import { graphNamed } from '../average/partners/graph.ts'
 import { type TaskTimes, withSharingBy } from '../peer/sharing/choice.ts'
+import { earlyAssignments } from '../settings/assignments.ts'
 import { settingMeant } from '../settings/elsewhere.ts'
 import type { Fault } from '../settings/faults.ts'
 import { FOUNDING_NAMES } from '../settings/flags.ts'
 import { flagsOf } from '../settings/given.ts'
+import { asksForSearch } from '../settings/search/read.ts'
 import { type PeerSettings, resolveSettings } from '../settings/settings.ts'
 import { asNumber, field, oneOf, type Read, shown, wholeNumber } from '../settings/values.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -30,6 +32,7 @@ import {
   MIN_DIMENSION,
 } from './limits.ts'
 import { readScenario, type ScenarioStep } from './scenario.ts'
+import { endingAfter, SEARCH_STEPS_PER_SECOND, stepsPerUpdate } from './search-pace.ts'
 import { readBandwidth, readDuration, readLatency, readProbability, readTimes } from './units.ts'
 
 export type Mode = 'lockstep' | 'free'
@@ -125,7 +128,11 @@ export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] 
     command: 'start',
     addresses: [],
     // Replicas that do not learn never move by themselves, so there is no radius to clip by.
-    flags: { ...(given.learning === 'off' ? { robust: 'none' } : {}), ...ofStart, set: withoutPace(ofStart.set) },
+    flags: {
+      ...(given.learning === 'off' && !asksForSearch(ofStart.search) ? { robust: 'none' } : {}),
+      ...ofStart,
+      set: withoutPace(ofStart.set),
+    },
     // A simulated peer suggests no commands.
     typed: {},
     file: null,
@@ -138,8 +145,13 @@ export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] 
       '--share-experience auto measures how long steps take on a machine, and simulated ones take none; choose all, or leave it out.'
     throw new GrapevineError('usage', 'local', message)
   }
-  const isFree = given.mode === 'free' || TIMED.some((name) => name in own)
-  const peer = withSharingBy(isFree && learning ? timesAt(asked.maxStepsPerSecond) : null, asked)
+  const searched = 'found' in asked.run && asked.run.found.search !== undefined ? asked.run.found : null
+  const isFree = given.mode === 'free' || TIMED.some((name) => name in own) || searched !== null
+  const rounds = given.rounds ?? (given['until-return'] === undefined ? DEFAULT_ROUNDS : PATIENT_ROUNDS)
+  const hasHorizon = 'horizonSteps' in earlyAssignments([ofStart.set]) || given['until-return'] !== undefined
+  const timed = searched === null || hasHorizon ? asked : { ...asked, run: { found: endingAfter(rounds, searched) } }
+  const peer = withSharingBy(isFree && learning ? timesAt(asked.maxStepsPerSecond) : null, timed)
+  const isPaced = searched === null || peer.maxStepsPerSecond !== null
   const together = 'found' in peer.run && peer.run.found.sharing.kind === 'pooled'
   if (given.mode === 'lockstep' && together) {
     const message = '--share-experience all needs time, in which parts of rollouts travel, and in lock step none passes; add --mode free.'
@@ -152,13 +164,13 @@ export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] 
   }
   return {
     nodes: given.nodes ?? DEFAULT_NODES,
-    rounds: given.rounds ?? (given['until-return'] === undefined ? DEFAULT_ROUNDS : PATIENT_ROUNDS),
+    rounds,
     untilReturn: given['until-return'] ?? null,
     mode: given.mode ?? (together || isFree ? 'free' : 'lockstep'),
     learning,
     init: given.init ?? 'shared',
     dimension: learning ? null : (given.dim ?? (ofStart.env === undefined ? DEFAULT_DIMENSION : null)),
-    updateMs: given['update-time'] ?? DEFAULT_UPDATE_MS,
+    updateMs: given['update-time'] ?? (isPaced ? DEFAULT_UPDATE_MS : (1_000 * stepsPerUpdate(searched)) / SEARCH_STEPS_PER_SECOND),
     loss: given.loss ?? 0,
     delayRounds: given.delay ?? null,
     latencyMs: given.latency ?? [DEFAULT_LATENCY_MS, DEFAULT_LATENCY_MS],
@@ -196,7 +208,10 @@ function checkTogether(given: Given, ofStart: Readonly<Record<string, unknown>>,
     fault('--init independent is for averaging alone; add --learning off: peers that learn must start from the same weights.')
   }
   if (given['until-return'] !== undefined && !learning) fault('--until-return is never reached with --learning off.')
+  if (asksForSearch(ofStart.search) && !learning)
+    fault('--search tunes how peers learn, and with --learning off they do not; leave one out.')
   if (given.mode === 'lockstep') {
+    if (asksForSearch(ofStart.search)) fault('--search needs time, and in lock step none passes between peers; leave --mode out.')
     for (const name of TIMED) {
       if (given[name] !== undefined) fault(`--${name} needs time, and in lock step none passes between peers; add --mode free.`)
     }

@@ -4,7 +4,7 @@ import { Option } from 'commander'
 import { commandLine, type Flags } from '../../util/shell/command.ts'
 import { type AddCommand, examples, givenFlags } from '../command.ts'
 import { DONE } from '../exit.ts'
-import { addHelpAll } from '../peer-options.ts'
+import { addHelpAll, collected } from '../peer-options.ts'
 
 /** `a,b`: there may be several values, with commas between them. */
 const FLAGS: readonly [string, string][] = [
@@ -22,6 +22,7 @@ const FLAGS: readonly [string, string][] = [
   ['--outer <a,b>', 'step after averaging: auto, nesterov, none (auto)'],
   ['--set <key=value>', 'a hyperparameter of all runs; repeatable'],
   ['--vary <key=a,b>', 'a hyperparameter with several values; repeatable'],
+  ['--search [ranges]', 'tune hyperparameters, as for `start`; off,on: without and with'],
   ['--seeds <n>', 'seeds per configuration (3)'],
   ['--seed <n>', 'the first seed (1)'],
   ['--until <goal>', 'steps=N per peer (100k), and solved or success=R'],
@@ -49,15 +50,13 @@ const COMMON = [
   ...['--set', '--vary', '--seeds', '--until', '--csv', '--svg', '--help-all'],
 ]
 
-const REPEATABLE = ['--set', '--vary']
+const REPEATABLE = ['--set', '--vary', '--search']
 
 export const addCompare: AddCommand = (program, { io }, finish) => {
   const command = program.command('compare').description('Compare settings of simulated swarms in a table and curves.')
   for (const [flags, description] of FLAGS) {
     const option = new Option(flags, description)
-    if (REPEATABLE.includes(option.long ?? '')) {
-      option.argParser((value: string, before: readonly string[] | undefined) => [...(before ?? []), value])
-    }
+    if (REPEATABLE.includes(option.long ?? '')) option.argParser(collected)
     command.addOption(option)
   }
   // One run, in this process: what the command starts for each.

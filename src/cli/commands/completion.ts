@@ -16,7 +16,8 @@ const FILES = /<(file|folder|module)>/
 
 export async function knownValues(program: Command): Promise<Values> {
   const { listEnvironments } = await import('../../envs/registry.ts')
-  const { ALGORITHMS } = await import('../../learn/algorithms/registry.ts')
+  const { ALGORITHMS, algorithmsWith } = await import('../../learn/algorithms/registry.ts')
+  const { searchable } = await import('../../learn/search/ranges.ts')
   const { strategyNames } = await import('../../settings/strategy-names.ts')
   const { PARTNER_RULES } = await import('../../average/partners.ts')
   const { ROBUST_RULES } = await import('../../average/combine.ts')
@@ -42,6 +43,7 @@ export async function knownValues(program: Command): Promise<Values> {
     '--init': ['shared', 'independent'],
     '--env': listEnvironments().map(({ id }) => id),
     '--algo': ALGORITHMS,
+    '--search': [...new Set(algorithmsWith(({ search }) => search).flatMap(searchable))],
     '--engine': ENGINE_NAMES,
     '--until': ['solved', 'success=', 'steps=', 'minutes='],
   }

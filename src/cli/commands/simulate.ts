@@ -1,7 +1,7 @@
 /** `grapevine simulate`: a whole swarm in this process, on virtual time. */
 import { Option } from 'commander'
 import { type AddCommand, examples, givenFlags } from '../command.ts'
-import { addHelpAll } from '../peer-options.ts'
+import { addHelpAll, collected } from '../peer-options.ts'
 
 const FLAGS: readonly [string, string][] = [
   ['--nodes <n>', 'peers (8)'],
@@ -21,6 +21,7 @@ const FLAGS: readonly [string, string][] = [
   ['--moments <policy>', 'optimiser moments after averaging: local, averaged, reset (local)'],
   ['--outer <step>', 'step after averaging: auto, nesterov, none (auto)'],
   ['--share-experience <x>', "use other peers' experience: up to 0.2, all, none"],
+  ['--search [ranges]', 'tune hyperparameters, as for `start`'],
   ['--learning <on|off>', 'off: averaging only (on)'],
   ['--init <name>', 'shared, or independent: N(0,1) each (shared)'],
   ['--dim <n>', 'with --learning off: size of a replica (1000)'],
@@ -63,7 +64,7 @@ export const addSimulate: AddCommand = (program, { io, version }, finish) => {
   const command = program.command('simulate').description('Simulate a swarm in one process, reproducibly from a seed.')
   for (const [flags, description] of FLAGS) {
     const option = new Option(flags, description)
-    if (option.long === '--set') option.argParser((value: string, before: readonly string[] | undefined) => [...(before ?? []), value])
+    if (option.long === '--set' || option.long === '--search') option.argParser(collected)
     command.addOption(option)
   }
   addHelpAll(command, COMMON)

@@ -3,11 +3,13 @@ import { isDeepStrictEqual } from 'node:util'
 import { count } from '../../observe/format.ts'
 import { planRun } from '../../peer/joining/found.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
+import type { SearchSpace } from '../../ports/search-space.ts'
 import { earlyAssignments } from '../../settings/assignments.ts'
 import type { Founding } from '../../settings/founding.ts'
 import { snakeCase, underOurNames } from '../../settings/hyperparameters.ts'
 import { readJoinWords } from '../../settings/join-words.ts'
 import { TASK_ASSIGNMENTS } from '../../settings/readers.ts'
+import { spaceText } from '../../settings/search/read.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { loadCheckpoint } from '../../store/checkpoints.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -43,6 +45,10 @@ export function requireSameRun({ manifest }: Continued, found: Founding, flags: 
   throw new GrapevineError('usage', 'local', message)
 }
 
+function searchText(space: SearchSpace | undefined): string {
+  return space === undefined ? 'off' : spaceText(space)
+}
+
 function differencesOf(manifest: Manifest, found: Founding, flags: PeerFlags, settings: PeerSettings): string[] {
   const { environment, algorithm, seed } = manifest
   const differing = (pairs: readonly (readonly [string, unknown, unknown])[]) =>
@@ -54,7 +60,10 @@ function differencesOf(manifest: Manifest, found: Founding, flags: PeerFlags, se
   if (causes.length > 0) return causes
   const theirs: Readonly<Record<string, unknown>> = { ...algorithm.hyperparameters, horizonSteps: algorithm.horizonSteps }
   const given = Object.entries(underOurNames(algorithm.id, earlyAssignments([flags.settings.set])))
+  // The default space lies around values that a later call need not repeat.
+  const isAsStored = flags.settings.search === undefined || (flags.settings.search === true && manifest.search !== undefined)
   const values = differing([
+    ['search', searchText(manifest.search), searchText(isAsStored ? manifest.search : found.search)],
     ['seed', seed, flags.settings.seed === undefined ? seed : found.seed],
     ...given.filter(([name]) => Object.hasOwn(theirs, name)).map(([name, value]) => [snakeCase(name), theirs[name], value] as const),
   ])

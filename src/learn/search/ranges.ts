@@ -43,12 +43,14 @@ export function namedRange(algorithm: string, name: string, [low, high]: Ends): 
 /** Why this algorithm cannot search that space, a sentence each without its full stop; empty where it can. */
 export function spaceFaults(algorithm: string, space: SearchSpace): string[] {
   const { search, hyperparameters: rules } = algorithmNamed(algorithm)
-  if (search === undefined) return [`${algorithm} cannot search; ${listed(algorithmsWith((other) => other.search !== undefined))} can`]
+  if (search === undefined)
+    return [
+      `${algorithm} has no search space, as ${listed(algorithmsWith((other) => other.search !== undefined))} have; choose one with --algo`,
+    ]
   if (Object.keys(space).length === 0) return ['the search space is empty']
-  const others = `${algorithm} can search ${searchable(algorithm).join(', ')}`
   return Object.entries(space).flatMap(([name, range]) => {
     const rule = Object.hasOwn(rules, name) ? rules[name] : undefined
-    if (!rule?.mutable) return [`${name} cannot change during a run; ${others}`]
+    if (!rule?.mutable) return [`${name} cannot change during a run`]
     const fault = rangeFault(rule, range)
     return fault === null ? [] : [`the range ${name}=${range.low}..${range.high} ${fault}`]
   })

@@ -1,5 +1,6 @@
 /** Peers that meet at a rendezvous are all started with the settings of a new run. Is a run that exists the one that they describe? */
 import type { ProposedRun } from '../../settings/run-choice.ts'
+import { spaceText } from '../../settings/search/read.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
@@ -67,10 +68,7 @@ function settingsOf(plan: Plan): Settings {
       : [
           ...Object.entries({ '--env': plan.environment.id, '--algo': plan.algorithm.id, horizonSteps: plan.algorithm.horizonSteps }),
           ...prefixed('', plan.algorithm.hyperparameters),
-          ...prefixed(
-            '--search ',
-            Object.fromEntries(Object.entries(plan.search ?? {}).map(([name, { low, high }]) => [name, `${low}..${high}`])),
-          ),
+          ['--search', plan.search && spaceText(plan.search)] as const,
           ...prefixed('env.', plan.environment.options),
           ...Object.entries({ 'the network': plan.network, 'the list of wrappers': plan.wrappers, '--share-experience': plan.experience }),
         ]

@@ -22,6 +22,8 @@ const ROUNDS_REASONS: Readonly<Record<RoundsReason, string>> = {
   many_peers: `a round with a common start has at most ${MAX_ROUND_PEERS} peers`,
 }
 
+const SEARCH_HINT = '; --search would use the machines better'
+
 const STEPPING = 'take one common step after each iteration'
 
 /** Of a tab or an observer in a run with rounds with a common start. */
@@ -67,12 +69,12 @@ export function cooperationText(mode: SharingMode, against: PeerReason | null): 
   return mode.when === 'auto' ? POOLING : 'trusted peers share rollouts (--share-experience all)'
 }
 
-/** The same in a run with rounds with a common start. */
-export function roundsText(standing: RoundsStanding): string {
+/** The same in a run with rounds with a common start. `canSearch`: its algorithm has a search space. */
+export function roundsText(standing: RoundsStanding, canSearch: boolean): string {
   if (standing.kind === 'ready') return `trusted peers learn from their own rollouts and ${STEPPING}; no other is ready for that yet`
   if (standing.kind === 'averages') {
     const measured = standing.reason === 'changes_agree' ? ` (r = ${standing.r?.toFixed(1)})` : ''
-    return `this peer averages for now: ${ROUNDS_REASONS[standing.reason]}${measured}`
+    return `this peer averages for now: ${ROUNDS_REASONS[standing.reason]}${measured}${canSearch && measured !== '' ? SEARCH_HINT : ''}`
   }
   const { peers, r, factor, waiting } = standing
   const changes = r - 1 > (peers - 1) / 2 ? 'mostly differ' : 'mostly agree'
@@ -80,8 +82,8 @@ export function roundsText(standing: RoundsStanding): string {
 }
 
 /** The same where an algorithm's peers are known to learn alike. */
-export function agreeingText(algorithm: string): string {
-  return `peers average: with ${algorithm} their changes mostly agree, so a longer common step would gain nothing`
+export function agreeingText(algorithm: string, canSearch: boolean): string {
+  return `peers average: with ${algorithm} their changes mostly agree, so a longer common step would gain nothing${canSearch ? SEARCH_HINT : ''}`
 }
 
 function runReasonText(reason: RunReason): string {

@@ -9,9 +9,11 @@ import { wrapVector } from '../../envs/wrappers/wrap.ts'
 import type { ActingReplica } from '../../learn/evaluate/episode-runner.ts'
 import { Evaluator } from '../../learn/evaluate/evaluate.ts'
 import { planTask } from '../../learn/task-plan.ts'
+import { asksForSearch } from '../../settings/search/read.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { SimulatedNode } from '../node.ts'
 import { resolveSimulation, type SimulateSettings } from '../options.ts'
+import { SEARCH_STEPS_PER_SECOND } from '../search-pace.ts'
 import { runSimulation } from '../simulate.ts'
 import { SUSTAINED_EPISODES, Sustained } from './sustained.ts'
 
@@ -65,6 +67,9 @@ const EVALUATION_SEED = 1_000_000
 /** What peers collect together takes time, and it is made for tasks that take some: 5 ms a step, unless said otherwise. */
 const SLOW_TASK = { 'set.maxStepsPerSecond': '200' }
 
+/** Peers of a search make more or fewer updates a step; at one pace they still make the same steps. */
+const EQUAL_STEPS = { 'set.maxStepsPerSecond': String(SEARCH_STEPS_PER_SECOND) }
+
 /** What the runs of a comparison are judged by. */
 export function measureOf(results: readonly CellResult[]): 'return' | 'success rate' {
   return results[0]?.cell.ofSuccess === true ? 'success rate' : 'return'
@@ -85,7 +90,10 @@ export interface CellPlan {
 export function planCell(cell: Cell, environment: string): CellPlan {
   const { algo, nodes, seed, flags } = cell
   const { scenario, ...others } = flags
-  const given = Object.entries({ ...(others['share-experience'] === 'all' ? SLOW_TASK : {}), ...others })
+  const given = Object.entries({
+    ...(others['share-experience'] === 'all' ? SLOW_TASK : asksForSearch(others.search) ? EQUAL_STEPS : {}),
+    ...others,
+  })
   const settings = resolveSimulation({
     ...{ algo, env: environment, nodes, seed, rounds: 1_000_000 },
     ...Object.fromEntries(given.filter(([name]) => !name.startsWith('set.'))),

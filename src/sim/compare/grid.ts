@@ -3,7 +3,9 @@
  * nobody, so it runs once for each way to learn. The seeds come one after the other, so that a comparison that is broken off has whole rows.
  */
 import { defaultAlgorithm, hasPreset } from '../../learn/presets.ts'
-import { readUntil } from '../../settings/readers.ts'
+import { readUntil, yesOrNo } from '../../settings/readers.ts'
+import { algorithmToSearch } from '../../settings/search/choice.ts'
+import { asksForSearch, readSearch } from '../../settings/search/read.ts'
 import { asNumber, type Read, wholeNumber } from '../../settings/values.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { MAX_NODES } from '../limits.ts'
@@ -35,6 +37,7 @@ export function gridOf(given: Given, task: { readonly env: string; readonly dige
     throw usage('--threshold is a return, and --until success compares success rates; leave one out.')
   const sets = assignments('set', given.set).map(([name, value]) => [`set.${name}`, [value]] as const)
   const varied = assignments('vary', given.vary).map(([name, values]) => [`set.${name}`, list(values)] as const)
+  const searches = searchesOf(given.search)
   const common = {
     ...(task.digest === undefined ? {} : { task: task.digest }),
     ...episodes,
@@ -44,10 +47,10 @@ export function gridOf(given: Given, task: { readonly env: string; readonly dige
   }
   const cells: Cell[] = []
   for (let seed = first; seed < first + seeds; seed++) {
-    for (const algo of given.algo === undefined ? [defaultAlgorithm(task.env)] : list(given.algo)) {
-      // A task that nobody tuned has no horizon of its own.
-      const horizon: Flags = hasPreset(algo, task.env) ? {} : { 'set.horizonSteps': String(steps) }
-      for (const study of combinations([...listed(given, OF_LEARNING), ...sets, ...varied])) {
+    for (const algo of given.algo === undefined ? [usualAlgorithm(task.env, given.search)] : list(given.algo)) {
+      for (const study of combinations([...listed(given, OF_LEARNING), ...searches, ...sets, ...varied])) {
+        // A task that nobody tuned has no horizon of its own, and a search spreads its selections over the steps that it has.
+        const horizon: Flags = hasPreset(algo, task.env) && !asksForSearch(study.search) ? {} : { 'set.horizonSteps': String(steps) }
         const learning = { ...horizon, ...study }
         const cell = (nodes: number, flags: Flags): Cell => ({
           ...{ algo, env: task.env, nodes, seed, flags, study: learning, steps },
@@ -76,6 +79,18 @@ function combinations(choices: readonly (readonly [string, readonly string[]])[]
 
 function listed(given: Given, names: readonly string[]): readonly (readonly [string, readonly string[]])[] {
   return names.flatMap((name) => (given[name] === undefined ? [] : [[name, list(given[name])] as const]))
+}
+
+/** Ranges have commas of their own, so only `off,on` is a list of values. */
+function searchesOf(value: unknown): readonly (readonly [string, readonly string[]])[] {
+  if (value === undefined) return []
+  const said = list(value).map(yesOrNo)
+  return [['search', said.every((one) => 'value' in one) ? [...new Set(said.map((one) => (one.value ? 'on' : 'off')))] : [String(value)]]]
+}
+
+function usualAlgorithm(environment: string, search: unknown): string {
+  const read = readSearch(search ?? false)
+  return algorithmToSearch(defaultAlgorithm(environment), 'value' in read && read.value)
 }
 
 function conditions(given: Given): readonly (readonly [string, readonly string[]])[] {

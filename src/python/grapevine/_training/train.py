@@ -50,6 +50,7 @@ def train(
     lan: bool = False,
     rendezvous: str | None = None,
     swarm_key: str | os.PathLike[str] | None = None,
+    search: bool | str | Sequence[str] | Mapping[str, Any] = False,
     restart_envs: bool = False,
     verbose: bool = True,
     **settings: Any,
@@ -73,6 +74,8 @@ def train(
     lan: accept peers from other machines
     rendezvous: "HOST:PORT" or "auto", where processes that run the same script meet; across machines it needs `swarm_key`
     swarm_key: the file of `grapevine keygen` that closes the swarm
+    search: tune hyperparameters while training: True, or ranges such as {"learning_rate": (1e-5, 1e-2)}. The best policy of all members is
+        returned, and a file in the data folder has its settings
     restart_envs: an exception of the environment costs only its episode, as on the command line, instead of ending training
     verbose: show the progress bar and the dashboard's link
     settings: hyperparameters by Grapevine's, Stable-Baselines3's or CleanRL's names (`learning_rate`, `n_steps`, `layers=[64, 64]`), and other flags
@@ -85,7 +88,7 @@ def train(
     if steps is None and until is None and callback is None and join is None:
         raise TypeError('train() needs an end: steps=100_000, until="solved", or a callback that returns False.')
     named = {"algo": algo, "seed": seed, "until": until, "hosts": hosts or None, "lan": lan or None, "rendezvous": rendezvous}
-    given = {name: value for name, value in {**named, "swarm_key": swarm_key}.items() if value is not None}
+    given = {name: value for name, value in {**named, "swarm_key": swarm_key, "search": None if search is False else search}.items() if value is not None}
     request: Message = {
         "steps": None if steps is None else _whole(steps),
         "join": [join] if isinstance(join, str) else _plain("join", join),

@@ -1,0 +1,92 @@
+/** What `--search` makes of a new run: its space, and no averaging. What it excludes is a fault. */
+import { algorithmNamed, DEFAULT_ALGORITHM } from '../../learn/algorithms/registry.ts'
+import { hyperparameterMeant } from '../../learn/other-names.ts'
+import { defaultSpace, namedRange, searchable, spaceFaults } from '../../learn/search/ranges.ts'
+import type { SearchRange, SearchSpace } from '../../ports/search-space.ts'
+import type { Assigned } from '../assignments.ts'
+import { type Faults, hint } from '../faults.ts'
+import type { GivenSettings } from '../flags.ts'
+import { underOurNames } from '../hyperparameters.ts'
+import type { NamedRanges } from './read.ts'
+
+/** What says how peers average or share, with the values that mean that they do not. */
+const OF_AVERAGING: Readonly<Record<string, readonly unknown[]>> = {
+  strategy: ['none', 'auto'],
+  expect: [],
+  partner: [],
+  server: [],
+  codec: [],
+  period: [],
+  outer: ['none'],
+  moments: ['local'],
+  robust: [],
+  'share-experience': ['none'],
+}
+const ASSIGNED_OF_AVERAGING: Readonly<Record<string, readonly unknown[]>> = { rateRule: ['none'], rateFrom: [], rateCap: [], shrink: [1] }
+
+/** Whether `--search` has no use for this flag, or this name of `--set`. */
+export function isOfAveraging(name: string): boolean {
+  return Object.hasOwn(OF_AVERAGING, name) || Object.hasOwn(ASSIGNED_OF_AVERAGING, name)
+}
+
+/** The settings of a search as those of a run whose peers neither average nor share. */
+export function withoutAveraging(given: GivenSettings, assigned: Assigned, faults: Faults): { given: GivenSettings; assigned: Assigned } {
+  const excluded = (values: Readonly<Record<string, unknown>>, harmless: typeof OF_AVERAGING) =>
+    Object.keys(harmless).filter((name) => values[name] !== undefined && !harmless[name]!.includes(values[name]))
+  const names = [
+    ...excluded(given, OF_AVERAGING).map((name) => `--${name}`),
+    ...excluded(assigned, ASSIGNED_OF_AVERAGING).map((name) => `${name} (--set)`),
+  ]
+  for (const name of names)
+    faults.add('usage', `${name} is for peers that average or share experience, and with --search each learns by itself; leave one out.`)
+  if (given.browsers === true) faults.add('usage', '--browsers lets tabs take part, and a tab cannot search; leave it or --search out.')
+  const others = <T extends object>(values: T) => Object.fromEntries(Object.entries(values).filter(([name]) => !isOfAveraging(name))) as T
+  return {
+    given: { ...others(given), strategy: 'none', outer: 'none', 'share-experience': 'none' },
+    assigned: { ...others(assigned), rateRule: 'none' },
+  }
+}
+
+/** The environment's `usual` algorithm, unless that cannot search what was named, as A2C with `epochs`, and the default one can. */
+export function algorithmToSearch(usual: string, asked: GivenSettings['search']): string {
+  if (!asked) return usual
+  const names = typeof asked === 'object' ? asked.map(({ name }) => name) : []
+  const suits = (algorithm: string) =>
+    algorithmNamed(algorithm).search !== undefined && names.every((name) => searchable(algorithm).includes(ourName(algorithm, name)))
+  return !suits(usual) && suits(DEFAULT_ALGORITHM) ? DEFAULT_ALGORITHM : usual
+}
+
+/** `fixed`: names of `--set` that are no hyperparameters. */
+export function chosenSpace(
+  algorithm: string,
+  hyperparameters: Assigned,
+  asked: true | NamedRanges,
+  fixed: readonly string[],
+  faults: Faults,
+): SearchSpace {
+  const usual = defaultSpace(algorithm, hyperparameters)
+  const before = faults.count
+  const refuse = (reason: string) => faults.add('hyperparameter', `--search cannot be used: ${reason}`)
+  const { hyperparameters: rules, unmatched = [], search } = algorithmNamed(algorithm)
+  const space: Record<string, SearchRange> = asked === true ? { ...usual } : {}
+  for (const { name: typed, ends } of asked === true || search === undefined ? [] : asked) {
+    const name = ourName(algorithm, typed)
+    const instead = unmatched.find(({ names }) => names.includes(typed))
+    if (instead !== undefined) refuse(`${typed} has no counterpart with the same meaning in ${algorithm}: ${instead.about}`)
+    else if (!Object.hasOwn(rules, name) && !fixed.includes(name) && !name.startsWith('env.'))
+      refuse(`"${typed}" is not a hyperparameter of ${algorithm}; ${hint(hyperparameterMeant(name) ?? name, searchable(algorithm))}`)
+    else if (!searchable(algorithm).includes(name))
+      refuse(`${typed} cannot change during a run; fix it with --set, and search any of ${searchable(algorithm).join(', ')}`)
+    else if (Object.hasOwn(space, name)) refuse(`it names ${name} twice; keep one range`)
+    else if (ends !== undefined) space[name] = namedRange(algorithm, name, ends)
+    else if (usual[name] !== undefined) space[name] = usual[name]
+    else refuse(`${name} has no default range; write ${typed}=LOW..HIGH`)
+  }
+  if (faults.count === before || Object.keys(space).length > 0) for (const fault of spaceFaults(algorithm, space)) refuse(fault)
+  return space
+}
+
+/** Python writes `lambda_`. */
+function ourName(algorithm: string, typed: string): string {
+  return Object.keys(underOurNames(algorithm, { [typed.replace(/_$/, '')]: 0 }))[0] ?? typed
+}

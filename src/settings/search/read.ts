@@ -1,0 +1,67 @@
+/** The value of `--search` in the forms that a command line, a file and a program have for it. What its names mean is decided in choice.ts. */
+import type { Ends } from '../../learn/search/ranges.ts'
+import type { SearchSpace } from '../../ports/search-space.ts'
+import { yesOrNo } from '../readers.ts'
+import { asNumber, type Read, shown } from '../values.ts'
+
+/** Names as they were typed. Without `ends`, a name stands for its default range. */
+export type NamedRanges = readonly { readonly name: string; readonly ends?: Ends }[]
+
+const FORM = 'NAME=LOW..HIGH, such as learningRate=1e-5..1e-2'
+
+/** true: the algorithm's default space. Ranges are `a=1..2,b=3..4`, a list of such texts, or a map of names to `1..2` or [1, 2]. */
+export function readSearch(value: unknown): Read<boolean | NamedRanges> {
+  const said = yesOrNo(value)
+  if ('value' in said) return said
+  const entries = entriesOf(value)
+  if (entries === null || entries.length === 0) return { fault: `must stand alone or have ranges, each ${FORM}, not ${shown(value)}` }
+  const ranges: NamedRanges[number][] = []
+  for (const [name, written] of entries) {
+    const ends = endsOf(written)
+    if (name === '' || (ends === null && written !== true))
+      return { fault: `takes ${FORM}, not ${shown(`${name}=${typeof written === 'string' ? written : shown(written)}`)}` }
+    ranges.push(ends === null ? { name } : { name, ends })
+  }
+  return { value: ranges }
+}
+
+/** Of a value as it was given; one that is wrong counts as asking. */
+export function asksForSearch(value: unknown): boolean {
+  const said = yesOrNo(value ?? false)
+  return !('value' in said) || said.value
+}
+
+/** As `readSearch` takes it, in the order of the names. */
+export function spaceText(space: SearchSpace): string {
+  return Object.entries(space)
+    .map(([name, { low, high }]) => `${name}=${low}..${high}`)
+    .sort()
+    .join(',')
+}
+
+/** A program's flags with their ranges as a command line has them. */
+export function withSearchText(flags: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
+  const read = typeof flags.search === 'object' ? readSearch(flags.search) : null
+  if (read === null || 'fault' in read || typeof read.value === 'boolean') return flags
+  return { ...flags, search: read.value.map(({ name, ends }) => (ends === undefined ? name : `${name}=${ends.join('..')}`)).join() }
+}
+
+function entriesOf(value: unknown): (readonly [string, unknown])[] | null {
+  if (value !== null && typeof value === 'object' && !Array.isArray(value)) return Object.entries(value)
+  const texts = [value].flat()
+  if (!texts.every((text) => typeof text === 'string')) return null
+  return texts
+    .flatMap((text) => text.split(','))
+    .filter((part) => part.trim() !== '')
+    .map((part) => {
+      const [name = '', ...rest] = part.split('=')
+      return [name.trim(), rest.length === 0 ? true : rest.join('=')]
+    })
+}
+
+function endsOf(written: unknown): Ends | null {
+  // With three dots it is not clear which end the third belongs to.
+  const texts = typeof written === 'string' && !written.includes('...') ? written.split('..').map((end) => end.trim()) : written
+  const ends = Array.isArray(texts) ? texts.map(asNumber) : []
+  return ends.length === 2 && ends.every(Number.isFinite) ? [ends[0]!, ends[1]!] : null
+}
