@@ -3,6 +3,7 @@
  * of a launcher stands above that line. Log lines pass through here, too, so that they do not run into it.
  */
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
+import { namesIn } from '../observe/search/text.ts'
 import { type HostRow, hostsText } from '../observe/terminal/hosts-text.ts'
 import { Sparkline } from '../observe/terminal/sparkline.ts'
 import { eventLine, type LiveStatus, liveLine, liveStatus, paint, plainLine, solvedLine } from '../observe/terminal/terminal.ts'
@@ -73,6 +74,10 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
     output.write(text)
     if (live !== '') io.out.write(dim(live))
   }
+  const nameOf = (peer: string) => {
+    const status = options.status()
+    return status === null ? undefined : namesIn(status)(peer)
+  }
   const showProgress = () => {
     const status = options.status()
     if (status !== null) {
@@ -137,7 +142,7 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
           break
         default: {
           if (event.event === 'stopped') showEnd()
-          const line = eventLine(event, (peer) => options.status()?.peers.find(({ id }) => id === peer)?.name)
+          const line = eventLine(event, nameOf)
           if (line !== null && !options.quiet) print(`${line}\n`)
         }
       }

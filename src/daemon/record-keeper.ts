@@ -7,6 +7,7 @@
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { MAX_RECORD_GROWTH_BYTES, STANDING_EVERY_STATS } from '../observe/limits.ts'
 import { type Life, type RecordedRun, RunRecord } from '../observe/reports/run-record.ts'
+import { movesSearch } from '../observe/search/history.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Log } from '../ports/log.ts'
 import type { Storage } from '../ports/storage.ts'
@@ -114,7 +115,8 @@ export class RecordKeeper {
     const status = source.status()
     if (reason !== null) this.take({ event: 'stopped', reason, steps: status.steps })
     const seconds = this.#secondsAt(this.#options.clock.now())
-    this.#pending += this.#record.takePeers(status.peers, seconds) + this.#record.stand(status, seconds)
+    this.#pending +=
+      this.#record.takeSearch(status, seconds) + this.#record.takePeers(status.peers, seconds) + this.#record.stand(status, seconds)
     this.#source = null
     await this.flush()
   }
@@ -135,8 +137,10 @@ export class RecordKeeper {
     const source = this.#source
     if (source === null && event.event !== 'warning' && event.event !== 'error') return
     this.#pending += this.#record.take(event, seconds, () => source?.statistics() ?? {})
-    if (source === null || event.event !== 'stats') return
+    if (source === null || !movesSearch(event)) return
     const status = source.status()
+    this.#pending += this.#record.takeSearch(status, seconds)
+    if (event.event !== 'stats') return
     this.#pending += this.#record.takePeers(status.peers, seconds)
     const stands = this.#stats++ % STANDING_EVERY_STATS === 0
     if (stands) this.#pending += this.#record.stand(status, seconds)

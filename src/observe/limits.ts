@@ -71,3 +71,17 @@ export const MAX_NAMES_IN_LINE = 3
 
 /** Metrics from `info` in the line of progress, beside the success rate: a line is for a glance, and `status` has them all. */
 export const MAX_INFOS_IN_LINE = 4
+
+// A search
+
+/** Members whose curves are kept: more lines cannot be told apart. */
+export const MAX_MEMBERS_KEPT = 48
+
+/** Points of a member's curve: a run scores it about ten times, one without an end more often. All members together fit into 1 MB. */
+export const MAX_MEMBER_POINTS = 100
+
+/** The latest copies that are kept: all those of 48 members, which each copy in about half of ten selections. */
+export const MAX_COPIES_KEPT = 300
+
+/** The latest copies in the picture of who copied whom: their arrows stay 8 pixels apart on a phone. */
+export const MAX_COPIES_DRAWN = 40

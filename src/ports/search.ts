@@ -1,4 +1,5 @@
 /** Population-based training (`--search`) as learner, peer and observers see it. Everything is structured-cloneable. */
+import type { SearchSpace } from './search-space.ts'
 
 /** Of the hyperparameters in the search space. */
 export type MemberValues = Readonly<Record<string, number>>
@@ -45,6 +46,7 @@ export type SearchEvent =
   | ({ readonly event: 'copy' } & Copy)
 
 export interface SearchStatus {
+  readonly space: SearchSpace
   /** This peer's, then those of the other living peers, as they report them. */
   readonly members: readonly (MemberStanding & { readonly peer: string })[]
   /** The latest of all peers, in the order in which this peer learned of them. */

@@ -13,6 +13,7 @@ import type { PeerDaemon } from '../../daemon/daemon.ts'
 import { nameTask } from '../../envs/python/tasks/names.ts'
 import { namedSource } from '../../envs/source.ts'
 import type { PeerEvent } from '../../observe/events.ts'
+import { namesIn } from '../../observe/search/text.ts'
 import { eventLine, liveStatus, solvedLine } from '../../observe/terminal/terminal.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { earlyAssignments, environmentOptions } from '../../settings/assignments.ts'
@@ -31,7 +32,7 @@ import { callOf, type TrainRequest } from './request.ts'
 const EXPORTS = 'exports'
 
 /** Events that a terminal shows, beside warnings and errors. */
-const SHOWN: readonly PeerEvent['event'][] = ['joined', 'peer', 'evaluation', 'awake']
+const SHOWN: readonly PeerEvent['event'][] = ['joined', 'peer', 'evaluation', 'awake', 'copy']
 
 export async function trainAttached({ io, version }: Context): Promise<number> {
   const input = createInterface({ input: process.stdin })
@@ -114,7 +115,7 @@ class Reporter {
     if (event.event === 'stopped') this.#cancel()
     if (this.folder === null) return
     if (event.event === 'stopped') this.#progress()
-    const nameOf = (peer: string) => this.#daemon.status().peers.find(({ id }) => id === peer)?.name
+    const nameOf = (peer: string) => namesIn(this.#daemon.status())(peer)
     const shown = SHOWN.includes(event.event) ? eventLine(event, nameOf) : null
     const text = event.event === 'solved' ? solvedLine(event, this.#daemon.status().environment, '') : shown
     if (text !== null) this.#say({ event: 'line', text })

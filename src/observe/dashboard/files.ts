@@ -27,6 +27,8 @@ const OWN = [
   'policy.js',
   'events.js',
   'format.js',
+  'search/panel.js',
+  'search/panel.css',
   'icon.svg',
 ]
 const PLOTS = { 'uplot.js': 'uPlot.esm.js', 'uplot.css': 'uPlot.min.css' } as const

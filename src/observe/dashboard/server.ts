@@ -12,6 +12,7 @@ import { MAX_BODY_BYTES, MAX_HEADER_BYTES, MAX_HTTP_CONNECTIONS, REQUEST_ARRIVAL
 import { type PageFile, readPage } from './files.ts'
 import { type Door, judge } from './guard.ts'
 import { Recorder } from './recorder.ts'
+import { SearchRecorder } from './search.ts'
 import { COMMANDS, type CommandName, type Observed } from './source.ts'
 import { Streams } from './streams.ts'
 
@@ -75,6 +76,7 @@ class Routes {
   readonly #door: Door
   readonly #streams = new Streams()
   readonly #recorder: Recorder
+  readonly #search: SearchRecorder
   readonly #players: Streams
   #stopPlay: (() => void) | null = null
 
@@ -83,6 +85,7 @@ class Routes {
     this.#files = files
     this.#door = door
     this.#recorder = new Recorder(observed, this.#streams)
+    this.#search = new SearchRecorder(observed)
     this.#players = new Streams((watchers) => this.#playFor(watchers))
   }
 
@@ -122,6 +125,7 @@ class Routes {
     this.#players.close()
     this.#playFor(0)
     this.#recorder.close()
+    this.#search.close()
   }
 
   async #read(path: string, response: ServerResponse): Promise<void> {
@@ -142,6 +146,8 @@ class Routes {
         return json(response, 200, this.#recorder.curves.points)
       case '/api/returns':
         return json(response, 200, this.#recorder.returns.points())
+      case '/api/search':
+        return json(response, 200, this.#search.view())
       case '/api/events':
         return json(response, 200, this.#recorder.journal.latest())
       case '/api/invitation':

@@ -1,12 +1,13 @@
 /**
  * The metrics of `metric-specs.ts` with the values of one peer, in Prometheus' text format. Totals and standings are read when they are
- * scraped; only mixes and refusals are counted as they happen.
+ * scraped; only mixes, refusals and copies are counted as they happen.
  */
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Observed } from '../dashboard/source.ts'
 import type { PeerEvent, PeerState } from '../events.ts'
+import { latestScore } from '../search/text.ts'
 import { METRICS, type MetricName, type MetricSpec } from './metric-specs.ts'
 
 export interface Metrics {
@@ -80,6 +81,17 @@ export function createMetrics(observed: Observed): Metrics {
           return direction === undefined ? [] : [[{ direction: direction.toLowerCase() }, value] as const]
         }),
       )
+      const members = status.search?.members.filter((member) => member.peer === peer) ?? []
+      set(
+        'grapevine_search_score',
+        members.map((own) => [{ member: String(own.member) }, latestScore(own)]),
+      )
+      set(
+        'grapevine_search_value',
+        members.flatMap(({ member, values }) =>
+          Object.entries(values).map(([searched, value]) => [{ member: String(member), name: searched }, value] as const),
+        ),
+      )
       const named = Object.entries(status.counters).filter(([counter]) => !OWN_METRIC.test(counter))
       set(
         'grapevine_averaging_events_total',
@@ -107,6 +119,7 @@ export function createMetrics(observed: Observed): Metrics {
     },
     count(event) {
       if (event.event === 'refused') counters.get('grapevine_refused_total')?.inc({ code: event.code })
+      if (event.event === 'copy') counters.get('grapevine_search_copies_total')?.inc({ reason: event.reason })
       if (event.event !== 'mix') return
       counters.get('grapevine_mixes_total')?.inc({ strategy: event.strategy })
       counters.get('grapevine_mix_received_bytes_total')?.inc(event.bytes)

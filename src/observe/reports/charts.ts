@@ -19,6 +19,8 @@ export interface Chart {
   readonly log?: boolean
   /** Its values are from 0 to 1. */
   readonly isShare?: boolean
+  /** Its values were set, not measured: each holds until the next, and is shown with all its digits. */
+  readonly isSetting?: boolean
 }
 
 export interface ReportData {

@@ -3,9 +3,10 @@ import { compact, count, date, duration, mean, percent, plural } from '../format
 import { chartOf, lineStyle, linesOf, type ReportData, returnPoints, speedChart, statisticGroups, successChart } from './charts.ts'
 import { differingSettings } from './differences.ts'
 import { missingNotes, REPORT_GENERATOR, resultsOf } from './report-page.ts'
-import { type Cell, card, number } from './report-tables.ts'
+import { card } from './report-tables.ts'
 import type { RunReport } from './run-report.ts'
 import { escaped, type PageParts, selfContainedPage } from './self-contained.ts'
+import { type Cell, number } from './table-markup.ts'
 
 export interface LabelledReport extends RunReport {
   /** No other run of the page has it. */

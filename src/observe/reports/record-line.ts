@@ -3,6 +3,23 @@ import { z } from 'zod'
 
 const statisticsSchema = z.record(z.string(), z.number().nullable())
 
+const values = z.record(z.string(), z.number())
+const member = { peer: z.string(), member: z.number() }
+const memberPoint = z.object({ seconds: z.number(), steps: z.number(), score: z.number().nullable(), values })
+const copy = z.object({
+  ...member,
+  seconds: z.number(),
+  fromPeer: z.string(),
+  fromMember: z.number(),
+  reason: z.enum(['behind', 'diverged', 'added']),
+  steps: z.number(),
+  fromSteps: z.number(),
+  score: z.number().nullable(),
+  fromScore: z.number().nullable(),
+  oldValues: values,
+  values,
+})
+
 export const recordLine = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('run'), peer: z.string(), run: z.string(), version: z.string(), manifest: z.json(), settings: z.json() }),
   z.object({ kind: z.literal('life'), seconds: z.number(), unixSeconds: z.number(), incarnation: z.number(), steps: z.number() }),
@@ -19,6 +36,12 @@ export const recordLine = z.discriminatedUnion('kind', [
     id: z.string(),
     name: z.string().optional(),
     points: z.array(z.tuple([z.number(), z.number(), z.number()])),
+  }),
+  z.object({
+    kind: z.literal('search'),
+    space: z.record(z.string(), z.object({ low: z.number(), high: z.number(), scale: z.enum(['linear', 'log', 'horizon']) })),
+    members: z.array(z.object({ ...member, name: z.string().optional(), active: z.boolean(), points: z.array(memberPoint) })),
+    copies: z.array(copy),
   }),
   z.object({ kind: z.literal('event'), seconds: z.number(), event: z.object({ event: z.string() }).loose() }),
   z.object({

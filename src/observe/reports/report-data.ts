@@ -1,5 +1,6 @@
 /** What the script of one run's report draws, as plain values: its charts, restarts, and when other peers were there. */
 import { count, peerLabel } from '../format.ts'
+import type { SearchView } from '../search/view.ts'
 import {
   type Chart,
   chartOf,
@@ -21,15 +22,20 @@ import type { RunReport } from './run-report.ts'
 /** Peers that have a row of their own in the picture of when each peer was there. */
 const MAX_PRESENT = 16
 
-export function reportData({ record, meanings }: Pick<RunReport, 'record' | 'meanings'>): ReportData | null {
+/** `search`: null where the run is none. */
+export function reportData({ record, meanings }: Pick<RunReport, 'record' | 'meanings'>, search: SearchView | null): ReportData | null {
   if (record === null || (record.curves.points.length === 0 && record.returns.points.length === 0)) return null
   const own: Drawn[] = [{ record, label: ownLabel(record), ...lineStyle(0) }]
   const success = "Share of this peer's last 100 training episodes that ended with is_success."
   const greedy = evaluationLine(record, 'evaluation, greedy', '--text', ({ successRate }) => successRate)
+  const episodes = [...returnChart(record, own), ...successChart(own, success, [greedy])]
+  const scored = search !== null && search.scores.length > 0
   return {
     axis: 'time',
-    results: [...returnChart(record, own), ...successChart(own, success, [greedy])],
+    results: scored ? search.scores : episodes,
     groups: [
+      ...(search === null ? [] : [{ title: 'Values of the members', charts: search.values }]),
+      ...(scored ? [{ title: 'Training episodes', charts: episodes }] : []),
       ...statisticGroups(own, meanings),
       { title: 'Speed and swarm', charts: [...speedChart(own, 'Environment steps of this peer.'), ...swarmCharts(record)] },
     ],

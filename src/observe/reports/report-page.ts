@@ -4,6 +4,7 @@
  */
 import { toString as encodeText } from 'uint8arrays/to-string'
 import { compact, count, date, duration, mean, peerLabel, percent, plural } from '../format.ts'
+import { searchView } from '../search/view.ts'
 import { lastStatistic, SUCCESS_RATE } from './charts.ts'
 import { reportData } from './report-data.ts'
 import {
@@ -26,11 +27,14 @@ export const REPORT_GENERATOR = 'Grapevine report'
 
 export function reportPage(report: RunReport, playing: Playing, parts: PageParts): string {
   const { title, record, version, unixSeconds, missing, checkpoints } = report
+  const history = record?.search.all ?? null
+  const search = history === null ? null : searchView(history)
   const body = `<header><h1>${escaped(title)}</h1><p>${escaped(subtitle(report))}</p></header>
 <main>
 ${tileList(tiles(report))}
 ${missingNotes(missing)}
 <div id="results"></div>
+${(search?.cards ?? []).map((card) => `<section><h2>${card.title}</h2>${card.markup}</section>`).join('\n')}
 ${playingCard(playing)}
 ${record === null ? '' : warningTable(record)}
 <div id="details"></div>
@@ -44,7 +48,7 @@ ${factTable('Counters', 'Since its daemon last started.', record?.standing?.stat
 <footer>Made on ${date(unixSeconds)} by Grapevine ${escaped(version)}. Run <code>${escaped(report.replica.run)}</code>${
     report.replica.peer === null ? '' : `, peer <code>${escaped(report.replica.peer)}</code>`
   }</footer>`
-  return selfContainedPage({ title: `Report: ${title}`, generator: REPORT_GENERATOR, body, data: reportData(report) }, parts)
+  return selfContainedPage({ title: `Report: ${title}`, generator: REPORT_GENERATOR, body, data: reportData(report, search) }, parts)
 }
 
 export function missingNotes(sentences: readonly string[]): string {

@@ -1,49 +1,23 @@
 /** The tables of a report, as HTML: each a card, or nothing where there is nothing to tell. Every value goes through `escaped`. */
 import type { PeerEvent } from '../events.ts'
 import { compact, count, date, distance, duration, mean, peerLabel, percent, plural } from '../format.ts'
-import { MAX_RECORDED_EVENTS } from '../limits.ts'
 import { causes, stateOf, trust } from '../terminal/status-text.ts'
-import { lineStyle } from './charts.ts'
 import type { PeerCurves } from './peer-curves.ts'
 import type { Recorded, RunRecord } from './run-record.ts'
 import type { ReportedCheckpoint } from './run-report.ts'
 import { escaped } from './self-contained.ts'
-
-/** Rows of a table: every warning that the record keeps has one. */
-const MAX_ROWS = MAX_RECORDED_EVENTS
-
-/** A cell's text; numbers are aligned right. `line`: the number of the curve whose colour stands before the text. */
-export type Cell = string | { readonly number: string } | { readonly text: string; readonly line: number }
-
-export const number = (text: string): Cell => ({ number: text })
-
-function cell(tag: 'td' | 'th', value: Cell): string {
-  if (typeof value === 'string') return `<${tag}>${escaped(value)}</${tag}>`
-  if ('number' in value) return `<${tag} class="number">${escaped(value.number)}</${tag}>`
-  const { stroke, dash } = lineStyle(value.line)
-  return `<${tag} class="named"><i style="border-top: 3px ${dash} var(${stroke})"></i>${escaped(value.text)}</${tag}>`
-}
-
-type Rows = readonly (readonly Cell[])[]
+import { type Cell, number, type Rows, tableMarkup } from './table-markup.ts'
 
 /** A card with its title above; nothing where there are no rows. */
 export function card(title: string, about: string, head: readonly Cell[], rows: Rows): string {
-  return rows.length === 0 ? '' : `<section><h2>${escaped(title)}</h2>${table(title, about, head, rows)}</section>`
+  return rows.length === 0 ? '' : `<section><h2>${escaped(title)}</h2>${tableMarkup(title, about, head, rows)}</section>`
 }
 
 /** A card that is closed until it is clicked; the summary is its title. */
 function folded(title: string, about: string, head: readonly Cell[], rows: Rows): string {
   return rows.length === 0
     ? ''
-    : `<details><summary>${escaped(title)}</summary><section>${table(title, about, head, rows)}</section></details>`
-}
-
-function table(title: string, about: string, head: readonly Cell[], rows: Rows): string {
-  const shown = rows.slice(0, MAX_ROWS)
-  const more = rows.length > shown.length ? ` Of ${count(rows.length)} the first ${count(shown.length)}.` : ''
-  const body = shown.map((row) => `<tr>${row.map((value) => cell('td', value)).join('')}</tr>`).join('')
-  const headings = `<tr>${head.map((value) => cell('th', value)).join('')}</tr>`
-  return `<p>${escaped(about + more)}</p><div class="scroll" tabindex="0" role="region" aria-label="${escaped(title)}"><table><thead>${headings}</thead><tbody>${body}</tbody></table></div>`
+    : `<details><summary>${escaped(title)}</summary><section>${tableMarkup(title, about, head, rows)}</section></details>`
 }
 
 export function evaluationTable({ evaluations, best }: RunRecord): string {
@@ -104,21 +78,31 @@ export function refusalTable({ trouble, peers }: RunRecord): string {
   return folded('Refused messages', 'Of other peers; the latest ones.', [number('First at'), 'What was refused', number('Times')], rows)
 }
 
-export function peerTable({ standing }: RunRecord): string {
+export function peerTable({ standing, search }: RunRecord): string {
   if (standing === null) return ''
   const { status, peersKnown, seconds } = standing
+  const mixed = (cell: Cell) => (search.all === null ? [cell] : [])
   const rows = status.peers.map((peer) => [
     peerLabel(peer),
     stateOf(peer),
     number(compact(peer.steps)),
     number(mean(peer.returnMean)),
-    number(count(peer.mixes)),
+    ...mixed(number(count(peer.mixes))),
     number(count(peer.refused)),
     number(trust(peer)),
     causes(peer),
   ])
   const about = `As this peer saw them at ${duration(seconds)}${peersKnown > rows.length ? `; of ${count(peersKnown)} those with the most mixes` : ''}.`
-  const head = ['Peer', 'State', number('Steps'), number('Return'), number('Mixes'), number('Refused'), number('Trust'), 'Refused for']
+  const head = [
+    'Peer',
+    'State',
+    number('Steps'),
+    number('Return'),
+    ...mixed(number('Mixes')),
+    number('Refused'),
+    number('Trust'),
+    'Refused for',
+  ]
   return card('Peers', about, head, rows)
 }
 

@@ -18,6 +18,7 @@ import {
   MAX_RECORDED_PEERS,
   MAX_RECORDED_TEXT,
 } from '../limits.ts'
+import { SearchHistory } from '../search/history.ts'
 import { Spaced } from '../spaced.ts'
 import { PeerCurves } from './peer-curves.ts'
 import { type RecordLine, recordLine } from './record-line.ts'
@@ -81,6 +82,7 @@ export class RunRecord {
   readonly curves = new Spaced<RecordedPoint>(MAX_POINTS)
   readonly returns = new Spaced<RecordedReturn>(MAX_POINTS)
   readonly peers = new PeerCurves()
+  readonly search = new SearchHistory()
   readonly evaluations = new Spaced<Recorded<Named<'evaluation'>>>(MAX_RECORDED_EVALUATIONS)
   readonly swarm: Recorded[] = []
   readonly trouble: Recorded[] = []
@@ -145,6 +147,8 @@ export class RunRecord {
           : ''
       case 'listening':
       case 'checkpoint':
+      case 'score':
+      case 'copy':
         return ''
       default:
         return this.#add({ kind: 'event', seconds, event })
@@ -166,8 +170,14 @@ export class RunRecord {
       .join('')
   }
 
+  /** Takes what is new of a search. Returns the line to add, or none. */
+  takeSearch(status: PeerStatus, seconds: number): string {
+    const news = this.search.take(status, seconds)
+    return news === null ? '' : this.#text({ kind: 'search', ...news })
+  }
+
   /** How the peer stands now, with the peers that count. */
-  stand(status: PeerStatus, seconds: number): string {
+  stand({ search: _, ...status }: PeerStatus, seconds: number): string {
     const peers = [...status.peers].sort((a, b) => b.mixes - a.mixes || b.refused - a.refused).slice(0, MAX_RECORDED_PEERS)
     return this.#add({ kind: 'standing', seconds, peersKnown: status.peers.length, status: { ...status, peers }, mixes: this.#mixes })
   }
@@ -176,12 +186,14 @@ export class RunRecord {
   lines(): string {
     const events = [...this.swarm, ...this.trouble, ...this.outcomes, ...this.evaluations.points]
     if (this.best !== null && !this.evaluations.points.includes(this.best)) events.push(this.best)
+    const search = this.search.all
     return [
       ...(this.run === null ? [] : [{ kind: 'run', ...this.run }]),
       ...this.lives.map((life) => ({ kind: 'life', ...life })),
       ...this.returns.points.map((point) => ({ kind: 'return', ...point })),
       ...this.curves.points.map((point) => ({ kind: 'point', ...point })),
       ...this.peers.all.map((curve) => ({ kind: 'peer', ...curve })),
+      ...(search === null ? [] : [{ kind: 'search', ...search }]),
       ...events.map((recorded) => ({ kind: 'event', ...recorded })),
       ...(this.standing === null ? [] : [{ kind: 'standing', ...this.standing }]),
     ]
@@ -249,6 +261,9 @@ export class RunRecord {
       }
       case 'peer':
         this.peers.add(value)
+        break
+      case 'search':
+        this.search.add(value)
         break
       case 'event':
         this.#file(value as unknown as Recorded)

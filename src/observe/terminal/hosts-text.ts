@@ -1,7 +1,7 @@
 /** The one table of a run that was started with `--hosts`: the launcher, the peers that it launched, and whoever else has joined. */
 import type { PeerStatus } from '../events.ts'
 import { count, harmless, mean, peerLabel } from '../format.ts'
-import { table } from './status-text.ts'
+import { memberTable, moreText, table } from './status-text.ts'
 
 /** A launched peer, as its host reports it. */
 export interface HostRow {
@@ -11,7 +11,7 @@ export interface HostRow {
   readonly state: 'connecting' | 'copying' | 'checking' | 'starting' | 'running' | 'stopped' | 'failed'
 }
 
-/** With at most `most` rows of peers. What a running peer does is taken from its heartbeats, which show whether it takes part. */
+/** With at most `most` rows, of peers and of a search's members. What a running peer does is taken from its heartbeats, which show whether it takes part. */
 export function hostsText(status: PeerStatus, launched: readonly HostRow[], most = Number.POSITIVE_INFINITY): string[] {
   type Heard = PeerStatus['peers'][number]
   const stateOf = (heard?: Heard) => (heard === undefined || heard.state === 'connecting' ? 'joining' : HEARD[heard.state])
@@ -32,8 +32,16 @@ export function hostsText(status: PeerStatus, launched: readonly HostRow[], most
     }),
     ...others.map((heard) => row(peerLabel(heard), stateOf(heard), heard)),
   ]
-  const more = rows.length > most ? [`and ${count(rows.length - most)} more; grapevine status lists all`] : []
-  return [...table([['PEER', 'STATE', 'STEPS', 'RETURN'], ...rows.slice(0, most)], [false, false, true, true]), ...more]
+  const ofPeers = status.search === undefined ? most : Math.min(rows.length, Math.floor(most / 2))
+  const members = memberTable(status, most - ofPeers - MEMBER_TABLE_FRAME)
+  return [
+    ...table([['PEER', 'STATE', 'STEPS', 'RETURN'], ...rows.slice(0, ofPeers)], [false, false, true, true]),
+    ...moreText(rows.length, ofPeers),
+    ...members,
+  ]
 }
+
+/** Lines of the members' table beside its rows: the headings, and how many more there are. */
+const MEMBER_TABLE_FRAME = 2
 
 const HEARD = { alive: 'running', silent: 'silent', left: 'left', banned: 'banned' } as const

@@ -1,15 +1,21 @@
 /** The answer of `grapevine status` for a person: what the run is, how this peer stands, and a table of the others. */
 import type { PeerStatus, SwarmTotals, TrustScope } from '../events.ts'
 import { count, distance, duration, harmless, mean, percent, plural } from '../format.ts'
+import { memberRows, namesIn, spaceText } from '../search/text.ts'
 import { infoTexts } from './info-text.ts'
 
 /** What is said of a peer that has no direct connection to any other of its run. */
 export const RELAYED_ONLY = 'reachable only through a relay; learning alone until a direct connection is made'
 
-export const TRUSTS: Readonly<Record<TrustScope, string>> = {
+const TRUSTS: Readonly<Record<TrustScope, string>> = {
   all: 'all peers of the run',
   invited: 'peers that join with the invite token; one that joins by an address is untrusted, and only averages',
   none: "no other peer, because it does not have the run's secret; it only averages",
+}
+
+/** Whom a peer trusts. In a search nobody averages. */
+export function trustsText(trusts: TrustScope, search: PeerStatus['search']): string {
+  return search === undefined ? TRUSTS[trusts] : TRUSTS[trusts].replace(/(, and|; it) only averages$/, '')
 }
 
 export function statusText(status: PeerStatus): string[] {
@@ -23,9 +29,11 @@ export function statusText(status: PeerStatus): string[] {
     ['mean return', `${mean(status.returnMean)} over the last 100 episodes`],
     ...row('success rate', status.successRate === undefined ? undefined : percent(status.successRate)),
     ...infoTexts(status).map((text, i): [string, string] => [i === 0 ? 'info' : '', text]),
-    ['averaging', `${status.strategy}, consensus distance ${distance(status.consensusDistance)}`],
+    status.search === undefined
+      ? ['averaging', `${status.strategy}, consensus distance ${distance(status.consensusDistance)}`]
+      : ['search', spaceText(status.search.space)],
     ...row('sharing', status.cooperation),
-    ...row('trusts', status.trusts && TRUSTS[status.trusts]),
+    ...row('trusts', status.trusts && trustsText(status.trusts, status.search)),
     ['peer', status.peer],
     ...row('peer name', status.peerName),
     ...status.addresses.map((address, i): [string, string] => [i === 0 ? 'addresses' : '', address]),
@@ -38,7 +46,26 @@ export function statusText(status: PeerStatus): string[] {
   const counters = Object.entries(status.counters).map(([name, value]) => `${name} ${count(value)}`)
   const lines = rows.map(([name, value]) => `${name.padEnd(12)} ${value}`)
   if (counters.length > 0) lines.push(`${'counters'.padEnd(12)} ${counters.join(', ')}`)
-  return status.peers.length === 0 ? lines : [...lines, '', ...peerTable(status.peers)]
+  const tables = [memberTable(status), status.peers.length === 0 ? [] : peerTable(status)]
+  return [...lines, ...tables.flatMap((rows) => (rows.length === 0 ? [] : ['', ...rows]))]
+}
+
+/** The members of a search with their values, the best `most`; nothing in another run. */
+export function memberTable(status: PeerStatus, most = Number.POSITIVE_INFINITY): string[] {
+  if (status.search === undefined) return []
+  const [head = [], ...rows] = memberRows(status.search, namesIn(status))
+  const right = head.map((_, column) => column > 0)
+  return [...table([head, ...rows.slice(0, most)], right), ...moreText(rows.length, most)]
+}
+
+/** Under a table that shows `most` of its `rows`. */
+export function moreText(rows: number, most: number): string[] {
+  return rows > most ? [`and ${count(rows - most)} more; grapevine status lists all`] : []
+}
+
+/** `cells` of columns about averaging, which a search does not have. */
+export function unlessSearch<T>({ search }: PeerStatus, ...cells: T[]): T[] {
+  return search === undefined ? cells : []
 }
 
 function row(name: string, value: string | undefined): [string, string][] {
@@ -63,21 +90,22 @@ function reach({ relayedOnly, reachable }: PeerStatus): [string, string][] {
   ]
 }
 
-function peerTable(peers: PeerStatus['peers']): string[] {
+function peerTable(status: PeerStatus): string[] {
+  const { peers } = status
   const [named = [], ...names] = nameColumns(peers)
-  const head = ['PEER', ...named, 'STATE', 'STEPS', 'RETURN', 'MIXES', 'REFUSED', 'TRUST', 'BECAUSE OF']
+  const head = ['PEER', ...named, 'STATE', 'STEPS', 'RETURN', ...unlessSearch(status, 'MIXES'), 'REFUSED', 'TRUST', 'BECAUSE OF']
   const body = peers.map((peer, i) => [
     peer.id,
     ...names[i]!,
     stateOf(peer),
     count(peer.steps),
     mean(peer.returnMean),
-    count(peer.mixes),
+    ...unlessSearch(status, count(peer.mixes)),
     count(peer.refused),
     trust(peer),
     causes(peer),
   ])
-  return table([head, ...body], [false, ...named.map(() => false), false, true, true, true, true, false, false])
+  return table([head, ...body], [false, ...named.map(() => false), false, true, true, ...unlessSearch(status, true), true, false, false])
 }
 
 /** A peer that only follows the run is alive, and no partner. */

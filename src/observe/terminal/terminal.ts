@@ -5,8 +5,9 @@ import { renderUnicodeCompact } from 'uqr'
 import type { PeerEvent, PeerStatus, TrustScope } from '../events.ts'
 import { compact, count, distance, duration, harmless, mean, peerLabel, percent, plural, shortId } from '../format.ts'
 import { MAX_INFOS_IN_LINE, MAX_NAMES_IN_LINE } from '../limits.ts'
+import { copyText, latestScore, spaceText } from '../search/text.ts'
 import { infoTexts, successText } from './info-text.ts'
-import { TRUSTS } from './status-text.ts'
+import { trustsText } from './status-text.ts'
 
 type EventNamed<Name extends PeerEvent['event']> = Extract<PeerEvent, { event: Name }>
 
@@ -51,6 +52,8 @@ export interface Greeting {
   readonly idleCores?: string | undefined
   /** Size of the graph that peers average along; absent: they use none. */
   readonly graph?: string
+  /** Absent: the run is no search. */
+  readonly search?: PeerStatus['search']
   /** Absent: it learns. */
   readonly observing?: boolean
   /** Steps of this peer so far: none, or it goes on with a run. */
@@ -69,10 +72,10 @@ export function greeting(facts: Greeting): string[] {
     ...(facts.peerName === undefined ? [] : [`  peer name    ${harmless(facts.peerName)}`]),
     ...facts.addresses.map((address, i) => `  ${i === 0 ? 'addresses' : '         '}    ${address}`),
     `  open to      ${reach}`,
-    ...(facts.trusts === undefined ? [] : [`  trusts       ${TRUSTS[facts.trusts]}`]),
+    ...(facts.trusts === undefined ? [] : [`  trusts       ${trustsText(facts.trusts, facts.search)}`]),
     ...(facts.machine === undefined ? [] : [`  machine      ${facts.machine.summary}`]),
     ...(facts.idleCores === undefined ? [] : [`  idle cores   ${facts.idleCores}`]),
-    ...(facts.sharing === undefined ? [] : [`  sharing      ${facts.sharing}`]),
+    ...cooperationLines(facts),
     ...(facts.graph === undefined ? [] : [`  graph        ${facts.graph}`]),
     ...dashboardLines(facts),
     ...(best === undefined
@@ -94,6 +97,11 @@ function doing({ command, observing }: Greeting): string {
   return command === 'start' ? 'training' : 'joined a run that trains'
 }
 
+function cooperationLines({ search, sharing }: Greeting): string[] {
+  if (search !== undefined) return [`  searches     ${spaceText(search.space)}`]
+  return sharing === undefined ? [] : [`  sharing      ${sharing}`]
+}
+
 function dashboardLines({ dashboard, dataDir }: Greeting): string[] {
   if (dashboard === null) return []
   const where = `${dataDir}${dataDir.startsWith('/') ? '/' : '\\'}http-token`
@@ -102,7 +110,7 @@ function dashboardLines({ dashboard, dataDir }: Greeting): string[] {
 
 /** How a peer stands: what `stats` and a status have in common. */
 export type LiveStatus = Pick<EventNamed<'stats'>, 'steps' | 'stepsPerSecond' | 'returnMean' | 'episodes' | 'peers' | 'consensusDistance'> &
-  Pick<PeerStatus, 'observing' | 'swarm' | 'successRate' | 'info'> & {
+  Pick<PeerStatus, 'observing' | 'swarm' | 'successRate' | 'info' | 'search'> & {
     /** Of the peers that have one; absent: none has. */
     readonly names?: readonly string[]
   }
@@ -128,6 +136,7 @@ export function liveLine(standing: LiveStatus, curve: string, columns: number): 
   ]
   const parts = [
     ...(standing.observing === true ? ['following'] : learned),
+    ...searchText(standing),
     plural(peers, 'peer'),
     ...swarmText(standing, (total, rate) => `swarm ${compact(total)}${rate === null ? '' : ` ${compact(rate)}/s`}`),
     ...(consensusDistance === null ? [] : [`distance ${distance(consensusDistance)}`]),
@@ -152,12 +161,18 @@ export function plainLine(standing: LiveStatus): string {
   const own =
     standing.observing === true ? 'following' : `${plural(steps, 'step')}${rate}, ${plural(episodes, 'episode')}, ${learned.join(', ')},`
   const swarm = swarmText(standing, (total, rate) => `swarm ${plural(total, 'step')}${rate === null ? '' : ` (${count(rate)}/s)`}`)
-  return [`${own} ${plural(peers, 'peer')}${apart}`, ...swarm, ...namesText(standing)].join('; ')
+  return [`${own} ${plural(peers, 'peer')}${apart}`, ...searchText(standing), ...swarm, ...namesText(standing)].join('; ')
 }
 
 /** Nothing where this peer made all the steps. */
 function swarmText({ swarm, steps }: LiveStatus, text: (steps: number, perSecond: number | null) => string): string[] {
   return swarm === undefined || swarm.steps === steps ? [] : [text(swarm.steps, swarm.stepsPerSecond)]
+}
+
+function searchText({ search }: LiveStatus): string[] {
+  if (search === undefined) return []
+  const scores = search.members.flatMap((member) => latestScore(member) ?? [])
+  return [`${scores.length === 0 ? '' : `best ${mean(Math.max(...scores))} of `}${plural(search.members.length, 'member')}`]
 }
 
 function namesText({ names = [] }: LiveStatus): string[] {
@@ -180,6 +195,8 @@ export function eventLine(event: PeerEvent, nameOf: (peer: string) => string | u
       return `gave the weights to peer ${shortId(event.peer)}`
     case 'peer':
       return event.state === 'connecting' ? null : `peer ${peerLabel({ id: event.id, name: nameOf(event.id) })} ${PEER_STATES[event.state]}`
+    case 'copy':
+      return copyText(event, nameOf)
     case 'host':
       return `host ${harmless(event.host)}: ${harmless(event.message)}`
     case 'awake':

@@ -2,7 +2,7 @@
 import type { PeerStatus } from '../events.ts'
 import { compact, count, distance, duration, harmless, mean, peerLabel, percent } from '../format.ts'
 import { Sparkline } from './sparkline.ts'
-import { stateOf, table } from './status-text.ts'
+import { memberTable, stateOf, table, unlessSearch } from './status-text.ts'
 
 const CURVE_WIDTH = 24
 const PEER_CURVE_WIDTH = 12
@@ -24,16 +24,18 @@ export class Watch {
       `${harmless(status.name)} with ${status.algorithm}, up ${duration(status.uptimeSeconds)}${status.paused ? ', paused' : ''}`,
       `return    ${mean(status.returnMean).padStart(8)}  ${this.#returns}`,
       ...(successRate === undefined ? [] : [`success   ${percent(successRate).padStart(8)}  ${this.#successes}`]),
-      `distance  ${distance(status.consensusDistance).padStart(8)}  ${this.#distances}`,
+      ...unlessSearch(status, `distance  ${distance(status.consensusDistance).padStart(8)}  ${this.#distances}`),
       `steps     ${compact(status.steps).padStart(8)}${rateOf(status)}  ${count(status.updates)} updates`,
       ...(swarm === undefined ? [] : [`swarm     ${compact(swarm.steps).padStart(8)}${rateOf(swarm)}`]),
       `peers     ${String(alive).padStart(8)}  alive of ${status.peers.length} known`,
     ]
-    const lines = status.peers.length === 0 ? head : [...head, '', ...this.#table(status)]
+    const tables = [memberTable(status), status.peers.length === 0 ? [] : this.#table(status)]
+    const lines = [...head, ...tables.flatMap((rows) => (rows.length === 0 ? [] : ['', ...rows]))]
     return lines.map((line) => line.slice(0, Math.max(0, columns)))
   }
 
-  #table({ peers }: PeerStatus): string[] {
+  #table(status: PeerStatus): string[] {
+    const { peers } = status
     const rows = peers.map((peer) => {
       const curve = this.#peers.get(peer.id) ?? new Sparkline(PEER_CURVE_WIDTH)
       this.#peers.set(peer.id, curve)
@@ -45,14 +47,13 @@ export class Watch {
         compact(peer.steps),
         mean(peer.returnMean),
         String(curve),
-        count(peer.mixes),
-        mixed,
+        ...unlessSearch(status, count(peer.mixes), mixed),
         count(peer.refused),
       ]
     })
     for (const id of this.#peers.keys()) if (!peers.some((peer) => peer.id === id)) this.#peers.delete(id)
-    const right = [false, false, true, true, false, true, true, true]
-    return table([['PEER', 'STATE', 'STEPS', 'RETURN', '', 'MIXES', 'LAST', 'REFUSED'], ...rows], right)
+    const right = [false, false, true, true, false, ...unlessSearch(status, true, true), true]
+    return table([['PEER', 'STATE', 'STEPS', 'RETURN', '', ...unlessSearch(status, 'MIXES', 'LAST'), 'REFUSED'], ...rows], right)
   }
 }
 

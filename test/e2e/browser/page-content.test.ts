@@ -8,6 +8,7 @@ import type { Observed } from '../../../src/observe/dashboard/source.ts'
 import type { PeerStatus } from '../../../src/observe/events.ts'
 import { type Browser, launchBrowser, seriousFaults, skipWithoutBrowser } from '../../support/browser.ts'
 import { fakeObserved } from '../../support/observed.ts'
+import { searching } from '../../support/searching.ts'
 
 const HOSTILE = '<img src=x onerror=alert(1)>'
 /** What a phone's browser leaves of its screen, and a small laptop's. */
@@ -42,6 +43,29 @@ describe('what the page shows', { skip: skipWithoutBrowser }, () => {
     return page
   }
   const texts = (page: Page, selector: string) => page.locator(`${selector}:visible`).allTextContents()
+
+  test('a search: members, copies and values, live and after a reload, and nothing about averaging', async (context) => {
+    let selections = 1
+    const page = await open(context, 1, (fake) => ({ status: () => searching(fake.status(), selections, HOSTILE) }))
+    await page.waitForSelector('#scores .uplot')
+    assert.deepEqual(await texts(page, '#search-cards h2'), ['Members'])
+    selections = 4
+    for (const screen of SCREENS) {
+      await page.setViewportSize(screen)
+      await page.waitForSelector('#scores .names b:text("120.0")')
+      assert.deepEqual(await texts(page, '#search-cards h2'), ['Members', 'Who copied whom', 'Copies'])
+      assert.deepEqual(await texts(page, '#search-cards .named'), ['atlas/1', `${HOSTILE}/0`, 'atlas/0'])
+      assert.deepEqual(await texts(page, '#values h3'), ['gamma', 'learningRate'])
+      assert.deepEqual(await texts(page, '#values .curve:first-child b'), ['0.99', '0.9993', '0.9993'])
+      assert.deepEqual(
+        (await texts(page, ':is(h2, th, #swarm-way, #invite)')).filter((text) => /averag|consensus/i.test(text)),
+        [],
+      )
+      await page.reload()
+    }
+    await page.waitForSelector('#values .uplot')
+    assert.deepEqual(await seriousFaults(page), [])
+  })
 
   test('a run with everything: returns and success first, peers by name, rounds in words, info as text', async (context) => {
     const info = [HOSTILE, '__proto__', 'w'.repeat(64), ...Array.from({ length: 28 }, (_, i) => `x${i}`)]

@@ -13,6 +13,7 @@ import type { Playing, RunReport } from '../../../src/observe/reports/run-report
 import { status } from '../../cli/fake.ts'
 import { launchBrowser, skipWithoutBrowser } from '../../support/browser.ts'
 import { scratchFolder } from '../../support/scratch.ts'
+import { searching } from '../../support/searching.ts'
 
 const EVIL = `</script><img src=x onerror="alert('evil')">`
 const parts = await pageParts('report-page')
@@ -172,6 +173,11 @@ describe('in a browser', { skip: skipWithoutBrowser }, () => {
     const several = join(folder, 'several.html')
     const runs = [1, 2, 3].map((seed) => reportOf(recordOf(EVIL), { name: `${seed} ${EVIL}`, manifest: { [EVIL]: seed } }))
     writeFileSync(several, comparisonPage(labelled(runs), [EVIL], parts))
+    const search = join(folder, 'search.html')
+    const searched = recordOf(EVIL)
+    for (const selections of [1, 2, 3, 4]) searched.takeSearch(searching(status, selections, EVIL), 20 * selections)
+    writeFileSync(search, reportPage(reportOf(RunRecord.parse(searched.lines())), UNPLAYED, parts))
+    const others = ['Mean return', 'Success rate', 'KL divergence', `info/${EVIL}`, 'train/value_loss']
     for (const options of [{ width: 1200 }, { width: 390, dark: true }]) {
       const browser = await launchBrowser(options)
       context.after(() => browser.close())
@@ -185,16 +191,17 @@ describe('in a browser', { skip: skipWithoutBrowser }, () => {
         void dialog.dismiss()
       })
       page.on('request', (request) => requests.push(request.url()))
-      for (const [path, lines] of [
-        [file, ['this peer', `gpu ${EVIL}`, 'evaluation, greedy', 'evaluation, sampled']],
-        [several, runs.map(({ name }) => name)],
+      for (const [path, lines, first] of [
+        [file, ['this peer', `gpu ${EVIL}`, 'evaluation, greedy', 'evaluation, sampled'], others],
+        [several, runs.map(({ name }) => name), others],
+        [search, ['atlas/0', 'atlas/1', `${EVIL}/0`], ['Score of each member', 'gamma', 'learningRate', 'Mean return', 'Success rate']],
       ] as const) {
         await page.goto(`file://${path}`)
         await page.waitForSelector('.uplot canvas')
         const titles = () =>
           page.locator('section:has(.uplot) h2').evaluateAll((all) => all.map(({ firstChild }) => firstChild!.textContent))
         const drawn = await titles()
-        assert.deepEqual(drawn.slice(0, 5), ['Mean return', 'Success rate', 'KL divergence', `info/${EVIL}`, 'train/value_loss'])
+        assert.deepEqual(drawn.slice(0, 5), first)
         assert.equal(await page.$eval('.uplot canvas', (canvas) => (canvas as HTMLCanvasElement).width > 200), true)
         await page.click('button:has-text("over steps")')
         assert.deepEqual(await titles(), drawn)
@@ -210,7 +217,7 @@ describe('in a browser', { skip: skipWithoutBrowser }, () => {
         )
       }
       assert.deepEqual(complaints, [])
-      assert.deepEqual(requests, [`file://${file}`, `file://${several}`])
+      assert.deepEqual(requests, [`file://${file}`, `file://${several}`, `file://${search}`])
     }
   })
 })

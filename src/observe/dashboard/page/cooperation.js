@@ -11,9 +11,10 @@ const WAYS = {
 }
 
 /** @param {LinkedStatus} standing */
-export function showCooperation({ peers, way = 'averaging', cooperation, rounds, collecting, forecast }) {
+export function showCooperation({ peers, way = 'averaging', cooperation, rounds, collecting, forecast, search }) {
   const alone = !peers.some(({ state }) => state === 'alive')
-  write(byId('swarm-way'), !alone ? WAYS[way] : peers.length === 0 ? 'No other peers yet' : 'No other peer is alive')
+  const together = !alone ? WAYS[way] : peers.length === 0 ? 'No other peers yet' : 'No other peer is alive'
+  write(byId('swarm-way'), search === undefined ? together : 'Hyperparameter search')
   // Where this peer shares no rollouts, the forecast would repeat the reason.
   const reasons = [cooperation, collecting === undefined ? undefined : forecast].filter((text) => text !== undefined)
   write(byId('swarm-line'), reasons.map((text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`).join(' '))

@@ -13,11 +13,12 @@ import { Returns } from './returns.js'
 /** @typedef {import('../recorder.ts').LinkedStatus} LinkedStatus */
 /** @typedef {import('./panels.js').Of} Of */
 /** @typedef {import('./panels.js').Panel} Panel */
+/** @typedef {Pick<Panel, 'title' | 'about' | 'key'>} Caption */
 /** @typedef {import('./plot.js').Axis} Axis */
 /** @typedef {import('./plot.js').Question} Question */
 /** @typedef {import('./plot.js').Range} Range */
 /** @typedef {import('./plot.js').Table} Table */
-/** `place`: the id of the element that it goes into. `panel`: its caption, where that place has none. @typedef {{ place: string, question: Question, table: () => Table, panel?: Panel }} Chart */
+/** `place`: the id of the element that it goes into. `panel`: its caption, where that place has none. @typedef {{ place: string, question: Question, table: (axis: Axis) => Table, panel?: Caption }} Chart */
 
 const PLACES = ['returns', 'success', 'training', 'info', 'speed']
 /** Of a small chart, which is about this peer: no other peer's colour. */
@@ -36,6 +37,8 @@ export class Curves {
   #points = []
   #returns = new Returns()
   #self = ''
+  /** @type {readonly Chart[]} */
+  #search = []
   /** @type {Range | null} */
   #range = null
   /** By place: what its charts ask, as text, and their plots. Other questions need other plots. @type {Map<string, { asked: string, plots: Plot[] }>} */
@@ -50,7 +53,7 @@ export class Curves {
       this.#range = null
       this.#rebuild()
     })
-    smoothing.addEventListener('input', () => this.#later(PLACES))
+    smoothing.addEventListener('input', () => this.#later(this.#places))
     whole.addEventListener('click', () => this.#zoom(null))
   }
 
@@ -79,6 +82,16 @@ export class Curves {
     this.#later(['returns'])
   }
 
+  /** Charts of a search, in places that its panel has made. @param {readonly Chart[]} charts */
+  showSearch(charts) {
+    this.#search = charts
+    this.#later(charts.map(({ place }) => place))
+  }
+
+  get #places() {
+    return [...PLACES, ...this.#search.map(({ place }) => place)]
+  }
+
   get #axis() {
     return /** @type {Axis} */ (axisChoice.value)
   }
@@ -86,7 +99,7 @@ export class Curves {
   /** @param {Range | null} range */
   #zoom(range) {
     this.#range = range
-    this.#later(PLACES)
+    this.#later(this.#places)
   }
 
   /** @param {readonly string[]} places */
@@ -97,7 +110,7 @@ export class Curves {
 
   #rebuild() {
     for (const built of this.#built.values()) built.asked = ''
-    this.#stale = new Set(PLACES)
+    this.#stale = new Set(this.#places)
     this.#draw()
   }
 
@@ -109,7 +122,7 @@ export class Curves {
     for (const place of this.#stale) {
       const charts = all.filter((chart) => chart.place === place)
       const plots = this.#plotsOf(place, charts)
-      for (const [i, { table }] of charts.entries()) plots[i]?.draw(table(), this.#range)
+      for (const [i, { table }] of charts.entries()) plots[i]?.draw(table(this.#axis), this.#range)
     }
     this.#stale.clear()
   }
@@ -122,7 +135,7 @@ export class Curves {
     const returns = {
       place: 'returns',
       question: { title: 'Mean return of each peer', scale: 'linear', lines: peers, show: mean },
-      table: () => this.#returns.table(this.#axis, smooth),
+      table: (axis) => this.#returns.table(axis, smooth),
     }
     const own = [{ name: peerLabel(this.#self), ...peerLook(this.#self) }]
     /** @type {Chart} */
@@ -132,6 +145,7 @@ export class Curves {
       table: () => this.#table([(point) => point.statistics[SUCCESS_RATE]], false),
     }
     return [
+      ...this.#search,
       ...(peers.length > 0 ? [returns] : []),
       ...(SUCCESS_RATE in statistics ? [success] : []),
       ...this.#small('training', TRAINING),
@@ -173,7 +187,7 @@ export class Curves {
   }
 }
 
-/** @param {Panel} panel */
+/** @param {Caption} caption */
 function card({ title, about, key }) {
   const made = element('div', 'curve')
   made.append(element('h3', '', title), element('p', 'muted', about))

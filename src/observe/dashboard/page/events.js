@@ -102,6 +102,10 @@ function describe(event) {
       return event.message
     case 'evaluation':
       return `mean return ${mean(event.deterministic)} with deterministic actions, over ${event.episodes} episodes, after ${count(event.steps)} steps`
+    case 'score':
+      return `member ${event.member}: mean return ${mean(event.mean)} after ${count(event.steps)} steps`
+    case 'copy':
+      return `member ${event.member} copied member ${event.fromMember} of ${peerLabel(event.fromPeer)} at ${count(event.fromSteps)} steps (${event.reason})`
     case 'checkpoint':
       return event.path
     case 'solved':

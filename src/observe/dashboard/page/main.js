@@ -18,7 +18,7 @@ const events = new Events()
 const swarm = new Swarm()
 const policy = new Policy()
 const table = new PeerTable(
-  (id) => void press('ban', { peer: id }, `Ban ${peerLabel(id)} (${id})? This peer will no longer average with it.`),
+  (id) => void press('ban', { peer: id }, `Ban ${peerLabel(id)} (${id})? This peer will no longer exchange anything with it.`),
 )
 /** @type {readonly string[]} */
 let commands = []
@@ -26,6 +26,8 @@ let lastStanding = /** @type {LinkedStatus | null} */ (null)
 /** Consensus distances that learning bears. @type {{ target: number, danger: number } | undefined} */
 let bearable
 let lost = false
+/** @type {import('./search/panel.js').SearchPanel | undefined} */
+let search
 
 async function begin() {
   try {
@@ -35,6 +37,7 @@ async function begin() {
     commands = open.commands
     bearable = facts.consensus
     learnPeers(standing)
+    if (standing.search !== undefined) search ??= new (await import('./search/panel.js')).SearchPanel(curves)
     curves.start(points, returns, standing.peer)
     events.start(journal)
     show(standing)
@@ -87,6 +90,7 @@ function show(standing) {
   showCooperation(standing)
   swarm.show(standing)
   curves.show(standing)
+  if (standing.search !== undefined) void search?.show(standing.search)
   table.show(standing.peers, commands.includes('ban'))
   showState()
 }

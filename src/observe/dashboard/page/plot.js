@@ -5,8 +5,8 @@ import uPlot from './uplot.js'
 /** @typedef {'time' | 'steps'} Axis */
 /** @typedef {readonly [number, number]} Range */
 /**
- * `colour`: a variable of the style sheet. A plot's only line needs no name.
- * @typedef {{ name: string, colour: string, dash?: keyof typeof DASHES, width?: number }} Line
+ * `colour`: a variable of the style sheet. A plot's only line needs no name. `stepped`: a value holds until the next.
+ * @typedef {{ name: string, colour: string, dash?: keyof typeof DASHES, width?: number, stepped?: boolean }} Line
  */
 /** @typedef {{ title: string, scale: keyof typeof SCALES, lines: readonly Line[], show?: (value: number | null | undefined) => string }} Question */
 /** x, and for each line its value there. @typedef {readonly [readonly number[], ...(readonly (number | null | undefined)[])[]]} Table */
@@ -139,7 +139,8 @@ export class Plot {
       ],
       series: [
         {},
-        ...lines.map(({ colour: name, dash = 'solid', width = 1.8 }) => ({
+        ...lines.map(({ colour: name, dash = 'solid', width = 1.8, stepped }) => ({
+          ...(stepped && uPlot.paths.stepped && { paths: uPlot.paths.stepped({ align: 1 }) }),
           ...{ stroke: colour(name), width, dash: DASHES[dash].map((pixels) => pixels * devicePixelRatio) },
           ...{ spanGaps: true, points: { show: isOneValue, fill: colour(name) } },
         })),

@@ -76,10 +76,10 @@ globalThis.plots = (() => {
   /**
    * Draws `series` ({ label, stroke, values, width, dots, dash }) over `x` ({ label, values, show }) into a new card of `parent`.
    * `bands`: two indices of series, from 1, with what lies between filled. `legend` false: the last value stands beside the title instead;
-   * a legend shows the values under the pointer, or the last ones. `isShare`: the values are from 0 to 1.
+   * a legend shows the values under the pointer, or the last ones. `isShare`: the values are from 0 to 1. `isSetting`: each holds until the next.
    */
-  function draw({ title, about, x, series, bands, log, parent, height, spans, legend, isShare }) {
-    const shown = isShare ? percent : (value) => short(value)
+  function draw({ title, about, x, series, bands, log, parent, height, spans, legend, isShare, isSetting }) {
+    const shown = isShare ? percent : (value) => short(value, isSetting ? 6 : 3)
     const last = (values) => values.findLast((value) => value != null)
     const target = element('div', null, card(title, about, parent), 'plot')
     if (legend === false) element('b', shown(last(series[0].values)), target.parentElement.firstElementChild, 'last')
@@ -103,6 +103,7 @@ globalThis.plots = (() => {
           label,
           stroke: colour(stroke),
           width: width ?? 2,
+          ...(isSetting ? { paths: uPlot.paths.stepped({ align: 1 }) } : {}),
           ...(dots ? { paths: () => null } : {}),
           spanGaps: true,
           dash: DASHES[dash],

@@ -1,0 +1,39 @@
+/** A table as HTML, for reports and the dashboard. Every value goes through `escaped`, and no element has a `style`, which the dashboard forbids. */
+import { count } from '../format.ts'
+import { MAX_RECORDED_EVENTS } from '../limits.ts'
+import { lineStyle } from './charts.ts'
+import { escaped } from './self-contained.ts'
+
+/** Rows of a table: every warning that the record keeps has one. */
+const MAX_ROWS = MAX_RECORDED_EVENTS
+
+/** Pixels drawn and left out, as in the charts. */
+const DASHES: Readonly<Record<string, string>> = { dashed: '7 4', dotted: '2 3' }
+
+/** A cell's text; numbers are aligned right. `line`: the number of the curve whose colour stands before the text. */
+export type Cell = string | { readonly number: string } | { readonly text: string; readonly line: number }
+
+export type Rows = readonly (readonly Cell[])[]
+
+export const number = (text: string): Cell => ({ number: text })
+
+/** The attributes of an SVG line that looks like a curve. */
+export function strokeOf({ stroke, dash }: ReturnType<typeof lineStyle>): string {
+  return `stroke="var(${stroke})" stroke-dasharray="${DASHES[dash] ?? 'none'}"`
+}
+
+function cell(tag: 'td' | 'th', value: Cell): string {
+  if (typeof value === 'string') return `<${tag}>${escaped(value)}</${tag}>`
+  if ('number' in value) return `<${tag} class="number">${escaped(value.number)}</${tag}>`
+  const mark = `<svg class="mark" width="18" height="3" aria-hidden="true"><path d="M0 1.5h18" stroke-width="3" ${strokeOf(lineStyle(value.line))}/></svg>`
+  return `<${tag} class="named">${mark}${escaped(value.text)}</${tag}>`
+}
+
+/** With `about` above it. */
+export function tableMarkup(title: string, about: string, head: readonly Cell[], rows: Rows): string {
+  const shown = rows.slice(0, MAX_ROWS)
+  const more = rows.length > shown.length ? ` Of ${count(rows.length)} the first ${count(shown.length)}.` : ''
+  const body = shown.map((row) => `<tr>${row.map((value) => cell('td', value)).join('')}</tr>`).join('')
+  const headings = `<tr>${head.map((value) => cell('th', value)).join('')}</tr>`
+  return `<p>${escaped(about + more)}</p><div class="scroll" tabindex="0" role="region" aria-label="${escaped(title)}"><table><thead>${headings}</thead><tbody>${body}</tbody></table></div>`
+}

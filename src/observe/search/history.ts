@@ -1,0 +1,141 @@
+/**
+ * What a peer has heard of a search, in constant memory: each member's scores and values, and the copies. A status holds only living members and
+ * the latest of each, so it is looked at again and again. Times are those at which this peer heard of a thing.
+ */
+import type { Copy, MemberValues, SearchStatus } from '../../ports/search.ts'
+import type { SearchSpace } from '../../ports/search-space.ts'
+import { keep } from '../dashboard/history.ts'
+import type { PeerEvent, PeerStatus } from '../events.ts'
+import { MAX_COPIES_KEPT, MAX_MEMBER_POINTS, MAX_MEMBERS_KEPT } from '../limits.ts'
+import { Spaced } from '../spaced.ts'
+import { namesIn } from './text.ts'
+
+/** A new score, or new values. */
+export interface MemberPoint {
+  readonly seconds: number
+  /** Behind its weights: they jump at a copy. */
+  readonly steps: number
+  /** Its latest; null before the first. */
+  readonly score: number | null
+  /** Empty for scores from before this peer heard of the member. */
+  readonly values: MemberValues
+}
+
+export interface MemberCurve {
+  readonly peer: string
+  readonly member: number
+  /** Of its peer. */
+  readonly name?: string | undefined
+  /** False once its peer has left, or has given it up. */
+  readonly active: boolean
+  readonly points: readonly MemberPoint[]
+}
+
+export interface HeardCopy extends Copy {
+  readonly seconds: number
+}
+
+/** A piece of a history, or all of it; plain JSON. */
+export interface SearchNews {
+  readonly space: SearchSpace
+  readonly members: readonly MemberCurve[]
+  readonly copies: readonly HeardCopy[]
+}
+
+interface Kept extends Omit<MemberCurve, 'points'> {
+  readonly curve: Spaced<MemberPoint>
+  /** Also where the curve has no room for it. */
+  readonly last: MemberPoint | undefined
+}
+
+type Standing = SearchStatus['members'][number]
+
+/** Whether the status may hold news after this event. */
+export function movesSearch({ event }: PeerEvent): boolean {
+  return event === 'stats' || event === 'score' || event === 'copy'
+}
+
+export function memberKey({ peer, member }: Pick<Copy, 'peer' | 'member'>): string {
+  return `${peer}/${member}`
+}
+
+export class SearchHistory {
+  #space: SearchSpace | null = null
+  readonly #members = new Map<string, Kept>()
+  readonly #copies: HeardCopy[] = []
+
+  /** Members in the order in which they came; null: the run is no search. */
+  get all(): SearchNews | null {
+    if (this.#space === null) return null
+    const members = [...this.#members.values()].map(({ curve, last, ...member }) => ({
+      ...member,
+      points: last === undefined || curve.points.at(-1) === last ? curve.points : [...curve.points, last],
+    }))
+    return { space: this.#space, members, copies: this.#copies }
+  }
+
+  /** Keeps what `status` adds at `seconds`, and returns it; null: nothing. */
+  take(status: PeerStatus, seconds: number): SearchNews | null {
+    const { search } = status
+    if (search === undefined) return null
+    const nameOf = namesIn(status)
+    const standing = search.members.slice(0, MAX_MEMBERS_KEPT)
+    const keys = new Set(standing.map(memberKey))
+    const gone = [...this.#members].flatMap(([key, { peer, member, active }]) =>
+      active && !keys.has(key) ? [{ peer, member, active: false, points: [] }] : [],
+    )
+    const moved = standing.flatMap((one) => {
+      const kept = this.#members.get(memberKey(one))
+      const name = nameOf(one.peer) ?? kept?.name
+      const points = newPoints(one, kept?.last, seconds)
+      return points.length === 0 && kept?.active && kept.name === name
+        ? []
+        : [{ peer: one.peer, member: one.member, name, active: true, points }]
+    })
+    const known = new Set(this.#copies.map(copyKey))
+    const copies = search.copies.slice(-MAX_COPIES_KEPT).flatMap((copy) => (known.has(copyKey(copy)) ? [] : [{ ...copy, seconds }]))
+    if (this.#space !== null && gone.length + moved.length + copies.length === 0) return null
+    const news = { space: search.space, members: [...gone, ...moved], copies }
+    this.add(news)
+    return news
+  }
+
+  /** Where there are too many members, a new one takes the place of one that is gone. */
+  add({ space, members, copies }: SearchNews): void {
+    this.#space = space
+    for (const { points, ...member } of members) {
+      const kept = this.#members.get(memberKey(member))
+      if (kept === undefined && !this.#makeRoom()) continue
+      const curve = kept?.curve ?? new Spaced<MemberPoint>(MAX_MEMBER_POINTS)
+      for (const point of points) curve.add(point)
+      this.#members.set(memberKey(member), { ...member, name: member.name ?? kept?.name, curve, last: points.at(-1) ?? kept?.last })
+    }
+    for (const copy of copies) keep(this.#copies, copy, MAX_COPIES_KEPT)
+  }
+
+  #makeRoom(): boolean {
+    if (this.#members.size < MAX_MEMBERS_KEPT) return true
+    const gone = [...this.#members.values()].find(({ active }) => !active)
+    return gone !== undefined && this.#members.delete(memberKey(gone))
+  }
+}
+
+function copyKey(copy: Copy): string {
+  return [memberKey(copy), copy.fromPeer, copy.fromMember, copy.steps, copy.fromSteps, ...Object.values(copy.values)].join(' ')
+}
+
+function sameValues(a: MemberValues, b: MemberValues): boolean {
+  return Object.entries(a).every(([name, value]) => b[name] === value)
+}
+
+function newPoints({ steps, values, scores }: Standing, last: MemberPoint | undefined, seconds: number): MemberPoint[] {
+  const latest = scores.at(-1)
+  // A copy changes the values, and the scores before it may be those of its source.
+  if (last !== undefined && !sameValues(values, last.values)) return [{ seconds, steps, score: latest?.mean ?? null, values }]
+  const isNew = (score: Standing['scores'][number]) =>
+    last === undefined || score.steps > last.steps || (score === latest && score.mean !== last.score)
+  const points = scores
+    .filter(isNew)
+    .map((score) => ({ seconds, steps: score.steps, score: score.mean, values: last === undefined && score !== latest ? {} : values }))
+  return points.length === 0 && last === undefined ? [{ seconds, steps, score: null, values }] : points
+}

@@ -1,0 +1,56 @@
+/**
+ * Who copied whom, as a picture of any width: a lane for each member, and an arrow for each copy, in their order. A lane has the look of the member
+ * from which its weights descend, so one sees whose descendants took over.
+ */
+import { count } from '../format.ts'
+import { MAX_COPIES_DRAWN } from '../limits.ts'
+import { lineStyle } from '../reports/charts.ts'
+import { escaped } from '../reports/self-contained.ts'
+import { strokeOf } from '../reports/table-markup.ts'
+import { memberKey, type SearchNews } from './history.ts'
+
+/** Pixels from one lane to the next, and from a lane up to the foot of its name. */
+const LANE_PIXELS = 34
+const NAME_PIXELS = 8
+
+const ARROW_HEAD =
+  '<marker id="arrow" viewBox="0 0 8 8" refX="9" refY="4" markerWidth="6" markerHeight="6" orient="auto"><path d="M0 0L8 4L0 8z" fill="var(--text)"/></marker>'
+
+/** HTML. `labels`: of the members, in their order. */
+export function lineage({ members, copies }: SearchNews, labels: readonly string[]): string {
+  const lanes = new Map(members.map((member, lane) => [memberKey(member), lane]))
+  const arrows = copies.flatMap((copy) => {
+    const [from, to] = [lanes.get(memberKey({ peer: copy.fromPeer, member: copy.fromMember })), lanes.get(memberKey(copy))]
+    return from === undefined || to === undefined ? [] : [{ from, to }]
+  })
+  const hidden = Math.max(0, arrows.length - MAX_COPIES_DRAWN)
+  const y = (lane: number) => (lane + 1) * LANE_PIXELS - NAME_PIXELS
+  /** Of each lane: its ancestor, and where that began. */
+  const pieces = members.map((_, lane) => ({ ancestor: lane, x: '0' }))
+  const piece = (lane: number, end: string) => {
+    const { ancestor, x } = pieces[lane]!
+    return `<line x1="${x}" x2="${end}" y1="${y(lane)}" y2="${y(lane)}" stroke-width="4" ${strokeOf(lineStyle(ancestor))}/>`
+  }
+  const [below, above]: [string[], string[]] = [[], []]
+  for (const [i, { from, to }] of arrows.entries()) {
+    // The first fifth is left to the names.
+    const x = i < hidden ? '0' : `${(20 + (80 * (i - hidden + 0.5)) / (arrows.length - hidden)).toFixed(2)}%`
+    if (i >= hidden) {
+      below.push(piece(to, x))
+      above.push(`<circle cx="${x}" cy="${y(from)}" r="3.5" fill="var(--text)"/>`)
+      if (from !== to)
+        above.push(
+          `<line x1="${x}" x2="${x}" y1="${y(from)}" y2="${y(to)}" stroke="var(--text)" stroke-width="1.3" marker-end="url(#arrow)"/>`,
+        )
+    }
+    pieces[to] = { ancestor: pieces[from]!.ancestor, x }
+  }
+  for (const [lane, label] of labels.entries()) {
+    below.push(piece(lane, '100%'))
+    const halo = 'stroke="var(--card)" stroke-width="4" paint-order="stroke"'
+    above.push(`<text y="${y(lane) - NAME_PIXELS}" font-size="12" fill="var(--text)" ${halo}>${escaped(label)}</text>`)
+  }
+  const about = `An arrow leads from a source to the member that copied it, ${hidden === 0 ? 'in order' : `for the latest ${count(MAX_COPIES_DRAWN)} copies`} from left to right. A line has the colour of the member from which its weights descend.`
+  const size = `width="100%" height="${members.length * LANE_PIXELS}"`
+  return `<p>${about}</p><svg role="img" aria-label="Who copied whom; the table of copies says the same" ${size}>${[ARROW_HEAD, ...below, ...above].join('')}</svg>`
+}

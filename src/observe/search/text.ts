@@ -1,0 +1,71 @@
+/** A search in words and cells, the same in the terminal, the dashboard and the report. */
+import type { Copy, MemberValues, SearchStatus } from '../../ports/search.ts'
+import type { SearchSpace } from '../../ports/search-space.ts'
+import type { PeerStatus } from '../events.ts'
+import { count, harmless, mean, peerLabel, plural } from '../format.ts'
+
+export type NameOf = (peer: string) => string | undefined
+
+/** The names of this peer and of the others. */
+export function namesIn({ peer, peerName, peers }: PeerStatus): NameOf {
+  return (id) => (id === peer ? peerName : peers.find((other) => other.id === id)?.name)
+}
+
+/** "atlas/2": its peer, and its number there. */
+export function memberLabel(peer: string, member: number, nameOf: NameOf): string {
+  return harmless(`${peerLabel({ id: peer, name: nameOf(peer) })}/${member}`)
+}
+
+/** As `--set` takes it: 0.0003 -> "3e-4", 0.9993 -> "0.9993". */
+export function valueText(value: number | undefined): string {
+  if (value === undefined) return '-'
+  const rounded = Number(value.toPrecision(6))
+  return rounded !== 0 && Math.abs(rounded) < 0.001 ? rounded.toExponential() : String(rounded)
+}
+
+/** "epochs 2..10, learningRate 1e-5..0.01" */
+export function spaceText(space: SearchSpace): string {
+  return Object.entries(space)
+    .map(([name, { low, high }]) => `${harmless(name)} ${valueText(low)}..${valueText(high)}`)
+    .join(', ')
+}
+
+/** The best latest score first; those without one last. */
+export function bestFirst<T>(members: readonly T[], score: (member: T) => number | null): T[] {
+  return members.toSorted((a, b) => (score(b) ?? -Number.MAX_VALUE) - (score(a) ?? -Number.MAX_VALUE))
+}
+
+export function latestScore({ scores }: SearchStatus['members'][number]): number | null {
+  return scores.at(-1)?.mean ?? null
+}
+
+/** The headings, then a row for each member, the best first. */
+export function memberRows({ space, members }: SearchStatus, nameOf: NameOf): string[][] {
+  const names = Object.keys(space)
+  const rows = bestFirst(members, latestScore).map((one) => [
+    memberLabel(one.peer, one.member, nameOf),
+    mean(latestScore(one)),
+    count(one.steps),
+    ...names.map((name) => valueText(one.values[name])),
+  ])
+  return [['MEMBER', 'SCORE', 'STEPS', ...names.map(harmless)], ...rows]
+}
+
+/** Why a member copied. */
+export function reasonText({ reason, score, fromScore }: Copy): string {
+  if (reason === 'behind') return `mean return ${mean(fromScore)} against its own ${mean(score)}`
+  return reason === 'diverged' ? 'it had diverged' : 'it is new'
+}
+
+/** "epochs 4, learningRate 3e-4" */
+export function valuesText(values: MemberValues): string {
+  return Object.entries(values)
+    .map(([name, value]) => `${harmless(name)} ${valueText(value)}`)
+    .join(', ')
+}
+
+export function copyText(copy: Copy, nameOf: NameOf): string {
+  const [to, from] = [memberLabel(copy.peer, copy.member, nameOf), memberLabel(copy.fromPeer, copy.fromMember, nameOf)]
+  const source = from === to ? 'its own earlier state' : from
+  return `member ${to} copied ${source} at ${plural(copy.fromSteps, 'step')} (${reasonText(copy)}); now ${valuesText(copy.values)}`
+}

@@ -1,0 +1,83 @@
+/** What the dashboard and the report show of a search, as plain values: charts, tables and a picture. Each page only lays them out. */
+import type { SearchRange } from '../../ports/search-space.ts'
+import { count, duration, mean } from '../format.ts'
+import { type Chart, chartOf, lineStyle, pointsOf } from '../reports/charts.ts'
+import { type Cell, number, tableMarkup } from '../reports/table-markup.ts'
+import type { MemberPoint, SearchNews } from './history.ts'
+import { lineage } from './lineage.ts'
+import { bestFirst, memberLabel, type NameOf, reasonText, valueText } from './text.ts'
+
+export interface SearchCard {
+  readonly title: string
+  /** HTML in which all that came from outside is escaped. */
+  readonly markup: string
+}
+
+export interface SearchView {
+  /** None before the first score. */
+  readonly scores: readonly Chart[]
+  /** One for each hyperparameter. */
+  readonly values: readonly Chart[]
+  readonly cards: readonly SearchCard[]
+}
+
+export function searchView(history: SearchNews): SearchView {
+  const { space, members } = history
+  const nameOf: NameOf = (id) => members.find(({ peer }) => peer === id)?.name
+  const labels = members.map(({ peer, member }) => memberLabel(peer, member, nameOf))
+  const lines = (pick: (point: MemberPoint) => number | null | undefined) =>
+    members.map(({ points }, i) => ({ label: labels[i]!, ...lineStyle(i), points: pointsOf(points, pick) }))
+  const valueChart = ([name, range]: [string, SearchRange]) => {
+    const drawn = lines(({ values }) => values[name])
+    const log = range.scale === 'log' && drawn.every(({ points }) => points.every(([, , value]) => value > 0))
+    const about = `Searched from ${valueText(range.low)} to ${valueText(range.high)}.`
+    return chartOf({ title: name, about, lines: drawn, log, isSetting: true })
+  }
+  return {
+    scores: chartOf({
+      title: 'Score of each member',
+      about: "Mean return on fresh episodes. After a copy, a member continues from its source's score and steps.",
+      lines: lines(({ score }) => score),
+    }),
+    values: Object.entries(space).flatMap(valueChart),
+    cards: [
+      memberCard(history, labels),
+      ...(history.copies.length === 0 ? [] : [{ title: 'Who copied whom', markup: lineage(history, labels) }, copyCard(history, nameOf)]),
+    ],
+  }
+}
+
+function memberCard({ space, members }: SearchNews, labels: readonly string[]): SearchCard {
+  const names = Object.keys(space)
+  const rows = bestFirst(members, ({ points }) => points.at(-1)?.score ?? null).map((member): Cell[] => {
+    const [line, last] = [members.indexOf(member), member.points.at(-1)]
+    return [
+      { text: `${labels[line]}${member.active ? '' : ' (gone)'}`, line },
+      number(mean(last?.score ?? null)),
+      number(count(last?.steps ?? null)),
+      ...names.map((name) => number(valueText(last?.values[name]))),
+    ]
+  })
+  const about = 'Each is a trial with its own weights and values, named by its peer and its number there. The best latest score first.'
+  return card('Members', about, ['Member', number('Score'), number('At step'), ...names.map(number)], rows)
+}
+
+function copyCard({ space, copies }: SearchNews, nameOf: NameOf): SearchCard {
+  const names = Object.keys(space)
+  const rows = copies
+    .toReversed()
+    .map((copy) => [
+      number(duration(copy.seconds)),
+      memberLabel(copy.peer, copy.member, nameOf),
+      memberLabel(copy.fromPeer, copy.fromMember, nameOf),
+      number(count(copy.fromSteps)),
+      reasonText(copy),
+      ...names.map((name) => number(valueText(copy.values[name]))),
+    ])
+  const about = "A member takes over another's weights, optimiser state and values, and perturbs the values to those shown. Latest first."
+  return card('Copies', about, [number('Time'), 'Member', 'Copied', number('At step'), 'Why', ...names.map(number)], rows)
+}
+
+function card(title: string, about: string, head: readonly Cell[], rows: readonly (readonly Cell[])[]): SearchCard {
+  return { title, markup: tableMarkup(title, about, head, rows) }
+}
