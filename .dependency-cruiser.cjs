@@ -32,6 +32,7 @@ const rooms = {
     averaging: ['members', 'run'],
     common: ['sharing', 'averaging', 'members', 'run'],
     joining: ['sharing', 'averaging', 'members', 'run'],
+    search: ['joining', 'members', 'run'],
   },
   learn: {
     beside: ['limits', 'state'],

@@ -174,6 +174,7 @@ function switchedLearner(learner: Learner, gossip: { readonly on: boolean }): Le
     takeExperience: (author, experience) => learner.takeExperience(author, experience),
     iterate: (iterations) => learner.iterate(iterations),
     takeStart: (start) => learner.takeStart(start),
+    search: async () => null,
     release: () => learner.release(),
     adopt: (replica) => learner.adopt(replica),
     saveState: (options) => learner.saveState(options),

@@ -44,6 +44,7 @@ export abstract class CalledByName implements LearnerCalls {
   readonly takeExperience = this.#named('takeExperience')
   readonly takeStart = this.#named('takeStart')
   readonly release = this.#named('release')
+  readonly search = this.#named('search')
   readonly adopt = this.#named('adopt')
   readonly saveState = this.#named('saveState')
   readonly restoreState = this.#named('restoreState')
@@ -101,6 +102,7 @@ export function answersOf(core: PacedCore, pacer: Pacer, allocate: (length: numb
       core.takeStart(start)
     },
     release: () => pacer.release(),
+    search: (call) => core.search(call),
     adopt(replica) {
       requireHolding(pacer)
       requireReplica(replica, parameterCount)

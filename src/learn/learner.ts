@@ -7,6 +7,7 @@ import { createEngine } from '../engines/create.ts'
 import type { Engine } from '../engines/engine.ts'
 import { infoStatistics } from '../envs/infos/metrics.ts'
 import type { RunningMoments } from '../envs/wrappers/moments.ts'
+import type { WrappedVector } from '../envs/wrappers/wrap.ts'
 import type {
   LearnerDescription,
   LearnerSettings,
@@ -20,6 +21,7 @@ import type {
   SaveOptions,
   SharedExperience,
 } from '../ports/learner.ts'
+import type { SearchAnswer, SearchCall } from '../ports/search.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { Algorithm } from './algorithms/algorithm.ts'
 import { algorithmNamed } from './algorithms/registry.ts'
@@ -32,6 +34,7 @@ import { mostShrink, widened } from './machine/widening.ts'
 import { initialParameters } from './networks/initialise.ts'
 import { mixMoments, readMoments } from './networks/moments.ts'
 import { momentKinds } from './networks/optimisers.ts'
+import { type Population, populationOf } from './search/population.ts'
 import { requireSharing } from './sharing-support.ts'
 import { arenaField, optimiserFields, type Room, restoreFields, type StateFields, saveFields } from './state.ts'
 
@@ -47,6 +50,8 @@ export class LearnerCore {
   readonly description: LearnerDescription
   /** Whether the replica includes a target network. */
   readonly hasTarget: boolean
+  /** The members that take turns here; null: the run is no search. */
+  population: Population | null = null
   readonly #algorithm: Algorithm
   readonly #normalisers: readonly RunningMoments[]
   readonly #untilSteps: number | null
@@ -129,14 +134,21 @@ export class LearnerCore {
 
   /** Goes on to the next update boundary. Throws GrapevineError `diverged` after ten bad updates in a row. */
   update(): void {
+    if (this.population === null) this.learn(this.scheduleSteps)
+    else this.population.update()
+  }
+
+  /** The algorithm's part of that, with so many steps behind its schedules. */
+  learn(scheduleSteps: number): void {
     this.#stepsBefore = this.steps
-    const { updates, bad, othersSteps = 0 } = this.#algorithm.iterate(this.scheduleSteps, this.#rateFactor)
+    const { updates, bad, othersSteps = 0 } = this.#algorithm.iterate(scheduleSteps, this.#rateFactor)
     this.#updates += updates
     this.#adoptedSteps += othersSteps
     if (bad !== null) this.#badUpdates++
     if (updates > 0) this.#badInARow = 0
     if (bad === null || updates > 0) return
     if (++this.#badInARow < MAX_BAD_UPDATES) return
+    this.#badInARow = 0
     throw new GrapevineError(
       'diverged',
       'local',
@@ -174,6 +186,7 @@ export class LearnerCore {
       actors: copyOf(this.#algorithm.actors ?? (this.#faults.restarts > 0 ? this.#faults : null)),
       cpuMs,
       ...(lateSteps === undefined ? {} : { lateSteps }),
+      ...(this.population && { search: this.population.progress() }),
     }
   }
 
@@ -257,6 +270,10 @@ export class LearnerCore {
     }
   }
 
+  search(call: SearchCall): SearchAnswer {
+    return this.population?.answer(call) ?? null
+  }
+
   /** Replaces the replica and takes up its place in the schedules. Optimiser moments stay; its normalisers count as another peer's. */
   adopt(replica: Replica): void {
     const { network, parameters, target } = this.#algorithm
@@ -266,6 +283,7 @@ export class LearnerCore {
     this.#adoptedSteps = replica.steps - this.steps
     this.#adoptedNormalisers = replica.normalisers
     this.mergeNormalisers([])
+    this.population?.adopted()
   }
 
   #state(fields: StateFields, replay: boolean): void {
@@ -290,6 +308,7 @@ export class LearnerCore {
       for (const [part, array] of memory.entries()) fields.array(`normaliser/${i}/${part}`, array)
     }
     this.#algorithm.state(fields.under('algorithm'), replay)
+    this.population?.state(fields.under('search'))
   }
 
   /** In arrays of its own, unless there is other `room`. */
@@ -303,6 +322,7 @@ export class LearnerCore {
   }
 
   dispose(): void {
+    this.population?.dispose()
     this.#algorithm.dispose()
   }
 }
@@ -321,6 +341,7 @@ export async function createLearner(
 ): Promise<LearnerCore> {
   const used = engine ?? (await createEngine(settings.engine, { deterministic: settings.deterministic, threads: settings.threads }))
   const moments: RunningMoments[] = []
+  const environments: WrappedVector[] = []
   const faults = { ...before }
   let first = 0
   const tell = (message: string): void => {
@@ -331,22 +352,25 @@ export async function createLearner(
     const made = makeEnvironments(settings, count, { first, tell, stepped: () => watch?.stepped() })
     first += count
     moments.push(...made.moments)
+    environments.push(made, ...(made.split?.vectors ?? []))
     return watch === undefined ? made : watchedEnvironments(made, watch)
   }
   const { id } = settings.algorithm
   const hyperparameters = widened(id, resolveHyperparameters(id, settings.algorithm.hyperparameters), settings.machine?.widening)
   if (settings.experienceShare) requireSharing(id, hyperparameters, settings.experienceShare)
   const { load, optimiser } = algorithmNamed(id)
-  const complete = { ...settings.algorithm, hyperparameters }
+  const complete = { ...settings, algorithm: { ...settings.algorithm, hyperparameters } }
   const Chosen = await load()
   const algorithm = new Chosen({
-    settings: { ...settings, algorithm: complete },
+    settings: complete,
     engine: used,
     threads: settings.actors > 0 ? (threads ?? null) : null,
     makeEnvironments: make,
-    makeUpdateStep: (network, parameters) => new UpdateStep(network, parameters, optimiser(hyperparameters), complete),
+    makeUpdateStep: (network, parameters) => new UpdateStep(network, parameters, optimiser(hyperparameters), complete.algorithm),
   })
-  return new LearnerCore(algorithm, used.name, settings, moments, faults)
+  const core = new LearnerCore(algorithm, used.name, settings, moments, faults)
+  core.population = populationOf({ settings: complete, core, algorithm, engine: used, environments, watch })
+  return core
 }
 
 /** Only what a message may carry: the threads themselves stay. */

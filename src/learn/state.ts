@@ -186,7 +186,7 @@ export function isOfSnapshot(name: string): boolean {
 }
 
 /** What the learner that was saved as `state` would have given as its snapshot. */
-export function savedSnapshot(state: LearnerState, { moments: kinds }: LearnerDescription): Snapshot {
+export function savedSnapshot(state: LearnerState, { moments: kinds }: Pick<LearnerDescription, 'moments'>): Snapshot {
   const { parameters, target, counters = [] } = state
   const normalisers = savedNormalisers(state)
   const replica = {

@@ -30,6 +30,7 @@ import { TrustedPeers } from './members/trusted.ts'
 import { Observer } from './observer.ts'
 import type { PeerPorts, Run } from './run/run.ts'
 import { Snapshots } from './run/snapshots.ts'
+import { type Search, searchOf } from './search/search.ts'
 import type { Lane } from './sharing/lane.ts'
 import { type PeerReason, participation, sharingOf, trustScope } from './sharing/mode.ts'
 import { PooledLane } from './sharing/pooled.ts'
@@ -75,6 +76,8 @@ export class Peer {
   readonly run: Run
   /** Its rounds with a common start; null where it makes none. */
   readonly commonRounds: CommonRounds | null
+  /** Null where the run is no search. */
+  readonly search: Search | null
   readonly #context: PeerContext
   readonly #options: PeerOptions
   readonly #membership: Membership
@@ -120,6 +123,7 @@ export class Peer {
     learner.failed.catch(() => {
       this.#learnerFailed = true
     })
+    this.search = searchOf(context)
     this.#membership = new Membership({
       ...context,
       knownAddresses: options.knownAddresses,
@@ -127,7 +131,10 @@ export class Peer {
       epoch: () => this.#averaging.epoch,
       ownRounds: () => this.#averaging.count,
       // A learner that is over has said so itself.
-      onAlive: () => void this.#training.begin().catch(() => undefined),
+      onAlive: () => {
+        this.search?.look()
+        this.#training.begin().catch(() => undefined)
+      },
       onDisconnected: (peer) => this.#donor.forget(peer),
       onUsurped: () => options.onUsurped?.(),
     })
@@ -185,6 +192,7 @@ export class Peer {
     this.#releases = [this.#membership.watch(), this.#training.watch()]
     if (this.#evaluations !== null) this.#releases.push(this.#evaluations.watch())
     this.#loops = [...this.#membership.run(), this.#stats.run()]
+    if (this.search !== null) this.#loops.push(this.search.run())
     if (!driven) this.#loops.push(this.#averaging.run())
     if (!driven && this.#experience !== null) this.#loops.push(this.#experience.run())
     if (!driven && this.commonRounds !== null) this.#loops.push(this.commonRounds.run())
@@ -192,6 +200,7 @@ export class Peer {
     for (const loop of this.#loops) loop.catch((error: unknown) => this.#loopFailed(error))
     this.#averaging.begin((await this.#context.snapshots.take()).parameters)
     this.#arrive()
+    this.search?.look()
     await this.#training.begin()
   }
 
@@ -200,7 +209,7 @@ export class Peer {
     const { adopted, emit } = this.#options
     if (adopted == null) return
     for (const [author, bytes] of adopted.heard) this.#membership.hear(author, bytes)
-    if (adopted.standing.judged) return
+    if (adopted.standing.judged || this.search !== null) return
     this.#releases.push(compareLater(adopted.standing, this.run.initial, this.authors, this.#context.clock, emit))
   }
 
@@ -324,7 +333,8 @@ export class Peer {
   }
 
   consensusDistance(): number | null {
-    return this.#membership.consensusDistance()
+    // The members of a search are apart on purpose.
+    return this.search === null ? this.#membership.consensusDistance() : null
   }
 
   /** Addresses worth dialling: those that authors announce, then those we were given. */
@@ -337,6 +347,7 @@ export class Peer {
       ...this.#averaging.counters(),
       ...this.commonRounds?.counters(),
       ...this.#observer?.counters(),
+      ...this.search?.counters(),
       framesDropped: this.authors.dropped,
       messagesLate: this.authors.late,
       snapshotsServed: this.#donor.served,

@@ -64,8 +64,12 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
     episodes: progress.episodes,
     swarm: peer.swarm(),
     trusts: peer.trusted.scope,
-    ...cooperationOf(peer, chosen ?? sharingOf(manifest)),
-    ...forecastOf(progress, 1 + peer.trusted.alive().length, peer.collectsAlone),
+    ...(peer.search === null
+      ? {
+          ...cooperationOf(peer, chosen ?? sharingOf(manifest)),
+          ...forecastOf(progress, 1 + peer.trusted.alive().length, peer.collectsAlone),
+        }
+      : { search: peer.search.status() }),
     paused: peer.paused,
     observing: peer.observing,
     consensusDistance: peer.consensusDistance(),

@@ -5,6 +5,7 @@
  */
 import type { TrainingInfo } from './info.ts'
 import type { Chosen, MachineUse } from './machine.ts'
+import type { SearchAnswer, SearchCall, SearchProgress, SearchSettings } from './search.ts'
 
 export type Activation = 'tanh' | 'relu' | 'silu' | 'linear'
 
@@ -117,6 +118,8 @@ export interface LearnerSettings {
   readonly experienceShare?: number
   /** Every mix makes the optimiser begin anew, or averages its moments as well; absent: they stay as they are. */
   readonly moments?: MomentsPolicy
+  /** Absent: the run is no search. */
+  readonly search?: SearchSettings
   /** Environment steps a second at most; null or absent: as many as it can. */
   readonly maxStepsPerSecond?: number | null
   /** The learner holds by itself after this many environment steps (at the next update boundary); null: never. */
@@ -256,6 +259,8 @@ export interface Progress extends TrainingInfo {
   readonly collecting?: number
   /** Steps of pooled rollouts that were too old when their turn came, so far; absent: none can be. */
   readonly lateSteps?: number
+  /** Absent: the run is no search. */
+  readonly search?: SearchProgress
 }
 
 /** Running moments of one normaliser (Welford's triple): `count` samples of `mean.length` values each, M2 the sum of squared deviations. */
@@ -382,6 +387,8 @@ export interface LearnerCalls {
   takeStart(start: RoundStart): Promise<void>
   /** Ends what `iterate` began: the learner goes on at its own pace. */
   release(): Promise<void>
+  /** What a peer asks of its members; null where the run is no search. */
+  search(call: SearchCall): Promise<SearchAnswer>
   /** Replaces the replica (a joiner's first weights); its normalisers count as another peer's. Only while holding. */
   adopt(replica: Replica): Promise<void>
   /**

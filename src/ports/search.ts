@@ -1,8 +1,6 @@
 /** Population-based training (`--search`) as learner, peer and observers see it. Everything is structured-cloneable. */
-import type { SearchSpace } from './search-space.ts'
 
-/** Of the hyperparameters in the search space. */
-export type MemberValues = Readonly<Record<string, number>>
+import type { SearchSpace, SearchValues } from './search-space.ts'
 
 /** The mean raw return of a member on fresh episodes after `steps` environment steps behind its weights, and its standard error. */
 export interface Score {
@@ -17,7 +15,7 @@ export interface MemberStanding {
   readonly member: number
   /** Environment steps behind its weights, those of the members that it copied included. */
   readonly steps: number
-  readonly values: MemberValues
+  readonly values: SearchValues
   /** By rising steps; only the latest in a long run. */
   readonly scores: readonly Score[]
 }
@@ -36,13 +34,13 @@ export interface Copy {
   /** Mean returns of both on the same fresh episodes; null unless the reason is `behind`. */
   readonly score: number | null
   readonly fromScore: number | null
-  readonly oldValues: MemberValues
-  readonly values: MemberValues
+  readonly oldValues: SearchValues
+  readonly values: SearchValues
 }
 
 /** Of this peer's own members. */
 export type SearchEvent =
-  | ({ readonly event: 'score'; readonly member: number; readonly values: MemberValues } & Score)
+  | ({ readonly event: 'score'; readonly member: number; readonly values: SearchValues } & Score)
   | ({ readonly event: 'copy' } & Copy)
 
 export interface SearchStatus {
@@ -52,3 +50,48 @@ export interface SearchStatus {
   /** The latest of all peers, in the order in which this peer learned of them. */
   readonly copies: readonly Copy[]
 }
+
+export interface SearchSettings {
+  readonly space: SearchSpace
+  /** This peer's id. */
+  readonly self: string
+  /** Its first member has the run's hyperparameters; all others draw theirs. */
+  readonly isCreator: boolean
+}
+
+/** Of a learner's own members. */
+export interface SearchProgress {
+  /** `isDue`: its latest score is of its present values, and late enough to be judged. */
+  readonly members: readonly (MemberStanding & { readonly isDue: boolean })[]
+  /** The latest, and how many there were in all. */
+  readonly events: readonly SearchEvent[]
+  readonly eventCount: number
+}
+
+/** All that a copy takes over. Vectors are canonical. */
+export interface MemberState {
+  readonly parameters: Float32Array
+  readonly target: Float32Array | null
+  /** The optimiser's, one after the other, and its steps. */
+  readonly moments: { readonly steps: number; readonly values: Float32Array }
+  readonly normalisers: readonly { readonly count: number; readonly mean: Float64Array; readonly m2: Float64Array }[]
+  /** Environment steps behind the weights, and behind the schedules. */
+  readonly steps: number
+  readonly scheduleSteps: number
+  /** With which the weights last learned. */
+  readonly values: SearchValues
+}
+
+export type SearchCall =
+  /** So many take part, this one included. */
+  | { readonly kind: 'peers'; readonly peers: number }
+  /** Answered by the member as of its last turn or copy. */
+  | { readonly kind: 'give'; readonly member: number }
+  /** The member plays against a candidate whose mean return is `claimed`, and copies it if it is better. Answered by a finding. */
+  | ({ readonly kind: 'check'; readonly state: MemberState; readonly claimed: number } & Pick<Copy, 'member' | 'fromPeer' | 'fromMember'>)
+
+/** `overstated`: the candidate cannot be used, or does not return what was claimed. */
+export type Finding = 'better' | 'no_better' | 'overstated'
+
+/** Null: there is nothing to say, no such member, or none that is due. */
+export type SearchAnswer = MemberState | Finding | null

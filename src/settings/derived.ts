@@ -2,9 +2,10 @@
  * The section `derived` of what `--dry-run` prints: values that follow from other settings or from the machine, and that nobody gave. When the print
  * is read as a settings file (printed.ts), a value that still equals its entry here is derived again, and one that was edited counts as given.
  */
+
+import { schedulesOf } from '../learn/algorithms/finals.ts'
 import { type Assigned, earlyAssignments } from './assignments.ts'
 import { flagsOf } from './given.ts'
-import { schedulesOf } from './hyperparameters.ts'
 import { yesOrNo } from './readers.ts'
 import { readSearch, spaceText } from './search/read.ts'
 import type { PeerSettings } from './settings.ts'

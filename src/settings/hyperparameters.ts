@@ -3,14 +3,12 @@
  * defaults. Their ranges are checked by learn/hyperparameters.ts.
  */
 
+import { scaledFinals } from '../learn/algorithms/finals.ts'
 import { algorithmNamed } from '../learn/algorithms/registry.ts'
 import { withDefaults } from '../learn/algorithms/rules.ts'
 import type { HyperValue } from '../ports/learner.ts'
 import type { Assigned } from './assignments.ts'
 import type { Faults } from './faults.ts'
-
-/** Significant digits of a scaled value: more than a float32 holds, and without the rounding noise of the division. */
-const SCALED_DIGITS = 12
 
 /**
  * Translates Stable-Baselines3's and CleanRL's names, and ours in snake_case, so that a manifest holds ours only. A name whose meaning differs is a fault that says what to
@@ -53,26 +51,4 @@ export function overPreset(algorithm: string, preset: Assigned, given: Assigned)
   const rules = algorithmNamed(algorithm).hyperparameters
   const all = withDefaults(rules, { ...preset, ...given, ...scaledFinals(algorithm, preset, given) })
   return Object.fromEntries(Object.entries(all).filter(([name, value]) => !rules[name]?.added || value !== rules[name].initial))
-}
-
-/** Hyperparameters that go linearly from a first to a final value, such as `learningRate` and `finalLearningRate`. */
-export function schedulesOf(algorithm: string): readonly (readonly [first: string, final: string])[] {
-  const rules = algorithmNamed(algorithm).hyperparameters
-  return Object.keys(rules)
-    .map((name) => [name, `final${name[0]!.toUpperCase()}${name.slice(1)}`] as const)
-    .filter(([, final]) => final in rules)
-}
-
-/** The final values for the first ones that are `given` alone, in the ratios of `base` (or of the defaults) and within their ranges, so that a schedule keeps its shape. */
-export function scaledFinals(algorithm: string, base: Assigned, given: Assigned): Assigned {
-  const rules = algorithmNamed(algorithm).hyperparameters
-  const finals: Record<string, number> = {}
-  for (const [first, final] of schedulesOf(algorithm)) {
-    const [value, rule] = [given[first], rules[final]!]
-    if (typeof value !== 'number' || final in given || rule.kind !== 'number') continue
-    const [from, to] = [Number(base[first] ?? rules[first]!.initial), Number(base[final] ?? rule.initial)]
-    const scaled = from === to ? value : value === from ? to : Number(((value * to) / from).toPrecision(SCALED_DIGITS))
-    finals[final] = Math.min(Math.max(scaled, rule.min), rule.max)
-  }
-  return finals
 }

@@ -79,6 +79,10 @@ export class StillCore implements PacedCore {
     this.#parameters.set(parameters)
   }
 
+  search(): null {
+    return null
+  }
+
   adopt(replica: Replica): void {
     this.#parameters.set(replica.parameters)
   }

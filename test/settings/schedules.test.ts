@@ -1,9 +1,9 @@
 /** First and final values of schedules in new runs, and command lines of release 3afa0c7 whose defaults have changed since. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { schedulesOf } from '../../src/learn/algorithms/finals.ts'
 import { ALGORITHMS } from '../../src/learn/algorithms/registry.ts'
 import { hyperparameterRules } from '../../src/learn/hyperparameters.ts'
-import { schedulesOf } from '../../src/settings/hyperparameters.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { planCell } from '../../src/sim/compare/cell.ts'
 import { gridOf } from '../../src/sim/compare/grid.ts'

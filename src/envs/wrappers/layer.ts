@@ -13,6 +13,8 @@ export interface Layer {
   readonly scaling?: Scaling
   /** Of a normaliser that lets rewards pass: scales them in place by what it knows now. */
   readonly scaleRewards?: (rewards: Float32Array) => void
+  /** Of a normaliser of rewards: changes its gamma. */
+  readonly discount?: (gamma: number) => void
 }
 
 /** How a normaliser scales observations by what it knows now. */

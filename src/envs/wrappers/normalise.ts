@@ -92,7 +92,7 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
  * no reward changes its sign. `epsilon` (1e-8) is added to the variance. `deferred`: rewards pass as they are, and whoever keeps them scales them later.
  */
 export function normaliseRewards(inner: VectorEnvironment, options: Options, shared?: RunningMoments): Layer {
-  const { gamma, clip, epsilon, deferred } = readOptions('normaliseRewards', options, {
+  let { gamma, clip, epsilon, deferred } = readOptions('normaliseRewards', options, {
     gamma: 0.99,
     clip: 10,
     epsilon: 1e-8,
@@ -138,7 +138,10 @@ export function normaliseRewards(inner: VectorEnvironment, options: Options, sha
     },
     [...moments.memory, returns],
   )
-  return { environment, moments, rawRewards, ...(deferred ? { scaleRewards } : {}) }
+  const discount = (value: number): void => {
+    gamma = value
+  }
+  return { environment, moments, rawRewards, discount, ...(deferred ? { scaleRewards } : {}) }
 }
 
 /** `count` values from `at` on, by the moments from `first` on. As a closure with Math.max it takes twice as long, which replayed batches notice. */

@@ -49,6 +49,8 @@ export interface WrappedVector extends VectorEnvironment {
   readonly scaling: Scaling | null
   /** Of a deferred normaliseRewards; null without one. */
   readonly scaleRewards: ((rewards: Float32Array) => void) | null
+  /** Changes the gamma of normaliseRewards; absent without one. */
+  readonly discount?: Layer['discount']
   /** Of the outermost episodeStatistics; null without one. */
   readonly statistics: EpisodeStatistics | null
 }
@@ -73,6 +75,7 @@ export function wrapVector(
   let statistics: EpisodeStatistics | null = null
   let scaling: Scaling | null = null
   let scaleRewards: WrappedVector['scaleRewards'] = null
+  let discount: Layer['discount']
   for (const { id, options } of uses) {
     const layer = findWrapper(id)(wrapped, options, shared[moments.length])
     if (layer.environment.observationSpace !== wrapped.observationSpace) scaling = layer.scaling ?? null
@@ -80,6 +83,7 @@ export function wrapVector(
     if (layer.moments !== undefined) moments.push(layer.moments)
     rawRewards ??= layer.rawRewards ?? null
     scaleRewards ??= layer.scaleRewards ?? null
+    discount ??= layer.discount
     statistics = layer.statistics ?? statistics
   }
   return {
@@ -89,6 +93,7 @@ export function wrapVector(
     rawRewards,
     scaling,
     scaleRewards,
+    discount,
     statistics,
   }
 }

@@ -75,6 +75,11 @@ export class ActorCriticWorker {
     return finite
   }
 
+  /** The loss reads the same settings. */
+  tune(hyperparameters: object): void {
+    this.rollout.gamma = Object.assign(this.#settings, hyperparameters).gamma
+  }
+
   describe(statistics: Record<string, number>): void {
     this.loss.describe(statistics)
     statistics['train/explained_variance'] = this.explainedVariance

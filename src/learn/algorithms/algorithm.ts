@@ -45,6 +45,8 @@ export interface Algorithm {
   iterate(steps: number, rateFactor: number): Iteration
   /** Makes its rollouts and batches so many times smaller than its hyper-parameters say, from the next one on; absent: it cannot. */
   shrink?(times: number, batchTimes: number): void
+  /** Takes complete hyperparameters that differ only in `mutable` ones, from the next iteration on; absent: its definition has no `search`. */
+  tune?(hyperparameters: LearnerSettings['algorithm']['hyperparameters']): void
   /** As `Learner.policyMoves`; absent: it cannot measure them. */
   policyMoves?(): PolicyMoves | null
   /** Named statistics of the last update (`train/policy_loss`, ...), as Stable-Baselines3 names them; a fresh object. */

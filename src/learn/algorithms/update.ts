@@ -41,7 +41,7 @@ export class UpdateStep {
   ownSteps: (() => number) | null = null
   readonly #network: EngineNetwork
   readonly #parameters: Arena
-  readonly #settings: StepSettings
+  #settings: StepSettings
   readonly #horizonSteps: number
 
   /** The hyperparameters are complete. */
@@ -56,6 +56,11 @@ export class UpdateStep {
     this.#parameters = parameters
     this.#settings = hyperparameters as unknown as StepSettings
     this.#horizonSteps = horizonSteps
+  }
+
+  /** As `Algorithm.tune`. */
+  tune(hyperparameters: object): void {
+    this.#settings = hyperparameters as StepSettings
   }
 
   /** Begins an iteration, with the arguments of `Algorithm.iterate`. */

@@ -83,6 +83,12 @@ export class Episodes {
     this.#running.forget(first, count)
   }
 
+  /** The means begin afresh: the policy is another one. */
+  clear(): void {
+    this.#recorded = 0
+    this.#lastInfos = null
+  }
+
   /** Counters and means; episodes that run go on with `runningState`. */
   state(fields: StateFields): void {
     fields.array('returns', this.#lastReturns)

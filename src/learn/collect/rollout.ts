@@ -21,6 +21,8 @@ export interface RolloutMemory extends Required<Pick<Memory, 'states' | 'begins'
 
 /** Where an algorithm that learns from its own policy has rollouts from: environments of its own, or those of several peers. */
 export interface RolloutSource {
+  /** Of the next rollout; absent: it cannot be changed. */
+  gamma?: number
   readonly rows: number
   /** Observations in which a policy acted [rows, d] */
   readonly observations: Float32Array
@@ -96,6 +98,7 @@ export class Rollout implements RolloutSource {
   readonly logProbs: Float32Array | null
   readonly memory: RolloutMemory | null
   readonly othersSteps = 0
+  gamma: number
   readonly #options: RolloutOptions
   readonly #collector: Collector
   readonly #experience: Experience
@@ -111,6 +114,7 @@ export class Rollout implements RolloutSource {
     const recurrent = network.spec.memory !== undefined
     const scores = recurrent || options.scores === true
     this.#options = options
+    this.gamma = options.gamma
     this.#experience = experience
     // Lanes would wait for each other at the end of every piece.
     const inPieces = environment.split === undefined && length % PIECE_STEPS === 0 && experience.lastObservations.length <= SMALL_STEP
@@ -137,7 +141,7 @@ export class Rollout implements RolloutSource {
 
   /** Steps the environments T times; afterwards every array of this rollout and its trajectory is complete. */
   collect(parameters: Arena): true {
-    const { network, gamma } = this.#options
+    const { network } = this.#options
     const { environments: count, discounts } = this.trajectory
     const { lastObservations, terminated, truncated, values, nextValues } = this.#experience
     const beforeLast = this.rows - count
@@ -145,7 +149,7 @@ export class Rollout implements RolloutSource {
       this.#collector.collect(parameters, 0, this.#piece)
       if (this.#piece !== this.#experience) this.#place(step)
     }
-    discountsOf(terminated, gamma, discounts)
+    discountsOf(terminated, this.gamma, discounts)
     if (this.memory !== null) for (let i = 0; i < beforeLast; i++) this.memory.begins[i + count] = terminated[i]! | truncated[i]!
     network.forward(parameters, lastObservations, count, this.#collector.memory)
     const last = network.output('value')

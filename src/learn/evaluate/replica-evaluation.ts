@@ -7,6 +7,7 @@ import { createEngine } from '../../engines/create.ts'
 import { infoMetrics } from '../../envs/infos/metrics.ts'
 import { makeVectorEnv } from '../../envs/registry.ts'
 import { wrapFor } from '../../envs/wrappers/channels-first.ts'
+import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { EvaluationReturns, ReplicaEvaluator } from '../../ports/evaluator.ts'
 import type { LearnerSettings } from '../../ports/learner.ts'
@@ -18,10 +19,13 @@ import { Evaluator } from './evaluate.ts'
 
 /** An evaluator of the replicas that a learner with these settings makes. Throws what its environments and engine throw. */
 export async function evaluatorFor(settings: LearnerSettings): Promise<Evaluator> {
-  const { environment, wrappers, algorithm, network, engine, deterministic } = settings
+  const { network, engine, deterministic } = settings
+  return new Evaluator(evaluationEnvironments(settings), network, await createEngine(engine, { deterministic, threads: 1 }))
+}
+
+export function evaluationEnvironments({ environment, wrappers, algorithm, network }: LearnerSettings): WrappedVector {
   const rows = instancesWithin(EVALUATION_ROWS, trainedInstances(environment.id, algorithm))
-  const made = wrapFor(network.input, makeVectorEnv(environment.id, rows, environment.options), wrappers)
-  return new Evaluator(made, network, await createEngine(engine, { deterministic, threads: 1 }))
+  return wrapFor(network.input, makeVectorEnv(environment.id, rows, environment.options), wrappers)
 }
 
 /** One evaluation; pauses after each step of its environments. */

@@ -6,7 +6,9 @@
  */
 
 import type { Arena } from '../../engines/engine.ts'
+import type { LearnerSettings } from '../../ports/learner.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { log, pow } from '../../util/maths.ts'
 import type { SeededRandom } from '../../util/random.ts'
 import type { Episodes } from '../collect/episodes.ts'
 import type { ExperienceSource } from '../collect/experience.ts'
@@ -42,15 +44,17 @@ export class Intake {
   /** Steps made before the memory began to fill. */
   #emptyAtSteps = 0
   #badRewards = 0
+  #tuned: Pick<IntakeOptions, 'gamma' | 'updatesPerStep'>
 
   constructor(options: IntakeOptions) {
     this.#options = options
+    this.#tuned = options
     this.#feed = new ReplayFeed(options)
   }
 
   /** Takes rollouts until an update is due (before `learningStarts`: one). False: none is, also where no rollout came for a while. */
   collect(parameters: Arena): boolean {
-    const { source, replay, episodes, learningStarts, updatesPerStep } = this.#options
+    const { source, replay, episodes, learningStarts } = this.#options
     while (this.#due < 1) {
       source.publish(parameters, this.updates)
       const experience = source.take()
@@ -58,7 +62,7 @@ export class Intake {
       this.#feed.take(experience)
       source.release(experience)
       if (episodes.steps - this.#emptyAtSteps < learningStarts || !replay.ready) break
-      this.#due += experience.rewards.length * updatesPerStep + this.#paidByOthers
+      this.#due += experience.rewards.length * this.#tuned.updatesPerStep + this.#paidByOthers
       this.#paidByOthers = 0
     }
     if (this.#due < 1) return false
@@ -72,7 +76,27 @@ export class Intake {
    */
   pay(steps: number): void {
     this.#emptyAtSteps -= steps
-    this.#paidByOthers = Math.min(this.#paidByOthers + steps * this.#options.updatesPerStep, MAX_UPDATES_DUE)
+    this.#paidByOthers = Math.min(this.#paidByOthers + steps * this.#tuned.updatesPerStep, MAX_UPDATES_DUE)
+  }
+
+  /** Transitions are stored with the first gamma all the same. */
+  tune(values: Pick<IntakeOptions, 'gamma' | 'updatesPerStep'>): void {
+    this.#tuned = values
+  }
+
+  /** Turns a batch's stored discounts, gamma^m, into those of the tuned gamma. The m rewards before them keep their sum. */
+  rediscount(discounts: Float32Array): void {
+    const { gamma: stored } = this.#options
+    const { gamma } = this.#tuned
+    if (gamma === stored) return
+    // Nearly all are the same.
+    let [from, to] = [0, 0]
+    for (let i = 0; i < discounts.length; i++) {
+      const discount = discounts[i]!
+      if (discount === 0) continue
+      if (discount !== from) [from, to] = [discount, gamma === 0 ? 0 : pow(gamma, Math.round(log(discount) / log(stored)))]
+      discounts[i] = to
+    }
   }
 
   /** Whether there were rewards since the last call that are not finite. */
@@ -103,6 +127,14 @@ export class Intake {
     }
     if (fields.restoring) this.hadBadReward()
   }
+}
+
+/** Where gamma is searched, the stored one lies in this range: powers of 0 and 1 do not tell their exponent. */
+const STORED_GAMMAS = [0.5, 0.9999] as const
+
+/** With which transitions are stored. */
+export function storedGamma(gamma: number, { search }: LearnerSettings): number {
+  return search?.space.gamma === undefined ? gamma : Math.min(Math.max(gamma, STORED_GAMMAS[0]), STORED_GAMMAS[1])
 }
 
 /** Each environment may hold n + 1 observations that are not complete transitions yet, and as many final ones where all its episodes are short. */

@@ -2,8 +2,8 @@
  * What a peer has heard of a search, in constant memory: each member's scores and values, and the copies. A status holds only living members and
  * the latest of each, so it is looked at again and again. Times are those at which this peer heard of a thing.
  */
-import type { Copy, MemberValues, SearchStatus } from '../../ports/search.ts'
-import type { SearchSpace } from '../../ports/search-space.ts'
+import type { Copy, SearchStatus } from '../../ports/search.ts'
+import type { SearchSpace, SearchValues } from '../../ports/search-space.ts'
 import { keep } from '../dashboard/history.ts'
 import type { PeerEvent, PeerStatus } from '../events.ts'
 import { MAX_COPIES_KEPT, MAX_MEMBER_POINTS, MAX_MEMBERS_KEPT } from '../limits.ts'
@@ -18,7 +18,7 @@ export interface MemberPoint {
   /** Its latest; null before the first. */
   readonly score: number | null
   /** Empty for scores from before this peer heard of the member. */
-  readonly values: MemberValues
+  readonly values: SearchValues
 }
 
 export interface MemberCurve {
@@ -124,7 +124,7 @@ function copyKey(copy: Copy): string {
   return [memberKey(copy), copy.fromPeer, copy.fromMember, copy.steps, copy.fromSteps, ...Object.values(copy.values)].join(' ')
 }
 
-function sameValues(a: MemberValues, b: MemberValues): boolean {
+function sameValues(a: SearchValues, b: SearchValues): boolean {
   return Object.entries(a).every(([name, value]) => b[name] === value)
 }
 

@@ -1,6 +1,6 @@
 /** A search in words and cells, the same in the terminal, the dashboard and the report. */
-import type { Copy, MemberValues, SearchStatus } from '../../ports/search.ts'
-import type { SearchSpace } from '../../ports/search-space.ts'
+import type { Copy, SearchStatus } from '../../ports/search.ts'
+import type { SearchSpace, SearchValues } from '../../ports/search-space.ts'
 import type { PeerStatus } from '../events.ts'
 import { count, harmless, mean, peerLabel, plural } from '../format.ts'
 
@@ -58,7 +58,7 @@ export function reasonText({ reason, score, fromScore }: Copy): string {
 }
 
 /** "epochs 4, learningRate 3e-4" */
-export function valuesText(values: MemberValues): string {
+export function valuesText(values: SearchValues): string {
   return Object.entries(values)
     .map(([name, value]) => `${harmless(name)} ${valueText(value)}`)
     .join(', ')

@@ -29,11 +29,14 @@ export class DonorCheck {
   readonly #bytes = new Map<PeerId, Uint8Array>()
   readonly sketcher: Sketcher
   readonly #initial: Float32Array
+  /** The replicas of a search are far apart on purpose. */
+  readonly #isSearch: boolean
 
   /** Listens from now on, until the peer itself takes the topic over. */
   constructor(run: Run, { network }: PeerPorts) {
     this.sketcher = new Sketcher(run.id, run.initial)
     this.#initial = run.initial
+    this.#isSearch = 'search' in run.manifest
     network.subscribe(beaconTopic(run.id), MAX_BEACON_BYTES, (author, bytes) =>
       author === network.id ? 'ignore' : this.#receive(author, bytes),
     )
@@ -51,7 +54,7 @@ export class DonorCheck {
   }
 
   judge(snapshot: SketchedSnapshot): DonorVerdict {
-    return judgeDonor(snapshot, this.#beacons, this.#initial)
+    return this.#isSearch ? 'unknown' : judgeDonor(snapshot, this.#beacons, this.#initial)
   }
 
   #receive(author: PeerId, bytes: Uint8Array): Verdict {

@@ -40,6 +40,8 @@ export async function resumeRun(
   })
   signal.throwIfAborted()
   await run.learner.restoreState(state)
+  // The members of a search are its own trials, however far others are.
+  if ('search' in run.manifest) return { run, caughtUp: null }
   const given = 'join' in settings.run ? settings.run.join : []
   const addresses = [...new Set([...given, ...(await loadAddresses(ports.storage, run.id))])]
   return { run, caughtUp: await catchUp(addresses, facts.version, run, ports, signal, warn) }

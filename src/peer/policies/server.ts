@@ -5,7 +5,8 @@ import { actingState } from '../../store/swarm-policies.ts'
 import { equalBytes } from '../../util/bytes.ts'
 import { decodeCredential } from '../../wire/credential.ts'
 import { MAX_CREDENTIAL_BYTES } from '../../wire/limits.ts'
-import { bodyDigest, chunkBytes, decodeStateRequest, encodeStateResponse, type Offer, type StateResponse } from '../../wire/state.ts'
+import { decodeStateRequest, encodeStateResponse, type StateResponse } from '../../wire/state.ts'
+import { type Offered, offered } from '../joining/offered.ts'
 import type { PeerPorts } from '../run/run.ts'
 import { OFFER_KEPT_MS } from './limits.ts'
 import { BEST, LEAVING, POLICY_PROTOCOL } from './protocol.ts'
@@ -25,7 +26,7 @@ const REFUSED: StateResponse = { kind: 'error', code: 'refused' }
 
 export class PolicyServer {
   readonly #options: PolicyServerOptions
-  #held: Promise<{ readonly offer: Offer; readonly body: Uint8Array }> | null = null
+  #held: Promise<Offered> | null = null
   #keptUntilMs = 0
 
   constructor(options: PolicyServerOptions) {
@@ -75,14 +76,11 @@ export class PolicyServer {
     this.#keptUntilMs = this.#options.ports.clock.now() + OFFER_KEPT_MS
   }
 
-  async #seal(): Promise<{ readonly offer: Offer; readonly body: Uint8Array }> {
+  async #seal(): Promise<Offered> {
     const { compute } = this.#options.ports.workers
     const best = await this.#options.best()
-    const parameterDigest = await compute.digest(best.state.parameters as Float32Array)
+    const parameters = (best.state.parameters as Float32Array).slice()
     const body = await compute.sealTensors(checkpointFile({ ...best, state: actingState(best.state) }))
-    const chunks = await compute.chunkDigests(body, chunkBytes(body.length))
-    const { version, steps } = best.facts
-    const named = { body: bodyDigest(body.length, chunks), bodyBytes: body.length, chunks, parameterDigest }
-    return { offer: { ...named, version, steps, epoch: 0, sequence: 0 }, body }
+    return offered(compute, body, { ...best.facts, parameters })
   }
 }

@@ -98,7 +98,9 @@ export function learnerSettings(
     // An observer steps no environment.
     ...(settings.observe ? {} : { cores: settings.cores, chosen: settings.chosen }),
     threads: settings.threads,
-    actors: settings.actors,
+    // Actor threads would go on with another member's values.
+    actors: manifest.search === undefined ? settings.actors : 0,
+    ...(manifest.search && { search: { space: manifest.search, self, isCreator: !joined } }),
     maxStepsPerSecond: settings.maxStepsPerSecond,
     threshold: settings.threshold ?? findEnvironment(id, options).threshold,
     ...(manifest.averaging.moments === undefined ? {} : { moments: manifest.averaging.moments }),

@@ -62,6 +62,10 @@ export class A2C implements Algorithm {
     return iteration
   }
 
+  tune(hyperparameters: object): void {
+    this.#worker.tune(hyperparameters)
+  }
+
   statistics(): Record<string, number> {
     const statistics = this.update.statistics()
     this.#worker.describe(statistics)

@@ -22,7 +22,7 @@ import { forbid, maskSize } from '../../maths/masks.ts'
 import { doubleQTargets, duelingGradient, duelingValues, qLearningLoss } from '../../maths/q-losses.ts'
 import { requireDiscrete } from '../../networks/networks.ts'
 import { requireOutput } from '../../networks/policy-head.ts'
-import { Intake, requireCapacity, unfinished } from '../../replay/intake.ts'
+import { Intake, requireCapacity, storedGamma, unfinished } from '../../replay/intake.ts'
 import { PrioritisedReplay, type ReplayBatch, replayBatch } from '../../replay/replay.ts'
 import type { ForeignReplayOptions } from '../../sharing/foreign-replay.ts'
 import { replaySharing } from '../../sharing/shared-replay.ts'
@@ -46,8 +46,9 @@ export class ApeX implements Algorithm {
   readonly #draws: SeededRandom
   readonly #source: ExperienceSource
   readonly #intake: Intake
-  /** Mean over the environments. */
-  readonly #epsilon: number
+  /** Of each environment, and how they follow from the hyperparameters. */
+  readonly #epsilons: Float64Array
+  readonly #ladder: () => Float64Array
   readonly #batch: ReplayBatch
   readonly #q: Float32Array
   readonly #nextQ: Float32Array
@@ -66,7 +67,8 @@ export class ApeX implements Algorithm {
     const flags = maskSize(environment)
     const rows = own.batchSize
     const all = (threads?.count ?? 1) * count
-    const epsilons = ladder(all, settings.actorSeed, own, environment.team?.agents)
+    this.#ladder = () => ladder(all, settings.actorSeed, own, environment.team?.agents)
+    const epsilons = this.#ladder()
     const steps = threads === null ? own.rolloutLength : Math.max(own.rolloutLength, THREAD_ROLLOUT_STEPS)
     const shape = { ...experienceShape(environment, steps), qValues: true }
     this.#settings = own
@@ -98,11 +100,12 @@ export class ApeX implements Algorithm {
     this.target = this.network.allocate()
     this.#gradient = this.network.allocate()
     this.update = makeUpdateStep(this.network, this.parameters)
-    this.#epsilon = mean(epsilons)
+    this.#epsilons = epsilons
     this.episodes = new Episodes(all, settings.threshold, lowestThird(epsilons))
     const draws = seededRandom(settings.actorSeed, 'replay')
     this.#draws = draws
-    this.#intake = new Intake({ ...own, source: this.#source, replay: this.#replay, episodes: this.episodes, draws, rows: all })
+    const gamma = storedGamma(own.gamma, settings)
+    this.#intake = new Intake({ ...own, source: this.#source, replay: this.#replay, episodes: this.episodes, draws, rows: all, gamma })
     const batch = replayBatch(rows, observationSize, flags)
     this.#batch = batch
     this.sharing = foreignReplay(settings.experienceShare ?? 0, own, environment, {
@@ -134,6 +137,11 @@ export class ApeX implements Algorithm {
     return iteration
   }
 
+  tune(hyperparameters: object): void {
+    this.#intake.tune(Object.assign(this.#settings, hyperparameters))
+    this.#epsilons.set(this.#ladder())
+  }
+
   statistics(): Record<string, number> {
     const last = this.#last
     const slots = this.sharing?.ownSlots ?? this.#batch.slots
@@ -142,7 +150,7 @@ export class ApeX implements Algorithm {
       'losses/q_values': mean(this.#q),
       'train/td_error': meanSize(this.#tdErrors),
       ...this.update.statistics(),
-      'rollout/exploration_rate': this.#epsilon,
+      'rollout/exploration_rate': mean(this.#epsilons),
       'replay/size': this.#replay.size,
       'replay/sample_age': this.#intake.updates === 0 ? 0 : this.#replay.meanAge(slots),
     }
@@ -168,6 +176,7 @@ export class ApeX implements Algorithm {
 
     if (this.sharing === null) this.#replay.sample(this.#draws, importanceExponent, this.#batch)
     else this.sharing.sample(this.#draws, importanceExponent)
+    this.#intake.rediscount(discounts)
     network.forward(this.target, nextObservations, rows)
     duelingValues(network.output('value'), network.output('advantage'), this.#targetQ)
     network.forward(parameters, nextObservations, rows)

@@ -156,6 +156,12 @@ export class PPO implements Algorithm {
     return statistics
   }
 
+  tune(hyperparameters: object): void {
+    const { gamma, valueClipRange, valueCoefficient, entropyCoefficient } = Object.assign(this.#settings, hyperparameters)
+    Object.assign(this.#coefficients, { valueClipRange, valueCoefficient, entropyCoefficient })
+    this.#at.rollout.gamma = gamma
+  }
+
   shrink(times: number, batchTimes: number): void {
     this.#shrink.next = [times, batchTimes]
   }

@@ -19,7 +19,7 @@ import { squashedPolicy } from '../../collect/squashed-policy.ts'
 import { actorLoss, criticLoss, softTargets, temperatureGradient } from '../../maths/sac-losses.ts'
 import { drawNoise, squashedGradient, squashedSample } from '../../maths/squashed-samples.ts'
 import { requireBounds, requireCritics } from '../../networks/networks.ts'
-import { Intake, requireCapacity, unfinished } from '../../replay/intake.ts'
+import { Intake, requireCapacity, storedGamma, unfinished } from '../../replay/intake.ts'
 import { PrioritisedReplay, type ReplayBatch, replayBatch } from '../../replay/replay.ts'
 import { replaySharing } from '../../sharing/shared-replay.ts'
 import type { StateFields } from '../../state.ts'
@@ -38,7 +38,7 @@ export class SAC implements Algorithm {
   readonly episodes: Episodes
   readonly sharing: ReturnType<typeof replaySharing> | null
   readonly #settings: Hyperparameters
-  readonly #targetEntropy: number
+  #targetEntropy: number
   /** The memory holds observations as they are; null: so they are learned from. */
   readonly #scaling: Scaling | null
   readonly #scaleRewards: WrappedVector['scaleRewards']
@@ -92,7 +92,17 @@ export class SAC implements Algorithm {
     this.#source = new InlineActors(collector, experienceShape(environment, own.rolloutLength))
     this.#draws = seededRandom(settings.actorSeed, 'replay')
     const { episodes } = this
-    this.#intake = new Intake({ ...own, source: this.#source, replay: this.#replay, episodes, draws: this.#draws, rows: count, nStep: 1 })
+    const gamma = storedGamma(own.gamma, settings)
+    this.#intake = new Intake({
+      ...own,
+      source: this.#source,
+      replay: this.#replay,
+      episodes,
+      draws: this.#draws,
+      rows: count,
+      nStep: 1,
+      gamma,
+    })
     this.#bothObservations = this.#critics.inputs.subarray(0, 2 * rows * observationSize)
     this.#batch = {
       ...replayBatch(rows, 0),
@@ -120,6 +130,12 @@ export class SAC implements Algorithm {
     if (this.#intake.hadBadReward()) this.update.skip('reward')
     if (isDue) this.#descend()
     return iteration
+  }
+
+  tune(hyperparameters: object): void {
+    const own = Object.assign(this.#settings, hyperparameters)
+    this.#targetEntropy = own.targetEntropy ?? own.entropyPerAction * (this.#noise.length / own.batchSize)
+    this.#intake.tune(own)
   }
 
   statistics(): Record<string, number> {
@@ -166,6 +182,7 @@ export class SAC implements Algorithm {
     const last = this.#last
     if (this.sharing === null) this.#replay.sample(this.#draws, 0, this.#batch)
     else this.sharing.sample(this.#draws, 0)
+    this.#intake.rediscount(this.#batch.discounts)
     this.#scaling?.apply(this.#bothObservations)
     this.#scaleRewards?.(this.#batch.rewards)
     this.#criticsGradient()

@@ -178,7 +178,7 @@ class LearnerThread {
     }
     try {
       const value = answer(this.#answers, name, args)
-      if (CHANGING.includes(name)) this.#changed = true
+      if (CHANGING.includes(name) || (name === 'search' && value === 'better')) this.#changed = true
       if (!TELLING.includes(name)) this.#leave()
       // What was saved is handed over, not copied again.
       const handedOver = name === 'saveState' ? Object.values(value as LearnerState).map(({ buffer }) => buffer as ArrayBuffer) : []

@@ -216,6 +216,10 @@ export class ProgramLearner implements Learner {
     return this.#holding ? null : this.#rounds.iterate(iterations)
   }
 
+  async search(): Promise<null> {
+    return null
+  }
+
   async takeStart({ parameters, normalisers, scheduleSteps }: RoundStart): Promise<void> {
     for (let i = 0; i < parameters.length; i++) this.#pending[i]! += parameters[i]! - this.#replica[i]!
     this.#replica.set(parameters)

@@ -1,0 +1,264 @@
+/**
+ * One peer's members of a search. They take turns in its learner, on the same environments and replay buffer; a turn ends with a score on fresh
+ * episodes. After a turn of each, those that are behind copy one that is ahead here. Candidates of other peers come through `answer`.
+ *
+ * A member's schedules advance by the steps of all that share the learner, so they end with the peer's `horizonSteps`. Synchronous, and a function of
+ * the seeds and the calls.
+ */
+import type { Copy, Finding, MemberState, SearchAnswer, SearchCall, SearchEvent, SearchProgress } from '../../ports/search.ts'
+import type { SearchSpace, SearchValues } from '../../ports/search-space.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { type SeededRandom, seededRandom } from '../../util/random.ts'
+import { EVALUATION_ROWS, MAX_ENVIRONMENT_SEED } from '../limits.ts'
+import type { StateFields } from '../state.ts'
+import { FIRST_SELECTION, KEPT_EVENTS, KEPT_SCORES, LEAST_MEMBERS, MOST_DIVERGENCES, MOST_EPISODES_EACH } from './limits.ts'
+import { finding, meanAndError, membersEach, nominees, turnSteps } from './rule.ts'
+import { type Member, type Roster, rosterFields } from './saved.ts'
+import { drawValues, perturbValues, withinSpace } from './space.ts'
+import { Trainee, type TraineeParts } from './trainee.ts'
+import { nextValues, spreadValues } from './tuning.ts'
+
+/** Null where the run is no search. */
+export function populationOf(parts: TraineeParts): Population | null {
+  return parts.settings.search === undefined ? null : new Population(parts)
+}
+
+/** Whom a member copies. */
+interface Source extends Pick<Copy, 'fromPeer' | 'fromMember'> {
+  readonly state: MemberState
+}
+
+export class Population {
+  readonly #parts: TraineeParts
+  readonly #trainee: Trainee
+  readonly #space: SearchSpace
+  readonly #self: string
+  readonly #horizonSteps: number
+  /** The weights that the run began with. */
+  readonly #origin: MemberState
+  #roster: Roster
+  /** Members that this peer should have. */
+  #wanted = LEAST_MEMBERS
+
+  constructor(parts: TraineeParts) {
+    const { search, algorithm } = parts.settings
+    const { space, self, isCreator } = search!
+    this.#parts = parts
+    this.#trainee = new Trainee(parts)
+    this.#space = space
+    this.#self = self
+    this.#horizonSteps = algorithm.horizonSteps
+    const given = withinSpace(space, algorithm.hyperparameters)
+    const drawn = spreadValues(space, LEAST_MEMBERS - (isCreator ? 1 : 0), seededRandom(parts.settings.actorSeed, 'first values'))
+    this.#origin = this.#trainee.read(given, 0)
+    const members = [...(isCreator ? [given] : []), ...drawn].map((values, member) => ({
+      ...{ member, values, scores: [], isDue: false },
+      state: { ...this.#origin, values },
+    }))
+    this.#roster = { members, current: 0, events: [], eventCount: 0, divergences: 0, episodeSteps: null }
+    this.#trainee.tune(this.#current.values)
+  }
+
+  /** All members begin with the replica that the learner has adopted. */
+  adopted(): void {
+    const state = this.#trainee.read(this.#current.values, this.#parts.core.scheduleSteps)
+    this.#roster.members = this.#roster.members.map((member) => ({ ...member, state: { ...state, values: member.values } }))
+  }
+
+  /** One iteration of the member whose turn it is, and all that the end of a turn brings. Throws `diverged` where no member gets on. */
+  update(): void {
+    const { core } = this.#parts
+    try {
+      core.learn(this.#scheduleSteps)
+      const turn = this.#turnSteps
+      if (Math.floor(core.scheduleSteps / turn) > Math.floor(this.#current.state.steps / turn)) this.#endTurn()
+    } catch (error) {
+      if (!(error instanceof GrapevineError && error.code === 'diverged') || ++this.#roster.divergences > MOST_DIVERGENCES) throw error
+      this.#recover()
+    }
+  }
+
+  answer(call: SearchCall): SearchAnswer {
+    if (call.kind === 'peers') {
+      this.#expect(call.peers)
+      return null
+    }
+    const member = this.#roster.members.find((own) => own.member === call.member)
+    if (member === undefined) return null
+    if (call.kind === 'give') return member.state
+    if (!member.isDue) return null
+    const state = { ...call.state, values: withinSpace(this.#space, call.state.values) }
+    return this.#trainee.isSound(state, this.#origin) ? this.#check(member, { ...call, state }, call.claimed) : 'overstated'
+  }
+
+  progress(): SearchProgress {
+    const { members, current, events, eventCount } = this.#roster
+    const standing = ({ member, values, scores, state, isDue }: Member) => {
+      return { member, steps: member === current ? this.#parts.core.scheduleSteps : state.steps, values, scores, isDue }
+    }
+    return { members: members.map(standing), events, eventCount }
+  }
+
+  state(fields: StateFields): void {
+    this.#roster = rosterFields(fields, this.#roster, this.#origin)
+    if (fields.restoring) this.#trainee.tune(this.#current.values)
+  }
+
+  dispose(): void {
+    this.#trainee.dispose()
+  }
+
+  get #current(): Member {
+    return this.#roster.members.find(({ member }) => member === this.#roster.current)!
+  }
+
+  get #turnSteps(): number {
+    return turnSteps(this.#horizonSteps, this.#roster.members.length)
+  }
+
+  get #scheduleSteps(): number {
+    const { steps, scheduleSteps } = this.#current.state
+    return scheduleSteps + (this.#parts.core.scheduleSteps - steps) * this.#roster.members.length
+  }
+
+  /** Members that have not had a turn go at once; the others stay until all have a score to go by. */
+  #expect(peers: number): void {
+    const { members, current } = this.#roster
+    this.#wanted = membersEach(peers)
+    const unstarted = members.filter(({ member, scores }) => member > current && scores.length === 0)
+    const spare = unstarted.slice(Math.max(0, unstarted.length + this.#wanted - members.length))
+    this.#roster.members = members.filter((member) => !spare.includes(member))
+  }
+
+  #endTurn(): void {
+    const roster = this.#roster
+    const { core, settings } = this.#parts
+    const { member, values, scores } = this.#current
+    const state = this.#trainee.read(values, this.#scheduleSteps)
+    const { steps } = state
+    // All members play the same episodes at the same steps.
+    const common = seededRandom(settings.weightsSeed, 'score', Math.floor(steps / turnSteps(this.#horizonSteps, LEAST_MEMBERS)))
+    const played = this.#trainee.isSound(state, this.#origin) ? meanAndError(this.#play(state, this.#episodes, common.uint32())) : null
+    if (played === null || !Number.isFinite(played.error)) {
+      const message =
+        "Training stopped because the weights or returns of all members were no finite numbers; check the environment's rewards."
+      throw new GrapevineError('diverged', 'local', message, { steps: core.steps })
+    }
+    const score = { steps, ...played }
+    const isDue = core.steps >= FIRST_SELECTION * turnSteps(this.#horizonSteps, 1)
+    roster.divergences = 0
+    this.#put({ member, values, state, isDue, scores: [...scores, score].slice(-KEPT_SCORES) })
+    this.#tell({ event: 'score', member, values, ...score })
+    const next = roster.members.find((other) => other.member > member)
+    if (next === undefined) this.#endCycle()
+    else this.#begin(next)
+  }
+
+  #endCycle(): void {
+    const roster = this.#roster
+    const kept = bestFirst(roster.members).slice(0, this.#wanted)
+    roster.members = roster.members.filter((member) => kept.includes(member))
+    this.#begin(roster.members[0]!)
+    const { members } = roster
+    for (const member of members.filter(({ isDue, scores }) => isDue && scores.length > 0)) {
+      const others = members.filter((other) => other !== member)
+      const [nominee] = nominees(member.scores.at(-1)!, others, this.#horizonSteps, this.#random('pick').uniform())
+      if (nominee !== undefined) this.#check(member, this.#sourceOf(nominee.other), null)
+    }
+    for (let number = 0; roster.members.length < this.#wanted; number++) {
+      if (roster.members.some(({ member }) => member === number)) continue
+      const source = this.#sourceOf(kept[0]!)
+      const { state } = source
+      const values = perturbValues(this.#space, state.values, this.#random('values'))
+      this.#copy({ member: number, values: state.values, scores: [], state, isDue: false }, source, values, 'added')
+    }
+    this.#begin(roster.members[0]!)
+  }
+
+  /** From the best other member here; else from its own last turn with other values, and if that fails too, from the run's first weights. */
+  #recover(): void {
+    const member = this.#current
+    const [best] = bestFirst(this.#roster.members.filter((other) => other !== member && other.scores.length > 0))
+    const random = this.#random('values')
+    if (best !== undefined) {
+      this.#copy(member, this.#sourceOf(best), nextValues(this.#space, best.state.values, member.values, random), 'diverged')
+      return
+    }
+    const state = this.#roster.divergences > 1 ? this.#origin : member.state
+    this.#copy(member, { ...this.#sourceOf(member), state }, drawValues(this.#space, random), 'diverged')
+  }
+
+  /** Plays both on the same fresh episodes, and copies a source that is better. */
+  #check(member: Member, source: Source, claimed: number | null): Finding {
+    const [episodes, seed] = [this.#episodes, this.#random('check').uint32()]
+    const own = this.#play(member.member === this.#roster.current ? this.#trainee.read(member.values, 0) : member.state, episodes, seed)
+    const theirs = this.#play(source.state, episodes, seed)
+    const found = finding(own, theirs, claimed)
+    if (found !== 'better') return found
+    const values = nextValues(this.#space, source.state.values, member.values, this.#random('values'))
+    this.#copy(member, source, values, 'behind', meanAndError(own).mean, meanAndError(theirs).mean)
+    return found
+  }
+
+  #copy(
+    before: Member,
+    { fromPeer, fromMember, state }: Source,
+    values: SearchValues,
+    reason: Copy['reason'],
+    score: number | null = null,
+    fromScore: number | null = null,
+  ): void {
+    const { member } = before
+    const isCurrent = member === this.#roster.current
+    const steps = isCurrent ? this.#parts.core.scheduleSteps : before.state.steps
+    const after = { member, values, state, isDue: false, scores: before.scores.filter((old) => old.steps <= state.steps) }
+    this.#put(after)
+    if (isCurrent) this.#begin(after)
+    if (reason !== 'added') this.#parts.algorithm.episodes.clear()
+    const who = { peer: this.#self, member, fromPeer, fromMember }
+    this.#tell({ event: 'copy', ...who, reason, steps, fromSteps: state.steps, score, fromScore, oldValues: before.values, values })
+  }
+
+  #begin({ member, state, values }: Member): void {
+    this.#roster.current = member
+    this.#trainee.write(state)
+    this.#trainee.tune(values)
+  }
+
+  #put(member: Member): void {
+    const others = this.#roster.members.filter((other) => other.member !== member.member)
+    this.#roster.members = [...others, member].sort((a, b) => a.member - b.member)
+  }
+
+  #sourceOf({ member, state }: Member): Source {
+    return { fromPeer: this.#self, fromMember: member, state }
+  }
+
+  /** Of an evaluation. */
+  get #episodes(): number {
+    const each = Math.floor(this.#turnSteps / (EVALUATION_ROWS * (this.#roster.episodeSteps ?? Number.POSITIVE_INFINITY)))
+    return EVALUATION_ROWS * Math.min(Math.max(each, 1), MOST_EPISODES_EACH)
+  }
+
+  #play(state: MemberState, episodes: number, seed: number): Float64Array {
+    const { returns, lengths } = this.#trainee.play(state, episodes, seed % MAX_ENVIRONMENT_SEED)
+    this.#roster.episodeSteps = Math.max(1, lengths.reduce((sum, length) => sum + length, 0) / episodes)
+    return returns
+  }
+
+  /** Another stream after every step and event, so that there is none to save. */
+  #random(purpose: string): SeededRandom {
+    return seededRandom(this.#parts.settings.actorSeed, purpose, this.#parts.core.steps, this.#roster.eventCount)
+  }
+
+  #tell(event: SearchEvent): void {
+    this.#roster.events = [...this.#roster.events, event].slice(-KEPT_EVENTS)
+    this.#roster.eventCount++
+  }
+}
+
+/** By their latest scores. */
+function bestFirst(members: readonly Member[]): Member[] {
+  const mean = ({ scores }: Member) => scores.at(-1)?.mean ?? -Number.MAX_VALUE
+  return members.toSorted((a, b) => mean(b) - mean(a))
+}

@@ -1,0 +1,67 @@
+/**
+ * The rule of selection, as pure functions [DexPBT, arXiv 2305.12127]. Scores only nominate: a member is compared with what the others scored after no
+ * more steps than its own, so neither speed nor an early start counts. A check on fresh episodes decides.
+ */
+import type { Finding, Score } from '../../ports/search.ts'
+import { CHECK_ERRORS, CLAIM_ERRORS, LEAST_MEMBERS, NOMINATION_ERRORS, SELECTIONS } from './limits.ts'
+
+/** Members of each of `peers` peers. */
+export function membersEach(peers: number): number {
+  return Math.ceil(LEAST_MEMBERS / peers)
+}
+
+/** Steps of a member between two of its scores. Those for 4, 2 and 1 members are multiples of each other, so scores fall on the same steps. */
+export function turnSteps(horizonSteps: number, members: number): number {
+  return horizonSteps / (SELECTIONS * members)
+}
+
+export interface Nominee<Other> {
+  readonly other: Other
+  /** Its score at no more steps than the member's. */
+  readonly claim: Score
+}
+
+/**
+ * Whom a member with the latest score `own` should check, in that order; none unless it is in the worse half. They are clearly ahead of it, the best
+ * first; `pick` in [0, 1) chooses the very first among the best quarter, so that not all copy the same one.
+ */
+export function nominees<Other extends { readonly scores: readonly Score[] }>(
+  own: Score,
+  others: readonly Other[],
+  horizonSteps: number,
+  pick: number,
+): Nominee<Other>[] {
+  // Turns end with an update, a little after their steps.
+  const steps = own.steps + turnSteps(horizonSteps, LEAST_MEMBERS) / 2
+  const rivals = others.flatMap((other) => {
+    const claim = other.scores.findLast((score) => score.steps <= steps)
+    return claim === undefined ? [] : [{ other, claim }]
+  })
+  const population = rivals.length + 1
+  if (rivals.filter(({ claim }) => claim.mean < own.mean).length >= Math.floor(population / 2)) return []
+  const ahead = rivals
+    .filter(({ claim }) => claim.mean - own.mean > NOMINATION_ERRORS * Math.sqrt(claim.error * claim.error + own.error * own.error))
+    .sort((a, b) => b.claim.mean - a.claim.mean)
+  const first = ahead.splice(Math.floor(pick * Math.min(ahead.length, Math.ceil(population / 4))), 1)
+  return [...first, ...ahead]
+}
+
+/** Of the returns [episodes] of a member and a candidate on the same episodes. `claimed`: the mean that nominated it; null: it was measured here. */
+export function finding(own: Float64Array, candidate: Float64Array, claimed: number | null): Finding {
+  const played = meanAndError(candidate)
+  if (!Number.isFinite(played.mean)) return 'overstated'
+  if (claimed !== null && claimed - played.mean > CLAIM_ERRORS * played.error + ROUNDING * Math.abs(played.mean)) return 'overstated'
+  const gain = meanAndError(candidate.map((value, i) => value - own[i]!))
+  return gain.mean > CHECK_ERRORS * gain.error ? 'better' : 'no_better'
+}
+
+/** Share by which equal returns may differ: scores travel rounded, and machines round differently. */
+const ROUNDING = 1e-3
+
+/** The mean of at least two values, and its standard error. */
+export function meanAndError(values: Float64Array): Omit<Score, 'steps'> {
+  const { length } = values
+  const mean = values.reduce((sum, value) => sum + value, 0) / length
+  const squares = values.reduce((sum, value) => sum + (value - mean) * (value - mean), 0)
+  return { mean, error: Math.sqrt(squares / (length - 1) / length) }
+}

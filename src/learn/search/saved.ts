@@ -1,0 +1,94 @@
+/** A peer's members in the state of its learner, under `search/`: their arrays as fields, and all else as JSON. */
+import type { LearnerState, Normaliser } from '../../ports/learner.ts'
+import type { MemberStanding, MemberState, SearchEvent } from '../../ports/search.ts'
+import type { SearchValues } from '../../ports/search-space.ts'
+import { type StateFields, savedSnapshot } from '../state.ts'
+
+export interface Member extends Pick<MemberStanding, 'member' | 'values' | 'scores'> {
+  /** After its last turn or copy; never written to, so members may share it. */
+  readonly state: MemberState
+  /** Its latest score is of its own values, and late enough to be judged. */
+  readonly isDue: boolean
+}
+
+/** All that a population needs to go on. */
+export interface Roster {
+  /** In the order of their turns. */
+  members: Member[]
+  /** The number of the one whose turn it is. */
+  current: number
+  /** The latest, and how many there were in all. */
+  events: SearchEvent[]
+  eventCount: number
+  /** Since the last turn that was finished. */
+  divergences: number
+  /** Mean steps of an episode in the last evaluation; null before the first. */
+  episodeSteps: number | null
+}
+
+const ROSTER = 'roster'
+
+/** Saves `roster`, or returns the restored one, whose states have the shapes of `like`. */
+export function rosterFields(fields: StateFields, roster: Roster, like: MemberState): Roster {
+  let result = roster
+  fields.bytes(
+    ROSTER,
+    () => new TextEncoder().encode(JSON.stringify(roster, (_, value: unknown) => (ArrayBuffer.isView(value) ? undefined : value))),
+    (bytes) => {
+      const saved = parsed(bytes)
+      result = { ...saved, members: saved.members.map((member) => ({ ...member, state: withArrays(member.state, like) })) }
+    },
+  )
+  for (const { member, state } of result.members) {
+    const own = fields.under(String(member))
+    own.array('parameters', state.parameters)
+    if (state.target !== null) own.array('target', state.target)
+    own.array('moments', state.moments.values)
+    for (const [i, { mean, m2 }] of state.normalisers.entries()) {
+      own.array(`mean/${i}`, mean)
+      own.array(`m2/${i}`, m2)
+    }
+  }
+  return result
+}
+
+function parsed(bytes: Uint8Array): Roster {
+  return JSON.parse(new TextDecoder().decode(bytes))
+}
+
+function withArrays(saved: MemberState, like: MemberState): MemberState {
+  return {
+    ...saved,
+    parameters: like.parameters.slice(),
+    target: like.target?.slice() ?? null,
+    moments: { ...saved.moments, values: like.moments.values.slice() },
+    normalisers: like.normalisers.map(({ mean, m2 }, i) => ({ count: saved.normalisers[i]!.count, mean: mean.slice(), m2: m2.slice() })),
+  }
+}
+
+/** What plays, with the values that it last learned with. */
+export interface SavedMember extends MemberStanding {
+  readonly values: SearchValues
+  readonly parameters: Float32Array
+  readonly normalisers: readonly Normaliser[]
+}
+
+/** The members of a saved learner, the one whose turn it was as it stood; none where the run is no search. */
+export function savedMembers(saved: LearnerState): SavedMember[] {
+  const bytes = saved[`search/${ROSTER}`]
+  if (bytes === undefined) return []
+  const { members, current } = parsed(bytes as Uint8Array)
+  return members.map(({ member, values, scores, state }) => {
+    if (member === current) {
+      const { parameters, normalisers, steps } = savedSnapshot(saved, {})
+      return { member, steps, values: steps > state.steps ? values : state.values, scores, parameters, normalisers }
+    }
+    const field = (name: string) => saved[`search/${member}/${name}`]
+    const normalisers = state.normalisers.map(({ count }, i) => ({
+      count,
+      mean: field(`mean/${i}`) as Float64Array,
+      m2: field(`m2/${i}`) as Float64Array,
+    }))
+    return { member, steps: state.steps, values: state.values, scores, parameters: field('parameters') as Float32Array, normalisers }
+  })
+}

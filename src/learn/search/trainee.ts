@@ -1,0 +1,107 @@
+/** A learner as its population uses it: members are put into it and taken out, and played in environments of their own, in the learner's thread. */
+import type { Engine } from '../../engines/engine.ts'
+import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
+import type { LearnerSettings, Normaliser, RoundStart } from '../../ports/learner.ts'
+import type { MemberState } from '../../ports/search.ts'
+import type { SearchValues } from '../../ports/search-space.ts'
+import type { Algorithm } from '../algorithms/algorithm.ts'
+import { type StepWatch, watchedEnvironments } from '../collect/environments.ts'
+import type { ActingReplica } from '../evaluate/episode-runner.ts'
+import { type Evaluation, Evaluator } from '../evaluate/evaluate.ts'
+import { evaluationEnvironments } from '../evaluate/replica-evaluation.ts'
+import { readMoments } from '../networks/moments.ts'
+import { momentKinds } from '../networks/optimisers.ts'
+import { tuned } from './tuning.ts'
+
+export interface TraineeParts {
+  /** With complete hyperparameters. */
+  readonly settings: LearnerSettings
+  readonly core: {
+    readonly steps: number
+    readonly scheduleSteps: number
+    learn(scheduleSteps: number): void
+    normalisers(): { readonly all: readonly Normaliser[] }
+    takeStart(start: RoundStart): void
+  }
+  readonly algorithm: Algorithm
+  readonly engine: Engine
+  /** Those of training, and each of their lanes. */
+  readonly environments: readonly WrappedVector[]
+  readonly watch: StepWatch | undefined
+}
+
+export class Trainee {
+  readonly #parts: TraineeParts
+  #evaluator: Evaluator | null = null
+
+  constructor(parts: TraineeParts) {
+    this.#parts = parts
+  }
+
+  /** A copy of what learns now. */
+  read(values: SearchValues, scheduleSteps: number): MemberState {
+    const { algorithm, core } = this.#parts
+    const { network, update } = algorithm
+    const vector = () => new Float32Array(network.parameterCount)
+    const [parameters, target] = [vector(), algorithm.target === null ? null : vector()]
+    const moments = { steps: update.optimiser.count, values: new Float32Array(update.optimiser.moments.length * parameters.length) }
+    network.read(algorithm.parameters, parameters)
+    if (target !== null) network.read(algorithm.target!, target)
+    readMoments(network, update.optimiser, moments.values)
+    return { parameters, target, moments, normalisers: core.normalisers().all, steps: core.scheduleSteps, scheduleSteps, values }
+  }
+
+  write({ parameters, target, moments, normalisers, steps }: MemberState): void {
+    const { algorithm, core } = this.#parts
+    const { network, update } = algorithm
+    const { length } = parameters
+    core.takeStart({ parameters, normalisers, scheduleSteps: steps })
+    if (target !== null) network.write(algorithm.target!, target)
+    for (const [i, moment] of update.optimiser.moments.entries())
+      network.write(moment, moments.values.subarray(i * length, (i + 1) * length))
+    update.optimiser.count = moments.steps
+  }
+
+  tune(values: SearchValues): void {
+    const { algorithm, environments, settings } = this.#parts
+    const hyperparameters = tuned(settings.algorithm.id, settings.algorithm.hyperparameters, values)
+    algorithm.update.tune(hyperparameters)
+    algorithm.tune!(hyperparameters)
+    if (values.gamma !== undefined) for (const environment of environments) environment.discount?.(values.gamma)
+  }
+
+  /** Whether `state` has the shapes of `like`, and numbers that one can learn on from. */
+  isSound(state: MemberState, like: MemberState): boolean {
+    const arrays = ({ parameters, target, moments, normalisers }: MemberState): readonly (Float32Array | Float64Array)[] => [
+      ...[parameters, target ?? new Float32Array(0), moments.values],
+      ...normalisers.flatMap(({ mean, m2 }) => [mean, m2]),
+    ]
+    const shape = (of: MemberState) => String(arrays(of).map(({ length }) => length))
+    if (shape(state) !== shape(like) || !arrays(state).every((array) => array.every(Number.isFinite))) return false
+    const { length } = state.parameters
+    return momentKinds(this.#parts.algorithm.update.optimiser.spec).every(
+      (kind, i) => kind === 'mean' || state.moments.values.subarray(i * length, (i + 1) * length).every((value) => value >= 0),
+    )
+  }
+
+  /**
+   * On-policy members sample their actions, as in training: greedy ones hide how little a small learning rate has taught. Off-policy members act
+   * greedily, since their exploration is among what is searched.
+   */
+  play(replica: ActingReplica, episodes: number, seed: number): Evaluation {
+    this.#evaluator ??= this.#makeEvaluator()
+    return this.#evaluator.evaluate(replica, { episodes, seed, deterministic: this.#parts.algorithm.target !== null })
+  }
+
+  #makeEvaluator(): Evaluator {
+    const { settings, engine, watch } = this.#parts
+    const made = evaluationEnvironments(settings)
+    // A step that hangs is noticed as in training, but none is counted.
+    const watched = watch === undefined ? made : watchedEnvironments(made, { begin: () => watch.begin(), end: () => watch.end(0) })
+    return new Evaluator(watched, settings.network, engine)
+  }
+
+  dispose(): void {
+    this.#evaluator?.dispose()
+  }
+}

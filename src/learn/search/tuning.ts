@@ -1,0 +1,32 @@
+/** The values that members begin with and go on with, and the hyperparameters that they make. Pure functions. */
+import type { HyperValue } from '../../ports/learner.ts'
+import type { SearchSpace, SearchValues } from '../../ports/search-space.ts'
+import type { SeededRandom } from '../../util/random.ts'
+import { scaledFinals } from '../algorithms/finals.ts'
+import { PERTURBATIONS } from './limits.ts'
+import { drawValues, perturbValues } from './space.ts'
+
+type Hyperparameters = Readonly<Record<string, HyperValue>>
+
+/** The run's complete `hyperparameters` with a member's `values`. The end of a schedule keeps its ratio to the start, unless it is among them. */
+export function tuned(algorithm: string, hyperparameters: Hyperparameters, values: SearchValues): Hyperparameters {
+  return { ...hyperparameters, ...values, ...scaledFinals(algorithm, hyperparameters, values) }
+}
+
+/** `count` draws that cover every range: each has another of its `count` equal parts (a Latin hypercube). */
+export function spreadValues(space: SearchSpace, count: number, random: SeededRandom): SearchValues[] {
+  const shifts = Object.keys(space).map(() => random.below(count))
+  return Array.from({ length: count }, (_, i) => {
+    let range = 0
+    return drawValues(space, { uniform: () => (((i + shifts[range++]!) % count) + random.uniform()) / count })
+  })
+}
+
+/** A perturbation of the `winner`'s values that tends to go on in the direction from the `loser`'s to them. */
+export function nextValues(space: SearchSpace, winner: SearchValues, loser: SearchValues, random: SeededRandom): SearchValues {
+  const onwards = (values: SearchValues) =>
+    Object.keys(space).reduce((sum, name) => sum + Math.sign(values[name]! - winner[name]!) * Math.sign(winner[name]! - loser[name]!), 0)
+  return Array.from({ length: PERTURBATIONS }, () => perturbValues(space, winner, random)).reduce((best, values) =>
+    onwards(values) > onwards(best) ? values : best,
+  )
+}

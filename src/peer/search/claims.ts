@@ -1,0 +1,90 @@
+/** What the peers of a search say of their members, by gossip. Nothing here is believed: a claim only nominates. Values are forced into the space. */
+import { withinSpace } from '../../learn/search/space.ts'
+import type { PeerId, Verdict } from '../../ports/network.ts'
+import type { Copy, MemberStanding, SearchStatus } from '../../ports/search.ts'
+import type { SearchSpace } from '../../ports/search-space.ts'
+import { KeyedGcra } from '../../util/gcra.ts'
+import { CLAIMED_COPIES, type Claim, claimTopic, decodeClaim, encodeClaim, MAX_CLAIM_BYTES } from '../../wire/search.ts'
+import type { PeerContext } from '../members/context.ts'
+import { MAX_AUTHORS } from '../members/limits.ts'
+import { CLAIM_RATE, KEPT_COPIES, MAX_CLAIMANTS } from './limits.ts'
+
+export class Claims {
+  readonly #context: PeerContext
+  readonly #space: SearchSpace
+  readonly #heard = new Map<PeerId, Claim>()
+  readonly #rate = new KeyedGcra(CLAIM_RATE, MAX_AUTHORS)
+  /** Own and heard ones, by what tells them apart. */
+  readonly #copies = new Map<string, Copy>()
+  #ownCopies: readonly Copy[] = []
+  #sequence = 0
+
+  constructor(context: PeerContext, space: SearchSpace) {
+    this.#context = context
+    this.#space = space
+  }
+
+  /** `onHeard` must return at once. */
+  subscribe(onHeard: () => void): void {
+    const { network, run } = this.#context
+    network.subscribe(claimTopic(run.id), MAX_CLAIM_BYTES, (author, bytes) => {
+      const verdict = this.#receive(author, bytes)
+      if (verdict === 'accept') onHeard()
+      return verdict
+    })
+  }
+
+  async publish(members: readonly MemberStanding[]): Promise<void> {
+    const { network, run, incarnation } = this.#context
+    await network.publish(claimTopic(run.id), encodeClaim({ incarnation, sequence: this.#sequence++, members, copies: this.#ownCopies }))
+  }
+
+  /** Of this peer. */
+  copied(copy: Copy): void {
+    this.#ownCopies = [...this.#ownCopies, copy].slice(-CLAIMED_COPIES)
+    this.#note(copy)
+  }
+
+  /** Of the other living peers. */
+  members(): SearchStatus['members'] {
+    return this.#context.authors
+      .partners()
+      .flatMap(({ id }) => this.#heard.get(id)?.members.map((member) => ({ ...member, peer: id })) ?? [])
+  }
+
+  copies(): readonly Copy[] {
+    return [...this.#copies.values()]
+  }
+
+  #receive(author: PeerId, bytes: Uint8Array): Verdict {
+    const { network, clock, authors, refuse } = this.#context
+    if (author === network.id) return 'ignore'
+    if (this.#rate.take(author, clock.now()) > 0) return 'excess'
+    let claim: Claim
+    try {
+      claim = decodeClaim(bytes)
+    } catch {
+      refuse(author, 'bad_search')
+      return 'reject'
+    }
+    const before = this.#heard.get(author)
+    if (before !== undefined && (claim.incarnation - before.incarnation || claim.sequence - before.sequence) <= 0) return 'ignore'
+    if (before === undefined && this.#heard.size >= MAX_CLAIMANTS) {
+      for (const id of this.#heard.keys()) if (authors.get(id)?.state !== 'alive') this.#heard.delete(id)
+      if (this.#heard.size >= MAX_CLAIMANTS) return 'accept'
+    }
+    const within = (values: Copy['values']) => withinSpace(this.#space, values)
+    this.#heard.set(author, {
+      ...claim,
+      copies: [],
+      members: claim.members.map((member) => ({ ...member, values: within(member.values) })),
+    })
+    for (const copy of claim.copies) this.#note({ ...copy, peer: author, oldValues: within(copy.oldValues), values: within(copy.values) })
+    return 'accept'
+  }
+
+  #note(copy: Copy): void {
+    this.#copies.set([copy.peer, copy.member, copy.steps, ...Object.values(copy.values)].join(' '), copy)
+    if (this.#copies.size > KEPT_COPIES) this.#copies.delete(this.#copies.keys().next().value!)
+  }
+}

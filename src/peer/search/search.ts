@@ -1,0 +1,134 @@
+/**
+ * A peer's part in a search, whose members live in its learner (learn/search/population.ts). It tells the learner how many peers there are, reports
+ * what the members do, offers them to the others, and has them check those that are ahead. The learner never waits for any of it.
+ */
+import type { Copy, MemberState, SearchProgress, SearchStatus } from '../../ports/search.ts'
+import type { SearchSpace } from '../../ports/search-space.ts'
+import type { PeerContext } from '../members/context.ts'
+import { Claims } from './claims.ts'
+import { CLAIM_GAP_MS, CLAIM_REPEATS, LOOK_MS, LOOKS_PER_CLAIM } from './limits.ts'
+import { Selection } from './selection.ts'
+import { MemberServer } from './transfer.ts'
+
+/** Null where the run is no search. */
+export function searchOf(context: PeerContext): Search | null {
+  const { manifest } = context.run
+  return 'program' in manifest || manifest.search === undefined
+    ? null
+    : new Search(context, manifest.search, manifest.algorithm.horizonSteps)
+}
+
+export class Search {
+  readonly #context: PeerContext
+  readonly #space: SearchSpace
+  readonly #claims: Claims
+  readonly #server: MemberServer
+  readonly #selection: Selection
+  readonly #share: () => void
+  readonly #select: () => void
+  /** By member: the steps and values with which it was last laid out. */
+  readonly #laidOut = new Map<number, string>()
+  /** As the learner was told last; 0: not yet. */
+  #peers = 0
+  #repeats = 0
+  /** Events of the learner that were passed on. */
+  #told: number
+
+  constructor(context: PeerContext, space: SearchSpace, horizonSteps: number) {
+    this.#context = context
+    this.#space = space
+    this.#claims = new Claims(context, space)
+    this.#server = new MemberServer(context)
+    this.#selection = new Selection(context, this.#claims, horizonSteps)
+    this.#share = oneAtATime(() => this.#layOutAndClaim(), context.onFailure)
+    this.#select = oneAtATime(() => this.#selection.run(), context.onFailure)
+    // What a checkpoint holds was told in an earlier life.
+    this.#told = this.#own?.eventCount ?? 0
+    for (const { event, ...copy } of this.#own?.events ?? []) if (event === 'copy') this.#claims.copied(copy as Copy)
+  }
+
+  /** Until the peer stops. */
+  async run(): Promise<void> {
+    const { learner, clock, signal } = this.#context
+    this.#claims.subscribe(this.#select)
+    this.#server.serve()
+    const release = learner.onProgress(() => this.look())
+    try {
+      for (let looks = 1; ; looks++) {
+        await clock.sleep(LOOK_MS, signal)
+        this.look()
+        if (this.#repeats-- > 0 || looks % LOOKS_PER_CLAIM === 0) this.#share()
+      }
+    } finally {
+      release()
+    }
+  }
+
+  /** At who is there, and at what the members have done. */
+  look(): void {
+    const { learner, authors, emit, onFailure } = this.#context
+    const own = this.#own
+    if (own === undefined) return
+    const peers = authors.partnerCount + 1
+    const hasGrown = peers > this.#peers
+    if (hasGrown) this.#repeats = CLAIM_REPEATS
+    const isNews = peers !== this.#peers
+    this.#peers = peers
+    // A learner whose thread was replaced counts from its last state on.
+    const events = own.events.slice(Math.max(0, own.events.length - (own.eventCount - this.#told)))
+    this.#told = own.eventCount
+    for (const told of events) {
+      const { event, ...copy } = told
+      if (event === 'copy') this.#claims.copied(copy as Copy)
+      emit(told)
+    }
+    if (isNews || events.length > 0) learner.search({ kind: 'peers', peers }).catch(onFailure)
+    if (!hasGrown && events.length === 0) return
+    this.#share()
+    this.#select()
+  }
+
+  status(): SearchStatus {
+    const own = this.#own?.members.map(({ isDue: _, ...member }) => ({ ...member, peer: this.#context.network.id })) ?? []
+    return { space: this.#space, members: [...own, ...this.#claims.members()], copies: this.#claims.copies() }
+  }
+
+  counters(): Readonly<Record<string, number>> {
+    return this.#selection.counters
+  }
+
+  /** An observer has no members. */
+  get #own(): SearchProgress | undefined {
+    return this.#context.observing ? undefined : this.#context.learner.progress().search
+  }
+
+  async #layOutAndClaim(): Promise<void> {
+    const { learner, authors, clock, signal } = this.#context
+    const members = this.#own?.members
+    if (members === undefined || authors.aliveCount === 0) return
+    for (const number of new Set([...this.#laidOut.keys(), ...members.map(({ member }) => member)])) {
+      const member = members.find((own) => own.member === number)
+      const version = JSON.stringify([member?.scores.at(-1), member?.values])
+      if (version === this.#laidOut.get(number)) continue
+      await this.#server.hold(number, (await learner.search({ kind: 'give', member: number })) as MemberState | null)
+      this.#laidOut.set(number, version)
+    }
+    await this.#claims.publish(members)
+    await clock.sleep(CLAIM_GAP_MS, signal)
+  }
+}
+
+/** Starts `work`; where it is under way, it is done once more afterwards. */
+function oneAtATime(work: () => Promise<void>, onFailure: (error: unknown) => void): () => void {
+  let isWaiting = false
+  let turn = Promise.resolve()
+  return () => {
+    if (isWaiting) return
+    isWaiting = true
+    const begin = () => {
+      isWaiting = false
+      return work()
+    }
+    turn = turn.then(begin).catch(onFailure)
+  }
+}

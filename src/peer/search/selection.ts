@@ -1,0 +1,86 @@
+/**
+ * Selection between peers: a member that is behind by the claims downloads a nominee, and its learner checks it. The learner goes on meanwhile. A peer
+ * whose claim does not hold is left out of the population for a while, as a source and as a rival.
+ */
+import { nominees, turnSteps } from '../../learn/search/rule.ts'
+import type { PeerId } from '../../ports/network.ts'
+import type { MemberState } from '../../ports/search.ts'
+import { GrapevineError, messageOf } from '../../util/errors.ts'
+import type { PeerContext } from '../members/context.ts'
+import type { Claims } from './claims.ts'
+import { BARRED_SELECTIONS, CHECKS_PER_SCORE, MAX_CLAIMANTS, MOST_DOUBLINGS } from './limits.ts'
+import { downloadMember } from './transfer.ts'
+
+/** Codes of a download that show nothing against its peer. */
+const MISHAPS = ['gone', 'timeout', 'reset', 'closed', 'relayed', 'refused']
+
+export class Selection {
+  readonly #context: PeerContext
+  readonly #claims: Claims
+  readonly #horizonSteps: number
+  /** By own member: the peers that it has asked since the score at `steps`. */
+  readonly #asked = new Map<number, { readonly steps: number; readonly peers: PeerId[] }>()
+  /** Until this peer has made so many steps. */
+  readonly #barred = new Map<PeerId, { readonly untilSteps: number; readonly times: number }>()
+  readonly counters = { searchChecks: 0, searchClaimsFailed: 0, searchDownloadsFailed: 0 }
+
+  constructor(context: PeerContext, claims: Claims, horizonSteps: number) {
+    this.#context = context
+    this.#claims = claims
+    this.#horizonSteps = horizonSteps
+  }
+
+  /** Until no member has anybody left to check. */
+  async run(): Promise<void> {
+    for (let next = this.#next(); next !== null && !this.#context.signal.aborted; next = this.#next()) {
+      const { member, other, claim } = next
+      const state = await this.#download(other.peer, other.member)
+      if (state === null) continue
+      const source = { fromPeer: other.peer, fromMember: other.member, state }
+      const found = await this.#context.learner.search({ kind: 'check', member, ...source, claimed: claim.mean })
+      if (found !== null) this.counters.searchChecks++
+      if (found === 'overstated') this.#bar(other.peer)
+    }
+  }
+
+  #next() {
+    const { learner, network, random } = this.#context
+    const { search, holding, steps } = learner.progress()
+    if (search === undefined || holding) return null
+    const remote = this.#claims.members().filter(({ peer }) => steps >= (this.#barred.get(peer)?.untilSteps ?? 0))
+    const all = [...search.members.map((member) => ({ ...member, peer: network.id })), ...remote]
+    for (const [i, { member, scores, isDue }] of search.members.entries()) {
+      const own = scores.at(-1)
+      if (!isDue || own === undefined) continue
+      if (this.#asked.get(member)?.steps !== own.steps) this.#asked.set(member, { steps: own.steps, peers: [] })
+      const { peers } = this.#asked.get(member)!
+      if (peers.length >= CHECKS_PER_SCORE) continue
+      const ahead = nominees(own, all.toSpliced(i, 1), this.#horizonSteps, random.uniform())
+      // The learner itself selects among its own.
+      const nominee = ahead.find(({ other }) => other.peer !== network.id && !peers.includes(other.peer))
+      if (nominee === undefined) continue
+      peers.push(nominee.other.peer)
+      return { member, ...nominee }
+    }
+    return null
+  }
+
+  async #download(peer: PeerId, member: number): Promise<MemberState | null> {
+    try {
+      return await downloadMember(this.#context, peer, member)
+    } catch (error) {
+      this.counters.searchDownloadsFailed++
+      this.#context.log.info('a member of another peer could not be downloaded', { peer, reason: messageOf(error) })
+      if (error instanceof GrapevineError && error.fault === 'peer' && !MISHAPS.includes(error.code)) this.#bar(peer)
+      return null
+    }
+  }
+
+  #bar(peer: PeerId): void {
+    const times = this.#barred.get(peer)?.times ?? 0
+    const barredSteps = (BARRED_SELECTIONS << Math.min(times, MOST_DOUBLINGS)) * turnSteps(this.#horizonSteps, 1)
+    this.counters.searchClaimsFailed++
+    this.#barred.set(peer, { untilSteps: this.#context.learner.progress().steps + barredSteps, times: times + 1 })
+    if (this.#barred.size > MAX_CLAIMANTS) this.#barred.delete(this.#barred.keys().next().value!)
+  }
+}

@@ -1,0 +1,58 @@
+/** Members between peers, over /grapevine/search/1. A member is laid out before its score is claimed, so no request waits for the learner. */
+import type { PeerId } from '../../ports/network.ts'
+import type { MemberState } from '../../ports/search.ts'
+import { equalBytes } from '../../util/bytes.ts'
+import { MAX_REQUEST_BYTES } from '../../wire/limits.ts'
+import { normaliserBytes } from '../../wire/normaliser.ts'
+import { decodeMember, encodeMember, MEMBER, SEARCH_PROTOCOL } from '../../wire/search.ts'
+import { decodeStateRequest, encodeStateResponse, type StateResponse } from '../../wire/state.ts'
+import { maxBodyBytes } from '../joining/adopt.ts'
+import { askForOffer, downloadBody } from '../joining/download.ts'
+import { type Offered, offered } from '../joining/offered.ts'
+import type { PeerContext } from '../members/context.ts'
+import { reachPeer } from '../members/reach-peer.ts'
+
+export class MemberServer {
+  readonly #context: PeerContext
+  /** By member: the latest, and the one before for a download that is under way. */
+  readonly #held = new Map<number, readonly Offered[]>()
+
+  constructor(context: PeerContext) {
+    this.#context = context
+  }
+
+  serve(): void {
+    this.#context.network.serve(SEARCH_PROTOCOL, MAX_REQUEST_BYTES, async (_, bytes) => encodeStateResponse(this.#answer(bytes)))
+  }
+
+  /** Null: there is no such member any more. */
+  async hold(member: number, state: MemberState | null): Promise<void> {
+    if (state === null) return void this.#held.delete(member)
+    const latest = await offered(this.#context.compute, encodeMember(state), { ...state, version: 0 })
+    this.#held.set(member, [latest, ...(this.#held.get(member) ?? []).slice(0, 1)])
+  }
+
+  /** A request that cannot be read throws, which resets its stream. */
+  #answer(bytes: Uint8Array): StateResponse {
+    const gone = { kind: 'error', code: 'gone' } as const
+    if (bytes[0] === MEMBER) {
+      const [latest] = this.#held.get(bytes[1]!) ?? []
+      return latest === undefined ? gone : { kind: 'offer', offer: latest.offer }
+    }
+    const request = decodeStateRequest(bytes)
+    if (request.kind !== 'range') return request.kind === 'done' ? { kind: 'done' } : { kind: 'error', code: 'refused' }
+    const held = [...this.#held.values()].flat().find(({ offer }) => equalBytes(offer.body, request.body))
+    return held === undefined ? gone : { kind: 'range', bytes: held.body.subarray(request.offset, request.offset + request.length) }
+  }
+}
+
+/** Fails within a deadline, with the codes of download.ts and of `decodeMember`. */
+export async function downloadMember(context: PeerContext, peer: PeerId, member: number): Promise<MemberState> {
+  const { network, clock, authors, run, signal } = context
+  if (!network.peers().some(({ id }) => id === peer)) await reachPeer(context, authors.get(peer)?.beacon?.addresses ?? [])
+  const over = { network, clock, protocol: SEARCH_PROTOCOL }
+  // Two moments are as large as parameters and target.
+  const maxBytes = 2 * maxBodyBytes(run) + normaliserBytes(run.normaliserSizes)
+  const offer = await askForOffer(over, peer, Uint8Array.of(MEMBER, member), maxBytes, signal)
+  return decodeMember(await downloadBody(over, peer, offer, signal), run.parameterCount)
+}

@@ -1,0 +1,113 @@
+/**
+ * Messages of a search. Both decoders throw `bad_search` (fault peer); fields that they do not know are skipped.
+ *
+ * A claim is JSON, by gossip: a peer's members with their scores, and its latest copies.
+ * A member travels over /grapevine/search/1 as a snapshot does (state.ts), after a request of two bytes: MEMBER and its number. Its body, little-endian:
+ * the length of a JSON header (4), the header, the number of the optimiser's moments (4), those as float32, and a replica (replica.ts).
+ */
+import * as z from 'zod/mini'
+import type { Copy, MemberStanding, MemberState } from '../ports/search.ts'
+import { GrapevineError } from '../util/errors.ts'
+import { Reader, Writer } from './binary.ts'
+import { readFloats, writeFloats } from './floats.ts'
+import { PROTOCOL_VERSION } from './protocol.ts'
+import { decodeReplica, encodeReplica } from './replica.ts'
+
+export const SEARCH_PROTOCOL = `/grapevine/search/${PROTOCOL_VERSION[0]}`
+
+/** Gossip topic of a run's claims; `run` is the run id in hex. */
+export function claimTopic(run: string): string {
+  return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/search`
+}
+
+/** The kind of a request for a member's offer, which state.ts does not use. */
+export const MEMBER = 64
+
+/** Bytes of a claim: four members with all their scores and CLAIMED_COPIES copies take 20,000 in the largest space. */
+export const MAX_CLAIM_BYTES = 32_768
+
+/** Members of one peer: so many has a peer that is alone. */
+const MAX_MEMBERS = 4
+
+/** Scores of one member: more than it keeps. */
+const MAX_SCORES = 64
+
+/** Copies in a claim: two selections of a peer with four members, so that a lost claim loses none. */
+export const CLAIMED_COPIES = 6
+
+/** Characters of a peer id, with room to spare. */
+const MAX_ID_LENGTH = 64
+
+export interface Claim {
+  /** Of two claims of one peer, the one with the higher incarnation, then sequence, is the later. */
+  readonly incarnation: number
+  readonly sequence: number
+  readonly members: readonly MemberStanding[]
+  readonly copies: readonly Omit<Copy, 'peer'>[]
+}
+
+const count = z.int().check(z.nonnegative())
+const member = count.check(z.lt(MAX_MEMBERS))
+const values = z.record(z.string(), z.number())
+const scores = z.array(z.object({ steps: count, mean: z.number(), error: z.number().check(z.nonnegative()) })).check(
+  z.maxLength(MAX_SCORES),
+  z.refine((all) => all.every(({ steps }, i) => i === 0 || steps >= all[i - 1]!.steps)),
+)
+const copy = z.object({
+  ...{ member, fromMember: member, fromPeer: z.string().check(z.regex(/^\w+$/), z.maxLength(MAX_ID_LENGTH)) },
+  reason: z.enum(['behind', 'diverged', 'added']),
+  ...{ steps: count, fromSteps: count, score: z.nullable(z.number()), fromScore: z.nullable(z.number()), oldValues: values, values },
+})
+const claim = z.object({
+  incarnation: count,
+  sequence: count,
+  members: z
+    .array(z.object({ member, steps: count, values, scores }))
+    .check(z.refine((all) => new Set(all.map((one) => one.member)).size === all.length)),
+  copies: z.array(copy).check(z.maxLength(CLAIMED_COPIES)),
+})
+const header = z.object({ values, scheduleSteps: count, optimiserSteps: count })
+
+export function encodeClaim(given: Claim): Uint8Array {
+  return new TextEncoder().encode(JSON.stringify(claim.parse(given)))
+}
+
+export function decodeClaim(bytes: Uint8Array): Claim {
+  return parsed(claim, bytes)
+}
+
+export function encodeMember({ values, scheduleSteps, moments, ...replica }: MemberState): Uint8Array {
+  const text = new TextEncoder().encode(JSON.stringify({ values, scheduleSteps, optimiserSteps: moments.steps }))
+  const rest = encodeReplica({ ...replica, version: 0 })
+  const writer = new Writer(8 + text.length + moments.values.byteLength + rest.length)
+  writer.u32(text.length)
+  writer.set(text)
+  writer.u32(moments.values.length)
+  writeFloats(moments.values, writer.reserve(moments.values.byteLength))
+  writer.set(rest)
+  return writer.bytes
+}
+
+/** Also throws `bad_replica`. Whether moments, target and normalisers fit is for the learner to say. */
+export function decodeMember(bytes: Uint8Array, parameterCount: number): MemberState {
+  const reader = new Reader(bytes, bad)
+  const { values, scheduleSteps, optimiserSteps } = parsed(header, reader.bytes(reader.u32()))
+  const floats = reader.bytes(4 * reader.u32())
+  const moments = { steps: optimiserSteps, values: new Float32Array(floats.length / 4) }
+  readFloats(floats, moments.values)
+  const { version: _, ...replica } = decodeReplica(reader.bytes(reader.remaining), parameterCount)
+  return { ...replica, values, scheduleSteps, moments }
+}
+
+function parsed<T>(schema: z.ZodMiniType<T>, bytes: Uint8Array): T {
+  if (bytes.length > MAX_CLAIM_BYTES) throw bad(`its text of ${bytes.length} bytes is over the limit of ${MAX_CLAIM_BYTES}`)
+  try {
+    return schema.parse(JSON.parse(new TextDecoder().decode(bytes)))
+  } catch {
+    throw bad('it does not have the fields of one')
+  }
+}
+
+function bad(problem: string): GrapevineError {
+  return new GrapevineError('bad_search', 'peer', `A message of the search was refused: ${problem}.`)
+}
