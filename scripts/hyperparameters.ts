@@ -1,6 +1,7 @@
 /** `node scripts/hyperparameters.ts`: prints docs/hyperparameters.md, the reference of all algorithms, from their definitions. */
 import type { AlgorithmDefinition } from '../src/learn/algorithms/definition.ts'
 import { ALGORITHMS, algorithmNamed } from '../src/learn/algorithms/registry.ts'
+import type { DefaultRange } from '../src/learn/algorithms/rules.ts'
 import { rangeOf } from '../src/learn/hyperparameters.ts'
 
 const code = (text: unknown) => (text === undefined ? '-' : `\`${text}\``)
@@ -29,6 +30,7 @@ export function hyperparameterReference(): string {
     '- Two names of one hyperparameter with different values are an error. A flag overrides a settings file under any name.',
     "- Where the two libraries use one name differently, Stable-Baselines3's meaning holds. In CleanRL's PPO, `batch_size` is the whole rollout, `vf_coef` weighs half the squared error, and `target_kl` has no factor of 1.5.",
     '- Hyperparameters belong to the run: `join` and `--resume` cannot change them.',
+    '- [`--search`](search.md) can vary those with an entry in its column. A range there is its default one, widened to hold the given value.',
     '',
     ...table(
       ['`--algo`', 'actions', 'recurrent layer (GRU)', '`--actors`', '`--share-experience`', 'normalised without a preset'],
@@ -47,17 +49,26 @@ export function hyperparameterReference(): string {
   ].join('\n')
 }
 
-function section({ id, about, hyperparameters, unmatched = [] }: AlgorithmDefinition): readonly string[] {
+function section({ id, about, hyperparameters, unmatched = [], search }: AlgorithmDefinition): readonly string[] {
   return [
     `## ${id}`,
     '',
     about,
     '',
     ...table(
-      ['name', 'Stable-Baselines3', 'CleanRL', 'default', 'values', 'meaning'],
+      ['name', 'Stable-Baselines3', 'CleanRL', 'default', 'values', 'meaning', ...(search === undefined ? [] : ['`--search`'])],
       Object.entries(hyperparameters).map(([name, rule]) => {
         const values = Object.entries(rule.theirValues ?? {}).map(([theirs, ours]) => `their ${code(theirs)} is ${code(ours)}`)
-        return row(code(name), code(rule.sb3), code(rule.cleanRl), code(rule.initial), [rangeOf(rule), ...values].join('; '), rule.about)
+        const searched = search === undefined ? [] : [rule.mutable ? searchedBy(search[name]) : '-']
+        return row(
+          code(name),
+          code(rule.sb3),
+          code(rule.cleanRl),
+          code(rule.initial),
+          [rangeOf(rule), ...values].join('; '),
+          rule.about,
+          ...searched,
+        )
       }),
     ),
     ...table(
@@ -65,6 +76,11 @@ function section({ id, about, hyperparameters, unmatched = [] }: AlgorithmDefini
       unmatched.map(({ names, about: instead }) => row(names.map(code).join(', '), instead.replaceAll('*', '×'))),
     ),
   ]
+}
+
+function searchedBy(range: DefaultRange | undefined): string {
+  if (range === undefined) return 'if named'
+  return 'ends' in range ? range.ends.join('..') : `a factor of ${range.factor} around it`
 }
 
 if (import.meta.main) process.stdout.write(hyperparameterReference())

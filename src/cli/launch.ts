@@ -35,6 +35,8 @@ import { type CreateDaemon, runDaemon } from './run-daemon.ts'
 interface LaunchContext extends Context {
   /** For a caller that checks the settings, or watches the daemon. */
   readonly around?: (create: CreateDaemon) => CreateDaemon
+  /** The caller makes the result of a search itself. */
+  readonly concludes?: true
 }
 
 export async function launch(command: 'start' | 'join', flags: PeerFlags, context: LaunchContext): Promise<number> {
@@ -45,7 +47,11 @@ export async function launch(command: 'start' | 'join', flags: PeerFlags, contex
   }
 }
 
-async function resolveAndRun(command: 'start' | 'join', flags: PeerFlags, { io, version, around }: LaunchContext): Promise<number> {
+async function resolveAndRun(
+  command: 'start' | 'join',
+  flags: PeerFlags,
+  { io, version, around, concludes }: LaunchContext,
+): Promise<number> {
   const faults = [...flags.faults]
   const note = graphNote(io, flags)
   const onLine = withSetParsed(flags.settings)
@@ -90,7 +96,7 @@ async function resolveAndRun(command: 'start' | 'join', flags: PeerFlags, { io, 
     return DONE
   }
   const create = settings.hosts === undefined ? await loadDaemon() : await launcher(io)
-  return runDaemon(around?.(create) ?? create, settings, { ...flags, command, version, program: programOf(io) }, io, systemClock)
+  return runDaemon(around?.(create) ?? create, settings, { ...flags, command, version, program: programOf(io), concludes }, io, systemClock)
 }
 
 /** What a daemon needs whatever its settings are. `withThread`: its environment is described for good, which a thread must know when it starts. */

@@ -7,12 +7,13 @@
 import type { DaemonOverrides, PeerDaemon } from '../daemon/daemon.ts'
 import type { Launcher } from '../launch/launcher.ts'
 import { HOSTS_STOP_MS } from '../launch/limits.ts'
-import type { PeerStatus } from '../observe/events.ts'
+import type { PeerEvent, PeerStatus } from '../observe/events.ts'
+import { harmless } from '../observe/format.ts'
 import { greeting } from '../observe/terminal/terminal.ts'
 import { choiceText } from '../peer/sharing/texts.ts'
 import { systemLog } from '../platform/node/log.ts'
 import type { Clock } from '../ports/clock.ts'
-import { joinFlags } from '../settings/machines/commands.ts'
+import { exportCommand, joinFlags } from '../settings/machines/commands.ts'
 import type { PeerSettings, Until } from '../settings/settings.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { decodeInvitation } from '../wire/invitation.ts'
@@ -21,6 +22,7 @@ import { idleCoresText } from './idle-cores.ts'
 import type { Io } from './io.ts'
 import { LEAVE_MS, SAME_SIGNAL_MS } from './limits.ts'
 import { jsonPresenter, type Presenter, textPresenter } from './presenter.ts'
+import { withProgram } from './program-words.ts'
 
 export interface RunOptions {
   readonly command: 'start' | 'join'
@@ -30,12 +32,17 @@ export interface RunOptions {
   readonly version: string
   /** The words that start this program when pasted into a shell. */
   readonly program: string
+  /** The caller makes the result of a search itself. */
+  readonly concludes?: boolean | undefined
 }
 
 export type CreateDaemon = (
   settings: PeerSettings,
   overrides: DaemonOverrides,
 ) => PeerDaemon & Partial<Pick<Launcher, 'settings' | 'rows' | 'detach'>>
+
+/** The reasons with which `--until` ends a run. */
+const AT_GOAL = /^(solved|success|reached )/
 
 export async function runDaemon(create: CreateDaemon, settings: PeerSettings, options: RunOptions, io: Io, clock: Clock): Promise<number> {
   const presenter = options.json
@@ -76,11 +83,16 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
     presenter.event({ event: 'stopped', reason: 'interrupted', steps: statusOf(daemon)?.steps ?? 0 })
     io.exit(DONE)
   }
+  /** Of a search, whose result comes before the last of its events. */
+  const search: { environment?: string; stopped?: Extract<PeerEvent, { event: 'stopped' }> } = {}
   const releases = [
     () => presenter.close(),
     daemon.on((event) => {
       if (event.event === 'error') errorShown = true
-      presenter.event(event)
+      const status = event.event === 'listening' && options.concludes !== true ? statusOf(daemon) : null
+      if (status?.search !== undefined) search.environment = status.environment
+      if (event.event === 'stopped' && search.environment !== undefined) search.stopped = event
+      if (event !== search.stopped || !options.json) presenter.event(event)
     }),
     io.onLeave((why) => {
       if (firstSignalMs === null) {
@@ -101,7 +113,28 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
     return exitCodeOf(error)
   } finally {
     for (const release of releases.reverse()) release()
+    const { environment, stopped } = search
+    if (stopped !== undefined) {
+      const isAtGoal = !leaving.signal.aborted && AT_GOAL.test(stopped.reason)
+      await endSearch(daemon.dataDir!, daemon.settings ?? settings, environment!, isAtGoal, options, io)
+      if (options.json) presenter.event(stopped)
+    }
   }
+}
+
+/** Choosing the winner takes time, so a peer that was told to stop only says how; and so does one that joined, such as each on a launcher's hosts. */
+async function endSearch(
+  folder: string,
+  settings: PeerSettings,
+  environment: string,
+  isAtGoal: boolean,
+  options: RunOptions,
+  io: Io,
+): Promise<void> {
+  const advice = `the best policy and its settings: ${exportCommand(settings, folder, environment)}`
+  if (isAtGoal && options.command === 'start')
+    await (await import('./policies/search-end.ts')).showResult(folder, settings, advice, options, io)
+  else if (!options.json && !options.quiet) io.out.write(`${harmless(withProgram(advice, options.program))}\n`)
 }
 
 async function live(daemon: PeerDaemon, until: Until, leaving: AbortSignal): Promise<number> {

@@ -2,6 +2,8 @@
 
 import type { PeerDaemon } from '../daemon/daemon.ts'
 import { Listeners } from '../daemon/listeners.ts'
+import { choosingPlay, writeSettings } from '../daemon/search-result.ts'
+import { playSwarm } from '../daemon/swarm-best.ts'
 import { createEngine } from '../engines/create.ts'
 import { infoMetrics } from '../envs/infos/metrics.ts'
 import type { DeclaredSpace } from '../envs/module/declared.ts'
@@ -13,7 +15,7 @@ import { registerSavedNetwork } from '../platform/node/modules/own-network.ts'
 import { evaluatePolicy } from '../policies/evaluate-policy.ts'
 import { type ExportFormat, exportPolicy } from '../policies/files/export-policy.ts'
 import { type EnvironmentChoice, playedHere } from '../policies/files/played-environment.ts'
-import { loadSavedPolicy, type SavedPolicy } from '../policies/files/saved-policy.ts'
+import { isSearchFolder, loadSavedPolicy, loadSwarmPolicies, type SavedPolicy } from '../policies/files/saved-policy.ts'
 import { policyOf } from '../policies/trained-policy.ts'
 import type { Policy } from '../policy.ts'
 import type { InfoMetrics } from '../ports/info.ts'
@@ -21,6 +23,7 @@ import { ENVIRONMENT_PREFIX, environmentOptions } from '../settings/assignments.
 import { readAssignments } from '../settings/readers.ts'
 import { wholeNumber } from '../settings/values.ts'
 import { GrapevineError } from '../util/errors.ts'
+import type { Manifest } from '../wire/manifest.ts'
 import { type ActionOf, type Agent, ProgramAgent } from './agent.ts'
 import type { ReplicaChoice } from './saved.ts'
 
@@ -83,11 +86,11 @@ export interface Peer extends PeerDaemon {
   agent<const Observed extends DeclaredSpace, const Acted extends DeclaredSpace>(
     spaces: AgentSpaces<Observed, Acted>,
   ): Agent<ActionOf<Acted>>
-  /** What it has learned so far, to act with in this program. */
+  /** What it has learned so far, to act with in this program. Of a search: the best of all members, which play for that in this thread. */
   policy(choice?: ReplicaChoice): Promise<Policy>
   /** Plays whole episodes in this thread, which does nothing else meanwhile. */
   evaluate(choice?: EvaluationChoice): Promise<EvaluatedPolicy>
-  /** Writes a policy for other programs to `path`; for the format tfjs that is a folder. */
+  /** Writes a policy for other programs to `path`; for the format tfjs that is a folder. Of a search, its settings go beside it. */
   export(path: string, choice?: ExportChoice): Promise<void>
   [Symbol.asyncDispose](): Promise<void>
 }
@@ -239,6 +242,8 @@ export class ProgramPeer implements Peer {
     const policy = await this.#saved(choice)
     const engine = await registerSavedNetwork(policy.facts.network, this.#network)
     await exportPolicy(policy, format, path, { engine, played: choice.of === 'mean' ? policy : null })
+    if (policy.manifest !== undefined)
+      await writeSettings(path, policy.manifest, policy, { network: this.#network ?? undefined, options: {} })
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -288,11 +293,18 @@ export class ProgramPeer implements Peer {
     await askDaemon(this.#folder(), command)
   }
 
-  async #saved({ of = 'best' }: ReplicaChoice): Promise<SavedPolicy> {
+  /** Of a search it is the best of all members unless `of` names a replica, and then has the run's `manifest`. */
+  async #saved({ of }: ReplicaChoice): Promise<SavedPolicy & { readonly manifest?: Manifest }> {
     const folder = this.#folder()
     // One that has stopped has saved what it learned.
     await askDaemon(folder, 'checkpoint').catch(() => undefined)
-    return loadSavedPolicy(folder, of)
+    const own = await loadSavedPolicy(folder, of ?? 'best')
+    if (of !== undefined || !(await isSearchFolder(folder))) return own
+    const { fetched } = await (await import('../daemon/swarm-policies.ts')).fetchSwarmPolicies(folder)
+    const kept = await loadSwarmPolicies(folder, {}, '')
+    const { environment } = playedHere(own, {}, true).played.facts
+    const engine = await createEngine(await registerSavedNetwork(own.facts.network, this.#network), { deterministic: true })
+    return { ...playSwarm(own, kept, fetched, { environment, engine, how: choosingPlay(kept) }).policy, manifest: kept.manifest }
   }
 
   #folder(): string {

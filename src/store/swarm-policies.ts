@@ -1,14 +1,15 @@
 /**
  * What a data folder keeps of the trusted peers of a run, in `swarm/RUN/`: `peers.json` says who they are and where they were last seen, and
- * `PEER.safetensors` is the best checkpoint of each, without what only training needs. The list is a hint: one that cannot be read counts as empty.
+ * `PEER.safetensors` is the best checkpoint of each, without what only training needs, and in a search with its members. The list is a hint: one that cannot be read counts as empty.
  */
 import * as z from 'zod/mini'
 import type { LearnerState } from '../ports/learner.ts'
 import type { Storage } from '../ports/storage.ts'
 import { equalBytes } from '../util/bytes.ts'
 import { GrapevineError } from '../util/errors.ts'
-import { runId } from '../wire/manifest.ts'
+import { decodeManifest, requireOwn, runId } from '../wire/manifest.ts'
 import { type Checkpoint, decodeCheckpoint } from './checkpoint-file.ts'
+import { isMemberField, memberLengths } from './member-policies.ts'
 import { digitsOf } from './numbered-files.ts'
 
 /** Arrays of one normaliser in a saved state: the first holds two counts, each of the others one number per value. */
@@ -61,7 +62,9 @@ export function policyName(run: string, peer: string): string {
 
 /** What acting needs of a saved state. */
 export function actingState(state: LearnerState): LearnerState {
-  return Object.fromEntries(Object.entries(state).filter(([name]) => name === 'parameters' || name.startsWith('normaliser/')))
+  return Object.fromEntries(
+    Object.entries(state).filter(([name]) => name === 'parameters' || name.startsWith('normaliser/') || isMemberField(name)),
+  )
 }
 
 export function shapeOf({ manifestBytes, state }: Checkpoint): PolicyShape {
@@ -76,7 +79,8 @@ export function checkedPolicy(bytes: Uint8Array, shape: PolicyShape): Checkpoint
   const checkpoint = decodeCheckpoint(bytes)
   const { facts, state, manifestBytes } = checkpoint
   if (!equalBytes(manifestBytes, shape.manifestBytes) || facts.run !== runId(manifestBytes)) throw unusable('it is of another run')
-  const lengths = new Map([['parameters', shape.parameterCount]])
+  const { search: space } = requireOwn(decodeManifest(manifestBytes))
+  const lengths = new Map([['parameters', shape.parameterCount], ...(space === undefined ? [] : memberLengths(state, { ...shape, space }))])
   for (const [i, size] of shape.normaliserSizes.entries())
     for (let part = 0; part < NORMALISER_PARTS; part++) lengths.set(`normaliser/${i}/${part}`, part === 0 ? 2 : size)
   const fits = Object.keys(state).length === lengths.size && [...lengths].every(([name, length]) => state[name]?.length === length)

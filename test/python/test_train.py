@@ -72,6 +72,15 @@ class Policies(InHome):
             grapevine.load_policy(run)
         self.assertEqual(grapevine.load_policy(run, Coin()).facts, more.facts)
 
+    def test_a_search_returns_its_winner(self):
+        run = self.folder / "run"
+        policy = train(Coin, 2_048, data_dir=run, search={"learning_rate": (1e-4, 1e-2), "n_epochs": "2..4"}, n_steps=16, num_envs=4)
+        (winner,) = run.glob("search/*/policy.safetensors")
+        self.assertEqual(grapevine.load_policy(winner).facts, policy.facts)
+        self.assertRegex(winner.with_name("policy.settings.yaml").read_text(), r"chose epochs, learningRate:")
+        with self.assertRaisesRegex(ValueError, r"search is epochs=2\.\.4,learningRate=0.0001\.\.0.01 there and gamma="):
+            train(Coin, 256, data_dir=run, search="gamma")
+
 
 class Ends(InHome):
     def test_a_callback_ends_training_and_so_does_ctrl_c(self):

@@ -12,11 +12,20 @@ import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
 import type { Output } from '../io.ts'
 import { EVAL_EPISODES, EVAL_SEED, GIF_FRAME_MS, GIF_PIXELS, MAX_EVAL_EPISODES, MAX_GIF_FRAMES } from '../limits.ts'
-import { addSavedArguments, environmentChoice, hinted, namedRuns, reportedPlay, savedPolicy, wholeFlag } from '../policies/saved.ts'
+import {
+  addSavedArguments,
+  environmentChoice,
+  hinted,
+  namedRuns,
+  reportedPlay,
+  savedPolicy,
+  usualReplica,
+  wholeFlag,
+} from '../policies/saved.ts'
 
 interface Flags {
   readonly run?: string
-  readonly of: string
+  readonly of?: string
   readonly episodes: string
   readonly seed: string
   readonly deterministic?: boolean
@@ -41,15 +50,18 @@ export const addEval: AddCommand = (program, { io }, finish) => {
       'after',
       examples('grapevine eval ~/.grapevine/default --deterministic', 'grapevine eval policy.safetensors --gif play.gif'),
     )
-  command.action(async (path: string | undefined, { run, of, env, set, gif, explain, network, json, ...flags }: Flags) => {
+  command.action(async (path: string | undefined, { run, of: asked, env, set, gif, explain, network, json, ...flags }: Flags) => {
     const episodes = wholeFlag('--episodes', flags.episodes, 1, MAX_EVAL_EPISODES)
     const seed = wholeFlag('--seed', flags.seed, 0, 4_294_967_295)
     const deterministic = flags.deterministic === true
     const [at] = await namedRuns('eval', path, run, io.err)
+    const of = asked ?? (await usualReplica(at))
     const choice = await environmentChoice(env, set, io.err)
     const play = { episodes, deterministic, seed }
     const swarm =
-      of === 'swarm' ? await (await import('../policies/swarm-best.ts')).bestOfSwarm(at, choice, network ?? null, play, io.err) : null
+      of === 'swarm'
+        ? await (await import('../policies/swarm-best.ts')).bestOfSwarm(at, { choice, network: network ?? null, how: play }, io.err)
+        : null
     const { played: policy, differences } = swarm ?? (await reportedPlay(await savedPolicy(at, of, choice, io.err), choice, io.err))
     const [{ createEngine }, { evaluatePolicy }, { registerSavedNetwork }] = await Promise.all([
       import('../../engines/create.ts'),

@@ -6,11 +6,12 @@ import { GrapevineError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
 import { EVAL_EPISODES, EVAL_SEED } from '../limits.ts'
-import { addSavedArguments, environmentChoice, namedRuns, reportedPlay, savedPolicy } from '../policies/saved.ts'
+import { addSavedArguments, environmentChoice, namedRuns, reportedPlay, savedPolicy, usualReplica } from '../policies/saved.ts'
+import { programOf } from '../program-words.ts'
 
 interface Flags {
   readonly run?: string
-  readonly of: string
+  readonly of?: string
   readonly format: string
   readonly out?: string
   readonly env?: string
@@ -29,16 +30,20 @@ export const addExport: AddCommand = (program, { io }, finish) => {
       'after',
       examples('grapevine export ~/.grapevine/default --out policy.safetensors', 'grapevine export ./run --format onnx --out policy.onnx'),
     )
-  command.action(async (path: string | undefined, { run, of, env, set, format, out, network, json }: Flags) => {
+  command.action(async (path: string | undefined, { run, of: asked, env, set, format, out, network, json }: Flags) => {
     const { EXPORT_FORMATS, exportPolicy } = await import('../../policies/files/export-policy.ts')
     const chosen = EXPORT_FORMATS.find((name) => name === format)
     if (chosen === undefined) throw new GrapevineError('usage', 'local', `--format must be ${EXPORT_FORMATS.join(', ')}, not "${format}".`)
     if (out === undefined) throw new GrapevineError('usage', 'local', 'export needs --out: the file to write (for tfjs, the folder).')
     const [at] = await namedRuns('export', path, run, io.err)
+    const usual = await usualReplica(at)
+    const of = asked ?? usual
     const choice = await environmentChoice(env, set, io.err)
-    const play = { episodes: EVAL_EPISODES, deterministic: false, seed: EVAL_SEED }
+    const how = usual === 'swarm' ? undefined : { episodes: EVAL_EPISODES, deterministic: false, seed: EVAL_SEED }
     const swarm =
-      of === 'swarm' ? await (await import('../policies/swarm-best.ts')).bestOfSwarm(at, choice, network ?? null, play, io.err) : null
+      of === 'swarm'
+        ? await (await import('../policies/swarm-best.ts')).bestOfSwarm(at, { choice, network: network ?? null, how }, io.err)
+        : null
     const policy =
       swarm?.policy ??
       (await savedPolicy(at, of, choice, io.err).catch(async (error: unknown) => {
@@ -72,7 +77,9 @@ export const addExport: AddCommand = (program, { io }, finish) => {
     // An export holds all that another format needs, so it is converted without its environment.
     const here = swarm ?? (policy.checkpoint !== null || of === 'mean' ? await reportedPlay(policy, choice, io.err) : null)
     const { evaluation: ofMean, lacking } = await exportPolicy(policy, chosen, out, { engine, played: of === 'mean' ? here!.played : null })
-    const evaluation = swarm === null ? ofMean : { mean: swarm.evaluation.mean, episodes: play.episodes }
+    const evaluation = swarm === null ? ofMean : { mean: swarm.evaluation.mean, episodes: swarm.evaluation.returns.length }
+    const search = swarm?.policy.trial === undefined ? null : await import('../policies/search-end.ts')
+    const found = await search?.settingsBeside(out, swarm!, { env, network, options: choice.options ?? {} })
     const differences = here?.differences ?? []
     if (lacking !== null) io.err.write(`grapevine: ${lacking}\n`)
     const { environment, version, returnMean } = facts
@@ -86,6 +93,7 @@ export const addExport: AddCommand = (program, { io }, finish) => {
       evaluation,
       ...(differences.length === 0 ? {} : { differences }),
       ...(swarm === null ? {} : { peers: swarm.peers }),
+      ...found,
     }
     const tested = evaluation === null ? '' : `; mean return ${mean(evaluation.mean)} over ${evaluation.episodes} episodes`
     io.out.write(
@@ -93,6 +101,7 @@ export const addExport: AddCommand = (program, { io }, finish) => {
         ? `${JSON.stringify(report)}\n`
         : `${swarm?.table ?? ''}wrote ${harmless(out)}: ${harmless(environment.id)}, version ${version}, from ${policy.from}${tested}\n`,
     )
+    if (found !== undefined && json !== true) io.out.write(search!.settingsLines(found, programOf(io)))
     finish(DONE)
   })
 }

@@ -4,7 +4,7 @@ import { type Command, Option } from 'commander'
 import { namedSource } from '../../envs/source.ts'
 import { harmless } from '../../observe/format.ts'
 import type { EnvironmentChoice } from '../../policies/files/played-environment.ts'
-import { REPLICAS, type SavedPolicy, type WhichReplica } from '../../policies/files/saved-policy.ts'
+import { isSearchFolder, REPLICAS, type SavedPolicy, type WhichReplica } from '../../policies/files/saved-policy.ts'
 import { ENVIRONMENT_PREFIX, earlyAssignments, earlyOptions, environmentOptions } from '../../settings/assignments.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type Flags, flagWords } from '../../util/shell/command.ts'
@@ -16,9 +16,7 @@ export const RUN_MEANS = 'name, or first digits of the id: see grapevine runs'
 
 export function addSavedArguments(command: Command): Command {
   command.argument('[path]', PATH_MEANS).option('--run <id>', RUN_MEANS)
-  return addEnvironmentOptions(command).addOption(
-    new Option('--of <replica>', 'of a data folder: best, self, mean or swarm (best)').default('best'),
-  )
+  return addEnvironmentOptions(command).addOption(new Option('--of <replica>', 'of a data folder: best, self, mean or swarm (best)'))
 }
 
 /** What playing a policy may need. */
@@ -44,6 +42,11 @@ export async function namedRuns(
   const [first, ...others] = await chosenRuns([paths ?? []].flat(), [runs ?? []].flat(), err)
   if (first !== undefined) return [first, ...others]
   throw new GrapevineError('usage', 'local', `${command} needs <path>: ${PATH_MEANS}; or --run with a run that grapevine runs lists.`)
+}
+
+/** What `--of` is where it is not given: the result of a search is the best of all its members. */
+export async function usualReplica({ path, run }: RunAt): Promise<string> {
+  return (await isSearchFolder(path, run)) ? 'swarm' : 'best'
 }
 
 /** A running daemon saves what it has learned since its last checkpoint. Reports on `err` one that does not answer. */

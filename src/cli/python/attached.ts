@@ -5,6 +5,7 @@
  *   2. stdout has the events of `--json`, and these: `ready`, once; `progress`, with the status, as often as a terminal's line changes; `line`, for
  *      what a terminal would print.
  *   3. The last checkpoint is exported to `exports/` under its own name, so that Python loads the policy without starting the environment again.
+ *      Of a search, the best member takes its place.
  */
 import { readdir, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
@@ -16,6 +17,7 @@ import type { PeerEvent } from '../../observe/events.ts'
 import { namesIn } from '../../observe/search/text.ts'
 import { eventLine, liveStatus, solvedLine } from '../../observe/terminal/terminal.ts'
 import { systemClock } from '../../platform/node/clock.ts'
+import type { SavedPolicy } from '../../policies/files/saved-policy.ts'
 import { earlyAssignments, environmentOptions } from '../../settings/assignments.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -25,6 +27,7 @@ import { DONE, UNSOLVED } from '../exit.ts'
 import type { Io } from '../io.ts'
 import { launch } from '../launch.ts'
 import { LIVE_PERIOD_MS } from '../limits.ts'
+import { programOf } from '../program-words.ts'
 import type { CreateDaemon } from '../run-daemon.ts'
 import { continuedRun, endedSchedule, requireSameRun } from './continued.ts'
 import { callOf, type TrainRequest } from './request.ts'
@@ -71,20 +74,31 @@ async function train(request: TrainRequest, context: Context): Promise<number> {
   const { flags, ignored } = callOf(request, continued)
   if (ignored.length > 0) say({ event: 'line', text: `The run that is joined decides ${listed(ignored)}.` })
   let reporter: Reporter | undefined
+  let resolved: PeerSettings | undefined
   const around =
     (create: CreateDaemon): CreateDaemon =>
     (settings, overrides) => {
       if (continued !== null && 'found' in settings.run) requireSameRun(continued, settings.run.found, flags, settings)
       const message = continued === null ? null : endedSchedule(continued)
       const daemon = create(settings, overrides)
+      resolved = settings
       if (message !== null) daemon.on(({ event }) => event === 'listening' && say({ event: 'warning', code: 'schedule_ended', message }))
       reporter = new Reporter(daemon, request.join === null ? null : namedId(request, settings), say)
       return daemon
     }
-  const code = await launch(request.join === null ? 'start' : 'join', flags, { ...context, around })
+  const code = await launch(request.join === null ? 'start' : 'join', flags, { ...context, around, concludes: true })
   if (reporter?.refusal) throw reporter.refusal
-  if (reporter?.folder && (code === DONE || code === UNSOLVED)) await keepExport(reporter.folder, request)
+  if (!reporter?.folder || (code !== DONE && code !== UNSOLVED)) return code
+  await keepExport(reporter.folder, request, reporter.searches ? await winnerOf(reporter.folder, resolved!, context.io, say) : null)
   return code
+}
+
+/** The best of all members of a search, however it was ended. Says where its settings are. */
+async function winnerOf(folder: string, settings: PeerSettings, io: Io, say: (message: object) => void): Promise<SavedPolicy> {
+  const { concludeSearch, resultLines } = await import('../policies/search-end.ts')
+  const result = await concludeSearch(folder, settings, io.err)
+  for (const text of resultLines(result, programOf(io)).trimEnd().split('\n')) say({ event: 'line', text })
+  return result.best.policy
 }
 
 /** Of the environment that a joiner named; null: it is a module, whose id the run decides. */
@@ -97,6 +111,7 @@ function namedId({ env }: TrainRequest, { modules: [module] }: PeerSettings): st
 class Reporter {
   /** null: the daemon has not come to its run. */
   folder: string | null = null
+  searches = false
   refusal: GrapevineError | null = null
   readonly #daemon: PeerDaemon
   readonly #named: string | null
@@ -123,7 +138,7 @@ class Reporter {
 
   #ready(): void {
     const { dataDir, dashboard, invitation = null, tabLink = null } = this.#daemon
-    const { environment, algorithm, steps } = this.#daemon.status()
+    const { environment, algorithm, steps, search } = this.#daemon.status()
     const plain = (id: string) => id.replace(/^gym:/, '').toLowerCase()
     if (this.#named !== null && plain(this.#named) !== plain(environment)) {
       const message = `Cannot take part in this run: it trains ${environment}, and the environment here is ${this.#named}; give the run's.`
@@ -132,6 +147,7 @@ class Reporter {
       return
     }
     this.folder = dataDir
+    this.searches = search !== undefined
     this.#say({ event: 'ready', environment, algorithm, steps, dataDir, dashboard: dashboard?.url ?? null, invitation, tabLink })
     const tick = () => {
       this.#progress()
@@ -148,7 +164,7 @@ class Reporter {
 }
 
 /** Replaces the one before. Without it Python runs `export`, which reports what is wrong. */
-async function keepExport(folder: string, { set }: TrainRequest): Promise<void> {
+async function keepExport(folder: string, { set }: TrainRequest, winner: SavedPolicy | null): Promise<void> {
   const [{ loadSavedPolicy }, { exportPolicy }] = await Promise.all([
     import('../../policies/files/saved-policy.ts'),
     import('../../policies/files/export-policy.ts'),
@@ -156,7 +172,7 @@ async function keepExport(folder: string, { set }: TrainRequest): Promise<void> 
   try {
     const policy = await loadSavedPolicy(folder, 'self', { options: environmentOptions(earlyAssignments([set]), false) })
     const name = basename(policy.from)
-    await exportPolicy(policy, 'safetensors', join(folder, EXPORTS, name), { engine: null, played: null })
+    await exportPolicy(winner ?? policy, 'safetensors', join(folder, EXPORTS, name), { engine: null, played: null })
     const earlier = (await readdir(join(folder, EXPORTS))).filter((other) => other !== name && /^\d+-[0-9a-f]+\.safetensors$/.test(other))
     // One that a program has open is removed with the next export.
     await Promise.allSettled(earlier.map((other) => rm(join(folder, EXPORTS, other))))

@@ -1,9 +1,11 @@
 /** Fetches the best policies of trusted peers into the data folder (store/swarm-policies.ts). A peer that fails costs its own policy, within a deadline. */
+import { LEAST_MEMBERS } from '../../learn/search/limits.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { checkedPolicy, type KnownPeer, type PolicyShape, policyName, type Roster, saveRoster } from '../../store/swarm-policies.ts'
 import { joined } from '../../util/bytes.ts'
 import { withDeadline } from '../../util/deadline.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { decodeManifest } from '../../wire/manifest.ts'
 import { maxBodyBytes } from '../joining/adopt.ts'
 import { askForOffer, downloadBody, freezeMs } from '../joining/download.ts'
 import { ANSWER_TIMEOUT_MS } from '../joining/limits.ts'
@@ -45,11 +47,14 @@ export class KeptPolicies {
   /** The last fetch from each peer, while it is under way. */
   readonly #fetching = new Map<PeerId, Promise<string | null>>()
   #saved: { readonly text: string; readonly written: Promise<void> } | null = null
+  /** In one policy, at most. */
+  readonly #replicas: number
   /** Downloaded so far. */
   bytes = 0
 
   constructor(options: KeptOptions) {
     this.#options = options
+    this.#replicas = 'search' in decodeManifest(options.shape.manifestBytes) ? 1 + LEAST_MEMBERS : 1
     this.#peers = new Map(options.roster.peers.map((peer) => [peer.id, peer]))
   }
 
@@ -100,7 +105,7 @@ export class KeptPolicies {
     const { ports, run, shape, credential, signal } = this.#options
     const { network, clock, storage } = ports
     const over = { network, clock, protocol: POLICY_PROTOCOL }
-    const maxBytes = maxBodyBytes(shape) + 2 * shape.manifestBytes.length + normaliserBytes(shape)
+    const maxBytes = this.#replicas * (maxBodyBytes(shape) + normaliserBytes(shape)) + 2 * shape.manifestBytes.length
     const late = new GrapevineError('timeout', 'peer', `Peer ${id} does not answer.`)
     const offer = await withDeadline(clock, ANSWER_TIMEOUT_MS + freezeMs(maxBytes), signal, late, async (inTime) => {
       const isConnected = network.peers().some((peer) => peer.id === id)

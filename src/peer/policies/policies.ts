@@ -2,9 +2,11 @@
  * The best policies of a swarm, for `--of swarm`. A running peer serves its own to trusted peers and keeps theirs. It fetches them soon after a peer
  * came, every minute, when it is asked to, and when either of the two stops. So its data folder has them after all have stopped, in whatever order.
  */
+import { savedMembers } from '../../learn/search/saved.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Checkpoint } from '../../store/checkpoint-file.ts'
 import { bestName, readCheckpoint, scoreOf } from '../../store/checkpoints.ts'
+import { memberFields } from '../../store/member-policies.ts'
 import { digitsOf } from '../../store/numbered-files.ts'
 import type { Roster } from '../../store/swarm-policies.ts'
 import { within } from '../../util/deadline.ts'
@@ -105,7 +107,7 @@ export class SwarmPolicies {
     this.#kept.note(alive).catch((error: unknown) => ports.log.info('the trusted peers could not be stored', { reason: messageOf(error) }))
   }
 
-  /** What `--of best` would take after a checkpoint now, without writing one. */
+  /** What `--of best` would take after a checkpoint now, without writing one; in a search, with all members as they are. */
   async #best(): Promise<Checkpoint> {
     const { peer, ports, keeper } = this.#options
     const digits = digitsOf(peer.run.id)
@@ -115,6 +117,9 @@ export class SwarmPolicies {
     ])
     const now = keeper.ofReplica(replica, peer.run.learner.progress().steps, null)
     const score = ({ facts }: Checkpoint) => scoreOf(facts) ?? Number.NEGATIVE_INFINITY
-    return stored !== null && score(stored) > score(now) ? stored : now
+    const best = stored !== null && score(stored) > score(now) ? stored : now
+    if (!('search' in peer.run.manifest)) return best
+    const members = savedMembers(await peer.run.learner.saveState({ replay: false }))
+    return { ...best, state: { ...best.state, ...memberFields(members) } }
   }
 }

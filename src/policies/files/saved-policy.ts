@@ -8,6 +8,9 @@ import { resolve } from 'node:path'
 import { RunningMoments } from '../../envs/wrappers/moments.ts'
 import { trainedInstances } from '../../learn/collect/instances.ts'
 import { layout } from '../../learn/networks/layout.ts'
+import { savedMembers } from '../../learn/search/saved.ts'
+import { withinSpace } from '../../learn/search/space.ts'
+import { replicaState } from '../../learn/state.ts'
 import { readTensorFile } from '../../platform/node/bounded-file.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { LearnerState, Normaliser } from '../../ports/learner.ts'
@@ -17,11 +20,12 @@ import { type Checkpoint, decodeCheckpoint } from '../../store/checkpoint-file.t
 import { type LoadedCheckpoint, listCheckpoints, loadBest, loadCheckpoint } from '../../store/checkpoints.ts'
 import { decodeSafetensors } from '../../store/formats/safetensors.ts'
 import { sealIn } from '../../store/formats/seal.ts'
+import { type MemberPolicy, membersIn } from '../../store/member-policies.ts'
 import { decodePolicy, isPolicy, requireDigest } from '../../store/policy-file.ts'
 import { checkedPolicy, type KnownPeer, loadRoster, policyName, shapeOf } from '../../store/swarm-policies.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { sha256Hex } from '../../util/sha256.ts'
-import { decodeManifest, requireOwn } from '../../wire/manifest.ts'
+import { decodeManifest, type Manifest, requireOwn } from '../../wire/manifest.ts'
 import { policyFacts } from '../policy-facts.ts'
 import { type EnvironmentChoice, playedEnvironment } from './played-environment.ts'
 
@@ -36,6 +40,8 @@ export interface SavedPolicy extends PolicyFile {
   readonly checkpoint: Checkpoint['facts'] | null
   /** Newer checkpoints of a data folder that cannot be used, newest first. */
   readonly damaged: LoadedCheckpoint['damaged']
+  /** Of a member of a search. */
+  readonly trial?: Pick<MemberPolicy, 'member' | 'steps' | 'values'>
 }
 
 /**
@@ -59,34 +65,61 @@ export async function loadSavedPolicy(path: string, of: WhichReplica, choice: En
   return fromCheckpoint(checkpointAt(path, bytes), path, choice)
 }
 
-/** A trusted peer that a data folder knows. `problem`: why the policy that is kept of it cannot be used. */
-interface KeptPolicy extends KnownPeer {
-  readonly policy: SavedPolicy | null
+/** A trusted peer that a data folder knows: its best policy, or its members. `problem`: why what is kept of it cannot be used. */
+interface KeptPeer extends KnownPeer {
+  readonly policies: readonly SavedPolicy[]
   readonly problem: string | null
 }
 
-/** What the data folder at `path` keeps of the trusted peers of a run, and the name of its own peer. */
-export async function loadKeptPolicies(
-  path: string,
-  choice: EnvironmentChoice,
-  run: string,
-): Promise<{ readonly name: string | null; readonly peers: readonly KeptPolicy[] }> {
+export interface SwarmPolicies {
+  readonly manifest: Manifest
+  /** Of the folder's own peer; it has members where the run is a search. */
+  readonly name: string | null
+  readonly members: readonly SavedPolicy[]
+  readonly peers: readonly KeptPeer[]
+}
+
+/** What the data folder at `path` keeps of the trusted peers of a run, and of its own members. */
+export async function loadSwarmPolicies(path: string, choice: EnvironmentChoice, run: string): Promise<SwarmPolicies> {
   const storage = folderStorage(resolve(path))
   const own = await loadCheckpoint(storage, path, run)
+  const manifest = requireOwn(decodeManifest(own.manifestBytes))
+  const { search: space = {} } = manifest
+  const ofMembers = (checkpoint: Checkpoint, from: string, members: readonly MemberPolicy[]) =>
+    members.map(({ member, steps, values, ...acting }) => {
+      const state = replicaState({ ...acting, target: null, version: checkpoint.facts.version, steps })
+      const policy = fromCheckpoint({ ...checkpoint, facts: { ...checkpoint.facts, steps }, state }, from, choice)
+      return { ...policy, trial: { member, steps, values: withinSpace(space, values) } }
+    })
   const roster = await loadRoster(storage, own.facts.run)
-  const peers: KeptPolicy[] = []
+  const peers: KeptPeer[] = []
   for (const peer of roster.peers) {
     const name = policyName(own.facts.run, peer.id)
     const bytes = peer.fetchedAtUnixSeconds === null ? null : await storage.read(name)
     try {
-      const policy = bytes === null ? null : fromCheckpoint(checkedPolicy(bytes, shapeOf(own)), name, choice)
-      peers.push({ ...peer, policy, problem: null })
+      const kept = bytes === null ? [] : [checkedPolicy(bytes, shapeOf(own))]
+      const policies = kept.flatMap((one) =>
+        manifest.search === undefined
+          ? fromCheckpoint(one, name, choice)
+          : ofMembers(one, name, membersIn(one.state, { ...shapeOf(own), space })),
+      )
+      peers.push({ ...peer, policies, problem: null })
     } catch (error) {
       if (!(error instanceof GrapevineError && error.code === 'bad_checkpoint')) throw error
-      peers.push({ ...peer, policy: null, problem: `${name} cannot be used: ${error.data.problem}` })
+      peers.push({ ...peer, policies: [], problem: `${name} cannot be used: ${error.data.problem}` })
     }
   }
-  return { name: roster.name, peers }
+  return { manifest, name: roster.name, members: ofMembers(own, own.name, savedMembers(own.state)), peers }
+}
+
+/** Whether `path` is the data folder of a search. What is wrong with it is told by whoever reads its policy. */
+export async function isSearchFolder(path: string, run = ''): Promise<boolean> {
+  try {
+    return 'search' in decodeManifest((await loadCheckpoint(folderStorage(resolve(path)), path, run)).manifestBytes)
+  } catch (error) {
+    if (error instanceof GrapevineError) return false
+    throw error
+  }
 }
 
 /** Throws `bad_policy` where an export is damaged. */

@@ -34,6 +34,12 @@ export function resumeCommand(settings: CommandSettings, folder: string, manifes
   return commandLine(['start'], { resume: digits ?? true, 'data-dir': folder, ...files, ...ownAccessFlags(settings) })
 }
 
+/** Exports the policy of the run of `environment` in `folder`. */
+export function exportCommand(settings: CommandSettings, folder: string, environment: string): string {
+  const { env, set, network } = environmentFlags(settings, environment)
+  return commandLine(['export', folder], { out: 'policy.safetensors', env, set, network })
+}
+
 /** Creates a run like this one that begins with the weights in `folder`. A launcher keeps its folder, and so replaces the run on its hosts. */
 export function successorCommand(settings: CommandSettings, manifest: Manifest, folder: string, more: Flags = {}): string {
   const { environment, algorithm } = manifest

@@ -15,6 +15,7 @@ import type { SimulatedNode } from '../node.ts'
 import { resolveSimulation, type SimulateSettings } from '../options.ts'
 import { SEARCH_STEPS_PER_SECOND } from '../search-pace.ts'
 import { runSimulation } from '../simulate.ts'
+import { membersOf } from './members.ts'
 import { SUSTAINED_EPISODES, Sustained } from './sustained.ts'
 
 export interface Cell {
@@ -126,8 +127,8 @@ export async function evaluatorFor(
   }
 }
 
-/** Runs it in this process, with `environment` as planCell takes it. */
-export async function runCell(cell: Cell, environment: string): Promise<CellResult> {
+/** Runs it in this process, with `environment` as planCell takes it. Of a search, the member with the best score is evaluated. */
+export async function runCell(cell: Cell, environment: string, atEnd?: (peers: readonly SimulatedNode[]) => void): Promise<CellResult> {
   const { nodes, steps, evalEvery } = cell
   const planned = planCell(cell, environment)
   const meanReturn = await evaluatorFor(planned, cell)
@@ -135,9 +136,8 @@ export async function runCell(cell: Cell, environment: string): Promise<CellResu
   const over = new AbortController()
   let sustained: number | null = null
   let sustainedAt: Pick<CellResult, 'sustainedSeconds'> = {}
-  const evaluate = (own: number, node: SimulatedNode, index: number) => {
-    const core = node.core!
-    const replica = { parameters: node.replica(new Float32Array(core.description.parameterCount)), normalisers: core.normalisers().all }
+  const evaluate = (own: number, peers: readonly SimulatedNode[], index: number) => {
+    const replica = asksForSearch(cell.flags.search) ? membersOf(peers)[0]! : replicaOf(peers[index % nodes]!)
     if (!returns.add(own, meanReturn(replica, index)) || sustained !== null) return
     sustained = own
     sustainedAt = { sustainedSeconds: seconds }
@@ -152,10 +152,11 @@ export async function runCell(cell: Cell, environment: string): Promise<CellResu
     seconds = (peers[0]!.clock.now() - begunAtMs) / 1_000
     const updates = updatesMade.mean(progress.map(({ updates }) => updates))
     const index = returns.evaluations.length
-    if (own >= (index + 1) * evalEvery) evaluate(own, peers[index % nodes]!, index)
+    if (own >= (index + 1) * evalEvery) evaluate(own, peers, index)
     const stepsToGo = (returns.evaluations.length + 1) * evalEvery - own
     updatesToGo = Math.ceil((stepsToGo * updates) / Math.max(1, own))
     if ((sustained === null || cell.whole === true) && own < steps) return
+    atEnd?.(peers)
     over.abort()
     updatesToGo = Number.POSITIVE_INFINITY
   }
@@ -178,6 +179,11 @@ export async function runCell(cell: Cell, environment: string): Promise<CellResu
     seconds,
     ...sustainedAt,
   }
+}
+
+export function replicaOf(node: SimulatedNode): ActingReplica {
+  const core = node.core!
+  return { parameters: node.replica(new Float32Array(core.description.parameterCount)), normalisers: core.normalisers().all }
 }
 
 /** What each peer has made, also before it was replaced by one that began anew. */

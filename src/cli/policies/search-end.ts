@@ -1,0 +1,109 @@
+/** The result of a search on the command line: what `export` adds for one, and what `start` writes into the data folder when one has reached its end. */
+import { mkdir } from 'node:fs/promises'
+import { join, resolve } from 'node:path'
+import { writeSettings } from '../../daemon/search-result.ts'
+import { readArguments } from '../../envs/python/tasks/arguments.ts'
+import { isOwnTask } from '../../envs/python/tasks/names.ts'
+import { namedSource, sourceOf } from '../../envs/source.ts'
+import { harmless, mean } from '../../observe/format.ts'
+import { registerSavedNetwork } from '../../platform/node/modules/own-network.ts'
+import { exportPolicy } from '../../policies/files/export-policy.ts'
+import type { SearchValues } from '../../ports/search-space.ts'
+import { type Assigned, environmentOptions } from '../../settings/assignments.ts'
+import { environmentSet } from '../../settings/printed.ts'
+import type { NamedHere } from '../../settings/search/result.ts'
+import type { PeerSettings } from '../../settings/settings.ts'
+import { digitsOf } from '../../store/numbered-files.ts'
+import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { commandLine } from '../../util/shell/command.ts'
+import type { Io, Output } from '../io.ts'
+import { withProgram } from '../program-words.ts'
+import { bestOfSwarm, type ReportedBest } from './swarm-best.ts'
+
+/** As `--json` gives it. */
+export interface FoundSettings {
+  /** The path of the file. */
+  readonly settings: string
+  readonly values: SearchValues
+}
+
+/** Beside the exported policy at `out`, of a winner that is a member. */
+export async function settingsBeside(out: string, { manifest, policy }: ReportedBest, here: NamedHere): Promise<FoundSettings> {
+  const { id, version } = manifest.environment
+  // Another environment that the members played in is not the one that they learned in.
+  const isCustom = sourceOf(id).joinFlag === '--env' || isOwnTask(id, version)
+  const env = !isCustom || here.env === undefined ? undefined : namedSource(here.env)?.kind === 'python-id' ? here.env : resolve(here.env)
+  const named = { env, network: here.network && resolve(here.network), options: readArguments(here.options) }
+  return { settings: await writeSettings(out, manifest, policy, named), values: policy.trial!.values }
+}
+
+/** `program`: the words that start this program. */
+export function settingsLines({ settings, values }: FoundSettings, program: string): string {
+  const found = Object.entries(values).map(([name, value]) => `${name}=${value}`)
+  const again = withProgram(`to train with them: ${commandLine(['start'], { config: settings })}`, program)
+  return `wrote ${harmless(settings)}: ${found.join(' ')}\n${harmless(again)}\n`
+}
+
+export interface SearchResult extends FoundSettings {
+  readonly best: ReportedBest
+  /** The path of the exported policy. */
+  readonly policy: string
+}
+
+/** Of the search in `folder`, whose peer had these `settings` and has just stopped. It goes into a new folder in there. Throws what `export` does. */
+export async function concludeSearch(folder: string, settings: PeerSettings, err: Pick<Output, 'write'>): Promise<SearchResult> {
+  const { modules, networkModule, environmentOptions: read } = settings
+  // As `--set` gives them, since they are read as Python's literals once more.
+  const inPython = modules.some(({ file }) => namedSource(file)?.inPython)
+  const options = environmentOptions(environmentSet(read, inPython) as Assigned, false)
+  const network = networkModule?.file
+  const best = await bestOfSwarm({ path: folder, run: '' }, { choice: { options }, network: network ?? null, isFresh: true }, err)
+  const policy = join(await newFolder(join(folder, 'search'), digitsOf(best.policy.facts.run)), 'policy.safetensors')
+  const engine = await registerSavedNetwork(best.policy.facts.network, network ?? null)
+  await exportPolicy(best.policy, 'safetensors', policy, { engine, played: null })
+  return { best, policy, ...(await settingsBeside(policy, best, { env: modules[0]?.file, network, options })) }
+}
+
+function resultEvent({ best: { evaluation, peers }, policy, settings, values }: SearchResult): object {
+  return { event: 'search_result', policy, settings, values, mean: evaluation.mean, episodes: evaluation.returns.length, peers }
+}
+
+export function resultLines(result: SearchResult, program: string): string {
+  const { policy, evaluation } = result.best
+  const tested = `mean return ${mean(evaluation.mean)} over ${evaluation.returns.length} episodes`
+  return `wrote ${harmless(result.policy)}: ${harmless(policy.from)}; ${tested}\n${settingsLines(result, program)}`
+}
+
+interface Shown {
+  readonly json: boolean
+  readonly quiet: boolean
+  readonly program: string
+}
+
+/** Writes and shows the result. Where that fails the run is done all the same, and a warning ends with the `advice` how to get it. */
+export async function showResult(folder: string, settings: PeerSettings, advice: string, options: Shown, io: Io): Promise<void> {
+  const { json, quiet, program } = options
+  if (!json && !quiet) io.out.write('choosing the best member on fresh episodes\n')
+  try {
+    const result = await concludeSearch(folder, settings, io.err)
+    io.out.write(json ? `${JSON.stringify(resultEvent(result))}\n` : (quiet ? '' : result.best.table) + resultLines(result, program))
+  } catch (error) {
+    if (!(error instanceof GrapevineError)) throw error
+    const message = `The result of the search could not be written. ${error.message} Try again for ${advice}`
+    if (json) io.out.write(`${JSON.stringify({ event: 'warning', code: 'search_result', message })}\n`)
+    else io.err.write(`grapevine: ${harmless(withProgram(message, program))}\n`)
+  }
+}
+
+/** `NAME-1` in `parent`, or the first of the following numbers that is free. */
+async function newFolder(parent: string, name: string): Promise<string> {
+  try {
+    for (let number = 1; ; number++) {
+      const path = join(parent, `${name}-${number}`)
+      // It names what it made, and nothing where the folder was there.
+      if ((await mkdir(path, { recursive: true })) !== undefined) return path
+    }
+  } catch (error) {
+    throw new GrapevineError('storage', 'local', `Cannot write into ${parent}: ${messageOf(error)}.`, { path: parent })
+  }
+}

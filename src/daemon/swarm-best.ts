@@ -1,0 +1,82 @@
+/**
+ * The best policy that a data folder knows: its own and those that it keeps of trusted peers play the same episodes, and the highest mean return wins.
+ * In a search every member of each peer plays.
+ */
+import type { Engine } from '../engines/engine.ts'
+import { infoMetrics } from '../envs/infos/metrics.ts'
+import type { EvaluationOptions } from '../learn/evaluate/evaluate.ts'
+import { peerLabel } from '../observe/format.ts'
+import type { Fetched } from '../peer/policies/kept.ts'
+import { systemClock } from '../platform/node/clock.ts'
+import { interruptible } from '../platform/node/interrupts.ts'
+import { evaluatePolicy, type PolicyEvaluation } from '../policies/evaluate-policy.ts'
+import type { SavedPolicy, SwarmPolicies } from '../policies/files/saved-policy.ts'
+import type { StatedEnvironment } from '../ports/files.ts'
+import type { InfoMetrics } from '../ports/info.ts'
+import type { SearchValues } from '../ports/search-space.ts'
+
+/** One peer, or one member of it, as `--json` gives it; the numbers are null where there is no policy of it. */
+export interface PeerResult extends InfoMetrics {
+  readonly peer: string
+  readonly name: string | null
+  /** `kept`: from an earlier fetch, `ageSeconds` ago. */
+  readonly source: 'own' | 'fetched' | 'kept' | null
+  readonly ageSeconds: number | null
+  /** Why it was not fetched now, or cannot be used. */
+  readonly problem: string | null
+  readonly version: number | null
+  readonly mean: number | null
+  readonly deviation: number | null
+  /** In a search: its number on its peer, the steps behind its weights, and the values that it last learned with. */
+  readonly member?: number
+  readonly steps?: number
+  readonly values?: SearchValues
+}
+
+export interface SwarmBest {
+  /** As it was trained, and as it is played here. */
+  readonly policy: SavedPolicy
+  readonly played: SavedPolicy
+  readonly evaluation: PolicyEvaluation
+  /** The best first. */
+  readonly peers: readonly PeerResult[]
+}
+
+export interface Playing {
+  /** As it is here. */
+  readonly environment: StatedEnvironment
+  readonly engine: Engine
+  readonly how: EvaluationOptions
+}
+
+/** `own`: the folder's policy, for which its members stand in a search. Throws what playing throws. */
+export function playSwarm(own: SavedPolicy, kept: SwarmPolicies, fetched: Fetched, { environment, engine, how }: Playing): SwarmBest {
+  const ofOwn = { peer: own.checkpoint!.peer, name: kept.name, source: 'own' as const, ageSeconds: null, problem: null }
+  const entries = [
+    ...(kept.members.length > 0 ? kept.members : [own]).map((policy) => ({ policy, ...ofOwn })),
+    ...kept.peers.flatMap(({ id, name, policies, problem, fetchedAtUnixSeconds }) => {
+      const source = policies.length === 0 ? null : fetched[id] === null ? ('fetched' as const) : ('kept' as const)
+      const ageSeconds = source === 'kept' ? Math.max(0, systemClock.unixSeconds() - fetchedAtUnixSeconds!) : null
+      const entry = { peer: id, name, source, ageSeconds, problem: problem ?? fetched[id] ?? null }
+      return (policies.length === 0 ? [null] : policies).map((policy) => ({ policy, ...entry }))
+    }),
+  ]
+  const results = entries.map(({ policy, ...entry }) => {
+    const played = policy === null ? null : { ...policy, facts: { ...policy.facts, environment } }
+    const evaluation = played === null ? null : interruptible(() => evaluatePolicy(played, engine, how))
+    const numbers = { version: policy?.facts.version ?? null, mean: evaluation?.mean ?? null, deviation: evaluation?.deviation ?? null }
+    const row: PeerResult = { ...entry, ...numbers, ...policy?.trial, ...infoMetrics(evaluation ?? {}) }
+    return { policy, played, evaluation, row }
+  })
+  // A tie goes to the policy that has learned more.
+  const learned = ({ steps, version }: PeerResult) => steps ?? version ?? -1
+  results.sort(({ row: a }, { row: b }) => rank(b) - rank(a) || learned(b) - learned(a))
+  const { policy, played, evaluation, row } = results[0]!
+  const from = `${row.member === undefined ? '' : `member ${row.member} of `}peer ${peerLabel({ id: row.peer, name: row.name ?? undefined })}`
+  const best = { ...policy!, facts: { ...policy!.facts, returnMean: row.mean }, from }
+  return { policy: best, played: { ...played!, from }, evaluation: evaluation!, peers: results.map((result) => result.row) }
+}
+
+function rank({ mean }: PeerResult): number {
+  return mean !== null && Number.isFinite(mean) ? mean : -Number.MAX_VALUE
+}
