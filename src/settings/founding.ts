@@ -23,7 +23,7 @@ import type { RateRule } from '../wire/manifest.ts'
 import { type Assigned, assignedBetween, ENVIRONMENT_PREFIX, environmentOptions, OWN_ASSIGNMENTS, wholeAssignment } from './assignments.ts'
 import { type Faults, hint } from './faults.ts'
 import type { GivenSettings } from './flags.ts'
-import { overPreset } from './hyperparameters.ts'
+import { overPreset, startingInTime } from './hyperparameters.ts'
 import { SHARING_PERIOD_TIMES } from './limits.ts'
 import { memoryFaults } from './memory-choice.ts'
 import { TASK_ASSIGNMENTS } from './readers.ts'
@@ -125,7 +125,9 @@ export function found(asked: GivenSettings, set: Assigned, randomSeed: number, f
   const sharing = givenSharing(given)
   const base = faults.has('env') || faults.has('algo') ? undefined : faults.try(() => preset(algorithm, environment, given.preset))
   const definition = algorithmNamed(algorithm)
-  const hyperparameters = overPreset(algorithm, base?.hyperparameters ?? {}, own)
+  const isUntuned = base !== undefined && !hasPreset(algorithm, environment, given.preset)
+  const steps = given.until?.kind === 'steps' ? given.until.steps : undefined
+  const hyperparameters = overPreset(algorithm, startingInTime(base?.hyperparameters ?? {}, isUntuned ? steps : undefined), own)
   if (sharing.kind !== 'none' && base !== undefined) {
     const fault = sharingFault(algorithm, hyperparameters, shareOf(sharing))
     if (fault !== null) faults.add('usage', fault)
@@ -150,8 +152,7 @@ export function found(asked: GivenSettings, set: Assigned, randomSeed: number, f
     faults.try(() => planTask(task))
   const search = given.search && isValid ? chosenSpace(algorithm, hyperparameters, given.search, EXTRA_ASSIGNMENTS, faults) : undefined
   // A task that nobody tuned has no horizon of its own, and a search spreads its selections over the steps that it has.
-  const isUntuned = base !== undefined && !hasPreset(algorithm, environment, given.preset)
-  const until = given.until?.kind === 'steps' && (isUntuned || search !== undefined) ? given.until.steps : undefined
+  const until = isUntuned || search !== undefined ? steps : undefined
   const averaging = averagingChoice(given, assigned, randomSeed, faults, {
     strategy: base?.swarm?.strategy ?? 'auto',
     period: (base?.period ?? 1) * (sharing.kind === 'none' ? 1 : SHARING_PERIOD_TIMES),

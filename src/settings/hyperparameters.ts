@@ -5,7 +5,7 @@
 
 import { scaledFinals } from '../learn/algorithms/finals.ts'
 import { algorithmNamed } from '../learn/algorithms/registry.ts'
-import { withDefaults } from '../learn/algorithms/rules.ts'
+import { OFF_POLICY, withDefaults } from '../learn/algorithms/rules.ts'
 import type { HyperValue } from '../ports/learner.ts'
 import type { Assigned } from './assignments.ts'
 import type { Faults } from './faults.ts'
@@ -44,6 +44,15 @@ export function underOurNames(algorithm: string, assigned: Assigned, faults?: Fa
 /** As Python writes a name of ours. */
 export function snakeCase(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
+}
+
+/** Of a run's steps, so that a short trial shows learning too. */
+const MOST_SHARE_BEFORE_UPDATES = 0.1
+
+/** A preset for a run that ends after `steps`: a long wait for the first update shrinks with it, down to the usual one. */
+export function startingInTime(preset: Assigned, steps: number | undefined): Assigned {
+  const most = Math.max(OFF_POLICY.learningStarts.initial, Math.floor((steps ?? Number.POSITIVE_INFINITY) * MOST_SHARE_BEFORE_UPDATES))
+  return Number(preset.learningStarts) > most ? { ...preset, learningStarts: most } : preset
 }
 
 /** All hyperparameters of the algorithm, but for `added` ones that have their default. */

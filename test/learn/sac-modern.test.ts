@@ -1,4 +1,4 @@
-/** SAC's default for environments that are not built in: scaled rewards, a low entropy coefficient, a delayed actor. */
+/** SAC's default for environments that are not built in: scaled rewards, batch normalisation, a delayed actor. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createEngine } from '../../src/engines/create.ts'

@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { schedulesOf } from '../../src/learn/algorithms/finals.ts'
 import { ALGORITHMS } from '../../src/learn/algorithms/registry.ts'
 import { hyperparameterRules } from '../../src/learn/hyperparameters.ts'
+import { startingInTime } from '../../src/settings/hyperparameters.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { planCell } from '../../src/sim/compare/cell.ts'
 import { gridOf } from '../../src/sim/compare/grid.ts'
@@ -83,4 +84,10 @@ test("without --algo, A2C's own hyperparameters mean A2C, as in 3afa0c7", async 
 test('without --strategy, a partner or robust rule gets the strategy that has it', async () => {
   assert.equal((await manifestOf('--env DeepSea-v0 --partner matching')).averaging.strategy, 'pairwise')
   assert.equal((await manifestOf('--set layers=128,128 --robust median')).averaging.strategy, 'broadcast')
+})
+
+test('a short run of SAC does not spend its steps waiting for the first update', () => {
+  const starts = (steps?: number) => startingInTime({ learningStarts: 5_000 }, steps).learningStarts
+  assert.deepEqual([undefined, 200_000, 20_000, 3_000].map(starts), [5_000, 5_000, 2_000, 1_000])
+  assert.deepEqual(startingInTime({ gamma: 0.9 }, 100), { gamma: 0.9 })
 })

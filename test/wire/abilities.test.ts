@@ -60,5 +60,9 @@ test("each part of SAC's modern default is an ability, and the classic one needs
   }
   assert.deepEqual(await planned(), [[1, 0], undefined, false])
   assert.deepEqual(await planned('--set', 'actorPeriod=2'), [[1, 2], ['delayed-actor'], true])
-  assert.deepEqual(await planned('--preset', 'modern'), [[1, 2], ['deferred-rewards', 'delayed-actor', 'entropy-per-action'], true])
+  assert.deepEqual(await planned('--preset', 'modern'), [
+    [1, 2],
+    ['batch-norm', 'deferred-rewards', 'delayed-actor', 'entropy-per-action'],
+    true,
+  ])
 })
