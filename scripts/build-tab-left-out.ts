@@ -8,7 +8,8 @@ const UNREAD =
   /\b(?:(?:about|sb3|cleanRl):\s*(?:'[^']*'|"[^"]*")|statistics: \[[^:]*\]|unmatched: \w+|search: SEARCH|network: \w+|mutable: true|loadActor: .*),?/g
 
 /** Methods and statements that only a search reaches. */
-const SEARCH_ONLY = /^ {2}(?:tune|search)\(.*\{\n(?: {4}.*\n)+ {2}\}$|^ +(?:this\.population\?|core\.population|environments\.push).*$/gm
+const SEARCH_ONLY =
+  /^ {2}(?:tune|search)\(.*\{\n(?: {4}.*\n)+ {2}\}$|^ +(?:(?:\.\.\.)?this\.(?:population|search)\?|\.\.\.\((?:this\.population|manifest\.search) &&|if \(this\.search !== null\)|core\.population|environments\.push).*$/gm
 
 function withoutHelp(text: string): string {
   return text.replace(UNREAD, '')
@@ -84,7 +85,7 @@ const LEFT_OUT: readonly [RegExp, string | ((text: string) => string)][] = [
   ],
   // It takes no part in a search.
   [/src\/learn\/search\/ranges\.ts$/, "export const spaceFaults = () => ['a browser tab cannot search; join with grapevine join']"],
-  [/src\/learn\/(learner|algorithms\/(update|ppo\/algorithm))\.ts$/, (text) => text.replace(SEARCH_ONLY, '')],
+  [/src\/(learn\/(learner|algorithms\/(update|ppo\/algorithm))|peer\/(peer|run\/run))\.ts$/, (text) => text.replace(SEARCH_ONLY, '')],
   // It makes no evaluations during training.
   [/src\/peer\/evaluations\.ts$/, 'export const Evaluations = null'],
   [/src\/learn\/evaluate\/replica-evaluation\.ts$/, 'export const InlineEvaluator = null'],

@@ -369,7 +369,7 @@ export async function createLearner(
     makeUpdateStep: (network, parameters) => new UpdateStep(network, parameters, optimiser(hyperparameters), complete.algorithm),
   })
   const core = new LearnerCore(algorithm, used.name, settings, moments, faults)
-  core.population = populationOf({ settings: complete, core, algorithm, engine: used, environments, watch })
+  core.population = populationOf({ settings: complete, core, algorithm, engine: used, environments, watch, tell })
   return core
 }
 

@@ -101,10 +101,16 @@ export function decodeMember(bytes: Uint8Array, parameterCount: number): MemberS
 
 function parsed<T>(schema: z.ZodMiniType<T>, bytes: Uint8Array): T {
   if (bytes.length > MAX_CLAIM_BYTES) throw bad(`its text of ${bytes.length} bytes is over the limit of ${MAX_CLAIM_BYTES}`)
+  const result = schema.safeParse(json(bytes))
+  if (!result.success) throw bad('it does not have the fields of one')
+  return result.data
+}
+
+function json(bytes: Uint8Array): unknown {
   try {
-    return schema.parse(JSON.parse(new TextDecoder().decode(bytes)))
+    return JSON.parse(new TextDecoder().decode(bytes))
   } catch {
-    throw bad('it does not have the fields of one')
+    throw bad('it is no JSON')
   }
 }
 

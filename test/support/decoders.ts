@@ -23,6 +23,7 @@ import { decodeManifest, encodeManifest } from '../../src/wire/manifest.ts'
 import { decodeMissing, encodeMissing } from '../../src/wire/missing.ts'
 import { decodeReplica } from '../../src/wire/replica.ts'
 import { decodeRoundMessage, decodeRoundRequest, encodeRoundMessage, encodeRoundRequest } from '../../src/wire/rounds/contribution.ts'
+import { decodeClaim, decodeMember, encodeClaim, encodeMember } from '../../src/wire/search.ts'
 import { bodyDigest, decodeStateRequest, decodeStateResponse, encodeStateRequest, encodeStateResponse } from '../../src/wire/state.ts'
 import { BYTE_TRANSITIONS, CONTINUOUS_ROLLOUT, exampleOffer, ROLLOUT, TRANSITIONS } from './experience.ts'
 import { EXAMPLE_MANIFEST } from './manifest.ts'
@@ -54,7 +55,32 @@ const frozen = freezeReplica({ parameters, target: parameters, version: 3, steps
 const text = new TextDecoder('latin1')
 const latin1 = (word: string) => new Uint8Array(Buffer.from(word, 'latin1'))
 
+const member = { steps: 4, values: { gamma: 0.9 } }
+
 export const DECODERS: readonly Decoder[] = [
+  {
+    name: 'claim of a search',
+    decode: decodeClaim,
+    valid: [
+      encodeClaim({
+        incarnation: 1,
+        sequence: 2,
+        members: [{ ...member, member: 0, scores: [{ steps: 4, mean: 1, error: 0 }] }],
+        copies: [],
+      }),
+    ],
+    lengthsAt: [0],
+    allowanceBytes: ALLOWANCE_BYTES,
+  },
+  {
+    name: 'member of a search',
+    decode: (bytes) => decodeMember(bytes, PARAMETERS),
+    valid: [
+      encodeMember({ ...member, parameters, target: null, moments: { steps: 1, values: parameters }, normalisers: [], scheduleSteps: 9 }),
+    ],
+    lengthsAt: [0, 65],
+    allowanceBytes: ALLOWANCE_BYTES,
+  },
   {
     name: 'word of a missing peer',
     decode: decodeMissing,

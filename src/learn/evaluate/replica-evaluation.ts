@@ -6,6 +6,7 @@
 import { createEngine } from '../../engines/create.ts'
 import { infoMetrics } from '../../envs/infos/metrics.ts'
 import { makeVectorEnv } from '../../envs/registry.ts'
+import type { FaultTeller } from '../../envs/types.ts'
 import { wrapFor } from '../../envs/wrappers/channels-first.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { Clock } from '../../ports/clock.ts'
@@ -23,9 +24,14 @@ export async function evaluatorFor(settings: LearnerSettings): Promise<Evaluator
   return new Evaluator(evaluationEnvironments(settings), network, await createEngine(engine, { deterministic, threads: 1 }))
 }
 
-export function evaluationEnvironments({ environment, wrappers, algorithm, network }: LearnerSettings): WrappedVector {
+/** `faults` and `workers`: as of `makeVectorEnv`. */
+export function evaluationEnvironments(
+  { environment, wrappers, algorithm, network }: LearnerSettings,
+  faults?: FaultTeller,
+  workers?: number,
+): WrappedVector {
   const rows = instancesWithin(EVALUATION_ROWS, trainedInstances(environment.id, algorithm))
-  return wrapFor(network.input, makeVectorEnv(environment.id, rows, environment.options), wrappers)
+  return wrapFor(network.input, makeVectorEnv(environment.id, rows, environment.options, faults, workers), wrappers)
 }
 
 /** One evaluation; pauses after each step of its environments. */

@@ -28,6 +28,8 @@ export interface TraineeParts {
   /** Those of training, and each of their lanes. */
   readonly environments: readonly WrappedVector[]
   readonly watch: StepWatch | undefined
+  /** Is told when an environment was made anew. */
+  readonly tell: (message: string) => void
 }
 
 export class Trainee {
@@ -94,8 +96,8 @@ export class Trainee {
   }
 
   #makeEvaluator(): Evaluator {
-    const { settings, engine, watch } = this.#parts
-    const made = evaluationEnvironments(settings)
+    const { settings, engine, watch, tell } = this.#parts
+    const made = evaluationEnvironments(settings, { first: 0, tell }, settings.machine?.workers)
     // A step that hangs is noticed as in training, but none is counted.
     const watched = watch === undefined ? made : watchedEnvironments(made, { begin: () => watch.begin(), end: () => watch.end(0) })
     return new Evaluator(watched, settings.network, engine)
