@@ -144,7 +144,7 @@ export class WatchedSwarm implements Observed {
   round(curves: Curves, periodMs: number): void {
     const nowMs = this.#onlooker.now()
     if (this.#told !== null && nowMs - this.#told.atMs < periodMs) return
-    this.#distance = curves.consensusDistance.at(-1) ?? null
+    if (this.#last?.search === undefined) this.#distance = curves.consensusDistance.at(-1) ?? null
     const { learner, network } = this.#nodes[0]!
     if (learner === null || network === null) return
     const { steps, updates, returnMean, episodes } = learner.progress()

@@ -71,7 +71,7 @@ test('each score, change of values and copy is kept once, however often the stat
   ])
   assert.deepEqual(
     values[1]!.lines[1]!.points.map(([, , value]) => value),
-    [1e-5, 1e-5, 1e-5, 0.004, 0.004],
+    [1e-5, 1e-5, 1e-5, 1e-5, 0.004, 0.004],
   )
   assert.deepEqual(
     values.map(({ title, log }) => [title, log]),
@@ -91,6 +91,21 @@ test("a late peer shows a member's earlier scores, and does not give them today'
     [1_000, 2_000, 3_000, 4_000],
   )
   assert.deepEqual(values[1]!.lines[1]!.points, [[40, 4_000, 0.004]])
+})
+
+test('after steps went back, scores at steps that were passed before are new; a member that never had a turn is not shown', () => {
+  const history = historyOf([0])
+  const without = (status: ReturnType<typeof at>) => ({
+    ...status,
+    search: { ...status.search, members: status.search.members.slice(0, 1) },
+  })
+  for (const [seconds, selections] of [2, 1, 2].entries()) history.take(without(at(selections)), seconds)
+  const { lines } = searchView(history.all!).scores[0]!
+  assert.deepEqual(
+    lines[0]!.points.map(([seconds, steps]) => `${seconds} ${steps}`),
+    ['0 1000', '0 2000', '2 2000'],
+  )
+  assert.doesNotMatch(searchView(history.all!).cards[0]!.markup, /gone/)
 })
 
 test('a record holds the search after its peers have left, appended or written whole, and goes on after a restart', () => {
@@ -114,7 +129,7 @@ test('a long search with ever new peers stays bounded, and keeps the latest of t
   const history = new SearchHistory()
   const status = at(1)
   for (let i = 1; i <= 400; i++) {
-    const own = { ...status.search.members[0]!, scores: [{ steps: i, mean: i, error: 0 }] }
+    const own = { ...status.search.members[0]!, steps: i, scores: [{ steps: i, mean: i, error: 0 }] }
     const copies = [{ ...copyIn(plain), member: 0, fromPeer: plain.peer, steps: i }]
     history.take({ ...status, search: { ...status.search, members: [own, { ...own, peer: `peer ${i}` }], copies } }, i)
   }
@@ -156,6 +171,6 @@ test("/metrics has this peer's members, and /api/search what happened before it 
   const { values } = (await (await fetch(`${dashboard.url}api/search`)).json()) as ReturnType<typeof searchView>
   assert.deepEqual(
     values[1]!.lines[1]!.points.map(([, , value]) => value),
-    [1e-5, 0.004],
+    [1e-5, 1e-5, 1e-5, 0.004],
   )
 })

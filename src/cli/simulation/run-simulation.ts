@@ -4,7 +4,8 @@
  */
 
 import { plural } from '../../observe/format.ts'
-import { type SimulationReport, simulationPage } from '../../observe/reports/simulation-page.ts'
+import { type SimulationReport, simulatedSearchPage, simulationPage } from '../../observe/reports/simulation-page.ts'
+import { SearchHistory } from '../../observe/search/history.ts'
 import { type AttackersNoticed, simulationLine, simulationTable } from '../../observe/terminal/simulation-text.ts'
 import { paint } from '../../observe/terminal/terminal.ts'
 import { systemClock } from '../../platform/node/clock.ts'
@@ -13,6 +14,7 @@ import { type Fault, told } from '../../settings/faults.ts'
 import type { Founding } from '../../settings/founding.ts'
 import { readHttp } from '../../settings/readers.ts'
 import { resolveSimulation, type SimulateFlags, type SimulateSettings } from '../../sim/options.ts'
+import { followingSearch } from '../../sim/searched.ts'
 import { type NodeEvent, runSimulation, type SimulationHooks, type SimulationResult } from '../../sim/simulate.ts'
 import { messageOf } from '../../util/errors.ts'
 import type { Context } from '../command.ts'
@@ -65,16 +67,17 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
   try {
     // Checked before the simulation, which may take an hour, and not after it.
     if (report !== null) await writePage(report, '--report', '')
-    const result = await runSimulation(settings, { signal: leaving.signal, ...(page === null ? shown : both(page.hooks, shown)) })
+    const hooks = { signal: leaving.signal, ...(page === null ? shown : both(page.hooks, shown)) }
+    const search = new SearchHistory()
+    const result = await runSimulation(settings, report !== null && searches(settings) ? followingSearch(hooks, search) : hooks)
     page?.end(result.summary.rounds)
     if (json) io.out.write(`${JSON.stringify(result.summary)}\n`)
     else {
       if (io.out.isTerminal) io.out.write(CLEAR_LINE)
-      const table = simulationTable(result.summary, result.curves, systemClock.now() - startedAtMs, noticed.soFar())
+      const table = simulationTable(result.summary, result.curves, systemClock.now() - startedAtMs, noticed.soFar(), searches(settings))
       io.out.write(`${table.join('\n')}\n`)
     }
-    if (report !== null)
-      await writePage(report, '--report', simulationPage(described(settings, result, version), await pageParts('simulation-page')))
+    if (report !== null) await writePage(report, '--report', await pageText(described(settings, result, version), search))
     if (page !== null && !json && io.out.isTerminal && !leaving.signal.aborted) {
       io.out.write('The page stays until Ctrl-C.\n')
       await aborted(leaving.signal)
@@ -84,6 +87,16 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
     await page?.close()
     release()
   }
+}
+
+function searches({ peer }: SimulateSettings): boolean {
+  return 'found' in peer.run && peer.run.found.search !== undefined
+}
+
+async function pageText(report: SimulationReport, { all }: SearchHistory): Promise<string> {
+  return all === null
+    ? simulationPage(report, await pageParts('simulation-page'))
+    : simulatedSearchPage(report, all, await pageParts('report-page'))
 }
 
 /** null where none was given, or it is wrong: then `faults` says so. */
@@ -131,7 +144,7 @@ function attackersNoticed({ hostile, nodes }: SimulateSettings) {
 }
 
 /** A bar that moves on a terminal, a plain line now and then elsewhere. */
-function progressShown({ rounds }: SimulateSettings, io: Io, startedAtMs: number): NonNullable<SimulationHooks['onRound']> {
+function progressShown(settings: SimulateSettings, io: Io, startedAtMs: number): NonNullable<SimulationHooks['onRound']> {
   let shownAtMs = startedAtMs
   const { dim } = paint(io.out.isTerminal && (io.env.NO_COLOR ?? '') === '')
   return (round, curves) => {
@@ -139,7 +152,15 @@ function progressShown({ rounds }: SimulateSettings, io: Io, startedAtMs: number
     if (nowMs - shownAtMs < (io.out.isTerminal ? LIVE_PERIOD_MS : PLAIN_PERIOD_MS)) return
     shownAtMs = nowMs
     const elapsedMs = nowMs - startedAtMs
-    const line = simulationLine({ round, rounds, curves, elapsedMs, columns: io.out.columns, bar: io.out.isTerminal })
+    const line = simulationLine({
+      round,
+      rounds: settings.rounds,
+      searches: searches(settings),
+      curves,
+      elapsedMs,
+      columns: io.out.columns,
+      bar: io.out.isTerminal,
+    })
     io.out.write(io.out.isTerminal ? CLEAR_LINE + dim(line) : `${line}\n`)
   }
 }
@@ -186,6 +207,6 @@ function described(settings: SimulateSettings, result: SimulationResult, version
   const { environment, algorithm, seed } = (peer.run as { readonly found: Founding }).found
   const title = learning ? `${environment} with ${algorithm}` : `Averaging alone, ${result.summary.nodes} replicas`
   const how = mode === 'lockstep' ? 'in lock step' : 'free running'
-  const subtitle = `${plural(nodes, 'peer')} ${how}, strategy ${strategy}, codec ${codec}, seed ${seed}`
+  const subtitle = `${plural(nodes, 'peer')} ${how}, ${searches(settings) ? 'searching' : `strategy ${strategy}, codec ${codec}`}, seed ${seed}`
   return { ...result, title, subtitle, axis: mode === 'lockstep' ? 'rounds' : 'seconds', version }
 }

@@ -15,6 +15,7 @@ import {
   mixTable,
   peerTable,
   refusalTable,
+  searchCards,
   swarmTable,
   warningTable,
 } from './report-tables.ts'
@@ -34,7 +35,7 @@ export function reportPage(report: RunReport, playing: Playing, parts: PageParts
 ${tileList(tiles(report))}
 ${missingNotes(missing)}
 <div id="results"></div>
-${(search?.cards ?? []).map((card) => `<section><h2>${card.title}</h2>${card.markup}</section>`).join('\n')}
+${search === null ? '' : searchCards(search)}
 ${playingCard(playing)}
 ${record === null ? '' : warningTable(record)}
 <div id="details"></div>

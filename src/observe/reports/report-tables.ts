@@ -1,6 +1,7 @@
 /** The tables of a report, as HTML: each a card, or nothing where there is nothing to tell. Every value goes through `escaped`. */
 import type { PeerEvent } from '../events.ts'
 import { compact, count, date, distance, duration, mean, peerLabel, percent, plural } from '../format.ts'
+import type { SearchView } from '../search/view.ts'
 import { causes, stateOf, trust } from '../terminal/status-text.ts'
 import type { PeerCurves } from './peer-curves.ts'
 import type { Recorded, RunRecord } from './run-record.ts'
@@ -18,6 +19,10 @@ function folded(title: string, about: string, head: readonly Cell[], rows: Rows)
   return rows.length === 0
     ? ''
     : `<details><summary>${escaped(title)}</summary><section>${tableMarkup(title, about, head, rows)}</section></details>`
+}
+
+export function searchCards({ cards }: SearchView): string {
+  return cards.map(({ title, markup }) => `<section><h2>${escaped(title)}</h2>${markup}</section>`).join('\n')
 }
 
 export function evaluationTable({ evaluations, best }: RunRecord): string {

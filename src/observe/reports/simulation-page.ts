@@ -3,8 +3,13 @@
  * Pure: from values and the texts of the page's parts to the text of the page.
  */
 import { compact, count, distance, duration, mean, plural } from '../format.ts'
+import type { SearchNews } from '../search/history.ts'
+import { searchView } from '../search/view.ts'
 import type { SimulationCurves, SimulationOutcome } from '../terminal/simulation-text.ts'
+import type { ReportData } from './charts.ts'
+import { card, searchCards } from './report-tables.ts'
 import { escaped, type PageParts, selfContainedPage, tileList } from './self-contained.ts'
+import { number } from './table-markup.ts'
 
 export interface SimulationReport {
   /** What was simulated, such as "CartPole-v1 with a2c". */
@@ -30,15 +35,33 @@ export interface SimulationReport {
 /** Points of one curve; a screen shows no more. */
 const MAX_POINTS = 2_000
 
+const DISTANCE = 'Consensus distance'
+
 export function simulationPage(report: SimulationReport, parts: PageParts): string {
-  const { title, subtitle, summary, version } = report
+  return page(report, `${tileList(tiles(report))}\n<div id="plots"></div>`, data(report), parts)
+}
+
+/** Of a search, which is drawn as in a run's report: `parts` are those of that page. */
+export function simulatedSearchPage(report: SimulationReport, history: SearchNews, parts: PageParts): string {
+  const search = searchView(history)
+  const faults = report.faults.map((fault) => [number(duration(fault.seconds)), faultLabel(fault)])
+  const main = `${tileList(tiles(report).filter(([name]) => name !== DISTANCE))}
+<div id="results"></div>
+${searchCards(search)}
+${card('Injected faults', 'The steps of the scenario.', [number('Time'), 'What happened'], faults)}
+<div id="details"></div>`
+  const groups = [{ title: 'Values of the members', charts: search.values }]
+  const charts: ReportData = { axis: 'steps', results: search.scores, groups, namesLines: true, restarts: [], present: [], end: 0 }
+  return page(report, main, charts, parts)
+}
+
+function page({ title, subtitle, summary, version }: SimulationReport, main: string, data: unknown, parts: PageParts): string {
   const body = `<header><h1>${escaped(title)}</h1><p>${escaped(subtitle)}</p></header>
 <main>
-${tileList(tiles(report))}
-<div id="plots"></div>
+${main}
 </main>
 <footer>Grapevine ${escaped(version)}, digest of all replicas <code>${escaped(summary.digest)}</code></footer>`
-  return selfContainedPage({ title: `Simulation: ${title}`, generator: 'Grapevine simulation', body, data: data(report) }, parts)
+  return selfContainedPage({ title: `Simulation: ${title}`, generator: 'Grapevine simulation', body, data }, parts)
 }
 
 function tiles({ summary, curves }: SimulationReport): [string, string][] {
@@ -47,7 +70,7 @@ function tiles({ summary, curves }: SimulationReport): [string, string][] {
     ['Peers', count(summary.nodes)],
     ['Rounds', count(summary.rounds)],
     ...(returnMean === null ? [] : [['Mean return', mean(returnMean)] satisfies [string, string]]),
-    ['Consensus distance', distance(curves.consensusDistance.at(-1)!)],
+    [DISTANCE, distance(curves.consensusDistance.at(-1)!)],
     ...(summary.meanDrift === null ? [] : [['Mean drift', distance(summary.meanDrift)] satisfies [string, string]]),
     ['Sent', `${compact(curves.bytes.at(-1)!)}B`],
     ['Virtual time', duration(curves.virtualSeconds.at(-1)!)],

@@ -15,7 +15,7 @@ export interface MemberPoint {
   readonly seconds: number
   /** Behind its weights: they jump at a copy. */
   readonly steps: number
-  /** Its latest; null before the first. */
+  /** null: the point is one of new values. */
   readonly score: number | null
   /** Empty for scores from before this peer heard of the member. */
   readonly values: SearchValues
@@ -75,10 +75,9 @@ export class SearchHistory {
   }
 
   /** Keeps what `status` adds at `seconds`, and returns it; null: nothing. */
-  take(status: PeerStatus, seconds: number): SearchNews | null {
+  take(status: PeerStatus, seconds: number, nameOf = namesIn(status)): SearchNews | null {
     const { search } = status
     if (search === undefined) return null
-    const nameOf = namesIn(status)
     const standing = search.members.slice(0, MAX_MEMBERS_KEPT)
     const keys = new Set(standing.map(memberKey))
     const gone = [...this.#members].flatMap(([key, { peer, member, active }]) =>
@@ -129,13 +128,10 @@ function sameValues(a: SearchValues, b: SearchValues): boolean {
 }
 
 function newPoints({ steps, values, scores }: Standing, last: MemberPoint | undefined, seconds: number): MemberPoint[] {
-  const latest = scores.at(-1)
-  // A copy changes the values, and the scores before it may be those of its source.
-  if (last !== undefined && !sameValues(values, last.values)) return [{ seconds, steps, score: latest?.mean ?? null, values }]
-  const isNew = (score: Standing['scores'][number]) =>
-    last === undefined || score.steps > last.steps || (score === latest && score.mean !== last.score)
-  const points = scores
-    .filter(isNew)
-    .map((score) => ({ seconds, steps: score.steps, score: score.mean, values: last === undefined && score !== latest ? {} : values }))
-  return points.length === 0 && last === undefined ? [{ seconds, steps, score: null, values }] : points
+  const scored = scores
+    .filter((score) => last === undefined || score.steps > last.steps)
+    .map((score) => ({ seconds, steps: score.steps, score: score.mean, values: last?.values ?? {} }))
+  // Steps go back at a copy, and where a peer resumes from a checkpoint.
+  const hasChanged = last === undefined || steps < last.steps || !sameValues(values, last.values)
+  return hasChanged ? [...scored, { seconds, steps, score: null, values }] : scored
 }

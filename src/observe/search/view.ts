@@ -3,7 +3,7 @@ import type { SearchRange } from '../../ports/search-space.ts'
 import { count, duration, mean } from '../format.ts'
 import { type Chart, chartOf, lineStyle, pointsOf } from '../reports/charts.ts'
 import { type Cell, number, tableMarkup } from '../reports/table-markup.ts'
-import type { MemberPoint, SearchNews } from './history.ts'
+import type { MemberCurve, MemberPoint, SearchNews } from './history.ts'
 import { lineage } from './lineage.ts'
 import { bestFirst, memberLabel, type NameOf, reasonText, valueText } from './text.ts'
 
@@ -21,9 +21,12 @@ export interface SearchView {
   readonly cards: readonly SearchCard[]
 }
 
-export function searchView(history: SearchNews): SearchView {
-  const { space, members } = history
-  const nameOf: NameOf = (id) => members.find(({ peer }) => peer === id)?.name
+export function searchView(heard: SearchNews): SearchView {
+  // A peer gives up members that have had no turn yet when others come.
+  const members = heard.members.filter((member) => member.active || lastScored(member) !== undefined)
+  const history = { ...heard, members }
+  const { space } = history
+  const nameOf: NameOf = (id) => heard.members.find(({ peer }) => peer === id)?.name
   const labels = members.map(({ peer, member }) => memberLabel(peer, member, nameOf))
   const lines = (pick: (point: MemberPoint) => number | null | undefined) =>
     members.map(({ points }, i) => ({ label: labels[i]!, ...lineStyle(i), points: pointsOf(points, pick) }))
@@ -36,7 +39,7 @@ export function searchView(history: SearchNews): SearchView {
   return {
     scores: chartOf({
       title: 'Score of each member',
-      about: "Mean return on fresh episodes. After a copy, a member continues from its source's score and steps.",
+      about: "Mean return on fresh episodes. After a copy, a member continues from its source's weights and steps.",
       lines: lines(({ score }) => score),
     }),
     values: Object.entries(space).flatMap(valueChart),
@@ -47,18 +50,23 @@ export function searchView(history: SearchNews): SearchView {
   }
 }
 
+function lastScored({ points }: MemberCurve): MemberPoint | undefined {
+  return points.findLast(({ score }) => score !== null)
+}
+
 function memberCard({ space, members }: SearchNews, labels: readonly string[]): SearchCard {
   const names = Object.keys(space)
-  const rows = bestFirst(members, ({ points }) => points.at(-1)?.score ?? null).map((member): Cell[] => {
-    const [line, last] = [members.indexOf(member), member.points.at(-1)]
+  const rows = bestFirst(members, (member) => lastScored(member)?.score ?? null).map((member): Cell[] => {
+    const [line, scored, last] = [members.indexOf(member), lastScored(member), member.points.at(-1)]
     return [
       { text: `${labels[line]}${member.active ? '' : ' (gone)'}`, line },
-      number(mean(last?.score ?? null)),
-      number(count(last?.steps ?? null)),
+      number(mean(scored?.score ?? null)),
+      number(count(scored?.steps ?? null)),
       ...names.map((name) => number(valueText(last?.values[name]))),
     ]
   })
-  const about = 'Each is a trial with its own weights and values, named by its peer and its number there. The best latest score first.'
+  const about =
+    'Each is a trial with its own weights and values, named by its peer and its number there. The best latest score first; it may be from before a copy.'
   return card('Members', about, ['Member', number('Score'), number('At step'), ...names.map(number)], rows)
 }
 

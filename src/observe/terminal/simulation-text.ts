@@ -18,18 +18,20 @@ export interface SimulationProgress {
   readonly columns: number
   /** With a bar, for a terminal. */
   readonly bar: boolean
+  /** In a search, replicas are meant to differ. */
+  readonly searches?: boolean
 }
 
 const BAR_WIDTH = 20
 
-export function simulationLine({ round, rounds, curves, elapsedMs, columns, bar }: SimulationProgress): string {
+export function simulationLine({ round, rounds, curves, elapsedMs, columns, bar, searches }: SimulationProgress): string {
   const filled = Math.round((BAR_WIDTH * round) / rounds)
   const leftSeconds = round === 0 ? null : ((elapsedMs / round) * (rounds - round)) / 1_000
   const parts = [
     ...(bar ? [`${'█'.repeat(filled)}${'░'.repeat(BAR_WIDTH - filled)}`] : []),
     `round ${count(round)} of ${count(rounds)}`,
     ...returnPart(curves),
-    `distance ${distance(last(curves.consensusDistance))}`,
+    ...(searches ? [] : [`distance ${distance(last(curves.consensusDistance))}`]),
     ...(leftSeconds === null ? [] : [`${duration(leftSeconds)} left`]),
   ]
   const line = parts.join('  ')
@@ -61,6 +63,7 @@ export function simulationTable(
   curves: SimulationCurves,
   elapsedMs: number,
   attackers: AttackersNoticed | null = null,
+  searches = false,
 ): string[] {
   const seconds = last(curves.virtualSeconds)
   const returns = summary.returns.filter((value) => value !== null)
@@ -77,7 +80,7 @@ export function simulationTable(
             `${mean(last(curves.returnMean))} (peers ${mean(Math.min(...returns))} to ${mean(Math.max(...returns))})`,
           ] satisfies [string, string],
         ]),
-    ['distance', distancesOf(curves)],
+    ...(searches ? [] : [['distance', distancesOf(curves)] satisfies [string, string]]),
     ...(summary.meanDrift === null ? [] : [['mean drift', distance(summary.meanDrift)] satisfies [string, string]]),
     ['sent', `${compact(last(curves.bytes))} bytes`],
     ['digest', summary.digest],
