@@ -108,6 +108,20 @@ test('after steps went back, scores at steps that were passed before are new; a 
   assert.doesNotMatch(searchView(history.all!).cards[0]!.markup, /gone/)
 })
 
+test('a number that is given again is another member, and one that was only silent stays the same', () => {
+  const history = historyOf([2])
+  const { search, ...status } = at(4)
+  history.take({ ...status, search: { ...search, members: search.members.slice(0, 1), copies: [] } }, 30)
+  const members = search.members.with(1, { ...search.members[1]!, scores: [] })
+  history.take({ ...status, search: { ...search, members, copies: [{ ...copyIn(plain), reason: 'added' }] } }, 40)
+  const { values, cards } = searchView(history.all!)
+  assert.deepEqual(
+    values[0]!.lines.map(({ label }) => label),
+    ['atlas/0', 'atlas/1 (gone)', 'birch/0', 'atlas/1'],
+  )
+  assert.match(cards[1]!.markup, /y1="94" y2="128"/, 'the arrow leads to the new one')
+})
+
 test('a record holds the search after its peers have left, appended or written whole, and goes on after a restart', () => {
   const record = new RunRecord()
   const last = at(4)

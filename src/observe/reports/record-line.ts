@@ -40,7 +40,9 @@ export const recordLine = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('search'),
     space: z.record(z.string(), z.object({ low: z.number(), high: z.number(), scale: z.enum(['linear', 'log', 'horizon']) })),
-    members: z.array(z.object({ ...member, name: z.string().optional(), active: z.boolean(), points: z.array(memberPoint) })),
+    members: z.array(
+      z.object({ ...member, since: z.number(), name: z.string().optional(), active: z.boolean(), points: z.array(memberPoint) }),
+    ),
     copies: z.array(copy),
   }),
   z.object({ kind: z.literal('event'), seconds: z.number(), event: z.object({ event: z.string() }).loose() }),

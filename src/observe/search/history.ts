@@ -24,6 +24,8 @@ export interface MemberPoint {
 export interface MemberCurve {
   readonly peer: string
   readonly member: number
+  /** When this peer first heard of it; a peer may give its number to another member later. */
+  readonly since: number
   /** Of its peer. */
   readonly name?: string | undefined
   /** False once its peer has left, or has given it up. */
@@ -61,13 +63,13 @@ export function memberKey({ peer, member }: Pick<Copy, 'peer' | 'member'>): stri
 
 export class SearchHistory {
   #space: SearchSpace | null = null
-  readonly #members = new Map<string, Kept>()
+  readonly #members: Kept[] = []
   readonly #copies: HeardCopy[] = []
 
   /** Members in the order in which they came; null: the run is no search. */
   get all(): SearchNews | null {
     if (this.#space === null) return null
-    const members = [...this.#members.values()].map(({ curve, last, ...member }) => ({
+    const members = this.#members.map(({ curve, last, ...member }) => ({
       ...member,
       points: last === undefined || curve.points.at(-1) === last ? curve.points : [...curve.points, last],
     }))
@@ -80,16 +82,15 @@ export class SearchHistory {
     if (search === undefined) return null
     const standing = search.members.slice(0, MAX_MEMBERS_KEPT)
     const keys = new Set(standing.map(memberKey))
-    const gone = [...this.#members].flatMap(([key, { peer, member, active }]) =>
-      active && !keys.has(key) ? [{ peer, member, active: false, points: [] }] : [],
-    )
+    const gone = this.#members
+      .filter((kept) => kept.active && !keys.has(memberKey(kept)))
+      .map(({ peer, member, since }) => ({ peer, member, since, active: false, points: [] }))
     const moved = standing.flatMap((one) => {
-      const kept = this.#members.get(memberKey(one))
+      const kept = this.#keptOf(one)
       const name = nameOf(one.peer) ?? kept?.name
       const points = newPoints(one, kept?.last, seconds)
-      return points.length === 0 && kept?.active && kept.name === name
-        ? []
-        : [{ peer: one.peer, member: one.member, name, active: true, points }]
+      if (points.length === 0 && kept?.active && kept.name === name) return []
+      return [{ peer: one.peer, member: one.member, since: kept?.since ?? seconds, name, active: true, points }]
     })
     const known = new Set(this.#copies.map(copyKey))
     const copies = search.copies.slice(-MAX_COPIES_KEPT).flatMap((copy) => (known.has(copyKey(copy)) ? [] : [{ ...copy, seconds }]))
@@ -103,19 +104,27 @@ export class SearchHistory {
   add({ space, members, copies }: SearchNews): void {
     this.#space = space
     for (const { points, ...member } of members) {
-      const kept = this.#members.get(memberKey(member))
+      const kept = this.#members.find((one) => memberKey(one) === memberKey(member) && one.since === member.since)
       if (kept === undefined && !this.#makeRoom()) continue
       const curve = kept?.curve ?? new Spaced<MemberPoint>(MAX_MEMBER_POINTS)
       for (const point of points) curve.add(point)
-      this.#members.set(memberKey(member), { ...member, name: member.name ?? kept?.name, curve, last: points.at(-1) ?? kept?.last })
+      const next = { ...member, name: member.name ?? kept?.name, curve, last: points.at(-1) ?? kept?.last }
+      this.#members[kept === undefined ? this.#members.length : this.#members.indexOf(kept)] = next
     }
     for (const copy of copies) keep(this.#copies, copy, MAX_COPIES_KEPT)
   }
 
+  /** One that was gone and has none of its earlier scores is another member with the same number. */
+  #keptOf(one: Standing): Kept | undefined {
+    const kept = this.#members.findLast((member) => memberKey(member) === memberKey(one))
+    return kept?.active || one.scores.some(({ steps }) => steps <= (kept?.last?.steps ?? 0)) ? kept : undefined
+  }
+
   #makeRoom(): boolean {
-    if (this.#members.size < MAX_MEMBERS_KEPT) return true
-    const gone = [...this.#members.values()].find(({ active }) => !active)
-    return gone !== undefined && this.#members.delete(memberKey(gone))
+    if (this.#members.length < MAX_MEMBERS_KEPT) return true
+    const gone = this.#members.findIndex(({ active }) => !active)
+    if (gone >= 0) this.#members.splice(gone, 1)
+    return gone >= 0
   }
 }
 

@@ -18,10 +18,11 @@ const ARROW_HEAD =
 
 /** HTML. `labels`: of the members, in their order. */
 export function lineage({ members, copies }: SearchNews, labels: readonly string[]): string {
-  const lanes = new Map(members.map((member, lane) => [memberKey(member), lane]))
+  const laneOf = (key: string, seconds: number) => members.findLastIndex((member) => memberKey(member) === key && member.since <= seconds)
   const arrows = copies.flatMap((copy) => {
-    const [from, to] = [lanes.get(memberKey({ peer: copy.fromPeer, member: copy.fromMember })), lanes.get(memberKey(copy))]
-    return from === undefined || to === undefined ? [] : [{ from, to }]
+    const from = laneOf(memberKey({ peer: copy.fromPeer, member: copy.fromMember }), copy.seconds)
+    const to = laneOf(memberKey(copy), copy.seconds)
+    return from < 0 || to < 0 ? [] : [{ from, to, isNew: copy.reason === 'added' }]
   })
   const hidden = Math.max(0, arrows.length - MAX_COPIES_DRAWN)
   const y = (lane: number) => (lane + 1) * LANE_PIXELS - NAME_PIXELS
@@ -32,11 +33,11 @@ export function lineage({ members, copies }: SearchNews, labels: readonly string
     return `<line x1="${x}" x2="${end}" y1="${y(lane)}" y2="${y(lane)}" stroke-width="4" ${strokeOf(lineStyle(ancestor))}/>`
   }
   const [below, above]: [string[], string[]] = [[], []]
-  for (const [i, { from, to }] of arrows.entries()) {
+  for (const [i, { from, to, isNew }] of arrows.entries()) {
     // The first fifth is left to the names.
     const x = i < hidden ? '0' : `${(20 + (80 * (i - hidden + 0.5)) / (arrows.length - hidden)).toFixed(2)}%`
     if (i >= hidden) {
-      below.push(piece(to, x))
+      if (!isNew) below.push(piece(to, x))
       above.push(`<circle cx="${x}" cy="${y(from)}" r="3.5" fill="var(--text)"/>`)
       if (from !== to)
         above.push(

@@ -27,7 +27,7 @@ export function searchView(heard: SearchNews): SearchView {
   const history = { ...heard, members }
   const { space } = history
   const nameOf: NameOf = (id) => heard.members.find(({ peer }) => peer === id)?.name
-  const labels = members.map(({ peer, member }) => memberLabel(peer, member, nameOf))
+  const labels = members.map(({ peer, member, active }) => `${memberLabel(peer, member, nameOf)}${active ? '' : ' (gone)'}`)
   const lines = (pick: (point: MemberPoint) => number | null | undefined) =>
     members.map(({ points }, i) => ({ label: labels[i]!, ...lineStyle(i), points: pointsOf(points, pick) }))
   const valueChart = ([name, range]: [string, SearchRange]) => {
@@ -59,7 +59,7 @@ function memberCard({ space, members }: SearchNews, labels: readonly string[]): 
   const rows = bestFirst(members, (member) => lastScored(member)?.score ?? null).map((member): Cell[] => {
     const [line, scored, last] = [members.indexOf(member), lastScored(member), member.points.at(-1)]
     return [
-      { text: `${labels[line]}${member.active ? '' : ' (gone)'}`, line },
+      { text: labels[line]!, line },
       number(mean(scored?.score ?? null)),
       number(count(scored?.steps ?? null)),
       ...names.map((name) => number(valueText(last?.values[name]))),
@@ -79,11 +79,11 @@ function copyCard({ space, copies }: SearchNews, nameOf: NameOf): SearchCard {
       memberLabel(copy.peer, copy.member, nameOf),
       memberLabel(copy.fromPeer, copy.fromMember, nameOf),
       number(count(copy.fromSteps)),
-      reasonText(copy),
+      number(reasonText(copy)),
       ...names.map((name) => number(valueText(copy.values[name]))),
     ])
   const about = "A member takes over another's weights, optimiser state and values, and perturbs the values to those shown. Latest first."
-  return card('Copies', about, [number('Time'), 'Member', 'Copied', number('At step'), 'Why', ...names.map(number)], rows)
+  return card('Copies', about, [number('Time'), 'Member', 'Copied', number('At step'), number('Why'), ...names.map(number)], rows)
 }
 
 function card(title: string, about: string, head: readonly Cell[], rows: readonly (readonly Cell[])[]): SearchCard {

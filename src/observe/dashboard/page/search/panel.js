@@ -32,7 +32,8 @@ export class SearchPanel {
     scores.append(element('h2', 'unseen', 'Search'), place('scores'))
     byId('notice').after(scores, /** @type {Element} */ (document.querySelector('.axes')), this.#cards, values)
     write(byId('speed-title'), 'Speed')
-    write(byId('training-title'), 'Training of this peer, whose members take turns')
+    write(byId('training-title'), 'Training of the member whose turn it is on this peer')
+    document.querySelector('#events-kind [value="mix"]')?.remove()
     write(/** @type {Element} */ (byId('events-kind').firstElementChild), 'all')
     write(
       /** @type {Element} */ (byId('invite-trust')),
