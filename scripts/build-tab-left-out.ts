@@ -9,7 +9,7 @@ const UNREAD =
 
 /** Methods and statements that only a search reaches. */
 const SEARCH_ONLY =
-  /^ {2}(?:tune|search)\(.*\{\n(?: {4}.*\n)+ {2}\}$|^ +(?:(?:\.\.\.)?this\.(?:population|search)\?|\.\.\.\((?:this\.population|manifest\.search) &&|if \(this\.search !== null\)|core\.population|environments\.push).*$/gm
+  /^ {2}(?:tune|search)\(.*\{\n(?: {4}.*\n)+ {2}\}$|^ +(?:(?:\.\.\.|await )?this\.(?:population|search)\?|\.\.\.\((?:this\.population|manifest\.search) &&|if \(this\.search !== null\)|core\.population|environments\.push).*$/gm
 
 function withoutHelp(text: string): string {
   return text.replace(UNREAD, '')

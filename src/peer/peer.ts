@@ -200,7 +200,7 @@ export class Peer {
     for (const loop of this.#loops) loop.catch((error: unknown) => this.#loopFailed(error))
     this.#averaging.begin((await this.#context.snapshots.take()).parameters)
     this.#arrive()
-    this.search?.look()
+    await this.search?.arrive(this.#options.adopted?.standing.from)
     await this.#training.begin()
   }
 

@@ -85,6 +85,8 @@ export interface MemberState {
 export type SearchCall =
   /** So many take part, this one included. */
   | { readonly kind: 'peers'; readonly peers: number }
+  /** To a joiner before its first step: so many others joined before it. */
+  | { readonly kind: 'place'; readonly place: number }
   /** Answered by the member as of its last turn or copy. */
   | { readonly kind: 'give'; readonly member: number }
   /** The member plays against a candidate whose mean return is `claimed`, and copies it if it is better. Answered by a finding. */

@@ -171,6 +171,8 @@ export class SimulatedNode {
   /** `run` with a learner of this node's own. */
   async ownCopy(run: Run, ports: PeerPorts): Promise<Run> {
     const learner = await ports.workers.learner(learnerSettings(run.manifest, this.#context.settings, this.id, this.index > 0))
+    // They all start at once, before any has heard of another.
+    await learner.search({ kind: 'place', place: this.index - 1 })
     return { ...run, learner: this.#disguised(learner) }
   }
 

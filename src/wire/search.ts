@@ -23,6 +23,9 @@ export function claimTopic(run: string): string {
 /** The kind of a request for a member's offer, which state.ts does not use. */
 export const MEMBER = 64
 
+/** A joiner's request of one byte for its place among the joiners, which one byte answers. */
+export const PLACE = 65
+
 /** Bytes of a claim: four members with all their scores and CLAIMED_COPIES copies take 20,000 in the largest space. */
 export const MAX_CLAIM_BYTES = 32_768
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { finding, meanAndError, membersEach, nominees, turnSteps } from '../../src/learn/search/rule.ts'
-import { nextValues, spreadValues, tuned } from '../../src/learn/search/tuning.ts'
+import { nextValues, placed, spreadValues, tuned } from '../../src/learn/search/tuning.ts'
 import { seededRandom } from '../../src/util/random.ts'
 
 const HORIZON = 8_000
@@ -81,6 +81,14 @@ test("one peer's first values cover the range", () => {
       .sort((a, b) => a - b)
     assert.ok(low! <= 1e-5 && middle! >= 1e-5 && middle! <= 1e-4 && high! >= 1e-4)
   }
+})
+
+test('the first two beside the creator try the ends of the learning rate, and later ones keep their draw', () => {
+  const [high, low, , , free] = [0, 1, 2, 3, 4].map(
+    (place) => placed(SPACE, { learningRate: 3e-5 }, place, seededRandom(place)).learningRate!,
+  )
+  assert.ok(high! >= 5e-4 && low! <= 2e-6 && free === 3e-5)
+  assert.deepEqual(placed({}, { gamma: 0.9 }, 0, seededRandom(1)), { gamma: 0.9 })
 })
 
 test('a copier mostly goes on in the direction of the winner, and sometimes back', () => {

@@ -10,7 +10,7 @@ import { type VirtualPeer, type VirtualPeerOptions, VirtualSwarm } from '../supp
 
 const SMALL = { layers: 16, environments: 4, rolloutLength: 16, batchSize: 32, epochs: 4, learningRate: 0.01, horizonSteps: 5_120 }
 const SET = Object.entries(SMALL).map(([name, value]) => `${name}=${value}`)
-/** Nearly all that is drawn from it learns nothing. */
+/** Beside the creator and the first joiner, members learn next to nothing. */
 const FLAGS = { algo: 'ppo', search: 'learningRate=1e-9..0.01', seed: 1, set: SET }
 /** 64 steps a second, so that a turn outlasts several beacons. */
 const PACE = { updateMs: 1_000, sliceUpdates: 1 }
@@ -29,7 +29,9 @@ async function together(swarm: VirtualSwarm, joiners: readonly VirtualPeerOption
 test('a peer that claims a false score is never copied, and keeps nobody from copying an honest one', async () => {
   const swarm = new VirtualSwarm()
   const peers = await together(swarm, [{}, {}, {}])
-  const [creator, honest, other, liar] = peers as [VirtualPeer, VirtualPeer, VirtualPeer, VirtualPeer]
+  const [creator, other, honest, liar] = peers as [VirtualPeer, VirtualPeer, VirtualPeer, VirtualPeer]
+  const rates = peers.map((peer) => membersOf(peer)[0]!.values.learningRate!)
+  assert.ok(rates[1]! > 1e-3 && rates[2]! < 1e-8, `joiners take the ends of the range: ${rates}`)
   const topic = claimTopic(creator.peer.run.id)
   const publish = liar.network.publish.bind(liar.network)
   liar.network.publish = (to, bytes) => {
@@ -40,7 +42,7 @@ test('a peer that claims a false score is never copied, and keeps nobody from co
   }
   await swarm.until(() => stepsOf(honest) >= 3_200, 100_000, 'six selections')
   const sources = [creator, honest, other].flatMap((peer) => peer.of('copy').map(({ fromPeer }) => fromPeer))
-  assert.ok(sources.includes(creator.network.id) && !sources.includes(liar.network.id))
+  assert.ok(honest.of('copy').length > 0 && !sources.includes(liar.network.id))
   const failed = honest.peer.counters().searchClaimsFailed!
   assert.ok(failed >= 1 && failed <= 2, `it was checked ${failed} times`)
   const { search, consensusDistance } = peerStatus(creator.peer, creator.ports, 0)
@@ -82,6 +84,10 @@ test('a slow peer with good values is not replaced, and a late one tries its own
   const fast: VirtualPeer[] = []
   for (let i = 0; i < 3; i++) fast.push(await swarm.add({ ...PACE, join, waitForPeers: 3 }))
   await swarm.until(() => stepsOf(slow) >= 1_700, 100_000, 'three selections of the slow one')
+  assert.ok(
+    membersOf(fast[0]!)[0]!.scores.some(({ mean }) => mean > membersOf(slow)[0]!.scores.at(-1)!.mean),
+    'one is ahead by more steps',
+  )
   assert.deepEqual(slow.of('copy'), [])
   assert.ok(
     fast.some((peer) => peer.of('copy').some(({ fromPeer, steps, fromSteps }) => fromPeer === slow.network.id && fromSteps < steps)),

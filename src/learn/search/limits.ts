@@ -32,3 +32,10 @@ export const MOST_DIVERGENCES = 12
 
 /** Perturbations of which a copier takes the one that leads furthest away from the values that it gives up. */
 export const PERTURBATIONS = 4
+
+/**
+ * Where in its range the first members beside the creator's draw their learning rate, as shares from which on. Three free draws miss the top sixth of it
+ * six times in ten, and perturbations do not cross a stretch of rates that are all bad.
+ */
+export const RATE_PLACES = [0.9, 0, 0.67, 0.23] as const
+export const RATE_PLACE_WIDTH = 0.1

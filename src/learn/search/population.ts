@@ -16,12 +16,15 @@ import { finding, meanAndError, membersEach, nominees, turnSteps } from './rule.
 import { type Member, type Roster, rosterFields } from './saved.ts'
 import { drawValues, perturbValues, withinSpace } from './space.ts'
 import { Trainee, type TraineeParts } from './trainee.ts'
-import { nextValues, spreadValues } from './tuning.ts'
+import { nextValues, placed, spreadValues } from './tuning.ts'
 
 /** Null where the run is no search. */
 export function populationOf(parts: TraineeParts): Population | null {
   return parts.settings.search === undefined ? null : new Population(parts)
 }
+
+/** Of the creator's further members. The one that stays beside a first joiner leaves the first place to that. */
+const CREATOR_PLACES = [1, 0, 2]
 
 /** Whom a member copies. */
 interface Source extends Pick<Copy, 'fromPeer' | 'fromMember'> {
@@ -49,9 +52,11 @@ export class Population {
     this.#self = self
     this.#horizonSteps = algorithm.horizonSteps
     const given = withinSpace(space, algorithm.hyperparameters)
-    const drawn = spreadValues(space, LEAST_MEMBERS - (isCreator ? 1 : 0), seededRandom(parts.settings.actorSeed, 'first values'))
+    const random = seededRandom(parts.settings.actorSeed, 'first values')
+    const drawn = spreadValues(space, LEAST_MEMBERS - (isCreator ? 1 : 0), random)
+    const first = isCreator ? [given, ...drawn.map((values, i) => placed(space, values, CREATOR_PLACES[i]!, random))] : drawn
     this.#origin = this.#trainee.read(given, 0)
-    const members = [...(isCreator ? [given] : []), ...drawn].map((values, member) => ({
+    const members = first.map((values, member) => ({
       ...{ member, values, scores: [], isDue: false },
       state: { ...this.#origin, values },
     }))
@@ -79,10 +84,9 @@ export class Population {
   }
 
   answer(call: SearchCall): SearchAnswer {
-    if (call.kind === 'peers') {
-      this.#expect(call.peers)
-      return null
-    }
+    if (call.kind === 'peers') this.#expect(call.peers)
+    if (call.kind === 'place') this.#place(call.place)
+    if (!('member' in call)) return null
     const member = this.#roster.members.find((own) => own.member === call.member)
     if (member === undefined) return null
     if (call.kind === 'give') return member.state
@@ -119,6 +123,16 @@ export class Population {
   get #scheduleSteps(): number {
     const { steps, scheduleSteps } = this.#current.state
     return scheduleSteps + (this.#parts.core.scheduleSteps - steps) * this.#roster.members.length
+  }
+
+  /** The second member of a joiner, if it has one, takes the place after the next joiner's. */
+  #place(place: number): void {
+    const random = this.#random('place')
+    for (const member of this.#roster.members.slice(0, 2)) {
+      const values = placed(this.#space, member.values, place + 2 * member.member, random)
+      this.#put({ ...member, values, state: { ...member.state, values } })
+    }
+    this.#trainee.tune(this.#current.values)
   }
 
   /** Members that have not had a turn go at once; the others stay until all have a score to go by. */

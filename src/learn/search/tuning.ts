@@ -3,7 +3,7 @@ import type { HyperValue } from '../../ports/learner.ts'
 import type { SearchSpace, SearchValues } from '../../ports/search-space.ts'
 import type { SeededRandom } from '../../util/random.ts'
 import { scaledFinals } from '../algorithms/finals.ts'
-import { PERTURBATIONS } from './limits.ts'
+import { PERTURBATIONS, RATE_PLACE_WIDTH, RATE_PLACES } from './limits.ts'
 import { drawValues, perturbValues } from './space.ts'
 
 type Hyperparameters = Readonly<Record<string, HyperValue>>
@@ -20,6 +20,13 @@ export function spreadValues(space: SearchSpace, count: number, random: SeededRa
     let range = 0
     return drawValues(space, { uniform: () => (((i + shifts[range++]!) % count) + random.uniform()) / count })
   })
+}
+
+/** `values` with the learning rate of that place in RATE_PLACES; unchanged beyond them, and where the rate is not searched. */
+export function placed(space: SearchSpace, values: SearchValues, place: number, random: SeededRandom): SearchValues {
+  const [{ learningRate }, share] = [space, RATE_PLACES[place]]
+  if (learningRate === undefined || share === undefined) return values
+  return { ...values, ...drawValues({ learningRate }, { uniform: () => share + RATE_PLACE_WIDTH * random.uniform() }) }
 }
 
 /** A perturbation of the `winner`'s values that tends to go on in the direction from the `loser`'s to them. */

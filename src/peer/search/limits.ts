@@ -15,6 +15,12 @@ export const CLAIM_GAP_MS = 100
 /** Claims that one peer may send: twice what an honest one does. */
 export const CLAIM_RATE = { perSecond: 20, burst: 60 }
 
+/** Milliseconds that a joiner waits for its place: its source peer has just sent it a whole snapshot. */
+export const PLACE_TIMEOUT_MS = 2_000
+
+/** The last place that one byte holds; only the first few have a meaning. */
+export const LAST_PLACE = 255
+
 /** Peers whose claims are kept: 8 MB at most, and a larger population selects no better. */
 export const MAX_CLAIMANTS = 256
 

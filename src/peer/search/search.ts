@@ -2,6 +2,7 @@
  * A peer's part in a search, whose members live in its learner (learn/search/population.ts). It tells the learner how many peers there are, reports
  * what the members do, offers them to the others, and has them check those that are ahead. The learner never waits for any of it.
  */
+import type { PeerId } from '../../ports/network.ts'
 import type { Copy, MemberState, SearchProgress, SearchStatus } from '../../ports/search.ts'
 import type { SearchSpace } from '../../ports/search-space.ts'
 import type { PeerContext } from '../members/context.ts'
@@ -62,6 +63,14 @@ export class Search {
     } finally {
       release()
     }
+  }
+
+  /** Before the peer learns. A joiner asks `source`, whose weights it took, for its place; without an answer it keeps the values that it drew. */
+  async arrive(source: PeerId | undefined): Promise<void> {
+    const { learner, observing } = this.#context
+    this.look()
+    const place = source === undefined || observing ? null : await this.#server.takePlace(source)
+    if (place !== null) await learner.search({ kind: 'place', place })
   }
 
   /** At who is there, and at what the members have done. */

@@ -1,28 +1,48 @@
-/** Members between peers, over /grapevine/search/1. A member is laid out before its score is claimed, so no request waits for the learner. */
+/** /grapevine/search/1: members between peers, and the places of joiners. A member is laid out before its score is claimed, so no request waits for the learner. */
 import type { PeerId } from '../../ports/network.ts'
 import type { MemberState } from '../../ports/search.ts'
 import { equalBytes } from '../../util/bytes.ts'
 import { MAX_REQUEST_BYTES } from '../../wire/limits.ts'
 import { normaliserBytes } from '../../wire/normaliser.ts'
-import { decodeMember, encodeMember, MEMBER, SEARCH_PROTOCOL } from '../../wire/search.ts'
+import { decodeMember, encodeMember, MEMBER, PLACE, SEARCH_PROTOCOL } from '../../wire/search.ts'
 import { decodeStateRequest, encodeStateResponse, type StateResponse } from '../../wire/state.ts'
 import { maxBodyBytes } from '../joining/adopt.ts'
 import { askForOffer, downloadBody } from '../joining/download.ts'
 import { type Offered, offered } from '../joining/offered.ts'
 import type { PeerContext } from '../members/context.ts'
 import { reachPeer } from '../members/reach-peer.ts'
+import { LAST_PLACE, PLACE_TIMEOUT_MS } from './limits.ts'
 
 export class MemberServer {
   readonly #context: PeerContext
   /** By member: the latest, and the one before for a download that is under way. */
   readonly #held = new Map<number, readonly Offered[]>()
+  #nextPlace = 0
 
   constructor(context: PeerContext) {
     this.#context = context
   }
 
   serve(): void {
-    this.#context.network.serve(SEARCH_PROTOCOL, MAX_REQUEST_BYTES, async (_, bytes) => encodeStateResponse(this.#answer(bytes)))
+    this.#context.network.serve(SEARCH_PROTOCOL, MAX_REQUEST_BYTES, async (peer, bytes) =>
+      bytes[0] === PLACE ? Uint8Array.of(this.#givePlace(peer)) : encodeStateResponse(this.#answer(bytes)),
+    )
+  }
+
+  /** Null: `source` gives none. Those that join through this peer come after it. */
+  async takePlace(source: PeerId): Promise<number | null> {
+    const { network, signal } = this.#context
+    const limits = { maxResponseBytes: 1, timeoutMs: PLACE_TIMEOUT_MS, signal }
+    const [place = null] = await network.request(source, SEARCH_PROTOCOL, Uint8Array.of(PLACE), limits).catch(() => [])
+    if (place !== null) this.#nextPlace = place + 1
+    return place
+  }
+
+  /** Peers that join at the same time have not heard of each other, so their source peer counts them. */
+  #givePlace(joiner: PeerId): number {
+    const place = Math.max(this.#nextPlace, this.#context.authors.partners().filter(({ id }) => id !== joiner).length)
+    this.#nextPlace = place + 1
+    return Math.min(place, LAST_PLACE)
   }
 
   /** Null: there is no such member any more. */
