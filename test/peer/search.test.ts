@@ -5,7 +5,7 @@ import { peerStatus } from '../../src/peer/status.ts'
 import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import { resolveSimulation } from '../../src/sim/options.ts'
 import { type NodeEvent, runSimulation } from '../../src/sim/simulate.ts'
-import { claimTopic, decodeClaim, encodeClaim } from '../../src/wire/search.ts'
+import { claimTopic, decodeClaim, encodeClaim } from '../../src/wire/search/messages.ts'
 import { type VirtualPeer, type VirtualPeerOptions, VirtualSwarm } from '../support/virtual-swarm.ts'
 
 const SMALL = { layers: 16, environments: 4, rolloutLength: 16, batchSize: 32, epochs: 4, learningRate: 0.01, horizonSteps: 5_120 }

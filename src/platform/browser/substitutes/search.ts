@@ -1,3 +1,3 @@
 /** A tab takes no part in a search: it refuses such a run. */
 export const searchOf = (): null => null
-export const populationOf = searchOf
+export const populationOf = (): null => null

@@ -6,12 +6,12 @@
  * the length of a JSON header (4), the header, the number of the optimiser's moments (4), those as float32, and a replica (replica.ts).
  */
 import * as z from 'zod/mini'
-import type { Copy, MemberStanding, MemberState } from '../ports/search.ts'
-import { GrapevineError } from '../util/errors.ts'
-import { Reader, Writer } from './binary.ts'
-import { readFloats, writeFloats } from './floats.ts'
-import { PROTOCOL_VERSION } from './protocol.ts'
-import { decodeReplica, encodeReplica } from './replica.ts'
+import type { Copy, MemberStanding, MemberState } from '../../ports/search.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { Reader, Writer } from '../binary.ts'
+import { readFloats, writeFloats } from '../floats.ts'
+import { PROTOCOL_VERSION } from '../protocol.ts'
+import { decodeReplica, encodeReplica } from '../replica.ts'
 
 export const SEARCH_PROTOCOL = `/grapevine/search/${PROTOCOL_VERSION[0]}`
 
