@@ -18,7 +18,7 @@ import { Returns } from './returns.js'
 /** @typedef {import('./plot.js').Question} Question */
 /** @typedef {import('./plot.js').Range} Range */
 /** @typedef {import('./plot.js').Table} Table */
-/** `place`: the id of the element that it goes into. `panel`: its caption, where that place has none. @typedef {{ place: string, question: Question, table: (axis: Axis) => Table, panel?: Caption }} Chart */
+/** `place`: the id of the element that it goes into. `panel`: its caption, where that place has none. @typedef {{ place: string, question: Question, table: (axis: Axis, smoothed: typeof smooth) => Table, panel?: Caption }} Chart */
 
 const PLACES = ['returns', 'success', 'training', 'info', 'speed']
 /** Of a small chart, which is about this peer: no other peer's colour. */
@@ -122,7 +122,7 @@ export class Curves {
     for (const place of this.#stale) {
       const charts = all.filter((chart) => chart.place === place)
       const plots = this.#plotsOf(place, charts)
-      for (const [i, { table }] of charts.entries()) plots[i]?.draw(table(this.#axis), this.#range)
+      for (const [i, { table }] of charts.entries()) plots[i]?.draw(table(this.#axis, smooth), this.#range)
     }
     this.#stale.clear()
   }
@@ -135,7 +135,7 @@ export class Curves {
     const returns = {
       place: 'returns',
       question: { title: 'Mean return of each peer', scale: 'linear', lines: peers, show: mean },
-      table: (axis) => this.#returns.table(axis, smooth),
+      table: (axis, smoothed) => this.#returns.table(axis, smoothed),
     }
     const own = [{ name: peerLabel(this.#self), ...peerLook(this.#self) }]
     /** @type {Chart} */

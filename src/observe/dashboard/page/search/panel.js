@@ -80,13 +80,16 @@ function chart(where, { title, about, lines, log, isSetting }) {
     place: where,
     panel: { title, about },
     question: { title, scale: log ? 'log' : 'linear', lines: looks, show: isSetting ? (value) => String(value ?? '–') : mean },
-    table: (axis) => /** @type {Table} */ (/** @type {unknown} */ (uPlot.join(lines.map(({ points }) => columns(points, axis))))),
+    table(axis, smooth) {
+      const tables = lines.map(({ points }) => columns(points, axis)).map(([x, y]) => [x, isSetting ? y : smooth(y)])
+      return /** @type {Table} */ (/** @type {unknown} */ (uPlot.join(/** @type {uPlot.AlignedData[]} */ (tables))))
+    },
   }
 }
 
 /**
  * x rising. Where steps went back at a copy, what came later stands for both.
- * @param {SearchView['scores'][number]['lines'][number]['points']} points @param {import('../plot.js').Axis} axis @returns {uPlot.AlignedData}
+ * @param {SearchView['scores'][number]['lines'][number]['points']} points @param {import('../plot.js').Axis} axis @returns {[number[], number[]]}
  */
 function columns(points, axis) {
   /** @type {[number[], number[]]} */
