@@ -58,7 +58,7 @@ export function reasonText({ reason, score, fromScore }: Copy): string {
 }
 
 /** "epochs 4, learningRate 3e-4" */
-export function valuesText(values: SearchValues): string {
+function valuesText(values: SearchValues): string {
   return Object.entries(values)
     .map(([name, value]) => `${harmless(name)} ${valueText(value)}`)
     .join(', ')
