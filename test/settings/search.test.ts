@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { parse, stringify } from 'yaml'
+import { agreeingText, roundsText } from '../../src/peer/sharing/texts.ts'
 import { gridOf } from '../../src/sim/compare/grid.ts'
 import { resolveSimulation } from '../../src/sim/options.ts'
 import { said } from '../cli/fake.ts'
@@ -79,6 +80,7 @@ test('bad input exits with code 2 and the reason, and nothing is written', async
     ['--search --strategy pairwise', /--strategy is for peers that average/],
     ['--search --share-experience all', /--share-experience is for peers that average/],
     ['--search --set rateCap=2', /rateCap \(--set\) is for peers that average/],
+    ['--search --algo apex --actors 2', /--search needs --actors 0/],
     ['--search --browsers', /a tab cannot search/],
     ['--search --resume', /--search is decided by the run that is resumed/],
   ] as const) {
@@ -107,4 +109,10 @@ test('compare keeps ranges together, and takes off,on as two values', () => {
     ['a2c', { search: 'off' }],
     ['a2c', { ...horizon, search: 'on' }],
   ])
+})
+
+test('a search is suggested where changes agree and the algorithm can search', () => {
+  const agreeing = { kind: 'averages', reason: 'changes_agree', r: 1.1 } as const
+  const texts = [agreeingText('sac', true), roundsText(agreeing, true), roundsText(agreeing, false), roundsText({ ...agreeing, reason: 'slow_link' }, true)]
+  assert.deepEqual(texts.map((text) => text.endsWith('; --search would use the machines better')), [true, true, false, false])
 })

@@ -40,6 +40,8 @@ export function withoutAveraging(given: GivenSettings, assigned: Assigned, fault
   for (const name of names)
     faults.add('usage', `${name} is for peers that average or share experience, and with --search each learns by itself; leave one out.`)
   if (given.browsers === true) faults.add('usage', '--browsers lets tabs take part, and a tab cannot search; leave it or --search out.')
+  if (typeof given.actors === 'number' && given.actors > 0)
+    faults.add('usage', "--search needs --actors 0: actor threads would go on with another member's values; leave --actors out.")
   const others = <T extends object>(values: T) => Object.fromEntries(Object.entries(values).filter(([name]) => !isOfAveraging(name))) as T
   return {
     given: { ...others(given), strategy: 'none', outer: 'none', 'share-experience': 'none' },
