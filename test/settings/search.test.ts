@@ -113,6 +113,14 @@ test('compare keeps ranges together, and takes off,on as two values', () => {
 
 test('a search is suggested where changes agree and the algorithm can search', () => {
   const agreeing = { kind: 'averages', reason: 'changes_agree', r: 1.1 } as const
-  const texts = [agreeingText('sac', true), roundsText(agreeing, true), roundsText(agreeing, false), roundsText({ ...agreeing, reason: 'slow_link' }, true)]
-  assert.deepEqual(texts.map((text) => text.endsWith('; --search would use the machines better')), [true, true, false, false])
+  const texts = [
+    agreeingText('sac', true),
+    roundsText(agreeing, true),
+    roundsText(agreeing, false),
+    roundsText({ ...agreeing, reason: 'slow_link' }, true),
+  ]
+  assert.deepEqual(
+    texts.map((text) => text.endsWith('; --search would use the machines better')),
+    [true, true, false, false],
+  )
 })
