@@ -84,14 +84,14 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
     io.exit(DONE)
   }
   /** Of a search, whose result comes before the last of its events. */
-  const search: { environment?: string; stopped?: Extract<PeerEvent, { event: 'stopped' }> } = {}
+  const search: { status?: PeerStatus; stopped?: Extract<PeerEvent, { event: 'stopped' }> } = {}
   const releases = [
     () => presenter.close(),
     daemon.on((event) => {
       if (event.event === 'error') errorShown = true
       const status = event.event === 'listening' && options.concludes !== true ? statusOf(daemon) : null
-      if (status?.search !== undefined) search.environment = status.environment
-      if (event.event === 'stopped' && search.environment !== undefined) search.stopped = event
+      if (status?.search !== undefined) search.status = status
+      if (event.event === 'stopped' && search.status !== undefined) search.stopped = event
       if (event !== search.stopped || !options.json) presenter.event(event)
     }),
     io.onLeave((why) => {
@@ -113,10 +113,10 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
     return exitCodeOf(error)
   } finally {
     for (const release of releases.reverse()) release()
-    const { environment, stopped } = search
+    const { status, stopped } = search
     if (stopped !== undefined) {
       const isAtGoal = !leaving.signal.aborted && AT_GOAL.test(stopped.reason)
-      await endSearch(daemon.dataDir!, daemon.settings ?? settings, environment!, isAtGoal, options, io)
+      await endSearch(daemon.dataDir!, daemon.settings ?? settings, status!, isAtGoal, options, io)
       if (options.json) presenter.event(stopped)
     }
   }
@@ -126,12 +126,12 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
 async function endSearch(
   folder: string,
   settings: PeerSettings,
-  environment: string,
+  status: PeerStatus,
   isAtGoal: boolean,
   options: RunOptions,
   io: Io,
 ): Promise<void> {
-  const advice = `the best policy and its settings: ${exportCommand(settings, folder, environment)}`
+  const advice = `the best policy and its settings: ${exportCommand(settings, folder, status)}`
   if (isAtGoal && options.command === 'start')
     await (await import('./policies/search-end.ts')).showResult(folder, settings, advice, options, io)
   else if (!options.json && !options.quiet) io.out.write(`${harmless(withProgram(advice, options.program))}\n`)

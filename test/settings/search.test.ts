@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { parse, stringify } from 'yaml'
 import { agreeingText, roundsText } from '../../src/peer/sharing/texts.ts'
+import { foundSettings } from '../../src/settings/search/result.ts'
 import { gridOf } from '../../src/sim/compare/grid.ts'
 import { resolveSimulation } from '../../src/sim/options.ts'
 import { said } from '../cli/fake.ts'
@@ -123,4 +124,13 @@ test('a search is suggested where changes agree and the algorithm can search', (
     texts.map((text) => text.endsWith('; --search would use the machines better')),
     [true, true, false, false],
   )
+})
+
+test('the settings that a search found make the same run with its values, in schedules and the normaliser of rewards too', async () => {
+  const task = '--seed 1 --env Pendulum-v1 --algo sac --preset modern'
+  const found = foundSettings((await printed(`${task} --search`)).manifest, { gamma: 0.93, learningRate: 0.004 }, { options: {} })
+  const { manifest } = await printed('--seed 1', found)
+  const { manifest: byHand } = await printed(`${task} --set gamma=0.93 --set learningRate=0.004`)
+  assert.deepEqual([manifest.algorithm, manifest.wrappers, manifest.network], [byHand.algorithm, byHand.wrappers, byHand.network])
+  assert.match(JSON.stringify(manifest.wrappers), /"gamma":0.93/)
 })

@@ -9,6 +9,9 @@ import { commandLine, type Flags, flagWords } from '../../util/shell/command.ts'
 import type { Manifest, RunManifest } from '../../wire/manifest.ts'
 import type { PeerSettings } from '../settings.ts'
 
+/** Of a run's id in the name of a file: as many as `--resume` takes at least. */
+const NAMING_DIGITS = 8
+
 export type CommandSettings = Pick<PeerSettings, 'run' | 'modules' | 'environmentOptions' | 'include' | 'exclude' | 'networkModule'> &
   Pick<PeerSettings, 'dataDir' | 'listen' | 'mdns' | 'swarmKey' | 'allow' | 'trust' | 'typed' | 'hosts'>
 
@@ -34,10 +37,14 @@ export function resumeCommand(settings: CommandSettings, folder: string, manifes
   return commandLine(['start'], { resume: digits ?? true, 'data-dir': folder, ...files, ...ownAccessFlags(settings) })
 }
 
-/** Exports the policy of the run of `environment` in `folder`. */
-export function exportCommand(settings: CommandSettings, folder: string, environment: string): string {
+/** Exports the policy of the search in `folder`, under a name that no other run's has. */
+export function exportCommand(
+  settings: CommandSettings,
+  folder: string,
+  { run, environment }: { readonly run: string; readonly environment: string },
+): string {
   const { env, set, network } = environmentFlags(settings, environment)
-  return commandLine(['export', folder], { out: 'policy.safetensors', env, set, network })
+  return commandLine(['export', folder], { out: `search-${run.slice(0, NAMING_DIGITS)}.safetensors`, env, set, network })
 }
 
 /** Creates a run like this one that begins with the weights in `folder`. A launcher keeps its folder, and so replaces the run on its hosts. */

@@ -21,6 +21,9 @@ export function foundSettings({ environment, algorithm, wrappers, network }: Man
   const given = withDefaults(algorithmNamed(algorithm.id).hyperparameters, algorithm.hyperparameters)
   const found = { ...values, ...scaledFinals(algorithm.id, given, values) }
   const { inPython } = sourceOf(environment.id)
+  // A member's gamma also discounts in its normaliser of rewards.
+  const withGamma = (wrapper: Manifest['wrappers'][number]) =>
+    wrapper.id === 'normaliseRewards' && 'gamma' in values ? { ...wrapper, options: { ...wrapper.options, gamma: values.gamma } } : wrapper
   return {
     env: here.env ?? environment.id,
     algo: algorithm.id,
@@ -29,7 +32,7 @@ export function foundSettings({ environment, algorithm, wrappers, network }: Man
       // What was found comes first.
       ...{ ...found, ...given, ...found, horizonSteps: algorithm.horizonSteps },
       ...environmentSet(inPython ? optionsHere(environment, here.options) : environment.options, inPython),
-      ...{ wrappers, ...(network.own === undefined ? { network } : {}) },
+      ...{ wrappers: wrappers.map(withGamma), ...(network.own === undefined ? { network } : {}) },
     },
   }
 }
