@@ -44,7 +44,7 @@ const LIKE_DQN: Readonly<Record<string, HyperValue>> = {
 const WIDE: LayerSpec = { kind: 'dense', units: 256, activation: 'relu' }
 const LARGE = { torso: [WIDE, WIDE], head: [] }
 
-/** What both have for SAC: that of a task without a preset. */
+/** What both have for SAC, over its classic settings. */
 const LIKE_SAC: Readonly<Record<string, HyperValue>> = { batchSize: 256, learningRate: 3e-4, finalLearningRate: 3e-4, learningStarts: 100 }
 const SAC_FROM = 512
 
@@ -128,7 +128,7 @@ function settingsOf(
   plan = preset(algorithm, ENVIRONMENT).network,
   environment = ENVIRONMENT,
 ): LearnerSettings {
-  const { hyperparameters, wrappers = [], horizonSteps } = preset(algorithm, environment)
+  const { hyperparameters, wrappers = [], horizonSteps } = preset(algorithm, environment, algorithm === 'sac' ? 'classic' : undefined)
   return {
     modules: [],
     environment: { id: environment, options: {} },
