@@ -34,8 +34,10 @@ test('a peer whose folder is removed says so, learns on, and can be gone on with
   const { run } = await daemon.event('listening', DEADLINE_MS)
   await daemon.event('checkpoint', DEADLINE_MS)
   const from = daemon.events.length
-  // What it is writing at the moment may be in the way.
+  // Held still, so that it writes nothing into the folder while that is being removed.
+  daemon.signal('SIGSTOP')
   rmSync(daemon.dataDir, { recursive: true, force: true, maxRetries: 10 })
+  daemon.signal('SIGCONT')
   const { message } = await daemon.event('warning', DEADLINE_MS, ({ code }) => code === 'folder_emptied', from)
   assert.match(message, /was removed or emptied .* resume with: grapevine start --resume --data-dir \S+$/)
   await daemon.event('checkpoint', DEADLINE_MS, () => true, daemon.events.length)
