@@ -48,6 +48,7 @@ export type {
   CompositeSpace,
   Environment,
   EnvironmentSpec,
+  Movers,
   ObservationPart,
   ResetOptions,
   Space,

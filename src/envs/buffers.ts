@@ -1,6 +1,6 @@
 /** Arrays for the steps of a vector environment, all zero. */
 import { sizeOf } from './spaces.ts'
-import type { Space, VectorBuffers, VectorEnvironment } from './types.ts'
+import type { Movers, Space, VectorBuffers, VectorEnvironment } from './types.ts'
 
 /** What `environment.step` writes into; `buffers.observations` also serves its reset. */
 export function allocateBuffers({ count, observationSpace }: VectorEnvironment): VectorBuffers {
@@ -12,6 +12,11 @@ export function allocateBuffers({ count, observationSpace }: VectorEnvironment):
     truncated: new Uint8Array(count),
     finalObservations: new Float32Array(length),
   }
+}
+
+/** For `count` games. */
+export function allocateMovers(count: number): Movers {
+  return { observations: new Uint8Array(count), finalObservations: new Uint8Array(count) }
 }
 
 /** One action for each of `count` rows. */

@@ -171,6 +171,11 @@ export function stepsInThreads(id: string, options: Options = {}): boolean {
   return spec.inThreads !== undefined && (spec.makeVector === undefined || hasRanges(options))
 }
 
+/** Whether `id` with `options` is a game of two players in turns. */
+export function takesTurns(id: string, options: Options = {}): boolean {
+  return findEnvironment(id, options).players === 2
+}
+
 /** Of an option that the entry tells of. */
 function wholeOption({ options }: EnvironmentSpec, name: string): boolean | undefined {
   return options?.[name] === undefined ? undefined : options[name].whole === true

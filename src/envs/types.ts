@@ -86,6 +86,11 @@ export interface Environment {
   readonly actionSpace: Space
   /** Above 1 (absent: 1), observations, actions and masks hold a row for each agent, one after another, and the info of `step` has `rewards`, one for each. */
   readonly agents?: number
+  /**
+   * 2 (absent: 1): a zero-sum game of two players in turns. The info of `reset` and `step` has `player`, 0 or 1: who moves next, and whose view the
+   * observation and the mask are. The reward of a step is that of the player who made it; the other one gets its negative.
+   */
+  readonly players?: 1 | 2
   reset(options?: ResetOptions): ResetResult
   step(action: number | Float32Array): StepResult
   saveState?(): Uint8Array
@@ -114,6 +119,17 @@ export interface ActionMasks {
   /** For the observations that `reset`, `step` and `restart` wrote last. */
   readonly observations: Uint8Array
   /** For the final observations of the last step; rows whose episode went on are left as they were. */
+  readonly finalObservations: Uint8Array
+}
+
+/**
+ * Whose turn it is in a game of two players: [n], 0 or 1. A row is one game, seen by the player to move. A step's reward is that of the player who made
+ * it, whom `observations` named before the step. Either player may begin, and may move several times in a row.
+ */
+export interface Movers {
+  /** For the observations that `reset`, `step`, `restart` and `restoreState` left last. */
+  readonly observations: Uint8Array
+  /** Whose view the final observation of a game is that the last step truncated; other rows say nothing. */
   readonly finalObservations: Uint8Array
 }
 
@@ -147,7 +163,7 @@ export interface Lanes {
   begin(lane: number, actions: Int32Array | Float32Array): void
   /** A lane whose step was begun and is done; waits until there is one. Lanes that are done take turns. */
   next(): number
-  /** Waits for the step of a lane and writes it to `out`, which has that lane's rows alone, and to its rows of the vector's `actionMasks` and `team`. */
+  /** Waits for the step of a lane and writes it to `out`, which has that lane's rows alone, and to its rows of the vector's `actionMasks`, `team` and `movers`. */
   finish(lane: number, out: VectorBuffers): void
 }
 
@@ -160,6 +176,8 @@ export interface VectorEnvironment {
   readonly actionMasks?: ActionMasks | undefined
   /** The same arrays for as long as the environment lives; left out where a row's episodes are those of an environment. */
   readonly team?: TeamRows | undefined
+  /** The same arrays for as long as the environment lives; absent: it is no game in turns. A game has no `team`. */
+  readonly movers?: Movers | undefined
   /** Begins new episodes everywhere; row i is seeded with `seed` + i (null: streams go on). Writes [n, d]. */
   reset(seed: number | null, observations: Float32Array): void
   /** Actions: Int32Array [n] for a discrete space, Float32Array [n, a] for a box or a composite space. */
@@ -224,6 +242,8 @@ export interface EnvironmentSpec {
   readonly maxEpisodeSteps: number | null
   /** Rows of the vector form for each environment of `makeVectorEnv`'s count: agents that share one world. Default 1. */
   readonly agents?: number
+  /** 2: a game in turns. Absent: 1, except for a module, whose instances tell; ask `takesTurns` of the registry. */
+  readonly players?: 1 | 2
   /** Whether its infos have action masks; absent: its first episode tells. */
   readonly masked?: boolean
   /** What it calls the choices of a discrete action, from 0 on; absent: nothing. */

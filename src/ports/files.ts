@@ -13,6 +13,8 @@ export interface StatedEnvironment {
   readonly id: string
   readonly version: string
   readonly options: Readonly<Record<string, unknown>>
+  /** Of a game in turns. */
+  readonly players?: 2 | undefined
   /** Absent where the environment has one file or none, and in the runs of earlier releases. */
   readonly files?: ListedFiles | undefined
 }

@@ -19,7 +19,7 @@ const GROWING_MINOR = 2
 /** What is looked at of a manifest; that of a program has no environment and no algorithm. */
 interface Plan {
   readonly protocol: readonly [number, number]
-  readonly environment?: { readonly id: string; readonly files?: unknown; readonly options?: object }
+  readonly environment?: { readonly id: string; readonly files?: unknown; readonly players?: unknown; readonly options?: object }
   readonly algorithm?: { readonly id: string; readonly hyperparameters?: Readonly<Record<string, unknown>> }
   readonly wrappers?: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
   readonly network?: NetworkSpec
@@ -31,6 +31,7 @@ interface Plan {
 const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'atari-lives': ({ environment: { options = {} } = {} }) => 'episodicLife' in options || 'fireReset' in options,
   'environment-files': ({ environment }) => environment?.files !== undefined,
+  games: ({ environment }) => environment?.players !== undefined,
   'delayed-actor': ({ algorithm }) => algorithm?.hyperparameters?.actorPeriod !== undefined,
   'entropy-per-action': ({ algorithm }) => algorithm?.hyperparameters?.entropyPerAction !== undefined,
   'deferred-rewards': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'normaliseRewards' && 'deferred' in options),

@@ -2,12 +2,14 @@
 import type { EpisodeInfo } from '../../ports/info.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { endAbsentSteps, teamRows } from '../agents/team-rows.ts'
+import { allocateMovers } from '../buffers.ts'
 import { readInfo } from '../infos/read.ts'
 import { checkActions, choicesOf, sizeOf } from '../spaces.ts'
 import type {
   ActionMasks,
   BoxSpace,
   Environment,
+  Movers,
   ResetResult,
   Space,
   StepResult,
@@ -45,6 +47,7 @@ class SinglesVector implements VectorEnvironment {
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
   readonly team?: TeamRows
+  readonly movers?: Movers
   readonly #singles: readonly Environment[]
   readonly #agents: number
   /** Numbers of one single's observation, and of its action, for all of its agents. */
@@ -66,6 +69,7 @@ class SinglesVector implements VectorEnvironment {
     this.#agents = first.agents ?? 1
     this.count = singles.length * this.#agents
     if (asTeam || this.#agents > 1) this.team = teamRows(this.#agents, this.count)
+    if (first.players === 2) this.movers = allocateMovers(this.count)
     this.observationSpace = first.observationSpace
     this.actionSpace = first.actionSpace
     this.#width = this.#agents * sizeOf(first.observationSpace)
@@ -133,7 +137,7 @@ class SinglesVector implements VectorEnvironment {
 
   #show({ observation, info, team }: ResetResult, i: number, observations: Float32Array): void {
     observations.set(observation, i * this.#width)
-    this.#mask(info, i, 'observations')
+    this.#note(info, i, 'observations')
     if (team === undefined) return
     const width = this.#width / this.#agents
     for (let agent = 0, row = i * this.#agents; agent < this.#agents; agent++, row++) {
@@ -144,7 +148,7 @@ class SinglesVector implements VectorEnvironment {
 
   #keepFinal({ observation, info }: StepResult, i: number, out: VectorBuffers): void {
     out.finalObservations.set(observation, i * this.#width)
-    this.#mask(info, i, 'finalObservations')
+    this.#note(info, i, 'finalObservations')
   }
 
   #actionOf(actions: Int32Array | Float32Array, i: number): number | Float32Array {
@@ -177,8 +181,9 @@ class SinglesVector implements VectorEnvironment {
     return this.#masks
   }
 
-  /** Where an info has none, everything is allowed. */
-  #mask({ actionMask }: StepResult['info'], i: number, of: keyof ActionMasks): void {
+  /** The mover and the mask of an info; where it has no mask, everything is allowed. */
+  #note({ actionMask, player }: StepResult['info'], i: number, of: keyof ActionMasks): void {
+    if (this.movers !== undefined) this.movers[of][i] = player as number
     if (this.#masks === undefined && actionMask === undefined) return
     if (this.#denied) {
       const message = 'The environment gave its first info.actionMask in the middle of an episode; give one from reset() on.'

@@ -28,13 +28,15 @@ class Mended implements Environment {
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
   readonly agents: number
+  readonly players: 1 | 2
   inner: Environment
   readonly #make: () => Environment
   readonly #patience: Patience
   readonly #teller: FaultTeller
-  /** The last observation and its mask, where an episode cut short ends. */
+  /** The last observation, its mask and its mover, where an episode cut short ends. */
   readonly #seen: Float32Array
   #mask: unknown
+  #player: unknown
   #seed = 0
   /** Of the last episodes, how many a fault ended; the newest count most. */
   #brokenShare = 0
@@ -49,6 +51,7 @@ class Mended implements Environment {
     this.observationSpace = first.observationSpace
     this.actionSpace = first.actionSpace
     this.agents = first.agents ?? 1
+    this.players = first.players ?? 1
     this.#make = make
     this.#patience = new Patience(name)
     this.#teller = teller
@@ -88,7 +91,7 @@ class Mended implements Environment {
       this.#mend(error)
       const terminated = this.#brokenShare > BROKEN_SHARE_OF_TASK
       const reward = terminated ? Math.min(0, this.#lowestReturn - this.#return) : 0
-      const info = this.#mask === undefined ? {} : { actionMask: this.#mask }
+      const info = { ...(this.#mask !== undefined && { actionMask: this.#mask }), ...(this.players === 2 && { player: this.#player }) }
       return { observation: this.#seen, reward, terminated, truncated: !terminated, info }
     }
   }
@@ -105,6 +108,7 @@ class Mended implements Environment {
   #see({ observation, info }: Pick<StepResult, 'observation' | 'info'>): void {
     this.#seen.set(observation)
     this.#mask = info.actionMask
+    this.#player = info.player
   }
 
   #countEpisode(broken: 0 | 1): void {

@@ -27,6 +27,7 @@ class TimeLimited implements Environment {
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
   readonly agents: number
+  readonly players: 1 | 2
   readonly #inner: Environment
   readonly #limit: number
   #elapsed: number
@@ -38,6 +39,7 @@ class TimeLimited implements Environment {
     this.observationSpace = inner.observationSpace
     this.actionSpace = inner.actionSpace
     this.agents = inner.agents ?? 1
+    this.players = inner.players ?? 1
   }
 
   reset(options?: ResetOptions): { observation: Float32Array; info: Readonly<Record<string, unknown>> } {

@@ -88,6 +88,7 @@ class Varied implements Environment {
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
   readonly agents: number
+  readonly players: 1 | 2
   inner: Environment
   readonly #draw: (random: Random) => Environment
   #random = seededRandom(0, 'variation')
@@ -98,6 +99,7 @@ class Varied implements Environment {
     this.observationSpace = first.observationSpace
     this.actionSpace = first.actionSpace
     this.agents = first.agents ?? 1
+    this.players = first.players ?? 1
   }
 
   reset({ seed, ...rest }: ResetOptions = {}): ReturnType<Environment['reset']> {

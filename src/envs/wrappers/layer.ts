@@ -52,6 +52,7 @@ export function overlay(inner: VectorEnvironment, changes: Changes, memory: read
     actionSpace: changes.actionSpace ?? inner.actionSpace,
     ...(inner.actionMasks === undefined ? {} : { actionMasks: inner.actionMasks }),
     ...(inner.team === undefined ? {} : { team: inner.team }),
+    ...(inner.movers === undefined ? {} : { movers: inner.movers }),
     reset: changes.reset ?? ((seed, observations) => inner.reset(seed, observations)),
     step: changes.step ?? ((actions, out) => inner.step(actions, out)),
     close: () => inner.close(),

@@ -20,7 +20,7 @@ export function limitSteps(inner: VectorEnvironment, options: Options): Layer {
       'local',
       'The wrapper timeLimit needs an environment that can restart single rows, and this one cannot.',
     )
-  const { count, actionMasks: masks, team } = inner
+  const { count, actionMasks: masks, team, movers } = inner
   const width = sizeOf(inner.observationSpace)
   const maskSize = (masks?.observations.length ?? 0) / count
   const elapsed = new Int32Array(count)
@@ -51,6 +51,7 @@ export function limitSteps(inner: VectorEnvironment, options: Options): Layer {
           if (ended) continue
           out.finalObservations.set(out.observations.subarray(row * width, (row + 1) * width), row * width)
           masks?.finalObservations.set(masks.observations.subarray(row * maskSize, (row + 1) * maskSize), row * maskSize)
+          if (movers !== undefined) movers.finalObservations[row] = movers.observations[row]!
         }
         if (late) restart.call(inner, flags, out.observations)
       },

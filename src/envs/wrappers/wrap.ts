@@ -106,7 +106,7 @@ function forNetworks(space: BoxSpace): BoxSpace {
 
 /** The methods of an environment that may be a class instance, whose methods a spread leaves behind. */
 function bound(environment: VectorEnvironment): VectorEnvironment {
-  const { actionMasks, team, begin, taken, finalInfo, ignore, restart, saveState, restoreState, render } = environment
+  const { actionMasks, team, movers, begin, taken, finalInfo, ignore, restart, saveState, restoreState, render } = environment
   return {
     count: environment.count,
     observationSpace: environment.observationSpace,
@@ -116,6 +116,7 @@ function bound(environment: VectorEnvironment): VectorEnvironment {
     close: () => environment.close(),
     ...(actionMasks === undefined ? {} : { actionMasks }),
     ...(team === undefined ? {} : { team }),
+    ...(movers === undefined ? {} : { movers }),
     ...(begin === undefined ? {} : { begin: begin.bind(environment) }),
     ...(taken === undefined ? {} : { taken: taken.bind(environment) }),
     ...(finalInfo === undefined ? {} : { finalInfo: finalInfo.bind(environment) }),

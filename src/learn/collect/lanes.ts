@@ -2,7 +2,7 @@
  * The lanes of a vector (`Lanes`) as wrapped vectors of their own, which the collector steps each at its own pace. What wrappers keep for each row is
  * the lane's; normalisers count into the statistics of the whole vector.
  */
-import type { Lanes, VectorEnvironment } from '../../envs/types.ts'
+import type { ActionMasks, Lanes, Movers, VectorEnvironment } from '../../envs/types.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 
 export interface Split {
@@ -26,7 +26,7 @@ export function splitOf(
   whole: WrappedVector,
   wrap: (lane: VectorEnvironment) => WrappedVector,
 ): Split {
-  const { count: all, observationSpace, actionSpace, actionMasks: masks, team } = inner
+  const { count: all, observationSpace, actionSpace, actionMasks: masks, team, movers } = inner
   const begun = new Float32Array(all * observationSpace.low.length)
   let end = 0
   const vectors = lanes.counts.map((count, lane) => {
@@ -34,9 +34,11 @@ export function splitOf(
     end += count
     const own = <T extends Float32Array | Uint8Array>(values: T) =>
       values.subarray((values.length / all) * first, (values.length / all) * (first + count)) as T
+    const both = (of: ActionMasks | Movers) => ({ observations: own(of.observations), finalObservations: own(of.finalObservations) })
     return wrap({
       ...{ count, observationSpace, actionSpace },
-      actionMasks: masks && { observations: own(masks.observations), finalObservations: own(masks.finalObservations) },
+      actionMasks: masks && both(masks),
+      movers: movers && both(movers),
       team: team && { agents: team.agents, present: own(team.present), absent: own(team.absent), over: own(team.over) },
       reset: (_, observations) => observations.set(own(begun)),
       begin: (actions) => lanes.begin(lane, actions),

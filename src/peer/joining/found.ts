@@ -8,7 +8,7 @@ import { trainingDifferences } from '../../envs/files/difference.ts'
 import { listFiles } from '../../envs/files/listing.ts'
 import type { FileChoice } from '../../envs/files/used.ts'
 import { manifestOptions } from '../../envs/python/tasks/arguments.ts'
-import { findEnvironment } from '../../envs/registry.ts'
+import { findEnvironment, takesTurns } from '../../envs/registry.ts'
 import { requireFits } from '../../learn/footprint.ts'
 import { momentsOf } from '../../learn/hyperparameters.ts'
 import { takeOver } from '../../learn/networks/initial-slices.ts'
@@ -50,6 +50,7 @@ export function planRun(founding: Founding, random: Random, self: PeerId, files:
       id: environment.id,
       version: listing?.version ?? environment.version,
       options: manifestOptions(environment.id, founding.environmentOptions),
+      ...(takesTurns(environment.id, founding.environmentOptions) ? { players: 2 } : {}),
       ...(listing === null || listing.isSingle ? {} : { files: listing.files }),
     },
     wrappers,
