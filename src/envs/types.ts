@@ -3,6 +3,7 @@
  * Observations are row-major Float32Array; a discrete action is a number, a continuous one a Float32Array (float32 before use).
  */
 import type { StepCost } from '../ports/machine.ts'
+import type { Random } from '../ports/random.ts'
 import type { FileSource } from './files/used.ts'
 import type { NumberOption } from './options.ts'
 import type { Picture } from './picture.ts'
@@ -229,6 +230,12 @@ export interface ThreadedJob {
   readonly faults: FaultTeller | undefined
 }
 
+/**
+ * A fixed player of a game: the mover's action, as `Environment.step` takes it. `observation` is the mover's flat row before any wrapper, and
+ * `actionMask` has a flag for each choice (all 1 in a game without masks). It changes and keeps neither, and draws from `random` alone.
+ */
+export type Opponent = (observation: Float32Array, actionMask: Uint8Array, random: Random) => number | Float32Array
+
 /** An entry of the registry. */
 export interface EnvironmentSpec {
   readonly id: string
@@ -258,6 +265,8 @@ export interface EnvironmentSpec {
   readonly stepCost?: StepCost | null
   /** Numbers that it takes as options, by name; absent: it has none, or does not tell. */
   readonly options?: Readonly<Record<string, NumberOption>>
+  /** Of a game: the opponents that it brings beside `random`, by name. */
+  readonly opponents?: Readonly<Record<string, Opponent>> | undefined
   /** What a custom environment is made of; absent: it is built in, or a program registered it. */
   readonly files?: FileSource
   /** Its instances as a vector over threads; absent: no other thread can create them. */
