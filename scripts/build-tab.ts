@@ -14,13 +14,28 @@ const out = 'src/platform/browser/built'
 const standIns = join(root, 'src/platform/browser/substitutes')
 const standIn = (name: string) => join(standIns, name)
 
-/** A stand-in can load what it stands for, later. */
-const laterItself: Plugin = {
-  name: 'later itself',
-  setup({ onResolve }) {
-    onResolve({ filter: /^\.\.?\// }, ({ kind, path, resolveDir }) =>
-      kind === 'dynamic-import' && resolveDir === standIns ? { path: join(resolveDir, path) } : null,
-    )
+const peer = join(root, 'src/platform/browser/peer.ts')
+
+/**
+ * esbuild makes a file for each set of lazy parts that share some code, and many small files compress badly. So each `import()` leads to a module that
+ * imports the whole peer, which is loaded by then, and the peer stays one file however many parts there are.
+ */
+const lazyParts: Plugin = {
+  name: 'lazy parts',
+  setup({ onResolve, onLoad, resolve }) {
+    onResolve({ filter: /^lazy-part$/ }, ({ pluginData }) => pluginData)
+    onResolve({ filter: /./ }, async ({ kind, path, resolveDir }) => {
+      if (kind !== 'dynamic-import') return null
+      // A stand-in loads what it stands for.
+      const part =
+        resolveDir === standIns ? { path: join(resolveDir, path) } : await resolve(path, { kind: 'import-statement', resolveDir })
+      return { path: part.path, namespace: 'lazy', pluginData: part }
+    })
+    onLoad({ filter: /./, namespace: 'lazy' }, ({ pluginData }) => ({
+      contents: `import ${JSON.stringify(peer)}; export * from 'lazy-part'`,
+      resolveDir: root,
+      pluginData,
+    }))
   },
 }
 
@@ -39,7 +54,7 @@ const otherAlgorithms: Plugin = {
 rmSync(join(root, out), { recursive: true, force: true })
 const { metafile } = await build({
   absWorkingDir: root,
-  entryPoints: { peer: 'src/platform/browser/peer.ts', connection: 'src/platform/browser/connection.ts', uplot: 'uplot' },
+  entryPoints: { peer, connection: 'src/platform/browser/connection.ts', uplot: 'uplot' },
   outdir: out,
   bundle: true,
   splitting: true,
@@ -56,7 +71,7 @@ const { metafile } = await build({
     'node:path': standIn('files.ts'),
     'node:perf_hooks': standIn('perf-hooks.ts'),
   },
-  plugins: [laterItself, otherAlgorithms, leftOut],
+  plugins: [lazyParts, otherAlgorithms, leftOut],
   metafile: true,
   logLevel: 'warning',
 })

@@ -32,7 +32,6 @@ import { tabClock } from './clock.ts'
 import { comeBack } from './comeback.ts'
 import { tabLines } from './lines.ts'
 import type { Beginning, FromPeer, LineMade, LineWords, ToPeer } from './messages.ts'
-import { playInTab } from './play.ts'
 import { tabRandom } from './random.ts'
 import { tabPace, tabSettings } from './settings.ts'
 import { openStorage } from './storage.ts'
@@ -216,12 +215,14 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
     })
   }
   await peer.start()
-  tell({ joined: true })
   for (const event of early) emit(event)
   if (adopted !== null) emit({ event: 'joined', run: run.id, from: adopted.from, version: adopted.version, digest: adopted.digest })
   const addresses = () => peer.addressBook()
   keeper = new Keeper({ run, ports, settings, incarnation, addresses, pathOf: () => 'kept in this browser', emit })
   keeper.start()
+  // The page asks for play only after `joined`, and learning does not wait for it.
+  const { playInTab } = await import('./play.ts')
+  tell({ joined: true })
 }
 
 async function answer(number: number, work: () => Promise<unknown>): Promise<void> {

@@ -24,7 +24,10 @@ test('a tab learns after 300 kB', async () => {
   load('/join')
   for (const [, path] of index.matchAll(/(?:src|href)="(\/[^"]+)"/g)) load(path!)
   for (const path of files.keys()) if (path.endsWith('.wasm')) load(path)
-  assert.ok(loaded.has('/peer.js') && loaded.size > 12, 'what the page loads was found')
+  for (const part of ['CartPole-v1', 'as createWasmEngine']) {
+    const found = [...loaded].some((path) => files.get(path)!.bytes.includes(part))
+    assert.ok(found, `${part} is in what the page loads`)
+  }
   const bytes = [...loaded].reduce((sum, path) => sum + files.get(path)!.compressed.length, 0)
   assert.ok(bytes <= MAX_BYTES, `it loads ${bytes} bytes; node scripts/build-tab.ts --largest lists what weighs most`)
   assert.ok(!loaded.has('/main.js'), 'what shows the peer comes once there is one')
