@@ -105,7 +105,8 @@ async function swarm(tasks: readonly Task[], study: Study): Promise<void> {
 
 async function exported(tasks: readonly Task[], study: Study): Promise<void> {
   const rows = await inTurn(tasks, async (task) => {
-    const fresh = (seed: number) => seed + (PEERS + 1) * SEED_STRIDE
+    // The seed of the first that never copies, whose run is the one with the defaults.
+    const fresh = (seed: number) => seed + SEED_STRIDE
     const defaults = await medianOf(study, (seed) => alone(task, fresh(seed), {}, study))
     const found = await medianOf(study, async (seed) => alone(task, fresh(seed), (await searched(task, seed, study)).values!, study))
     return [nameOf(task), short(defaults), short(found)]
