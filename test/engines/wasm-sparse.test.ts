@@ -1,4 +1,4 @@
-/** Products leave out the zeros of ReLUs where there are many, and narrow outputs are dot products: results as if neither were so. */
+/** Products leave out the zeros of ReLUs where there are many: results as if they did not. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'

@@ -210,7 +210,7 @@ class Planner {
     const depth = (input.runs - 1) * input.paddedRun + input.run
     const shape = { panelRows: packed.panelRows, columns: packed.columns, room: this.#matrices.sparseRoom(input) }
     const from = read(input)
-    this.#forward.push({ kind: 'dense', ...from, ...this.#target(output), weights, bias, depth, width: units, ...shape })
+    this.#forward.push({ kind: 'dense', ...from, ...this.#target(output), weights, bias, depth, ...shape })
     this.#activate(output)
     const transposed = this.#transposed(packed, input)
     this.#reverse.push(() => {

@@ -4,6 +4,7 @@
  * A wrong length throws GrapevineError `shape`.
  */
 import { workspace } from '../../engines/wasm/kernels/workspace.ts'
+import { exp } from '../../util/maths.ts'
 import { requireLength } from './shapes.ts'
 
 /**
@@ -37,9 +38,6 @@ export interface SurrogateStatistics {
   clipFraction: number
 }
 
-/** Where the kernel's approximate KL and clip fraction are read. */
-const means = new Float32Array(2)
-
 /**
  * PPO's clipped surrogate mean(max(-A ratio, -A clip(ratio, 1 - epsilon, 1 + epsilon))) with ratio = exp(logProbs - oldLogProbs).
  * Writes dL/d(log pi) [n], 0 where the clipped branch is the larger. All arrays [n]. [Schulman et al. 2017, arXiv 1707.06347]
@@ -56,14 +54,24 @@ export function clippedSurrogateLoss(
   requireLength('oldLogProbs', oldLogProbs, n)
   requireLength('advantages', advantages, n)
   requireLength('dLogProbs', dLogProbs, n)
-  const space = workspace()
-  const at = space.put(logProbs)
-  const meansAt = space.room(means.length)
-  statistics.loss = space.kernels.clippedSurrogate(at, space.put(oldLogProbs), space.put(advantages), epsilon, meansAt, n)
-  space.take(at, dLogProbs)
-  space.take(meansAt, means)
-  statistics.approximateKl = means[0]!
-  statistics.clipFraction = means[1]!
+  // In double precision, as the releases compute it: a deterministic run of theirs resumes on the same course.
+  let loss = 0
+  let kl = 0
+  let outside = 0
+  for (let i = 0; i < n; i++) {
+    const logRatio = logProbs[i]! - oldLogProbs[i]!
+    const ratio = exp(logRatio)
+    const advantage = advantages[i]!
+    const plain = -advantage * ratio
+    const clipped = -advantage * Math.min(Math.max(ratio, 1 - epsilon), 1 + epsilon)
+    loss += Math.max(plain, clipped)
+    dLogProbs[i] = plain >= clipped ? plain / n : 0
+    kl += ratio - 1 - logRatio
+    if (Math.abs(ratio - 1) > epsilon) outside++
+  }
+  statistics.loss = loss / n
+  statistics.approximateKl = kl / n
+  statistics.clipFraction = outside / n
 }
 
 /**

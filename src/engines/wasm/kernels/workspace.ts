@@ -29,7 +29,6 @@ interface MathsKernels {
   gaussianActions(mean: number, logStd: number, actions: number, rows: number, width: number): void
   gaussianLogProbs(mean: number, logStd: number, actions: number, logProbs: number, rows: number, width: number): void
   gaussianGradient(mean: number, logStd: number, actions: number, dLogProbs: number, dEntropy: number, rows: number, width: number): void
-  clippedSurrogate(logProbs: number, oldLogProbs: number, advantages: number, epsilon: number, means: number, count: number): number
   valueLoss(values: number, oldValues: number, returns: number, epsilon: number, scale: number, count: number): number
   squashedSample(
     mean: number,

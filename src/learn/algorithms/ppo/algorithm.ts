@@ -98,7 +98,8 @@ export class PPO implements Algorithm {
       const last = before?.rollout instanceof Rollout ? before.rollout : null
       this.sharing?.shrink(rollouts)
       const length = smaller(own.rolloutLength, rollouts)
-      const rollout = this.sharing ?? new Rollout({ ...acting, policy: this.#policy, length, scores: true }, last)
+      // One environment's actions are scored later, in batches: the kernels round a lone row otherwise, and the first ratios should be 1.
+      const rollout = this.sharing ?? new Rollout({ ...acting, policy: this.#policy, length, scores: count > 1 }, last)
       return samplesOf(rollout, Math.min(smaller(batchSize, batches), rollout.rows), own.normaliseAdvantages, random, this.network.inputs)
     }
     this.#at = this.#make(WHOLE, null)
@@ -121,6 +122,7 @@ export class PPO implements Algorithm {
     iteration.othersSteps = rollout.othersSteps
     if (!complete) return iteration
     rollout.estimate(lambda, advantages, returns)
+    if (rollout.logProbs === null) this.#recordLogProbs()
     if (targetKl !== null) this.#mostKl = KL_TOLERANCE * targetKl + (this.sharing === null ? 0 : this.#klOfActors())
     // Peers that learn from the same rollout make the same updates of it.
     if (this.sharing !== null) minibatches.begin(seededRandom(this.#commonSeed, 'minibatches', steps))
@@ -197,6 +199,15 @@ export class PPO implements Algorithm {
     if (shrink.every((times, i) => times === this.#shrink.now[i])) return
     this.#at = this.#make(shrink, this.#at)
     this.#shrink.now = shrink
+  }
+
+  /** Scores the actions of the rollout under the parameters that took them. */
+  #recordLogProbs(): void {
+    for (const { observations, actions, masks, logProbs } of this.#at.stretches) {
+      this.network.forward(this.parameters, observations, logProbs.length)
+      forbidChoices(this.network, masks)
+      this.#policy.evaluate(actions, logProbs)
+    }
   }
 
   /** How far the policy is from those that acted before any update. Counted against `targetKl`, it would stop a replica that lags for good. */

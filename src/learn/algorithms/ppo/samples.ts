@@ -17,7 +17,7 @@ export interface PpoSamples<Source extends RolloutSource> {
   readonly normalise: boolean
 }
 
-/** `rollout` records log-probabilities. `inputs`: of the network that learns. */
+/** `inputs`: of the network that learns. */
 export function samplesOf<Source extends RolloutSource>(
   rollout: Source,
   batchSize: number,
@@ -28,7 +28,7 @@ export function samplesOf<Source extends RolloutSource>(
   const { rows, observations, actions, masks, memory, logProbs, values, absent } = rollout
   const samples = {
     ...{ observations, actions, masks, absent, memory, values },
-    logProbs: logProbs!,
+    logProbs: logProbs ?? new Float32Array(rows),
     advantages: new Float32Array(rows),
     returns: new Float32Array(rows),
   }

@@ -12,8 +12,7 @@ import { batchNorm, batchNormGradient, batchStatistics, heldNormGradient, unitLe
 import { conv } from './convolution/conv'
 import { convInputGradient } from './convolution/conv-input-gradient'
 import { convWeightGradient } from './convolution/conv-weight-gradient'
-import { NONE } from './epilogue'
-import { DOTS_UNITS_MAX, dots, gather, join, scatter, split } from './heads'
+import { gather, join, scatter, split } from './heads'
 import { layerNorm, layerNormGradient } from './layer-norm'
 import { emitRows, keepRows, pickRows } from './picked-rows'
 import { sparseGemm, sparseWeightGradient } from './sparse'
@@ -135,10 +134,6 @@ function walk(s: Step, parameters: usize, observations: usize, gradient: usize, 
   switch (s.kind) {
     case DENSE: {
       const target = s.target + first * s.targetStride
-      if (s.width <= DOTS_UNITS_MAX && s.mode == NONE && s.depth % 4 == 0) {
-        dots(source, s.sourceStride, weights, bias, target, s.targetStride, rows, s.depth, s.width)
-        break
-      }
       sparseGemm(source, s.sourceStride, weights, s.panelRows, bias, target, s.targetStride, rows, s.depth, s.columns, 0, s.mode, 0, s.room)
       break
     }
