@@ -14,8 +14,10 @@ registerEnv('Singles-v0', { make: () => makeEnv('CartPole-v1', { maxEpisodeSteps
 const EXPECTED = [
   'Acrobot-v1',
   'CartPole-v1',
+  'ConnectFour-v0',
   'DeepSea-v0',
   'Example-v0',
+  'KuhnPoker-v0',
   'LunarLander-v3',
   'LunarLanderContinuous-v3',
   'MinAtar/Asterix-v0',

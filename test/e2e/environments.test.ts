@@ -1,4 +1,4 @@
-/** A2C on every built-in environment without an error: each in memory, and one of each kind in a real daemon, as the library starts it. */
+/** A2C (PPO for games) on every built-in environment without an error: each in memory, and one of each kind in a real daemon, as the library starts it. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -11,10 +11,10 @@ import { presetSettings } from '../support/preset-settings.ts'
 
 const STEPS = 2_000
 
-describe('a2c learns', () => {
-  for (const { id } of listEnvironments()) {
+describe('a learner learns', () => {
+  for (const { id, players } of listEnvironments()) {
     test(`from ${id}`, async (context) => {
-      const learner = await createLearner(presetSettings('a2c', id))
+      const learner = await createLearner(presetSettings(players === 2 ? 'ppo' : 'a2c', id))
       context.after(() => learner.dispose())
       const parametersNow = () => {
         const parameters = new Float32Array(learner.description.parameterCount)

@@ -6,8 +6,12 @@ import { AcrobotRows } from './classic/acrobot.ts'
 import { CARTPOLE_OPTIONS, CartPoleRows } from './classic/cartpole.ts'
 import { MountainCarContinuousRows, MountainCarRows } from './classic/mountain-car.ts'
 import { PendulumRows } from './classic/pendulum.ts'
+import { ConnectFourRows } from './connect-four/connect-four.ts'
+import { searchMove } from './connect-four/search.ts'
 import { DeepSeaRows } from './deep-sea/deep-sea.ts'
 import { DEEP_SEA_OPTIONS } from './deep-sea/options.ts'
+import { kuhnExploitability } from './kuhn-poker/exploitability.ts'
+import { KuhnPokerRows } from './kuhn-poker/kuhn-poker.ts'
 import { LanderRows } from './lander/lander.ts'
 import { MINATAR } from './minatar/specs.ts'
 import { type Rows, singleOf, vectorOf } from './rows.ts'
@@ -153,6 +157,39 @@ export const BUILTIN: readonly EnvironmentSpec[] = [
     },
     DEEP_SEA_OPTIONS,
     (count, chosen) => new DeepSeaRows(count, chosen),
+  ),
+  plain(
+    {
+      id: 'ConnectFour-v0',
+      version: '1',
+      description: 'two players drop discs in turns; 1 for four in a line, -1 for a loss; opponents search-2 and search-4',
+      threshold: 0.9,
+      maxEpisodeSteps: null,
+      players: 2,
+      masked: true,
+      actionNames: Array.from({ length: 7 }, (_, column) => `column ${column + 1}`),
+      observationNames: ['own discs', "opponent's discs"],
+      opponents: {
+        'search-2': (observation, _, random) => searchMove(2, observation, random),
+        'search-4': (observation, _, random) => searchMove(4, observation, random),
+      },
+    },
+    (count) => new ConnectFourRows(count),
+  ),
+  plain(
+    {
+      id: 'KuhnPoker-v0',
+      version: '1',
+      description: 'two players bet on one hidden card each; the chips won in a hand, 1 or 2; exact exploitability',
+      threshold: null,
+      maxEpisodeSteps: null,
+      players: 2,
+      masked: false,
+      actionNames: ['pass', 'bet'],
+      observationNames: ['jack', 'queen', 'king', 'first move: pass', 'first move: bet', 'second move: pass', 'second move: bet'],
+      exploitability: (policy) => kuhnExploitability(policy),
+    },
+    (count) => new KuhnPokerRows(count),
   ),
   ...MINATAR,
 ]

@@ -6,7 +6,17 @@ import { GrapevineError } from '../../util/errors.ts'
 import { packArrays, type StateArray, unpackArrays } from '../memory.ts'
 import type { Picture } from '../picture.ts'
 import { asRow, checkActions, sizeOf } from '../spaces.ts'
-import type { BoxSpace, Environment, ResetOptions, Space, StepResult, VectorBuffers, VectorEnvironment } from '../types.ts'
+import type {
+  ActionMasks,
+  BoxSpace,
+  Environment,
+  Movers,
+  ResetOptions,
+  Space,
+  StepResult,
+  VectorBuffers,
+  VectorEnvironment,
+} from '../types.ts'
 
 export interface Rows {
   readonly count: number
@@ -14,6 +24,10 @@ export interface Rows {
   readonly agents: number
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
+  /** Of a game in turns: who moves [n]. `begin` and `step` keep it current, and it is part of `memory`. */
+  readonly movers?: Uint8Array
+  /** Of a game that forbids moves: the mover's action mask [n, m], kept in the same way. */
+  readonly masks?: Uint8Array
   /** Everything that changes from step to step, streams included, for saved states; null where it cannot be saved. */
   readonly memory: readonly StateArray[] | null
   /** Seeds the random stream of `row`. Unseeded, row i starts as if seeded with i. */
@@ -43,6 +57,8 @@ class RowsVector implements VectorEnvironment {
   readonly count: number
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
+  readonly movers: Movers | undefined
+  readonly actionMasks: ActionMasks | undefined
   readonly #rows: Rows
   readonly #width: number
   readonly #limit: number
@@ -53,6 +69,8 @@ class RowsVector implements VectorEnvironment {
     this.count = rows.count
     this.observationSpace = rows.observationSpace
     this.actionSpace = rows.actionSpace
+    this.movers = rows.movers && { observations: rows.movers, finalObservations: rows.movers.slice() }
+    this.actionMasks = rows.masks && { observations: rows.masks, finalObservations: rows.masks.slice() }
     this.#width = sizeOf(rows.observationSpace)
     this.#limit = maxEpisodeSteps ?? Number.POSITIVE_INFINITY
     this.elapsed = new Int32Array(rows.count)
@@ -84,6 +102,8 @@ class RowsVector implements VectorEnvironment {
       if ((terminated[row]! | late) === 0) continue
       const from = row * this.#width
       out.finalObservations.set(observations.subarray(from, from + agents * this.#width), from)
+      this.#keepFinal(this.movers, row)
+      this.#keepFinal(this.actionMasks, row)
       this.#begin(row, observations)
     }
   }
@@ -103,6 +123,12 @@ class RowsVector implements VectorEnvironment {
 
   close(): void {
     this.#rows.close?.()
+  }
+
+  #keepFinal(flags: Movers | ActionMasks | undefined, row: number): void {
+    if (flags === undefined) return
+    const size = flags.observations.length / this.count
+    flags.finalObservations.set(flags.observations.subarray(row * size, (row + 1) * size), row * size)
   }
 
   #begin(first: number, observations: Float32Array): void {
@@ -149,6 +175,7 @@ const OVER = 2
 class RowsSingle implements Environment {
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
+  readonly players: 1 | 2
   readonly #rows: Rows
   readonly #width: number
   readonly #discrete = new Int32Array(1)
@@ -161,6 +188,7 @@ class RowsSingle implements Environment {
     this.#rows = rows
     this.observationSpace = rows.observationSpace
     this.actionSpace = rows.actionSpace
+    this.players = rows.movers === undefined ? 1 : 2
     this.#width = sizeOf(rows.observationSpace)
   }
 
@@ -170,7 +198,7 @@ class RowsSingle implements Environment {
     this.phase[0] = RUNNING
     const observation = new Float32Array(this.#width)
     this.#rows.observe(0, observation, 0)
-    return { observation, info: NO_INFO }
+    return { observation, info: this.#info() }
   }
 
   step(action: number | Float32Array): StepResult {
@@ -182,7 +210,7 @@ class RowsSingle implements Environment {
     this.#rows.step(actions, observation, this.#reward, this.#terminated)
     const terminated = this.#terminated[0] === 1
     if (terminated) this.phase[0] = OVER
-    return { observation, reward: this.#rows.reward?.(0) ?? this.#reward[0]!, terminated, truncated: false, info: NO_INFO }
+    return { observation, reward: this.#rows.reward?.(0) ?? this.#reward[0]!, terminated, truncated: false, info: this.#info() }
   }
 
   render(): Picture {
@@ -191,6 +219,11 @@ class RowsSingle implements Environment {
 
   close(): void {
     this.#rows.close?.()
+  }
+
+  #info(): StepResult['info'] {
+    const { movers, masks } = this.#rows
+    return movers === undefined ? NO_INFO : { player: movers[0], ...(masks && { actionMask: masks.slice() }) }
   }
 }
 

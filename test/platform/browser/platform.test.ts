@@ -11,6 +11,7 @@ import { gymEnvironment } from '../../../src/platform/browser/substitutes/python
 import * as digests from '../../../src/platform/browser/substitutes/sha256.ts'
 import * as identity from '../../../src/platform/browser/substitutes/swarm/identity.ts'
 import { createTfjsEngine } from '../../../src/platform/browser/substitutes/tfjs.ts'
+import type { Random } from '../../../src/ports/random.ts'
 import { keyFromSeed, peerIdOfKey } from '../../../src/swarm/identity.ts'
 import { parameterDigest, sha256Hex } from '../../../src/util/sha256.ts'
 
@@ -47,12 +48,16 @@ test('an environment comes once a run has asked for it', async () => {
     Pendulum: () => new environments.PendulumRows(2),
     LunarLander: () => new environments.LanderRows(2, false),
     DeepSea: () => new environments.DeepSeaRows(2, { size: 4, mapping: 0 }),
+    ConnectFour: () => new environments.ConnectFourRows(2),
+    KuhnPoker: () => new environments.KuhnPokerRows(2),
   })) {
     assert.throws(make, { code: 'not_loaded', message: `${name} is not loaded yet.` })
     assert.equal(await environments.fetchEnvironment(), true)
     assert.equal(make().count, 2)
   }
   assert.equal(new environments.MountainCarContinuousRows(2).count, 2)
+  assert.equal(environments.searchMove(2, new Float32Array(84), { uniform: () => 0 } as Random), 0)
+  assert.ok(environments.kuhnExploitability(() => Array(24).fill(0.5)) > 0)
   assert.throws(() => new environments.SpreadRows(1), { code: 'not_loaded' })
   await environments.fetchEnvironment()
   assert.equal(environments.withCompanions(new environments.SpreadRows(1)).agents, 1)

@@ -2,7 +2,11 @@
 import type * as acrobot from '../../../envs/builtin/classic/acrobot.ts'
 import type * as car from '../../../envs/builtin/classic/mountain-car.ts'
 import type * as pendulum from '../../../envs/builtin/classic/pendulum.ts'
+import type * as four from '../../../envs/builtin/connect-four/connect-four.ts'
+import type * as search from '../../../envs/builtin/connect-four/search.ts'
 import type * as sea from '../../../envs/builtin/deep-sea/deep-sea.ts'
+import type * as exploitability from '../../../envs/builtin/kuhn-poker/exploitability.ts'
+import type * as poker from '../../../envs/builtin/kuhn-poker/kuhn-poker.ts'
 import type * as lander from '../../../envs/builtin/lander/lander.ts'
 import type * as games from '../../../envs/builtin/minatar/games.ts'
 import type * as companions from '../../../envs/builtin/spread/companions.ts'
@@ -49,6 +53,22 @@ export let withCompanions: typeof companions.withCompanions = notYet('Spread', l
 async function loadSpread(): Promise<void> {
   ;({ SpreadRows } = await import('../../../envs/builtin/spread/spread.ts'))
   ;({ withCompanions } = await import('../../../envs/builtin/spread/companions.ts'))
+}
+
+export let ConnectFourRows: typeof four.ConnectFourRows = notYet('ConnectFour', loadConnectFour)
+export let searchMove: typeof search.searchMove = notYet('ConnectFour', loadConnectFour)
+
+async function loadConnectFour(): Promise<void> {
+  ;({ ConnectFourRows } = await import('../../../envs/builtin/connect-four/connect-four.ts'))
+  ;({ searchMove } = await import('../../../envs/builtin/connect-four/search.ts'))
+}
+
+export let KuhnPokerRows: typeof poker.KuhnPokerRows = notYet('KuhnPoker', loadKuhnPoker)
+export let kuhnExploitability: typeof exploitability.kuhnExploitability = notYet('KuhnPoker', loadKuhnPoker)
+
+async function loadKuhnPoker(): Promise<void> {
+  ;({ KuhnPokerRows } = await import('../../../envs/builtin/kuhn-poker/kuhn-poker.ts'))
+  ;({ kuhnExploitability } = await import('../../../envs/builtin/kuhn-poker/exploitability.ts'))
 }
 
 export let makeGame: typeof games.makeGame = notYet('MinAtar', async () => {
