@@ -128,7 +128,7 @@ export interface ActionMasks {
  * it, whom `observations` named before the step. Either player may begin, and may move several times in a row.
  */
 export interface Movers {
-  /** For the observations that `reset`, `step`, `restart` and `restoreState` left last. */
+  /** For the observations that `reset`, `step` and `restart` wrote last. */
   readonly observations: Uint8Array
   /** Whose view the final observation of a game is that the last step truncated; other rows say nothing. */
   readonly finalObservations: Uint8Array

@@ -265,7 +265,7 @@ export function environmentFields(
   observations: Float32Array,
   random: SeededRandom,
 ): boolean {
-  const { actionMasks, saveState, restoreState } = environment
+  const { actionMasks, movers, saveState, restoreState } = environment
   const saves = saveState !== undefined && restoreState !== undefined
   const masked = actionMasks !== undefined
   if (saves && (!fields.restoring || (fields.has('environments') && (!masked || fields.has('masks'))))) {
@@ -275,8 +275,9 @@ export function environmentFields(
       (bytes) => restoreState.call(environment, bytes),
     )
     fields.array('observations', observations)
-    // Single environments tell what is allowed when they begin or step, and not when they are restored.
+    // Single environments tell what is allowed, and who moves, when they begin or step, and not when they are restored.
     if (masked) fields.array('masks', actionMasks.observations)
+    if (movers !== undefined) fields.array('movers', movers.observations)
     return true
   }
   if (fields.restoring) environment.reset(random.below(MAX_ENVIRONMENT_SEED), observations)

@@ -175,6 +175,8 @@ export interface RolloutFormat {
   readonly masked?: true
   /** Rows of one environment, where it has several agents. */
   readonly agents?: number
+  /** Of a game in turns. */
+  readonly players?: 2
   /** Where rollouts are parts of one that peers collect together: values of each normaliser. Absent: each stands for itself. */
   readonly parts?: readonly number[]
 }
@@ -227,8 +229,10 @@ export interface SharedRollout {
   readonly terminated: Uint8Array
   /** [T * B], 0 or 1 */
   readonly truncated: Uint8Array
-  /** [T * B], 1: the step of an agent that was absent, which is terminated as well; left out where there is none. */
+  /** [T * B], 1: the step of an agent that was absent, which is terminated as well, or in a game a move that no loss counts; left out where there is none. */
   readonly absent?: Uint8Array
+  /** Of a game [T * B], 1: the other player is next. */
+  readonly handedOver?: Uint8Array
   /** Of the truncated rows, in their order [k, d]. */
   readonly finalObservations: Float32Array
   /** [T * B, m]: what could be chosen, where the format is masked */

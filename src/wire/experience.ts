@@ -9,7 +9,7 @@
  *
  * First byte: the kind; then fields, little-endian, in the order of the types below; arrays as float32, actions as uint32, observations of `bytes`
  * formats as bytes. Masked formats end with the masks, a byte for each flag. In a format with agents, the flag `terminated` of an
- * absent agent's step is ABSENT. A format with parts begins with where the part belongs.
+ * absent agent's step is ABSENT; in that of a game, ABSENT and HANDED_OVER are added to it. A format with parts begins with where the part belongs.
  */
 import type {
   ExperienceFormat,
@@ -58,6 +58,7 @@ const ERROR = 255
 
 /** In the place of the flag `terminated`. */
 const ABSENT = 2
+const HANDED_OVER = 4
 
 const REFUSALS: readonly ExperienceRefusal[] = ['refused', 'unknown_request']
 
@@ -192,8 +193,9 @@ function writeRollout(writer: Writer, experience: SharedRollout): void {
   else writeVector(writer, actions)
   writeVector(writer, logProbs)
   writeVector(writer, rewards)
-  const { absent } = experience
-  writer.set(absent === undefined ? terminated : terminated.map((flag, row) => (absent[row] === 1 ? ABSENT : flag)))
+  const { absent, handedOver } = experience
+  if (handedOver !== undefined) writer.set(terminated.map((flag, row) => flag + ABSENT * (absent?.[row] ?? 0) + HANDED_OVER * handedOver[row]!))
+  else writer.set(absent === undefined ? terminated : terminated.map((flag, row) => (absent[row] === 1 ? ABSENT : flag)))
   writer.set(truncated)
   if (masks !== undefined) writer.set(masks)
 }
@@ -323,7 +325,13 @@ function readActions(reader: Reader, length: number, choices: number): Int32Arra
   return actions
 }
 
-function readTerminated(reader: Reader, rows: number, { agents }: RolloutFormat): Pick<SharedRollout, 'terminated' | 'absent'> {
+function readTerminated(reader: Reader, rows: number, { agents, players }: RolloutFormat): Pick<SharedRollout, 'terminated' | 'absent' | 'handedOver'> {
+  if (players !== undefined) {
+    const sums = readFlags(reader, rows, 1 + ABSENT + HANDED_OVER)
+    const flagsOf = (bit: number) => sums.map((sum) => (sum & bit ? 1 : 0))
+    const absent = flagsOf(ABSENT)
+    return { terminated: flagsOf(1), handedOver: flagsOf(HANDED_OVER), ...(absent.includes(1) ? { absent } : {}) }
+  }
   const flags = readFlags(reader, rows, agents === undefined ? 1 : ABSENT)
   if (!flags.includes(ABSENT)) return { terminated: flags }
   return { terminated: flags.map((flag) => Math.min(flag, 1)), absent: flags.map((flag) => (flag === ABSENT ? 1 : 0)) }

@@ -40,6 +40,8 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
   }
   /** What its peers learn from the same start. Where that differs, they take rounds with a common start (`--outer auto`); absent: not measured. */
   readonly changes?: 'differ' | 'agree'
+  /** It plays both sides of games in turns, as `Rollout` lets it; absent: they are refused. */
+  readonly games?: true
   /** It can train a recurrent layer (GRU). */
   readonly recurrent?: true
   /** Its rollouts and batches can shrink as the swarm grows (`Algorithm.shrink`). */

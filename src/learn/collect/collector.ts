@@ -1,6 +1,6 @@
 /**
  * The one loop that steps environments for training. It fills an `Experience` with T steps under a `RolloutPolicy`, and handles action masks,
- * recurrent state, absent agents and final observations for every algorithm. Episodes continue across rollouts. Nothing is allocated per step.
+ * recurrent state, absent agents, turns and final observations for every algorithm. Episodes continue across rollouts. Nothing is allocated per step.
  *
  * Where the environments are split into lanes, each makes its T steps at its own pace, and the policy acts in one while the others step. A lane that
  * is done may go on with the next rollouts, as far as the caller allows, while a slow one finishes. The order of random draws then depends on timing.
@@ -10,7 +10,7 @@ import type { Arena, EngineNetwork } from '../../engines/engine.ts'
 import type { FinalInfo } from '../../envs/agents/running-episodes.ts'
 import { readInfo } from '../../envs/infos/read.ts'
 import { sizeOf } from '../../envs/spaces.ts'
-import type { TeamStep } from '../../envs/types.ts'
+import type { Movers, TeamStep, VectorBuffers } from '../../envs/types.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { NetworkSpec } from '../../ports/learner.ts'
 import type { SeededRandom } from '../../util/random.ts'
@@ -199,6 +199,9 @@ export class Collector {
       if (remembered !== null) part.into.memory.set(remembered.states, first * shape.memory!)
     }
     step.masks?.set(environment.actionMasks!.observations)
+    step.absent?.fill(0)
+    // Who moves, until the step shows who is next.
+    step.handedOver?.set(environment.movers!.observations)
     this.#policy.act(step, part)
     part.stepping = true
     if (environment !== this.#options.environment) environment.begin!(this.#policy.executable(step.actions))
@@ -213,6 +216,7 @@ export class Collector {
     copy(environment.rawRewards ?? out.rewards, rawRewards)
     team?.absent.set(environment.team!.absent)
     team?.over.set(environment.team!.over)
+    if (step.handedOver !== null) noteHandovers(step.handedOver, out, environment.movers!)
     const before = into.finalRows.length
     const row = (part.at % steps) * environments + first
     keepFinals(step, environment, into, row)
@@ -224,6 +228,14 @@ export class Collector {
     remembered?.forget(out.terminated, out.truncated)
     part.stepping = false
     if (++part.at % steps === 0) part.current.set(out.observations)
+  }
+}
+
+/** Turns `flags` from who made each step into whether the other player is next. */
+function noteHandovers(flags: Uint8Array, { terminated, truncated }: VectorBuffers, movers: Movers): void {
+  for (let row = 0; row < flags.length; row++) {
+    const next = (truncated[row] === 1 ? movers.finalObservations : movers.observations)[row]
+    flags[row] = terminated[row] === 0 && next !== flags[row] ? 1 : 0
   }
 }
 
@@ -260,6 +272,7 @@ export function experienceShape(environment: WrappedVector, steps: number, netwo
     discrete: actionSpace.kind === 'discrete',
     maskSize: maskSize(environment),
     ...(environment.team === undefined ? {} : { agents: environment.team.agents }),
+    ...(environment.movers === undefined ? {} : { players: 2 }),
     ...(network?.memory === undefined ? {} : { memory: network.memory }),
   }
 }

@@ -25,6 +25,8 @@ export interface ExperienceShape {
   readonly maskSize?: number
   /** Rows of one environment, where it has several agents. */
   readonly agents?: number
+  /** Of a game in turns, which has no `agents`. */
+  readonly players?: 2
   /** Units of the network's memory; absent: it has none. */
   readonly memory?: number
   /** Whether actors that choose by Q values leave those here. */
@@ -46,6 +48,9 @@ export interface ExperienceStep {
   readonly nextValues: Float32Array
   readonly out: VectorBuffers
   readonly team: TeamStep | undefined
+  /** Of a game, as in Experience; null elsewhere. */
+  readonly absent: Uint8Array | null
+  readonly handedOver: Uint8Array | null
   readonly finalInfo: FinalInfo
 }
 
@@ -74,8 +79,10 @@ export class Experience {
   readonly terminated: Uint8Array
   /** [T * B], 0 or 1 */
   readonly truncated: Uint8Array
-  /** 1: the step of an agent that was absent [T * B]; null: the rows are no agents. */
+  /** 1: a step that no loss counts, as that of an absent agent, or a move of another policy in a game [T * B]; null: there are no agents or players. */
   readonly absent: Uint8Array | null
+  /** 1: the observation after the step, or the final one of a truncated game, is the other player's [T * B]; null: it is no game. */
+  readonly handedOver: Uint8Array | null
   /** The final observations of the truncated episodes, packed in the order of their rows: room for [T * B, d]. */
   readonly finalObservations: Float32Array
   /** Largest Q value of each of those; empty without `qValues`. */
@@ -136,9 +143,10 @@ export class Experience {
     this.terminated = new Uint8Array(buffer, at, rows)
     this.truncated = new Uint8Array(buffer, at + rows, rows)
     at += 2 * rows
-    this.absent = shape.agents === undefined ? null : new Uint8Array(buffer, at, rows)
+    this.absent = hasSeveral(shape) ? new Uint8Array(buffer, at, rows) : null
     this.#over = shape.agents === undefined ? null : new Uint8Array(buffer, at + rows, rows)
-    if (shape.agents !== undefined) at += 2 * rows
+    this.handedOver = shape.players === undefined ? null : new Uint8Array(buffer, at + rows, rows)
+    if (hasSeveral(shape)) at += 2 * rows
     this.masks = maskSize === 0 ? null : new Uint8Array(buffer, at, rows * maskSize)
     this.finalMasks = maskSize === 0 || !qValues ? null : new Uint8Array(buffer, at + rows * maskSize, rows * maskSize)
     this.#views = { observations, bestQ, actionQ, finalObservations: new Float32Array(count * width) }
@@ -165,6 +173,8 @@ export class Experience {
         values: perStep(this.values),
         nextValues: perStep(this.nextValues),
         team: agents === undefined ? undefined : { agents, absent: perStep(this.absent!), over: perStep(this.#over!) },
+        absent: this.handedOver && perStep(this.absent!),
+        handedOver: this.handedOver && perStep(this.handedOver),
         finalInfo: (row: number) => this.finalInfos.get(from + row),
         out: {
           observations: observations.subarray((from + environments) * width, (from + environments + count) * width),
@@ -218,6 +228,10 @@ export class Experience {
   }
 }
 
+function hasSeveral({ agents, players }: ExperienceShape): boolean {
+  return (agents ?? players) !== undefined
+}
+
 /** Bytes of one rollout, a multiple of 8. */
 export function experienceBytes(shape: ExperienceShape): number {
   const { steps, environments, observationSize, actionWidth, maskSize = 0, memory = 0, qValues = false } = shape
@@ -225,7 +239,7 @@ export function experienceBytes(shape: ExperienceShape): number {
   const observations = rows + environments + (shape.values ? environments : rows)
   const perRow = actionWidth + 3 + (qValues ? 3 : 0) + (shape.values ? 2 : 0)
   const floats = HEAD_FLOATS + observations * observationSize + rows * perRow + environments * memory
-  const flags = rows * ((shape.agents === undefined ? 2 : 4) + maskSize * (qValues ? 2 : 1))
+  const flags = rows * ((hasSeveral(shape) ? 4 : 2) + maskSize * (qValues ? 2 : 1))
   return Math.ceil((floats * Float32Array.BYTES_PER_ELEMENT + flags) / 8) * 8
 }
 

@@ -30,7 +30,7 @@ export interface RolloutSource {
   readonly actions: Actions
   /** What the policy was allowed to choose [rows, m]; null: everything, always. */
   readonly masks: Uint8Array | null
-  /** 1: the step of an agent that was absent [rows]; null: the rows are no agents. */
+  /** 1: a step that no loss counts, as in Experience [rows]; null: there are no agents or players. */
   readonly absent: Uint8Array | null
   /** Values of the observations under the parameters of now [rows] */
   readonly values: Float32Array
@@ -79,6 +79,7 @@ const PER_STEP = [
   'actions',
   'masks',
   'absent',
+  'handedOver',
   'logProbs',
   'rewards',
   'terminated',
@@ -143,13 +144,13 @@ export class Rollout implements RolloutSource {
   collect(parameters: Arena): true {
     const { network } = this.#options
     const { environments: count, discounts } = this.trajectory
-    const { lastObservations, terminated, truncated, values, nextValues } = this.#experience
+    const { lastObservations, terminated, truncated, handedOver, values, nextValues } = this.#experience
     const beforeLast = this.rows - count
     for (let step = 0; step < this.trajectory.steps; step += this.#piece.shape.steps) {
       this.#collector.collect(parameters, 0, this.#piece)
       if (this.#piece !== this.#experience) this.#place(step)
     }
-    discountsOf(terminated, this.gamma, discounts)
+    discountsOf(terminated, this.gamma, discounts, handedOver)
     if (this.memory !== null) for (let i = 0; i < beforeLast; i++) this.memory.begins[i + count] = terminated[i]! | truncated[i]!
     network.forward(parameters, lastObservations, count, this.#collector.memory)
     const last = network.output('value')

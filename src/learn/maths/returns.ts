@@ -15,7 +15,7 @@ export interface Trajectory {
   readonly environments: number
   /** r_t [T, B] */
   readonly rewards: Float32Array
-  /** [T, B]: gamma, or 0 where step t terminated its episode */
+  /** [T, B]: gamma, or 0 where step t terminated its episode; -gamma where the other player of a game is next */
   readonly discounts: Float32Array
   /** [T, B], 0 or 1 */
   readonly truncated: Uint8Array
@@ -114,10 +114,14 @@ export function generalisedAdvantages(
   }
 }
 
-/** Discounts into `discounts`: gamma, or 0 where terminated. All of one length. */
-export function discountsOf(terminated: Uint8Array, gamma: number, discounts: Float32Array): void {
+/**
+ * Discounts into `discounts`: gamma, or 0 where terminated. In a zero-sum game, rewards and values are those of the player to move, so the discount is
+ * -gamma where the turn was `handedOver`: what follows counts against the player who made the step. All of one length.
+ */
+export function discountsOf(terminated: Uint8Array, gamma: number, discounts: Float32Array, handedOver: Uint8Array | null = null): void {
   requireLength('discounts', discounts, terminated.length)
-  for (let i = 0; i < terminated.length; i++) discounts[i] = terminated[i] === 1 ? 0 : gamma
+  if (handedOver !== null) requireLength('handedOver', handedOver, terminated.length)
+  for (let i = 0; i < terminated.length; i++) discounts[i] = terminated[i] === 1 ? 0 : handedOver?.[i] === 1 ? -gamma : gamma
 }
 
 /** Scales `values` in place to mean 0 and standard deviation 1 (N - 1, as PyTorch; + 1e-8). Fewer than two values are left as they are. */

@@ -104,7 +104,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
     this.observations = new Float32Array(rows * observationSize)
     this.actions = discrete ? new Int32Array(rows) : new Float32Array(rows * actionWidth)
     this.masks = maskSize === 0 ? null : new Uint8Array(rows * maskSize)
-    this.absent = shape.agents === undefined ? null : new Uint8Array(rows)
+    this.absent = this.#experience.absent && new Uint8Array(rows)
     this.logProbs = new Float32Array(rows)
     this.#whole = {
       ...{ steps: length, environments },
@@ -243,18 +243,20 @@ export class SharedRollouts implements RolloutSource, Sharing {
     const { gamma } = this.#options
     const { rewards, discounts, truncated } = this.#whole
     const terminated = new Uint8Array(discounts.length)
+    const handedOver = new Uint8Array(discounts.length)
     this.absent?.fill(0)
     for (const [i, part] of this.#chosen.entries()) {
       place(part.observations, this.observations, i)
       place(part.actions, this.actions, i)
       if (part.masks !== undefined) place(part.masks, this.masks!, i)
       if (part.absent !== undefined) place(part.absent, this.absent!, i)
+      if (part.handedOver !== undefined) place(part.handedOver, handedOver, i)
       place(part.logProbs, this.logProbs, i)
       place(part.rewards, rewards, i)
       place(part.terminated, terminated, i)
       place(part.truncated, truncated, i)
     }
-    discountsOf(terminated, gamma, discounts)
+    discountsOf(terminated, gamma, discounts, handedOver)
     this.#value(parameters, this.observations, this.values)
     for (const [i, part] of this.#chosen.entries()) this.#valueNext(parameters, part, this.#trajectories[i]!)
   }

@@ -30,6 +30,7 @@ export function formatOf(shape: ExperienceShape, actionSpace: Space): RolloutFor
     ...(actionSpace.kind === 'composite' ? { choices: actionSpace.choices } : {}),
     ...(maskSize === 0 ? {} : { masked: true }),
     ...(shape.agents === undefined ? {} : { agents: shape.agents }),
+    ...(shape.players === undefined ? {} : { players: shape.players }),
   }
 }
 
@@ -66,6 +67,7 @@ export function sharedRollout(experience: Experience, first = 0, count = experie
     finalObservations: finals,
     ...(masks === null ? {} : { masks: own(masks) }),
     ...(absent?.includes(1) ? { absent } : {}),
+    ...(experience.handedOver === null ? {} : { handedOver: own(experience.handedOver) }),
   }
 }
 
