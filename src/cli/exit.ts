@@ -19,6 +19,7 @@ const USAGE_CODES = [
   'driven',
   'program',
   'unsupported_space',
+  'game',
   'python_missing',
   'python_package_missing',
   'network_module',

@@ -20,9 +20,9 @@ export async function ownEnvironment(
   if (source === null) return null
   if (source.kind === 'program') return loadOwnModule(env)
   if (source.inPython) return loadOwnModule(env, options).catch(beforeTraining)
-  const { problems, masked } = await tryModule(env, false, undefined, options)
+  const { problems, masked, players } = await tryModule(env, false, undefined, options)
   const [problem] = problems
-  if (problem === undefined) return loadOwnModule(env, options, masked)
+  if (problem === undefined) return loadOwnModule(env, options, { masked, ...(players && { players }) })
   const message = `The module ${env} cannot serve as an environment: ${problem.replace(/\.$/, '')}; \`${commandLine(['envs'], { check: env })}\` lists all problems.`
   throw new GrapevineError('environment_module', 'local', message)
 }

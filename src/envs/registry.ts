@@ -14,10 +14,10 @@ import { allInstances, anotherOr, ownInstance, ownVector } from './module/instan
 import { pettingZooMeant } from './pettingzoo-names.ts'
 import { gymEnvironment } from './python/gym.ts'
 import { vectorOfSingles } from './singles/from-singles.ts'
-import { givesMasks } from './singles/masked.ts'
 import { mendedVector } from './singles/mended-vector.ts'
 import { mended } from './singles/mending.ts'
 import { limitTime } from './singles/time-limit.ts'
+import { type Traits, traitsOf } from './singles/traits.ts'
 import { hasRanges, varied } from './singles/varying.ts'
 import { gymnasiumId, markCustom, sourceOf } from './source.ts'
 import type { Environment, EnvironmentSpec, FaultTeller, VectorEnvironment } from './types.ts'
@@ -61,7 +61,7 @@ export function registerEnv(id: string, entry: OwnFactory | EnvironmentEntry, de
     maxEpisodeSteps: null,
     ...given,
     id,
-    make: (options) => ownInstance(id, { ...defaults, ...options }, (own) => given.make(own)),
+    make: (options) => ownInstance(id, { ...defaults, ...options }, (own) => given.make(own), given.players),
     ...(makeVector === undefined
       ? {}
       : {
@@ -171,9 +171,14 @@ export function stepsInThreads(id: string, options: Options = {}): boolean {
   return spec.inThreads !== undefined && (spec.makeVector === undefined || hasRanges(options))
 }
 
-/** Whether `id` with `options` is a game of two players in turns. */
+/** Whether `id` with `options` is a game of two players in turns. Of a module, an instance may be tried to see: throws `game` as `traitsOf` does. */
 export function takesTurns(id: string, options: Options = {}): boolean {
-  return findEnvironment(id, options).players === 2
+  const spec = findEnvironment(id, options)
+  const { kind } = sourceOf(id)
+  // Gymnasium registers none, so Python need not be started to ask.
+  if (kind === 'python-id') return false
+  const isKnown = kind !== 'module' || (spec.players !== undefined && spec.masked !== undefined)
+  return (isKnown ? spec : lookAt(spec, options, () => makeEnv(id, options))).players === 2
 }
 
 /** Of an option that the entry tells of. */
@@ -181,17 +186,21 @@ function wholeOption({ options }: EnvironmentSpec, name: string): boolean | unde
   return options?.[name] === undefined ? undefined : options[name].whole === true
 }
 
-/** Entries whose infos were looked at for action masks, by the options that they were made with. */
-const looked = new WeakMap<EnvironmentSpec, Map<string, boolean>>()
+/** Entries whose instances were looked at, by the options that they were made with. */
+const looked = new WeakMap<EnvironmentSpec, Map<string, Traits>>()
 
-/** Whether those of `spec` with `options`, as `make` makes them, give action masks: looked at once in a thread. */
-function masked(spec: EnvironmentSpec, options: Options, make: () => Environment): boolean {
-  const known = looked.get(spec) ?? new Map<string, boolean>()
+/** Of those of `spec` with `options`, as `make` makes them: looked at once in a thread. */
+function lookAt(spec: EnvironmentSpec, options: Options, make: () => Environment): Traits {
+  const known = looked.get(spec) ?? new Map<string, Traits>()
   looked.set(spec, known)
   const key = JSON.stringify(options)
-  const answer = spec.masked ?? known.get(key) ?? givesMasks(make)
-  known.set(key, answer)
-  return answer
+  const traits = known.get(key) ?? traitsOf(make)
+  known.set(key, traits)
+  return traits
+}
+
+function masked(spec: EnvironmentSpec, options: Options, make: () => Environment): boolean {
+  return spec.masked ?? lookAt(spec, options, make).masked
 }
 
 function splitLimit(spec: EnvironmentSpec, options: Options): { limit: number | null; rest: Options } {

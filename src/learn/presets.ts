@@ -32,8 +32,9 @@ function entryOf(environment: string, name: string): string {
 }
 
 /** The presets for any environment, by name. A run of a built-in one stays open to released peers unless its creator chooses otherwise. */
-function generalPresets(algorithm: string, environment: string): Readonly<Record<string, Preset>> {
-  const { '*': modern, '* classic': classic } = algorithmNamed(algorithm).presets
+function generalPresets(algorithm: string, environment: string, game = false): Readonly<Record<string, Preset>> {
+  const { '*': modern, '* classic': classic, '* game': ofGames } = algorithmNamed(algorithm).presets
+  if (game && ofGames !== undefined) return { [DEFAULT_PRESET]: ofGames }
   if (classic === undefined) return { [DEFAULT_PRESET]: modern }
   return { [DEFAULT_PRESET]: sourceOf(environment).kind === 'builtin' ? classic : modern, classic, modern }
 }
@@ -44,12 +45,12 @@ function nativeId(environment: string): string {
 }
 
 /**
- * The preset of `algorithm` for `environment` called `name`; the default one may be that for environments without their own.
+ * The preset of `algorithm` for `environment` called `name`; the default one may be that for environments without their own, or with `game` for such games in turns.
  * Throws `algorithm`, and `unknown_preset` whose message names the choices.
  */
-export function preset(algorithm: string, environment: string, name = DEFAULT_PRESET): Preset {
+export function preset(algorithm: string, environment: string, name = DEFAULT_PRESET, game = false): Preset {
   if (hasPreset(algorithm, environment, name)) return algorithmNamed(algorithm).presets[entryOf(environment, name)]!
-  const general = generalPresets(algorithm, environment)
+  const general = generalPresets(algorithm, environment, game)
   if (Object.hasOwn(general, name)) return sourceOf(environment).kind === 'program' ? inOneRow(general[name]!) : general[name]!
   const choices = presetNames(algorithm, environment)
   throw new GrapevineError(

@@ -7,7 +7,7 @@ import { NORMALISER_VALUES_MAX } from '../envs/limits.ts'
 import { isFar } from '../envs/module/bounds.ts'
 import type { Survey } from '../envs/module/survey.ts'
 import { isAtari } from '../envs/python/tasks/atari.ts'
-import { makeVectorEnv } from '../envs/registry.ts'
+import { makeVectorEnv, takesTurns } from '../envs/registry.ts'
 import type { BoxSpace, VectorEnvironment } from '../envs/types.ts'
 import { actionBounds } from '../envs/wrappers/actions.ts'
 import { brightnesses } from '../envs/wrappers/pictures.ts'
@@ -17,7 +17,9 @@ import type { HyperValue, LayerSpec, NetworkSpec } from '../ports/learner.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { AlgorithmDefinition, Preset } from './algorithms/definition.ts'
 import { algorithmNamed } from './algorithms/registry.ts'
+import { suitsGames } from './games-support.ts'
 import { DEFAULT_REPLAY_BYTES, MAX_ROLLOUT_BYTES } from './limits.ts'
+import { boardPlan } from './networks/boards.ts'
 import type { NetworkPlan } from './networks/networks.ts'
 import { hasPicture } from './networks/pictures.ts'
 import { hasPreset, networkFor, preset } from './presets.ts'
@@ -58,9 +60,14 @@ export interface TaskPlan {
 /** Throws GrapevineErrors of registry, wrappers and networks, and `usage` for a choice that does not suit the task. */
 export function planTask(task: Task): TaskPlan {
   const { algorithm, environment, hyperparameters } = task
-  const chosen = preset(algorithm, environment, task.preset)
+  const game = takesTurns(environment, task.environmentOptions)
+  const chosen = preset(algorithm, environment, task.preset, game)
   const inner = makeVectorEnv(environment, 1, task.environmentOptions)
   try {
+    if (game !== (inner.movers !== undefined)) {
+      const message = `Only one of make and makeVector of ${environment} gives a game in turns; give the first players: 2 and the second movers, or leave makeVector out.`
+      throw new GrapevineError('game', 'local', message)
+    }
     const tuned = hasPreset(algorithm, environment, task.preset)
     const { normalisation } = algorithmNamed(algorithm)
     const suiting = [
@@ -83,7 +90,8 @@ export function planTask(task: Task): TaskPlan {
         'local',
         'convolutions (--set) are for image observations, and the observations of this environment have none.',
       )
-    const plan = networkPlan(chosen.network, task)
+    const board = game && !tuned ? boardPlan(wrapped.observationSpace) : null
+    const plan = networkPlan(board ?? chosen.network, task)
     return {
       wrappers,
       network: task.network ?? networkFor(algorithm, plan, wrapped),
@@ -132,12 +140,15 @@ function withClippedRewards(wrappers: readonly WrapperUse[]): readonly WrapperUs
 }
 
 /** Whether a wrapper has something to do for these spaces. */
-function suits(id: string, { observationSpace, actionSpace }: VectorEnvironment, unbounded: boolean): boolean {
+function suits(id: string, { observationSpace, actionSpace, movers }: VectorEnvironment, unbounded: boolean): boolean {
+  if (movers !== undefined && !suitsGames(id)) return false
   switch (id) {
     case 'scalePictures':
       return brightnesses(observationSpace).length > 0
     case 'normaliseObservations': {
-      const isOpen = openVectors(observationSpace).length > 0 || (unbounded && !hasPicture(observationSpace))
+      // Boards of 1, 0 and -1 are read as they stand.
+      const isSmall = movers !== undefined && observationSpace.low.every((low, i) => low >= -1 && observationSpace.high[i]! <= 1)
+      const isOpen = (!isSmall && openVectors(observationSpace).length > 0) || (unbounded && !hasPicture(observationSpace))
       return isOpen && normalised(observationSpace) <= NORMALISER_VALUES_MAX
     }
     case 'frameStack':

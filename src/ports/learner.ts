@@ -83,6 +83,8 @@ export interface OwnModule {
   readonly version: string
   /** Whether the environment gives action masks, where that is known. */
   readonly masked?: boolean
+  /** Of a game in turns; known where `masked` is. */
+  readonly players?: 2
 }
 
 /** What each can do is in engines/capabilities.ts. */

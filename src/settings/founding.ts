@@ -5,15 +5,16 @@ import { NO_OUTER_STEP, type OuterSettings } from '../average/outer.ts'
 import { consensusLevels } from '../average/period.ts'
 import { DEFAULT_ENGINE, ENGINES } from '../engines/capabilities.ts'
 import { foundingOptions } from '../envs/python/tasks/atari.ts'
-import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
+import { findEnvironment, makeVectorEnv, takesTurns } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
 import { algorithmNamed, algorithmsWith, DEFAULT_ALGORITHM, FIRST_DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
 import { requireRolloutFits } from '../learn/footprint.ts'
+import { gameFaults } from '../learn/games-support.ts'
 import { hyperparameterFaults, hyperparameterRules } from '../learn/hyperparameters.ts'
 import { hyperparameterMeant } from '../learn/other-names.ts'
 import { defaultAlgorithm, hasPreset, preset } from '../learn/presets.ts'
 import { sharingFault } from '../learn/sharing-support.ts'
-import { planTask, type Task } from '../learn/task-plan.ts'
+import { hasMemory, planTask, type Task, type TaskChoices } from '../learn/task-plan.ts'
 import { type SharingMode, shareOf } from '../peer/sharing/mode.ts'
 import type { HyperValue, MomentsPolicy } from '../ports/learner.ts'
 import type { ProgramSpec } from '../ports/program.ts'
@@ -107,9 +108,11 @@ export function found(asked: GivenSettings, set: Assigned, randomSeed: number, f
   const own = Object.fromEntries(
     Object.entries(assigned).filter(([name]) => !EXTRA_ASSIGNMENTS.includes(name) && !name.startsWith(ENVIRONMENT_PREFIX)),
   )
-  const algorithm = given.algo ?? algorithmFor(environment, own)
   const options = foundingOptions(environment, environmentOptions(assigned, sourceOf(environment).inPython))
+  const faultsBefore = faults.count
   if (!faults.has('env')) checkOptions(environment, options, faults)
+  const game = !faults.has('env') && faults.count === faultsBefore && faults.try(() => takesTurns(environment, options)) === true
+  const algorithm = given.algo ?? (game ? DEFAULT_ALGORITHM : algorithmFor(environment, own))
   // Without knowing the algorithm nothing can be said of its hyper-parameters.
   const isValid = !faults.has('algo') && checkHyperparameters(algorithm, own, faults)
   if (
@@ -123,7 +126,7 @@ export function found(asked: GivenSettings, set: Assigned, randomSeed: number, f
   if (given.until?.kind === 'success' && !faults.has('env') && sourceOf(environment).kind === 'builtin')
     faults.add('no_success', `--until success needs is_success in the info of an episode, and ${environment} has none; use --until solved.`)
   const sharing = givenSharing(given)
-  const base = faults.has('env') || faults.has('algo') ? undefined : faults.try(() => preset(algorithm, environment, given.preset))
+  const base = faults.has('env') || faults.has('algo') ? undefined : faults.try(() => preset(algorithm, environment, given.preset, game))
   const definition = algorithmNamed(algorithm)
   const isUntuned = base !== undefined && !hasPreset(algorithm, environment, given.preset)
   const steps = given.until?.kind === 'steps' ? given.until.steps : undefined
@@ -133,7 +136,8 @@ export function found(asked: GivenSettings, set: Assigned, randomSeed: number, f
     if (fault !== null) faults.add('usage', fault)
   }
   const choices = taskChoices(assigned, faults)
-  for (const fault of memoryFaults(algorithm, choices, given)) faults.add('usage', fault)
+  const unsupported = game ? gameChoiceFaults(algorithm, choices, given) : memoryFaults(algorithm, choices, given)
+  for (const fault of unsupported) faults.add('usage', fault)
   const task: Task = {
     ...{ environment, environmentOptions: options, algorithm },
     ...(given.preset === undefined ? {} : { preset: given.preset }),
@@ -148,8 +152,8 @@ export function found(asked: GivenSettings, set: Assigned, randomSeed: number, f
     )
   }
   // Whether choices, and the algorithm, suit the task shows when it is made, which is tried here where that starts nothing.
-  if ((Object.keys(choices).length > 0 || definition.actions !== 'any') && base !== undefined && !sourceOf(environment).inPython)
-    faults.try(() => planTask(task))
+  const canTry = base !== undefined && !sourceOf(environment).inPython && !(game && unsupported.length > 0)
+  if ((Object.keys(choices).length > 0 || definition.actions !== 'any') && canTry) faults.try(() => planTask(task))
   const search = given.search && isValid ? chosenSpace(algorithm, hyperparameters, given.search, EXTRA_ASSIGNMENTS, faults) : undefined
   // A task that nobody tuned has no horizon of its own, and a search spreads its selections over the steps that it has.
   const until = isUntuned || search !== undefined ? steps : undefined
@@ -194,6 +198,18 @@ function algorithmFor(environment: string, hyperparameters: Assigned): string {
   const usual = defaultAlgorithm(environment)
   const takesAll = (algorithm: string) => hyperparameterFaults(algorithm, hyperparameters).length === 0
   return !takesAll(usual) && takesAll(FIRST_DEFAULT_ALGORITHM) ? FIRST_DEFAULT_ALGORITHM : usual
+}
+
+/** What was chosen for a game in turns and cannot play one, a sentence each. */
+function gameChoiceFaults(algorithm: string, choices: TaskChoices, { actors }: GivenSettings): readonly string[] {
+  const { wrappers = [], frameStack = 1 } = choices
+  const ids = [...wrappers.map(({ id }) => id), ...(frameStack > 1 ? ['frameStack'] : [])]
+  return [
+    ...gameFaults({ algorithm, wrappers: ids, recurrent: hasMemory(choices) }),
+    ...(typeof actors === 'number' && actors > 0
+      ? ['Actor threads (--actors) cannot play games in turns; leave it out, and the environments get threads where that pays (--cores).']
+      : []),
+  ]
 }
 
 /** A run of the user's program: nothing of a learner of ours can be chosen. */

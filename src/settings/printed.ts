@@ -137,7 +137,8 @@ function isDefaultCount({ algorithm, environment }: Map, { chosen }: Map): boole
   const { id, hyperparameters } = mapOf(algorithm)
   const known = ALGORITHMS.find((name) => name === id)
   if (known === undefined || listOf(chosen).includes('environments')) return false
-  return mapOf(hyperparameters).environments === preset(known, String(mapOf(environment).id)).hyperparameters.environments
+  const { id: task, players } = mapOf(environment)
+  return mapOf(hyperparameters).environments === preset(known, String(task), undefined, players === 2).hyperparameters.environments
 }
 
 /** The settings of a peer under the names of their flags. */

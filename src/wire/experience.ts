@@ -194,7 +194,8 @@ function writeRollout(writer: Writer, experience: SharedRollout): void {
   writeVector(writer, logProbs)
   writeVector(writer, rewards)
   const { absent, handedOver } = experience
-  if (handedOver !== undefined) writer.set(terminated.map((flag, row) => flag + ABSENT * (absent?.[row] ?? 0) + HANDED_OVER * handedOver[row]!))
+  if (handedOver !== undefined)
+    writer.set(terminated.map((flag, row) => flag + ABSENT * (absent?.[row] ?? 0) + HANDED_OVER * handedOver[row]!))
   else writer.set(absent === undefined ? terminated : terminated.map((flag, row) => (absent[row] === 1 ? ABSENT : flag)))
   writer.set(truncated)
   if (masks !== undefined) writer.set(masks)
@@ -325,7 +326,11 @@ function readActions(reader: Reader, length: number, choices: number): Int32Arra
   return actions
 }
 
-function readTerminated(reader: Reader, rows: number, { agents, players }: RolloutFormat): Pick<SharedRollout, 'terminated' | 'absent' | 'handedOver'> {
+function readTerminated(
+  reader: Reader,
+  rows: number,
+  { agents, players }: RolloutFormat,
+): Pick<SharedRollout, 'terminated' | 'absent' | 'handedOver'> {
   if (players !== undefined) {
     const sums = readFlags(reader, rows, 1 + ABSENT + HANDED_OVER)
     const flagsOf = (bit: number) => sums.map((sum) => (sum & bit ? 1 : 0))

@@ -83,12 +83,12 @@ async function checkTask(
       `environments (--set) must be an integer of at least 1, not ${JSON.stringify(environments)}.`,
     )
   const trial = tryModule(env, true, CHECK_STAGE_MS, earlyOptions([sets]), environments as number | undefined).catch(beforeTraining)
-  const { id, problems, seen, advice = [] } = await trial
+  const { id, problems, players, seen, advice = [] } = await trial
   const files = problems.length > 0 ? [] : await checkedFiles(env, earlyOptions([sets]), { include, exclude }).catch(beforeTraining)
   const command = [program, 'start', ...flagWords({ env, set: sets, include, exclude })].join(' ')
   const code = problems.length === 0 ? DONE : BAD_USAGE
   if (json) {
-    print(JSON.stringify({ id, problems, advice, seen: seen ?? null, files, command }))
+    print(JSON.stringify({ id, problems, players, advice, seen: seen ?? null, files, command }))
     return code
   }
   if (problems.length > 0) {
@@ -96,7 +96,7 @@ async function checkTask(
     return code
   }
   print(`${id} keeps the contract: train on it with ${flagWords({ env }).join(' ')}`)
-  if (seen !== undefined) print(seenLine(seen))
+  if (seen !== undefined) print(seenLine(seen, players === 2))
   for (const word of advice) print(`Note: ${word}`)
   // The first line has named the only file.
   if (files.length > 1 || include.length + exclude.length > 0)
@@ -105,11 +105,13 @@ async function checkTask(
   return code
 }
 
-function seenLine({ stepMs, episodes, returnMean, lengthMean }: NonNullable<Trial['seen']>): string {
+function seenLine({ stepMs, episodes, returnMean, lengthMean }: NonNullable<Trial['seen']>, isGame: boolean): string {
   const took = stepMs < 1 ? `${rounded(stepMs * 1_000)} µs` : `${rounded(stepMs)} ms`
   const played =
     returnMean === null || lengthMean === null
       ? 'no episode ended'
-      : `random actions reached a mean return of ${rounded(returnMean)} in ${plural(episodes, 'episode')} of ${rounded(lengthMean)} steps`
+      : isGame
+        ? `in ${plural(episodes, 'game')} of ${rounded(lengthMean)} random moves by two players, player 0 had a mean return of ${rounded(returnMean)}`
+        : `random actions reached a mean return of ${rounded(returnMean)} in ${plural(episodes, 'episode')} of ${rounded(lengthMean)} steps`
   return `A step takes ${took}; ${played}.`
 }

@@ -4,24 +4,27 @@
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { Team } from '../agents/team.ts'
+import { packArrays } from '../memory.ts'
 import type { BoxSpace, Environment, ResetOptions, Space, StepResult } from '../types.ts'
 import { type ActionForm, actionForm } from './acting.ts'
 import type { OwnEnvironment } from './declared.ts'
 import { type ObservationForm, observationForm } from './observing.ts'
 import { type Beginning, maskIn, readBeginning, readResult, requireReward } from './results.ts'
+import { moverReward, playerIn, tooManyPlayers } from './turns.ts'
 
 type Info = Readonly<Record<string, unknown>>
 
-/** `made`: whatever its author's function gave. Throws `environment` where that is none, and `space`. */
-export function adaptEnvironment(made: unknown, id: string): Environment {
+/** `made`: whatever its author's function gave. `players`: as its entry has them. Throws `environment` where that is none, and `space`. */
+export function adaptEnvironment(made: unknown, id: string, players?: number): Environment {
   const own = requireEnvironment(made, id)
   const { agents = 1, saveState, restoreState, render } = own
   const [seen, acted] = [observationForm(own.observationSpace), actionForm(own.actionSpace)]
   const team = agents === 1 ? null : new Team(own, seen, acted, agents)
+  const adapted = team ?? new Adapted(own, seen, acted, players !== undefined && players > 1 ? players : own.players)
   return Object.assign(
-    team ?? new Adapted(own, seen, acted),
-    saveState === undefined ? {} : { saveState: () => (team === null ? saveState.call(own) : team.save(saveState.call(own))) },
-    restoreState === undefined ? {} : { restoreState: (bytes: Uint8Array) => restoreState.call(own, team?.restore(bytes) ?? bytes) },
+    adapted,
+    saveState === undefined ? {} : { saveState: () => adapted.save(saveState.call(own)) },
+    restoreState === undefined ? {} : { restoreState: (bytes: Uint8Array) => restoreState.call(own, adapted.restore(bytes)) },
     render === undefined ? {} : { render: () => render.call(own) },
   )
 }
@@ -44,11 +47,18 @@ function requireEnvironment(made: unknown, id: string): OwnEnvironment {
 class Adapted implements Environment {
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
+  readonly players: 1 | 2
+  /** As declared. An environment that is no game may have a member of that name, too. */
+  readonly #players: unknown
   readonly #own: OwnEnvironment
   readonly #seen: ObservationForm
   readonly #acted: ActionForm
+  /** Who moves next in a game. */
+  #mover = 0
 
-  constructor(own: OwnEnvironment, seen: ObservationForm, acted: ActionForm) {
+  constructor(own: OwnEnvironment, seen: ObservationForm, acted: ActionForm, players: unknown) {
+    this.players = players === 2 ? 2 : 1
+    this.#players = players
     this.#own = own
     this.#seen = seen
     this.#acted = acted
@@ -58,19 +68,33 @@ class Adapted implements Environment {
 
   reset(options: ResetOptions = {}): ReturnType<Environment['reset']> {
     const begun = readBeginning(this.#own.reset(options))
+    if (typeof this.#players === 'number' && this.#players > 2 && begun.info.player !== undefined) throw tooManyPlayers(this.#players)
+    if (this.players === 2) this.#mover = playerIn(begun.info)
     return { observation: this.#seen.row(begun.observation), info: this.#masked(begun, false) }
   }
 
   step(action: number | Float32Array): StepResult {
     const result = readResult(this.#own.step(this.#acted.native(action) as never))
     const [terminated, truncated] = [Boolean(result.terminated), Boolean(result.truncated)]
-    return {
-      observation: this.#seen.row(result.observation),
-      reward: requireReward(result.reward),
-      terminated,
-      truncated,
-      info: this.#masked(result, terminated || truncated),
-    }
+    const observation = this.#seen.row(result.observation)
+    const reward = this.players === 2 ? moverReward(result, this.#mover) : requireReward(result.reward)
+    const info = this.#masked(result, terminated || truncated)
+    if (this.players === 1) return { observation, reward, terminated, truncated, info }
+    this.#mover = playerIn(info, terminated ? this.#mover : undefined)
+    return { observation, reward, terminated, truncated, info: { ...info, player: this.#mover } }
+  }
+
+  /** The state of a game begins with who moves. */
+  save(own: Uint8Array): Uint8Array {
+    return this.players === 2 ? packArrays([Uint8Array.of(this.#mover), own]) : own
+  }
+
+  /** Returns what is left of `bytes` for the environment itself. */
+  restore(bytes: Uint8Array): Uint8Array {
+    if (this.players === 1) return bytes
+    this.#mover = bytes[0] === 1 ? 1 : 0
+    // A copy, which begins at the start of its buffer, as a view of wider numbers needs it.
+    return Uint8Array.from(bytes.subarray(1))
   }
 
   close(): void {

@@ -22,6 +22,7 @@ export function adviceOn(sample: Sample, { observationSpace, actionSpace, maxEpi
     )
   if (rewards[0] === 0 && rewards[1] === 0)
     words.push(`Every reward of ${steps} random steps was 0: learning begins when chance finds another one; reward steps towards it, too.`)
+  words.push(...adviceOnGame(sample))
   const far = highest.findIndex((value, i) => Math.max(value, -lowest[i]!) > LARGE_OBSERVATION)
   if (far >= 0 && !observationSpace.parts?.some(({ kind }) => kind === 'picture'))
     words.push(
@@ -36,6 +37,18 @@ export function adviceOn(sample: Sample, { observationSpace, actionSpace, maxEpi
       `A step takes ${rounded(stepMs)} ms, so that 100,000 steps take ${rounded((stepMs * 100_000) / 60_000)} minutes in one worker: more workers and peers share them.`,
     )
   return words
+}
+
+/** Games in which one player gains nothing before that is taken for a mistake: with even chances it happens once in half a million samples. */
+const ONE_SIDED_GAMES = 20
+
+function adviceOnGame({ handovers, returns, rewards: [lowest, highest] }: Sample): string[] {
+  if (handovers === undefined) return []
+  if (handovers === 0) return ['The same player made every move; info.player says who moves next.']
+  if (returns.length < ONE_SIDED_GAMES || lowest < 0 === highest > 0) return []
+  return [
+    `Only player ${highest > 0 ? 0 : 1} gained anything in ${returns.length} random games. A single number as the reward is that of the player who made the move; if it is always the same player's, return a list with one for each.`,
+  ]
 }
 
 /** To three digits. */

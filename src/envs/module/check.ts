@@ -81,6 +81,7 @@ function play(environment: Environment, steps: number, problems: Problems): numb
   const see = (where: string, { observation, info, team }: ResetResult): void => {
     checkObservation(where, environment, observation, team?.present, last, problems)
     seen.push(...observation)
+    if (environment.players === 2) seen.push(info.player as number)
     last = observation
     mask = info.actionMask
   }

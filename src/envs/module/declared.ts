@@ -29,12 +29,14 @@ export type DeclaredSpace =
 
 /**
  * What people write: Environment with any spaces. With `agents` above 1 it is several players that one policy plays: actions, observations, rewards
- * and action masks are lists then, with one for each. An agent whose observation is null has not entered yet, or has left.
+ * and action masks are lists then, with one for each. An agent whose observation is null has not entered yet, or has left. With `players: 2`
+ * it is a game in turns: `info.player` says who moves next, and a reward is the mover's, or a list with one for each player.
  */
 export interface OwnEnvironment {
   readonly observationSpace: DeclaredSpace
   readonly actionSpace: DeclaredSpace
   readonly agents?: number
+  readonly players?: number
   reset(options: ResetOptions): { readonly observation: unknown; readonly info?: Readonly<Record<string, unknown>> }
   step(action: never): {
     readonly observation: unknown

@@ -14,15 +14,18 @@ export function whyFormsDiffer(vector: VectorEnvironment, single: Environment, s
   vector.reset(seed, out.observations)
   const begun = single.reset({ seed })
   if (!same(begun.observation, out.observations, begun.team?.present)) return 'they begin with other observations'
-  let { actionMask } = begun.info
+  let { actionMask, player } = begun.info
+  if ((single.players === 2) !== (vector.movers !== undefined)) return 'only one of them is a game, with players: 2 or with movers'
   if (actionMask !== undefined && vector.actionMasks === undefined) return 'it has no actionMasks'
   for (let step = 1; step <= CHECK_STEPS; step++) {
+    if (vector.movers !== undefined && vector.movers.observations[0] !== player) return `in step ${step} they have other players to move`
     const action = randomActions(single, actionMask, random)
     if (typeof action === 'number') actions[0] = action
     else actions.set(action)
     vector.step(actions, out)
     const { observation, reward, terminated, truncated, info, team } = single.step(action)
     actionMask = info.actionMask
+    player = info.player
     const over = terminated || truncated
     const place = `in step ${step} after reset({ seed: ${seed} })`
     if (over !== ((vector.team?.over[0] ?? out.terminated[0]! | out.truncated[0]!) !== 0))

@@ -8,9 +8,9 @@ import { adaptEnvironment } from './adapt.ts'
 type Options = Readonly<Record<string, unknown>>
 
 /** Throws what `make` and `adaptEnvironment` throw. */
-export function ownInstance(id: string, options: Options, make: (options: Options) => unknown): Environment {
+export function ownInstance(id: string, options: Options, make: (options: Options) => unknown, players?: number): Environment {
   const { made, close } = openInstance(options, make)
-  const environment = orClosing([{ close }], () => adaptEnvironment(made, id))
+  const environment = orClosing([{ close }], () => adaptEnvironment(made, id, players))
   const [reset, step] = [environment.reset.bind(environment), environment.step.bind(environment)]
   return Object.assign(environment, {
     reset: (how) => callInstance(() => reset(how), 'reset'),
@@ -51,8 +51,16 @@ export function anotherOr(make: () => Environment, first: Environment): Environm
   try {
     return make()
   } catch {
-    const { observationSpace, actionSpace, agents = 1 } = first
-    return { observationSpace, actionSpace, agents, reset: (how) => first.reset(how), step: (action) => first.step(action), close() {} }
+    const { observationSpace, actionSpace, agents = 1, players = 1 } = first
+    return {
+      observationSpace,
+      actionSpace,
+      agents,
+      players,
+      reset: (how) => first.reset(how),
+      step: (action) => first.step(action),
+      close() {},
+    }
   }
 }
 

@@ -1,7 +1,7 @@
 /**
  * An environment from a module of the user's own. The command line imports the file and passes what it exports; here it is read and registered.
  * Expected: `make(options)`, or a class or such a function as the default or only export; and of `id`, `description`, `threshold`,
- * `maxEpisodeSteps` and `makeVector` what applies.
+ * `maxEpisodeSteps`, `players` and `makeVector` what applies.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { type EnvironmentEntry, registerEnv } from '../registry.ts'
@@ -18,9 +18,9 @@ export function registerModule(
   exported: Exported,
   version: string,
   masked?: boolean,
-  known: Pick<EnvironmentEntry, 'files' | 'inThreads'> = {},
+  known: Pick<EnvironmentEntry, 'files' | 'inThreads' | 'players'> = {},
 ): string {
-  const { makeVector, id = idOf(file), description = `from ${file}`, threshold = null, maxEpisodeSteps = null } = factsOf(exported)
+  const { makeVector, players, id = idOf(file), description = `from ${file}`, threshold = null, maxEpisodeSteps = null } = factsOf(exported)
   const amiss = (what: string): GrapevineError =>
     new GrapevineError('environment_module', 'local', `The module ${file} cannot serve as an environment: ${what}`, { file })
   const make = makerOf(exported)
@@ -37,6 +37,8 @@ export function registerModule(
     threshold: threshold as number | null,
     maxEpisodeSteps: maxEpisodeSteps as number | null,
     make,
+    // Its instances refuse more than two.
+    ...(typeof players === 'number' ? { players: players as 1 | 2 } : {}),
     ...known,
     ...(masked === undefined ? {} : { masked }),
     ...(makeVector === undefined ? {} : { makeVector: makeVector as NonNullable<EnvironmentEntry['makeVector']> }),

@@ -11,10 +11,12 @@ import type { VectorBuffers, VectorEnvironment } from '../types.ts'
 export interface Sample {
   /** Of all rows together. */
   readonly steps: number
-  /** Returns and lengths of the episodes that ended. */
+  /** Returns and lengths of the episodes that ended. In a game, returns and rewards are player 0's. */
   readonly returns: readonly number[]
   readonly lengths: readonly number[]
   readonly rewards: readonly [lowest: number, highest: number]
+  /** Steps after which the other player was to move; absent: it is no game. */
+  readonly handovers?: number
   /** Median of what a vector step took. */
   readonly stepMs: number
   /** By element of an observation. */
@@ -39,7 +41,7 @@ export interface Sampling {
 }
 
 export function sampleVector(vector: VectorEnvironment, { seed, random, steps, nowMs, goOn, choose, hear }: Sampling): Sample {
-  const { count, observationSpace, actionSpace, actionMasks, team } = vector
+  const { count, observationSpace, actionSpace, actionMasks, team, movers } = vector
   const out = allocateBuffers(vector)
   // What the environment does not write stays this, and is no number.
   out.observations.fill(Number.NaN)
@@ -60,6 +62,7 @@ export function sampleVector(vector: VectorEnvironment, { seed, random, steps, n
     found.lengths.push(length)
   })
   const tookMs: number[] = []
+  let handovers = 0
   const see = (): void => {
     hear?.(out)
     const { lowest, highest } = found
@@ -80,15 +83,24 @@ export function sampleVector(vector: VectorEnvironment, { seed, random, steps, n
       else actions.set(action, row * action.length)
     }
     choose?.(actions)
+    const moved = movers?.observations.slice() ?? []
     const beganMs = nowMs()
     vector.step(actions, out)
     tookMs.push(nowMs() - beganMs)
     see()
+    for (const [row, player] of moved.entries()) {
+      if (player === 1) out.rewards[row] = 0 - out.rewards[row]!
+      if (player !== movers!.observations[row]) handovers++
+    }
     for (const [row, reward] of out.rewards.entries()) {
       if (team?.absent[row] !== 1) found.rewards = [Math.min(found.rewards[0], reward), Math.max(found.rewards[1], reward)]
     }
     running.add(out.rewards, out.terminated, out.truncated, team)
     found.steps += count
   }
-  return { ...found, stepMs: tookMs.sort((a, b) => a - b)[Math.floor(tookMs.length / 2)]! }
+  return {
+    ...found,
+    ...(movers && { handovers }),
+    stepMs: tookMs.sort((a, b) => a - b)[Math.floor(tookMs.length / 2)]!,
+  }
 }

@@ -130,7 +130,9 @@ class SinglesVector implements VectorEnvironment {
   }
 
   #begin(single: Environment, i: number, observations: Float32Array, options: { readonly seed?: number }): void {
-    this.#finalInfos[i] = readInfo(this.#infos[i])
+    const info = this.#infos[i]
+    // Who would move next is no metric.
+    this.#finalInfos[i] = readInfo(this.movers === undefined ? info : { ...info, player: undefined })
     this.#infos[i] = undefined
     this.#show(single.reset(options), i, observations)
   }

@@ -4,9 +4,10 @@
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { endAbsentSteps, teamRows } from '../agents/team-rows.ts'
+import { allocateMovers } from '../buffers.ts'
 import { NUMBER_MAX } from '../limits.ts'
 import { refusePromise } from '../module/results.ts'
-import type { ActionMasks, BoxSpace, Space, TeamRows, VectorBuffers, VectorEnvironment } from '../types.ts'
+import type { ActionMasks, BoxSpace, Movers, Space, TeamRows, VectorBuffers, VectorEnvironment } from '../types.ts'
 import { Patience } from './patience.ts'
 
 /** What `make` gives, again after each fault, of the environment `id`. Offers saved states, pictures and `restart` where it does. Throws what `make` throws at first. */
@@ -37,6 +38,7 @@ class MendedVector implements VectorEnvironment {
   /** Its own, because those of `inner` go with it. */
   readonly actionMasks?: ActionMasks
   readonly team?: TeamRows
+  readonly movers?: Movers
   inner: VectorEnvironment
   /** Whether `inner` has replaced another and made no step yet. */
   isNew = false
@@ -57,6 +59,7 @@ class MendedVector implements VectorEnvironment {
       this.actionMasks = { observations: observations.slice(), finalObservations: finalObservations.slice() }
     }
     if (first.team !== undefined) this.team = teamRows(first.team.agents, count)
+    if (first.movers !== undefined) this.movers = allocateMovers(count)
     this.inner = first
     this.#make = make
     this.#tell = tell
@@ -85,12 +88,14 @@ class MendedVector implements VectorEnvironment {
       this.isNew = false
       for (const reward of out.rewards) requireNumber('reward', reward)
       this.#see(out.observations)
+      this.movers?.finalObservations.set(this.inner.movers!.finalObservations)
       this.team?.absent.set(this.inner.team!.absent)
       this.team?.over.set(this.inner.team!.over)
       this.#patience.stepped(out.terminated.includes(1) || out.truncated.includes(1))
     } catch (error) {
       out.finalObservations.set(this.#seen)
       this.actionMasks?.finalObservations.set(this.actionMasks.observations)
+      this.movers?.finalObservations.set(this.movers.observations)
       out.rewards.fill(0)
       out.terminated.fill(0)
       out.truncated.fill(1)
@@ -111,6 +116,7 @@ class MendedVector implements VectorEnvironment {
     for (const value of observations) requireNumber('observation', value)
     this.#seen.set(observations)
     this.team?.present.set(this.inner.team!.present)
+    this.movers?.observations.set(this.inner.movers!.observations)
     const { actionMasks } = this.inner
     if (actionMasks === undefined) return
     this.actionMasks?.observations.set(actionMasks.observations)

@@ -2,8 +2,8 @@
  * An environment that survives its own faults: one that throws in `step` or `reset` is closed and made anew, seeded differently, and told of.
  * An episode cut short in `step` ends truncated where it was last seen, with reward 0, as where a Python child dies: what bootstraps goes on
  * from an observation that was really seen, and nothing takes the fault for an end of the task. Where many episodes end so, actions lead there, as
- * moves that the rules of a game forbid: then such an episode is over and worth as little as the worst whole one, so that they are unlearned. An
- * environment that does nothing else is given up.
+ * moves that the rules of a game forbid: then such an episode is over and worth as little as the worst whole one, so that they are unlearned; in a
+ * game the player who made that move loses as much as any move has won. An environment that does nothing else is given up.
  */
 import { BROKEN_MEMORY_EPISODES, BROKEN_SHARE_OF_TASK } from '../limits.ts'
 import type { Picture } from '../picture.ts'
@@ -40,7 +40,7 @@ class Mended implements Environment {
   #seed = 0
   /** Of the last episodes, how many a fault ended; the newest count most. */
   #brokenShare = 0
-  /** Return of the episode so far, and the lowest of those that ended by themselves. */
+  /** Return of the episode so far, and the lowest of those that ended by themselves; in a game: 0, and the largest loss of one step. */
   #return = 0
   #lowestReturn = 0
   /** Whether `inner` was made after a fault and never reset. */
@@ -78,7 +78,8 @@ class Mended implements Environment {
       const result = this.inner.step(action)
       this.#teller.stepped?.()
       this.#see(result)
-      this.#return += result.reward
+      if (this.players === 2) this.#lowestReturn = Math.min(this.#lowestReturn, -Math.abs(result.reward))
+      else this.#return += result.reward
       const over = result.terminated || result.truncated
       if (over) {
         this.#lowestReturn = Math.min(this.#lowestReturn, this.#return)

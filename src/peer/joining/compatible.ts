@@ -12,6 +12,7 @@ import type { EnvironmentSpec, VectorEnvironment } from '../../envs/types.ts'
 import { wrapFor } from '../../envs/wrappers/channels-first.ts'
 import { wrapperIds } from '../../envs/wrappers/wrap.ts'
 import { ALGORITHMS } from '../../learn/algorithms/registry.ts'
+import { gameFaults } from '../../learn/games-support.ts'
 import { hyperparameterFaults } from '../../learn/hyperparameters.ts'
 import { MAX_FOREIGN_SHARE } from '../../learn/limits.ts'
 import { describeDifference } from '../../learn/networks/difference.ts'
@@ -69,9 +70,15 @@ export function checkCompatible(manifest: RunManifest, settings: Own, stored = f
   const unknown = manifest.wrappers.find((wrapper) => !wrapperIds().includes(wrapper.id))
   if (unknown !== undefined) throw cannotJoin('wrappers', `wrapper ${unknown.id} is not known here (${wrapperIds().join(', ')} are)`)
   checkOwnModel(manifest.network, settings)
+  if (manifest.environment.players !== undefined) checkGame(manifest)
   checkNetwork(manifest, settings, stored)
   checkAveraging(manifest)
   return environment
+}
+
+function checkGame({ algorithm, wrappers, network }: Manifest): void {
+  const [fault] = gameFaults({ algorithm: algorithm.id, wrappers: wrappers.map(({ id }) => id), recurrent: network.memory !== undefined })
+  if (fault !== undefined) throw cannotJoin('algorithm', `it is a game whose settings are not valid here: ${fault.replace(/\.$/, '')}`)
 }
 
 function checkAveraging({ averaging }: Pick<RunManifest, 'averaging'>): void {

@@ -66,6 +66,23 @@ test('steps, masks, agents, indices, faults, saved states, pictures and prints a
   }
 })
 
+test('the movers of a game are those of one thread, also where its time is up', async () => {
+  const { id } = await loadOwnModule(join(import.meta.dirname, '../../support/boxes.ts'))
+  const [alone, shared] = [1, 2].map((workers) => {
+    const vector = makeVectorEnv(id, 5, { maxEpisodeSteps: 9 }, undefined, workers)
+    const out = allocateBuffers(vector)
+    vector.reset(1, out.observations)
+    const seen = Array.from({ length: 20 }, (_, step) => {
+      vector.step(new Int32Array(5).fill(step % 9), out)
+      return structuredClone({ ...vector.movers!, rewards: out.rewards })
+    })
+    vector.close()
+    return seen
+  })
+  assert.deepEqual(shared, alone)
+  assert.deepEqual(new Set(alone!.at(-1)!.finalObservations), new Set([0, 1]))
+})
+
 test('lanes step at their own pace while one of them waits, and give what the whole vector gives', () => {
   const whole = makeVectorEnv(market, 3, NAMED)
   const expected = allocateBuffers(whole)
@@ -110,7 +127,7 @@ test('an instance that cannot be created beside others, or ends its thread, is n
 })
 
 test('closing in the middle of a step closes every instance, and ends the processes that they forget', async () => {
-  const { id } = await loadOwnModule(simulator('simulator.ts'), {}, false)
+  const { id } = await loadOwnModule(simulator('simulator.ts'), {}, { masked: false })
   const log = join(folder, 'lives')
   const vector = makeVectorEnv(id, 4, { log, name: '{index+7}', stepMs: 50, closeMs: 50, forgets: true }, undefined, 2)
   vector.reset(1, new Float32Array(4))

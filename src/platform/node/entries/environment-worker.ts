@@ -50,7 +50,7 @@ standBehind(LEARNER_NICENESS)
 const faults: FaultTeller | undefined =
   first === null ? undefined : { first, tell: (message) => say({ kind: 'fault', message }), stepped: () => Atomics.add(words, STEPS, 1) }
 const vector = vectorOfInstances(await registerOwnModule(module), options, () => masked, faults)
-const { observationSpace, actionSpace, actionMasks, team } = vector
+const { observationSpace, actionSpace, actionMasks, team, movers } = vector
 let rows: SharedRows
 
 function serve(request: Request | undefined): unknown {
@@ -94,10 +94,13 @@ function shareFlags(): void {
   rows.team?.present.set(team!.present)
   rows.team?.absent.set(team!.absent)
   rows.team?.over.set(team!.over)
+  rows.movers?.observations.set(movers!.observations)
+  rows.movers?.finalObservations.set(movers!.finalObservations)
 }
 
 const [saves, draws] = [vector.saveState !== undefined, vector.render !== undefined]
-say({ kind: 'answer', value: { observationSpace, actionSpace, agents: team?.agents ?? 1, saves, draws } satisfies Created })
+const players = movers === undefined ? 1 : 2
+say({ kind: 'answer', value: { observationSpace, actionSpace, agents: team?.agents ?? 1, players, saves, draws } satisfies Created })
 for (let answered = 1, turnedAtMs = 0; ; answered = (answered + 1) | 0) {
   publish(ANSWERED, answered)
   // A module's timers and callbacks get as many turns as in the learner's thread.

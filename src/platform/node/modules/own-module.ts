@@ -11,7 +11,7 @@ import { asProgram } from '../../../envs/python/life/instances.ts'
 import { chooseTask } from '../../../envs/python/tasks/choose.ts'
 import { nameTask } from '../../../envs/python/tasks/names.ts'
 import { namedSource } from '../../../envs/source.ts'
-import type { ThreadedJob } from '../../../envs/types.ts'
+import type { EnvironmentSpec } from '../../../envs/types.ts'
 import type { OwnModule } from '../../../ports/learner.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
 import { readAgentFile, registerAgent } from '../agents/task.ts'
@@ -22,12 +22,12 @@ import { usedFilesOf } from './used-files.ts'
 
 /**
  * Reads, imports and registers the module; returns the id of its environment. Throws `environment_module` with the reason. `options`: for a task in
- * Python, which may not be made without them; it throws what `chooseTask` throws. `masked`: whether it gives action masks, where that is known.
+ * Python, which may not be made without them; it throws what `chooseTask` throws. `tried`: what a trial found.
  */
 export async function loadOwnModule(
   path: string,
   options: Readonly<Record<string, unknown>> = {},
-  masked?: boolean,
+  tried: Pick<OwnModule, 'masked' | 'players'> = {},
 ): Promise<{ readonly id: string; readonly module: OwnModule }> {
   if (namedSource(path)?.inPython) return chooseTask(path, options)
   if (namedSource(path)?.kind === 'program') return readAgentFile(path)
@@ -41,8 +41,8 @@ export async function loadOwnModule(
     others.map((other) => `${nameOf(other)} ${digestOf(path, other)}`),
   )
   const sources = { used: usedFilesOf(file), earlierVersions: () => earlierVersions(file, others) }
-  const module = { file, version, ...(masked === undefined ? {} : { masked }) }
-  return { id: registerModule(file, exported, version, masked, { files: sources, ...inThreads(module) }), module }
+  const module = { file, version, ...tried }
+  return { id: registerModule(file, exported, version, tried.masked, { files: sources, ...knownOf(module) }), module }
 }
 
 /** Imports and registers a module that was read before, in this thread. */
@@ -50,11 +50,11 @@ export async function registerOwnModule(module: OwnModule): Promise<string> {
   const { file, version, masked } = module
   if (namedSource(file)?.inPython) return nameTask({ file, version })
   if (namedSource(file)?.kind === 'program') return registerAgent({ file, version, ...(masked === undefined ? {} : { masked }) })
-  return registerModule(file, (await imported(file)).exported, version, masked, inThreads(module))
+  return registerModule(file, (await imported(file)).exported, version, masked, knownOf(module))
 }
 
-function inThreads(module: OwnModule) {
-  return { inThreads: (job: ThreadedJob) => threadedVector(module, job) }
+function knownOf(module: OwnModule): Pick<EnvironmentSpec, 'inThreads' | 'players'> {
+  return { inThreads: (job) => threadedVector(module, job), ...(module.masked === undefined ? {} : { players: module.players ?? 1 }) }
 }
 
 async function imported(file: string): ReturnType<typeof importOwn> {

@@ -1,10 +1,13 @@
 /** A custom environment is surveyed before a run is created, so that the run's wrappers suit it and its creator hears what is wrong. */
 
+import { hasIndex } from '../../../envs/indexed.ts'
 import { type Survey, surveyEnvironment } from '../../../envs/module/survey.ts'
+import { takesTurns } from '../../../envs/registry.ts'
 import { sourceOf } from '../../../envs/source.ts'
-import { hasPreset } from '../../../learn/presets.ts'
+import { hasPreset, preset } from '../../../learn/presets.ts'
 import type { Task } from '../../../learn/task-plan.ts'
 import type { OwnModule } from '../../../ports/learner.ts'
+import type { Chosen } from '../../../ports/machine.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { surveyModule } from '../threads/trial.ts'
 
@@ -13,7 +16,11 @@ interface Settings {
   readonly modules: readonly OwnModule[]
   readonly deterministic: boolean
   readonly continues: boolean
+  readonly chosen: readonly Chosen[]
 }
+
+/** Milliseconds of a step from which on a game's instances count as costly: PettingZoo's take a tenth, and one that asks a chess engine far more. */
+const COSTLY_STEP_MS = 5
 
 /**
  * The same settings with the survey in their founding. Throws `environment_failed` where the run's instances cannot be created side by side; any
@@ -37,5 +44,16 @@ export async function withSurvey<S extends Settings>(settings: S): Promise<S> {
     // A run that is continued may have fewer instances than this command would give a new one.
     if (error instanceof GrapevineError && error.data.besideOthers === true && !settings.continues) throw error
   }
-  return { ...settings, run: { found: { ...found, survey } } }
+  // The same command must give the same deterministic run, however busy the machine is.
+  const isCostly = hasIndex(options) || (!settings.deterministic && (survey?.stepMs ?? 0) > COSTLY_STEP_MS)
+  const isFree = isCostly && !settings.chosen.includes('environments') && !hasPreset(algorithm, id) && takesTurns(id, options)
+  return { ...settings, run: { found: { ...(isFree ? withFewerInstances(found) : found), survey } } }
+}
+
+/** A game has many instances by default; costly ones are as many as those of any other environment, with rollouts as large as before. */
+function withFewerInstances(found: Task): Task {
+  const { algorithm, environment, hyperparameters } = found
+  const environments = Number(preset(algorithm, environment).hyperparameters.environments)
+  const rolloutLength = Math.ceil((Number(hyperparameters.environments) * Number(hyperparameters.rolloutLength)) / environments)
+  return { ...found, hyperparameters: { ...hyperparameters, environments, rolloutLength } }
 }

@@ -9,7 +9,7 @@ import { GLOBAL_RANDOM_TEXT, seedingHint, sharedStateText, unsavedTexts } from '
 import { whyFormsDiffer } from '../../../envs/module/forms.ts'
 import { type Sample, sampleVector } from '../../../envs/module/sample.ts'
 import { forMs, type Survey, surveyEnvironment } from '../../../envs/module/survey.ts'
-import { findEnvironment, makeEnv, makeVectorEnv } from '../../../envs/registry.ts'
+import { findEnvironment, makeEnv, makeVectorEnv, takesTurns } from '../../../envs/registry.ts'
 import { sourceOf } from '../../../envs/source.ts'
 import { choicesOf } from '../../../envs/spaces.ts'
 import { type CallTime, stepCostOf } from '../../../envs/step-cost.ts'
@@ -39,7 +39,8 @@ export function tryOut(id: string, trying: Trying): Trial {
   try {
     const { masked, stepMs, times, saves } = stepped(id, trying, 1, TRIAL_STEPS)
     const { maxEpisodeSteps } = findEnvironment(id, trying.options)
-    return { id, problems: [], masked, stepMs, saves, cost: stepCostOf(times, maxEpisodeSteps, process.platform) }
+    const game = takesTurns(id, trying.options) ? ({ players: 2 } as const) : {}
+    return { id, problems: [], masked, ...game, stepMs, saves, cost: stepCostOf(times, maxEpisodeSteps, process.platform) }
   } catch (error) {
     return { id, problems: [problemOf(error, trying.path)], masked: false }
   }
@@ -59,7 +60,7 @@ export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Tri
     enter('check')
     // What its author's own function threw says nothing else, nor does what was made anew behind the calls, as in Python.
     const found =
-      error instanceof GrapevineError && !sourceOf(id).inPython && error.data.besideOthers !== true
+      error instanceof GrapevineError && !sourceOf(id).inPython && error.data.besideOthers !== true && error.code !== 'game'
         ? problemsOf(id, options, TRIAL_STEPS, 1)
         : []
     return { id, problems: found.length > 0 ? found : [problemOf(error, path)], masked: false }
@@ -91,6 +92,7 @@ export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Tri
     // Statistics that carry over from episode to episode look like chance without a seed.
     problems: problems.length === 0 ? problems : [...unsaved, ...problems],
     masked,
+    ...(sample.handovers === undefined ? {} : { players: 2 }),
     seen: { stepMs, episodes: sample.returns.length, returnMean: mean(sample.returns), lengthMean: mean(sample.lengths) },
     advice: [...notes, ...adviceOn(sample, { actionSpace, observationSpace, maxEpisodeSteps, stepMs }), ...uncovered(path)],
   }

@@ -25,13 +25,15 @@ export interface Trial {
   readonly problems: readonly string[]
   /** Whether it gives action masks. */
   readonly masked: boolean
+  /** Of a game in turns in which nothing is wrong. */
+  readonly players?: 2
   /** Milliseconds of one step, of a trial that made some and is not full. */
   readonly stepMs?: number
   /** Of the same trial. */
   readonly cost?: StepCost | null
   /** Whether its instances can save their state; of the same trial. */
   readonly saves?: boolean
-  /** What random actions led to; of a full trial that could step. Means are null where no episode ended. */
+  /** What random actions led to; of a full trial that could step. Means are null where no episode ended; in a game the return is player 0's. */
   readonly seen?: {
     readonly stepMs: number
     readonly episodes: number

@@ -4,7 +4,7 @@
  */
 import type { MessagePort } from 'node:worker_threads'
 import { choicesOf, sizeOf } from '../../../../envs/spaces.ts'
-import type { ActionMasks, BoxSpace, Space, TeamRows, VectorBuffers } from '../../../../envs/types.ts'
+import type { ActionMasks, BoxSpace, Movers, Space, TeamRows, VectorBuffers } from '../../../../envs/types.ts'
 import type { EpisodeInfo } from '../../../../ports/info.ts'
 import type { OwnModule } from '../../../../ports/learner.ts'
 import type { PlainError } from '../../threads/thread-errors.ts'
@@ -46,6 +46,7 @@ export interface Created {
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
   readonly agents: number
+  readonly players: 1 | 2
   readonly saves: boolean
   readonly draws: boolean
 }
@@ -73,9 +74,10 @@ export interface SharedRows extends VectorBuffers {
   readonly actions: Int32Array | Float32Array
   readonly masks: ActionMasks | undefined
   readonly team: TeamRows | undefined
+  readonly movers: Movers | undefined
 }
 
-export function sharedRows(rows: number, { observationSpace, actionSpace, agents }: Created, masked: boolean): SharedRows {
+export function sharedRows(rows: number, { observationSpace, actionSpace, agents, players }: Created, masked: boolean): SharedRows {
   const flags = (each = 1) => new Uint8Array(new SharedArrayBuffer(rows * each))
   const words = (each = 1) => new SharedArrayBuffer(rows * each * Float32Array.BYTES_PER_ELEMENT)
   const observations = () => new Float32Array(words(sizeOf(observationSpace)))
@@ -89,5 +91,6 @@ export function sharedRows(rows: number, { observationSpace, actionSpace, agents
     truncated: flags(),
     masks: masked ? { observations: flags(choices), finalObservations: flags(choices) } : undefined,
     team: agents > 1 ? { agents, present: flags(), absent: flags(), over: flags() } : undefined,
+    movers: players === 2 ? { observations: flags(), finalObservations: flags() } : undefined,
   }
 }

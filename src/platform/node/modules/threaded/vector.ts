@@ -4,6 +4,7 @@
  * `close` leaves no thread behind; an exit without it closes them, too.
  */
 import { teamRows } from '../../../../envs/agents/team-rows.ts'
+import { allocateMovers } from '../../../../envs/buffers.ts'
 import { besideOthers, hasIndex, withIndex } from '../../../../envs/indexed.ts'
 import type { Picture } from '../../../../envs/picture.ts'
 import { keepOpen } from '../../../../envs/python/life/instances.ts'
@@ -15,6 +16,7 @@ import type {
   ActionMasks,
   BoxSpace,
   Lanes,
+  Movers,
   Space,
   TeamRows,
   ThreadedJob,
@@ -85,6 +87,7 @@ class ThreadedVector implements VectorEnvironment {
   readonly actionSpace: Space
   readonly actionMasks?: ActionMasks
   readonly team?: TeamRows
+  readonly movers?: Movers
   readonly lanes: Lanes
   readonly saveState?: () => Uint8Array
   readonly restoreState?: (bytes: Uint8Array) => void
@@ -136,6 +139,7 @@ class ThreadedVector implements VectorEnvironment {
     const allowed = () => new Uint8Array(this.count * this.#choices).fill(1)
     if (masked) this.actionMasks = { observations: allowed(), finalObservations: allowed() }
     if (agents > 1) this.team = teamRows(agents, this.count)
+    if (facts.players === 2) this.movers = allocateMovers(this.count)
     if (facts.saves) {
       this.saveState = () => this.#save()
       this.restoreState = (bytes) => this.#restore(bytes)
@@ -209,6 +213,7 @@ class ThreadedVector implements VectorEnvironment {
     out.truncated.set(rows.truncated, at)
     this.team?.absent.set(rows.team!.absent, first)
     this.team?.over.set(rows.team!.over, first)
+    this.movers?.finalObservations.set(rows.movers!.finalObservations, first)
     this.actionMasks?.finalObservations.set(rows.masks!.finalObservations, first * this.#choices)
     for (let i = 0; i < end - first; i++)
       if ((rows.terminated[i]! | rows.truncated[i]!) !== 0)
@@ -221,6 +226,7 @@ class ThreadedVector implements VectorEnvironment {
     observations.set(rows.observations.subarray(begin * this.#width, end * this.#width), at * this.#width)
     this.actionMasks?.observations.set(rows.masks!.observations.subarray(begin * this.#choices, end * this.#choices), from * this.#choices)
     this.team?.present.set(rows.team!.present.subarray(begin, end), from)
+    this.movers?.observations.set(rows.movers!.observations.subarray(begin, end), from)
   }
 
   #save(): Uint8Array {

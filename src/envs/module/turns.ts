@@ -1,0 +1,43 @@
+/**
+ * What the module of a game in turns returns, checked and brought into the contract's form: who moves next, and the reward of the player who moved.
+ * Whatever is no zero-sum game of two players throws GrapevineError `game`.
+ */
+import { GrapevineError } from '../../util/errors.ts'
+import { type Result, requireReward } from './results.ts'
+import { isList } from './values.ts'
+
+/** Of the larger reward, or of 1: what float32 arithmetic may leave of a sum that should be zero. */
+const ZERO_SUM_TOLERANCE = 1e-5
+
+const SUPPORTED = 'games in turns must have two players whose rewards sum to zero'
+
+/** `info.player`. A game that is over needs none: `last` then stands for it. */
+export function playerIn({ player }: Result['info'], last?: number): number {
+  if (player === 0 || player === 1) return player
+  if (last !== undefined) return last
+  const given = player === undefined ? 'no info.player' : `${typeof player === 'string' ? `"${player}"` : String(player)} as info.player`
+  throw refused(`The environment has players: 2, and returned ${given}; let reset() and step() say there who moves next, 0 or 1.`)
+}
+
+/** `reward` is the mover's, unless it or `info.rewards` is a list with one for each player. */
+export function moverReward({ reward, info }: Result, mover: number): number {
+  const given = isList(info.rewards) ? info.rewards : reward
+  if (!isList(given)) {
+    if (typeof given !== 'object' || given === null) return requireReward(given)
+    throw refused("The environment's step returned an object as its reward; return the mover's, or a list with one for each player.")
+  }
+  if (given.length !== 2) throw refused(`The environment's step returned ${given.length} rewards, and ${SUPPORTED}.`)
+  const [first, second] = [requireReward(given[0]), requireReward(given[1])]
+  if (Math.abs(first + second) <= ZERO_SUM_TOLERANCE * Math.max(1, Math.abs(first))) return mover === 0 ? first : second
+  throw refused(
+    `The environment's step returned the rewards ${first} and ${second}, and ${SUPPORTED}; give one player the negative of what the other gets.`,
+  )
+}
+
+export function tooManyPlayers(players: number): GrapevineError {
+  return refused(`The environment has ${players} players, and ${SUPPORTED}; agents that act at once can be any number (agents: N).`)
+}
+
+function refused(message: string): GrapevineError {
+  return new GrapevineError('game', 'local', message)
+}
