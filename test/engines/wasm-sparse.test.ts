@@ -1,4 +1,4 @@
-/** Products leave out the zeros of ReLUs where there are many: results as if they did not. */
+/** Products leave out the zeros of ReLUs and of grids where there are many: results as if they did not. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
@@ -82,6 +82,19 @@ for (const [title, biasOf] of Object.entries(cases)) {
     }
   })
 }
+
+test('gradients of the reference where the observation is a grid with few flags set', () => {
+  const spec = { ...SPEC, input: [6, 6, 4] }
+  const parameters = someParameters(spec, 3)
+  for (const rows of [35, 139]) {
+    const batch = { ...batchOf(rows), observations: someValues(rows * 144, 0, 1, 5).map((value) => (value < 0.1 ? 1 : 0)) }
+    const expected = referencePass(spec, parameters, batch.observations, rows).backward(batch.byOutput)
+    const results = BUILDS.map((kernels) => pass(kernels, parameters, batch, { spec }))
+    for (const { gradient } of results)
+      assert.ok(Math.hypot(...expected.map((value, i) => value - gradient[i]!)) <= 1e-6 * Math.hypot(...expected))
+    assert.deepEqual(results[2], results[1], 'the wide build has the bits of the deterministic one')
+  }
+})
 
 for (const kernels of BUILDS) {
   test(`${kernels}: outputs and gradients of PyTorch (scripts/vectors/dense.py)`, () => {

@@ -12,6 +12,9 @@ import type { Step } from './steps.ts'
 /** COPY_BYTES of kernels/assembly/sparse.ts. */
 const SPARSE_COPY_BYTES = 16_384
 
+/** Floats of an observation from which on its zeros are counted, if they are a multiple of 16: marking reads so many at a time. */
+const LEAST_GRID_SIZE = 128
+
 /** The address of so many zeroed bytes. */
 export type Allocate = (bytes: number) => number
 
@@ -103,9 +106,12 @@ export class Matrices {
     return this.#allocate(count * 4)
   }
 
-  /** Where products with a chunk of `value`, or of its gradient, keep track of the zeros (sparse.ts); 0: only ReLUs leave many. */
-  sparseRoom({ activation, stride }: Value): number {
-    return activation === 'relu' ? this.#ownedByThread(SPARSE_COPY_BYTES + (roundUp(this.#chunk, 64) * roundUp(stride, 64)) / 8) : 0
+  /** Where products with a chunk of `value`, or of its gradient, keep track of the zeros (sparse.ts); 0: only ReLUs and grids of flags have many. */
+  sparseRoom({ activation, address, stride, runs, run }: Value): number {
+    const size = runs * run
+    const mayBeGrid = address === 0 && size >= LEAST_GRID_SIZE && size % 16 === 0
+    if (activation !== 'relu' && !mayBeGrid) return 0
+    return this.#ownedByThread(SPARSE_COPY_BYTES + (roundUp(this.#chunk, 64) * roundUp(stride, 64)) / 8)
   }
 
   /** Byte offset in the image of the upper left corner of each place, the last one repeated up to a multiple of four. */
