@@ -85,10 +85,15 @@ test("one peer's first values cover the range", () => {
 
 test('the first two beside the creator try the ends of the learning rate, and later ones keep their draw', () => {
   const [high, low, , , free] = [0, 1, 2, 3, 4].map(
-    (place) => placed(SPACE, { learningRate: 3e-5 }, place, seededRandom(place)).learningRate!,
+    (place) => placed(SPACE, {}, { learningRate: 3e-5 }, place, seededRandom(place)).learningRate!,
   )
   assert.ok(high! >= 5e-4 && low! <= 2e-6 && free === 3e-5)
-  assert.deepEqual(placed({}, { gamma: 0.9 }, 0, seededRandom(1)), { gamma: 0.9 })
+  assert.deepEqual(placed({}, { gamma: 0.99 }, { gamma: 0.9 }, 0, seededRandom(1)), { gamma: 0.9 })
+})
+
+test('at the ends of the learning rate the other values are the given ones, and drawn ones elsewhere', () => {
+  const gammas = [0, 1, 2, 3, 4].map((place) => placed(SPACE, { gamma: 0.99 }, { gamma: 0.9 }, place, seededRandom(place)).gamma)
+  assert.deepEqual(gammas, [0.99, 0.99, 0.9, 0.9, 0.9])
 })
 
 test('a copier mostly goes on in the direction of the winner, and sometimes back', () => {

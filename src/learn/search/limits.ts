@@ -39,3 +39,5 @@ export const PERTURBATIONS = 4
  */
 export const RATE_PLACES = [0.9, 0, 0.67, 0.23] as const
 export const RATE_PLACE_WIDTH = 0.1
+/** The first so many of them are the ends of the range. */
+export const END_PLACES = 2

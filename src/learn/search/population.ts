@@ -54,7 +54,7 @@ export class Population {
     const given = withinSpace(space, algorithm.hyperparameters)
     const random = seededRandom(parts.settings.actorSeed, 'first values')
     const drawn = spreadValues(space, LEAST_MEMBERS - (isCreator ? 1 : 0), random)
-    const first = isCreator ? [given, ...drawn.map((values, i) => placed(space, values, CREATOR_PLACES[i]!, random))] : drawn
+    const first = isCreator ? [given, ...drawn.map((values, i) => placed(space, given, values, CREATOR_PLACES[i]!, random))] : drawn
     this.#origin = this.#trainee.read(given, 0)
     const members = first.map((values, member) => ({
       ...{ member, values, scores: [], isDue: false },
@@ -128,8 +128,9 @@ export class Population {
   /** The second member of a joiner, if it has one, takes the place after the next joiner's. */
   #place(place: number): void {
     const random = this.#random('place')
+    const given = this.#origin.values
     for (const member of this.#roster.members.slice(0, 2)) {
-      const values = placed(this.#space, member.values, place + 2 * member.member, random)
+      const values = placed(this.#space, given, member.values, place + 2 * member.member, random)
       this.#put({ ...member, values, state: { ...member.state, values } })
     }
     this.#trainee.tune(this.#current.values)

@@ -3,7 +3,7 @@ import type { HyperValue } from '../../ports/learner.ts'
 import type { SearchSpace, SearchValues } from '../../ports/search-space.ts'
 import type { SeededRandom } from '../../util/random.ts'
 import { scaledFinals } from '../algorithms/finals.ts'
-import { PERTURBATIONS, RATE_PLACE_WIDTH, RATE_PLACES } from './limits.ts'
+import { END_PLACES, PERTURBATIONS, RATE_PLACE_WIDTH, RATE_PLACES } from './limits.ts'
 import { drawValues, perturbValues } from './space.ts'
 
 type Hyperparameters = Readonly<Record<string, HyperValue>>
@@ -22,10 +22,14 @@ export function spreadValues(space: SearchSpace, count: number, random: SeededRa
   })
 }
 
-/** `values` with the learning rate of that place in RATE_PLACES; unchanged beyond them, and where the rate is not searched. */
-export function placed(space: SearchSpace, values: SearchValues, place: number, random: SeededRandom): SearchValues {
+/**
+ * The `drawn` values with the learning rate of that place in RATE_PLACES; unchanged beyond them, and where the rate is not searched. At the ends of the
+ * range the other values are the `given` ones: such a member wins only where the given rate is far off, and should not then lose by an unlucky draw.
+ */
+export function placed(space: SearchSpace, given: SearchValues, drawn: SearchValues, place: number, random: SeededRandom): SearchValues {
   const [{ learningRate }, share] = [space, RATE_PLACES[place]]
-  if (learningRate === undefined || share === undefined) return values
+  if (learningRate === undefined || share === undefined) return drawn
+  const values = place < END_PLACES ? given : drawn
   return { ...values, ...drawValues({ learningRate }, { uniform: () => share + RATE_PLACE_WIDTH * random.uniform() }) }
 }
 
