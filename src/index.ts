@@ -50,6 +50,7 @@ export type {
   EnvironmentSpec,
   Movers,
   ObservationPart,
+  Opponent,
   ResetOptions,
   Space,
   StepResult,

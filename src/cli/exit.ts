@@ -36,6 +36,7 @@ const USAGE_CODES = [
   'bad_network',
   'init_from',
   'option',
+  'opponent',
   'swarm_key_file',
   'allow_file',
   'scenario',

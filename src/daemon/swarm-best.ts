@@ -4,12 +4,11 @@
  */
 import type { Engine } from '../engines/engine.ts'
 import { infoMetrics } from '../envs/infos/metrics.ts'
-import type { EvaluationOptions } from '../learn/evaluate/evaluate.ts'
 import { peerLabel } from '../observe/format.ts'
 import type { Fetched } from '../peer/policies/kept.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { interruptible } from '../platform/node/interrupts.ts'
-import { evaluatePolicy, type PolicyEvaluation } from '../policies/evaluate-policy.ts'
+import { evaluatePolicy, type PolicyEvaluation, type PolicyPlay } from '../policies/evaluate-policy.ts'
 import type { SavedPolicy, SwarmPolicies } from '../policies/files/saved-policy.ts'
 import type { StatedEnvironment } from '../ports/files.ts'
 import type { InfoMetrics } from '../ports/info.ts'
@@ -46,7 +45,7 @@ export interface Playing {
   /** As it is here. */
   readonly environment: StatedEnvironment
   readonly engine: Engine
-  readonly how: EvaluationOptions
+  readonly how: PolicyPlay
 }
 
 /** `own`: the folder's policy, for which its members stand in a search. Throws what playing throws. */

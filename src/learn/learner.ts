@@ -6,6 +6,7 @@
 import { createEngine } from '../engines/create.ts'
 import type { Engine } from '../engines/engine.ts'
 import { infoStatistics } from '../envs/infos/metrics.ts'
+import { takesTurns } from '../envs/registry.ts'
 import type { RunningMoments } from '../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../envs/wrappers/wrap.ts'
 import type {
@@ -28,6 +29,7 @@ import { algorithmNamed } from './algorithms/registry.ts'
 import { UpdateStep } from './algorithms/update.ts'
 import { type ActorThreads, NO_FAULTS } from './collect/actors.ts'
 import { makeEnvironments, type StepWatch, watchedEnvironments } from './collect/environments.ts'
+import type { SelfPlay } from './games/self-play.ts'
 import { resolveHyperparameters } from './hyperparameters.ts'
 import { MAX_BAD_UPDATES } from './limits.ts'
 import { mostShrink, widened } from './machine/widening.ts'
@@ -52,6 +54,8 @@ export class LearnerCore {
   readonly hasTarget: boolean
   /** The members that take turns here; null: the run is no search. */
   population: Population | null = null
+  /** null: the environment is no game. */
+  selfPlay: SelfPlay | null = null
   readonly #algorithm: Algorithm
   readonly #normalisers: readonly RunningMoments[]
   readonly #untilSteps: number | null
@@ -144,6 +148,7 @@ export class LearnerCore {
     const { updates, bad, othersSteps = 0 } = this.#algorithm.iterate(scheduleSteps, this.#rateFactor)
     this.#updates += updates
     this.#adoptedSteps += othersSteps
+    this.selfPlay?.afterIteration()
     if (bad !== null) this.#badUpdates++
     if (updates > 0) this.#badInARow = 0
     if (bad === null || updates > 0) return
@@ -165,7 +170,7 @@ export class LearnerCore {
       this.#statistics = this.#algorithm.statistics()
       for (const [name, value] of Object.entries(this.#statistics)) if (!Number.isFinite(value)) delete this.#statistics[name]
     }
-    const statistics = { ...this.#statistics, ...infoStatistics(infos) }
+    const statistics = { ...this.#statistics, ...infoStatistics(infos), ...this.selfPlay?.statistics() }
     statistics['train/n_updates'] = this.#updates
     statistics['train/skipped_updates'] = this.#badUpdates
     if (returnMean !== null) statistics['rollout/ep_rew_mean'] = returnMean
@@ -308,6 +313,7 @@ export class LearnerCore {
       for (const [part, array] of memory.entries()) fields.array(`normaliser/${i}/${part}`, array)
     }
     this.#algorithm.state(fields.under('algorithm'), replay)
+    this.selfPlay?.state(fields.under('game'))
     this.population?.state(fields.under('search'))
   }
 
@@ -323,6 +329,7 @@ export class LearnerCore {
 
   dispose(): void {
     this.population?.dispose()
+    this.selfPlay?.dispose()
     this.#algorithm.dispose()
   }
 }
@@ -348,8 +355,10 @@ export async function createLearner(
     faults.restarts++
     faults.lastFault = message
   }
+  const game = takesTurns(settings.environment.id, settings.environment.options) ? (await import('./games/self-play.ts')).selfPlay() : null
   const make = (count: number) => {
-    const made = makeEnvironments(settings, count, { first, tell, stepped: () => watch?.stepped() })
+    const own = makeEnvironments(settings, count, { first, tell, stepped: () => watch?.stepped() })
+    const made = game === null ? own : { ...own, rival: game.rival }
     first += count
     moments.push(...made.moments)
     environments.push(made, ...(made.split?.vectors ?? []))
@@ -369,7 +378,9 @@ export async function createLearner(
     makeUpdateStep: (network, parameters) => new UpdateStep(network, parameters, optimiser(hyperparameters), complete.algorithm),
   })
   const core = new LearnerCore(algorithm, used.name, settings, moments, faults)
-  core.population = populationOf({ settings: complete, core, algorithm, engine: used, environments, watch, tell })
+  const parts = { settings: complete, core, algorithm, engine: used, environments, watch, tell }
+  core.selfPlay = game?.begin(parts) ?? null
+  core.population = populationOf(parts)
   return core
 }
 

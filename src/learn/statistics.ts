@@ -13,7 +13,8 @@ export interface StatisticSpec {
 
 export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
   'rollout/ep_rew_mean': {
-    meaning: 'mean raw return of the last 100 training episodes; of apex: those of the third of its environments that explores least',
+    meaning:
+      'mean raw return of the last 100 training episodes; of apex: those of the third of its environments that explores least; of a game: games against its fixed opponent',
     unit: 'reward',
     cleanRl: 'charts/episodic_return',
   },
@@ -26,6 +27,14 @@ export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
     meaning: 'mean epsilon over the environments: the share of random actions',
     unit: 'fraction',
     cleanRl: 'charts/epsilon',
+  },
+  'game/elo': {
+    meaning: "in a game: Elo rating of the latest snapshot against this peer's earlier ones; the untrained network has 0",
+    unit: 'points',
+  },
+  'game/snapshot_share': {
+    meaning: 'in a game: share of the training games that are played against an earlier snapshot, because it beat the latest one',
+    unit: 'fraction',
   },
   'train/n_updates': { meaning: 'optimiser steps of this peer', unit: 'updates' },
   'train/skipped_updates': { meaning: 'updates left out because their loss or gradient was not finite', unit: 'updates' },

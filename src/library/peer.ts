@@ -7,12 +7,14 @@ import { playSwarm } from '../daemon/swarm-best.ts'
 import { createEngine } from '../engines/create.ts'
 import { infoMetrics } from '../envs/infos/metrics.ts'
 import type { DeclaredSpace } from '../envs/module/declared.ts'
+import type { GameResults } from '../learn/games/results.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { type AgentSpaces, type AgentTask, declareAgent, isTaskOf } from '../platform/node/agents/task.ts'
 import { askDaemon, type ControlCommand } from '../platform/node/control.ts'
 import { systemLog } from '../platform/node/log.ts'
 import { registerSavedNetwork } from '../platform/node/modules/own-network.ts'
 import { evaluatePolicy } from '../policies/evaluate-policy.ts'
+import { chosenOpponent } from '../policies/files/chosen-opponent.ts'
 import { type ExportFormat, exportPolicy } from '../policies/files/export-policy.ts'
 import { type EnvironmentChoice, playedHere } from '../policies/files/played-environment.ts'
 import { isSearchFolder, loadSavedPolicy, loadSwarmPolicies, type SavedPolicy } from '../policies/files/saved-policy.ts'
@@ -36,13 +38,16 @@ export interface EvaluationChoice extends ReplicaChoice {
   readonly deterministic?: boolean
   /** Of environments and actions (1): equal seeds give equal evaluations. */
   readonly seed?: number
+  /** In a game: `random`, one that the environment brings, or the path of a policy (that of the run). */
+  readonly opponent?: string
   /** The id of another environment with the same spaces (that of training). */
   readonly env?: string
   /** Options in the place of those of training, such as `{ 'env.part': 'test' }`. */
   readonly set?: Readonly<Record<string, unknown>> | readonly string[]
 }
 
-export interface EvaluatedPolicy extends InfoMetrics {
+/** Of a game it has the fields of GameResults too. */
+export interface EvaluatedPolicy extends InfoMetrics, Partial<GameResults> {
   readonly mean: number
   /** Standard deviation of the returns. */
   readonly deviation: number
@@ -217,6 +222,7 @@ export class ProgramPeer implements Peer {
     episodes = 100,
     deterministic = false,
     seed = 1,
+    opponent: named,
     env,
     set,
     ...choice
@@ -226,10 +232,17 @@ export class ProgramPeer implements Peer {
     const environment = { id: env, options: optionsOf(set ?? {}) }
     const { played: policy, differences } = playedHere(await this.#saved(choice), environment, true)
     const engine = await createEngine(await registerSavedNetwork(policy.facts.network, this.#network), { deterministic: true })
-    const { mean, deviation, returns, lengths, ...metrics } = evaluatePolicy(policy, engine, { episodes, deterministic, seed })
+    const opponent = named === undefined ? undefined : await chosenOpponent(String(named), policy.facts, environment, deterministic)
+    const { mean, deviation, returns, lengths, games, ...metrics } = evaluatePolicy(policy, engine, {
+      episodes,
+      deterministic,
+      seed,
+      opponent,
+    })
     return {
       mean,
       deviation,
+      ...games,
       ...infoMetrics(metrics),
       returns: [...returns],
       lengths: [...lengths],

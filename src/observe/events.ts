@@ -99,6 +99,8 @@ export interface PeerStatus extends InfoMetrics {
   readonly uptimeSeconds: number
   readonly addresses: readonly string[]
   readonly environment: string
+  /** Of a game: whom its returns are against. */
+  readonly opponent?: string
   readonly algorithm: string
   readonly strategy: string
   /** Size of the graph that peers average along, as in "4 peers and 4 edges"; absent: they use none. */

@@ -1,8 +1,10 @@
 /** What a peer says of itself when asked: one plain, cloneable value. */
+
 import { graphNamed } from '../average/partners/graph.ts'
 import { sizeOfGraph } from '../average/partners/graph-text.ts'
 import { infoMetrics } from '../envs/infos/metrics.ts'
 import { findAlgorithm } from '../learn/algorithms/registry.ts'
+import { DEFAULT_OPPONENT } from '../learn/games/opponents.ts'
 import type { PeerStatus } from '../observe/events.ts'
 import type { Progress } from '../ports/learner.ts'
 import { algorithmOf, taskOf } from '../wire/manifest.ts'
@@ -51,6 +53,7 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
     uptimeSeconds: Math.round(uptimeMs / 1_000),
     addresses: ports.network.addresses(),
     environment: taskOf(manifest),
+    ...('environment' in manifest && manifest.environment.players && { opponent: manifest.environment.opponent ?? DEFAULT_OPPONENT }),
     algorithm: algorithmOf(manifest),
     strategy: manifest.averaging.strategy,
     ...graphOf(manifest.averaging.partner),

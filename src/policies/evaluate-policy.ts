@@ -2,14 +2,20 @@
 
 import type { Engine } from '../engines/engine.ts'
 import { makeVectorEnv } from '../envs/registry.ts'
-import { wrapFor } from '../envs/wrappers/channels-first.ts'
 import { instancesWithin } from '../learn/collect/instances.ts'
 import type { ActingReplica } from '../learn/evaluate/episode-runner.ts'
 import { type Evaluation, type EvaluationOptions, Evaluator } from '../learn/evaluate/evaluate.ts'
+import { playedVector } from '../learn/games/match.ts'
+import type { OpponentChoice } from '../learn/games/opponents.ts'
 import { MAX_EVALUATION_ROWS } from '../learn/limits.ts'
 import type { Importance } from '../ports/play.ts'
 import type { PolicyFile } from '../ports/policy.ts'
 import { Explainer } from './explain.ts'
+
+export interface PolicyPlay extends EvaluationOptions {
+  /** Of a game; absent: that of the policy's run. */
+  readonly opponent?: OpponentChoice | undefined
+}
 
 export interface PolicyEvaluation extends Evaluation {
   /** Whether actions were drawn, rather than the likeliest taken, or those worth most. */
@@ -17,11 +23,11 @@ export interface PolicyEvaluation extends Evaluation {
 }
 
 /** Throws GrapevineErrors of the registry, and `network_mismatch` where the environment is another than it was trained in. */
-export function evaluatePolicy(policy: PolicyFile, engine: Engine, options: EvaluationOptions): PolicyEvaluation {
-  const { environment, wrappers, network } = policy.facts
+export function evaluatePolicy(policy: PolicyFile, engine: Engine, options: PolicyPlay): PolicyEvaluation {
+  const { environment, network } = policy.facts
   const rows = instancesWithin(Math.min(options.episodes, MAX_EVALUATION_ROWS), policy.facts)
   const evaluator = new Evaluator(
-    wrapFor(network.input, makeVectorEnv(environment.id, rows, environment.options), wrappers),
+    playedVector(policy.facts, makeVectorEnv(environment.id, rows, environment.options), options.opponent),
     network,
     engine,
   )
@@ -34,8 +40,8 @@ export function evaluatePolicy(policy: PolicyFile, engine: Engine, options: Eval
 }
 
 /** What it looks at, the most important first (see explain.ts). Throws as `evaluatePolicy` does. */
-export function explainPolicy(policy: PolicyFile, engine: Engine, options: EvaluationOptions): readonly Importance[] {
-  const explainer = new Explainer(policy.facts, engine, instancesWithin(options.episodes, policy.facts))
+export function explainPolicy(policy: PolicyFile, engine: Engine, options: PolicyPlay): readonly Importance[] {
+  const explainer = new Explainer(policy.facts, engine, instancesWithin(options.episodes, policy.facts), options.opponent)
   try {
     const explaining = explainer.explain(replicaOf(policy), options)
     for (;;) {

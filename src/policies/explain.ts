@@ -6,18 +6,15 @@
 import type { Engine } from '../engines/engine.ts'
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
 import type { BoxSpace, VectorEnvironment } from '../envs/types.ts'
-import { wrapFor } from '../envs/wrappers/channels-first.ts'
 import { changingObservations, overlay } from '../envs/wrappers/layer.ts'
 import { spansOf } from '../envs/wrappers/spans.ts'
 import type { ActingReplica } from '../learn/evaluate/episode-runner.ts'
 import { type EvaluationOptions, Evaluator } from '../learn/evaluate/evaluate.ts'
+import { type Played, playedVector } from '../learn/games/match.ts'
+import type { OpponentChoice } from '../learn/games/opponents.ts'
 import { MAX_EVALUATION_ROWS, MAX_EXPLAINED_PARTS, MAX_REMEMBERED_BYTES, MAX_REMEMBERED_ROWS } from '../learn/limits.ts'
-import type { LearnerSettings } from '../ports/learner.ts'
 import type { Importance } from '../ports/play.ts'
 import { seededRandom } from '../util/random.ts'
-
-/** What a policy is, and where it acts. */
-export type Played = Pick<LearnerSettings, 'environment' | 'wrappers' | 'network'>
 
 interface Part {
   readonly name: string
@@ -48,11 +45,15 @@ export class Explainer {
   #hidden: Part | null = null
 
   /** Throws GrapevineErrors of the registry and the wrappers, and `network_mismatch`. */
-  constructor({ environment, wrappers, network }: Played, engine: Engine, episodes: number) {
-    const { id, options } = environment
+  constructor(played: Played, engine: Engine, episodes: number, opponent?: OpponentChoice) {
+    const { id, options } = played.environment
     const inner = makeVectorEnv(id, Math.min(episodes, MAX_EVALUATION_ROWS), options)
     this.#parts = partsOf(inner.observationSpace, findEnvironment(id, options).observationNames)
-    this.#evaluator = new Evaluator(wrapFor(network.input, this.#over(inner), wrappers), network, engine)
+    this.#evaluator = new Evaluator(
+      playedVector(played, inner, opponent, (seen) => this.#over(seen)),
+      played.network,
+      engine,
+    )
   }
 
   /** Plays `episodes` once as they are and once for each part, with a pause after each step. The part that matters most comes first. */

@@ -7,8 +7,9 @@ import { findEnvironment, makeEnv } from '../envs/registry.ts'
 import { vectorOfSingles } from '../envs/singles/from-singles.ts'
 import { choicesOf } from '../envs/spaces.ts'
 import type { Environment } from '../envs/types.ts'
-import { wrapFor } from '../envs/wrappers/channels-first.ts'
 import { EpisodeRunner } from '../learn/evaluate/episode-runner.ts'
+import { playedVector } from '../learn/games/match.ts'
+import type { OpponentChoice } from '../learn/games/opponents.ts'
 import type { PolicyFile } from '../ports/policy.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { seededRandom } from '../util/random.ts'
@@ -17,6 +18,8 @@ import { replicaOf } from './evaluate-policy.ts'
 export interface PlayOptions {
   readonly deterministic: boolean
   readonly seed: number
+  /** Of a game, in which the policy is player 0; absent: that of its run. */
+  readonly opponent?: OpponentChoice | undefined
   /** Pixels of one picture. */
   readonly width: number
   readonly height: number
@@ -36,9 +39,9 @@ export interface PlayedEpisode {
 export function* playPictures(
   policy: PolicyFile,
   engine: Engine,
-  { deterministic, seed, width, height, maxFrames, isLate }: PlayOptions,
+  { deterministic, seed, opponent, width, height, maxFrames, isLate }: PlayOptions,
 ): Generator<Uint8Array, PlayedEpisode> {
-  const { environment, network, wrappers } = policy.facts
+  const { environment, network } = policy.facts
   const { id, options } = environment
   const single = makeEnv(id, { ...options, ...findEnvironment(id, options).drawn })
   let runner: EpisodeRunner | undefined
@@ -50,7 +53,7 @@ export function* playPictures(
     const filmed = afterEachStep(single, () => (picture = single.render!()))
     // Without a mask in `info`, all discrete actions are allowed. As a team, a lost life passes as it does in evaluation.
     const vector = vectorOfSingles([filmed], () => choicesOf(single.actionSpace) > 0, true)
-    runner = new EpisodeRunner(wrapFor(network.input, vector, wrappers), network, engine, (_, episodeReturn, steps) => {
+    runner = new EpisodeRunner(playedVector(policy.facts, vector, opponent), network, engine, (_, episodeReturn, steps) => {
       ended = { episodeReturn, steps, isOver: true }
     })
     runner.load(replicaOf(policy))
@@ -72,9 +75,9 @@ export function* playPictures(
 }
 
 function afterEachStep(inner: Environment, stepped: () => void): Environment {
-  const { observationSpace, actionSpace, agents = 1 } = inner
+  const { observationSpace, actionSpace, agents = 1, players } = inner
   return {
-    ...{ observationSpace, actionSpace, agents },
+    ...{ observationSpace, actionSpace, agents, ...(players && { players }) },
     reset: (options) => inner.reset(options),
     step(action) {
       const result = inner.step(action)

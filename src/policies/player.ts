@@ -1,15 +1,15 @@
 /**
  * A policy that plays for a watcher, one step at a time: in an environment and on a random stream of its own, with frozen normalisers, so that
  * training does not notice. It samples its actions as training does; value-based policies take the best. Where several agents share a world,
- * what it thinks is the first one's, and the return is the mean over them. Knows neither time nor messages.
+ * what it thinks is the first one's, and the return is the mean over them. In a game it plays the fixed opponent. Knows neither time nor messages.
  */
 
 import type { Engine } from '../engines/engine.ts'
 import type { Picture } from '../envs/picture.ts'
 import { sizeOf } from '../envs/spaces.ts'
 import type { BoxSpace } from '../envs/types.ts'
-import type { WrappedVector } from '../envs/wrappers/wrap.ts'
 import { type ActingReplica, EpisodeRunner } from '../learn/evaluate/episode-runner.ts'
+import type { PlayedVector } from '../learn/games/match.ts'
 import { isSquashed } from '../learn/networks/policy-head.ts'
 import type { NetworkSpec } from '../ports/learner.ts'
 import type { PlayFrame } from '../ports/play.ts'
@@ -24,7 +24,7 @@ export class Player {
   #episode = 0
 
   /** Takes over the environment: one world. Throws `network_mismatch` when the network's outputs do not fit its actions. */
-  constructor(environment: WrappedVector, network: NetworkSpec, engine: Engine, random: Random) {
+  constructor(environment: PlayedVector, network: NetworkSpec, engine: Engine, random: Random) {
     this.#runner = new EpisodeRunner(environment, network, engine, () => this.#episode++)
     this.#random = random
     this.#runner.reset(random.uint32())
@@ -39,6 +39,7 @@ export class Player {
   /** Looks, thinks, acts; returns what it saw before it acted. */
   step(): PlayFrame {
     const runner = this.#runner
+    const { match } = runner.environment
     const picture = this.#look()
     runner.observe()
     const before = {
@@ -47,6 +48,7 @@ export class Player {
       episodeReturn: runner.running.returnOf(0, runner.environment.count),
       episode: this.#episode,
       version: this.#version,
+      ...(match && { game: { opponent: match.opponent.name, seat: match.seats[0]!, opponentMoves: match.isOpponents(0) } }),
     }
     runner.step(this.#random)
     return { picture, action: this.#action(), ...before }

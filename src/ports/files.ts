@@ -15,6 +15,8 @@ export interface StatedEnvironment {
   readonly options: Readonly<Record<string, unknown>>
   /** Of a game in turns. */
   readonly players?: 2 | undefined
+  /** Of a game: the name of the opponent that its returns are against; absent: random. */
+  readonly opponent?: string | undefined
   /** Absent where the environment has one file or none, and in the runs of earlier releases. */
   readonly files?: ListedFiles | undefined
 }

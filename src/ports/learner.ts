@@ -93,7 +93,8 @@ export type EngineName = 'wasm' | 'tfjs'
 export interface LearnerSettings {
   /** Modules that the learner's thread registers before it builds anything. */
   readonly modules: readonly OwnModule[]
-  readonly environment: { readonly id: string; readonly options: Readonly<Record<string, unknown>> }
+  /** `opponent`: as of StatedEnvironment. */
+  readonly environment: { readonly id: string; readonly options: Readonly<Record<string, unknown>>; readonly opponent?: string | undefined }
   /** Names of wrappers with their options, innermost first. */
   readonly wrappers: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
   readonly algorithm: { readonly id: string; readonly hyperparameters: Readonly<Record<string, HyperValue>>; readonly horizonSteps: number }

@@ -31,6 +31,8 @@ export interface PlayFrame {
   readonly episodeReturn: number
   /** Episodes before this one. */
   readonly episode: number
+  /** Of a game. `seat`: the player that the policy is. Where the opponent moves, `action` is its move, and the estimates are the policy's in its place. */
+  readonly game?: { readonly opponent: string; readonly seat: number; readonly opponentMoves: boolean }
   /** What the policy looks at, the most important first; absent: not known yet, or dear to find out. */
   readonly looksAt?: readonly Importance[]
   /** Updates behind the replica that plays. */

@@ -11,6 +11,7 @@ const ELSEWHERE: readonly { readonly names: readonly string[]; readonly here: st
   { names: ['port', 'host', 'bind'], here: 'listen', value: 'HOST:PORT' },
   { names: ['peers', 'workers', 'numworkers'], here: 'nodes', value: 'N' },
   { names: ['nodes', 'workers', 'numworkers'], here: 'peers', value: 'N' },
+  { names: ['opponent'], here: 'set', value: 'opponent=NAME' },
   { names: ['attack', 'attackers'], here: 'hostile', value: 'PEERS:KIND' },
 ]
 

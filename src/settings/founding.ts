@@ -9,6 +9,7 @@ import { findEnvironment, makeVectorEnv, takesTurns } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
 import { algorithmNamed, algorithmsWith, DEFAULT_ALGORITHM, FIRST_DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
 import { requireRolloutFits } from '../learn/footprint.ts'
+import { DEFAULT_OPPONENT, requireOpponent } from '../learn/games/opponents.ts'
 import { gameFaults } from '../learn/games-support.ts'
 import { hyperparameterFaults, hyperparameterRules } from '../learn/hyperparameters.ts'
 import { hyperparameterMeant } from '../learn/other-names.ts'
@@ -63,6 +64,8 @@ interface AveragingChoice {
 export interface Founding extends Task, AveragingChoice {
   readonly horizonSteps: number
   readonly sharing: SharingMode
+  /** Of a game: whom its returns are against; absent: the default. */
+  readonly opponent?: string
   /** What its peers vary in place of averaging; absent: nothing. */
   readonly search?: SearchSpace
   /** Present until `auto` has chosen `sharing`. `asked`: by the flag, not by default. `ifPooled`: what else changes if rollouts are pooled. */
@@ -99,7 +102,7 @@ const RULES_OF_PAIRS: readonly string[] = ['random', 'matching', 'exponential', 
 /** What `--set` takes beside hyper-parameters: `horizonSteps` of the run, and what is this peer's own. */
 const RATE_ASSIGNMENTS = ['rateRule', 'rateFrom', 'rateCap']
 const AVERAGING_ASSIGNMENTS = ['outerLearningRate', 'outerMomentum', 'consensusTarget', ...RATE_ASSIGNMENTS]
-export const EXTRA_ASSIGNMENTS = ['horizonSteps', 'shrink', ...AVERAGING_ASSIGNMENTS, ...TASK_ASSIGNMENTS, ...OWN_ASSIGNMENTS]
+export const EXTRA_ASSIGNMENTS = ['horizonSteps', 'shrink', 'opponent', ...AVERAGING_ASSIGNMENTS, ...TASK_ASSIGNMENTS, ...OWN_ASSIGNMENTS]
 
 export function found(asked: GivenSettings, set: Assigned, randomSeed: number, faults: Faults): { readonly found: Founding } {
   const { given, assigned } = asked.search ? withoutAveraging(asked, set, faults) : { given: asked, assigned: set }
@@ -125,6 +128,9 @@ export function found(asked: GivenSettings, set: Assigned, randomSeed: number, f
   }
   if (given.until?.kind === 'success' && !faults.has('env') && sourceOf(environment).kind === 'builtin')
     faults.add('no_success', `--until success needs is_success in the info of an episode, and ${environment} has none; use --until solved.`)
+  const opponent = String(assigned.opponent ?? DEFAULT_OPPONENT)
+  if ('opponent' in assigned && !faults.has('env'))
+    faults.try(() => requireOpponent({ id: environment, options, opponent }, ', and a policy file goes with grapevine eval --opponent'))
   const sharing = givenSharing(given)
   const base = faults.has('env') || faults.has('algo') ? undefined : faults.try(() => preset(algorithm, environment, given.preset, game))
   const definition = algorithmNamed(algorithm)
@@ -176,6 +182,7 @@ export function found(asked: GivenSettings, set: Assigned, randomSeed: number, f
       ...shrinkOf(algorithm, assigned, shrink ?? 1, faults),
       horizonSteps: horizonSteps ?? until ?? base?.horizonSteps ?? 1,
       sharing,
+      ...(opponent === DEFAULT_OPPONENT ? {} : { opponent }),
       ...(search === undefined ? {} : { search }),
       ...(given['share-experience'] === 'auto'
         ? {

@@ -105,6 +105,7 @@ function foundingOf(manifest: Map, settings: Map) {
       ...mapOf(hyperparameters),
       ...(isDefaultCount(manifest, settings) ? { environments: undefined } : {}),
       ...{ horizonSteps, wrappers, consensusTarget: periodTarget, outerLearningRate: learningRate, outerMomentum: momentum },
+      opponent: mapOf(environment).opponent,
       ...{ rateRule: rule, rateFrom: from, rateCap: cap, shrink },
       ...environmentSet(mapOf(environment).options, isInPython(manifest)),
       // A model of one's own is built by its module.

@@ -212,7 +212,13 @@ const searchRange = z.strictObject({
 
 const ownSchema: z.ZodMiniType<Manifest> = z.strictObject({
   ...agreed,
-  environment: z.strictObject({ ...configured, version: id, players: z.exactOptional(z.literal(2)), files: z.exactOptional(files) }),
+  environment: z.strictObject({
+    ...configured,
+    version: id,
+    players: z.exactOptional(z.literal(2)),
+    opponent: z.exactOptional(id),
+    files: z.exactOptional(files),
+  }),
   wrappers: z.array(z.strictObject(configured)),
   algorithm: z.strictObject({ id, hyperparameters: z.record(key, hyperValue), horizonSteps: count }),
   network: networkSchema,

@@ -48,8 +48,8 @@ function sharing(algorithm: string): LearnerSettings {
   return { ...base, algorithm: { ...base.algorithm, hyperparameters }, experienceShare: ['a2c', 'ppo'].includes(algorithm) ? 1 : 0.1 }
 }
 
-/** No Python runs here, and no environment has an info (infos.test.ts). */
-const ELSEWHERE = ['environment/restarts', 'rollout/success_rate']
+/** No Python runs here, no environment has an info (infos.test.ts), and none is a game (opponents.test.ts). */
+const ELSEWHERE = ['environment/restarts', 'rollout/success_rate', 'game/elo', 'game/snapshot_share']
 
 test('every algorithm reports exactly what the table says of it', { timeout: 60_000 }, async () => {
   for (const algorithm of ALGORITHMS) {

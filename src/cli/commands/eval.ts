@@ -2,10 +2,11 @@
 import { basename, dirname, resolve } from 'node:path'
 import type { Engine } from '../../engines/engine.ts'
 import { infoMetrics } from '../../envs/infos/metrics.ts'
-import type { EvaluationOptions } from '../../learn/evaluate/evaluate.ts'
 import { harmless, mean as shownMean } from '../../observe/format.ts'
+import { repeatedText, seatLines } from '../../observe/terminal/game-text.ts'
 import { infoTexts, successText } from '../../observe/terminal/info-text.ts'
 import { interruptible } from '../../platform/node/interrupts.ts'
+import type { PolicyPlay } from '../../policies/evaluate-policy.ts'
 import type { Importance } from '../../ports/play.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
 import { type AddCommand, examples } from '../command.ts'
@@ -29,6 +30,7 @@ interface Flags {
   readonly episodes: string
   readonly seed: string
   readonly deterministic?: boolean
+  readonly opponent?: string
   readonly gif?: string
   readonly env?: string
   readonly set?: readonly string[]
@@ -43,6 +45,7 @@ export const addEval: AddCommand = (program, { io }, finish) => {
     .option('--episodes <n>', `number of episodes (${EVAL_EPISODES})`, String(EVAL_EPISODES))
     .option('--seed <n>', `seed of environments and actions (${EVAL_SEED})`, String(EVAL_SEED))
     .option('--deterministic', 'use greedy actions instead of sampling')
+    .option('--opponent <name>', "in a game: random, the game's own, or a policy file")
     .option('--gif <file>', 'write an animation of the first episode')
     .option('--explain', 'rank observation features by the return lost when each is shuffled')
     .option('--json', 'print one JSON object')
@@ -57,10 +60,14 @@ export const addEval: AddCommand = (program, { io }, finish) => {
     const [at] = await namedRuns('eval', path, run, io.err)
     const of = asked ?? (await usualReplica(at))
     const choice = await environmentChoice(env, set, io.err)
-    const play = { episodes, deterministic, seed }
+    const playOf = async ({ facts }: PolicyFile): Promise<PolicyPlay> => {
+      if (flags.opponent === undefined) return { episodes, deterministic, seed }
+      const { chosenOpponent } = await import('../../policies/files/chosen-opponent.ts')
+      return { episodes, deterministic, seed, opponent: await chosenOpponent(flags.opponent, facts, choice, deterministic) }
+    }
     const swarm =
       of === 'swarm'
-        ? await (await import('../policies/swarm-best.ts')).bestOfSwarm(at, { choice, network: network ?? null, how: play }, io.err)
+        ? await (await import('../policies/swarm-best.ts')).bestOfSwarm(at, { choice, network: network ?? null, how: playOf }, io.err)
         : null
     const { played: policy, differences } = swarm ?? (await reportedPlay(await savedPolicy(at, of, choice, io.err), choice, io.err))
     const [{ createEngine }, { evaluatePolicy }, { registerSavedNetwork }] = await Promise.all([
@@ -68,12 +75,15 @@ export const addEval: AddCommand = (program, { io }, finish) => {
       import('../../policies/evaluate-policy.ts'),
       import('../../platform/node/modules/own-network.ts'),
     ])
+    const play = await playOf(policy)
     await warnOfStatistics(policy, io.err)
     const engine = await createEngine(await registerSavedNetwork(policy.facts.network, network ?? null), { deterministic: true })
-    const { returns, lengths, mean, deviation, sampled, ...metrics } =
+    const { returns, lengths, mean, deviation, sampled, games, ...metrics } =
       swarm?.evaluation ?? (await hinted(() => interruptible(() => evaluatePolicy(policy, engine, play))))
     const parts = explain === true ? await explained(policy, engine, play) : null
-    if (gif !== undefined) await writeGif(policy, engine, { deterministic, seed }, gif)
+    if (gif !== undefined) await writeGif(policy, engine, play, gif)
+    const repeated = games && repeatedText(games, episodes)
+    if (repeated) io.err.write(`grapevine: ${repeated}\n`)
     const { environment, algorithm, version } = policy.facts
     const actions = sampled ? 'sampled' : 'likeliest'
     const how = { episodes, deterministic, actions, seed }
@@ -85,12 +95,15 @@ export const addEval: AddCommand = (program, { io }, finish) => {
       ...how,
       mean,
       deviation,
+      ...games,
       ...infoMetrics(metrics),
       ...(differences.length === 0 ? {} : { differences }),
       ...(swarm === null ? {} : { peers: swarm.peers }),
     }
-    const result = `${harmless(environment.id)}, version ${version}, from ${policy.from}: mean return ${shownMean(mean)} ± ${shownMean(deviation)} over ${episodes} episodes with ${sampled ? 'sampled actions' : 'greedy actions'}`
-    const text = [[result, ...successText(metrics)].join('; '), ...infoTexts(metrics).map((line) => `  info/${line}`)].join('\n')
+    const played = games === undefined ? 'episodes' : `games against ${harmless(games.opponent)}`
+    const result = `${harmless(environment.id)}, version ${version}, from ${policy.from}: mean return ${shownMean(mean)} ± ${shownMean(deviation)} over ${episodes} ${played} with ${sampled ? 'sampled actions' : 'greedy actions'}`
+    const seats = games === undefined ? [] : seatLines(games, mean)
+    const text = [[result, ...successText(metrics)].join('; '), ...seats, ...infoTexts(metrics).map((line) => `  info/${line}`)].join('\n')
     const all = { ...report, returns: [...returns], lengths: [...lengths], ...(parts === null ? {} : { parts }) }
     io.out.write(json ? `${JSON.stringify(all)}\n` : `${swarm?.table ?? ''}${text}\n${parts === null ? '' : ranking(parts)}`)
     finish(DONE)
@@ -106,7 +119,7 @@ async function warnOfStatistics({ facts: { environment } }: PolicyFile, err: Pic
     err.write(`grapevine: ${text}\n`)
 }
 
-async function explained(policy: PolicyFile, engine: Engine, options: EvaluationOptions): Promise<readonly Importance[]> {
+async function explained(policy: PolicyFile, engine: Engine, options: PolicyPlay): Promise<readonly Importance[]> {
   const { explainPolicy } = await import('../../policies/evaluate-policy.ts')
   return interruptible(() => explainPolicy(policy, engine, options))
 }
@@ -117,12 +130,7 @@ function ranking(parts: readonly Importance[]): string {
   return `Return lost when a part of the observation is shuffled:\n${lines.join('\n')}\n`
 }
 
-async function writeGif(
-  policy: PolicyFile,
-  engine: Engine,
-  how: { readonly deterministic: boolean; readonly seed: number },
-  file: string,
-): Promise<void> {
+async function writeGif(policy: PolicyFile, engine: Engine, how: PolicyPlay, file: string): Promise<void> {
   const [{ playPictures }, { encodeGif }, { folderStorage }] = await Promise.all([
     import('../../policies/play.ts'),
     import('../../observe/reports/gif.ts'),

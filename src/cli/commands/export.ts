@@ -39,7 +39,7 @@ export const addExport: AddCommand = (program, { io }, finish) => {
     const usual = await usualReplica(at)
     const of = asked ?? usual
     const choice = await environmentChoice(env, set, io.err)
-    const how = usual === 'swarm' ? undefined : { episodes: EVAL_EPISODES, deterministic: false, seed: EVAL_SEED }
+    const how = usual === 'swarm' ? undefined : async () => ({ episodes: EVAL_EPISODES, deterministic: false, seed: EVAL_SEED })
     const swarm =
       of === 'swarm'
         ? await (await import('../policies/swarm-best.ts')).bestOfSwarm(at, { choice, network: network ?? null, how }, io.err)

@@ -4,12 +4,13 @@ import { choosingPlay } from '../../daemon/search-result.ts'
 import { type PeerResult, playSwarm, type SwarmBest } from '../../daemon/swarm-best.ts'
 import { fetchSwarmPolicies } from '../../daemon/swarm-policies.ts'
 import { createEngine } from '../../engines/create.ts'
-import type { EvaluationOptions } from '../../learn/evaluate/evaluate.ts'
 import { count, duration, harmless, mean, peerLabel, percent, plural } from '../../observe/format.ts'
 import { table } from '../../observe/terminal/status-text.ts'
 import { registerSavedNetwork } from '../../platform/node/modules/own-network.ts'
+import type { PolicyPlay } from '../../policies/evaluate-policy.ts'
 import type { EnvironmentChoice } from '../../policies/files/played-environment.ts'
 import { loadSwarmPolicies } from '../../policies/files/saved-policy.ts'
+import type { PolicyFile } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Manifest } from '../../wire/manifest.ts'
 import type { Output } from '../io.ts'
@@ -27,8 +28,8 @@ interface SwarmRequest {
   readonly choice: EnvironmentChoice
   /** The value of `--network`. */
   readonly network: string | null
-  /** Absent: as suits the members of a search. */
-  readonly how?: EvaluationOptions | undefined
+  /** From the folder's own policy, as it is played here. Absent: as suits the members of a search. */
+  readonly how?: ((played: PolicyFile) => Promise<PolicyPlay>) | undefined
   /** The folder's peer has just stopped, and took the others' policies as it did. */
   readonly isFresh?: true
 }
@@ -54,7 +55,7 @@ export async function bestOfSwarm(
   const kept = await loadSwarmPolicies(path, choice, run)
   if (kept.peers.length === 0 && kept.members.length === 0)
     err.write(`grapevine: ${path} knows no trusted peer of this run, so its own best policy is the only one.\n`)
-  const playing = { environment: played.facts.environment, engine, how: how ?? choosingPlay(kept) }
+  const playing = { environment: played.facts.environment, engine, how: (await how?.(played)) ?? choosingPlay(kept) }
   const best = await hinted(() => playSwarm(own, kept, fetched, playing))
   return { ...best, manifest: kept.manifest, differences, table: tableOf(best.peers) }
 }

@@ -1,5 +1,6 @@
 /** The run in the data folder that a call of `grapevine.train` continues, and whether the call means that run. */
 import { isDeepStrictEqual } from 'node:util'
+import { DEFAULT_OPPONENT } from '../../learn/games/opponents.ts'
 import { count } from '../../observe/format.ts'
 import { planRun } from '../../peer/joining/found.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
@@ -58,7 +59,8 @@ function differencesOf(manifest: Manifest, found: Founding, flags: PeerFlags, se
     ['algo', algorithm.id, found.algorithm],
   ])
   if (causes.length > 0) return causes
-  const theirs: Readonly<Record<string, unknown>> = { ...algorithm.hyperparameters, horizonSteps: algorithm.horizonSteps }
+  const { opponent = DEFAULT_OPPONENT } = environment
+  const theirs: Readonly<Record<string, unknown>> = { ...algorithm.hyperparameters, horizonSteps: algorithm.horizonSteps, opponent }
   const given = Object.entries(underOurNames(algorithm.id, earlyAssignments([flags.settings.set])))
   // The default space lies around values that a later call need not repeat.
   const isAsStored = flags.settings.search === undefined || (flags.settings.search === true && manifest.search !== undefined)

@@ -1,7 +1,7 @@
 /**
  * An environment from a module of the user's own. The command line imports the file and passes what it exports; here it is read and registered.
  * Expected: `make(options)`, or a class or such a function as the default or only export; and of `id`, `description`, `threshold`,
- * `maxEpisodeSteps`, `players` and `makeVector` what applies.
+ * `maxEpisodeSteps`, `players`, `opponents` and `makeVector` what applies.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { type EnvironmentEntry, registerEnv } from '../registry.ts'
@@ -31,6 +31,9 @@ export function registerModule(
   if (threshold !== null && !Number.isFinite(threshold)) throw amiss('its export "threshold" must be a number or null.')
   if (maxEpisodeSteps !== null && !(Number.isInteger(maxEpisodeSteps) && (maxEpisodeSteps as number) >= 1))
     throw amiss('its export "maxEpisodeSteps" must be an integer of at least 1, or null.')
+  const { opponents } = factsOf(exported)
+  if (opponents !== undefined && !areOpponents(opponents))
+    throw amiss('its export "opponents" must be an object of functions, such as { first: (observation, mask) => mask.indexOf(1) }.')
   registerEnv(id, {
     version,
     description,
@@ -39,11 +42,18 @@ export function registerModule(
     make,
     // Its instances refuse more than two.
     ...(typeof players === 'number' ? { players: players as 1 | 2 } : {}),
+    ...(opponents && { opponents }),
     ...known,
     ...(masked === undefined ? {} : { masked }),
     ...(makeVector === undefined ? {} : { makeVector: makeVector as NonNullable<EnvironmentEntry['makeVector']> }),
   })
   return id
+}
+
+function areOpponents(value: unknown): value is EnvironmentEntry['opponents'] {
+  return (
+    typeof value === 'object' && value !== null && !Array.isArray(value) && Object.values(value).every((one) => typeof one === 'function')
+  )
 }
 
 /** Facts may also be static members of a class, or members of an object, that is the default export. */

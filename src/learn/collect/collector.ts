@@ -203,6 +203,7 @@ export class Collector {
     // Who moves, until the step shows who is next.
     step.handedOver?.set(environment.movers!.observations)
     this.#policy.act(step, part)
+    this.#options.environment.rival?.reply(step, part, this.#options.network, this.#options.random)
     part.stepping = true
     if (environment !== this.#options.environment) environment.begin!(this.#policy.executable(step.actions))
   }

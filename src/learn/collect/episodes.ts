@@ -19,6 +19,8 @@ export class Episodes {
   finished = 0
   /** When the mean of a full window first reached the threshold, without the returns that absurd rewards made; null before. */
   solved: { readonly steps: number; readonly returnMean: number } | null = null
+  /** Whether the rows are games of a policy against itself, whose returns say nothing: only `recordFinished` fills the window then. */
+  isSelfPlay = false
   readonly #threshold: number | null
   readonly #running: RunningEpisodes
   readonly #lastReturns = new Float64Array(EPISODE_WINDOW)
@@ -33,7 +35,7 @@ export class Episodes {
   constructor(environments: number, threshold: number | null, counted: Uint8Array | null = null) {
     this.#threshold = threshold
     this.#running = new RunningEpisodes(environments, (row, episodeReturn, length, info) => {
-      if (counted !== null && counted[row] !== 1) this.finished++
+      if (this.isSelfPlay || (counted !== null && counted[row] !== 1)) this.finished++
       else this.recordFinished(episodeReturn, length, info)
     })
   }

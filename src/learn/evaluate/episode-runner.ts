@@ -1,6 +1,7 @@
 /**
  * The one loop that plays episodes outside training, for evaluation, the dashboard and animations: a replica acts with frozen parameters and
  * normalisers in environments of its own. It handles action masks and recurrent state, and adds up raw returns (with several agents, their mean).
+ * In a game it plays one side against an opponent: a step is one move of either, and returns are those of its side.
  *
  *   runner.load(replica)
  *   runner.reset(seed)
@@ -18,6 +19,7 @@ import type { Moments } from '../../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { NetworkSpec } from '../../ports/learner.ts'
 import type { Random } from '../../ports/random.ts'
+import type { PlayedVector } from '../games/match.ts'
 import { forbid } from '../maths/masks.ts'
 import { bestAction } from '../maths/q-losses.ts'
 import type { Actions } from '../networks/heads/head.ts'
@@ -35,19 +37,23 @@ export interface ActingReplica {
 }
 
 export class EpisodeRunner {
-  readonly environment: WrappedVector
+  readonly environment: PlayedVector
   readonly network: EngineNetwork
   readonly policy: ActingPolicy
   /** Of the last step, as sampled. */
   readonly actions: Actions
   readonly running: RunningEpisodes
   readonly #parameters: Arena
+  /** Room for the parameters and actions of a snapshot, once one has played. */
+  #snapshot: { readonly parameters: Arena; readonly actions: Actions } | null = null
+  #hasSnapshot = false
   readonly #remembered: Remembered | null
   readonly #out: VectorBuffers
   readonly #finalInfo: FinalInfo = (row) => readInfo(this.environment.finalInfo?.(row))
 
   /** Takes over the environment and freezes its normalisers. Throws `network_mismatch` when the network's outputs do not fit its actions. */
-  constructor(environment: WrappedVector, network: NetworkSpec, engine: Engine, ended: EpisodeEnd) {
+  constructor(environment: PlayedVector, network: NetworkSpec, engine: Engine, ended: EpisodeEnd) {
+    if (environment.movers !== undefined && environment.match === undefined) throw new Error('a game is played through playedVector')
     const { count, observationSpace } = environment
     const size = count * observationSpace.low.length
     for (const moments of environment.moments) moments.frozen = true
@@ -67,8 +73,16 @@ export class EpisodeRunner {
     }
   }
 
-  /** The replica that acts from the next step on. Throws GrapevineError `shape` where it does not fit. */
-  load({ parameters, normalisers }: ActingReplica): void {
+  /**
+   * The replica that acts from the next step on, and in a game the parameters of a `snapshot` that takes the opponent's place. Throws GrapevineError
+   * `shape` where they do not fit.
+   */
+  load({ parameters, normalisers }: ActingReplica, snapshot?: Float32Array): void {
+    this.#hasSnapshot = snapshot !== undefined
+    if (snapshot !== undefined) {
+      this.#snapshot ??= { parameters: this.network.allocate(), actions: this.actions.slice() }
+      this.network.write(this.#snapshot.parameters, snapshot)
+    }
     this.network.write(this.#parameters, parameters.subarray(0, this.network.parameterCount))
     for (const [i, moments] of this.environment.moments.entries()) moments.setOwn(normalisers[i] ?? nothing(moments.size))
   }
@@ -77,6 +91,7 @@ export class EpisodeRunner {
   reset(seed: number): void {
     this.running.forget()
     this.#remembered?.clear()
+    this.environment.match?.begin(seed)
     this.environment.reset(seed, this.#out.observations)
   }
 
@@ -90,9 +105,19 @@ export class EpisodeRunner {
     const { environment, policy, actions } = this
     const { rewards, terminated, truncated } = this.#out
     policy.act(random, actions)
+    environment.match?.reply(actions, this.#snapshotActions(random))
     environment.step(policy.executable(actions), this.#out)
     this.#remembered?.forget(terminated, truncated)
-    this.running.add(environment.rawRewards ?? rewards, terminated, truncated, environment.team, this.#finalInfo)
+    const raw = environment.rawRewards ?? rewards
+    this.running.add(environment.match?.settle(raw, this.#out) ?? raw, terminated, truncated, environment.team, this.#finalInfo)
+  }
+
+  #snapshotActions(random: Random | null): Actions | null {
+    if (!this.#hasSnapshot) return null
+    const { parameters, actions } = this.#snapshot!
+    this.network.forward(parameters, this.#out.observations, this.environment.count)
+    this.policy.act(random, actions)
+    return actions
   }
 
   dispose(): void {

@@ -6,16 +6,17 @@
  *   const { returns } = evaluator.evaluate(replica, { episodes: 100, deterministic: true, seed: 7 })
  *
  * Each environment plays a fixed share of the episodes, because taking those that end first would favour short ones. With several agents an
- * episode's return is the mean over them. Knows neither time nor messages.
+ * episode's return is the mean over them. In a game the policy is player k % 2 in episode k. Knows neither time nor messages.
  */
 
 import type { Engine } from '../../engines/engine.ts'
 import type { EpisodeEnd } from '../../envs/agents/running-episodes.ts'
 import { InfoTable } from '../../envs/infos/table.ts'
-import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { InfoMetrics } from '../../ports/info.ts'
 import type { NetworkSpec } from '../../ports/learner.ts'
 import { seededRandom } from '../../util/random.ts'
+import type { PlayedVector } from '../games/match.ts'
+import { type GameResults, gameResults } from '../games/results.ts'
 import { EVALUATION_EPISODE_STEPS } from '../limits.ts'
 import { type ActingReplica, EpisodeRunner } from './episode-runner.ts'
 
@@ -26,6 +27,10 @@ export interface EvaluationOptions {
   readonly deterministic: boolean
   /** Of environments and actions: row i of the environments is seeded with `seed` + i. Equal seeds give equal evaluations. */
   readonly seed: number
+  /** Of a game: parameters of the same network that play in the opponent's place. */
+  readonly snapshot?: Float32Array
+  /** Hears of each episode that counts. */
+  readonly ended?: EpisodeEnd
 }
 
 export interface Evaluation extends InfoMetrics {
@@ -36,6 +41,8 @@ export interface Evaluation extends InfoMetrics {
   readonly mean: number
   /** Standard deviation of the returns over the episodes; 0 for one. */
   readonly deviation: number
+  /** Of a game. */
+  readonly games?: GameResults
 }
 
 export class Evaluator {
@@ -46,10 +53,11 @@ export class Evaluator {
   #finish: EpisodeEnd | null = null
 
   /** Takes over the environment and freezes its normalisers. Throws `network_mismatch` when the network's outputs do not fit its actions. */
-  constructor(environment: WrappedVector, network: NetworkSpec, engine: Engine) {
+  constructor(environment: PlayedVector, network: NetworkSpec, engine: Engine) {
     this.#runner = new EpisodeRunner(environment, network, engine, (...episode) => this.#finish?.(...episode))
     this.#played = new Uint8Array(environment.count)
     environment.ignore?.(this.#played)
+    if (environment.match !== undefined) environment.match.idle = this.#played
   }
 
   /** Whether deterministic and stochastic evaluation differ. */
@@ -70,10 +78,10 @@ export class Evaluator {
   }
 
   /** The same with a pause after each step of all rows, for a caller that has other things to do as well. One evaluation at a time. */
-  *play(replica: ActingReplica, { episodes, deterministic, seed }: EvaluationOptions): Generator<undefined, Evaluation> {
+  *play(replica: ActingReplica, { episodes, deterministic, seed, snapshot, ended }: EvaluationOptions): Generator<undefined, Evaluation> {
     const runner = this.#runner
     const { environment, running } = runner
-    const rows = environment.count
+    const { count: rows, match } = environment
     const returns = new Float64Array(episodes)
     const lengths = new Int32Array(episodes)
     const agents = environment.team?.agents ?? 1
@@ -84,6 +92,7 @@ export class Evaluator {
     const random = deterministic ? null : seededRandom(seed, 'evaluation')
     let left = episodes
     let infos = null as InfoTable | null
+    const distinct = new Set<number>()
     const finish: EpisodeEnd = (row, episodeReturn, length, info) => {
       const i = row / agents
       if (next[i] === end[i]) return
@@ -91,20 +100,29 @@ export class Evaluator {
       lengths[next[i]!] = length
       if (info !== undefined) infos ??= new InfoTable(episodes)
       infos?.set(next[i]!, info)
+      if (match !== undefined) distinct.add(match.ended[row]!)
+      ended?.(row, episodeReturn, length, info)
       left--
       if (++next[i]! === end[i]) this.#played.fill(1, row, row + agents)
     }
     this.#finish = finish
     this.#played.fill(0)
-    runner.load(replica)
+    runner.load(replica, snapshot)
     runner.reset(seed)
+    match?.seats.set(next.map((episode) => episode % 2))
     for (let step = end[0]! * EVALUATION_EPISODE_STEPS; left > 0 && step > 0; step--) {
       runner.observe()
       runner.step(random)
       yield
     }
     for (let row = 0; row < rows; row += agents) finish(row, running.returnOf(row, agents), running.lengths[row]!)
-    return { returns, lengths, ...summary(returns), ...infos?.means() }
+    return {
+      returns,
+      lengths,
+      ...summary(returns),
+      ...infos?.means(),
+      ...(match && { games: gameResults(match.opponent.name, returns, distinct) }),
+    }
   }
 
   dispose(): void {

@@ -5,16 +5,12 @@
 
 import { createEngine } from '../../engines/create.ts'
 import { infoMetrics } from '../../envs/infos/metrics.ts'
-import { makeVectorEnv } from '../../envs/registry.ts'
-import type { FaultTeller } from '../../envs/types.ts'
-import { wrapFor } from '../../envs/wrappers/channels-first.ts'
-import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { EvaluationReturns, ReplicaEvaluator } from '../../ports/evaluator.ts'
 import type { LearnerSettings } from '../../ports/learner.ts'
 import { seededRandom } from '../../util/random.ts'
-import { instancesWithin, trainedInstances } from '../collect/instances.ts'
-import { EVALUATION_EPISODES, EVALUATION_ROWS, EVALUATION_SLICE_STEPS, MAX_ENVIRONMENT_SEED } from '../limits.ts'
+import { EVALUATION_EPISODES, EVALUATION_SLICE_STEPS, MAX_ENVIRONMENT_SEED } from '../limits.ts'
+import { evaluationEnvironments } from './environments.ts'
 import type { ActingReplica } from './episode-runner.ts'
 import { Evaluator } from './evaluate.ts'
 
@@ -22,16 +18,6 @@ import { Evaluator } from './evaluate.ts'
 export async function evaluatorFor(settings: LearnerSettings): Promise<Evaluator> {
   const { network, engine, deterministic } = settings
   return new Evaluator(evaluationEnvironments(settings), network, await createEngine(engine, { deterministic, threads: 1 }))
-}
-
-/** `faults` and `workers`: as of `makeVectorEnv`. */
-export function evaluationEnvironments(
-  { environment, wrappers, algorithm, network }: LearnerSettings,
-  faults?: FaultTeller,
-  workers?: number,
-): WrappedVector {
-  const rows = instancesWithin(EVALUATION_ROWS, trainedInstances(environment.id, algorithm))
-  return wrapFor(network.input, makeVectorEnv(environment.id, rows, environment.options, faults, workers), wrappers)
 }
 
 /** One evaluation; pauses after each step of its environments. */

@@ -9,17 +9,18 @@ import type { Copy, Finding, MemberState, SearchAnswer, SearchCall, SearchEvent,
 import type { SearchSpace, SearchValues } from '../../ports/search-space.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type SeededRandom, seededRandom } from '../../util/random.ts'
+import type { LearnerParts } from '../evaluate/in-learner.ts'
 import { EVALUATION_ROWS, MAX_ENVIRONMENT_SEED } from '../limits.ts'
 import type { StateFields } from '../state.ts'
 import { FIRST_SELECTION, KEPT_EVENTS, KEPT_SCORES, LEAST_MEMBERS, MOST_DIVERGENCES, MOST_EPISODES_EACH } from './limits.ts'
 import { finding, meanAndError, membersEach, nominees, turnSteps } from './rule.ts'
 import { type Member, type Roster, rosterFields } from './saved.ts'
 import { drawValues, perturbValues, withinSpace } from './space.ts'
-import { Trainee, type TraineeParts } from './trainee.ts'
+import { Trainee } from './trainee.ts'
 import { nextValues, placed, spreadValues } from './tuning.ts'
 
 /** Null where the run is no search. */
-export function populationOf(parts: TraineeParts): Population | null {
+export function populationOf(parts: LearnerParts): Population | null {
   return parts.settings.search === undefined ? null : new Population(parts)
 }
 
@@ -32,7 +33,7 @@ interface Source extends Pick<Copy, 'fromPeer' | 'fromMember'> {
 }
 
 export class Population {
-  readonly #parts: TraineeParts
+  readonly #parts: LearnerParts
   readonly #trainee: Trainee
   readonly #space: SearchSpace
   readonly #self: string
@@ -43,7 +44,7 @@ export class Population {
   /** Members that this peer should have. */
   #wanted = LEAST_MEMBERS
 
-  constructor(parts: TraineeParts) {
+  constructor(parts: LearnerParts) {
     const { search, algorithm } = parts.settings
     const { space, self, isCreator } = search!
     this.#parts = parts

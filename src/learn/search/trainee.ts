@@ -1,42 +1,18 @@
 /** A learner as its population uses it: members are put into it and taken out, and played in environments of their own, in the learner's thread. */
-import type { Engine } from '../../engines/engine.ts'
-import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
-import type { LearnerSettings, Normaliser, RoundStart } from '../../ports/learner.ts'
 import type { MemberState } from '../../ports/search.ts'
 import type { SearchValues } from '../../ports/search-space.ts'
-import type { Algorithm } from '../algorithms/algorithm.ts'
-import { type StepWatch, watchedEnvironments } from '../collect/environments.ts'
 import type { ActingReplica } from '../evaluate/episode-runner.ts'
-import { type Evaluation, Evaluator } from '../evaluate/evaluate.ts'
-import { evaluationEnvironments } from '../evaluate/replica-evaluation.ts'
+import type { Evaluation, Evaluator } from '../evaluate/evaluate.ts'
+import { evaluatorInLearner, type LearnerParts } from '../evaluate/in-learner.ts'
 import { readMoments } from '../networks/moments.ts'
 import { momentKinds } from '../networks/optimisers.ts'
 import { tuned } from './tuning.ts'
 
-export interface TraineeParts {
-  /** With complete hyperparameters. */
-  readonly settings: LearnerSettings
-  readonly core: {
-    readonly steps: number
-    readonly scheduleSteps: number
-    learn(scheduleSteps: number): void
-    normalisers(): { readonly all: readonly Normaliser[] }
-    takeStart(start: RoundStart): void
-  }
-  readonly algorithm: Algorithm
-  readonly engine: Engine
-  /** Those of training, and each of their lanes. */
-  readonly environments: readonly WrappedVector[]
-  readonly watch: StepWatch | undefined
-  /** Is told when an environment was made anew. */
-  readonly tell: (message: string) => void
-}
-
 export class Trainee {
-  readonly #parts: TraineeParts
+  readonly #parts: LearnerParts
   #evaluator: Evaluator | null = null
 
-  constructor(parts: TraineeParts) {
+  constructor(parts: LearnerParts) {
     this.#parts = parts
   }
 
@@ -91,16 +67,8 @@ export class Trainee {
    * greedily, since their exploration is among what is searched.
    */
   play(replica: ActingReplica, episodes: number, seed: number): Evaluation {
-    this.#evaluator ??= this.#makeEvaluator()
+    this.#evaluator ??= evaluatorInLearner(this.#parts)
     return this.#evaluator.evaluate(replica, { episodes, seed, deterministic: this.#parts.algorithm.target !== null })
-  }
-
-  #makeEvaluator(): Evaluator {
-    const { settings, engine, watch, tell } = this.#parts
-    const made = evaluationEnvironments(settings, { first: 0, tell }, settings.machine?.workers)
-    // A step that hangs is noticed as in training, but none is counted.
-    const watched = watch === undefined ? made : watchedEnvironments(made, { begin: () => watch.begin(), end: () => watch.end(0) })
-    return new Evaluator(watched, settings.network, engine)
   }
 
   dispose(): void {

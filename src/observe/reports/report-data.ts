@@ -58,8 +58,9 @@ function returnChart(record: RunRecord, own: readonly Drawn[]): Chart[] {
     points,
   }))
   const known = record.standing?.peersKnown ?? 0
+  const opponent = record.standing?.status.opponent
   const about = [
-    `Last 100 training episodes${others.length === 0 ? '' : " of each peer; steps are that peer's own"}.`,
+    `Last 100 ${opponent === undefined ? 'training episodes' : `games against ${opponent}`}${others.length === 0 ? '' : " of each peer; steps are that peer's own"}.`,
     ...(known > others.length ? [`The record has the curves of ${count(others.length)} of ${count(known)} other peers.`] : []),
     ...(record.evaluations.points.length > 0 ? ['Dots are evaluations of whole episodes.'] : []),
     ...(record.lives.length > 1 ? ['Shaded: the peer was started again.'] : []),

@@ -26,7 +26,10 @@ export function statusText(status: PeerStatus): string[] {
     [status.observing === true ? 'following' : 'training', `${harmless(status.environment)} with ${status.algorithm} (${status.engine})`],
     ['progress', `${plural(status.steps, 'step')}${rate}, ${plural(status.updates, 'update')}, ${plural(status.episodes, 'episode')}`],
     ...row('swarm', status.swarm && swarmText(status.swarm)),
-    ['mean return', `${mean(status.returnMean)} over the last 100 episodes`],
+    [
+      'mean return',
+      `${mean(status.returnMean)} over the last 100 ${status.opponent === undefined ? 'episodes' : `games against ${harmless(status.opponent)}`}`,
+    ],
     ...row('success rate', status.successRate === undefined ? undefined : percent(status.successRate)),
     ...infoTexts(status).map((text, i): [string, string] => [i === 0 ? 'info' : '', text]),
     status.search === undefined

@@ -51,6 +51,7 @@ export function planRun(founding: Founding, random: Random, self: PeerId, files:
       version: listing?.version ?? environment.version,
       options: manifestOptions(environment.id, founding.environmentOptions),
       ...(takesTurns(environment.id, founding.environmentOptions) ? { players: 2 } : {}),
+      ...(founding.opponent === undefined ? {} : { opponent: founding.opponent }),
       ...(listing === null || listing.isSingle ? {} : { files: listing.files }),
     },
     wrappers,

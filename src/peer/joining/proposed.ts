@@ -69,6 +69,7 @@ function settingsOf(plan: Plan): Settings {
           ...Object.entries({ '--env': plan.environment.id, '--algo': plan.algorithm.id, horizonSteps: plan.algorithm.horizonSteps }),
           ...prefixed('', plan.algorithm.hyperparameters),
           ['--search', plan.search && spaceText(plan.search)] as const,
+          ['opponent', plan.environment.opponent] as const,
           ...prefixed('env.', plan.environment.options),
           ...Object.entries({ 'the network': plan.network, 'the list of wrappers': plan.wrappers, '--share-experience': plan.experience }),
         ]

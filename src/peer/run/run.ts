@@ -79,12 +79,12 @@ export function learnerSettings(
   joined: boolean,
 ): LearnerSettings {
   const manifest = requireOwn(run)
-  const { id } = manifest.environment
+  const { id, opponent } = manifest.environment
   const options = optionsHere(manifest.environment, settings.environmentOptions)
   const experienceShare = shareOf(sharingOf(manifest))
   return {
     modules: settings.modules,
-    environment: { id, options },
+    environment: { id, options, ...(opponent && { opponent }) },
     wrappers: manifest.wrappers,
     algorithm: manifest.algorithm,
     network: manifest.network,

@@ -1,8 +1,8 @@
 /** The policy plays for the page, on the peer's own thread, between its updates. */
 
 import { createEngine } from '../../engines/create.ts'
-import { findEnvironment } from '../../envs/registry.ts'
-import { makeEnvironments } from '../../learn/collect/environments.ts'
+import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
+import { playedVector } from '../../learn/games/match.ts'
 import { Player } from '../../policies/player.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { LearnerSettings, Replica } from '../../ports/learner.ts'
@@ -20,9 +20,15 @@ export function playInTab(
   const ending = new AbortController()
   const play = async () => {
     const engine = await createEngine('wasm', { deterministic: false })
-    const { actionNames } = findEnvironment(settings.environment.id, settings.environment.options)
+    const { id, options } = settings.environment
+    const { actionNames } = findEnvironment(id, options)
     const names = actionNames === undefined ? {} : { actionNames }
-    const player = new Player(makeEnvironments(settings, 1), settings.network, engine, seededRandom(settings.actorSeed, 'play'))
+    const player = new Player(
+      playedVector(settings, makeVectorEnv(id, 1, options)),
+      settings.network,
+      engine,
+      seededRandom(settings.actorSeed, 'play'),
+    )
     for (let loadedAtMs = Number.NEGATIVE_INFINITY; !ending.signal.aborted; await clock.sleep(PLAY_STEP_MS, ending.signal)) {
       if (clock.now() - loadedAtMs >= PLAY_REPLICA_MS) {
         const { version, ...rest } = await replica()

@@ -138,13 +138,16 @@ class Policy:
         seed: int | None = None,
         env: EnvLike | None = None,
         env_kwargs: Mapping[str, Any] | None = None,
+        opponent: str | os.PathLike[str] | Policy | None = None,
     ) -> Evaluation:
         """
         Plays whole episodes in worker processes, as `grapevine eval` does: the same ones for the same `seed`. `env` and `env_kwargs` are as for `train`,
-        and need the same spaces; by default they are those of training, or the environment that `load_policy` was given.
+        and need the same spaces; by default they are those of training, or the environment that `load_policy` was given. A game is played against
+        `opponent`, half of the episodes in each seat: "random", one that the environment brings, a policy or its file; by default that of training.
         """
+        against = opponent._data if isinstance(opponent, Policy) else opponent
         chosen = self._env if env is None else env
-        return saved.evaluated(self._data, saved.played_in(chosen, env_kwargs, self.facts), episodes, deterministic, seed)
+        return saved.evaluated(self._data, saved.played_in(chosen, env_kwargs, self.facts), episodes, deterministic, seed, against)
 
     def save(self, path: str | os.PathLike[str]) -> None:
         """Writes a .safetensors file for `load_policy`, or an .onnx model, which includes the normalisation of observations."""

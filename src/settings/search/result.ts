@@ -32,6 +32,7 @@ export function foundSettings({ environment, algorithm, wrappers, network }: Man
       // What was found comes first.
       ...{ ...found, ...given, ...found, horizonSteps: algorithm.horizonSteps },
       ...environmentSet(inPython ? optionsHere(environment, here.options) : environment.options, inPython),
+      ...(environment.opponent === undefined ? {} : { opponent: environment.opponent }),
       ...{ wrappers: wrappers.map(withGamma), ...(network.own === undefined ? { network } : {}) },
     },
   }

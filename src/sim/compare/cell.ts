@@ -5,9 +5,9 @@
 
 import { createEngine } from '../../engines/create.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
-import { wrapVector } from '../../envs/wrappers/wrap.ts'
 import type { ActingReplica } from '../../learn/evaluate/episode-runner.ts'
 import { Evaluator } from '../../learn/evaluate/evaluate.ts'
+import { playedVector } from '../../learn/games/match.ts'
 import { planTask } from '../../learn/task-plan.ts'
 import { asksForSearch } from '../../settings/search/read.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -115,7 +115,11 @@ export async function evaluatorFor(
   const { run } = settings.peer
   if (!('found' in run)) throw new Error('a comparison creates its runs')
   const { wrappers, network } = planTask(run.found)
-  const made = wrapVector(makeVectorEnv(environment, episodes, run.found.environmentOptions), wrappers)
+  const { environmentOptions: options, opponent } = run.found
+  const made = playedVector(
+    { environment: { id: environment, options, opponent }, wrappers, network },
+    makeVectorEnv(environment, episodes, options),
+  )
   const evaluator = new Evaluator(made, network, await createEngine('wasm', { deterministic: true }))
   return (replica, index) => {
     const options = { episodes, deterministic: false, seed: EVALUATION_SEED * (seed + 1) + 1_000 * index }

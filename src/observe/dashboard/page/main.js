@@ -76,7 +76,8 @@ function connection(broken) {
 function show(standing) {
   lastStanding = standing
   learnPeers(standing)
-  const { name, algorithm, environment, peerName, run } = standing
+  const { name, algorithm, environment, peerName, run, opponent } = standing
+  if (opponent !== undefined) write(byId('returns-about'), `Last 100 games of each peer against ${opponent}, half in each seat.`)
   write(byId('run-name'), name)
   document.title = `${name} · Grapevine`
   const parts = [

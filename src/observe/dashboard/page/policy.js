@@ -88,7 +88,9 @@ export class Policy {
     if (frame === null) return
     if (frame.picture !== null) paint(/** @type {Picture} */ (frame.picture))
     const value = frame.value === null ? '' : `, value estimate ${short(frame.value)}`
-    const line = `Return ${mean(frame.episodeReturn)} at step ${frame.step}${value}`
+    const { game } = frame
+    const seat = game === undefined ? '' : `Player ${game.seat} against ${game.opponent}. `
+    const line = `${seat}Return ${mean(frame.episodeReturn)} at step ${frame.step}${game?.opponentMoves ? ', the opponent moves' : value}`
     byId('policy-line').textContent = line
     if (performance.now() - this.#labelledMs > LABEL_MS) {
       this.#labelledMs = performance.now()
@@ -111,7 +113,7 @@ export class Policy {
     const taken = typeof action === 'number' ? [action] : action
     const choices = frame.choices ?? (gaussian === null ? [(probabilities ?? actionValues ?? []).length] : [])
     const what = probabilities !== null ? 'Probability' : actionValues !== null ? 'Q value' : 'Mean and standard deviation'
-    write(byId('policy-about'), `${what} of each action, at this step:`)
+    write(byId('policy-about'), `${what} of each action, ${frame.game?.opponentMoves ? "in the opponent's place" : 'at this step'}:`)
     // Several choices at once are told apart by their number.
     const called = (/** @type {number} */ i) => frame.actionNames?.[i] ?? `action ${i}`
     const names = choices.flatMap((n, k) => Array.from({ length: n }, (_, i) => (choices.length > 1 ? `choice ${k}: ${i}` : called(i))))

@@ -1,8 +1,8 @@
 /** Entry of the player's thread: plays the newest replica that it was given, one step for each call, at a low CPU priority. */
 import { workerData } from 'node:worker_threads'
 import { createEngine } from '../../../engines/create.ts'
-import { findEnvironment } from '../../../envs/registry.ts'
-import { makeEnvironments } from '../../../learn/collect/environments.ts'
+import { findEnvironment, makeVectorEnv } from '../../../envs/registry.ts'
+import { playedVector } from '../../../learn/games/match.ts'
 import { Player } from '../../../policies/player.ts'
 import type { LearnerSettings, Replica } from '../../../ports/learner.ts'
 import type { PlayFrame } from '../../../ports/play.ts'
@@ -24,8 +24,8 @@ async function prepare(settings: LearnerSettings) {
   const engine = await createEngine(settings.engine, { deterministic: settings.deterministic })
   const { id, options } = settings.environment
   const { drawn, actionNames } = findEnvironment(id, options)
-  const seen = { ...settings, environment: { id, options: { ...options, ...drawn } } }
-  const player = new Player(makeEnvironments(seen, 1), settings.network, engine, seededRandom(settings.actorSeed, 'play'))
+  const seen = playedVector(settings, makeVectorEnv(id, 1, { ...options, ...drawn }))
+  const player = new Player(seen, settings.network, engine, seededRandom(settings.actorSeed, 'play'))
   const thinker = new Thinker(settings, engine)
   return {
     load(replica: Pick<Replica, 'parameters' | 'normalisers'>, version: number): void {

@@ -12,7 +12,10 @@ from .._spaces import Spaces
 from .command import answer
 from .environment import Environment, environment_of
 from .files import write_whole
-from .statistics import Evaluation, info_metrics
+from .statistics import Evaluation, game_results, info_metrics
+
+# A name, a path, the bytes of a policy, or None for that of the run.
+Opponent = str | os.PathLike[str] | bytes | None
 
 CHECKPOINT = b'"grapevine checkpoint 1"'
 
@@ -79,16 +82,27 @@ def _with_spaces_of(env: Any) -> Environment:
     return environment_of(StandIn, None)
 
 
-def evaluated(data: bytes, environment: Environment, episodes: int, deterministic: bool, seed: int | None) -> Evaluation:
+def evaluated(data: bytes, environment: Environment, episodes: int, deterministic: bool, seed: int | None, opponent: Opponent) -> Evaluation:
     def words(folder: Path) -> list[str]:
         how = [*(["--deterministic"] if deterministic else []), *([] if seed is None else [f"--seed={seed}"])]
-        return ["eval", _written(data, folder), f"--episodes={episodes}", *how, *_flags(environment, folder)]
+        return ["eval", _written(data, folder), f"--episodes={episodes}", *how, *_against(opponent, folder), *_flags(environment, folder)]
 
     said, _, raised = answer(words)
     if raised is not None and not environment.restarts:
         raise raised.error(f"The environment {raised.reason} while it was evaluated.")
     returns = [float(one) for one in said["returns"]]
-    return Evaluation(statistics.fmean(returns), statistics.pstdev(returns), returns=returns, lengths=said["lengths"], **info_metrics(said))
+    games = game_results({**said, "opponent": "a policy"} if isinstance(opponent, bytes) else said)
+    return Evaluation(statistics.fmean(returns), statistics.pstdev(returns), returns=returns, lengths=said["lengths"], **info_metrics(said), **games)
+
+
+def _against(opponent: Opponent, folder: Path) -> list[str]:
+    if opponent is None:
+        return []
+    if isinstance(opponent, bytes):
+        return [f"--opponent={_written(opponent, folder, 'opponent')}"]
+    if not isinstance(opponent, (str, os.PathLike)):
+        raise TypeError(f"opponent must be a name, a policy or the path of one, not {opponent!r}.")
+    return [f"--opponent={os.path.expanduser(opponent)}"]
 
 
 def save(data: bytes, path: Path) -> None:
@@ -102,8 +116,8 @@ def save(data: bytes, path: Path) -> None:
     write_whole(path, data)
 
 
-def _written(data: bytes, folder: Path) -> str:
-    path = folder / "policy.safetensors"
+def _written(data: bytes, folder: Path, name: str = "policy") -> str:
+    path = folder / f"{name}.safetensors"
     path.write_bytes(data)
     return str(path)
 

@@ -40,6 +40,25 @@ class Statistics:
 
 
 @dataclass(frozen=True)
+class Seat:
+    """The games that a policy played as one of the two players. A game is won where its return is above 0."""
+
+    wins: int
+    draws: int
+    losses: int
+    #: Mean return; None without a game.
+    mean: float | None
+
+
+def game_results(said: Mapping[str, Any]) -> dict[str, Any]:
+    """The fields of `Evaluation` for games, from the output of `grapevine eval`; none where the environment is no game."""
+    if "seats" not in said:
+        return {}
+    seats = tuple(Seat(one["wins"], one["draws"], one["losses"], None if one["mean"] is None else float(one["mean"])) for one in said["seats"])
+    return {**{name: said[name] for name in ("opponent", "wins", "draws", "losses")}, "seats": seats, "distinct_games": said["distinctGames"]}
+
+
+@dataclass(frozen=True)
 class Evaluation:
     """Of whole episodes. `std` is over their returns, as in Stable-Baselines3's `evaluate_policy`."""
 
@@ -49,5 +68,19 @@ class Evaluation:
     success_rate: float | None
     #: Means of the other numbers in the last `info` of an episode.
     info: Mapping[str, float]
-    returns: list[float] = field(repr=False)
-    lengths: list[int] = field(repr=False)
+    returns: list[float]
+    lengths: list[int]
+    #: This and the fields below are None unless the environment is a game in turns.
+    opponent: str | None = None
+    wins: int | None = None
+    draws: int | None = None
+    losses: int | None = None
+    #: As player 0 and as player 1.
+    seats: tuple[Seat, ...] | None = None
+    #: Games that differ in seat, a position or a move.
+    distinct_games: int | None = None
+
+    def __repr__(self) -> str:
+        of_games = () if self.seats is None else ("opponent", "wins", "draws", "losses")
+        shown = ("mean", "std", "success_rate", "info", *of_games)
+        return f"Evaluation({', '.join(f'{name}={getattr(self, name)!r}' for name in shown)})"

@@ -1,0 +1,14 @@
+/** The environments in which a learner's replicas are evaluated. */
+import { makeVectorEnv } from '../../envs/registry.ts'
+import type { FaultTeller } from '../../envs/types.ts'
+import type { LearnerSettings } from '../../ports/learner.ts'
+import { instancesWithin, trainedInstances } from '../collect/instances.ts'
+import { type PlayedVector, playedVector } from '../games/match.ts'
+import { EVALUATION_ROWS } from '../limits.ts'
+
+/** `faults` and `workers`: as of `makeVectorEnv`. */
+export function evaluationEnvironments(settings: LearnerSettings, faults?: FaultTeller, workers?: number): PlayedVector {
+  const { environment, algorithm } = settings
+  const rows = instancesWithin(EVALUATION_ROWS, trainedInstances(environment.id, algorithm))
+  return playedVector(settings, makeVectorEnv(environment.id, rows, environment.options, faults, workers))
+}

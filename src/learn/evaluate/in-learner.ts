@@ -1,0 +1,34 @@
+/** Evaluation inside a learner's thread, between its iterations: for the members of a search, and for games. */
+import type { Engine } from '../../engines/engine.ts'
+import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
+import type { LearnerSettings, Normaliser, RoundStart } from '../../ports/learner.ts'
+import type { Algorithm } from '../algorithms/algorithm.ts'
+import { type StepWatch, watchedEnvironments } from '../collect/environments.ts'
+import { evaluationEnvironments } from './environments.ts'
+import { Evaluator } from './evaluate.ts'
+
+export interface LearnerParts {
+  /** With complete hyperparameters. */
+  readonly settings: LearnerSettings
+  readonly core: {
+    readonly steps: number
+    readonly scheduleSteps: number
+    learn(scheduleSteps: number): void
+    normalisers(): { readonly all: readonly Normaliser[] }
+    takeStart(start: RoundStart): void
+  }
+  readonly algorithm: Algorithm
+  readonly engine: Engine
+  /** Those of training, and each of their lanes. */
+  readonly environments: readonly WrappedVector[]
+  readonly watch: StepWatch | undefined
+  /** Is told when an environment was made anew. */
+  readonly tell: (message: string) => void
+}
+
+export function evaluatorInLearner({ settings, engine, watch, tell }: LearnerParts): Evaluator {
+  const made = evaluationEnvironments(settings, { first: 0, tell }, settings.machine?.workers)
+  // A step that hangs is noticed as in training, but none is counted.
+  const watched = watch === undefined ? made : watchedEnvironments(made, { begin: () => watch.begin(), end: () => watch.end(0) })
+  return new Evaluator(watched, settings.network, engine)
+}

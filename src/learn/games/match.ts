@@ -1,0 +1,164 @@
+/**
+ * A policy against an opponent in the rows of a game: who sits where, the opponent's moves, and rewards from the policy's side. In each row the
+ * policy changes seats after every game. The opponent sees observations before any wrapper, and has a random stream for each row.
+ */
+import { allocateActions } from '../../envs/buffers.ts'
+import { choicesOf, sizeOf } from '../../envs/spaces.ts'
+import type { Space, VectorBuffers, VectorEnvironment } from '../../envs/types.ts'
+import { wrapFor } from '../../envs/wrappers/channels-first.ts'
+import { changingObservations, overlay } from '../../envs/wrappers/layer.ts'
+import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
+import type { LearnerSettings } from '../../ports/learner.ts'
+import type { Random } from '../../ports/random.ts'
+import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { seededRandom } from '../../util/random.ts'
+import type { Actions } from '../networks/heads/head.ts'
+import { type NamedOpponent, type OpponentChoice, opponentOf } from './opponents.ts'
+
+/** What a policy is, and where it acts. */
+export type Played = Pick<LearnerSettings, 'environment' | 'wrappers' | 'network'>
+
+export interface PlayedVector extends WrappedVector {
+  /** Of a game. */
+  readonly match?: Match
+}
+
+/**
+ * `inner` as a policy plays it outside training. A game gets `opponent`, by default the one that it names. `disturbed` changes what the policy sees,
+ * and not what the opponent does. Takes over `inner`; throws `opponent`.
+ */
+export function playedVector(
+  { environment, wrappers, network }: Played,
+  inner: VectorEnvironment,
+  opponent?: OpponentChoice,
+  disturbed = (seen: VectorEnvironment) => seen,
+): PlayedVector {
+  try {
+    if (inner.movers === undefined) return wrapFor(network.input, disturbed(inner), wrappers)
+    const match = new Match(inner, opponentOf(environment, inner.actionSpace, opponent))
+    return { ...wrapFor(network.input, disturbed(match.game), wrappers), match }
+  } catch (error) {
+    inner.close()
+    throw error
+  }
+}
+
+/** Of the hash that tells games apart. [Fowler, Noll and Vo] */
+const FNV_PRIME = 0x01000193
+
+export class Match {
+  /** What is to be wrapped and stepped. */
+  readonly game: VectorEnvironment
+  readonly opponent: NamedOpponent
+  /** [rows] The player that the policy is. */
+  readonly seats: Uint8Array
+  /** [rows] A hash of the seat, positions and moves of the game that ended last. */
+  readonly ended: Int32Array
+  /** [rows] Rows whose flag is 1 are not looked at any more, and the opponent is not asked there. */
+  idle: Uint8Array | null = null
+  readonly #running: Int32Array
+  readonly #observations: Float32Array
+  /** [rows] 1 where the policy made the last move, -1 where the opponent did. */
+  readonly #signs: Int8Array
+  readonly #rewards: Float32Array
+  readonly #moves: Actions
+  readonly #allAllowed: Uint8Array
+  #streams: readonly Random[] = []
+
+  constructor(inner: VectorEnvironment, opponent: NamedOpponent) {
+    const { count, observationSpace, actionSpace } = inner
+    this.opponent = opponent
+    this.seats = new Uint8Array(count)
+    this.ended = new Int32Array(count)
+    this.#running = new Int32Array(count)
+    this.#observations = new Float32Array(count * sizeOf(observationSpace))
+    this.#signs = new Int8Array(count)
+    this.#rewards = new Float32Array(count)
+    this.#moves = allocateActions(actionSpace, count)
+    this.#allAllowed = new Uint8Array(choicesOf(actionSpace)).fill(1)
+    const keep = (observations: Float32Array) => this.#observations.set(observations)
+    const unchanged = () => undefined
+    this.game = overlay(inner, changingObservations(inner, unchanged, keep))
+  }
+
+  /** With a reset of the game. The policy is player 0 everywhere until `seats` is written. */
+  begin(seed: number): void {
+    this.seats.fill(0)
+    this.#running.fill(0)
+    this.#streams = Array.from(this.seats, (_, row) => seededRandom(seed + row, 'opponent'))
+  }
+
+  isOpponents(row: number): boolean {
+    return this.game.movers!.observations[row] !== this.seats[row]
+  }
+
+  /**
+   * Before a step: replaces the policy's `actions` where the opponent moves, by its moves or by those rows of `instead`. Throws `opponent` where it
+   * throws or makes a move that is not allowed.
+   */
+  reply(actions: Actions, instead: Actions | null): void {
+    const width = sizeOf(this.game.actionSpace)
+    for (let row = 0; row < this.seats.length; row++) {
+      const isOpponents = this.isOpponents(row)
+      this.#signs[row] = isOpponents ? -1 : 1
+      if (!isOpponents || this.idle?.[row] === 1) continue
+      if (instead === null) this.#moves.set(this.#ask(row), row * width)
+      for (let i = row * width; i < (row + 1) * width; i++) actions[i] = (instead ?? this.#moves)[i]!
+    }
+    this.#hash(this.#observations)
+    this.#hash(actions)
+  }
+
+  /** After it: the movers' `rewards` as the policy's, in an array that the next call overwrites. */
+  settle(rewards: Float32Array, { terminated, truncated }: VectorBuffers): Float32Array {
+    for (let row = 0; row < rewards.length; row++) {
+      this.#rewards[row] = this.#signs[row]! * rewards[row]!
+      if ((terminated[row]! | truncated[row]!) === 0) continue
+      this.ended[row] = this.#running[row]! ^ this.seats[row]!
+      this.#running[row] = 0
+      this.seats[row]! ^= 1
+    }
+    return this.#rewards
+  }
+
+  #ask(row: number): ArrayLike<number> {
+    const { observationSpace, actionSpace, actionMasks } = this.game
+    const of = <T extends Float32Array | Uint8Array>(values: T, size: number) => values.subarray(row * size, (row + 1) * size) as T
+    const mask = actionMasks === undefined ? this.#allAllowed : of(actionMasks.observations, this.#allAllowed.length)
+    let move: unknown
+    try {
+      move = this.opponent.act(of(this.#observations, sizeOf(observationSpace)), mask, this.#streams[row]!)
+    } catch (error) {
+      throw error instanceof GrapevineError ? error : this.#fault(`threw "${messageOf(error)}"`)
+    }
+    const values = typeof move === 'object' && move !== null ? Array.from(move as ArrayLike<unknown>) : [move]
+    if (isAllowed(actionSpace, values, mask)) return values
+    throw this.#fault(`chose ${String(move)}, which is not an action that is allowed there`)
+  }
+
+  #fault(what: string): GrapevineError {
+    const { name } = this.opponent
+    return new GrapevineError('opponent', 'local', `The opponent ${name} ${what}; correct it, or choose another one.`, { opponent: name })
+  }
+
+  /** `values` [rows, width] go into the hashes of the running games. */
+  #hash(values: Actions): void {
+    const bits = new Int32Array(values.buffer, values.byteOffset, values.length)
+    const width = bits.length / this.seats.length
+    for (let row = 0; row < this.seats.length; row++) {
+      let hash = this.#running[row]! + 1
+      // Floats such as 1 differ from 0 in their high bits alone, which a product does not carry down.
+      for (let i = row * width; i < (row + 1) * width; i++) hash = Math.imul(hash ^ (hash >>> 15) ^ bits[i]!, FNV_PRIME)
+      this.#running[row] = hash
+    }
+  }
+}
+
+function isAllowed(space: Space, values: readonly unknown[], mask: Uint8Array): values is readonly number[] {
+  if (values.length !== sizeOf(space) || !values.every(Number.isFinite)) return false
+  let first = 0
+  return (space.kind === 'discrete' ? [space.n] : space.kind === 'box' ? [] : space.choices).every((n, k) => {
+    first += n
+    return mask.subarray(first - n, first)[values[k] as number] === 1
+  })
+}

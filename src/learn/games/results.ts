@@ -1,0 +1,30 @@
+/** Wins, draws and losses of an evaluation in a game. */
+
+/** A game is won where the policy's return is above 0. */
+export interface Outcomes {
+  readonly wins: number
+  readonly draws: number
+  readonly losses: number
+}
+
+export interface GameResults extends Outcomes {
+  readonly opponent: string
+  /** As player 0 and as player 1; `mean` is the mean return, null without a game in that seat. */
+  readonly seats: readonly (Outcomes & { readonly mean: number | null })[]
+  /** Games that differ in seat, a position or a move. */
+  readonly distinctGames: number
+}
+
+/** `returns` [games]: the policy is player k % 2 in game k. `hashes`: of those that ended. */
+export function gameResults(opponent: string, returns: Float64Array, hashes: ReadonlySet<number>): GameResults {
+  const seats = [0, 1].map((seat) => {
+    const own = returns.filter((_, game) => game % 2 === seat)
+    return { ...outcomes(own), mean: own.length === 0 ? null : own.reduce((sum, value) => sum + value, 0) / own.length }
+  })
+  return { opponent, ...outcomes(returns), seats, distinctGames: hashes.size }
+}
+
+function outcomes(returns: Float64Array): Outcomes {
+  const count = (sign: number) => returns.filter((value) => Math.sign(value) === sign).length
+  return { wins: count(1), draws: count(0), losses: count(-1) }
+}

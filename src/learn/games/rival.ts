@@ -1,0 +1,48 @@
+/** An earlier snapshot as one player in a share of the training games. Its moves are flagged absent, which leaves them out of the loss. */
+import type { Arena, EngineNetwork } from '../../engines/engine.ts'
+import type { Random } from '../../ports/random.ts'
+import type { Turn } from '../collect/collector.ts'
+import type { ExperienceStep } from '../collect/experience.ts'
+import type { Actions, PolicyHead } from '../networks/heads/head.ts'
+import { createPolicyHead, forbidChoices } from '../networks/policy-head.ts'
+import { RIVAL_EVERY_ROWS } from './limits.ts'
+
+export class Rival {
+  /** Canonical; null: the policy plays itself everywhere. */
+  parameters: Float32Array | null = null
+  /** The player that it is in the first of its environments; in the next it is the other one. */
+  seat = 0
+  /** What was written to the arena last. */
+  #written: Float32Array | null = null
+  #acting: { readonly arena: Arena; readonly head: PolicyHead; readonly actions: Actions } | null = null
+
+  /** Of the games in so many environments. */
+  shareOf(rows: number): number {
+    return this.parameters === null ? 0 : Math.ceil(rows / RIVAL_EVERY_ROWS) / rows
+  }
+
+  /** After the policy has acted in `step`: the rival's moves replace those of its player. Overwrites the outputs of `network`. */
+  reply(step: ExperienceStep, { environment, first, into }: Turn, network: EngineNetwork, random: Random): void {
+    const { parameters } = this
+    if (parameters === null) return
+    const { count, actionSpace, movers } = environment
+    if (this.#acting === null) {
+      const { environments } = into.shape
+      const head = createPolicyHead(network, actionSpace, environments)
+      this.#acting = { arena: network.allocate(), head, actions: head.allocate(environments) }
+    }
+    const { arena, head } = this.#acting
+    if (this.#written !== parameters) network.write(arena, parameters)
+    this.#written = parameters
+    const actions = this.#acting.actions.subarray(0, step.actions.length)
+    network.forward(arena, step.observations, count)
+    forbidChoices(network, step.masks)
+    head.sample(random, actions)
+    for (let row = 0; row < count; row++) {
+      const place = (first + row) / RIVAL_EVERY_ROWS
+      if (!Number.isInteger(place) || movers!.observations[row] !== (place + this.seat) % 2) continue
+      step.actions.set(actions.subarray(row * head.width, (row + 1) * head.width), row * head.width)
+      step.absent![row] = 1
+    }
+  }
+}

@@ -1,0 +1,21 @@
+/** The results of an evaluation in a game, for a person. */
+import { REPEATED_GAMES } from '../../learn/games/limits.ts'
+import type { GameResults, Outcomes } from '../../learn/games/results.ts'
+import { count, mean, percent } from '../format.ts'
+import { table } from './status-text.ts'
+
+/** Lines of a table: each seat, and both together with the mean return `overall`. */
+export function seatLines(games: GameResults, overall: number): string[] {
+  const row = (label: string, { wins, draws, losses }: Outcomes, returned: number | null) => {
+    const all = wins + draws + losses
+    return [label, ...[wins, draws, losses].map((n) => (all === 0 ? '-' : `${count(n)} (${percent(n / all)})`)), mean(returned)]
+  }
+  const rows = [...games.seats.map((seat, player) => row(`player ${player}`, seat, seat.mean)), row('both', games, overall)]
+  return table([['SEAT', 'WINS', 'DRAWS', 'LOSSES', 'RETURN'], ...rows], [false, true, true, true, true]).map((line) => `  ${line}`)
+}
+
+/** A warning where the games were copies of a few; null where they were not. */
+export function repeatedText({ distinctGames }: GameResults, episodes: number): string | null {
+  if (distinctGames > REPEATED_GAMES || episodes <= 2 * distinctGames) return null
+  return `Only ${distinctGames} of the ${count(episodes)} games differ, because both players always make the same moves; sample the policy's actions, or choose an opponent that varies its moves.`
+}

@@ -1,0 +1,42 @@
+/** What `--opponent` means: one of the game's by name, else a saved policy. Every fault is `opponent`, and names what was given. */
+import { stat } from 'node:fs/promises'
+import { type NamedOpponent, type OpponentChoice, opponentNames, requireOpponent } from '../../learn/games/opponents.ts'
+import type { PolicyFacts } from '../../ports/policy.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { policyOf } from '../trained-policy.ts'
+import type { EnvironmentChoice } from './played-environment.ts'
+import { loadSavedPolicy } from './saved-policy.ts'
+
+/** For a policy with these `facts`, as it is played here. A saved policy is greedy where `deterministic` is, like the one that it plays. */
+export async function chosenOpponent(
+  given: string,
+  facts: PolicyFacts,
+  choice: EnvironmentChoice,
+  deterministic: boolean,
+): Promise<OpponentChoice> {
+  const game = { ...facts.environment, opponent: given }
+  if (opponentNames(game).includes(given) || (await stat(given).catch(() => null)) === null) {
+    requireOpponent(game, ', and no policy file is at that path')
+    return given
+  }
+  const refused = (why: string) => new GrapevineError('opponent', 'local', `${given} cannot be the opponent. ${why}`, { opponent: given })
+  try {
+    const saved = await loadSavedPolicy(given, 'best', choice)
+    const [theirs, ours] = [spacesText(saved.facts), spacesText(facts)]
+    const { id, players } = saved.facts.environment
+    if (theirs !== ours) throw refused(`It has ${theirs} (${id}), and ${game.id} has ${ours}; name a policy of this game.`)
+    if (players === undefined) throw refused(`It was trained in ${id}, which is not a game in turns; name a policy of this game.`)
+    const policy = policyOf(saved)
+    const act: NamedOpponent['act'] = (observation, mask, random) =>
+      policy.act(observation, { deterministic, seed: random.uint32(), actionMask: mask.length === 0 ? undefined : mask })
+    return { name: given, act }
+  } catch (error) {
+    throw error instanceof GrapevineError && error.code !== 'opponent' ? refused(error.message) : error
+  }
+}
+
+function spacesText({ observationShape, action }: PolicyFacts): string {
+  const choices = action.kind === 'box' ? [] : [`${action.kind === 'discrete' ? action.n : `[${action.choices}]`} discrete`]
+  const numbers = action.kind === 'discrete' || action.size === 0 ? [] : [`${action.size} continuous`]
+  return `observations of shape [${observationShape}] and ${[...choices, ...numbers].join(' and ')} actions`
+}
