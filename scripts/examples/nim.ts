@@ -3,13 +3,15 @@
  *
  *   grapevine start --env ./scripts/examples/nim.ts
  */
+import type { OwnEnvironment } from 'grapevine-rl'
+
 export const id = 'Nim-v0'
 export const players = 2
 
 const HEAPS = [3, 4, 5]
 const MOVES = HEAPS.flatMap((size, heap) => Array.from({ length: size }, (_, i) => ({ heap, count: i + 1 })))
 
-export function make() {
+export function make(): OwnEnvironment {
   let heaps = [...HEAPS]
   let player = 0
   const view = () => ({ observation: [...heaps], info: { player, actionMask: MOVES.map(({ heap, count }) => count <= heaps[heap]!) } })
