@@ -8,8 +8,9 @@
  *
  * Observations are what the environment gives (Float32Array, row-major); normalising and stacking are done here as in training. A discrete action
  * is a number, a continuous one a Float32Array of its own, and so is one of several choices and numbers, in this order. Where an environment forbids some
- * choices, `act(observation, { actionMask })` takes none of those. Errors are GrapevineErrors: `bad_policy`, `bad_network`, `policy_unreachable`, and of `act`
- * `shape`, `observation`, `seed`, `action_mask`.
+ * choices, `act(observation, { actionMask })` takes none of those. A policy that was trained with `trialEpisodes` also takes
+ * `{ reward, episodeStart }`. Errors are GrapevineErrors: `bad_policy`, `bad_network`, `policy_unreachable`, and of `act`
+ * `shape`, `observation`, `seed`, `action_mask`, `reward`.
  */
 import { layout } from './learn/networks/layout.ts'
 import { type Policy, policyOf } from './policies/trained-policy.ts'

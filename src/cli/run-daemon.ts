@@ -64,6 +64,7 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
                 ? choiceText(settings.run.found.sharing)
                 : undefined) ?? status.cooperation,
             idleCores: idleCoresText(status, settings),
+            trialEpisodes: (daemon.settings ?? settings).environmentOptions.trialEpisodes,
             invitation: tokenToPaste(daemon),
             joinFlags: joinFlags(daemon.settings ?? settings, status.environment),
             // The key of a private swarm in a tab's link goes to terminals only.

@@ -1,6 +1,7 @@
 /** What a person should hear of a custom environment when a run starts: what would otherwise spoil the run without any error. */
 import { isFar } from '../envs/module/bounds.ts'
 import { farOutsideText, seedingHint, sharedStateText, unsavedTexts } from '../envs/module/findings.ts'
+import { variantKeeping } from '../envs/registry.ts'
 import { uncomparedFiles } from '../peer/joining/same-environment.ts'
 import type { Run } from '../peer/run/run.ts'
 import type { PeerSettings } from '../settings/settings.ts'
@@ -18,6 +19,11 @@ export function warnOfEnvironment(
   if (survey === null || survey === undefined) return
   const { outside, differs } = survey
   const { id } = environment
+  if ('found' in settings.run && variantKeeping(id, settings.run.found.environmentOptions) === 'frozen')
+    warn(
+      'noise_repeats',
+      `Every episode of a trial resets ${id} with the same seed, and its steps draw from that stream, so their noise repeats and returns will be too high; seed the noise with stepSeed, as in reset({ seed, stepSeed }).`,
+    )
   if (outside !== null && isFar(outside)) {
     const normalised = outside.normalisable && manifest.wrappers.some((wrapper) => wrapper.id === 'normaliseObservations')
     warn('outside_bounds', farOutsideText(outside, normalised))

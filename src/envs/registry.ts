@@ -20,6 +20,9 @@ import { limitTime } from './singles/time-limit.ts'
 import { type Traits, traitsOf } from './singles/traits.ts'
 import { hasRanges, varied } from './singles/varying.ts'
 import { gymnasiumId, markCustom, sourceOf } from './source.ts'
+import { hasTrials, TRIAL_EPISODES, withoutTrials } from './trials/option.ts'
+import { inTrials } from './trials/trials.ts'
+import { type Keeping, keepingOf, keepingVariant } from './trials/variant.ts'
 import type { Environment, EnvironmentSpec, FaultTeller, VectorEnvironment } from './types.ts'
 
 type Options = Readonly<Record<string, unknown>>
@@ -104,19 +107,33 @@ export function listEnvironments(): EnvironmentSpec[] {
 
 /**
  * One environment with its time limit. The option `maxEpisodeSteps` (null: none) replaces the registered one; the others go to the environment, those that
- * are ranges drawn anew for each episode.
+ * are ranges drawn anew for each episode. With `trialEpisodes`, a reset that has no seed and follows a step keeps the variant.
  */
 export function makeEnv(id: string, options: Options = {}): Environment {
   const spec = findEnvironment(id, options)
   const { limit, rest } = splitLimit(spec, options)
-  const environment = hasRanges(rest)
-    ? varied(
-        (drawn) => spec.make(drawn),
-        rest,
-        (name) => wholeOption(spec, name),
-      )
-    : spec.make(rest)
+  const keeping = variantKeeping(id, options)
+  const make = (drawn: Options) => spec.make(drawn)
+  const made = hasRanges(rest) ? varied(make, rest, (name) => wholeOption(spec, name), hasTrials(options)) : make(rest)
+  const environment = keeping === null ? made : keepingVariant(made, keeping)
   return limit === null ? environment : limitTime(environment, limit)
+}
+
+/** How a module keeps what its `reset` draws through a trial; null: it has no trials, its variant is its ranges, or it is no module. */
+export function variantKeeping(id: string, options: Options): Keeping | null {
+  if (!keepsByReset(id, options)) return null
+  const spec = findEnvironment(id, options)
+  const { limit, rest } = splitLimit(spec, options)
+  return lookedOnce(keepings, spec, options, () => keepingOf(spec.make(rest), limit))
+}
+
+function keepsByReset(id: string, options: Options): boolean {
+  return hasTrials(options) && !hasRanges(options) && sourceOf(id).kind === 'module'
+}
+
+/** Whether the entry's own vector form will do. */
+function hasVectorForm(spec: EnvironmentSpec, options: Options): boolean {
+  return spec.makeVector !== undefined && !hasRanges(options) && !keepsByReset(spec.id, options)
 }
 
 function shown(value: unknown): string {
@@ -126,7 +143,7 @@ function shown(value: unknown): string {
 /**
  * `count` environments as one vector environment with the time limit; it has `count` rows for each agent of the environment. With `faults`, what
  * throws while it is used is told there and made anew; without, it throws. `workers`: threads that share the instances, where `stepsInThreads`; with 1
- * they step in this thread.
+ * they step in this thread. With the option `trialEpisodes` its episodes are trials (trials/trials.ts).
  */
 export function makeVectorEnv(id: string, count: number, options: Options = {}, faults?: FaultTeller, workers = 1): VectorEnvironment {
   const spec = findEnvironment(id, options)
@@ -134,12 +151,23 @@ export function makeVectorEnv(id: string, count: number, options: Options = {}, 
     throw new GrapevineError('shape', 'local', `A vector environment has 1 to ${VECTOR_ROWS_MAX} rows, but ${count} were asked for.`, {
       count,
     })
+  return inTrials(vectorOfEpisodes(spec, count, options, faults, workers), id, options)
+}
+
+function vectorOfEpisodes(
+  spec: EnvironmentSpec,
+  count: number,
+  options: Options,
+  faults: FaultTeller | undefined,
+  workers: number,
+): VectorEnvironment {
+  const { id } = spec
   const { limit, rest } = splitLimit(spec, options)
-  if (spec.makeVector !== undefined && !hasRanges(rest)) {
-    if (faults === undefined) return withTeam(spec.makeVector(count, rest, limit), count)
+  if (hasVectorForm(spec, options)) {
+    if (faults === undefined) return withTeam(spec.makeVector!(count, rest, limit), count)
     const tell = (message: string) => faults.tell(message)
     const vector = sourceOf(id).bundled
-      ? spec.makeVector(count, rest, limit, tell)
+      ? spec.makeVector!(count, rest, limit, tell)
       : mendedVector(() => spec.makeVector!(count, rest, limit, tell), id, tell)
     return withTeam(vector, count)
   }
@@ -168,7 +196,13 @@ export function vectorOfInstances(
 /** Whether `makeVectorEnv` can share its instances among threads: those of a module's file can, unless it brings its own vector form. */
 export function stepsInThreads(id: string, options: Options = {}): boolean {
   const spec = findEnvironment(id, options)
-  return spec.inThreads !== undefined && (spec.makeVector === undefined || hasRanges(options))
+  return spec.inThreads !== undefined && !hasVectorForm(spec, options)
+}
+
+/** The mean return that counts as solved, of whole trials where it has them; null: none is agreed. */
+export function thresholdOf(id: string, options: Options): number | null {
+  const { threshold } = findEnvironment(id, options)
+  return threshold === null ? null : threshold * Number(options[TRIAL_EPISODES] ?? 1)
 }
 
 /** Whether `id` with `options` is a game of two players in turns. Of a module, an instance may be tried to see: throws `game` as `traitsOf` does. */
@@ -186,17 +220,23 @@ function wholeOption({ options }: EnvironmentSpec, name: string): boolean | unde
   return options?.[name] === undefined ? undefined : options[name].whole === true
 }
 
-/** Entries whose instances were looked at, by the options that they were made with. */
-const looked = new WeakMap<EnvironmentSpec, Map<string, Traits>>()
+/** What was found by playing entries, by the options that they were made with. */
+type Found<T> = WeakMap<EnvironmentSpec, Map<string, T>>
+const traits: Found<Traits> = new WeakMap()
+const keepings: Found<Keeping> = new WeakMap()
+
+function lookedOnce<T>(found: Found<T>, spec: EnvironmentSpec, options: Options, look: () => T): T {
+  const known = found.get(spec) ?? new Map<string, T>()
+  found.set(spec, known)
+  const key = JSON.stringify(options)
+  const answer = known.get(key) ?? look()
+  known.set(key, answer)
+  return answer
+}
 
 /** Of those of `spec` with `options`, as `make` makes them: looked at once in a thread. */
 function lookAt(spec: EnvironmentSpec, options: Options, make: () => Environment): Traits {
-  const known = looked.get(spec) ?? new Map<string, Traits>()
-  looked.set(spec, known)
-  const key = JSON.stringify(options)
-  const traits = known.get(key) ?? traitsOf(make)
-  known.set(key, traits)
-  return traits
+  return lookedOnce(traits, spec, options, () => traitsOf(make))
 }
 
 function masked(spec: EnvironmentSpec, options: Options, make: () => Environment): boolean {
@@ -216,5 +256,6 @@ function splitLimit(spec: EnvironmentSpec, options: Options): { limit: number | 
       `Option "maxEpisodeSteps" of ${spec.id} must be an integer of at least 1, or null for none.`,
       { id: spec.id },
     )
-  return { limit, rest }
+  // Python keeps its variants itself.
+  return { limit, rest: sourceOf(spec.id).inPython ? rest : withoutTrials(rest) }
 }

@@ -44,6 +44,8 @@ export type Space = { readonly kind: 'discrete'; readonly n: number } | BoxSpace
 export interface ResetOptions {
   /** Seeds the environment's random stream; without it the stream goes on. */
   readonly seed?: number
+  /** In a trial, whose episodes all get the same `seed`: one that differs, for the noise of the steps. */
+  readonly stepSeed?: number
   readonly options?: Readonly<Record<string, unknown>>
 }
 

@@ -23,6 +23,7 @@ import { boardPlan } from './networks/boards.ts'
 import type { NetworkPlan } from './networks/networks.ts'
 import { hasPicture } from './networks/pictures.ts'
 import { hasPreset, networkFor, preset } from './presets.ts'
+import { presetSubject } from './trial-plan.ts'
 
 /** What a founder may choose instead of what the preset or the task gives. */
 export interface TaskChoices {
@@ -60,15 +61,16 @@ export interface TaskPlan {
 /** Throws GrapevineErrors of registry, wrappers and networks, and `usage` for a choice that does not suit the task. */
 export function planTask(task: Task): TaskPlan {
   const { algorithm, environment, hyperparameters } = task
+  const subject = presetSubject(environment, task.environmentOptions)
   const game = takesTurns(environment, task.environmentOptions)
-  const chosen = preset(algorithm, environment, task.preset, game)
+  const chosen = preset(algorithm, subject, task.preset, game)
   const inner = makeVectorEnv(environment, 1, task.environmentOptions)
   try {
     if (game !== (inner.movers !== undefined)) {
       const message = `Only one of make and makeVector of ${environment} gives a game in turns; give the first players: 2 and the second movers, or leave makeVector out.`
       throw new GrapevineError('game', 'local', message)
     }
-    const tuned = hasPreset(algorithm, environment, task.preset)
+    const tuned = hasPreset(algorithm, subject, task.preset)
     const { normalisation } = algorithmNamed(algorithm)
     const suiting = [
       ...taskWrappers(normalisation, inner, isFar(task.survey?.outside)),

@@ -1,120 +1,105 @@
 /** What happens to an observation before a trained policy's network sees it: as the wrappers did it in training, one observation at a time. */
 
+import { OUTCOME_SIZE } from '../envs/trials/feedback.ts'
 import { requireLength } from '../learn/maths/shapes.ts'
-import type { ObservationStage } from '../ports/policy.ts'
+import { product } from '../learn/networks/slices.ts'
+import type { ObservationStage, PolicyFacts } from '../ports/policy.ts'
 
 export interface Stage {
   readonly width: number
   apply(x: Float32Array): Float32Array
-  reset(): void
+  reset?(): void
 }
 
 type StageOf<K extends ObservationStage['kind']> = Extract<ObservationStage, { kind: K }>
 
-/** In the order in which they are applied; `width`: floats of an observation. */
+/** How many there are to choose from in each choice of an action. */
+export function choicesIn(action: PolicyFacts['action']): readonly number[] {
+  return action.kind === 'discrete' ? [action.n] : action.kind === 'composite' ? action.choices : []
+}
+
+/** Floats that the first stage takes: an observation and, in a trial, the feedback. */
+export function observedWidth({ observationShape, trialEpisodes, action }: PolicyFacts): number {
+  const feedback = choicesIn(action).reduce((sum, n) => sum + n, OUTCOME_SIZE + (action.kind === 'discrete' ? 0 : action.size))
+  return product(observationShape) + (trialEpisodes === undefined ? 0 : feedback)
+}
+
+/** In the order in which they are applied; `width`: floats that the first takes. */
 export function stagesOf(observe: readonly ObservationStage[], width: number): readonly Stage[] {
   let wide = width
   return observe.map((stage) => {
-    const made =
-      stage.kind === 'stack' ? new Stack(stage, wide) : stage.kind === 'scale' ? new Scaling(stage, wide) : new Normalisation(stage, wide)
+    const made = stage.kind === 'stack' ? stack(stage, wide) : stage.kind === 'scale' ? scaling(stage, wide) : normalisation(stage, wide)
     wide = made.width
     return made
   })
 }
 
+/** A stage that makes a copy, and lets `change` work on it. */
+function copying(width: number, change: (values: Float32Array) => void): Stage {
+  const out = new Float32Array(width)
+  return {
+    width,
+    apply(x) {
+      out.set(x)
+      change(out)
+      return out
+    },
+  }
+}
+
 /** As the wrapper normaliseObservations. */
-class Normalisation implements Stage {
-  readonly width: number
-  readonly #runs: readonly { readonly from: number; readonly size: number }[]
-  readonly #mean: readonly number[]
-  readonly #scale: readonly number[]
-  readonly #clip: number
-  readonly #out: Float32Array
-
-  constructor({ mean, variance, clip, epsilon, runs }: StageOf<'normalise'>, width: number) {
-    this.width = width
-    this.#runs = runs ?? [{ from: 0, size: width }]
-    const size = this.#runs.reduce((sum, run) => sum + run.size, 0)
-    requireLength('mean', mean, size)
-    requireLength('variance', variance, size)
-    this.#mean = mean
-    this.#scale = variance.map((value) => 1 / Math.sqrt(value + epsilon))
-    this.#clip = clip
-    this.#out = new Float32Array(width)
-  }
-
-  apply(x: Float32Array): Float32Array {
-    this.#out.set(x)
+function normalisation({ mean, variance, clip, epsilon, runs }: StageOf<'normalise'>, width: number): Stage {
+  const spans = runs ?? [{ from: 0, size: width }]
+  const count = spans.reduce((sum, { size }) => sum + size, 0)
+  requireLength('mean', mean, count)
+  requireLength('variance', variance, count)
+  const scale = variance.map((value) => 1 / Math.sqrt(value + epsilon))
+  return copying(width, (values) => {
     let k = 0
-    for (const { from, size } of this.#runs) {
-      for (let i = from; i < from + size; i++, k++) {
-        this.#out[i] = Math.min(Math.max((x[i]! - this.#mean[k]!) * this.#scale[k]!, -this.#clip), this.#clip)
-      }
+    for (const { from, size } of spans) {
+      for (let i = from; i < from + size; i++, k++) values[i] = Math.min(Math.max((values[i]! - mean[k]!) * scale[k]!, -clip), clip)
     }
-    return this.#out
-  }
-
-  reset(): void {}
+  })
 }
 
 /** As the wrapper scalePictures. */
-class Scaling implements Stage {
-  readonly width: number
-  readonly #pictures: StageOf<'scale'>['pictures']
-  readonly #out: Float32Array
-
-  constructor({ pictures }: StageOf<'scale'>, width: number) {
-    this.width = width
-    this.#pictures = pictures
-    this.#out = new Float32Array(width)
-  }
-
-  apply(x: Float32Array): Float32Array {
-    this.#out.set(x)
-    for (const { from, size, low, high } of this.#pictures) {
+function scaling({ pictures }: StageOf<'scale'>, width: number): Stage {
+  return copying(width, (values) => {
+    for (const { from, size, low, high } of pictures) {
       const scale = 1 / (high - low)
-      for (let i = from; i < from + size; i++) this.#out[i] = (x[i]! - low) * scale
+      for (let i = from; i < from + size; i++) values[i] = (values[i]! - low) * scale
     }
-    return this.#out
-  }
-
-  reset(): void {}
+  })
 }
 
 /** As the wrapper frameStack: an episode begins with its first observation repeated. */
-class Stack implements Stage {
-  readonly width: number
-  readonly #runs: readonly { readonly cells: number; readonly depth: number; readonly frames: number }[]
-  readonly #stack: Float32Array
-  #begun = false
-
-  constructor(stage: StageOf<'stack'>, width: number) {
-    this.#runs = 'runs' in stage ? stage.runs : [{ cells: width / stage.depth, depth: stage.depth, frames: stage.frames }]
-    requireLength(
-      'stacked observation',
-      { length: width },
-      this.#runs.reduce((sum, { cells, depth }) => sum + cells * depth, 0),
-    )
-    this.width = this.#runs.reduce((sum, { cells, depth, frames }) => sum + cells * depth * frames, 0)
-    this.#stack = new Float32Array(this.width)
-  }
-
-  apply(x: Float32Array): Float32Array {
-    let from = 0
-    let at = 0
-    for (const { cells, depth, frames } of this.#runs) {
-      const stride = depth * frames
-      for (let cell = 0; cell < cells; cell++, from += depth, at += stride) {
-        const frame = x.subarray(from, from + depth)
-        if (this.#begun) this.#stack.copyWithin(at, at + depth, at + stride)
-        for (let to = this.#begun ? at + stride - depth : at; to < at + stride; to += depth) this.#stack.set(frame, to)
+function stack(stage: StageOf<'stack'>, width: number): Stage {
+  const runs = 'runs' in stage ? stage.runs : [{ ...stage, cells: width / stage.depth }]
+  requireLength(
+    'stacked observation',
+    { length: width },
+    runs.reduce((sum, { cells, depth }) => sum + cells * depth, 0),
+  )
+  const out = new Float32Array(runs.reduce((sum, { cells, depth, frames }) => sum + cells * depth * frames, 0))
+  let begun = false
+  return {
+    width: out.length,
+    apply(x) {
+      let from = 0
+      let at = 0
+      for (const { cells, depth, frames } of runs) {
+        const stride = depth * frames
+        for (let cell = 0; cell < cells; cell++, from += depth, at += stride) {
+          const frame = x.subarray(from, from + depth)
+          if (begun) out.copyWithin(at, at + depth, at + stride)
+          for (let to = begun ? at + stride - depth : at; to < at + stride; to += depth) out.set(frame, to)
+        }
       }
-    }
-    this.#begun = true
-    return this.#stack
-  }
-
-  reset(): void {
-    this.#begun = false
+      begun = true
+      return out
+    },
+    reset() {
+      begun = false
+    },
   }
 }

@@ -6,6 +6,8 @@ import { rasterise } from '../envs/raster.ts'
 import { findEnvironment, makeEnv } from '../envs/registry.ts'
 import { vectorOfSingles } from '../envs/singles/from-singles.ts'
 import { choicesOf } from '../envs/spaces.ts'
+import { hasTrials } from '../envs/trials/option.ts'
+import { inTrials } from '../envs/trials/trials.ts'
 import type { Environment } from '../envs/types.ts'
 import { EpisodeRunner } from '../learn/evaluate/episode-runner.ts'
 import { playedVector } from '../learn/games/match.ts'
@@ -52,7 +54,8 @@ export function* playPictures(
     // A vector resets within the step that ends an episode, so the image is taken inside that step.
     const filmed = afterEachStep(single, () => (picture = single.render!()))
     // Without a mask in `info`, all discrete actions are allowed. As a team, a lost life passes as it does in evaluation.
-    const vector = vectorOfSingles([filmed], () => choicesOf(single.actionSpace) > 0, true)
+    const episodes = vectorOfSingles([filmed], () => choicesOf(single.actionSpace) > 0, !hasTrials(options))
+    const vector = inTrials(episodes, id, options)
     runner = new EpisodeRunner(playedVector(policy.facts, vector, opponent), network, engine, (_, episodeReturn, steps) => {
       ended = { episodeReturn, steps, isOver: true }
     })

@@ -1,5 +1,6 @@
 /** From a run's environment, wrappers and network to what a policy of it needs to act alone: the same pipeline as in training, as plain values. */
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
+import { hasTrials, TRIAL_EPISODES, withoutTrials } from '../envs/trials/option.ts'
 import type { BoxSpace, Space } from '../envs/types.ts'
 import { actionBounds } from '../envs/wrappers/actions.ts'
 import { wrapFor } from '../envs/wrappers/channels-first.ts'
@@ -48,13 +49,14 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
     if (wrapper.id === 'rescaleAction') act.unshift(rescaling(wrapper, inner.actionSpace))
   }
   const { actionSpace } = whole
-  const inner = spaces[0] ?? whole
+  const inner = hasTrials(options) ? spacesWith(id, withoutTrials(options), [], input) : (spaces[0] ?? whole)
   return {
     environment: { id, version: findEnvironment(id, options).version, options },
     wrappers,
     algorithm: replica.algorithm,
     network: actingPart(replica.network),
     observationShape: inner.observationSpace.shape,
+    ...(hasTrials(options) ? { trialEpisodes: Number(options[TRIAL_EPISODES]) } : {}),
     observe,
     action: actionFacts(actionSpace, act, replica.network.critics !== undefined),
     ...(whole.masked ? { masked: true } : {}),

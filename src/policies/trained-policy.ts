@@ -2,16 +2,17 @@
  * A trained policy that acts alone, one observation at a time: what normalised, stacked, clipped and rescaled in training does so here, too.
  */
 
+import { OUTCOME_SIZE, writeAction } from '../envs/trials/feedback.ts'
 import { likeliestCategorical, sampleCategorical, sampleGaussian } from '../learn/maths/distributions.ts'
 import { forbid } from '../learn/maths/masks.ts'
-import { bestAction } from '../learn/maths/q-losses.ts'
 import { requireLength } from '../learn/maths/shapes.ts'
 import { ForwardPass } from '../learn/networks/forward.ts'
+import { product } from '../learn/networks/slices.ts'
 import type { ActionStage, PolicyFacts, PolicyFile } from '../ports/policy.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { tanh } from '../util/maths.ts'
 import { type SeededRandom, seededRandom } from '../util/random.ts'
-import { type Stage, stagesOf } from './observing.ts'
+import { choicesIn, observedWidth, type Stage, stagesOf } from './observing.ts'
 
 /** How an action is chosen. */
 export interface ActOptions {
@@ -25,6 +26,10 @@ export interface ActOptions {
    * first value is taken.
    */
   readonly actionMask?: ArrayLike<number | boolean> | readonly (ArrayLike<number | boolean> | null)[] | undefined
+  /** This observation is the first of an episode. It does what `reset` does, but within a trial the policy keeps its recurrent state. */
+  readonly episodeStart?: boolean
+  /** What the last action earned, also where it ended an episode. A policy with `trialEpisodes` needs it after its first action; others ignore it. */
+  readonly reward?: number | undefined
 }
 
 /** A trained policy that plays one episode at a time. */
@@ -33,7 +38,7 @@ export interface Policy {
   readonly facts: PolicyFacts
   /** `observation`: floats in the environment's shape. */
   act(observation: ArrayLike<number>, options?: ActOptions): number | Float32Array
-  /** An episode begins: what was seen in the one before is forgotten. */
+  /** An episode begins, or with `trialEpisodes` a trial: what was seen before is forgotten. */
   reset(): void
 }
 
@@ -71,7 +76,9 @@ class NetworkPolicy implements TrainedPolicy {
   readonly facts: PolicyFacts
   readonly #forward: Pass
   readonly #stages: readonly Stage[]
+  /** An observation of `#width` numbers and, in a trial, the feedback. */
   readonly #observed: Float32Array
+  readonly #width: number
   readonly #sampled: Float32Array
   /** How many there are to choose from in each choice of an action. */
   readonly #choices: readonly number[]
@@ -80,49 +87,57 @@ class NetworkPolicy implements TrainedPolicy {
   #random: SeededRandom
   /** Of the last action. */
   #taken: readonly number[] = []
+  /** Episodes since the last reset in which it has acted. */
+  #episodes = 0
 
   constructor(facts: PolicyFacts, forward: Pass, random: SeededRandom, before: NetworkPolicy | null) {
     this.facts = facts
     this.#random = random
     this.#forward = forward
     if (before !== null) forward.memory?.set(before.#forward.memory ?? [])
-    this.#observed = new Float32Array(facts.observationShape.reduce((product, size) => product * size, 1))
+    this.#width = product(facts.observationShape)
+    this.#observed = new Float32Array(observedWidth(facts))
     const stages = stagesOf(facts.observe, this.#observed.length)
-    this.#stages = stages.map((stage, i) => (facts.observe[i]!.kind === 'stack' ? (before === null ? stage : before.#stages[i]!) : stage))
+    this.#stages = stages.map((stage, i) => (before !== null && facts.observe[i]!.kind === 'stack' ? before.#stages[i]! : stage))
     const { action } = facts
     this.#sampled = new Float32Array(action.kind === 'discrete' ? 0 : action.size)
-    this.#choices = action.kind === 'discrete' ? [action.n] : action.kind === 'composite' ? action.choices : []
+    this.#choices = choicesIn(action)
     this.#mask = new Uint8Array(this.#choices.reduce((sum, n) => sum + n, 0))
   }
 
-  act(observation: ArrayLike<number>, { deterministic = false, seed, actionMask }: ActOptions = {}): number | Float32Array {
+  act(
+    observation: ArrayLike<number>,
+    { deterministic = false, seed, actionMask, episodeStart = false, reward }: ActOptions = {},
+  ): number | Float32Array {
     if (typeof observation !== 'object' || observation === null) {
-      throw new GrapevineError('shape', 'local', `act takes an observation of ${this.#observed.length} numbers, not ${observation}.`)
+      throw new GrapevineError('shape', 'local', `act takes an observation of ${this.#width} numbers, not ${observation}.`)
     }
-    requireLength('observation', observation, this.#observed.length)
+    requireLength('observation', observation, this.#width)
     if (seed !== undefined && !Number.isSafeInteger(seed))
       throw new GrapevineError('seed', 'local', `A seed is a whole number, not ${seed}.`)
     this.#observed.set(observation)
-    for (let i = 0; i < this.#observed.length; i++) {
+    for (let i = 0; i < this.#width; i++) {
       const value = this.#observed[i]!
       if (value - value !== 0)
         throw new GrapevineError('observation', 'local', `Element ${i} of the observation is ${value}, not a finite number.`)
     }
     const masked = actionMask !== undefined
     if (masked) this.#readMask(actionMask)
+    const { action, trialEpisodes = 0 } = this.facts
+    if (episodeStart && this.#episodes >= trialEpisodes) this.reset()
+    if (trialEpisodes > 0 && this.#episodes > 0) {
+      if (!Number.isFinite(reward)) throw new GrapevineError('reward', 'local', `In a trial act needs the last reward, not ${reward}.`)
+      this.#observed.set([reward!, Number(episodeStart)], this.#observed.length - OUTCOME_SIZE)
+    }
+    if (episodeStart || this.#episodes === 0) this.#episodes++
     let x = this.#observed
     for (const stage of this.#stages) x = stage.apply(x)
     this.#forward.run(x)
     if (seed !== undefined) this.#random = seededRandom(seed, 'policy')
-    const { action } = this.facts
-    if (action.kind === 'discrete') {
-      const choice = this.#choose(action.n, deterministic, masked)
-      this.#taken = [choice]
-      return choice
-    }
-    if (action.kind === 'box') return this.#move(action.stages, deterministic)
-    this.#taken = this.#chooseEach(deterministic, masked)
-    return Float32Array.of(...this.#taken, ...(action.size === 0 ? [] : this.#move(action.stages, deterministic)))
+    this.#taken = this.#choose(deterministic, masked)
+    const row = this.#sampled.length === 0 ? this.#taken : [...this.#taken, ...this.#move(deterministic)]
+    if (trialEpisodes > 0) writeAction(this.#choices, row, this.#observed.fill(0), this.#width)
+    return action.kind === 'discrete' ? row[0]! : Float32Array.from(row)
   }
 
   get sampled(): Float32Array {
@@ -130,8 +145,10 @@ class NetworkPolicy implements TrainedPolicy {
   }
 
   reset(): void {
-    for (const stage of this.#stages) stage.reset()
+    for (const stage of this.#stages) stage.reset?.()
     this.#forward.memory?.fill(0)
+    this.#observed.fill(0, this.#width)
+    this.#episodes = 0
   }
 
   /** Throws `shape` where flags are too many or too few. */
@@ -147,37 +164,24 @@ class NetworkPolicy implements TrainedPolicy {
     }
   }
 
-  #choose(n: number, deterministic: boolean, masked: boolean): number {
+  /** One of each of the choices. Value-based policies, which have one, take its best. */
+  #choose(deterministic: boolean, masked: boolean): number[] {
+    if (this.#choices.length === 0) return []
     const values = this.#forward.output('advantage') ?? this.#forward.output('q')
-    if (values === null) return this.#pick(this.#logits(masked), n, deterministic)
-    if (masked) forbid(values, this.#mask)
-    return bestAction(values, 0, n)
-  }
-
-  #chooseEach(deterministic: boolean, masked: boolean): number[] {
-    const logits = this.#logits(masked)
-    let first = 0
+    const scores = values ?? this.#output('logits')
+    if (masked) forbid(scores, this.#mask)
+    let end = 0
     return this.#choices.map((n) => {
-      const choice = this.#pick(logits.subarray(first, first + n), n, deterministic)
-      first += n
-      return choice
+      end += n
+      const own = scores.subarray(end - n, end)
+      if (deterministic || values !== null) likeliestCategorical(own, n, this.#chosen)
+      else sampleCategorical(own, n, this.#random, this.#chosen)
+      return this.#chosen[0]!
     })
   }
 
-  /** Those of the last pass, which the next one overwrites. */
-  #logits(masked: boolean): Float32Array {
-    const logits = this.#output('logits')
-    if (masked) forbid(logits, this.#mask)
-    return logits
-  }
-
-  #pick(logits: Float32Array, n: number, deterministic: boolean): number {
-    if (deterministic) likeliestCategorical(logits, n, this.#chosen)
-    else sampleCategorical(logits, n, this.#random, this.#chosen)
-    return this.#chosen[0]!
-  }
-
-  #move(stages: readonly ActionStage[], deterministic: boolean): Float32Array {
+  #move(deterministic: boolean): Float32Array {
+    const { stages } = this.facts.action as { readonly stages: readonly ActionStage[] }
     const mean = this.#output('mean')
     if (deterministic) this.#sampled.set(mean)
     else {

@@ -90,6 +90,8 @@ export interface PolicyFacts {
   readonly graph?: NetworkGraph
   /** Of one observation as the environment gives it. */
   readonly observationShape: readonly number[]
+  /** Episodes of a trial, in which the feedback of envs/trials/feedback.ts follows each observation before `observe` sees it; absent: it has no trials. */
+  readonly trialEpisodes?: number
   readonly observe: readonly ObservationStage[]
   /**
    * How many discrete actions there are; how many values a continuous one has and what happens to it; or, of several choices and values at once, how many

@@ -3,6 +3,7 @@
 import { hasIndex } from '../envs/indexed.ts'
 import { LOCAL_OPTIONS, readArguments } from '../envs/python/tasks/arguments.ts'
 import { type Range, readRange } from '../envs/singles/varying.ts'
+import { withoutTrials } from '../envs/trials/option.ts'
 import type { HyperValue } from '../ports/learner.ts'
 import type { Faults } from './faults.ts'
 import { readAssignments } from './readers.ts'
@@ -61,9 +62,9 @@ export function environmentOptions(assigned: Assigned, inPython: boolean): Reado
   return inPython ? readArguments(options) : options
 }
 
-/** The same before anything else is judged. */
+/** The same before anything else is judged, for a look at single episodes. */
 export function earlyOptions(sets: readonly unknown[]): Readonly<Record<string, unknown>> {
-  return environmentOptions(earlyAssignments(sets), true)
+  return withoutTrials(environmentOptions(earlyAssignments(sets), true))
 }
 
 /** `sets`: what `--set` was given, in the order in which later ones win. What cannot be read is left out, and reported elsewhere. */

@@ -7,6 +7,7 @@ import { DEFAULT_ENGINE, ENGINES } from '../engines/capabilities.ts'
 import { foundingOptions } from '../envs/python/tasks/atari.ts'
 import { findEnvironment, makeVectorEnv, takesTurns } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
+import { hasTrials, TRIAL_EPISODES } from '../envs/trials/option.ts'
 import { algorithmNamed, algorithmsWith, DEFAULT_ALGORITHM, FIRST_DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
 import { requireRolloutFits } from '../learn/footprint.ts'
 import { DEFAULT_OPPONENT, requireOpponent } from '../learn/games/opponents.ts'
@@ -16,6 +17,7 @@ import { hyperparameterMeant } from '../learn/other-names.ts'
 import { defaultAlgorithm, hasPreset, preset } from '../learn/presets.ts'
 import { sharingFault } from '../learn/sharing-support.ts'
 import { hasMemory, planTask, type Task, type TaskChoices } from '../learn/task-plan.ts'
+import { presetSubject, TRIAL_MEMORY_UNITS, trialPreset } from '../learn/trial-plan.ts'
 import { type SharingMode, shareOf } from '../peer/sharing/mode.ts'
 import type { HyperValue, MomentsPolicy } from '../ports/learner.ts'
 import type { ProgramSpec } from '../ports/program.ts'
@@ -102,7 +104,15 @@ const RULES_OF_PAIRS: readonly string[] = ['random', 'matching', 'exponential', 
 /** What `--set` takes beside hyper-parameters: `horizonSteps` of the run, and what is this peer's own. */
 const RATE_ASSIGNMENTS = ['rateRule', 'rateFrom', 'rateCap']
 const AVERAGING_ASSIGNMENTS = ['outerLearningRate', 'outerMomentum', 'consensusTarget', ...RATE_ASSIGNMENTS]
-export const EXTRA_ASSIGNMENTS = ['horizonSteps', 'shrink', 'opponent', ...AVERAGING_ASSIGNMENTS, ...TASK_ASSIGNMENTS, ...OWN_ASSIGNMENTS]
+export const EXTRA_ASSIGNMENTS = [
+  'horizonSteps',
+  'shrink',
+  'opponent',
+  TRIAL_EPISODES,
+  ...AVERAGING_ASSIGNMENTS,
+  ...TASK_ASSIGNMENTS,
+  ...OWN_ASSIGNMENTS,
+]
 
 export function found(asked: GivenSettings, set: Assigned, randomSeed: number, faults: Faults): { readonly found: Founding } {
   const { given, assigned } = asked.search ? withoutAveraging(asked, set, faults) : { given: asked, assigned: set }
@@ -114,8 +124,10 @@ export function found(asked: GivenSettings, set: Assigned, randomSeed: number, f
   const options = foundingOptions(environment, environmentOptions(assigned, sourceOf(environment).inPython))
   const faultsBefore = faults.count
   if (!faults.has('env')) checkOptions(environment, options, faults)
-  const game = !faults.has('env') && faults.count === faultsBefore && faults.try(() => takesTurns(environment, options)) === true
-  const algorithm = given.algo ?? (game ? DEFAULT_ALGORITHM : algorithmFor(environment, own))
+  const isMade = !faults.has('env') && faults.count === faultsBefore
+  const subject = presetSubject(environment, options)
+  const game = isMade && faults.try(() => takesTurns(environment, options)) === true
+  const algorithm = given.algo ?? (game ? DEFAULT_ALGORITHM : algorithmFor(subject, own))
   // Without knowing the algorithm nothing can be said of its hyper-parameters.
   const isValid = !faults.has('algo') && checkHyperparameters(algorithm, own, faults)
   if (
@@ -132,17 +144,19 @@ export function found(asked: GivenSettings, set: Assigned, randomSeed: number, f
   if ('opponent' in assigned && !faults.has('env'))
     faults.try(() => requireOpponent({ id: environment, options, opponent }, ', and a policy file goes with grapevine eval --opponent'))
   const sharing = givenSharing(given)
-  const base = faults.has('env') || faults.has('algo') ? undefined : faults.try(() => preset(algorithm, environment, given.preset, game))
+  const usual = faults.has('env') || faults.has('algo') ? undefined : faults.try(() => preset(algorithm, subject, given.preset, game))
+  const trials = hasTrials(options)
+  const base = usual === undefined || !trials ? usual : isMade ? faults.try(() => trialPreset(usual, environment, options)) : undefined
   const definition = algorithmNamed(algorithm)
-  const isUntuned = base !== undefined && !hasPreset(algorithm, environment, given.preset)
+  const isUntuned = base !== undefined && !hasPreset(algorithm, subject, given.preset)
   const steps = given.until?.kind === 'steps' ? given.until.steps : undefined
   const hyperparameters = overPreset(algorithm, startingInTime(base?.hyperparameters ?? {}, isUntuned ? steps : undefined), own)
   if (sharing.kind !== 'none' && base !== undefined) {
     const fault = sharingFault(algorithm, hyperparameters, shareOf(sharing))
     if (fault !== null) faults.add('usage', fault)
   }
-  const choices = taskChoices(assigned, faults)
-  const unsupported = game ? gameChoiceFaults(algorithm, choices, given) : memoryFaults(algorithm, choices, given)
+  const choices = { ...(trials ? { memory: TRIAL_MEMORY_UNITS } : {}), ...taskChoices(assigned, faults) }
+  const unsupported = game ? gameChoiceFaults(algorithm, choices, given) : memoryFaults(algorithm, choices, given, trials)
   for (const fault of unsupported) faults.add('usage', fault)
   const task: Task = {
     ...{ environment, environmentOptions: options, algorithm },
@@ -158,7 +172,7 @@ export function found(asked: GivenSettings, set: Assigned, randomSeed: number, f
     )
   }
   // Whether choices, and the algorithm, suit the task shows when it is made, which is tried here where that starts nothing.
-  const canTry = base !== undefined && !sourceOf(environment).inPython && !(game && unsupported.length > 0)
+  const canTry = base !== undefined && !sourceOf(environment).inPython && !((game || trials) && unsupported.length > 0)
   if ((Object.keys(choices).length > 0 || definition.actions !== 'any') && canTry) faults.try(() => planTask(task))
   const search = given.search && isValid ? chosenSpace(algorithm, hyperparameters, given.search, EXTRA_ASSIGNMENTS, faults) : undefined
   // A task that nobody tuned has no horizon of its own, and a search spreads its selections over the steps that it has.
@@ -310,9 +324,17 @@ function shrinkOf(algorithm: string, assigned: Assigned, preset: number, faults:
   return shrink > 1 ? { shrink } : {}
 }
 
-/** By making one, where that starts nothing. */
+/** By making one, where that starts nothing or trials have to play it anyway. */
 function checkOptions(environment: string, options: Readonly<Record<string, unknown>>, faults: Faults): void {
-  if (Object.keys(options).length === 0 || sourceOf(environment).inPython) return
+  const { inPython, kind } = sourceOf(environment)
+  if (hasTrials(options) && kind === 'program') {
+    faults.add(
+      'usage',
+      'Trials (--set trialEpisodes) need an environment that Grapevine resets, and agents are driven by your program; leave them out.',
+    )
+    return
+  }
+  if (Object.keys(options).length === 0 || (inPython && !hasTrials(options))) return
   faults.try(() => makeVectorEnv(environment, 1, options).close())
 }
 

@@ -1,4 +1,4 @@
-/** What a network with a memory (`--set memory`) cannot go with. */
+/** What a network with a memory (`--set memory`, or that of trials) cannot go with. */
 
 import { DEFAULT_ENGINE, ENGINES } from '../engines/capabilities.ts'
 import { algorithmNamed, algorithmsWith } from '../learn/algorithms/registry.ts'
@@ -7,22 +7,22 @@ import { listed } from '../util/listed.ts'
 import type { GivenSettings } from './flags.ts'
 
 /** One sentence each. */
-export function memoryFaults(algorithm: string, choices: TaskChoices, given: GivenSettings): readonly string[] {
-  if (!hasMemory(choices)) return []
+export function memoryFaults(algorithm: string, choices: TaskChoices, given: GivenSettings, trials: boolean): readonly string[] {
+  if (!hasMemory(choices))
+    return trials ? ['Trials (--set trialEpisodes) need a recurrent layer, and the network that is set has none; leave it out.'] : []
+  const set = trials ? '--set trialEpisodes' : '--set memory'
   const share = given['share-experience']
   return [
     ...(algorithmNamed(algorithm).recurrent
       ? []
       : [
-          `A recurrent layer (--set memory) is for ${listed(algorithmsWith(({ recurrent }) => recurrent))}, and ${algorithm} cannot learn with one; choose one of those (--algo), or leave it out.`,
+          `A recurrent layer (${set}) is for ${listed(algorithmsWith(({ recurrent }) => recurrent))}, and ${algorithm} cannot learn with one; choose one of those (--algo), or leave it out.`,
         ]),
     ...(!ENGINES[given.engine ?? DEFAULT_ENGINE].recurrent || given.network !== undefined
-      ? [
-          'A recurrent layer (--set memory) needs --engine wasm and built-in layers; leave --engine and --network out, or drop --set memory.',
-        ]
+      ? [`A recurrent layer (${set}) needs --engine wasm and built-in layers; leave --engine and --network out, or drop ${set}.`]
       : []),
     ...(typeof share !== 'number'
       ? []
-      : ['Experience of a recurrent network (--set memory) cannot be shared; leave --share-experience out, or drop --set memory.']),
+      : [`Experience of a recurrent network (${set}) cannot be shared; leave --share-experience out, or drop ${set}.`]),
   ]
 }

@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { isGraph, nameOfGraph } from '../average/partners/graph.ts'
 import { readGraph } from '../average/partners/graph-text.ts'
 import { PARTNER_RULES } from '../average/partners.ts'
+import { TRIAL_EPISODES } from '../envs/trials/option.ts'
 import { MAX_FOREIGN_SHARE } from '../learn/limits.ts'
 import { sharesAll } from '../learn/sharing/sharing.ts'
 import { METRIC_FILES, type MetricFile } from '../observe/metrics/metric-files.ts'
@@ -181,7 +182,8 @@ export function readAssignments(value: unknown): Read<Readonly<Record<string, Hy
     ) {
       return { fault: `takes finite numbers, text, true, false or null for ${key}, not ${shown(given)}` }
     }
-    assignments.push([key, given as HyperValue])
+    // It is an option of every environment.
+    assignments.push([key === TRIAL_EPISODES ? `env.${key}` : key, given as HyperValue])
   }
   return { value: Object.fromEntries(assignments) }
 }

@@ -6,8 +6,8 @@ const MAX_VALUES = 16 * 1_048_576
 /** The name of the first field that is malformed; null: none. Networks are judged where they are laid out. */
 export function malformedField(facts: unknown): string | null {
   if (!isObject(facts)) return 'policy'
-  const { network, observationShape, observe, action, instances } = facts
-  if (instances !== undefined && !isSize(instances)) return 'instances'
+  const { network, observationShape, observe, action } = facts
+  for (const name of ['instances', 'trialEpisodes']) if (facts[name] !== undefined && !isSize(facts[name])) return name
   if (!isObject(network)) return 'network'
   if (facts.environment !== undefined && !isEnvironment(facts.environment)) return 'environment'
   if (!isListOf(observationShape, isSize) || observationShape.reduce((total, size) => total * size, 1) > MAX_VALUES)

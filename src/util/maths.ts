@@ -186,7 +186,7 @@ function productError(a: number, b: number, product: number): number {
 }
 
 /** Coefficients 1/5, 1/7, ... of artanh's series beyond the cubic; twelve make the remainder negligible for |s| < 0.172. */
-const ARTANH = Float64Array.from({ length: 12 }, (_, i) => 1 / (2 * i + 5))
+const ARTANH = /* @__PURE__ */ Float64Array.from({ length: 12 }, (_, i) => 1 / (2 * i + 5))
 const THIRD = 1 / 3
 const THIRD_LOW = 1.850371707708594e-17
 

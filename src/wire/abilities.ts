@@ -35,6 +35,7 @@ const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'delayed-actor': ({ algorithm }) => algorithm?.hyperparameters?.actorPeriod !== undefined,
   'entropy-per-action': ({ algorithm }) => algorithm?.hyperparameters?.entropyPerAction !== undefined,
   'deferred-rewards': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'normaliseRewards' && 'deferred' in options),
+  trials: ({ environment: { options = {} } = {} }) => 'trialEpisodes' in options,
   search: ({ search }) => search !== undefined,
   'batch-norm': ({ network }) => network?.critics?.heads.some(({ layers }) => layers.some((layer) => 'batchNorm' in layer)) === true,
 }

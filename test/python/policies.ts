@@ -15,6 +15,7 @@ interface Case {
   readonly observationShape?: readonly number[]
   readonly graph?: NetworkGraph
   readonly masked?: boolean
+  readonly trialEpisodes?: number
 }
 
 const discrete = (n: number): PolicyFacts['action'] => ({ kind: 'discrete', n })
@@ -131,10 +132,20 @@ const CASES: Readonly<Record<string, Case>> = {
     observe: [{ kind: 'stack', frames: 3, depth: 4 }],
     ...{ observationShape: [4], action: discrete(4) },
   },
+  'a memory over trials of a choice': {
+    network: { ...plain(8, head('logits', 3)), memory: 5 },
+    observe: [normalise(8)],
+    ...{ observationShape: [3], action: discrete(3), trialEpisodes: 3 },
+  },
+  'a memory over trials of two choices and a number': {
+    network: { ...plain(11, head('logits', 5), head('mean', 1)), memory: 5, vectors: [{ name: 'logStd', size: 1, initial: 0 }] },
+    action: { kind: 'composite', choices: [2, 3], size: 1, stages: [clip(0.7)] },
+    ...{ observationShape: [3], trialEpisodes: 3 },
+  },
   'a model of somebody': OWN,
 }
 
-/** Steps of each of two episodes. */
+/** Steps of each of two episodes, or trials. */
 const STEPS = 12
 
 /** For each case its file, and two episodes with what was seen, allowed and done. */
@@ -151,8 +162,10 @@ export async function recorded() {
         const observation = someValues(width, -2, 2, 100 * seed + step)
         // Another choice is forbidden at each step.
         const mask = masked ? [step % 2, 1, step % 3, (step + 1) % 3, 1].map((flag) => Number(flag > 0)) : undefined
-        const action = loaded.act(observation, { deterministic: true, actionMask: mask })
-        return { observation: [...observation], mask, action: typeof action === 'number' ? action : [...action] }
+        const trial =
+          rest.trialEpisodes === undefined ? {} : { episodeStart: step % (STEPS / rest.trialEpisodes) === 0, reward: seed - (step % 3) }
+        const action = loaded.act(observation, { deterministic: true, actionMask: mask, ...trial })
+        return { observation: [...observation], mask, ...trial, action: typeof action === 'number' ? action : [...action] }
       })
     })
     cases.push({ name, bytes, episodes })

@@ -30,7 +30,7 @@ class SameActions(unittest.TestCase):
             for episode in each["episodes"]:
                 policy.reset()
                 for step in episode:
-                    action, _ = policy.predict(step["observation"], deterministic=True, action_masks=step.get("mask"))
+                    action, _ = policy.predict(step["observation"], None, step.get("episodeStart"), True, step.get("mask"), step.get("reward"))
                     np.testing.assert_allclose(action, step["action"], rtol=1e-5, atol=1e-5, err_msg=each["name"])
 
     def test_side_by_side_as_evaluate_policy_calls_it(self):
@@ -39,11 +39,18 @@ class SameActions(unittest.TestCase):
             state, starts = None, np.ones(2, bool)
             for steps in [*zip(*each["episodes"]), *zip(*each["episodes"])]:
                 observations = column(steps, "observation").reshape(2, *policy.facts["observationShape"])
-                actions, state = policy.predict(observations, state, starts, True, column(steps, "mask"))
+                starts = column(steps, "episodeStart") if "reward" in steps[0] else starts
+                actions, state = policy.predict(observations, state, starts, True, column(steps, "mask"), column(steps, "reward"))
                 np.testing.assert_allclose(actions, column(steps, "action"), rtol=1e-5, atol=1e-5, err_msg=each["name"])
                 # Both episodes are as long as each other and begin anew after their last step.
                 starts = np.full(2, steps[0] is each["episodes"][0][-1])
             self.assertEqual(state is not None, "frames" in each["name"] or "memory" in each["name"])
+
+    def test_a_trial_needs_the_last_reward(self):
+        policy = case("a memory over trials of a choice")
+        policy.predict(np.zeros(3))
+        with self.assertRaisesRegex(ValueError, "needs the reward of its last action"):
+            policy.predict(np.zeros(3))
 
 
 class Samples(unittest.TestCase):

@@ -79,6 +79,7 @@ export const TASKS: readonly Task[] = [
   ...[readings(0, 1), readings(0, 1_000), readings(10_000, 1_000), readings(1_000, 1)],
   ...[rewards(1), rewards(0.001), rewards(1_000), rewards(0.000001)],
   { name: 'two-rooms', env: 'two-rooms.ts', steps: 100_000, expected: atLeast(0.85) },
+  { name: 'bandit', env: 'bandit.ts', set: ['trialEpisodes=10'], steps: 1_000_000, episodes: 20_000, expected: atLeast(6.5) },
   // An evaluation leaves an episode after 108,000 steps.
   {
     ...{ name: 'thermostat endless', env: 'thermostat.ts', set: ['env.length=1000000000'] },

@@ -100,7 +100,9 @@ export const addEval: AddCommand = (program, { io }, finish) => {
       ...(differences.length === 0 ? {} : { differences }),
       ...(swarm === null ? {} : { peers: swarm.peers }),
     }
-    const played = games === undefined ? 'episodes' : `games against ${harmless(games.opponent)}`
+    const { trialEpisodes } = environment.options
+    const unit = trialEpisodes === undefined ? 'episodes' : `trials of ${trialEpisodes} episodes`
+    const played = games === undefined ? unit : `games against ${harmless(games.opponent)}`
     const result = `${harmless(environment.id)}, version ${version}, from ${policy.from}: mean return ${shownMean(mean)} ± ${shownMean(deviation)} over ${episodes} ${played} with ${sampled ? 'sampled actions' : 'greedy actions'}`
     const seats = games === undefined ? [] : seatLines(games, mean)
     const text = [[result, ...successText(metrics)].join('; '), ...seats, ...infoTexts(metrics).map((line) => `  info/${line}`)].join('\n')

@@ -66,7 +66,7 @@ export async function environmentChoice(
 ): Promise<EnvironmentChoice> {
   const assigned = earlyAssignments([set])
   for (const word of set ?? []) {
-    if (word.startsWith(ENVIRONMENT_PREFIX) && word.includes('=')) continue
+    if (Object.keys(earlyAssignments([[word]]))[0]?.startsWith(ENVIRONMENT_PREFIX)) continue
     err.write(`grapevine: --set ${harmless(word)} has no effect here; only env.OPTION=VALUE does.\n`)
   }
   const options = environmentOptions(assigned, false)

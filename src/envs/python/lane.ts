@@ -196,6 +196,7 @@ export class Lane {
       seed: this.#seeds[0]! - this.#lane.first / agents,
       seeds: this.#freshSeeds(true),
       separateRandom: options.separateRandom,
+      keepsVariant: options.keepsVariant,
       mask,
       faults: {
         barrenFaults: ENVIRONMENT_FAULTS_MAX,

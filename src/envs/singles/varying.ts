@@ -45,13 +45,15 @@ export function rangesOf(options: Options): Readonly<Record<string, Range>> {
 }
 
 /**
- * What `make` gives with `options` whose ranges were drawn; `isWhole`: whether an option takes whole numbers only, undefined where nobody knows. Throws
- * `option` where a range changes what is seen or what can be done, which no policy survives.
+ * What `make` gives with `options` whose ranges were drawn; `isWhole`: whether an option takes whole numbers only, undefined where nobody knows. `keeps`:
+ * a reset that has no seed and follows a step draws nothing, as trials need it. Throws `option` where a range changes what is seen or what can be done,
+ * which no policy survives.
  */
 export function varied(
   make: (options: Options) => Environment,
   options: Options,
   isWhole: (name: string) => boolean | undefined,
+  keeps: boolean,
 ): Environment {
   const ranges = Object.entries(rangesOf(options))
   const drawn = (share: (name: string) => number): Options => {
@@ -75,7 +77,7 @@ export function varied(
       `What can be seen or done changes with ${names}, so it cannot be sampled again for each episode; give one number.`,
     )
   }
-  const varying = new Varied((random) => make(drawn(() => random.uniform())), first)
+  const varying = new Varied((random) => make(drawn(() => random.uniform())), first, keeps)
   return Object.assign(varying, first.render === undefined ? {} : { render: (): Picture => varying.inner.render!() })
 }
 
@@ -91,9 +93,12 @@ class Varied implements Environment {
   readonly players: 1 | 2
   inner: Environment
   readonly #draw: (random: Random) => Environment
+  readonly #keeps: boolean
   #random = seededRandom(0, 'variation')
+  #hasStepped = false
 
-  constructor(draw: (random: Random) => Environment, first: Environment) {
+  constructor(draw: (random: Random) => Environment, first: Environment, keeps: boolean) {
+    this.#keeps = keeps
     this.inner = first
     this.#draw = draw
     this.observationSpace = first.observationSpace
@@ -103,6 +108,9 @@ class Varied implements Environment {
   }
 
   reset({ seed, ...rest }: ResetOptions = {}): ReturnType<Environment['reset']> {
+    const isKept = this.#keeps && this.#hasStepped && seed === undefined
+    this.#hasStepped = false
+    if (isKept) return this.inner.reset(rest)
     if (seed !== undefined) this.#random = seededRandom(seed, 'variation')
     this.inner.close()
     this.inner = this.#draw(this.#random)
@@ -110,6 +118,7 @@ class Varied implements Environment {
   }
 
   step(action: number | Float32Array): StepResult {
+    this.#hasStepped = true
     return this.inner.step(action)
   }
 

@@ -7,8 +7,9 @@ import type { GraphActivation, GraphLayer, PolicyFacts } from '../../ports/polic
 import { exp, log, tanh } from '../../util/maths.ts'
 import { GATES, gruStep } from '../maths/gru.ts'
 import { requireLength } from '../maths/shapes.ts'
-import { graphOf, product, type ResolvedLayer, resolveGraph, type Shape, span } from './graph.ts'
+import { graphOf, type ResolvedLayer, resolveGraph, type Shape, span } from './graph.ts'
 import { layout } from './layout.ts'
+import { product } from './slices.ts'
 
 /** Reads the arrays of its inputs and fills that of its value. */
 type Step = () => void

@@ -11,6 +11,7 @@ import { GrapevineError } from '../../util/errors.ts'
 import { MAX_GRAPH_FLOATS } from '../limits.ts'
 import type { Layer, MemoryCell } from './layers.ts'
 import { LAYER_NORM_EPSILON, layout } from './layout.ts'
+import { product } from './slices.ts'
 
 export type Shape = readonly number[]
 
@@ -200,10 +201,6 @@ export function span(length: number, size: number, stride: number, padding: 'val
   const missing = Math.max((places - 1) * stride + size - length, 0)
   const before = Math.floor(missing / 2)
   return { places, before, after: missing - before }
-}
-
-export function product(shape: Shape): number {
-  return shape.reduce((total, length) => total * length, 1)
 }
 
 function isSize(value: unknown): boolean {

@@ -50,6 +50,8 @@ export interface Greeting {
   readonly machine?: PeerStatus['machine']
   /** How to use the cores that it leaves idle; absent: there are none. */
   readonly idleCores?: string | undefined
+  /** Episodes of a trial; absent: the run has no trials, or it is not known. */
+  readonly trialEpisodes?: unknown
   /** Size of the graph that peers average along; absent: they use none. */
   readonly graph?: string
   /** Absent: the run is no search. */
@@ -75,6 +77,9 @@ export function greeting(facts: Greeting): string[] {
     ...(facts.trusts === undefined ? [] : [`  trusts       ${trustsText(facts.trusts, facts.search)}`]),
     ...(facts.machine === undefined ? [] : [`  machine      ${facts.machine.summary}`]),
     ...(facts.idleCores === undefined ? [] : [`  idle cores   ${facts.idleCores}`]),
+    ...(facts.trialEpisodes === undefined
+      ? []
+      : [`  trials       of ${facts.trialEpisodes} episodes each; a trial counts as one episode, and its return is their sum`]),
     ...cooperationLines(facts),
     ...(facts.graph === undefined ? [] : [`  graph        ${facts.graph}`]),
     ...dashboardLines(facts),

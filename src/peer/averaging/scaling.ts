@@ -17,6 +17,7 @@
 import type { CommonStep } from '../../average/common/step.ts'
 import { RATE_RISE } from '../../average/limits.ts'
 import { NO_OUTER_STEP } from '../../average/outer.ts'
+import { hasTrials } from '../../envs/trials/option.ts'
 import { SHARING_PERIOD_TIMES } from '../../settings/limits.ts'
 import type { Manifest, ProgramManifest } from '../../wire/manifest.ts'
 import { pools, sharingOf } from '../sharing/mode.ts'
@@ -71,7 +72,9 @@ export interface Scaling {
   readonly stepFactor: number
 }
 
-export type ScaledManifest = (Pick<Manifest, 'averaging' | 'experience'> & Partial<Pick<Manifest, 'algorithm'>>) | ProgramManifest
+export type ScaledManifest =
+  | (Pick<Manifest, 'averaging' | 'experience'> & Partial<Pick<Manifest, 'algorithm' | 'environment'>>)
+  | ProgramManifest
 
 export function scaling(manifest: ScaledManifest, { present, mixed }: PeerCounts, measured: Measurements): Scaling {
   const { rate, shrink = 1, stretch, outer = NO_OUTER_STEP } = manifest.averaging
@@ -118,6 +121,8 @@ function mostSplit(manifest: ScaledManifest, peers: number): number {
   const { shrink } = manifest.averaging
   // Of a training loop nothing is known, so all peers together keep its rollout size.
   if ('program' in manifest) return Math.min(shrink ?? 1, peers)
+  // It keeps whole trials as well.
+  if (hasTrials(manifest.environment?.options ?? {})) return 1
   const { rolloutLength = 0, gamma = 1, lambda = 1 } = manifest.algorithm?.hyperparameters ?? {}
   return Math.min(shrink ?? MAX_SPLIT, Number(rolloutLength) * (1 - Number(gamma) * Number(lambda)))
 }

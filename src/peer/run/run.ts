@@ -3,7 +3,7 @@
  */
 import { fromString as decodeText } from 'uint8arrays/from-string'
 import { optionsHere } from '../../envs/python/tasks/arguments.ts'
-import { findEnvironment } from '../../envs/registry.ts'
+import { thresholdOf } from '../../envs/registry.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Learner, LearnerSettings, Snapshot } from '../../ports/learner.ts'
@@ -102,7 +102,7 @@ export function learnerSettings(
     actors: manifest.search === undefined ? settings.actors : 0,
     ...(manifest.search && { search: { space: manifest.search, self, isCreator: !joined } }),
     maxStepsPerSecond: settings.maxStepsPerSecond,
-    threshold: settings.threshold ?? findEnvironment(id, options).threshold,
+    threshold: settings.threshold ?? thresholdOf(id, options),
     ...(manifest.averaging.moments === undefined ? {} : { moments: manifest.averaging.moments }),
     ...(experienceShare === 0 ? {} : { experienceShare }),
     untilSteps: ('steps' in settings.until ? settings.until.steps : null) ?? null,

@@ -1,5 +1,6 @@
 /** What moves and scales the input of a policy's network, in the network's own shape: for formats whose files hold nothing but a graph. */
 import type { ObservationStage, PolicyFacts } from '../../ports/policy.ts'
+import { observedWidth } from '../observing.ts'
 
 /** (x - mean) scale, clipped to +-clip; an infinite one is none. */
 export interface InputNormalisation {
@@ -9,10 +10,10 @@ export interface InputNormalisation {
 }
 
 /** In the order they are applied. Those before a stacking hold for each of the frames. */
-export function inputNormalisations({ observe, observationShape }: PolicyFacts): InputNormalisation[] {
-  let width = observationShape.reduce((product, size) => product * size, 1)
+export function inputNormalisations(facts: PolicyFacts): InputNormalisation[] {
+  let width = observedWidth(facts)
   let found: InputNormalisation[] = []
-  for (const stage of observe) {
+  for (const stage of facts.observe) {
     if (stage.kind === 'stack') {
       const each = (values: readonly number[]) => repeated(values, stage)
       found = found.map(({ mean, scale, clip }) => ({ mean: each(mean), scale: each(scale), clip: each(clip) }))

@@ -9,6 +9,7 @@ import { hasVersion } from '../../envs/module/version.ts'
 import { manifestOptions, optionsHere, readArguments, requireNamed } from '../../envs/python/tasks/arguments.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
 import { sourceOf } from '../../envs/source.ts'
+import { hasTrials, TRIAL_EPISODES } from '../../envs/trials/option.ts'
 import { wrapFor } from '../../envs/wrappers/channels-first.ts'
 import { spacesFault } from '../../learn/networks/fit.ts'
 import type { StatedEnvironment } from '../../ports/files.ts'
@@ -38,7 +39,9 @@ export function playedEnvironment(trained: Trained, choice: EnvironmentChoice, s
   const untyped = Object.fromEntries(Object.entries(environment.options).filter(([name]) => !Object.hasOwn(typed, name)))
   const kept = { ...environment, options: untyped }
   if (id === environment.id) requireNamed(kept, {}, stored)
-  const options = { ...(id === environment.id ? optionsHere(kept, {}) : {}), ...typed }
+  // In any environment its network needs the feedback of trials.
+  const trials = hasTrials(untyped) ? { [TRIAL_EPISODES]: untyped[TRIAL_EPISODES] } : {}
+  const options = { ...(id === environment.id ? optionsHere(kept, {}) : trials), ...typed }
   const probe = wrapFor(network.input, makeVectorEnv(id, 1, options), wrappers)
   const fault = spacesFault(network, probe)
   probe.close()

@@ -25,6 +25,7 @@ from ._tensors import read
 from ._training import saved
 from ._training.environment import Environment, EnvLike
 from ._training.statistics import Evaluation
+from ._trial import Trial
 
 FORMAT = "grapevine policy 1"
 LOWEST = np.finfo(np.float32).min
@@ -75,6 +76,7 @@ class Policy:
         self.facts = facts
         self._shape = tuple(facts["observationShape"])
         self._stages = [_STAGES[stage["kind"]](stage) for stage in facts["observe"]]
+        self._trial_episodes = int(facts.get("trialEpisodes", 0))
         self._network = Network(facts["network"], facts.get("graph"), tensors)
         self._random = np.random.default_rng(seed)
         self._state: State | None = None
@@ -97,12 +99,14 @@ class Policy:
         episode_start: np.ndarray | None = None,
         deterministic: bool = False,
         action_masks: Any = None,
+        reward: Any = None,
     ) -> tuple[Any, State | None]:
         """
         The action for one observation, or those for a batch, and what to give as `state` next time. Without `state` the policy goes on from its last
         call, and `reset` or `episode_start` say where an episode begins. `action_masks`: the choices that are allowed, those of the first one first,
         or in a form that the action space's `sample(mask=)` takes; for a batch, one for each observation. With an environment, a mask in the
-        observation is used without being given.
+        observation is used without being given. A policy that was trained with `trialEpisodes` needs `reward`, that of its last action, and keeps
+        its state over so many episodes, which it counts by `episode_start`; `reset` begins a trial.
         """
         x, single = self._rows(observation)
         allowed = self._flags(observation, action_masks, len(x), single)
@@ -112,6 +116,11 @@ class Policy:
             state, fresh = None, np.ones(len(x), bool)
         elif episode_start is None:
             fresh = np.zeros(len(x), bool)
+        trial = None
+        if self._trial_episodes > 0:
+            trial = Trial(self.facts, None if state is None else state[-1], fresh, reward)
+            state, fresh = state and state[:-1], trial.fresh
+            x = np.concatenate([x, trial.feedback], axis=1)
         frames: list[np.ndarray] = []
         for stage in self._stages:
             if isinstance(stage, _Stack):
@@ -124,8 +133,10 @@ class Policy:
             remembered = np.zeros((len(x), self._network.memory)) if state is None else np.where(fresh[:, None], 0, state[-1])
             frames.append(remembered)
         outputs = self._network(x, remembered)
-        self._state = tuple(frames) or None
         actions = self._act(outputs, deterministic, allowed)
+        if trial is not None:
+            frames.append(trial.after(actions))
+        self._state = tuple(frames) or None
         if self._spaces is not None:
             actions = self._spaces.actions(actions)
         return (actions[0] if single else actions), self._state

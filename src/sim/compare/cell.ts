@@ -4,7 +4,7 @@
  */
 
 import { createEngine } from '../../engines/create.ts'
-import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
+import { makeVectorEnv, thresholdOf } from '../../envs/registry.ts'
 import type { ActingReplica } from '../../learn/evaluate/episode-runner.ts'
 import { Evaluator } from '../../learn/evaluate/evaluate.ts'
 import { playedVector } from '../../learn/games/match.ts'
@@ -102,7 +102,7 @@ export function planCell(cell: Cell, environment: string): CellPlan {
     set: given.filter(([name]) => name.startsWith('set.')).map(([name, value]) => `${name.slice(4)}=${value}`),
   })
   const { threshold, environmentOptions } = settings.peer
-  const held = cell.threshold ?? threshold ?? findEnvironment(environment, environmentOptions).threshold
+  const held = cell.threshold ?? threshold ?? thresholdOf(environment, environmentOptions)
   if (held !== null || cell.whole) return { environment, settings, threshold: held ?? Number.POSITIVE_INFINITY }
   throw new GrapevineError('usage', 'local', `${environment} has no default threshold; give one with --threshold.`)
 }

@@ -10,6 +10,7 @@ import { argumentDigest } from '../../files/listing.ts'
 import { indexedOptions, isIndex, sameButOffsets } from '../../indexed.ts'
 import { rangesOf } from '../../singles/varying.ts'
 import { sourceOf } from '../../source.ts'
+import { TRIAL_EPISODES } from '../../trials/option.ts'
 import { FILE_ARGUMENT_BYTES_MAX } from '../limits.ts'
 import { readLiteral } from './literals.ts'
 import { GYMNASIUM_VERSION, isOwnTask, taskOf, wordsOfVersion } from './names.ts'
@@ -20,8 +21,8 @@ type Options = Readonly<Record<string, unknown>>
 /** Options of `--set env.NAME` that are each machine's own. */
 export const LOCAL_OPTIONS: readonly string[] = ['python', 'processes', 'startTimeoutMs', 'stepTimeoutMs']
 
-/** It is Grapevine's, and never reaches Python as it is. */
-const LIMIT = 'maxEpisodeSteps'
+/** They are Grapevine's, and never reach the environment as arguments. */
+const OURS = ['maxEpisodeSteps', TRIAL_EPISODES]
 
 /** What a person typed, as Python means it. */
 export function readArguments(options: Options): Options {
@@ -45,7 +46,7 @@ export function needsTyping(options: Options): boolean {
 
 /** What a person gives to `--set` to say the same on another machine; `foreign`: others said it, and what would name something on a machine is left open. */
 export function setsOfOptions(options: Options, foreign: boolean): string[] {
-  const names = Object.entries(shared(options)).filter(([name]) => /^\w+$/.test(name) && (name !== LIMIT || !foreign))
+  const names = Object.entries(shared(options)).filter(([name]) => /^\w+$/.test(name) && (!OURS.includes(name) || !foreign))
   return names.map(([name, value]) => {
     const open = foreign && !isIndex(value) && !(isHarmless(value as Argument) && /^\S*$/.test(String(value)))
     return `env.${name}=${open ? (isDigest(value) ? 'FILE' : 'VALUE') : typeof value === 'string' ? value : JSON.stringify(value)}`
@@ -98,7 +99,7 @@ export function requireNamed({ id, version, options }: Stated, typed: Options, s
     throw differs(id, name, `is ${JSON.stringify(theirs[name])} in this run and ${JSON.stringify(ours)} here${file}`)
   }
   const isTaken = (value: unknown) => (stored ? !isDigest(value) : !own && isHarmless(value as Argument))
-  const untyped = Object.keys(theirs).filter((name) => name !== LIMIT && !(name in typed) && !isTaken(theirs[name]))
+  const untyped = Object.keys(theirs).filter((name) => !OURS.includes(name) && !(name in typed) && !isTaken(theirs[name]))
   if (untyped.length > 0)
     throw unnamed(`${untyped.join(' and ')} of ${id} must be given here: the arguments of a run are compared, and not followed.`)
 }

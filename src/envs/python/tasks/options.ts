@@ -5,6 +5,7 @@
  */
 import { GrapevineError } from '../../../util/errors.ts'
 import { rangesOf } from '../../singles/varying.ts'
+import { hasTrials, withoutTrials } from '../../trials/option.ts'
 import { defaultPython } from '../command.ts'
 import { PROCESSES_MAX, START_TIMEOUT_MS, STEP_TIMEOUT_MS } from '../limits.ts'
 
@@ -19,6 +20,8 @@ export interface BridgeOptions {
   readonly stepTimeoutMs: number
   /** For checks and `--deterministic`: each instance has its own state of Python's global random generators. */
   readonly separateRandom: boolean
+  /** Each instance keeps what its `reset` draws through a trial. */
+  readonly keepsVariant: boolean
   /** Keyword arguments of the environment. */
   readonly arguments: Readonly<Record<string, Argument>>
 }
@@ -35,7 +38,7 @@ export type Argument = string | number | boolean | null | readonly Argument[] | 
 /** Throws `option` for a value that cannot be. Names that are not the bridge's go to the environment, which knows them or refuses them. */
 export function readBridgeOptions(id: string, options: Readonly<Record<string, unknown>>): BridgeOptions {
   const { python = defaultPython(), processes = 1, startTimeoutMs = START_TIMEOUT_MS, stepTimeoutMs = STEP_TIMEOUT_MS, ...rest } = options
-  const { [SEPARATE_RANDOM]: separateRandom, ...given } = rest
+  const { [SEPARATE_RANDOM]: separateRandom, ...given } = withoutTrials(rest)
   if (!isCommand(python)) throw wrong(id, 'python', 'must be the command that starts Python 3')
   for (const name of Object.keys(rangesOf(given)))
     throw wrong(id, name, 'cannot be a range: an environment in Python is made once; let its reset() draw the number')
@@ -47,6 +50,7 @@ export function readBridgeOptions(id: string, options: Readonly<Record<string, u
     startTimeoutMs: whole(id, 'startTimeoutMs', startTimeoutMs, 2 ** 31 - 1),
     stepTimeoutMs: whole(id, 'stepTimeoutMs', stepTimeoutMs, 2 ** 31 - 1),
     separateRandom: separateRandom === true,
+    keepsVariant: hasTrials(options),
     arguments: given as BridgeOptions['arguments'],
   }
 }

@@ -7,6 +7,7 @@ import type { UsedFiles } from '../../../envs/files/used.ts'
 import { registerModule } from '../../../envs/module/module.ts'
 import { asProgram } from '../../../envs/python/life/instances.ts'
 import { makeVectorEnv } from '../../../envs/registry.ts'
+import { withoutTrials } from '../../../envs/trials/option.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { watchOpened } from '../modules/opened.ts'
 import { importOwn, isGrapevines, modulesOf } from '../modules/sources.ts'
@@ -35,7 +36,7 @@ process.exit()
 
 function begins(seed: number): boolean {
   try {
-    const environment = makeVectorEnv(id, 1, options)
+    const environment = makeVectorEnv(id, 1, withoutTrials(options))
     try {
       environment.reset(seed, new Float32Array(environment.count * environment.observationSpace.low.length))
     } finally {

@@ -18,6 +18,7 @@ from .mask_sources import MASK, mask_of, says_mask
 from .observations import require_numbers, surely_numbers
 from .refusal import Refusal, Trouble, reason_of
 from .rewards import reward_of
+from .variants import KeptVariant
 from .worlds import SharedWorld, SoloWorld
 
 # Odd and far from every small multiple: seeds after a fault do not meet those of neighbours.
@@ -76,6 +77,7 @@ class Rows:
         self.task, self.arguments, self.limit = task, request["arguments"], request["maxEpisodeSteps"]
         self.autoreset = request["autoreset"]
         self.indexed = request["indexed"]
+        self.keeps_variant = request.get("keepsVariant", False)
         self.worlds = [self.made(at) for at in range(request["count"])]
         self.form = form = Form(self.worlds[0], request["mask"])
         self.agents = form.agents
@@ -122,7 +124,10 @@ class Rows:
 
     def made(self, at):
         instances.turn(at)
-        return make_world(self.task, {**self.arguments, **self.indexed[at]}, self.limit)
+        world = make_world(self.task, {**self.arguments, **self.indexed[at]}, self.limit)
+        if self.keeps_variant:
+            world.env = KeptVariant(world.env)
+        return world
 
     # Requests
 

@@ -1,0 +1,125 @@
+/**
+ * Trials, as in RL² [Duan et al. 2016, arXiv 1611.02779]: several episodes on one variant of an environment are one episode to whoever steps it, so
+ * returns add up and a recurrent state lasts over all of them. Each observation is followed by the feedback of feedback.ts. A trial ends terminated,
+ * since nothing after it counts, and with the last info of its last episode.
+ *
+ * The vector inside keeps a row's variant when it resets the row after a step, and draws another at any other reset (variant.ts).
+ */
+import type { EpisodeInfo } from '../../ports/info.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { allocateBuffers } from '../buffers.ts'
+import { readInfo } from '../infos/read.ts'
+import { PICTURE_SIDE_MIN } from '../limits.ts'
+import { joined } from '../module/values.ts'
+import { choicesOf, sizeOf } from '../spaces.ts'
+import type { BoxSpace, ObservationPart, Space, VectorEnvironment } from '../types.ts'
+import { overlay } from '../wrappers/layer.ts'
+import { OUTCOME_SIZE, writeAction } from './feedback.ts'
+import { hasTrials, TRIAL_EPISODES, TRIAL_EPISODES_MAX } from './option.ts'
+
+type Options = Readonly<Record<string, unknown>>
+
+/** `inner`, which was made with `options`, in the trials that they ask for, if any. Closes it and throws `option` where it cannot have them. */
+export function inTrials(inner: VectorEnvironment, id: string, options: Options): VectorEnvironment {
+  if (!hasTrials(options)) return inner
+  const episodes = options[TRIAL_EPISODES]
+  const fault = countFault(episodes) ?? environmentFault(inner, id)
+  if (fault === null) return trialsOf(inner, episodes as number)
+  inner.close()
+  throw new GrapevineError('option', 'local', fault, { id, option: TRIAL_EPISODES })
+}
+
+/** Why this is no number of episodes of a trial; null: it is one. */
+function countFault(episodes: unknown): string | null {
+  if (Number.isInteger(episodes) && (episodes as number) >= 1 && (episodes as number) <= TRIAL_EPISODES_MAX) return null
+  return `${TRIAL_EPISODES} (--set) must be a whole number from 1 to ${TRIAL_EPISODES_MAX}, not ${JSON.stringify(episodes)}.`
+}
+
+function environmentFault({ team, movers, restart }: VectorEnvironment, id: string): string | null {
+  const needs = (what: string) => `Trials (--set ${TRIAL_EPISODES}) are for one agent in whole episodes, and ${id} ${what}.`
+  if (movers !== undefined) return needs('is a game of two players; leave them out')
+  if (team?.agents === 1) return needs('ends an episode with each life; add --set env.episodicLife=False')
+  if (team !== undefined) return needs(`has ${team.agents} agents; leave them out`)
+  return restart === undefined ? needs('cannot be reset by its learner; leave them out') : null
+}
+
+function trialsOf(inner: VectorEnvironment, episodes: number): VectorEnvironment {
+  const { count, actionSpace } = inner
+  const observationSpace = withFeedback(inner.observationSpace, actionSpace)
+  const [width, wide, actionWidth] = [sizeOf(inner.observationSpace), sizeOf(observationSpace), sizeOf(actionSpace)]
+  const choices = actionSpace.kind === 'discrete' ? [actionSpace.n] : actionSpace.kind === 'composite' ? actionSpace.choices : []
+  const plain = allocateBuffers(inner)
+  /** [n] Episodes of the trial that have ended. */
+  const ended = new Int32Array(count)
+  /** [n] 1: the step ended the trial. */
+  const over = new Uint8Array(count)
+  const infos = new Array<EpisodeInfo | undefined>(count).fill(undefined)
+
+  /** Without feedback. */
+  const show = (row: number, from: Float32Array, to: Float32Array): void => {
+    to.set(from.subarray(row * width, (row + 1) * width), row * wide)
+    to.fill(0, row * wide + width, (row + 1) * wide)
+  }
+  const begin = (row: number, observations: Float32Array): void => {
+    ended[row] = 0
+    show(row, plain.observations, observations)
+  }
+  /** Of rows that have just been reset. */
+  const drawAgain = (flags: Uint8Array, observations: Float32Array): void => {
+    inner.restart!(flags, plain.observations)
+    for (let row = 0; row < count; row++) if (flags[row] === 1) begin(row, observations)
+  }
+  const environment = overlay(
+    inner,
+    {
+      observationSpace,
+      reset(seed, observations) {
+        if (seed === null) inner.reset(null, plain.observations)
+        inner.reset(seed, plain.observations)
+        for (let row = 0; row < count; row++) begin(row, observations)
+      },
+      step(actions, out) {
+        inner.step(actions, plain)
+        out.rewards.set(plain.rewards)
+        out.truncated.fill(0)
+        for (let row = 0; row < count; row++) {
+          const end = plain.terminated[row]! | plain.truncated[row]!
+          ended[row]! += end
+          const isLast = ended[row] === episodes
+          over[row] = Number(isLast)
+          if (isLast) infos[row] = readInfo(inner.finalInfo?.(row))
+          const to = isLast ? out.finalObservations : out.observations
+          show(row, isLast ? plain.finalObservations : plain.observations, to)
+          writeAction(choices, actions.subarray(row * actionWidth, (row + 1) * actionWidth), to, row * wide + width)
+          to[(row + 1) * wide - OUTCOME_SIZE] = plain.rewards[row]!
+          to[(row + 1) * wide - 1] = end
+        }
+        out.terminated.set(over)
+        if (over.includes(1)) drawAgain(over, out.observations)
+      },
+      restart(flags, observations) {
+        inner.restart!(flags, plain.observations)
+        drawAgain(flags, observations)
+      },
+    },
+    [ended],
+  )
+  return { ...environment, finalInfo: (row) => infos[row] }
+}
+
+function withFeedback({ shape, low, high, parts }: BoxSpace, actions: Space): BoxSpace {
+  const flags = choicesOf(actions)
+  const numbers = actions.kind === 'discrete' ? { low: [], high: [] } : actions
+  const lowest = Float32Array.of(...Array(flags).fill(0), ...numbers.low.map((bound) => Math.min(bound, 0)), Number.NEGATIVE_INFINITY, 0)
+  const highest = Float32Array.of(...Array(flags).fill(1), ...numbers.high.map((bound) => Math.max(bound, 0)), Number.POSITIVE_INFINITY, 1)
+  // A grid such as MinAtar's keeps its convolutions.
+  const isGrid = shape.length === 3 && Math.min(shape[0]!, shape[1]!) >= PICTURE_SIDE_MIN
+  const whole: ObservationPart = { name: 'observation', kind: isGrid ? 'picture' : 'vector', shape: isGrid ? shape : [low.length] }
+  return {
+    kind: 'box',
+    shape: [low.length + lowest.length],
+    low: joined([low, lowest]),
+    high: joined([high, highest]),
+    parts: [...(parts ?? [whole]), { name: 'feedback', kind: 'vector', shape: [lowest.length] }],
+  }
+}

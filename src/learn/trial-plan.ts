@@ -1,0 +1,64 @@
+/** Defaults of a run in trials (`--set trialEpisodes`): a recurrent layer, and rollouts that are long enough to learn from whole trials. */
+
+import { sampleVector } from '../envs/module/sample.ts'
+import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
+import { hasTrials, TRIAL_EPISODES, TRIAL_EPISODES_MAX, withoutTrials } from '../envs/trials/option.ts'
+import type { VectorBuffers } from '../envs/types.ts'
+import { seededRandom } from '../util/random.ts'
+import type { Preset } from './algorithms/definition.ts'
+import { MAX_ROLLOUT_BYTES } from './limits.ts'
+
+type Options = Readonly<Record<string, unknown>>
+
+/** Units of the recurrent layer. */
+export const TRIAL_MEMORY_UNITS = 64
+
+/** Random play that shows how long episodes are ends after so many episodes, or so many steps. */
+const PLAYED_EPISODES = 8
+const PLAYED_STEPS = 512
+
+/** Steps of a rollout that the number of environments aims at, and the least and most of those: a trial's return is mostly its variant's luck. */
+const ROLLOUT_STEPS = 1_280
+const ENVIRONMENTS = { least: 8, most: 64 }
+
+/** Of PPO's rollout. */
+const MINIBATCHES = 4
+
+/** The environment whose presets a run takes: those that were tuned for one do not suit its trials. */
+export function presetSubject(environment: string, options: Options): string {
+  return hasTrials(options) ? 'trials' : environment
+}
+
+/** The general `preset` as it suits these trials. Plays a few episodes; throws what the environment throws. */
+export function trialPreset({ hyperparameters: preset, swarm, ...rest }: Preset, id: string, options: Options): Preset {
+  const { steps, observationBytes } = episodeOf(id, withoutTrials(options))
+  const trialSteps = Math.min(steps * Number(options[TRIAL_EPISODES]), TRIAL_EPISODES_MAX)
+  const rolloutLength = trialSteps * Math.ceil(ROLLOUT_STEPS / ENVIRONMENTS.most / trialSteps)
+  const wanted = Math.max(ENVIRONMENTS.least, Math.floor(ROLLOUT_STEPS / rolloutLength))
+  const environments = Math.max(1, Math.min(wanted, Math.floor(MAX_ROLLOUT_BYTES / observationBytes / rolloutLength)))
+  // What is found out in the first episode pays in the last.
+  const gamma = Math.max(Number(preset.gamma), 1 - 1 / trialSteps)
+  const batchSize = Math.min(rolloutLength * Math.ceil(environments / MINIBATCHES), TRIAL_EPISODES_MAX)
+  const ofMinibatches = 'epochs' in preset ? { batchSize, epochs: 2, learningRate: 0.003, finalLearningRate: 0.0001 } : {}
+  const hyperparameters = { ...preset, environments, rolloutLength, gamma, ...ofMinibatches }
+  return { ...rest, hyperparameters, ...(swarm && { swarm: { ...swarm, shrink: 1 } }) }
+}
+
+/** `steps`: the length of all episodes where random ones have the same; else the time limit, or without one twice the longest. */
+function episodeOf(id: string, options: Options): { readonly steps: number; readonly observationBytes: number } {
+  const { maxEpisodeSteps: limit = findEnvironment(id, options).maxEpisodeSteps } = options as { maxEpisodeSteps?: number | null }
+  const vector = makeVectorEnv(id, 1, options, { first: 0, tell: () => undefined })
+  try {
+    let episodes = 0
+    const hear = ({ terminated, truncated }: VectorBuffers) => {
+      episodes += terminated[0]! | truncated[0]!
+    }
+    const goOn = () => episodes < PLAYED_EPISODES
+    const { lengths } = sampleVector(vector, { seed: 0, random: seededRandom('trials'), steps: PLAYED_STEPS, nowMs: () => 0, goOn, hear })
+    const longest = lengths.length === 0 ? PLAYED_STEPS : Math.max(...lengths)
+    const isFixed = lengths.length > 1 && lengths.every((length) => length === longest)
+    return { steps: isFixed ? longest : (limit ?? 2 * longest), observationBytes: vector.observationSpace.low.byteLength }
+  } finally {
+    vector.close()
+  }
+}
