@@ -16,7 +16,9 @@ export function playerIn({ player }: Result['info'], last?: number): number {
   if (player === 0 || player === 1) return player
   if (last !== undefined) return last
   const given = player === undefined ? 'no info.player' : `${typeof player === 'string' ? `"${player}"` : String(player)} as info.player`
-  throw refused(`The environment has players: 2, and returned ${given}; let reset() and step() say there who moves next, 0 or 1.`)
+  throw refused(
+    `The environment has players: 2, and returned ${given}; let reset() and step() say there who moves next, 0 or 1, or leave players out if it is no game in turns.`,
+  )
 }
 
 /** `reward` is the mover's, unless it or `info.rewards` is a list with one for each player. */

@@ -37,10 +37,20 @@ const CHECK_ROWS = 8
 /** As a run would begin: a fault that a run survives is none here. */
 export function tryOut(id: string, trying: Trying): Trial {
   try {
-    const { masked, stepMs, times, saves } = stepped(id, trying, 1, TRIAL_STEPS)
+    trying.enter('make')
+    const isGame = takesTurns(id, trying.options)
+    // The first moves of a game are slow enough to send it to worker threads, and those of most games then take microseconds.
+    const { masked, stepMs, times, saves } = stepped(id, trying, 1, isGame ? CHECK_STEPS : TRIAL_STEPS)
     const { maxEpisodeSteps } = findEnvironment(id, trying.options)
-    const game = takesTurns(id, trying.options) ? ({ players: 2 } as const) : {}
-    return { id, problems: [], masked, ...game, stepMs, saves, cost: stepCostOf(times, maxEpisodeSteps, process.platform) }
+    return {
+      id,
+      problems: [],
+      masked,
+      ...(isGame ? { players: 2 } : {}),
+      stepMs,
+      saves,
+      cost: stepCostOf(times, maxEpisodeSteps, process.platform),
+    }
   } catch (error) {
     return { id, problems: [problemOf(error, trying.path)], masked: false }
   }
