@@ -88,10 +88,10 @@ test('a move that throws again and again loses the game, and a rare one only cut
 
 test("a game keeps the contract with its saved state, and a vector form of its author's own keeps its movers", () => {
   assert.deepEqual(
-    checkEnvironment(() => makeEnv('Boxes-v0')),
+    checkEnvironment(() => makeEnv(boxes.id)),
     [],
   )
-  registerEnv('Own-v0', { players: 2, make: boxes.make, makeVector: (count) => makeVectorEnv('Boxes-v0', count) })
+  registerEnv('Own-v0', { players: boxes.players, make: boxes.make, makeVector: (count) => makeVectorEnv('Boxes-v0', count) })
   assert.equal(whyFormsDiffer(makeVectorEnv('Own-v0', 1, {}, QUIET), makeEnv('Own-v0'), 1, seededRandom(1)), null)
   registerEnv('NoGame-v0', boxes.make)
   assert.match(whyFormsDiffer(makeVectorEnv('NoGame-v0', 1), makeEnv('Own-v0'), 1, seededRandom(1))!, /only one of them is a game/)
