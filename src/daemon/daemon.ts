@@ -8,7 +8,6 @@
 
 import { hostname } from 'node:os'
 import { join } from 'node:path'
-import { sourceOf } from '../envs/source.ts'
 import { newToken } from '../observe/dashboard/guard.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { MetricFiles } from '../observe/metrics/metric-files.ts'
@@ -22,12 +21,10 @@ import type { SharingMode } from '../peer/sharing/mode.ts'
 import { peerStatus } from '../peer/status.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { serveControl } from '../platform/node/control.ts'
-import { PLAY_REPLICA_MS } from '../platform/node/limits.ts'
 import { systemLog } from '../platform/node/log.ts'
 import { withSurvey } from '../platform/node/modules/surveyed.ts'
 import { folderStorage } from '../platform/node/storage.ts'
 import { Awake } from '../platform/node/system/awake.ts'
-import { playPolicy } from '../platform/node/threads/play-thread.ts'
 import { timeTask } from '../platform/node/threads/task-times.ts'
 import { tryNetwork } from '../platform/node/threads/trial.ts'
 import { readInitialWeights } from '../policies/files/initial-weights.ts'
@@ -370,16 +367,13 @@ class Daemon implements PeerDaemon {
     if (http === null) return
     const { peer } = door
     const { manifest } = peer.run
-    const settings = 'program' in manifest ? null : learnerSettings(manifest, this.#settings, ports.network.id, peer.run.joined)
+    const learner = 'program' in manifest ? null : learnerSettings(manifest, this.#settings, ports.network.id, peer.run.joined)
     const observed = observedPeer(door, ports, this.#settings, {
       status: () => this.status(),
       on: (listener) => this.on(listener),
       stop: () => this.#end('asked to stop', false),
       checkpoint: () => keeper.checkpoint(),
-      watch:
-        settings === null || sourceOf(settings.environment.id).kind === 'program'
-          ? null
-          : (show, failed) => playPolicy(settings, () => peer.recentSnapshot(PLAY_REPLICA_MS), { show, failed }),
+      learner,
     })
     this.#dashboard = await openDashboard(observed, http, newToken(), storage, this.#life.closers)
   }

@@ -1,8 +1,13 @@
 /** A peer as the dashboard sees it: how it stands, what it may be asked for. Secrets stay behind. */
 import { consensusLevels } from '../average/period.ts'
+import { sourceOf } from '../envs/source.ts'
 import type { Observed } from '../observe/dashboard/source.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import type { PeerPorts } from '../peer/run/run.ts'
+import { PLAY_REPLICA_MS } from '../platform/node/limits.ts'
+import { playPolicy } from '../platform/node/threads/play-thread.ts'
+import { boardOf } from '../policies/board.ts'
+import type { LearnerSettings, Replica } from '../ports/learner.ts'
 import { joinFlags } from '../settings/machines/commands.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { isLoopback } from '../util/addresses/address.ts'
@@ -21,7 +26,8 @@ export interface Surroundings {
   on(listener: (event: PeerEvent) => void): () => void
   stop(): void
   checkpoint(): Promise<void>
-  readonly watch: Observed['watch']
+  /** Those of its learner; null: a training loop trains the run. */
+  readonly learner: LearnerSettings | null
 }
 
 export function observedPeer(door: Doorkeeper, ports: PeerPorts, settings: PeerSettings, around: Surroundings): Observed {
@@ -54,8 +60,13 @@ export function observedPeer(door: Doorkeeper, ports: PeerPorts, settings: PeerS
       checkpoint: () => around.checkpoint(),
       ban: async (id) => void (await banPeer(door, { peer: id, why: BANNED_HERE, seconds: null })),
     },
-    watch: around.watch,
+    ...playing(around.learner, () => peer.recentSnapshot(PLAY_REPLICA_MS)),
   }
+}
+
+function playing(learner: LearnerSettings | null, replica: () => Promise<Replica>): Pick<Observed, 'watch' | 'board'> {
+  if (learner === null || sourceOf(learner.environment.id).kind === 'program') return { watch: null }
+  return { watch: (show, failed) => playPolicy(learner, replica, { show, failed }), board: boardOf(learner, replica) }
 }
 
 /** This peer's own settings, without secrets. */

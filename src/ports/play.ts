@@ -38,3 +38,14 @@ export interface PlayFrame {
   /** Updates behind the replica that plays. */
   readonly version: number
 }
+
+/** A game of Connect Four between a person and the policy. */
+export interface BoardGame {
+  /** Columns from 0, in the order played; player 0 began. */
+  readonly moves: readonly number[]
+  readonly isOver: boolean
+  /** The cells of the lines of four, counted row by row from the top; the last mover made them. Empty unless the game was won. */
+  readonly winning: readonly number[]
+  /** Updates behind the policy that made the last move; null: it made none, since the game was over. */
+  readonly version: number | null
+}

@@ -29,6 +29,8 @@ const OWN = [
   'format.js',
   'search/panel.js',
   'search/panel.css',
+  'board/board.js',
+  'board/board.css',
   'icon.svg',
 ]
 const PLOTS = { 'uplot.js': 'uPlot.esm.js', 'uplot.css': 'uPlot.min.css' } as const

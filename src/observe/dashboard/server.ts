@@ -92,7 +92,7 @@ class Routes {
   async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value)
     const { method = 'GET', headers } = request
-    const path = (request.url ?? '/').split('?')[0] ?? '/'
+    const [path = '/', query] = (request.url ?? '/').split('?')
     const refusal = judge(
       {
         method,
@@ -112,7 +112,7 @@ class Routes {
         request.resume()
         json(response, refusal.status, { error: { code: refusal.code, message: refusal.message } })
       } else if (method === 'POST') await this.#command(path, request, response)
-      else await this.#read(path, response)
+      else await this.#read(path, new URLSearchParams(query), response)
     } catch (error) {
       const [status, code] = error instanceof GrapevineError ? [error.code === 'not_running' ? 503 : 409, error.code] : [500, 'failed']
       if (response.headersSent) response.destroy()
@@ -128,7 +128,7 @@ class Routes {
     this.#search.close()
   }
 
-  async #read(path: string, response: ServerResponse): Promise<void> {
+  async #read(path: string, query: URLSearchParams, response: ServerResponse): Promise<void> {
     const observed = this.#observed
     switch (path) {
       case '/metrics': {
@@ -150,8 +150,10 @@ class Routes {
         return json(response, 200, this.#search.view())
       case '/api/events':
         return json(response, 200, this.#recorder.journal.latest())
-      case '/api/invitation':
-        return json(response, 200, { invitation: observed.invitation(), commands: this.#commands(), plays: observed.watch !== null })
+      case '/api/invitation': {
+        const offers = { commands: this.#commands(), plays: observed.watch !== null, board: Boolean(observed.board) }
+        return json(response, 200, { invitation: observed.invitation(), ...offers })
+      }
       case '/api/invitation.svg': {
         const invitation = observed.invitation()
         if (invitation === null) return notFound(response)
@@ -166,6 +168,13 @@ class Routes {
         if (observed.watch === null) return notFound(response)
         if (!this.#players.add(response)) return tooMany(response)
         return
+      case '/api/board': {
+        if (!observed.board) return notFound(response)
+        const moves = query.get('moves') ?? ''
+        if (!/^(\d+(,\d+)*)?$/.test(moves))
+          return json(response, 400, { error: { code: 'usage', message: 'moves are columns from 0, as in /api/board?moves=3,3,4.' } })
+        return json(response, 200, await observed.board(moves === '' ? [] : moves.split(',').map(Number)))
+      }
     }
     const file = this.#files.get(path)
     if (file === undefined) return notFound(response)

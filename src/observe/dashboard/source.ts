@@ -1,7 +1,7 @@
 /**
  * What the dashboard shows and may ask for: one peer, real or simulated. All values are plain JSON.
  */
-import type { PlayFrame } from '../../ports/play.ts'
+import type { BoardGame, PlayFrame } from '../../ports/play.ts'
 import type { PeerEvent, PeerStatus } from '../events.ts'
 
 export const COMMANDS = ['pause', 'resume', 'stop', 'checkpoint', 'ban'] as const
@@ -41,4 +41,6 @@ export interface Observed {
   readonly commands: Readonly<Partial<Record<CommandName, Command>>>
   /** Lets the policy play for as long as the returned function was not called; null where it cannot. */
   readonly watch: ((show: (frame: PlayFrame) => void, failed: (message: string) => void) => () => void) | null
+  /** A game of Connect Four after the policy has answered `moves`; throws `illegal_move`. Absent or null: nobody can play against it. */
+  readonly board?: ((moves: readonly number[]) => Promise<BoardGame>) | null
 }

@@ -6,6 +6,7 @@ import { STATISTICS } from '../../../src/learn/statistics.ts'
 import { serveDashboard } from '../../../src/observe/dashboard/server.ts'
 import type { Observed } from '../../../src/observe/dashboard/source.ts'
 import type { PeerStatus } from '../../../src/observe/events.ts'
+import { leftmostBoard } from '../../support/board.ts'
 import { type Browser, launchBrowser, seriousFaults, skipWithoutBrowser } from '../../support/browser.ts'
 import { fakeObserved } from '../../support/observed.ts'
 import { searching } from '../../support/searching.ts'
@@ -43,6 +44,31 @@ describe('what the page shows', { skip: skipWithoutBrowser }, () => {
     return page
   }
   const texts = (page: Page, selector: string) => page.locator(`${selector}:visible`).allTextContents()
+
+  test('a person plays Connect Four with mouse and keyboard, in either seat, and not into a full column', async (context) => {
+    const page = await open(context, 0, () => ({ board: leftmostBoard() }))
+    const says = (text: string) => page.waitForSelector(`#board-line:has-text("${text}")`)
+    const discs = () => page.locator('#board :is(.red, .yellow)').count()
+    const play = async (press: () => Promise<void>, then = 'Your move') => {
+      await press()
+      await says(then)
+    }
+    const first = page.locator('#board button').first()
+    for (let move = 0; move < 3; move++) await play(() => first.click())
+    assert.equal(await first.getAttribute('aria-label'), 'Column 1: from the bottom red, yellow, red, yellow, red, yellow')
+    await play(() => page.keyboard.press('1'), 'Column 1 is full')
+    assert.equal(await discs(), 6)
+    await page.keyboard.press('ArrowLeft')
+    for (let move = 0; move < 3; move++) await play(() => page.keyboard.press('Enter'), 'played column 2')
+    await play(() => page.keyboard.press('7'), 'You win')
+    await page.keyboard.press('4')
+    assert.deepEqual([await discs(), await page.locator('#board button:last-child .red.winning').count()], [13, 4])
+    assert.deepEqual(await seriousFaults(page), [])
+
+    await play(() => page.getByText('the policy begins').click(), 'played column 1. Your move, as yellow')
+    for (const then of ['Your move', 'Your move', 'It wins']) await play(() => page.keyboard.press('5'), then)
+    assert.equal(await discs(), 7)
+  })
 
   test('a search: members, copies and values, live and after a reload, and nothing about averaging', async (context) => {
     let selections = 1

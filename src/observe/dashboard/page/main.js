@@ -36,6 +36,8 @@ async function begin() {
     )
     commands = open.commands
     bearable = facts.consensus
+    const trial = facts.manifest.environment?.options?.trialEpisodes
+    if (trial) write(byId('returns-about'), `Last 100 trials of each peer; each return is the sum over ${trial} episodes.`)
     learnPeers(standing)
     if (standing.search !== undefined) search ??= new (await import('./search/panel.js')).SearchPanel(curves)
     curves.start(points, returns, standing.peer)
@@ -45,6 +47,7 @@ async function begin() {
     showFacts('settings', facts.settings)
     showInvitation(open.invitation)
     policy.start(open.plays)
+    if (open.board) new (await import('./board/board.js')).Board()
     byId('notice').hidden = true
     for (const button of document.querySelectorAll('[data-command]')) {
       button.addEventListener('click', () => void press(/** @type {HTMLElement} */ (button).dataset.command ?? ''))

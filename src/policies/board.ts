@@ -1,0 +1,64 @@
+/**
+ * Connect Four between a person and a run's current policy. Nothing is kept of a game: each call replays its moves by the environment's rules, and the
+ * policy answers with its greedy move. That is one forward pass in the caller's thread, so the learner is asked for nothing but a replica.
+ */
+import { CELLS, COLUMNS, connects, EMPTY, landingCell } from '../envs/builtin/connect-four/board.ts'
+import { makeEnv } from '../envs/registry.ts'
+import { sourceOf } from '../envs/source.ts'
+import type { ResetResult } from '../envs/types.ts'
+import { layout } from '../learn/networks/layout.ts'
+import type { LearnerSettings, Replica } from '../ports/learner.ts'
+import type { BoardGame } from '../ports/play.ts'
+import { GrapevineError } from '../util/errors.ts'
+import { policyFacts } from './policy-facts.ts'
+import { type Policy, policyOf } from './trained-policy.ts'
+
+const GAME = 'ConnectFour-v0'
+
+/** Twenty times the default network. A move of a larger one would hold up the peer's messages for more than a few milliseconds. */
+const BOARD_PARAMETERS_MAX = 2_000_000
+
+type Played = Pick<LearnerSettings, 'environment' | 'wrappers' | 'network' | 'algorithm'>
+type Current = Pick<Replica, 'parameters' | 'normalisers' | 'version'>
+
+/** Null: the run has no such board. The function throws `illegal_move`, and then nothing was played. */
+export function boardOf(run: Played, replica: () => Promise<Current>): ((moves: readonly number[]) => Promise<BoardGame>) | null {
+  const { environment, wrappers, network, algorithm } = run
+  const isGame = environment.id === GAME && sourceOf(GAME).kind === 'builtin'
+  if (!isGame || network.own !== undefined || layout(network).parameterCount > BOARD_PARAMETERS_MAX) return null
+  let current: { readonly of: Current; readonly policy: Policy } | null = null
+  return async (moves) => {
+    const { seen, ...before } = replayed(moves)
+    if (before.isOver) return { ...before, version: null }
+    const now = await replica()
+    if (current?.of !== now) {
+      const { parameters, normalisers, version } = now
+      const trained = { environment, wrappers, network, normalisers, version, algorithm: algorithm.id }
+      current = { of: now, policy: policyOf({ facts: policyFacts({ ...trained, run: '', steps: 0, returnMean: null }), parameters }) }
+    }
+    const column = current.policy.act(seen.observation, { deterministic: true, actionMask: seen.info.actionMask as Uint8Array })
+    const { seen: _, ...after } = replayed([...moves, column as number])
+    return { ...after, version: now.version }
+  }
+}
+
+/** `seen`: by the player to move. */
+function replayed(moves: readonly number[]): Omit<BoardGame, 'version'> & { readonly seen: ResetResult } {
+  const game = makeEnv(GAME)
+  const cells = new Uint8Array(CELLS)
+  let seen = game.reset()
+  let isOver = false
+  for (const [i, column] of moves.entries()) {
+    const illegal = (why: string) => new GrapevineError('illegal_move', 'local', `Move ${i + 1} is not legal: ${why}.`)
+    if (isOver) throw illegal('the game is over')
+    if (!Number.isInteger(column) || column < 0 || column >= COLUMNS) throw illegal(`a column is a number from 0 to ${COLUMNS - 1}`)
+    const cell = landingCell(cells, column)
+    if (cell < 0) throw illegal('its column is full')
+    cells[cell] = (i % 2) + 1
+    const step = game.step(column)
+    seen = step
+    isOver = step.terminated
+  }
+  const winning = [...cells.keys()].filter((cell) => cells[cell] !== EMPTY && connects(cells, cell, cells[cell]!))
+  return { moves, isOver, winning, seen }
+}
