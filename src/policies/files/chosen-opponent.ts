@@ -21,7 +21,7 @@ export async function chosenOpponent(
   }
   const refused = (why: string) => new GrapevineError('opponent', 'local', `${given} cannot be the opponent. ${why}`, { opponent: given })
   try {
-    const saved = await loadSavedPolicy(given, 'best', choice)
+    const saved = await loadSavedPolicy(given, 'best', { ...choice, id: game.id })
     const [theirs, ours] = [spacesText(saved.facts), spacesText(facts)]
     const { id, players } = saved.facts.environment
     if (theirs !== ours) throw refused(`It has ${theirs} (${id}), and ${game.id} has ${ours}; name a policy of this game.`)
@@ -31,7 +31,9 @@ export async function chosenOpponent(
       policy.act(observation, { deterministic, seed: random.uint32(), actionMask: mask.length === 0 ? undefined : mask })
     return { name: given, act }
   } catch (error) {
-    throw error instanceof GrapevineError && error.code !== 'opponent' ? refused(error.message) : error
+    if (!(error instanceof GrapevineError) || error.code === 'opponent') throw error
+    const { fault } = error.data
+    throw refused(fault === undefined ? error.message : `It does not fit the spaces of ${game.id}: ${fault}; name a policy of this game.`)
   }
 }
 

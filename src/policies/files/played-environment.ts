@@ -47,7 +47,7 @@ export function playedEnvironment(trained: Trained, choice: EnvironmentChoice, s
   probe.close()
   if (fault === null) return { id, options }
   const message = `This policy does not fit the spaces of ${id}: ${fault}; use the environment and the options that it was trained with.`
-  throw new GrapevineError('network_mismatch', 'local', message, { id })
+  throw new GrapevineError('network_mismatch', 'local', message, { id, fault })
 }
 
 /** `policy` as it is played here, and a clause for each way in which that differs from training. Throws as `playedEnvironment` does. */
