@@ -3,7 +3,9 @@
  * written (a full disk) is told as a warning, does not end the run, and is tried again at the next turn.
  */
 
-import { savedReturnMean } from '../learn/collect/episodes.ts'
+import { savedReturnMean, savedReturns } from '../learn/collect/episodes.ts'
+import { EQUAL_WITHIN_ERRORS } from '../learn/games/limits.ts'
+import { meanAndError } from '../learn/search/rule.ts'
 import { replicaState, savedCounters } from '../learn/state.ts'
 import type { PeerEvent } from '../observe/events.ts'
 import type { Replica } from '../ports/learner.ts'
@@ -145,7 +147,8 @@ export class Keeper {
       const standing = `${facts.version} ${facts.steps}`
       if (standing === this.#saved) return
       const bytes = await ports.workers.compute.sealTensors(checkpointFile({ facts, manifestBytes: run.manifestBytes, state }))
-      const name = await this.#writer.write(bytes, facts)
+      const games = 'environment' in run.manifest && run.manifest.environment.players === 2 ? savedReturns(state) : null
+      const name = await this.#writer.write(bytes, facts, games === null ? 0 : EQUAL_WITHIN_ERRORS * meanAndError(games).error)
       this.#saved = standing
       emit({ event: 'checkpoint', path: pathOf(name) })
     } catch (error) {

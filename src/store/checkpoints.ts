@@ -74,7 +74,7 @@ export async function loadBest(storage: Storage, digits = ''): Promise<(Checkpoi
 export class CheckpointWriter {
   readonly #storage: Storage
   readonly #run: string
-  /** Of the best checkpoint; null before it was looked at. */
+  /** The highest score so far; null before it was looked at. */
   #best: number | null = null
 
   /** `run`: id in hex. */
@@ -83,8 +83,8 @@ export class CheckpointWriter {
     this.#run = digitsOf(run)
   }
 
-  /** Stores a sealed checkpoint and removes what is over the limit. Returns its name. Fails with `storage` or `checkpoint_size`; older ones stay then. */
-  async write(bytes: Uint8Array, facts: CheckpointFacts): Promise<string> {
+  /** Stores a sealed checkpoint and removes what is over the limit. Returns its name. Fails with `storage` or `checkpoint_size`; older ones stay then. `slack`: as of `keepBest`. */
+  async write(bytes: Uint8Array, facts: CheckpointFacts, slack = 0): Promise<string> {
     if (bytes.length > MAX_CHECKPOINT_BYTES) {
       throw new GrapevineError(
         'checkpoint_size',
@@ -97,19 +97,19 @@ export class CheckpointWriter {
     await this.#storage.write(name, bytes)
     const own = before.filter(({ run }) => run === this.#run)
     for (const { name: old } of own.slice(KEPT_CHECKPOINTS - 1)) await this.#storage.remove(old)
-    await this.keepBest(bytes, facts)
+    await this.keepBest(bytes, facts, slack)
     return name
   }
 
-  /** Keeps a sealed checkpoint, which need not hold more than the replica, as the best where it is at least as good as the best so far. */
-  async keepBest(bytes: Uint8Array, facts: CheckpointFacts): Promise<void> {
+  /** Keeps a sealed checkpoint, which need not hold more than the replica, as the best where it is at least as good as the best so far, or worse by `slack` at most. */
+  async keepBest(bytes: Uint8Array, facts: CheckpointFacts, slack = 0): Promise<void> {
     const score = scoreOf(facts)
     if (score === null) return
     this.#best ??= await this.#storedScore()
     // Of two that are equal, the later one has learned more.
-    if (score < this.#best) return
+    if (score + slack < this.#best) return
     await this.#storage.write(bestName(this.#run), bytes)
-    this.#best = score
+    this.#best = Math.max(this.#best, score)
   }
 
   async #storedScore(): Promise<number> {

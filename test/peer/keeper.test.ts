@@ -4,6 +4,7 @@ import type { PeerEvent } from '../../src/observe/events.ts'
 import { Keeper, type KeeperOptions } from '../../src/peer/keeper.ts'
 import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
+import { bestName } from '../../src/store/checkpoints.ts'
 
 /** Of a learner that answers when `saved` settles, and is lost when `failed` rejects. */
 function keeperOf(saved: Promise<never>, failed = new Promise<never>(() => undefined)) {
@@ -65,4 +66,32 @@ test('where none is due, nothing is told', async () => {
   void keeper.end(false)
   keeper.giveUp()
   assert.deepEqual(codes(), [])
+})
+
+test('in a game a later checkpoint is the best unless it is clearly below the highest return so far', async () => {
+  /** The checkpoint that is the best after each of them, which lose so many of 100 episodes. */
+  const bestAfter = async (environment: object, losses: readonly number[]) => {
+    const storage = new MemoryStorage()
+    let at = 0
+    const saveState = async () => ({
+      counters: Float64Array.of(at, 0, 0, 0, 0),
+      'episodes/counters': Float64Array.of(at, 100, 100),
+      'episodes/returns': Float64Array.from({ length: 100 }, (_, i) => (i < losses[at]! ? -1 : 1)),
+    })
+    const run = { id: 'a'.repeat(64), manifest: { environment }, manifestBytes: new Uint8Array(0) }
+    const keeper = new Keeper({
+      run: { ...run, learner: { saveState, failed: new Promise(() => undefined) } },
+      ports: { clock: new VirtualClock(), storage, network: {}, workers: { compute: { sealTensors: async () => Uint8Array.of(at) } } },
+      ...{ settings: {}, pathOf: String, emit: () => undefined },
+    } as unknown as KeeperOptions)
+    const best = []
+    for (; at < losses.length; at++) {
+      await keeper.checkpoint()
+      best.push((await storage.read(bestName('a'.repeat(16))))?.[0])
+    }
+    return best
+  }
+  // 3 losses are 0.06 below none, with a standard error of 0.034; 5 are 0.1 below, with one of 0.044.
+  assert.deepEqual(await bestAfter({ players: 2 }, [0, 3, 5, 1]), [0, 1, 1, 3])
+  assert.deepEqual(await bestAfter({}, [0, 3, 5, 1]), [0, 0, 0, 0])
 })

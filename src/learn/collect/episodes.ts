@@ -159,6 +159,12 @@ function soundMean(returns: Float64Array, threshold: number | null): number {
 
 /** Mean return of a saved learner's last episodes, without those that absurd rewards made; null before there are enough to tell. */
 export function savedReturnMean(state: LearnerState, threshold: number | null): number | null {
+  const returns = savedReturns(state)
+  return returns && soundMean(returns, threshold)
+}
+
+/** The returns of those episodes; null before the window is full. */
+export function savedReturns(state: LearnerState): Float64Array | null {
   const { 'episodes/counters': [, , recorded = 0] = [], 'episodes/returns': returns } = state
-  return returns === undefined || recorded < returns.length ? null : soundMean(Float64Array.from(returns), threshold)
+  return returns === undefined || recorded < returns.length ? null : Float64Array.from(returns)
 }

@@ -25,5 +25,11 @@ export const LOST_BY_ERRORS = 2
 /** One in so many environments plays against a snapshot that beats the policy. [OpenAI Five, arXiv 1912.06680] */
 export const RIVAL_EVERY_ROWS = 5
 
+/**
+ * Standard errors within which a later checkpoint of a game counts as equal to the best. Returns against a fixed opponent level off long before
+ * learning does, and the highest of them is then only the luckiest.
+ */
+export const EQUAL_WITHIN_ERRORS = 2
+
 /** Distinct games up to which an evaluation has only repeated itself: one for each seat and first mover. */
 export const REPEATED_GAMES = 4
