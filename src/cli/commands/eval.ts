@@ -3,7 +3,6 @@ import { basename, dirname, resolve } from 'node:path'
 import type { Engine } from '../../engines/engine.ts'
 import { infoMetrics } from '../../envs/infos/metrics.ts'
 import { harmless, mean as shownMean } from '../../observe/format.ts'
-import { repeatedText, seatLines } from '../../observe/terminal/game-text.ts'
 import { infoTexts, successText } from '../../observe/terminal/info-text.ts'
 import { interruptible } from '../../platform/node/interrupts.ts'
 import type { PolicyPlay } from '../../policies/evaluate-policy.ts'
@@ -13,6 +12,7 @@ import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
 import type { Output } from '../io.ts'
 import { EVAL_EPISODES, EVAL_SEED, GIF_FRAME_MS, GIF_PIXELS, MAX_EVAL_EPISODES, MAX_GIF_FRAMES } from '../limits.ts'
+import { repeatedText, seatLines } from '../policies/game-text.ts'
 import {
   addSavedArguments,
   environmentChoice,

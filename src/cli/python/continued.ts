@@ -1,6 +1,6 @@
 /** The run in the data folder that a call of `grapevine.train` continues, and whether the call means that run. */
 import { isDeepStrictEqual } from 'node:util'
-import { DEFAULT_OPPONENT } from '../../learn/games/opponents.ts'
+import { DEFAULT_OPPONENT } from '../../learn/evaluate/opponents.ts'
 import { count } from '../../observe/format.ts'
 import { planRun } from '../../peer/joining/found.ts'
 import { folderStorage } from '../../platform/node/storage.ts'

@@ -28,8 +28,14 @@ export interface EpisodeRecord {
   record(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array, team?: TeamStep, finalInfo?: FinalInfo): void
 }
 
+/** Another player in some rows of a game. */
+export interface OtherPlayer {
+  /** After the policy has acted in `step`: replaces the actions of its player, and flags them absent. May overwrite the outputs of `network`. */
+  reply(step: ExperienceStep, turn: Turn, network: EngineNetwork, random: SeededRandom): void
+}
+
 export interface CollectorOptions {
-  readonly environment: TrainingVector
+  readonly environment: TrainingVector & { readonly rival?: OtherPlayer }
   /** Takes at least as many rows as there are environments. */
   readonly network: EngineNetwork
   readonly random: SeededRandom

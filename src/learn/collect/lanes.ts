@@ -4,7 +4,6 @@
  */
 import type { ActionMasks, Lanes, Movers, VectorEnvironment } from '../../envs/types.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
-import type { Rival } from '../games/rival.ts'
 
 export interface Split {
   /** Neighbouring rows each, in order; all have `begin`. A reset of one shows where `reset` left its rows. */
@@ -18,8 +17,6 @@ export interface Split {
 /** What a collector steps: the lanes of `split` where there is one, and then never the vector itself. */
 export interface TrainingVector extends WrappedVector {
   readonly split?: Split
-  /** Of a game: who may move in the policy's place. */
-  readonly rival?: Rival
 }
 
 /** `whole`: `inner` in its wrappers. `wrap` puts the same around a lane. */

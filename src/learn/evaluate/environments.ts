@@ -3,8 +3,8 @@ import { makeVectorEnv } from '../../envs/registry.ts'
 import type { FaultTeller } from '../../envs/types.ts'
 import type { LearnerSettings } from '../../ports/learner.ts'
 import { instancesWithin, trainedInstances } from '../collect/instances.ts'
-import { type PlayedVector, playedVector } from '../games/match.ts'
 import { EVALUATION_ROWS } from '../limits.ts'
+import { type PlayedVector, playedVector } from './match.ts'
 
 /** `faults` and `workers`: as of `makeVectorEnv`. */
 export function evaluationEnvironments(settings: LearnerSettings, faults?: FaultTeller, workers?: number): PlayedVector {

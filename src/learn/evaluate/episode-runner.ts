@@ -19,7 +19,6 @@ import type { Moments } from '../../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { NetworkSpec } from '../../ports/learner.ts'
 import type { Random } from '../../ports/random.ts'
-import type { PlayedVector } from '../games/match.ts'
 import { forbid } from '../maths/masks.ts'
 import { bestAction } from '../maths/q-losses.ts'
 import type { Actions } from '../networks/heads/head.ts'
@@ -27,6 +26,7 @@ import { actingPart } from '../networks/layout.ts'
 import { Remembered } from '../networks/memory.ts'
 import { requireDiscrete } from '../networks/networks.ts'
 import { createActingHead, forbidChoices, requireOutput } from '../networks/policy-head.ts'
+import type { PlayedVector } from './match.ts'
 
 /** The part of a replica that acts. */
 export interface ActingReplica {

@@ -15,10 +15,10 @@ import { InfoTable } from '../../envs/infos/table.ts'
 import type { InfoMetrics } from '../../ports/info.ts'
 import type { NetworkSpec } from '../../ports/learner.ts'
 import { seededRandom } from '../../util/random.ts'
-import type { PlayedVector } from '../games/match.ts'
-import { type GameResults, gameResults } from '../games/results.ts'
 import { EVALUATION_EPISODE_STEPS } from '../limits.ts'
 import { type ActingReplica, EpisodeRunner } from './episode-runner.ts'
+import type { PlayedVector } from './match.ts'
+import { type GameResults, gameResults } from './results.ts'
 
 export interface EvaluationOptions {
   /** How many, over all environments. */

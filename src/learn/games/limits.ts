@@ -30,6 +30,3 @@ export const RIVAL_EVERY_ROWS = 5
  * learning does, and the highest of them is then only the luckiest.
  */
 export const EQUAL_WITHIN_ERRORS = 2
-
-/** Distinct games up to which an evaluation has only repeated itself: one for each seat and first mover. */
-export const REPEATED_GAMES = 4

@@ -1,13 +1,13 @@
 /** An earlier snapshot as one player in a share of the training games. Its moves are flagged absent, which leaves them out of the loss. */
 import type { Arena, EngineNetwork } from '../../engines/engine.ts'
 import type { Random } from '../../ports/random.ts'
-import type { Turn } from '../collect/collector.ts'
+import type { OtherPlayer, Turn } from '../collect/collector.ts'
 import type { ExperienceStep } from '../collect/experience.ts'
 import type { Actions, PolicyHead } from '../networks/heads/head.ts'
 import { createPolicyHead, forbidChoices } from '../networks/policy-head.ts'
 import { RIVAL_EVERY_ROWS } from './limits.ts'
 
-export class Rival {
+export class Rival implements OtherPlayer {
   /** Canonical; null: the policy plays itself everywhere. */
   parameters: Float32Array | null = null
   /** The player that it is in the first of its environments; in the next it is the other one. */
@@ -21,7 +21,6 @@ export class Rival {
     return this.parameters === null ? 0 : Math.ceil(rows / RIVAL_EVERY_ROWS) / rows
   }
 
-  /** After the policy has acted in `step`: the rival's moves replace those of its player. Overwrites the outputs of `network`. */
   reply(step: ExperienceStep, { environment, first, into }: Turn, network: EngineNetwork, random: Random): void {
     const { parameters } = this
     if (parameters === null) return

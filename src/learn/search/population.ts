@@ -9,7 +9,7 @@ import type { Copy, Finding, MemberState, SearchAnswer, SearchCall, SearchEvent,
 import type { SearchSpace, SearchValues } from '../../ports/search-space.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type SeededRandom, seededRandom } from '../../util/random.ts'
-import type { LearnerParts } from '../evaluate/in-learner.ts'
+import type { LearnerParts } from '../inner-evaluation.ts'
 import { EVALUATION_ROWS, MAX_ENVIRONMENT_SEED } from '../limits.ts'
 import type { StateFields } from '../state.ts'
 import { FIRST_SELECTION, KEPT_EVENTS, KEPT_SCORES, LEAST_MEMBERS, MOST_DIVERGENCES, MOST_EPISODES_EACH } from './limits.ts'

@@ -2,7 +2,7 @@
 
 import { createEngine } from '../../engines/create.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
-import { playedVector } from '../../learn/games/match.ts'
+import { playedVector } from '../../learn/evaluate/match.ts'
 import { Player } from '../../policies/player.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { LearnerSettings, Replica } from '../../ports/learner.ts'

@@ -1,6 +1,6 @@
 /** What `--opponent` means: one of the game's by name, else a saved policy. Every fault is `opponent`, and names what was given. */
 import { stat } from 'node:fs/promises'
-import { type NamedOpponent, type OpponentChoice, opponentNames, requireOpponent } from '../../learn/games/opponents.ts'
+import { type NamedOpponent, type OpponentChoice, opponentNames, requireOpponent } from '../../learn/evaluate/opponents.ts'
 import type { PolicyFacts } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { policyOf } from '../trained-policy.ts'

@@ -1,8 +1,10 @@
 /** The results of an evaluation in a game, for a person. */
-import { REPEATED_GAMES } from '../../learn/games/limits.ts'
-import type { GameResults, Outcomes } from '../../learn/games/results.ts'
-import { count, mean, percent } from '../format.ts'
-import { table } from './status-text.ts'
+import type { GameResults, Outcomes } from '../../learn/evaluate/results.ts'
+import { count, mean, percent } from '../../observe/format.ts'
+import { table } from '../../observe/terminal/status-text.ts'
+
+/** Distinct games up to which an evaluation has only repeated itself: one for each seat and first mover. */
+const REPEATED_GAMES = 4
 
 /** Lines of a table: each seat, and both together with the mean return `overall`. */
 export function seatLines(games: GameResults, overall: number): string[] {
