@@ -1,8 +1,4 @@
-/** What to tell somebody who gave `--env` an id or a module of PettingZoo, which Gymnasium does not register. Decided by the name alone. */
-
-/** What to do with a game whose players move one after another. */
-export const TURNS_REMEDY =
-  'only agents that act at once can be trained, so wrap it in a gymnasium.Env whose step also makes the moves of an opponent'
+/** PettingZoo's ids, and what to tell somebody who gave `--env` a name or a module of it that leads nowhere. Decided by the name alone. */
 
 /** Where PettingZoo's environments are imported from, by their names. Those of its Atari games are also Gymnasium's, and are left out. */
 const PACKAGES: readonly (readonly [RegExp, string])[] = [
@@ -16,6 +12,11 @@ const FAMILIES = ['atari', 'butterfly', 'classic', 'mpe', 'sisl']
 const ROOTS = ['pettingzoo', 'mpe2', 'magent2']
 /** What its modules call the functions that make an environment. */
 const FACTORIES = ['env', 'raw_env', 'parallel_env']
+
+/** Whether an id of a manifest is one of PettingZoo's registry, such as gym:classic/tictactoe-v3. */
+export function isPettingZooId(id: string): boolean {
+  return FAMILIES.some((family) => id.startsWith(`gym:${family}/`))
+}
 
 /**
  * The end of a sentence that refuses `words`, or null where they are not PettingZoo's. `guess`: nothing else is like them, so its way of writing a
@@ -31,11 +32,13 @@ export function pettingZooMeant(words: string, guess: boolean): string | null {
   const isSure = isNamed || given.at(-1) === 'parallel_env' || (known !== undefined && dash === '_')
   if (!isSure && !(guess && (dash === '_' || known !== undefined))) return null
   const what = `${isSure ? 'it is' : 'it looks like'} an environment of PettingZoo`
-  if (known === 'pettingzoo.classic' && !path.some((part) => part.startsWith('rps')))
-    return `${what} that is played in turns; ${TURNS_REMEDY}`
   const module = name === undefined ? null : [known ?? packageOf(path.slice(0, -1)), `${name}_v${version}`].filter(Boolean).join('.')
-  const line = `from ${module ?? (isNamed || path.length === given.length ? 'MODULE' : path.join('.'))} import parallel_env`
-  return `${what}, and those are given as a file: write the line "${line}" into zoo_env.py, and use --env ./zoo_env.py`
+  const factory = known === 'pettingzoo.classic' ? 'env' : 'parallel_env'
+  const line = `from ${module ?? (isNamed || path.length === given.length ? 'MODULE' : path.join('.'))} import ${factory}`
+  const file = `write the line "${line}" into zoo_env.py, and use --env ./zoo_env.py`
+  // Python was asked for those that begin with gym:, and earlier versions of PettingZoo have no ids.
+  const isUntried = known !== undefined && name !== undefined && !words.startsWith('gym:')
+  return isUntried ? `${what}, so use --env gym:${name}_v${version}; or ${file}` : `${what}, which can be given as a file: ${file}`
 }
 
 function packageOf(path: readonly string[]): string {

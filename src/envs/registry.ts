@@ -209,8 +209,6 @@ export function thresholdOf(id: string, options: Options): number | null {
 export function takesTurns(id: string, options: Options = {}): boolean {
   const spec = findEnvironment(id, options)
   const { kind } = sourceOf(id)
-  // Gymnasium registers none, so Python need not be started to ask.
-  if (kind === 'python-id') return false
   const isKnown = kind !== 'module' || (spec.players !== undefined && spec.masked !== undefined)
   return (isKnown ? spec : lookAt(spec, options, () => makeEnv(id, options))).players === 2
 }

@@ -3,6 +3,7 @@
  * Observations are row-major Float32Array; a discrete action is a number, a continuous one a Float32Array (float32 before use).
  */
 import type { StepCost } from '../ports/machine.ts'
+import type { Role } from '../ports/policy.ts'
 import type { Random } from '../ports/random.ts'
 import type { FileSource } from './files/used.ts'
 import type { NumberOption } from './options.ts'
@@ -16,6 +17,8 @@ export interface BoxSpace {
   readonly high: Float32Array
   /** Of an observation that has several parts, or one that is a picture: what stands where in its flat row, in order. Absent: one vector. */
   readonly parts?: readonly ObservationPart[]
+  /** Of the observations of agents whose own spaces differ: what each uses of this space and of the action space (agents/padding.ts). */
+  readonly roles?: readonly Role[]
 }
 
 export interface ObservationPart {

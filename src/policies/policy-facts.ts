@@ -60,6 +60,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
     observe,
     action: actionFacts(actionSpace, act, replica.network.critics !== undefined),
     ...(whole.masked ? { masked: true } : {}),
+    ...(inner.observationSpace.roles && { roles: inner.observationSpace.roles }),
     ...(replica.instances === undefined ? {} : { instances: replica.instances }),
     run: replica.run,
     version: replica.version,

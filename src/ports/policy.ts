@@ -80,6 +80,18 @@ export interface NetworkGraph {
   readonly outputs: readonly { readonly name: string; readonly value: number }[]
 }
 
+/** Agents with the same spaces, among others whose spaces differ. The last inputs are a one-hot of the role's place among all; unused ones are 0. */
+export interface Role {
+  /** Their names in PettingZoo, or their indices. */
+  readonly agents: readonly string[]
+  /** Where each part of their own flat observation lies. */
+  readonly inputs: readonly { readonly from: number; readonly size: number }[]
+  /** How many values each of their choices has. They are the first values of the policy's first choices. */
+  readonly choices: readonly number[]
+  /** Which of the policy's continuous actions are theirs. */
+  readonly numbers: readonly number[]
+}
+
 /** What a policy was trained for and how it acts: what its file says beside the parameters. */
 export interface PolicyFacts {
   readonly environment: StatedEnvironment
@@ -103,6 +115,8 @@ export interface PolicyFacts {
     | { readonly kind: 'composite'; readonly choices: readonly number[]; readonly size: number; readonly stages: readonly ActionStage[] }
   /** Whether its environment says which choices are allowed; absent: it does not. */
   readonly masked?: boolean
+  /** Of agents whose own spaces differ; the shape and the action above are then those that they share. */
+  readonly roles?: readonly Role[]
   /** Instances of a custom environment that a peer trained in, which evaluation does not exceed; absent: any number. */
   readonly instances?: number
   readonly run: string

@@ -115,12 +115,12 @@ test("PettingZoo's names are recognised, and the way to use them is given", () =
     'gym:pettingzoo.mpe:simple_tag_v3': 'mpe2.simple_tag_v3',
     'gym:butterfly/pistonball-v6': 'pettingzoo.butterfly.pistonball_v6',
     'gym:pettingzoo.atari.pong_v3:parallel_env': 'pettingzoo.atari.pong_v3',
-    'pettingzoo.classic.rps_v2': 'pettingzoo.classic.rps_v2',
     'gym:my_zoo:parallel_env': 'my_zoo',
   }
   for (const [words, module] of Object.entries(lines))
     assert.ok(pettingZooMeant(words, false)?.includes(`"from ${module} import parallel_env"`), words)
-  assert.throws(() => findEnvironment('tictactoe_v3'), { message: /PettingZoo that is played in turns; .* gymnasium\.Env/ })
-  assert.doesNotMatch(pettingZooMeant('tictactoe_v3', false)!, /parallel_env/)
+  assert.throws(() => findEnvironment('tictactoe_v3'), {
+    message: /so use --env gym:tictactoe_v3; or write the line "from pettingzoo\.classic\.tictactoe_v3 import env"/,
+  })
   for (const words of ['cartpole_v1', 'gym:ALE/Pong-v5', 'gym:my_package:Maze-v0']) assert.equal(pettingZooMeant(words, false), null)
 })

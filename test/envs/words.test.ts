@@ -105,8 +105,8 @@ test('what Python says of a task, as sentences', () => {
     ],
     [{ code: 'classes', names: ['A', 'B'] }, 'game.py has several environments (A, B); add a function make that returns the one to learn.'],
     [
-      { code: 'agents', one: 'cat', other: 'dog' },
-      'The agents cat and dog of game.py have different spaces, and one policy plays them all; make them equal with a wrapper, such as supersuit.pad_observations_v0 and pad_action_space_v0.',
+      { code: 'sum', names: ['x', 'o'], rewards: [0, -1], mover: 1, ended: true },
+      'game.py gave the rewards 0 to x and -1 to o for one move, and games in turns must have two players whose rewards sum to zero; give one player the negative of what the other gets. If that is the penalty for an illegal move, give an action_mask in the observation or the info.',
     ],
     [{ code: 'picture', shape: [3, 4] }, 'game.py rendered an array of shape [3,4], which is not an RGB image.'],
     [{ code: 'new' }, 'game.py failed in Python: {"code":"new"}.'],

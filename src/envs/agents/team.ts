@@ -3,12 +3,12 @@
  * flagged terminated or truncated, in the step before; so agents may enter, leave and come back. The episode is over when each has left or is flagged.
  */
 import { GrapevineError } from '../../util/errors.ts'
-import type { ActionForm } from '../module/acting.ts'
 import type { OwnEnvironment } from '../module/declared.ts'
-import type { ObservationForm } from '../module/observing.ts'
 import { maskIn, type Result, readBeginning, readResult, requireReward } from '../module/results.ts'
 import { isList } from '../module/values.ts'
+import { choicesOf } from '../spaces.ts'
 import type { AgentSteps, BoxSpace, Environment, ResetOptions, ResetResult, Space, StepResult } from '../types.ts'
+import { type AgentForms, agentForms } from './padding.ts'
 import { blankObservation } from './team-rows.ts'
 
 type Info = Readonly<Record<string, unknown>>
@@ -26,17 +26,16 @@ export class Team implements Environment {
   readonly actionSpace: Space
   readonly agents: number
   readonly #own: OwnEnvironment
-  readonly #seen: ObservationForm
-  readonly #acted: ActionForm
+  readonly #forms: AgentForms
   readonly #standing: Uint8Array
   readonly #blank: Float32Array
   /** Rows of the last observation, which stay for an agent that gets none. */
   #last: Float32Array
 
-  constructor(own: OwnEnvironment, seen: ObservationForm, acted: ActionForm, agents: number) {
+  constructor(own: OwnEnvironment, agents: number) {
     this.#own = own
-    this.#seen = seen
-    this.#acted = acted
+    this.#forms = agentForms(own, agents)
+    const { seen, acted } = this.#forms.each[0]!
     this.observationSpace = seen.space
     this.actionSpace = acted.space
     this.agents = agents
@@ -59,9 +58,7 @@ export class Team implements Environment {
     const rows = actions as Float32Array
     const width = rows.length / this.agents
     const discrete = this.actionSpace.kind === 'discrete'
-    const each = Array.from({ length: this.agents }, (_, i) =>
-      this.#acted.native(discrete ? rows[i]! : rows.slice(i * width, (i + 1) * width)),
-    )
+    const each = this.#forms.each.map(({ acted }, i) => acted.native(discrete ? rows[i]! : rows.slice(i * width, (i + 1) * width)))
     const result = readResult(this.#own.step(each as never))
     const observations = this.#each('observation', result.observation, false)
     const team = this.#advance(result, observations)
@@ -128,7 +125,8 @@ export class Team implements Environment {
 
   #rows(observations: readonly unknown[]): Float32Array {
     const rows = this.#last.slice()
-    for (const [i, seen] of observations.entries()) if (isGiven(seen)) rows.set(this.#seen.row(seen), (i * rows.length) / this.agents)
+    for (const [i, seen] of observations.entries())
+      if (isGiven(seen)) rows.set(this.#forms.each[i]!.seen.row(seen), (i * rows.length) / this.agents)
     this.#last = rows
     return rows
   }
@@ -137,9 +135,9 @@ export class Team implements Environment {
   #masked(info: Info, observations: readonly unknown[], present: Uint8Array): Info {
     const masks = this.#masks(info, observations)
     if (masks === null) return info
-    const { size } = this.#acted.layout
+    const size = choicesOf(this.actionSpace)
     const actionMask = new Uint8Array(this.agents * size)
-    for (const [i, mask] of masks.entries()) actionMask.set(this.#acted.mask(mask, present[i] === 0), i * size)
+    for (const [i, mask] of masks.entries()) actionMask.set(this.#forms.each[i]!.acted.mask(mask, present[i] === 0), i * size)
     return { ...info, actionMask }
   }
 
@@ -148,7 +146,8 @@ export class Team implements Environment {
     if (maskIn(info) !== undefined) return each('info.actionMask', maskIn(info))
     const observed = observations.map(maskIn)
     if (observed.some((mask) => mask !== undefined)) return observed
-    return typeof this.#own.actionMasks === 'function' ? each('actionMasks()', this.#own.actionMasks()) : null
+    if (typeof this.#own.actionMasks === 'function') return each('actionMasks()', this.#own.actionMasks())
+    return this.#forms.needsMasks ? observed : null
   }
 
   /** `value` as a list with one for each agent; `shared`: one alone is meant for all. */

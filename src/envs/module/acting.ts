@@ -36,7 +36,10 @@ export function actionForm(declared: unknown): ActionForm {
 }
 
 /** One choice alone, and numbers alone, are the simplest spaces: every algorithm that can act at all can act in them. */
-function spaceOf(counts: readonly number[], boxes: readonly { shape: readonly number[]; low: Float32Array; high: Float32Array }[]): Space {
+export function spaceOf(
+  counts: readonly number[],
+  boxes: readonly { shape: readonly number[]; low: Float32Array; high: Float32Array }[],
+): Space {
   const low = joined(boxes.map((box) => box.low))
   const high = joined(boxes.map((box) => box.high))
   if (counts.length === 0) return { kind: 'box', shape: boxes.length === 1 ? boxes[0]!.shape : [low.length], low, high }

@@ -18,9 +18,7 @@ type Info = Readonly<Record<string, unknown>>
 export function adaptEnvironment(made: unknown, id: string, players?: number): Environment {
   const own = requireEnvironment(made, id)
   const { agents = 1, saveState, restoreState, render } = own
-  const [seen, acted] = [observationForm(own.observationSpace), actionForm(own.actionSpace)]
-  const team = agents === 1 ? null : new Team(own, seen, acted, agents)
-  const adapted = team ?? new Adapted(own, seen, acted, players !== undefined && players > 1 ? players : own.players)
+  const adapted = agents === 1 ? new Adapted(own, players !== undefined && players > 1 ? players : own.players) : new Team(own, agents)
   return Object.assign(
     adapted,
     saveState === undefined ? {} : { saveState: () => adapted.save(saveState.call(own)) },
@@ -56,7 +54,8 @@ class Adapted implements Environment {
   /** Who moves next in a game. */
   #mover = 0
 
-  constructor(own: OwnEnvironment, seen: ObservationForm, acted: ActionForm, players: unknown) {
+  constructor(own: OwnEnvironment, players: unknown) {
+    const [seen, acted] = [observationForm(own.observationSpace), actionForm(own.actionSpace)]
     this.players = players === 2 ? 2 : 1
     this.#players = players
     this.#own = own

@@ -33,8 +33,9 @@ export type DeclaredSpace =
  * it is a game in turns: `info.player` says who moves next, and a reward is the mover's, or a list with one for each player.
  */
 export interface OwnEnvironment {
-  readonly observationSpace: DeclaredSpace
-  readonly actionSpace: DeclaredSpace
+  /** With several agents, either may be a list with one for each. */
+  readonly observationSpace: DeclaredSpace | readonly DeclaredSpace[]
+  readonly actionSpace: DeclaredSpace | readonly DeclaredSpace[]
   readonly agents?: number
   readonly players?: number
   reset(options: ResetOptions): { readonly observation: unknown; readonly info?: Readonly<Record<string, unknown>> }
@@ -82,7 +83,8 @@ export type Leaf = ChoicesLeaf | NumbersLeaf
 
 /** `space` with its leaves in the order in which a value's own are written; `where` is what the space is called in a message. */
 export function leavesOf(space: unknown, where: string, path: Path = []): readonly Leaf[] {
-  if (typeof space !== 'object' || space === null || !('kind' in space)) throw refused(`${where} must be a space, such as ${EXAMPLES}.`)
+  if (typeof space !== 'object' || space === null || !('kind' in space))
+    throw refused(`${where} must be a space, such as ${EXAMPLES}${Array.isArray(space) ? LISTS : ''}.`)
   const declared = space as DeclaredSpace
   switch (declared.kind) {
     case 'discrete': {
@@ -126,6 +128,7 @@ export function leavesOf(space: unknown, where: string, path: Path = []): readon
 }
 
 const EXAMPLES = "{ kind: 'discrete', n: 4 } or { kind: 'box', shape: [2], low: 0, high: 1 }"
+const LISTS = '; a list of spaces is for an environment with agents: N, and has one for each'
 const KINDS = 'discrete, multiDiscrete, multiBinary, box, dict or tuple'
 
 function choices(path: Path, counts: readonly number[], starts: readonly number[], form: ChoicesLeaf['form'], where: string): ChoicesLeaf {

@@ -46,6 +46,9 @@ export interface LaneAnswer {
   /** Of a team [n] each, as of TeamRows; else empty. */
   readonly present: Uint8Array
   readonly over: Uint8Array
+  /** Of a game [n] each, as of Movers; else empty. */
+  readonly movers: Uint8Array
+  readonly finalMovers: Uint8Array
   /** [n, choices] each; without columns where every choice is always allowed. */
   readonly masks: Uint8Array
   readonly finalMasks: Uint8Array
@@ -322,7 +325,8 @@ function startThread(plan: BridgePlan, indices: readonly number[]): Thread {
 function answerOf({ shared }: BridgePlan, { first, layout, slots }: LanePlan, slot: 0 | 1): LaneAnswer {
   const at = slots[slot]
   const { count, width, type } = layout
-  const agentRows = (layout.masksAt - layout.presentAt) / 2
+  const agentRows = (layout.moversAt - layout.presentAt) / 2
+  const games = (layout.masksAt - layout.moversAt) / 2
   const view = (from: number) =>
     type === 'u8' ? new Uint8Array(shared, at + from, count * width) : new Float32Array(shared, at + from, count * width)
   return {
@@ -334,6 +338,8 @@ function answerOf({ shared }: BridgePlan, { first, layout, slots }: LanePlan, sl
     truncated: new Uint8Array(shared, at + layout.truncatedAt, count),
     present: new Uint8Array(shared, at + layout.presentAt, agentRows),
     over: new Uint8Array(shared, at + layout.presentAt + agentRows, agentRows),
+    movers: new Uint8Array(shared, at + layout.moversAt, games),
+    finalMovers: new Uint8Array(shared, at + layout.moversAt + games, games),
     masks: new Uint8Array(shared, at + layout.masksAt, count * layout.choices),
     finalMasks: new Uint8Array(shared, at + layout.masksAt + count * layout.choices, count * layout.choices),
     observations: view(layout.observationsAt),

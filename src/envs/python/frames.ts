@@ -68,7 +68,7 @@ export function renderFrame(row: number): Uint8Array {
   return frame
 }
 
-/** Where the parts of the payload of `rows` lie, in bytes: rewards f64[n] at 0, then flags, those of agents, action masks, observations and the final ones. */
+/** Where the parts of the payload of `rows` lie, in bytes: rewards f64[n] at 0, then flags, those of agents, movers, action masks, observations and the final ones. */
 export interface RowsLayout {
   readonly count: number
   /** Numbers of one observation. */
@@ -80,8 +80,10 @@ export interface RowsLayout {
   readonly choices: number
   readonly terminatedAt: number
   readonly truncatedAt: number
-  /** Of a team: who is present now [n], and behind that in which rows the episode is over for all [n]. Else there are none, up to `masksAt`. */
+  /** Of a team: who is present now [n], and behind that in which rows the episode is over for all [n]. Else there are none, up to `moversAt`. */
   readonly presentAt: number
+  /** Of a game: who moves now [n], and behind that whose view the final observations are [n]. Else there are none, up to `masksAt`. */
+  readonly moversAt: number
   /** Masks of the observations [n, choices], and behind them those of final ones. */
   readonly masksAt: number
   readonly observationsAt: number
@@ -97,7 +99,8 @@ export function rowsLayout(count: number, form: Form): RowsLayout {
   const choices = mask === null ? 0 : choicesOf(action)
   const terminatedAt = 8 * count
   const presentAt = terminatedAt + 2 * count
-  const masksAt = presentAt + (isTeam(form) ? 2 * count : 0)
+  const moversAt = presentAt + (isTeam(form) ? 2 * count : 0)
+  const masksAt = moversAt + (form.players === 2 ? 2 * count : 0)
   const observationsAt = padded(masksAt + 2 * count * choices)
   const finalsAt = observationsAt + count * rowBytes
   return {
@@ -109,6 +112,7 @@ export function rowsLayout(count: number, form: Form): RowsLayout {
     terminatedAt,
     truncatedAt: terminatedAt + count,
     presentAt,
+    moversAt,
     masksAt,
     observationsAt,
     finalsAt,
@@ -143,12 +147,12 @@ export function finalsAgree(layout: RowsLayout, payload: Uint8Array, length: num
  * `all`: every row was lost, whatever `next` says. Returns how many episodes ended otherwise.
  */
 export function endLost(layout: RowsLayout, next: Uint8Array, last: Uint8Array, autoreset: boolean, all: boolean): number {
-  const { count, choices, rowBytes, terminatedAt, truncatedAt, presentAt, masksAt, observationsAt, finalsAt } = layout
+  const { count, choices, rowBytes, terminatedAt, truncatedAt, presentAt, moversAt, masksAt, observationsAt, finalsAt } = layout
   let whole = 0
   if (all) {
     next.fill(0, 0, truncatedAt)
     next.fill(LOST, truncatedAt, presentAt)
-    next.fill(1, presentAt + count, masksAt)
+    next.fill(1, presentAt + count, moversAt)
   }
   for (let row = 0, ended = 0; row < count; row++) {
     if ((next[terminatedAt + row]! | next[truncatedAt + row]!) === 0) continue
@@ -157,6 +161,7 @@ export function endLost(layout: RowsLayout, next: Uint8Array, last: Uint8Array, 
       next[terminatedAt + row] = Math.min(1, next[terminatedAt + row]!)
       copy(last, observationsAt + row * rowBytes, next, autoreset ? finalsAt + ended * rowBytes : observationsAt + row * rowBytes, rowBytes)
       copy(last, masksAt + row * choices, next, masksAt + ((autoreset ? count : 0) + row) * choices, choices)
+      if (moversAt < masksAt) copy(last, moversAt + row, next, moversAt + (autoreset ? count : 0) + row, 1)
     } else whole++
     ended++
   }
@@ -165,8 +170,9 @@ export function endLost(layout: RowsLayout, next: Uint8Array, last: Uint8Array, 
 
 /** Makes `row` look in `next` as it did in `last`. */
 export function keepRow(layout: RowsLayout, next: Uint8Array, last: Uint8Array, row: number): void {
-  const { rowBytes, choices, presentAt, masksAt, observationsAt } = layout
-  if (presentAt < masksAt) copy(last, presentAt + row, next, presentAt + row, 1)
+  const { rowBytes, choices, presentAt, moversAt, masksAt, observationsAt } = layout
+  if (presentAt < moversAt) copy(last, presentAt + row, next, presentAt + row, 1)
+  if (moversAt < masksAt) copy(last, moversAt + row, next, moversAt + row, 1)
   copy(last, observationsAt + row * rowBytes, next, observationsAt + row * rowBytes, rowBytes)
   copy(last, masksAt + row * choices, next, masksAt + row * choices, choices)
 }

@@ -3,11 +3,12 @@
  * their lives and deaths are hidden behind the same synchronous calls as everywhere.
  */
 import { GrapevineError } from '../../util/errors.ts'
+import { isPettingZooId } from '../pettingzoo-names.ts'
 import type { EnvironmentSpec } from '../types.ts'
 import { type BridgePlan, planBridge } from './plan.ts'
 import { BridgeSingle } from './single.ts'
 import { type Description, describe, isDescribed, measuredCost } from './tasks/description.ts'
-import { taskOf } from './tasks/names.ts'
+import { GYMNASIUM_VERSION, taskOf } from './tasks/names.ts'
 import { type BridgeOptions, DRAWING, readBridgeOptions } from './tasks/options.ts'
 import { pythonSources } from './tasks/sources.ts'
 import { BridgeVector } from './vector.ts'
@@ -56,6 +57,10 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
     },
     get agents() {
       return facts().agents
+    },
+    get players() {
+      // Gymnasium registers no games, so Python need not be started to ask.
+      return known.version === GYMNASIUM_VERSION && !isPettingZooId(id) ? 1 : (facts().players ?? 1)
     },
     get actionNames() {
       return facts().actionNames ?? undefined

@@ -164,7 +164,7 @@ export class Lane {
   async #require(): Promise<boolean> {
     if (this.#child !== null) return false
     const { id, task, options, description, maxEpisodeSteps, autoreset } = this.#plan
-    const { observation, action, mask, agents, lives } = description
+    const { observation, action, mask, agents, lives, players, roles } = description
     this.#starting = startWorker(options, measuredCost(description))
     this.#child = new PythonChild(
       wordsOf(task),
@@ -207,7 +207,7 @@ export class Lane {
       },
     }
     const answer = await this.#child.open(request, options.startTimeoutMs)
-    if (JSON.stringify(answer) === JSON.stringify({ observation, action, mask, agents, lives })) return true
+    if (JSON.stringify(answer) === JSON.stringify({ observation, action, mask, agents, lives, players, roles })) return true
     throw new GrapevineError('environment_failed', 'local', `${id} has other spaces than it had a moment ago; correct the environment.`, {
       id,
     })

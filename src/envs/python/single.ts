@@ -1,4 +1,4 @@
-/** The scalar form of a bridged environment, without time limit. `info` has the action mask, where there is one, and after a step what `readInfo` keeps. */
+/** The scalar form of a bridged environment, without time limit. `info` has the action mask and the player to move, where there are any, and after a step what `readInfo` keeps. */
 import { blankObservation } from '../agents/team-rows.ts'
 import { episodeOver } from '../builtin/rows.ts'
 import type { Picture } from '../picture.ts'
@@ -9,12 +9,11 @@ import type { BridgePlan } from './plan.ts'
 import { actionSpaceOf, isTeam, observationSpaceOf } from './tasks/description.ts'
 import { DRAWING } from './tasks/options.ts'
 
-const NO_INFO = Object.freeze({})
-
 export class BridgeSingle implements Environment {
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
   readonly agents: number
+  readonly players: 1 | 2
   /** Where it was made for pictures. */
   readonly render?: () => Picture
   readonly #bridge: Bridge
@@ -28,6 +27,7 @@ export class BridgeSingle implements Environment {
     this.observationSpace = observationSpaceOf(plan.description)
     this.actionSpace = actionSpaceOf(plan.description)
     this.agents = plan.description.agents
+    this.players = plan.description.players ?? 1
     this.#isTeam = isTeam(plan.description)
     this.#bridge = new Bridge(plan)
     this.#width = sizeOf(this.observationSpace)
@@ -94,11 +94,14 @@ export class BridgeSingle implements Environment {
   }
 
   #seen(seesNothing: (agent: number) => boolean = () => false): Pick<StepResult, 'observation' | 'info'> {
-    const { observations, masks } = this.#bridge.answer(0)
+    const { observations, masks, movers } = this.#bridge.answer(0)
     const observation = new Float32Array(observations)
     for (let agent = 0; agent < this.agents; agent++) {
       if (seesNothing(agent)) observation.set(blankObservation(this.observationSpace), agent * this.#width)
     }
-    return { observation, info: masks.length === 0 ? NO_INFO : { actionMask: masks.slice() } }
+    return {
+      observation,
+      info: { ...(masks.length > 0 && { actionMask: masks.slice() }), ...(movers.length > 0 && { player: movers[0] }) },
+    }
   }
 }

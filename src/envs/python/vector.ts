@@ -2,9 +2,10 @@
 import type { EpisodeInfo } from '../../ports/info.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { endAbsentSteps, teamRows } from '../agents/team-rows.ts'
+import { allocateMovers } from '../buffers.ts'
 import type { Picture } from '../picture.ts'
 import { checkActions, sizeOf } from '../spaces.ts'
-import type { ActionMasks, BoxSpace, Lanes, Space, TeamRows, VectorBuffers, VectorEnvironment } from '../types.ts'
+import type { ActionMasks, BoxSpace, Lanes, Movers, Space, TeamRows, VectorBuffers, VectorEnvironment } from '../types.ts'
 import { Bridge, type LaneAnswer } from './bridge.ts'
 import type { BridgePlan } from './plan.ts'
 import { actionSpaceOf, isTeam, observationSpaceOf } from './tasks/description.ts'
@@ -16,6 +17,7 @@ export class BridgeVector implements VectorEnvironment {
   readonly actionSpace: Space
   readonly actionMasks?: ActionMasks
   readonly team?: TeamRows
+  readonly movers?: Movers
   readonly lanes?: Lanes
   /** Where it was made for pictures. */
   readonly render?: (row: number) => Picture
@@ -31,6 +33,7 @@ export class BridgeVector implements VectorEnvironment {
     this.#width = sizeOf(this.observationSpace)
     if (plan.options.arguments.render_mode === DRAWING) this.render = (row) => this.#bridge.render(row)
     if (isTeam(plan.description)) this.team = teamRows(plan.description.agents, plan.count)
+    if (plan.description.players === 2) this.movers = allocateMovers(plan.count)
     const flags = plan.count * plan.lanes[0]!.layout.choices
     if (flags > 0) this.actionMasks = { observations: new Uint8Array(flags), finalObservations: new Uint8Array(flags) }
     if (plan.lanes.length > 1) this.lanes = this.#lanesOf(plan)
@@ -57,6 +60,7 @@ export class BridgeVector implements VectorEnvironment {
       for (let i = 0, row = answer.first; i < answer.count; i++, row++) {
         if (flags[row] !== 1) continue
         if (this.team !== undefined) this.team.present[row] = answer.present[i]!
+        if (this.movers !== undefined) this.movers.observations[row] = answer.movers[i]!
         observations.set(answer.observations.subarray(i * width, (i + 1) * width), row * width)
         masks?.set(rowOf(answer.masks, i, answer.count), (row * masks.length) / this.count)
       }
@@ -118,6 +122,7 @@ export class BridgeVector implements VectorEnvironment {
     const at = first - from
     if (team !== undefined) for (let row = first; row < first + count; row++) team.absent[row] = 1 - team.present[row]!
     team?.over.set(answer.over, first)
+    this.movers?.finalObservations.set(answer.finalMovers, first)
     this.#read(answer, out.observations, from)
     out.rewards.set(answer.rewards, at)
     out.terminated.set(terminated, at)
@@ -130,10 +135,11 @@ export class BridgeVector implements VectorEnvironment {
     }
   }
 
-  /** The observations that a lane answered last, and their masks. */
+  /** The observations that a lane answered last, their masks and their movers. */
   #read(answer: LaneAnswer, observations: Float32Array, from: number): void {
     observations.set(answer.observations, (answer.first - from) * this.#width)
     this.team?.present.set(answer.present, answer.first)
+    this.movers?.observations.set(answer.movers, answer.first)
     this.actionMasks?.observations.set(answer.masks, (answer.first * answer.masks.length) / answer.count)
   }
 

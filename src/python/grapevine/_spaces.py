@@ -23,8 +23,8 @@ def find_bridge() -> None:
 
 
 class Spaces:
-    def __init__(self, env: Any) -> None:
-        """`env`: one environment (of PettingZoo: its agents' spaces), or a vector of Gymnasium's or Stable-Baselines3's. Raises ValueError for spaces that Grapevine cannot learn with."""
+    def __init__(self, env: Any, agent: Any = None) -> None:
+        """`env`: one environment (of PettingZoo: the spaces of `agent`, by default of the first), or a vector of Gymnasium's or Stable-Baselines3's. Raises ValueError for spaces that Grapevine cannot learn with."""
         find_bridge()
         from grapevine_bridge.actions import Actions
         from grapevine_bridge.mask_sources import MASK, has_mask, without_flat_mask
@@ -34,7 +34,8 @@ class Spaces:
         self._several = hasattr(env, "num_envs")
         space, actions = (getattr(env, f"single_{kind}", getattr(env, kind)) for kind in ("observation_space", "action_space"))
         if callable(space):
-            space, actions = space(env.possible_agents[0]), actions(env.possible_agents[0])
+            agent = env.possible_agents[0] if agent is None else agent
+            space, actions = space(agent), actions(agent)
         self.observation_space, self.action_space = space, actions
         try:
             self._actions = Actions(actions)

@@ -20,6 +20,7 @@ import numpy as np
 
 from ._masks import allowed_flags
 from ._network import BadPolicy, Network
+from ._roles import Role, counts_of, roles_by_agent
 from ._spaces import Spaces
 from ._tensors import read
 from ._training import saved
@@ -79,18 +80,26 @@ class Policy:
         self._trial_episodes = int(facts.get("trialEpisodes", 0))
         self._network = Network(facts["network"], facts.get("graph"), tensors)
         self._random = np.random.default_rng(seed)
-        self._state: State | None = None
-        self._spaces: Spaces | None = None
+        self._roles = roles_by_agent(facts)
+        self._states: dict[Any, State | None] = {}
+        # By role, or under None where all agents have the same; empty without an environment.
+        self._spaces: dict[Role | None, Spaces] = {}
         self.data_dir: str | None = None
         self._data = b""
         self._env: EnvLike | Environment | None = None
 
     def play_in(self, env: Any) -> None:
         """From now on takes observations and gives actions as `env` has them."""
-        spaces, width = Spaces(env), math.prod(self._shape)
-        if spaces.width != width:
-            raise ValueError(f"This policy sees {width} numbers, and this environment shows {spaces.width}; it was trained in {self.facts['environment']['id']}.")
-        self._spaces = spaces
+        trained = self.facts["environment"]["id"]
+        agents = {self._roles.get(str(agent)): agent for agent in getattr(env, "possible_agents", ())}
+        if self._roles and (not agents or None in agents):
+            raise ValueError(f"This policy plays the agents {', '.join(self._roles)}, and this environment has others; it was trained in {trained}.")
+        found = {role: Spaces(env, agent) for role, agent in agents.items()} if self._roles else {None: Spaces(env)}
+        for role, spaces in found.items():
+            width = math.prod(self._shape) if role is None else role.width
+            if spaces.width != width:
+                raise ValueError(f"This policy sees {width} numbers, and this environment shows {spaces.width}; it was trained in {trained}.")
+        self._spaces = found
 
     def predict(
         self,
@@ -100,6 +109,7 @@ class Policy:
         deterministic: bool = False,
         action_masks: Any = None,
         reward: Any = None,
+        agent: Any = None,
     ) -> tuple[Any, State | None]:
         """
         The action for one observation, or those for a batch, and what to give as `state` next time. Without `state` the policy goes on from its last
@@ -107,11 +117,15 @@ class Policy:
         or in a form that the action space's `sample(mask=)` takes; for a batch, one for each observation. With an environment, a mask in the
         observation is used without being given. A policy that was trained with `trialEpisodes` needs `reward`, that of its last action, and keeps
         its state over so many episodes, which it counts by `episode_start`; `reset` begins a trial.
+        `agent`: whose observation it is, among several. Each has its own state, and where their spaces differ the policy needs it.
         """
-        x, single = self._rows(observation)
-        allowed = self._flags(observation, action_masks, len(x), single)
+        role = self._role(agent)
+        x, single = self._rows(observation, role)
+        allowed = self._flags(observation, action_masks, len(x), single, role)
+        if role is not None:
+            x, allowed = role.padded(x), role.allowed(allowed, len(x))
         fresh = np.ones(len(x), bool) if episode_start is None else np.asarray(episode_start, bool).reshape(-1)
-        state = self._state if state is None else state
+        state = self._states.get(agent) if state is None else state
         if state is None or any(len(frames) != len(x) for frames in state):
             state, fresh = None, np.ones(len(x), bool)
         elif episode_start is None:
@@ -136,10 +150,12 @@ class Policy:
         actions = self._act(outputs, deterministic, allowed)
         if trial is not None:
             frames.append(trial.after(actions))
-        self._state = tuple(frames) or None
-        if self._spaces is not None:
-            actions = self._spaces.actions(actions)
-        return (actions[0] if single else actions), self._state
+        self._states[agent] = tuple(frames) or None
+        if role is not None:
+            actions = role.actions(actions)
+        if role in self._spaces:
+            actions = self._spaces[role].actions(actions)
+        return (actions[0] if single else actions), self._states[agent]
 
     def evaluate(
         self,
@@ -170,38 +186,51 @@ class Policy:
 
     def reset(self) -> None:
         """An episode begins: what was seen in the one before is forgotten."""
-        self._state = None
+        self._states = {}
 
-    def _rows(self, observation: Any) -> tuple[np.ndarray, bool]:
+    def _role(self, agent: Any) -> Role | None:
+        """None where all agents have the same spaces, and for plain rows that are padded already."""
+        if not self._roles or (agent is None and not self._spaces):
+            return None
+        if str(agent) not in self._roles:
+            raise ValueError(f"This policy has no agent {agent!r}.{self._how_to_name()}" if agent is not None else self._how_to_name().strip())
+        return self._roles[str(agent)]
+
+    def _how_to_name(self) -> str:
+        names = ", ".join(self._roles)
+        return f" The agents of this policy have different spaces, so call predict(observation, agent=NAME) with one of {names}." if names else ""
+
+    def _rows(self, observation: Any, role: Role | None) -> tuple[np.ndarray, bool]:
         """Observations [batch, width], and whether it was one alone."""
-        if self._spaces is not None:
-            return self._spaces.rows(observation)
+        if role in self._spaces:
+            return self._spaces[role].rows(observation)
         x = np.asarray(observation, np.float32)
-        width = math.prod(self._shape)
-        single = x.shape in (self._shape, (width,))
-        if not single and x.shape[1:] not in (self._shape, (width,)):
-            raise ValueError(f"An observation of this policy has the shape {list(self._shape)}, and this one has {list(x.shape)}.")
+        expected = self._shape if role is None else (role.width,)
+        width = math.prod(expected)
+        single = x.shape in (expected, (width,))
+        if not single and x.shape[1:] not in (expected, (width,)):
+            hint = self._how_to_name() if role is None else ""
+            raise ValueError(f"An observation of this policy has the shape {list(expected)}, and this one has {list(x.shape)}.{hint}")
         x = x.reshape(-1, width)
         if not np.isfinite(x).all():
             row, i = np.argwhere(~np.isfinite(x))[0]
             raise ValueError(f"Element {i} of the observation is {x[row, i]}, not a finite number.")
         return x, single
 
-    def _flags(self, observation: Any, masks: Any, rows: int, single: bool) -> np.ndarray | None:
+    def _flags(self, observation: Any, masks: Any, rows: int, single: bool, role: Role | None) -> np.ndarray | None:
         """Which choices are allowed [rows, flags]; None: all."""
-        action = self.facts["action"]
-        if action["kind"] == "box":
+        counts, spaces = counts_of(self.facts["action"]) if role is None else role.counts, self._spaces.get(role)
+        if not counts:
             return None
-        if masks is None and self._spaces is not None:
-            masks, single = self._spaces.masks_in(observation), False
-        counts = [action["n"]] if action["kind"] == "discrete" else action["choices"]
-        return None if masks is None else allowed_flags(masks, counts, self._spaces, rows, single)
+        if masks is None and spaces is not None:
+            masks, single = spaces.masks_in(observation), False
+        return None if masks is None else allowed_flags(masks, counts, spaces, rows, single)
 
     def _act(self, outputs: Mapping[str, np.ndarray], deterministic: bool, masks: np.ndarray | None) -> np.ndarray:
         action = self.facts["action"]
         if action["kind"] == "box":
             return self._move(outputs, action["stages"], deterministic)
-        counts = [action["n"]] if action["kind"] == "discrete" else action["choices"]
+        counts = counts_of(action)
         values = outputs.get("advantage", outputs.get("q")) if action["kind"] == "discrete" else None
         # Value-based policies always take their best choice.
         scores = outputs["logits"] if values is None else values

@@ -1,24 +1,16 @@
 /** Agents that enter and leave, masks in every form, and refusals, in Python. Skipped, and said so, where python3 lacks Gymnasium; never in CI. */
 import assert from 'node:assert/strict'
-import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { checkEnvironment } from '../../../src/envs/module/check.ts'
 import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
 import { makeEnv, makeVectorEnv } from '../../../src/envs/registry.ts'
 import { agentsContract, randomEpisodes } from '../../contract/agents.ts'
-import { scratchFolder } from '../../support/scratch.ts'
+import { assertCrew } from '../../contract/roles.ts'
 import { buffers, withoutGymnasium } from './support.ts'
 
 const idOf = (file: string, options: Readonly<Record<string, unknown>>) => chooseTask(join(import.meta.dirname, file), options).id
 const episodesOf = (file: string, given: Readonly<Record<string, unknown>>) => randomEpisodes(idOf(file, given), { ...given, processes: 1 })
-
-const inTurns = (metadata: string) => `
-from pettingzoo import AECEnv
-class Game(AECEnv):
-    metadata = ${metadata}
-    def __init__(self): self.possible_agents = ["x", "o"]
-`
 
 describe('PettingZoo', { skip: withoutGymnasium() }, () => {
   agentsContract(({ masked, ...rest }) => {
@@ -50,19 +42,12 @@ describe('PettingZoo', { skip: withoutGymnasium() }, () => {
       )
   })
 
-  test('a game in turns is refused with a way that exists for it', () => {
-    for (const [name, metadata, message] of [
-      ['turns.py', '{}', /is a game in turns; only agents that act at once can be trained, so wrap it in a gymnasium\.Env whose/],
-      ['cycle.py', '{"is_parallelizable": True}', /return pettingzoo\.utils\.aec_to_parallel\(env\) from a function make\.$/],
-    ] as const) {
-      const file = join(scratchFolder(), name)
-      writeFileSync(file, inTurns(metadata))
-      assert.throws(() => chooseTask(file, {}), { message })
-    }
+  test('agents with different spaces are padded as those of a module are, also where they step one after another', () => {
+    assertCrew(makeVectorEnv(idOf('crew.py', {}), 1))
   })
 
-  test('its ids are not taken for misspelt ones of Gymnasium', () => {
-    assert.throws(() => chooseTask('gym:simple_spread_v3', {}), { code: 'unknown_environment', message: /is an environment of PettingZoo/ })
+  test('an id that its registry lacks is not taken for a misspelt one of Gymnasium', () => {
+    assert.throws(() => chooseTask('gym:tictactoe_v1', {}), { code: 'unknown_environment', message: /did you mean gym:classic\/tictactoe-v3/ })
   })
 })
 

@@ -13,15 +13,15 @@ goes to standard error. A frame is a header of four little-endian 32-bit words (
     STEP   actions i32[n] or f32[n, a]                                                                      -> ROWS
     RENDER row u32                                                                                          -> PICTURE
     ROWS   rewards f64[n], terminated u8[n], truncated u8[n] (2: by a fault, and where it was last seen), with several agents
-           present u8[n] and over for all u8[n], action masks u8[n, m] and final ones
-           u8[n, m] where there are masks, padded to 8, observations [n, d], final observations [k, d] of the k rows whose episode ended, in the
+           present u8[n] and over for all u8[n], in a game who moves u8[n] and whose view the final observation is u8[n],
+           action masks u8[n, m] and final ones u8[n, m] where there are masks, padded to 8, observations [n, d], final observations [k, d] of the k rows whose episode ended, in the
            order of the rows (none without autoreset); u8 or f32 as the description says
     PICTURE width u32, height u32, RGB bytes; both 0 and, in the place of the bytes, why there is none
     NOTICE JSON: what befell a row, or the numbers in the last info of its episode (without autoreset: of its step); any number of them come before an answer
     ALIVE  one byte: another call of an instance begins, and has the whole deadline; any number of them come before an answer, and while closing
     FAILED JSON: why a request could not be answered; the child ends after it
 
-A world has one row for each of its agents. However the process ends (the end of its input, SIGTERM, a refusal, an exception), it closes its
+A world has one row for each of its agents, and a game one for both players. However the process ends (the end of its input, SIGTERM, a refusal, an exception), it closes its
 instances first, each within the seconds in GRAPEVINE_CLOSE_SECONDS.
 """
 
@@ -174,10 +174,14 @@ def describe_once(pipes):
     try:
         task, form, _, timing = open_task(request)
         stopwatch = timing.Stopwatch()
-        description, found = form.describe(task, request["arguments"], stopwatch)
+        description, found, world = form.describe(task, request["arguments"], stopwatch)
         answer = {"description": description}
         answer["description"]["unsaved"] = [one for env in instances.all() for one in unsaved_statistics(env)]
         answer["description"]["files"] = watch.report(request["task"])
+        if found.players == 2:
+            from grapevine_bridge.agents.random_play import try_game
+
+            try_game(world, found)
     except Refusal as refusal:
         answer = {"refusal": refusal.json}
     pipes.write(json.dumps(answer).encode())

@@ -4,6 +4,7 @@
  */
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import type { StepCost } from '../../../ports/machine.ts'
+import type { Role } from '../../../ports/policy.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import type { UsedFiles } from '../../files/used.ts'
 import { withIndex } from '../../indexed.ts'
@@ -29,12 +30,16 @@ export interface Form {
     | { readonly kind: 'discrete'; readonly n: number }
     | ({ readonly kind: 'box'; readonly size: number } & Bounds)
     | ({ readonly kind: 'composite'; readonly choices: readonly number[]; readonly size: number } & Bounds)
-  /** Where Python finds which choices are allowed; null: all always are. */
-  readonly mask: 'info' | 'observation' | 'method' | null
+  /** Where Python finds which choices are allowed; `padding`: each agent's own always are; null: all always are. */
+  readonly mask: 'info' | 'observation' | 'method' | 'padding' | null
   /** Rows of one environment. */
   readonly agents: number
   /** A lost life ends the agent's episode, while that of the environment goes on. */
   readonly lives?: true
+  /** Of a game in turns. */
+  readonly players?: 2
+  /** Of agents whose own spaces differ. */
+  readonly roles?: readonly Role[]
 }
 
 /** Whether the episode of a row may end before that of its environment, so that it has `TeamRows`. */
@@ -127,12 +132,12 @@ export function measuredCost({ times, maxEpisodeSteps }: Description): StepCost 
   return times ? stepCostOf(times, maxEpisodeSteps, process.platform) : null
 }
 
-export function observationSpaceOf({ observation: { shape: native, parts } }: Form): BoxSpace {
+export function observationSpaceOf({ observation: { shape: native, parts }, roles }: Form): BoxSpace {
   const [first, ...others] = parts
   const bounds = { low: joined(parts, 'low'), high: joined(parts, 'high') }
   if (others.length === 0 && first!.kind === 'vector') return { kind: 'box', shape: native ?? first!.shape, ...bounds }
   const shape = others.length === 0 ? first!.shape : [bounds.low.length]
-  return { kind: 'box', shape, ...bounds, parts: parts.map(({ name, kind, shape }) => ({ name, kind, shape })) }
+  return { kind: 'box', shape, ...bounds, parts: parts.map(({ name, kind, shape }) => ({ name, kind, shape })), ...(roles && { roles }) }
 }
 
 export function actionSpaceOf({ action }: Form): Space {

@@ -4,7 +4,7 @@ import { nearest } from '../../../util/nearest.ts'
 import { quotedProgram } from '../../../util/shell/quoted.ts'
 import { userShell } from '../../../util/shell/user-shell.ts'
 import { ONE_INSTANCE_HINT } from '../../indexed.ts'
-import { pettingZooMeant, TURNS_REMEDY } from '../../pettingzoo-names.ts'
+import { pettingZooMeant } from '../../pettingzoo-names.ts'
 import { gymnasiumId, namedSource } from '../../source.ts'
 
 /** The command could not be started. */
@@ -63,7 +63,7 @@ export function refused(words: string, python: string, refusal: unknown): Grapev
     NOT_FOUND.includes(String(said.code)) && namedSource(words)?.kind === 'python-id'
       ? pettingZooMeant(words, said.module === undefined)
       : null
-  if (zoo !== null) return fail('unknown_environment', `Gymnasium does not register ${words}: ${zoo}`)
+  if (zoo !== null) return fail('unknown_environment', `${words} is not registered in "${python}": ${otherVersion(words, said.ids) ?? zoo}`)
   switch (said.code) {
     case 'package':
       return fail(
@@ -115,11 +115,10 @@ export function refused(words: string, python: string, refusal: unknown): Grapev
         'environment_failed',
         `${words} has several environments (${listed(said.names)}); add a function make that returns the one to learn.`,
       )
-    case 'agents':
-      return fail(
-        'unsupported_space',
-        `The agents ${said.one} and ${said.other} of ${words} have different spaces, and one policy plays them all; make them equal with a wrapper, such as supersuit.pad_observations_v0 and pad_action_space_v0.`,
-      )
+    case 'players':
+      return fail('game', `${words} has ${said.players} players, and ${GAMES}; agents that act at once can be any number (a ParallelEnv).`)
+    case 'sum':
+      return fail('game', notZeroSum(words, said as unknown as Move))
     case 'kind':
       return fail(
         'environment_failed',
@@ -153,6 +152,23 @@ export function refused(words: string, python: string, refusal: unknown): Grapev
   }
 }
 
+const GAMES = 'games in turns must have two players whose rewards sum to zero'
+
+/** `mover`: an index into both lists. */
+interface Move {
+  readonly names: readonly string[]
+  readonly rewards: readonly number[]
+  readonly mover: number
+  readonly ended: boolean
+}
+
+function notZeroSum(words: string, { names, rewards, mover, ended }: Move): string {
+  const isPenalty = ended && rewards[mover]! < 0 && rewards[1 - mover] === 0
+  const penalty = isPenalty ? ' If that is the penalty for an illegal move, give an action_mask in the observation or the info.' : ''
+  const given = names.map((name, i) => `${rewards[i]} to ${name}`).join(' and ')
+  return `${words} gave the rewards ${given} for one move, and ${GAMES}; give one player the negative of what the other gets.${penalty}`
+}
+
 const IN_USE = /address already in use|EADDRINUSE|only one usage of each socket address/i
 
 /** Refusals of a name that leads nowhere. */
@@ -160,9 +176,6 @@ const NOT_FOUND = ['unknown', 'module', 'import']
 
 /** What `make` may return instead. */
 const KINDS: Readonly<Record<string, string>> = {
-  turns: `is a game in turns; ${TURNS_REMEDY}`,
-  cycle:
-    'steps its agents one after another (AEC), but they can act at once; return pettingzoo.utils.aec_to_parallel(env) from a function make',
   'old gym':
     'is an environment of the old package gym; port it: import gymnasium as gym, let reset(self, *, seed=None, options=None) return (observation, info), and let step return (observation, reward, terminated, truncated, info)',
 }
@@ -195,6 +208,13 @@ function unknown(words: string, python: string, known: readonly string[]): Grape
       nearest: like,
     },
   )
+}
+
+/** A question about the id among `known` that differs from `words` in its family and version at most; null: there is none. */
+function otherVersion(words: string, known: unknown): string | null {
+  const nameOf = (id: string) => id.replace(/^.*[:/]|[_-]v\d+$/g, '')
+  const other = ids(known, '').findLast((id) => nameOf(id) === nameOf(words))
+  return other === undefined ? null : `did you mean ${other}?`
 }
 
 /** `module`: that registers them, with its colon. */

@@ -133,13 +133,12 @@ class Command:
     def error_code(self) -> str | None:
         return None if self._error is None else str(self._error["code"])
 
-    def spaces(self) -> tuple[Any, Any] | None:
-        """Of observations and actions; None for an environment that is not in Python, and for spaces whose class only the workers can import."""
+    def spaces(self) -> Any:
+        """What tells them as a PettingZoo environment does; None for one that is not in Python, and for spaces whose class only the workers can import."""
         try:
-            observations, actions = pickle.loads((self.folder / "spaces.pickle").read_bytes())
+            return pickle.loads((self.folder / "spaces.pickle").read_bytes())
         except (FileNotFoundError, ImportError):
             return None
-        return observations, actions
 
     def raised(self, sentence: str | None = None) -> Raised | None:
         """The environment's exception that a sentence of the daemon mentions, or else any but one of `close`."""

@@ -152,6 +152,8 @@ def _of_id(typed: str, arguments: Mapping[str, Any]) -> Environment:
     found = _bridge("tasks").find(gymnasium, plain)
     packages = _bridge("known").packages_of(found or plain)
     options = {"maxEpisodeSteps" if key == "max_episode_steps" else key: value for key, value in arguments.items()}
+    if found is None and not packages and (of_zoo := _of_pettingzoo(plain, arguments)):
+        return of_zoo
     if found is None:
         return _of_unregistered(gymnasium, plain, options, any(package for _, package in packages))
     spec: Any = gymnasium.registry[found]
@@ -167,6 +169,22 @@ def _of_id(typed: str, arguments: Mapping[str, Any]) -> Environment:
         spec.entry_point = gymnasium.envs.registration.load_env_creator(spec.entry_point)
     made = _of_function(functools.partial(gymnasium.make, spec, disable_env_checker=True), arguments, found)
     return dataclasses.replace(made, threshold=spec.reward_threshold)
+
+
+def _of_pettingzoo(typed: str, arguments: Mapping[str, Any]) -> Environment | None:
+    """None where its registry does not have the id."""
+    zoo = _bridge("agents.zoo")
+    try:
+        zoo.import_packages(typed)
+    except _bridge("refusal").Refusal as refusal:
+        raise ImportError(f"{typed} needs the package {refusal.json['package']}; install it with: pip install {refusal.json['install']}") from None
+    spec = zoo.find(typed)
+    if spec is None:
+        return None
+    is_known = _bridge("tasks").maker_of(spec).split(".")[0] in zoo.PACKAGES.values() and spec.namespace in zoo.PACKAGES and not spec.kwargs
+    if is_known and all(_travels(key, value, whole_floats=True) for key, value in arguments.items()):
+        return Environment(_file_name(spec.id), f"gym:{spec.id}", arguments)
+    return _of_function(spec.make, arguments, spec.id)
 
 
 def _of_unregistered(gymnasium: Any, plain: str, options: Mapping[str, Any], of_known_package: bool) -> Environment:

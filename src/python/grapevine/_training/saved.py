@@ -71,13 +71,35 @@ def _with_spaces_of(env: Any) -> Environment:
 
     observations, actions, flags = spaces.observation_space, spaces.action_space, spaces.mask_layout.size
     inner = getattr(env, "unwrapped", env)
-    is_masked = flags > 0 and (hasattr(inner, "action_masks") or may_give_masks(env))
+    gives_masks = hasattr(inner, "action_masks") or may_give_masks(env)
+    is_masked = flags > 0 and gives_masks
+    each = {name: (env.observation_space(name), env.action_space(name)) for name in getattr(env, "possible_agents", ())}
+    if any(own != (observations, actions) for own in each.values()):
+        return _with_agents(each, gives_masks)
 
     class StandIn(gymnasium.Env[Any, Any]):
         observation_space, action_space = observations, actions
 
         def reset(self, *, seed: int | None = None, options: Any = None) -> tuple[Any, dict[str, Any]]:
             return observations.sample(), {"action_mask": None} if is_masked else {}
+
+    return environment_of(StandIn, None)
+
+
+def _with_agents(spaces: Mapping[Any, tuple[Any, Any]], is_masked: bool) -> Environment:
+    """The same for agents whose `spaces` differ."""
+
+    class StandIn:
+        possible_agents = agents = tuple(spaces)
+
+        def observation_space(self, agent: Any) -> Any:
+            return spaces[agent][0]
+
+        def action_space(self, agent: Any) -> Any:
+            return spaces[agent][1]
+
+        def reset(self, seed: int | None = None, options: Any = None) -> tuple[Any, Any]:
+            return {agent: seen.sample() for agent, (seen, _) in spaces.items()}, dict.fromkeys(spaces, {"action_mask": None} if is_masked else {})
 
     return environment_of(StandIn, None)
 

@@ -10,7 +10,6 @@ import os
 import re
 import shutil
 import time
-import types
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
@@ -60,7 +59,7 @@ def train(
     >>> policy = grapevine.train(MyEnv, steps=200_000, learning_rate=3e-4)
     >>> policy.evaluate(episodes=100).mean
 
-    env: a Gymnasium or PettingZoo environment: its class, a function that returns one, an id as `gymnasium.make` takes it, a file, or an instance,
+    env: a Gymnasium or PettingZoo environment: its class, a function that returns one, an id as their `make` takes it, a file, or an instance,
         which is copied. It runs in worker processes of this Python
     steps: environment steps of this peer, and of each host's; where a run is continued, so many more. A new run's schedules end there
     algo: "ppo", "a2c", "sac", "dqn", "impala" or "a3c"; by default the one that is tuned for the environment, or PPO
@@ -150,7 +149,7 @@ class _Call:
         policy = policy_of(saved.kept_export(folder) or saved.exported(folder, self._environment))
         policy.data_dir, policy._env = str(folder), self._environment
         if spaces := self._command.spaces():
-            policy.play_in(types.SimpleNamespace(observation_space=spaces[0], action_space=spaces[1]))
+            policy.play_in(spaces)
         return policy
 
     def end(self) -> None:

@@ -9,6 +9,8 @@ import contextlib
 import json
 import os
 import traceback
+import types
+from collections.abc import Sequence
 from typing import Any
 
 VARIABLE = "GRAPEVINE_NOTES"
@@ -21,14 +23,16 @@ FAILURES_MAX = 20
 _noted: set[str] = set()
 
 
-def note_spaces(observation_space: Any, action_space: Any) -> None:
+def note_spaces(names: Sequence[Any], spaces: Sequence[tuple[Any, Any]]) -> None:
+    """In the form in which PettingZoo tells them."""
     if VARIABLE not in os.environ:
         return
     # A space that cannot be pickled leaves the caller with plain arrays.
     with contextlib.suppress(Exception):
         import cloudpickle  # type: ignore[import-untyped]
 
-        _write(SPACES, cloudpickle.dumps((observation_space, action_space)))
+        seen, done = (dict(zip(names, side)) for side in zip(*spaces))
+        _write(SPACES, cloudpickle.dumps(types.SimpleNamespace(possible_agents=names, observation_space=seen.get, action_space=done.get)))
 
 
 def note_failure(error: BaseException, reason: str) -> None:

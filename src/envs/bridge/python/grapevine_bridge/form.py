@@ -10,10 +10,12 @@ import sys
 import numpy
 
 from . import lives
-from .actions import Actions, names_of
+from .actions import names_of
+from .agents.padding import PaddedActions, PaddedObservations, described_roles
+from .agents.roles import roles_of
 from .caller import note_spaces
-from .mask_sources import MASK, PROBE_STEPS, has_flat_mask, has_mask, may_give_masks, says_mask, without_flat_mask
-from .observations import Observations, require_numbers
+from .mask_sources import MASK, PROBE_STEPS, may_give_masks, says_mask
+from .observations import require_numbers
 from .refusal import Refusal, Trouble, reason_of
 from .tasks import release_of
 from .worlds import world_of
@@ -95,17 +97,19 @@ def traceback_end(error):
 
 
 class Form:
-    """How rows of a world are written and read. `mask`: where its masks are ("info", "observation", "method" or None), as `found_mask` told."""
+    """How rows of a world are written and read. `mask`: where its masks are ("info", "observation", "method", "padding" or None), as `found_mask` told."""
 
     def __init__(self, world, mask):
-        space = world.observation_space
-        self.actions = Actions(world.action_space)
+        # By seat, and each once.
+        self.role_of = roles_of(world.names, world.spaces, mask)
+        self.roles = roles = list(dict.fromkeys(self.role_of))
+        self.is_padded = len(roles) > 1
+        self.observations = PaddedObservations(roles) if self.is_padded else roles[0].observations
+        self.actions = PaddedActions(roles) if self.is_padded else roles[0].actions
         self.choices = sum(self.actions.choices)
-        if mask == "observation":
-            space = without_flat_mask(space, self.actions.masks)
-        self.observations = Observations(space)
         self.mask = mask
         self.agents = world.agents
+        self.players = world.players
         self.lives = world.lives
 
     def described(self):
@@ -115,18 +119,40 @@ class Form:
             "mask": self.mask,
             "agents": self.agents,
             **({"lives": True} if self.lives else {}),
+            **({"players": 2} if self.players == 2 else {}),
+            **({"roles": described_roles(self.roles, self.observations, self.actions)} if self.is_padded else {}),
         }
+
+    def writers(self, array):
+        """By seat: a function of a row of `array` and an observation."""
+        if not self.is_padded:
+            return [self.observations.writer(array)] * len(self.role_of)
+        writers = {role: self.observations.writer(array, role) for role in self.roles}
+        return [writers[role] for role in self.role_of]
+
+    def read(self, payload, worlds):
+        """The actions of the rows of `worlds`."""
+        if not self.is_padded:
+            return self.actions.read(payload, self.agents * len(worlds))
+        return self.actions.read(payload, [self.role_of[seat] for world in worlds for seat in world.seats])
+
+    def allowed(self, world, seat, observation, info, over):
+        """A flag for each choice of a row."""
+        role = self.role_of[seat]
+        flags = role.allowed(world, seat, observation, info, over)
+        return self.actions.flags(role, flags) if self.is_padded else flags
 
 
 def found_mask(world, form):
     """Where the masks of a world are. It begins an episode, which shows whether it can."""
     choices = form.choices
     row = numpy.zeros((1, form.observations.width), numpy.float32)
-    write = form.observations.writer(row)
+    writers = form.writers(row)
     for attempt in range(BEGINNINGS_MAX):
         try:
             observations, infos = world.reset(attempt, None)
-            write(0, next((seen for seen in observations if seen is not None), None))
+            first = next((at for at, seen in enumerate(observations) if seen is not None), 0)
+            writers[world.seats[first]](0, observations[first])
             require_numbers(row[0])
             break
         except Exception as error:
@@ -134,31 +160,33 @@ def found_mask(world, form):
                 raise Refusal("begin", reason=reason_of(error)) from None
     if choices == 0:
         return None
-    layout = form.actions.masks
-    if has_flat_mask(world.observation_space, layout):
+    if all(role.has_flat_mask for role in form.roles):
         return "observation"
-    given = [info[MASK] for info in infos if says_mask([info]) and info[MASK] is not None]
+    given = [(seat, info[MASK]) for seat, info in zip(world.seats, infos) if says_mask([info]) and info[MASK] is not None]
     try:
-        for mask in given:
-            layout.allowed(mask)
+        for seat, mask in given:
+            form.role_of[seat].layout.allowed(mask)
     except Trouble as trouble:
         raise Refusal("begin", reason=str(trouble)) from None
     if given:
         return "info"
     if world.masker():
         return "method"
-    if has_mask(world.observation_space, layout):
+    if any(role.has_mask for role in form.roles):
         return "observation"
-    return "info" if says_mask(infos) or (may_give_masks(world.env) and masks_come_later(world)) else None
+    if says_mask(infos) or (may_give_masks(world.env) and masks_come_later(world, form)):
+        return "info"
+    return "padding" if form.is_padded and form.actions.needs_masks else None
 
 
-def masks_come_later(world):
+def masks_come_later(world, form):
     """Whether the info of a step has a mask, in an episode that has just begun."""
-    space = copy.deepcopy(world.action_space)
-    space.seed(0)
+    spaces = {role: copy.deepcopy(role.actions.space) for role in form.roles}
+    for space in spaces.values():
+        space.seed(0)
     try:
         for _ in range(PROBE_STEPS):
-            _, infos, over = world.play([space.sample() for _ in range(world.agents)])
+            _, infos, over = world.play([spaces[form.role_of[seat]].sample() for seat in world.seats])
             if over or says_mask(infos):
                 return says_mask(infos)
     except Exception:
@@ -168,9 +196,9 @@ def masks_come_later(world):
 
 
 def describe(task, arguments, stopwatch):
-    """Everything, of an environment made for it, and its form."""
+    """Everything, of an environment made for it, its form, and its world."""
     world = make_world(task, arguments, None)
-    note_spaces(world.observation_space, world.action_space)
+    note_spaces(world.names, world.spaces)
     stopwatch.attach(world)
     form = Form(world, None)
     mask = found_mask(world, form)
@@ -183,6 +211,6 @@ def describe(task, arguments, stopwatch):
         "maxEpisodeSteps": None if limit is None else int(limit),
         "id": task.id,
         "release": release_of(task.module) if task.module else None,
-        "actionNames": names_of(world.env, form.actions),
+        "actionNames": None if form.is_padded else names_of(world.env, form.actions),
         "draws": "rgb_array" in modes,
-    }, form
+    }, form, world

@@ -4,6 +4,7 @@ Discrete values are one-hot. A picture is two or three-dimensional with byte bou
 width, channels, whichever way round the environment has it.
 """
 
+import itertools
 import math
 
 import numpy
@@ -202,13 +203,13 @@ class Observations:
         native = list(self.parts[0][1].space.shape) if len(parts) == 1 and parts[0]["kind"] == "vector" else []
         return {"type": "u8" if self.is_byte else "f32", "shape": native if len(native) == 3 else None, "parts": parts}
 
-    def writer(self, array):
-        """A function of a row and an observation, which it writes to that row of `array` [rows, width]. It raises Trouble for one that does not fit."""
-        writers = []
-        at = 0
-        for name, part in self.parts:
-            writers.append((name, part.writer(array[:, at : at + part.size])))
-            at += part.size
+    def writer(self, array, places=None):
+        """
+        A function of a row and an observation, which it writes to that row of `array` [rows, width]. It raises Trouble for one that does not fit.
+        `places`: the column with which each part begins, where they do not follow each other.
+        """
+        places = places or itertools.accumulate((part.size for _, part in self.parts), initial=0)
+        writers = [(name, part.writer(array[:, at : at + part.size])) for (name, part), at in zip(self.parts, places)]
         if len(writers) == 1 and writers[0][0] == ():
             return writers[0][1]
 

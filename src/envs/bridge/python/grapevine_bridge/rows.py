@@ -10,11 +10,12 @@ import sys
 import numpy
 
 from .life.chance import seed_globals
+from .agents.games import GameWorld
 from .form import Form, make_world
 from .infos import mean_of, numbers_of
 from .life.instances import instances
 from .lives import LIFE_LOST
-from .mask_sources import MASK, mask_of, says_mask
+from .mask_sources import MASK, says_mask
 from .observations import require_numbers, surely_numbers
 from .refusal import Refusal, Trouble, reason_of
 from .rewards import reward_of
@@ -83,6 +84,7 @@ class Rows:
         self.agents = form.agents
         # Whether the episode of a row may end before that of its world.
         self.is_team = self.agents > 1 or form.lives
+        self.is_game = form.players == 2
         self.count = count = self.agents * len(self.worlds)
         self.notices = []
         # Of each row: the info of its last step.
@@ -97,7 +99,8 @@ class Rows:
         dtype = numpy.dtype("u1" if form.observations.is_byte else "<f4")
         self.row_bytes = width * dtype.itemsize
         flags_at, present_at = 8 * count, 10 * count
-        masks_at = present_at + (2 * count if self.is_team else 0)
+        movers_at = present_at + (2 * count if self.is_team else 0)
+        masks_at = movers_at + (2 * count if self.is_game else 0)
         observations_at = padded(masks_at + 2 * count * masks)
         self.fixed_bytes = observations_at + count * self.row_bytes
         self.frame = bytearray(header + self.fixed_bytes + count * self.row_bytes)
@@ -106,20 +109,22 @@ class Rows:
             return numpy.frombuffer(self.frame, kind, length, header + at)
 
         self.rewards = view("<f8", count, 0)
-        # Of the episodes so far, but for the step under way.
+        # Of the episodes so far, but for the step under way; in a game, of the player to move.
         self.returns = numpy.zeros(count)
         self.flags = view("u1", 2 * count, flags_at)
         self.terminated, self.truncated = self.flags[:count], self.flags[count:]
         # The other side hears of them only where a world has several agents, or lives.
         of_agents = view("u1", 2 * count, present_at) if self.is_team else numpy.zeros(2 * count, "u1")
         self.present, self.over = of_agents[:count], of_agents[count:]
+        both_movers = view("u1", 2 * count, movers_at) if self.is_game else numpy.zeros(2 * count, "u1")
+        self.movers, self.final_movers = both_movers[:count], both_movers[count:]
         both_masks = view("u1", 2 * count * masks, masks_at).reshape((2 * count, masks))
         self.masks, self.final_masks = both_masks[:count], both_masks[count:]
         flat = view(dtype, 2 * count * width, observations_at)
         self.seen = flat[: count * width]
         both = flat.reshape((2 * count, width))
         self.observations, self.finals = both[:count], both[count:]
-        self.write = form.observations.writer(self.observations)
+        self.writers = form.writers(self.observations)
         self.checks = dtype.kind == "f"
 
     def made(self, at):
@@ -145,7 +150,7 @@ class Rows:
         return 0
 
     def step(self, payload):
-        actions = self.form.actions.read(payload, self.count)
+        actions = self.form.read(payload, self.worlds)
         self.flags[:] = 0
         self.steps += 1
         self.ended = False
@@ -189,15 +194,18 @@ class Rows:
         if isinstance(world, SharedWorld):
             self.advance_agents(at, world, actions)
             return
+        if isinstance(world, GameWorld):
+            self.advance_game(at, world, actions[at])
+            return
         answer = world.env.step(actions[at])
         if len(answer) != STEP_VALUES:
             raise Trouble(f"returned {len(answer)} values from step instead of observation, reward, terminated, truncated, info")
         observation, reward, terminated, truncated, info = answer
-        self.write(at, observation)
+        self.writers[0](at, observation)
         self.rewards[at] = reward_of(reward)
         self.infos[at] = info
         if self.form.mask or (info and not self.told_of_masks):
-            self.write_mask(at, world, observation, info, terminated or truncated)
+            self.write_mask(at, world, 0, observation, info, terminated or truncated)
         life_lost = self.form.lives and info.pop(LIFE_LOST, False)
         if terminated or truncated or life_lost:
             self.require_numbers(at)
@@ -221,6 +229,22 @@ class Rows:
         if not any(world.present):
             self.finish(at)
 
+    def advance_game(self, at, world, action):
+        (mover,) = world.seats
+        observation, reward, terminated, truncated, info = world.step(action)
+        (seat,) = world.seats
+        self.writers[seat](at, observation)
+        self.write_mask(at, world, seat, observation, info, terminated or truncated)
+        self.require_numbers(at)
+        self.rewards[at], self.movers[at], self.infos[at] = reward, seat, info
+        if terminated or truncated:
+            self.final_movers[at] = seat
+            self.end(at, terminated, truncated)
+            self.finish(at)
+        elif seat != mover:
+            # With the reward that `step` adds, it is the negative of the mover's.
+            self.returns[at] = -self.returns[at] - 2 * reward
+
     def end(self, row, terminated, truncated):
         """Ends the episode of one agent, in the observation that was written last."""
         self.ended = True
@@ -234,7 +258,8 @@ class Rows:
         """The episode of a world is over for all its agents."""
         rows = slice(at * self.agents, (at + 1) * self.agents)
         self.over[rows] = 1
-        self.faults[at].whole(float(self.returns[rows].sum() + self.rewards[rows].sum()))
+        total = float(self.returns[rows].sum() + self.rewards[rows].sum())
+        self.faults[at].whole(-abs(total) if self.is_game else total)
         self.returns[rows] = -self.rewards[rows]
         if self.autoreset:
             self.report(at)
@@ -310,10 +335,12 @@ class Rows:
     def see(self, at, observations, infos):
         """An agent without an observation keeps its last one."""
         world = self.worlds[at]
-        for agent, (observation, info) in enumerate(zip(observations, infos)):
+        for agent, (seat, observation, info) in enumerate(zip(world.seats, observations, infos)):
             if observation is not None or isinstance(world, SoloWorld):
-                self.write(at * self.agents + agent, observation)
-                self.write_mask(at * self.agents + agent, world, observation, info, not world.present[agent])
+                self.writers[seat](at * self.agents + agent, observation)
+                self.write_mask(at * self.agents + agent, world, seat, observation, info, not world.present[agent])
+        if self.is_game:
+            self.movers[at] = world.seats[0]
 
     def admit(self, at):
         """Notes who is present. The rows of the others are cleared, but for a final observation that has no other place."""
@@ -323,16 +350,14 @@ class Rows:
                 self.observations[row] = 0
                 self.masks[row] = 1
 
-    def write_mask(self, row, world, observation, info, over):
+    def write_mask(self, row, world, seat, observation, info, over):
         """`over`: the agent will not act in this observation."""
         source = self.form.mask
-        if source is None:
-            if not self.told_of_masks and self.form.choices > 0 and says_mask([info]):
-                self.told_of_masks = True
-                print(LATE_MASKS, file=sys.stderr)
-            return
-        mask = mask_of(source, world, row % self.agents, observation, info)
-        self.masks[row] = self.form.actions.masks.allowed(mask, over)
+        if source in (None, "padding") and not self.told_of_masks and self.form.choices > 0 and says_mask([info]):
+            self.told_of_masks = True
+            print(LATE_MASKS, file=sys.stderr)
+        if source is not None:
+            self.masks[row] = self.form.allowed(world, seat, observation, info, over)
 
     def require_numbers(self, at):
         if self.checks:

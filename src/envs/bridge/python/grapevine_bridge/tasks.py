@@ -1,4 +1,4 @@
-"""Where a task comes from: an id that Gymnasium knows, a module that registers one, or a file.
+"""Where a task comes from: an id that Gymnasium or PettingZoo knows, a module that registers one, or a file.
 
 A request says {"id"}, {"module", "id"} or {"file"}. Only what the person at this machine typed has a module or a file; for a bare id nothing is
 imported but Gymnasium, what it loads itself, and the known packages.
@@ -13,6 +13,7 @@ import os
 import re
 import sys
 
+from .agents import zoo
 from .life.chance import seed_globals
 from .life.instances import instances
 from .known import packages_of
@@ -51,19 +52,33 @@ def load(request, seed=0):
     if request.get("file"):
         return from_file(gymnasium, request["file"])
     if not request.get("module"):
-        return registered(gymnasium, resolve(gymnasium, request["id"], known=True), None)
+        return by_id(gymnasium, request["id"], None)
     # As `python -m` would find it; not before Gymnasium has found its own modules.
     sys.path.insert(0, os.getcwd())
     before = set(gymnasium.registry)
     module = import_by_name(request["module"])
     if find(gymnasium, request["id"]) is None:
         register_own(module)
+    if find(gymnasium, request["id"]) is None and zoo.find(request["id"]):
+        return by_id(gymnasium, request["id"], module)
     new = sorted(set(gymnasium.registry) - before)
     if find(gymnasium, request["id"]) is None and request["id"] in old_gym_ids():
         raise Refusal("kind", kind="old gym")
     if new and find(gymnasium, request["id"]) is None:
         raise Refusal("unknown", ids=new, module=request["module"])
-    return registered(gymnasium, resolve(gymnasium, request["id"], known=False), module)
+    return by_id(gymnasium, request["id"], module)
+
+
+def by_id(gymnasium, env_id, module):
+    """Gymnasium's entry, or else PettingZoo's. `module`: that the person named, if any."""
+    if module is None and find(gymnasium, env_id) is None and not packages_of(env_id):
+        zoo.import_packages(env_id)
+    spec = zoo.find(env_id) if find(gymnasium, env_id) is None else None
+    if spec is None:
+        return registered(gymnasium, resolve(gymnasium, env_id, known=module is None), module)
+    task = Task(lambda arguments, limit: spec.make(**arguments), module=module.__name__ if module else maker_of(spec))
+    task.id = spec.id
+    return task
 
 
 def resolve(gymnasium, env_id, known):
@@ -80,7 +95,7 @@ def resolve(gymnasium, env_id, known):
         return found
     if needed:
         raise Refusal("package", **needed)
-    raise Refusal("unknown", ids=sorted(gymnasium.registry))
+    raise Refusal("unknown", ids=sorted({*gymnasium.registry, *zoo.specs()}))
 
 
 def find(gymnasium, env_id):
@@ -97,17 +112,25 @@ def registered(gymnasium, env_id, module):
     def make(arguments, limit):
         return gymnasium.make(env_id, max_episode_steps=limit or -1, disable_env_checker=True, **arguments)
 
+    return Task(make, spec, module.__name__ if module else maker_of(spec))
+
+
+def maker_of(spec):
+    """The name of the module that makes what is registered."""
     maker = spec.entry_point if isinstance(spec.entry_point, str) else getattr(spec.entry_point, "__module__", "")
-    return Task(make, spec, module.__name__ if module else str(maker).split(":")[0])
+    return str(maker).split(":")[0]
 
 
 def from_file(gymnasium, path):
-    """What the file registers, its function `make` (or `parallel_env`, as PettingZoo calls it), or the one environment class that it defines."""
+    """What the file registers, its function `make` (or `parallel_env` or `env`, as PettingZoo calls them), or the one environment class that it defines."""
     before = set(gymnasium.registry)
     module = import_file(path)
     register_own(module)
     name = os.path.basename(path)
-    factory = getattr(module, "make", None) or getattr(module, "parallel_env", None)
+    factory = getattr(module, "make", None)
+    # PettingZoo's own function of that name, which a file may import, needs an id.
+    if factory is None or factory is getattr(sys.modules.get("pettingzoo"), "make", None):
+        factory = getattr(module, "parallel_env", None)
     new = sorted(set(gymnasium.registry) - before)
     if callable(factory):
         return Task(lambda arguments, limit: limited(gymnasium, factory(**arguments), limit))
@@ -115,15 +138,14 @@ def from_file(gymnasium, path):
         return registered(gymnasium, new[0], module)
     if len(new) > 1:
         raise Refusal("several", names=new, module=os.path.splitext(name)[0])
-    classes = [value for value in vars(module).values() if inspect.isclass(value) and value.__module__ == module.__name__]
+    classes = [value for value in vars(module).values() if inspect.isclass(value) and value.__module__ == module.__name__ and not zoo.is_in_turns(value)]
     classes = [one for one in classes if issubclass(one, gymnasium.Env) or {"possible_agents", "step"} <= set(dir(one)) or is_parallel(one)]
     last = [one for one in classes if not any(one in other.__mro__[1:] for other in classes)]
     if not last and any(map(is_old_gym, vars(module).values())):
         raise Refusal("kind", kind="old gym")
-    if not last and any(map(is_in_turns, vars(module).values())):
-        # Made, it is refused with the reason.
-        factory = module.env if callable(getattr(module, "env", None)) else next(filter(is_in_turns, vars(module).values()))
-        return Task(lambda arguments, limit: factory(**arguments))
+    factory = None if last else zoo.factory_in(module)
+    if factory is not None:
+        return Task(lambda arguments, limit: limited(gymnasium, factory(**arguments), limit))
     if len(last) != 1:
         raise Refusal("nothing" if not last else "classes", names=[one.__name__ for one in last])
     return Task(lambda arguments, limit: limited(gymnasium, last[0](**arguments), limit))
@@ -140,11 +162,6 @@ def old_gym_ids():
     registry = getattr(sys.modules.get("gym.envs.registration"), "registry", {})
     ids = list(getattr(registry, "env_specs", registry))
     return ids + [re.sub(r"-v\d+$", "", one) for one in ids]
-
-
-def is_in_turns(value):
-    """Whether it is somebody's subclass of PettingZoo's AECEnv."""
-    return inspect.isclass(value) and not value.__module__.startswith("pettingzoo.utils") and any(base.__name__ == "AECEnv" for base in value.__mro__)
 
 
 def is_parallel(one):

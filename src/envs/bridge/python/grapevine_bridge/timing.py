@@ -13,10 +13,8 @@ from collections.abc import Callable
 from random import Random
 from typing import Any
 
-import numpy
-
+from .agents.random_play import random_actions
 from .life.interrupts import set_alarm
-from .mask_sources import mask_of
 
 # Steps that are timed, and seconds after which no further one begins: enough for a mean, and little beside the start of Python.
 STEPS_MAX = 200
@@ -74,23 +72,10 @@ class Stopwatch:
                 if not resets_quickly:
                     return
                 world.reset(None, None)
-            rows = [self._action(form, agent, random) for agent in range(world.agents)]
-            world.play(form.actions.read(numpy.array(rows, "<i4" if form.actions.is_discrete else "<f4").tobytes(), world.agents))
+            world.play(random_actions(world, form, *self._seen[:2], random))
         # The first one often loads what later ones find.
         if resets_quickly and len(self._resets) == 1:
             world.reset(None, None)
-
-    def _action(self, form: Any, agent: int, random: Random) -> list[float]:
-        observations, infos, _ = self._seen
-        is_masked = form.mask is not None and self._world.present[agent]
-        flags = form.actions.masks.allowed(mask_of(form.mask, self._world, agent, observations[agent], infos[agent]) if is_masked else None)
-        row: list[float] = []
-        for count in form.actions.choices:
-            row.append(random.choice([choice for choice in range(count) if flags[choice]]))
-            flags = flags[count:]
-        for leaf in form.actions.numbers:
-            row.extend(numpy.clip([random.uniform(-1, 1) for _ in range(leaf.size)], leaf.low, leaf.high))
-        return row
 
     def _timed(self, call: Callable[..., Any], times: list[list[float]]) -> Callable[..., Any]:
         def timed(*arguments: Any) -> Any:

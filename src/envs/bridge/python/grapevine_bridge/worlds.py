@@ -1,6 +1,7 @@
 """What makes, begins and steps the environments of a task: one agent each, or several that share a world (PettingZoo's parallel environments).
+Games in turns are in agents/games.py.
 
-A world gives lists with one entry for each of its agents. An agent is present while it is among the environment's `agents` and is not flagged
+A world has `names` and their `spaces`; `seats` says which of them each of its rows is. It gives lists with one entry for each row. An agent is present while it is among the environment's `agents` and is not flagged
 terminated or truncated; it may enter late, leave early and come back. The episode is over when nobody is present.
 """
 
@@ -9,6 +10,7 @@ from collections.abc import Mapping
 
 import gymnasium
 
+from .agents.games import GameWorld
 from .mask_sources import METHOD
 from .refusal import Refusal, Trouble
 
@@ -17,14 +19,16 @@ class SoloWorld:
     """A Gymnasium environment."""
 
     agents = 1
+    players = 1
+    names = (None,)
+    seats = (0,)
     present = (True,)
     # Whether its infos tell of lost lives (lives.py).
     lives = False
 
     def __init__(self, env):
         self.env = env
-        self.observation_space = env.observation_space
-        self.action_space = env.action_space
+        self.spaces = [(env.observation_space, env.action_space)]
 
     def reset(self, seed, options):
         answer = self.env.reset(seed=seed, options=options)
@@ -52,6 +56,7 @@ class SoloWorld:
 class SharedWorld:
     """A parallel environment of PettingZoo, cut after `limit` steps; `None` stands for an observation that an agent was not given."""
 
+    players = 1
     lives = False
 
     def __init__(self, env, limit):
@@ -61,11 +66,8 @@ class SharedWorld:
         self.names = list(env.possible_agents)
         self.agents = len(self.names)
         self.present = [False] * self.agents
-        spaces = [(env.observation_space(name), env.action_space(name)) for name in self.names]
-        other = next((name for name, own in zip(self.names, spaces) if own != spaces[0]), None)
-        if other is not None:
-            raise Refusal("agents", one=str(self.names[0]), other=str(other))
-        self.observation_space, self.action_space = spaces[0]
+        self.seats = range(self.agents)
+        self.spaces = [(env.observation_space(name), env.action_space(name)) for name in self.names]
 
     def masker(self):
         """As of SoloWorld. The method takes an agent's name, or nothing and gives the masks of all by name or in the order of `possible_agents`."""
@@ -139,8 +141,11 @@ def world_of(env, limit):
     if isinstance(env, gymnasium.Env):
         return SoloWorld(env)
     if hasattr(env, "possible_agents") and hasattr(env, "last"):
-        at_once = (getattr(env, "metadata", None) or {}).get("is_parallelizable")
-        raise Refusal("kind", kind="cycle" if at_once else "turns")
+        if not (getattr(env, "metadata", None) or {}).get("is_parallelizable"):
+            return GameWorld(env, limit)
+        from pettingzoo.utils import aec_to_parallel
+
+        env = aec_to_parallel(env)
     if hasattr(env, "possible_agents"):
         return SharedWorld(env, limit)
     old = type(env).__module__.split(".")[0] == "gym" or any(base.__module__.split(".")[0] == "gym" for base in type(env).__mro__)

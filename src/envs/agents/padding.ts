@@ -1,0 +1,148 @@
+/**
+ * One observation space and one action space for agents whose own differ; agents with the same spaces have one role. The Python bridge's
+ * agents/padding.py does the same for PettingZoo.
+ *
+ *   observations  Parts of the same name share their inputs, padded with zeros to the longest; images also need the same shape. A one-hot role follows.
+ *   choices       The n-th of all roles are one, as large as the largest; masks keep each agent among its own.
+ *   numbers       They share a column where their bounds are the same, so none is rescaled. An agent ignores the other columns.
+ */
+import type { Role } from '../../ports/policy.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { type ActionForm, actionForm, spaceOf } from '../module/acting.ts'
+import type { OwnEnvironment } from '../module/declared.ts'
+import { type ObservationForm, observationForm } from '../module/observing.ts'
+import { joined } from '../module/values.ts'
+import type { BoxSpace, ObservationPart, Space } from '../types.ts'
+import { spansOf } from '../wrappers/spans.ts'
+import { ownAction, paddedMask, paddedObservation } from './roles.ts'
+
+/** How one agent's observations become rows, and rows its actions. The spaces are the same for all. */
+export interface AgentForm {
+  readonly seen: ObservationForm
+  readonly acted: Omit<ActionForm, 'layout'>
+}
+
+export interface AgentForms {
+  readonly each: readonly AgentForm[]
+  /** Whether some lack choices that others have, so that there are masks even where the environment gives none. */
+  readonly needsMasks: boolean
+}
+
+/** Of an environment that declares one space for all `agents`, or a list with one for each. Throws `space`. */
+export function agentForms({ observationSpace, actionSpace }: OwnEnvironment, agents: number): AgentForms {
+  const seen = formOfEach('observationSpace', observationSpace, agents, observationForm)
+  const acted = formOfEach('actionSpace', actionSpace, agents, actionForm)
+  const own = seen.map((form, i) => ({ seen: form, acted: acted[i]! }))
+  if (!Array.isArray(observationSpace) && !Array.isArray(actionSpace)) return { each: own, needsMasks: false }
+  const keys = own.map((form) => JSON.stringify([form.seen.space, form.acted.space], (_, value) => textOf(value)))
+  const kinds = [...new Set(keys)]
+  if (kinds.length === 1) return { each: own, needsMasks: false }
+
+  const firsts = kinds.map((key) => own[keys.indexOf(key)]!)
+  const observations = paddedObservations(firsts.map((form) => form.seen.space))
+  const actions = paddedActions(firsts.map((form) => form.acted.space))
+  const roles = kinds.map(
+    (kind, r): Role => ({
+      agents: [...keys.keys()].filter((agent) => keys[agent] === kind).map(String),
+      inputs: observations.inputs[r]!,
+      choices: countsOf(firsts[r]!.acted.space),
+      numbers: actions.numbers[r]!,
+    }),
+  )
+  const space = { ...observations.space, roles }
+  const shared = countsOf(actions.space)
+  const each = own.map(({ seen, acted }, agent): AgentForm => {
+    const r = kinds.indexOf(keys[agent]!)
+    return {
+      seen: { space, row: (observation) => paddedObservation(roles, r, seen.row(observation), space.low.length) },
+      acted: {
+        space: actions.space,
+        native: (action) => acted.native(ownAction(roles[r]!, shared, action)),
+        mask: (given, over) => paddedMask(roles[r]!, shared, acted.mask(given, over)),
+      },
+    }
+  })
+  return { each, needsMasks: roles.some(({ choices }) => String(choices) !== String(shared)) }
+}
+
+function formOfEach<Form>(name: string, declared: unknown, agents: number, formOf: (declared: unknown) => Form): readonly Form[] {
+  if (!Array.isArray(declared)) return Array(agents).fill(formOf(declared))
+  if (declared.length === agents) return declared.map(formOf)
+  const message = `${name} is a list of ${declared.length} spaces, and the environment has agents: ${agents}; give one space for all, or one for each.`
+  throw new GrapevineError('space', 'local', message)
+}
+
+/** JSON has no infinite bounds. */
+function textOf(value: unknown): unknown {
+  return value instanceof Float32Array ? value.join() : value
+}
+
+function countsOf(space: Space): readonly number[] {
+  return space.kind === 'discrete' ? [space.n] : space.kind === 'box' ? [] : space.choices
+}
+
+interface BoundedPart extends ObservationPart {
+  readonly low: Float32Array
+  readonly high: Float32Array
+}
+
+/** `inputs`: of each role, where its parts lie. */
+function paddedObservations(spaces: readonly BoxSpace[]): { readonly space: BoxSpace; readonly inputs: readonly Role['inputs'][] } {
+  const own = spaces.map(boundedParts)
+  const keyOf = ({ name, kind, shape }: ObservationPart) => JSON.stringify(kind === 'picture' ? [name, shape] : name)
+  const slots = Map.groupBy(own.flat(), keyOf)
+  const role = { name: 'role', kind: 'vector', shape: [own.length] } as const
+  const parts = [
+    ...[...slots.values()].map((alike) => widest(alike, own.length)),
+    { ...role, low: new Float32Array(own.length), high: new Float32Array(own.length).fill(1) },
+  ]
+  const low = joined(parts.map((part) => part.low))
+  const high = joined(parts.map((part) => part.high))
+  const space: BoxSpace = {
+    kind: 'box',
+    shape: [low.length],
+    low,
+    high,
+    parts: parts.map(({ name, kind, shape }) => ({ name, kind, shape })),
+  }
+  const spans = spansOf(space)
+  const keys = [...slots.keys()]
+  return { space, inputs: own.map((each) => each.map((part) => ({ from: spans[keys.indexOf(keyOf(part))]!.from, size: part.low.length }))) }
+}
+
+function boundedParts(space: BoxSpace): readonly BoundedPart[] {
+  return spansOf(space).map(({ kind, from, size, shape }, i) => ({
+    name: space.parts?.[i]?.name ?? 'observation',
+    kind,
+    shape: kind === 'picture' ? shape : [size],
+    low: space.low.subarray(from, from + size),
+    high: space.high.subarray(from, from + size),
+  }))
+}
+
+/** With bounds that hold the values of all, and the zeros of padding. */
+function widest(parts: readonly BoundedPart[], roles: number): BoundedPart {
+  const longest = parts.reduce((most, part) => (part.low.length > most.low.length ? part : most))
+  const bounds = (side: 'low' | 'high', outer: (...values: number[]) => number) =>
+    longest[side].map((_, i) => outer(...Array.from({ length: roles }, (_, r) => parts[r]?.[side][i] ?? 0)))
+  return { ...longest, low: bounds('low', Math.min), high: bounds('high', Math.max) }
+}
+
+/** `numbers`: of each role, the columns of its numbers. */
+function paddedActions(spaces: readonly Space[]): { readonly space: Space; readonly numbers: readonly Role['numbers'][] } {
+  const counts: number[] = []
+  const columns: { readonly low: number; readonly high: number }[] = []
+  const numbers = spaces.map((space) => {
+    for (const [k, n] of countsOf(space).entries()) counts[k] = Math.max(counts[k] ?? 1, n)
+    if (space.kind === 'discrete') return []
+    const taken: number[] = []
+    for (const [i, low] of space.low.entries()) {
+      const high = space.high[i]!
+      const free = columns.findIndex((column, at) => column.low === low && column.high === high && !taken.includes(at))
+      taken.push(free < 0 ? columns.push({ low, high }) - 1 : free)
+    }
+    return taken
+  })
+  const side = (name: 'low' | 'high') => Float32Array.from(columns, (column) => column[name])
+  return { space: spaceOf(counts, [{ shape: [columns.length], low: side('low'), high: side('high') }]), numbers }
+}

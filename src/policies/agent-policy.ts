@@ -1,0 +1,36 @@
+/** A policy that agents with different spaces share, as one of them calls it. It is not in the small loader, which every page with a policy fetches. */
+import { ownAction, paddedMask, paddedObservation } from '../envs/agents/roles.ts'
+import { allowedFlags, maskLayout } from '../envs/module/masks.ts'
+import { requireLength } from '../learn/maths/shapes.ts'
+import { GrapevineError } from '../util/errors.ts'
+import type { Policy } from './trained-policy.ts'
+
+/**
+ * `policy` with the observations, masks and actions of one agent: its index in a TypeScript environment, or its name in PettingZoo. Where all agents
+ * have the same spaces it is `policy` itself. Stacked frames and a GRU's state stay in `policy`, so such a one is loaded once for each agent.
+ * Throws `usage` for an agent that took no part in training.
+ */
+export function forAgent(policy: Policy, agent: string | number): Policy {
+  const { facts } = policy
+  const { roles, action, observationShape } = facts
+  if (roles === undefined) return policy
+  const index = roles.findIndex(({ agents }) => agents.includes(String(agent)))
+  const role = roles[index]
+  if (role === undefined) {
+    const message = `This policy has no agent "${agent}"; its agents are ${roles.flatMap(({ agents }) => agents).join(', ')}.`
+    throw new GrapevineError('usage', 'local', message, { agent })
+  }
+  const size = role.inputs.reduce((sum, part) => sum + part.size, 0)
+  const shared = action.kind === 'discrete' ? [action.n] : action.kind === 'box' ? [] : action.choices
+  const layout = maskLayout({ kind: 'multiDiscrete', n: role.choices })
+  return {
+    facts,
+    reset: () => policy.reset(),
+    act(observation, options = {}) {
+      requireLength('observation', observation, size)
+      const row = paddedObservation(roles, index, Float32Array.from(observation), observationShape[0]!)
+      const actionMask = paddedMask(role, shared, allowedFlags(layout, options.actionMask))
+      return ownAction(role, shared, policy.act(row, { ...options, actionMask }))
+    },
+  }
+}
