@@ -8,7 +8,11 @@ export function assertCrew(vector: VectorEnvironment): void {
   const out = allocateBuffers(vector)
   const rows = (values: ArrayLike<number>) => {
     const width = values.length / vector.count
-    return Array.from({ length: vector.count }, (_, i) => Array.from(values).slice(i * width, (i + 1) * width).join(' '))
+    return Array.from({ length: vector.count }, (_, i) =>
+      Array.from(values)
+        .slice(i * width, (i + 1) * width)
+        .join(' '),
+    )
   }
   try {
     assert.deepEqual(vector.observationSpace, {

@@ -51,7 +51,10 @@ test('images of different sizes have their own inputs', () => {
 })
 
 test('a list of spaces has one for each agent', () => {
-  assert.throws(() => pair({ actionSpace: [discrete(2)] }), { code: 'space', message: /a list of 1 spaces, and the environment has agents: 2/ })
+  assert.throws(() => pair({ actionSpace: [discrete(2)] }), {
+    code: 'space',
+    message: /a list of 1 spaces, and the environment has agents: 2/,
+  })
   assert.throws(() => pair({ agents: 1, actionSpace: [discrete(2)] }), { code: 'space', message: /is for an environment with agents: N/ })
 })
 

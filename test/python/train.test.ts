@@ -1,4 +1,4 @@
-/** `grapevine.train`: within one Python process (test_environments.py, test_train.py), and as scripts on hosts and side by side. */
+/** `grapevine.train`: within one Python process (test_environments.py, test_train.py, test_agents.py), and as scripts on hosts and side by side. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -19,6 +19,8 @@ const onLinux = skip || (process.platform === 'linux' ? false : 'finds processes
 test('what an environment is, and when two are the same', { skip }, () => runPython('test_environments'))
 
 test('policies, continued runs and errors', { skip }, () => runPython('test_train'))
+
+test('agents with different spaces, and games in turns', { skip }, () => runPython('test_agents'))
 
 /** Without a main guard. Its class imports one module at once and one late, and reads a file beside it. It ends once `PEERS` others were seen. */
 const SCRIPT = `

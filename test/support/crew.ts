@@ -8,7 +8,12 @@ export function crew(): OwnEnvironment {
   const observation = [[1, 2], [2, 1], { fuel: 1, observation: [-3, 4, 5], actionMask: [0, 1, 1, 1, 1] }, [9]]
   return {
     agents: 4,
-    observationSpace: [box(1, 2, 2), box(1, 2, 2), { kind: 'dict', spaces: { fuel: discrete(2), observation: box(-5, 5, 3) } }, box(3, 9, 1)],
+    observationSpace: [
+      box(1, 2, 2),
+      box(1, 2, 2),
+      { kind: 'dict', spaces: { fuel: discrete(2), observation: box(-5, 5, 3) } },
+      box(3, 9, 1),
+    ],
     actionSpace: [
       { kind: 'discrete', n: 2, start: 10 },
       { kind: 'discrete', n: 2, start: 10 },

@@ -26,6 +26,8 @@ import {
   BUSY,
   type Drawn,
   type LanePlan,
+  type Move,
+  type Moved,
   PIPE,
   PULSE,
   READY,
@@ -83,6 +85,7 @@ export class Bridge {
   #answered = false
   /** What was drawn last. */
   #drawn: Drawn | null = null
+  #moved: Moved | null = null
   /** Why no request is taken any more. */
   #over: GrapevineError | null = null
 
@@ -170,6 +173,12 @@ export class Bridge {
     if ('picture' in drawn) return drawn.picture
     const { id } = this.#plan
     throw new GrapevineError('no_picture', 'local', `${id} renders no frame: it ${drawn.reason}.`, { id })
+  }
+
+  /** Of a bridge with one lane, after a reset. */
+  move(move: Move): Moved {
+    this.#ask({ move })
+    return this.#moved!
   }
 
   /** What the lane answered last; valid until the next request. */
@@ -277,6 +286,7 @@ export class Bridge {
       const notice = packet.message as BridgeNotice
       if (notice.kind === 'failed') return new GrapevineError(notice.code, 'local', notice.message, notice.data)
       if (notice.kind === 'drawn') this.#drawn = notice.drawn
+      else if (notice.kind === 'moved') this.#moved = notice.moved
       else if (notice.kind === 'info') this.infos[notice.row] = readInfo(notice.info)
       else this.#tell(notice.message)
     }

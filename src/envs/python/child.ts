@@ -119,12 +119,12 @@ export class PythonChild {
     return this.#process.pid
   }
 
-  /** The answer to `open`, as JSON says it. */
-  async open(request: unknown, timeoutMs: number): Promise<unknown> {
+  /** The answer to `open` or `move`, as JSON says it. */
+  async tell(kind: 'open' | 'move', request: unknown, timeoutMs: number): Promise<unknown> {
     const text = new TextEncoder().encode(JSON.stringify(request))
-    const frame = newFrame(KIND.open, text.length)
+    const frame = newFrame(KIND[kind], text.length)
     frame.set(text, HEADER_BYTES)
-    const answer = readJson(await this.#ask(frame, KIND.ready, null, timeoutMs))
+    const answer = readJson(await this.#ask(frame, kind === 'open' ? KIND.ready : KIND.moved, null, timeoutMs))
     if (answer === undefined) throw this.#end(new ChildFailure('answered with text that is not JSON'))
     return answer
   }

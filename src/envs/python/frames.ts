@@ -8,10 +8,23 @@ const MAGIC = 0x31425647
 export const HEADER_BYTES = 16
 
 /**
- * What a frame is. The child answers `open` with `ready`, `reset` and `step` with `rows`, `render` with `picture`, and anything with `failed`; any
+ * What a frame is. The child answers `open` with `ready`, `reset` and `step` with `rows`, `render` with `picture`, `move` with `moved`, and anything with `failed`; any
  * number of `notice` may come before.
  */
-export const KIND = { open: 1, reset: 2, step: 3, render: 4, ready: 16, rows: 17, failed: 18, notice: 19, picture: 20, alive: 21 } as const
+export const KIND = {
+  open: 1,
+  reset: 2,
+  step: 3,
+  render: 4,
+  move: 5,
+  ready: 16,
+  rows: 17,
+  failed: 18,
+  notice: 19,
+  picture: 20,
+  alive: 21,
+  moved: 22,
+} as const
 type Kind = (typeof KIND)[keyof typeof KIND]
 
 /** A seed of all ones: the row's stream goes on. */

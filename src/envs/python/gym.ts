@@ -5,6 +5,7 @@
 import { GrapevineError } from '../../util/errors.ts'
 import { isPettingZooId } from '../pettingzoo-names.ts'
 import type { EnvironmentSpec } from '../types.ts'
+import { bridgedOpponents } from './opponents.ts'
 import { type BridgePlan, planBridge } from './plan.ts'
 import { BridgeSingle } from './single.ts'
 import { type Description, describe, isDescribed, measuredCost } from './tasks/description.ts'
@@ -61,6 +62,9 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
     get players() {
       // Gymnasium registers no games, so Python need not be started to ask.
       return known.version === GYMNASIUM_VERSION && !isPettingZooId(id) ? 1 : (facts().players ?? 1)
+    },
+    get opponents() {
+      return facts().opponents && bridgedOpponents(plan(1, rest, null, false))
     },
     get actionNames() {
       return facts().actionNames ?? undefined

@@ -16,7 +16,7 @@ import { ChildFailure, PythonChild, type RowNotice } from './child.ts'
 import { endLost, finalsAgree, HEADER_BYTES, KIND, keepRow, newFrame, renderFrame, resetFrame } from './frames.ts'
 import { type Started, startWorker } from './life/start.ts'
 import { FAILURES_MAX, RECOVERED_STEPS } from './limits.ts'
-import { ANSWERED, type BridgePlan, BUSY, type Drawn, type LanePlan, PIPE, SLOT, STATE, WRITING } from './plan.ts'
+import { ANSWERED, type BridgePlan, BUSY, type Drawn, type LanePlan, type Move, type Moved, PIPE, SLOT, STATE, WRITING } from './plan.ts'
 import { measuredCost } from './tasks/description.ts'
 import { wordsOf } from './tasks/names.ts'
 
@@ -144,6 +144,16 @@ export class Lane {
     return this.#child.draw(renderFrame(row - first), this.#plan.options.stepTimeoutMs)
   }
 
+  /** After a reset. */
+  async move(move: Move): Promise<Moved> {
+    try {
+      return (await this.#child!.tell('move', move, this.#plan.options.stepTimeoutMs)) as Moved
+    } catch (error) {
+      if (error instanceof ChildFailure) return { reason: `runs in a process that ${error.message}` }
+      throw error
+    }
+  }
+
   /** Ends the child, in the middle of a step, too: that rejects. */
   async close(): Promise<void> {
     this.#closed = true
@@ -206,7 +216,7 @@ export class Lane {
         shareOfTask: BROKEN_SHARE_OF_TASK,
       },
     }
-    const answer = await this.#child.open(request, options.startTimeoutMs)
+    const answer = await this.#child.tell('open', request, options.startTimeoutMs)
     if (JSON.stringify(answer) === JSON.stringify({ observation, action, mask, agents, lives, players, roles })) return true
     throw new GrapevineError('environment_failed', 'local', `${id} has other spaces than it had a moment ago; correct the environment.`, {
       id,

@@ -45,6 +45,7 @@ export type BridgeRequest =
   | 'step'
   | 'close'
   | { readonly render: number }
+  | { readonly move: Move }
   | {
       /** `seed` null: streams go on; `flags` null: every row; `options`: JSON for the environments' reset, or empty. */
       readonly seed: number | null
@@ -57,9 +58,21 @@ export type BridgeNotice =
   | { readonly kind: 'lost'; readonly message: string }
   | { readonly kind: 'info'; readonly row: number; readonly info: unknown }
   | { readonly kind: 'drawn'; readonly drawn: Drawn }
+  | { readonly kind: 'moved'; readonly moved: Moved }
 
 /** What a row looks like, or why that cannot be seen ("raised ..."). */
 export type Drawn = { readonly picture: Picture } | { readonly reason: string }
+
+/** What an opponent of a game is asked. */
+export interface Move {
+  readonly name: string
+  readonly observation: readonly number[]
+  readonly mask: readonly number[]
+  readonly seed: number
+}
+
+/** Its action as a row, or why there is none ("raised ..."). */
+export type Moved = { readonly action: readonly number[] } | { readonly reason: string }
 
 /** The rows of one child: those of whole worlds. */
 export interface LanePlan {

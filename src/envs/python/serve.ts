@@ -13,7 +13,6 @@ import {
   type BridgeRequest,
   type BridgeThreadData,
   BUSY,
-  type Drawn,
   PULSE,
   READY,
   SLOW,
@@ -79,8 +78,8 @@ class Server {
       if (Atomics.load(this.#words, STATE) === BUSY) Atomics.add(this.#words, ANSWERED, 1)
     }
     try {
-      const drawn = await perform(this.#lane, request)
-      if (drawn !== null) this.#tell({ kind: 'drawn', drawn })
+      const answer = await perform(this.#lane, request)
+      if (answer !== null) this.#tell(answer)
       this.#finish()
     } catch (error) {
       this.#finish(error)
@@ -134,11 +133,12 @@ class Server {
   }
 }
 
-/** Resolves with a picture where one was asked for and is this lane's. */
-async function perform(lane: Lane, request: BridgeRequest): Promise<Drawn | null> {
+/** Resolves with a move, or with a picture where one was asked for and is this lane's. */
+async function perform(lane: Lane, request: BridgeRequest): Promise<BridgeNotice | null> {
   if (request === 'step') await lane.step()
   else if (request === 'close') await lane.close()
-  else if ('render' in request) return lane.render(request.render)
+  else if ('move' in request) return { kind: 'moved', moved: await lane.move(request.move) }
+  else if ('render' in request) return lane.render(request.render).then((drawn) => drawn && { kind: 'drawn', drawn })
   else await lane.reset(request.seed, request.flags, request.options)
   return null
 }

@@ -47,7 +47,10 @@ describe('PettingZoo', { skip: withoutGymnasium() }, () => {
   })
 
   test('an id that its registry lacks is not taken for a misspelt one of Gymnasium', () => {
-    assert.throws(() => chooseTask('gym:tictactoe_v1', {}), { code: 'unknown_environment', message: /did you mean gym:classic\/tictactoe-v3/ })
+    assert.throws(() => chooseTask('gym:tictactoe_v1', {}), {
+      code: 'unknown_environment',
+      message: /did you mean gym:classic\/tictactoe-v3/,
+    })
   })
 })
 

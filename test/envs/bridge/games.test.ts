@@ -6,6 +6,7 @@ import { BAD_USAGE, exitCodeOf } from '../../../src/cli/exit.ts'
 import { allocateBuffers } from '../../../src/envs/buffers.ts'
 import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
 import { findEnvironment, makeEnv, makeVectorEnv, takesTurns } from '../../../src/envs/registry.ts'
+import { seededRandom } from '../../../src/util/random.ts'
 import { withoutGymnasium } from './support.ts'
 
 const idOf = (file: string, options = {}) => chooseTask(join(import.meta.dirname, file), options).id
@@ -35,6 +36,15 @@ describe('games of PettingZoo', { skip: withoutGymnasium() }, () => {
     ])
     assert.equal(games[3]![2], '0 truncated where 1 sees 81 1011, 1 sees 80 0111')
     assert.match(told.join(), /^Environment 3 of .* raised AssertionError/)
+  })
+
+  test("an opponent gets the mover's observation and mask, and is named where it fails", () => {
+    const { echo, lost } = findEnvironment(idOf('scripted.py')).opponents!
+    const asked = [Float32Array.of(8, 1), Uint8Array.of(1, 0, 1, 1), seededRandom(1)] as const
+    assert.equal(echo!(...asked), 2)
+    assert.throws(() => lost!(...asked), {
+      message: /^The opponent "lost" of \.\/scripted\.py returned 'left', which is not in Discrete\(4\)/,
+    })
   })
 
   test('more than two players, and rewards that do not sum to zero, are refused before a run exists', () => {

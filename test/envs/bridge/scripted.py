@@ -9,6 +9,8 @@ from pettingzoo import AECEnv
 
 MOVERS = "ooxo"
 
+opponents = {"echo": lambda observation, mask, rng: observation[0] - 7 + mask[0] + rng.integers(1), "lost": lambda *_: "left"}
+
 
 class Scripted(AECEnv):
     def __init__(self, players="xo", loss=-1):

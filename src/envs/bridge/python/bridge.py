@@ -12,6 +12,7 @@ goes to standard error. A frame is a header of four little-endian 32-bit words (
     RESET  flags u8[w] padded to 8, seeds u64[w] (all ones: the stream goes on), JSON                       -> ROWS
     STEP   actions i32[n] or f32[n, a]                                                                      -> ROWS
     RENDER row u32                                                                                          -> PICTURE
+    MOVE   JSON: name (of an opponent), observation, mask, seed                                             -> MOVED, JSON: action or reason
     ROWS   rewards f64[n], terminated u8[n], truncated u8[n] (2: by a fault, and where it was last seen), with several agents
            present u8[n] and over for all u8[n], in a game who moves u8[n] and whose view the final observation is u8[n],
            action masks u8[n, m] and final ones u8[n, m] where there are masks, padded to 8, observations [n, d], final observations [k, d] of the k rows whose episode ended, in the
@@ -50,8 +51,8 @@ del sys.path[0]
 
 MAGIC = 0x31425647
 HEADER = struct.Struct("<IIII")
-OPEN, RESET, STEP, RENDER = 1, 2, 3, 4
-READY, ROWS, FAILED, NOTICE, PICTURE, ALIVE = 16, 17, 18, 19, 20, 21
+OPEN, RESET, STEP, RENDER, MOVE = 1, 2, 3, 4, 5
+READY, ROWS, FAILED, NOTICE, PICTURE, ALIVE, MOVED = 16, 17, 18, 19, 20, 21, 22
 STREAM_GOES_ON = 2**64 - 1
 
 
@@ -144,6 +145,9 @@ def serve(pipes):
             elif kind == RENDER:
                 width, height, content = rows.render(struct.unpack("<I", payload)[0])
                 pipes.write(HEADER.pack(MAGIC, PICTURE, sequence, 8 + len(content)) + struct.pack("<II", width, height) + content)
+                continue
+            elif kind == MOVE:
+                pipes.write_json(MOVED, sequence, rows.move(json.loads(payload)))
                 continue
             else:
                 request = json.loads(payload)

@@ -59,6 +59,8 @@ export interface Description extends Form {
   readonly actionNames: readonly string[] | null
   /** What its calls took on this machine; null: timing failed; absent: it was not timed. */
   readonly times?: CallTimes | null
+  /** The names of those that a game brings; absent: none. */
+  readonly opponents?: readonly string[]
   /** Whether it gives pictures. */
   readonly draws: boolean
   /** Wrappers inside it that keep running statistics; absent: none. */

@@ -11,6 +11,7 @@ import numpy
 
 from . import lives
 from .actions import names_of
+from .agents.opponents import opponents_of
 from .agents.padding import PaddedActions, PaddedObservations, described_roles
 from .agents.roles import roles_of
 from .caller import note_spaces
@@ -205,6 +206,7 @@ def describe(task, arguments, stopwatch):
     form = Form(world, mask) if mask else form
     limit = task.limit or getattr(getattr(world.env, "spec", None), "max_episode_steps", None)
     modes = (getattr(world.env, "metadata", None) or {}).get("render_modes") or []
+    opponents = list(opponents_of(task, world))
     return {
         **form.described(),
         "threshold": task.threshold,
@@ -212,5 +214,6 @@ def describe(task, arguments, stopwatch):
         "id": task.id,
         "release": release_of(task.module) if task.module else None,
         "actionNames": None if form.is_padded else names_of(world.env, form.actions),
+        **({"opponents": opponents} if opponents else {}),
         "draws": "rgb_array" in modes,
     }, form, world

@@ -41,6 +41,8 @@ class Task:
         self.limit = None if spec is None else spec.max_episode_steps
         self.id = None if spec is None else spec.id
         self.module = module
+        # What a file has under that name (agents/opponents.py).
+        self.opponents = None
 
 
 def load(request, seed=0):
@@ -50,7 +52,11 @@ def load(request, seed=0):
     # A file that parses the command line when it is imported finds none of ours.
     sys.argv = [request.get("file") or request.get("module") or request["id"]]
     if request.get("file"):
-        return from_file(gymnasium, request["file"])
+        before = set(gymnasium.registry)
+        module = import_file(request["file"])
+        task = from_file(gymnasium, request["file"], module, before)
+        task.opponents = getattr(module, "opponents", None)
+        return task
     if not request.get("module"):
         return by_id(gymnasium, request["id"], None)
     # As `python -m` would find it; not before Gymnasium has found its own modules.
@@ -121,10 +127,8 @@ def maker_of(spec):
     return str(maker).split(":")[0]
 
 
-def from_file(gymnasium, path):
-    """What the file registers, its function `make` (or `parallel_env` or `env`, as PettingZoo calls them), or the one environment class that it defines."""
-    before = set(gymnasium.registry)
-    module = import_file(path)
+def from_file(gymnasium, path, module, before):
+    """What the file registers beside the ids `before`, its function `make` (or `parallel_env` or `env`, as PettingZoo calls them), or the one environment class that it defines."""
     register_own(module)
     name = os.path.basename(path)
     factory = getattr(module, "make", None)

@@ -1,6 +1,6 @@
 """A game in turns (PettingZoo's AEC interface) as a world of one row, which is the view of the player to move.
 
-The reward of a step is the mover's. Raises Refusal for more than two players, and for a move whose rewards do not sum to zero.
+The reward of a step is the mover's. Raises Refusal for more than two players, and NotZeroSum for a move.
 """
 
 from __future__ import annotations
@@ -16,6 +16,14 @@ from ..rewards import reward_of
 
 # As ZERO_SUM_TOLERANCE in envs/module/turns.ts, which says why.
 ZERO_SUM_TOLERANCE = 1e-5
+
+
+class NotZeroSum(Trouble):
+    """In training it costs the game. `refusal`: for one that is found before."""
+
+    def __init__(self, names: list[str], rewards: list[float], mover: int, ended: bool) -> None:
+        super().__init__(f"gave the rewards {rewards[0]:g} to {names[0]} and {rewards[1]:g} to {names[1]} for one move, which do not sum to zero")
+        self.refusal = Refusal("sum", names=names, rewards=rewards, mover=mover, ended=ended)
 
 
 class GameWorld:
@@ -74,7 +82,7 @@ class GameWorld:
         else:
             terminated, truncated, info = self._end(rewards)
         if self.players == 2 and abs(sum(rewards)) > ZERO_SUM_TOLERANCE * max(1, abs(rewards[0])):
-            raise Refusal("sum", names=list(map(str, self.names)), rewards=rewards, mover=mover, ended=terminated or truncated)
+            raise NotZeroSum(list(map(str, self.names)), rewards, mover, terminated or truncated)
         return self._observation, rewards[mover], terminated, truncated or self._moves == self._limit, info
 
     def play(self, actions: list[Any]) -> tuple[list[Any], list[Any], bool]:

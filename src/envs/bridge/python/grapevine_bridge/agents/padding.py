@@ -123,6 +123,18 @@ class PaddedActions:
             at, own = at + shared, own[count:]
         return flags
 
+    def own_flags(self, role: Role, flags: NDArray[Any]) -> NDArray[Any]:
+        """The other way round."""
+        firsts = itertools.accumulate(self.choices, initial=0)
+        return flags[[first + value for first, count in zip(firsts, role.actions.choices) for value in range(count)]]
+
+    def row(self, role: Role, choices: Sequence[float], numbers: Sequence[float]) -> list[float]:
+        """An agent's own choices and numbers as an action of all."""
+        row = [*choices, *[0.0] * (self._width - len(choices))]
+        for column, number in zip(self.numbers[self._roles.index(role)], numbers):
+            row[len(self.choices) + column] = number
+        return row
+
 
 def described_roles(roles: Sequence[Role], observations: PaddedObservations, actions: PaddedActions) -> list[dict[str, Any]]:
     """As `Role` of ports/policy.ts."""

@@ -9,11 +9,15 @@ from typing import Any
 
 import numpy
 
-from ..refusal import Refusal
+from .games import NotZeroSum
 
-# Moves in which a game may show that it is not zero-sum, and seconds after which no further one begins: a game of chess, or dozens of small ones.
-TRIAL_MOVES = 500
-TRIAL_S = 0.5
+# Moves in which a game may show that it is not zero-sum: dozens of small games. They end early after TRIAL_S, and where no game is over by then, go on
+# for up to TRIAL_LONG_S.
+TRIAL_MOVES = 300
+TRIAL_S = 1.0
+TRIAL_LONG_S = 5.0
+# Moves after which a game that never ends counts as played: twice a random game of Go.
+LONGEST_GAME_MOVES = 1_500
 
 
 def random_actions(world: Any, form: Any, observations: Sequence[Any], infos: Sequence[Any], random: Random) -> list[Any]:
@@ -34,16 +38,15 @@ def random_actions(world: Any, form: Any, observations: Sequence[Any], infos: Se
 
 def try_game(world: Any, form: Any) -> None:
     """Raises the Refusal of a game that is not zero-sum, if random moves show it, before a run is created."""
-    random, end, over = Random(0), time.monotonic() + TRIAL_S, True
+    random, began, moves, games, over = Random(0), time.monotonic(), 0, 0, True
     try:
-        for _ in range(TRIAL_MOVES):
+        while (games == 0 or moves < TRIAL_MOVES) and time.monotonic() - began < (TRIAL_S if games else TRIAL_LONG_S):
             if over:
                 observations, infos = world.reset(None, None)
             observations, infos, over = world.play(random_actions(world, form, observations, infos, random))
-            if time.monotonic() > end:
-                return
-    except Refusal:
-        raise
+            moves, games = moves + 1, games + (over or moves == LONGEST_GAME_MOVES)
+    except NotZeroSum as trouble:
+        raise trouble.refusal from None
     except Exception:  # noqa: BLE001, S110
         # A step that fails is reported where it is learned from.
         pass

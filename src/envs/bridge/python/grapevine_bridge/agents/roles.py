@@ -26,6 +26,8 @@ class Role:
             observation_space = without_flat_mask(observation_space, self.layout)
         else:
             self.mask = mask if mask in ("info", "method") else None
+        #: What the network sees of it.
+        self.observation_space = observation_space
         self.observations = Observations(observation_space)
 
     def allowed(self, world: Any, seat: int, observation: Any, info: Any, over: bool = False) -> Flags:

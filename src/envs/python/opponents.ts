@@ -1,0 +1,32 @@
+/** The opponents that a game in Python brings. They move in a process of their own with one instance, from the first move until the thread ends. */
+import { GrapevineError } from '../../util/errors.ts'
+import type { Opponent } from '../types.ts'
+import { Bridge } from './bridge.ts'
+import type { BridgePlan } from './plan.ts'
+import { wordsOf } from './tasks/names.ts'
+
+/** By task and options. */
+const bridges = new Map<string, Bridge>()
+
+/** `plan`: of a single instance. An opponent throws `opponent` where its function raises or returns no action. */
+export function bridgedOpponents(plan: BridgePlan): Readonly<Record<string, Opponent>> {
+  const opponent =
+    (name: string): Opponent =>
+    (observation, mask, random) => {
+      const moved = bridgeOf(plan).move({ name, observation: [...observation], mask: [...mask], seed: random.uint32() })
+      if ('action' in moved) return plan.description.action.kind === 'discrete' ? moved.action[0]! : Float32Array.from(moved.action)
+      const message = `The opponent "${name}" of ${wordsOf(plan.task)} ${moved.reason}; correct it.`
+      throw new GrapevineError('opponent', 'local', message, { opponent: name })
+    }
+  return Object.fromEntries((plan.description.opponents ?? []).map((name) => [name, opponent(name)]))
+}
+
+function bridgeOf(plan: BridgePlan): Bridge {
+  const key = JSON.stringify([plan.task, plan.options])
+  const known = bridges.get(key)
+  if (known !== undefined) return known
+  const bridge = new Bridge(plan)
+  bridge.reset(0, null)
+  bridges.set(key, bridge)
+  return bridge
+}
