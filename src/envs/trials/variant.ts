@@ -1,6 +1,6 @@
 /**
  * How a module without ranges keeps its variant through a trial: the variant is whatever its `reset` draws. A reset that has no seed and follows a step
- * begins the same variant again; any other draws a new one. (Ranges: singles/varying.ts. Python: grapevine_bridge/variants.py.)
+ * begins the same variant again; any other draws a new one. (Ranges: singles/varying.ts. Python: grapevine_bridge/life/variants.py.)
  *
  * Its generator is out of reach, so it is reset with the trial's seed each time, Math.random included. That would repeat the noise of its steps too, so
  * it gets a `stepSeed` that differs; and a bandit, whose episodes are one step, is not reset at all but stepped again.

@@ -52,6 +52,7 @@ test('the layout of rows, by hand: three rows of a float32 [2], five of bytes [3
     terminatedAt: 24,
     truncatedAt: 27,
     presentAt: 30,
+    moversAt: 30,
     masksAt: 30,
     observationsAt: 32,
     finalsAt: 56,

@@ -15,12 +15,12 @@ from .agents.opponents import move
 from .form import Form, make_world
 from .infos import mean_of, numbers_of
 from .life.instances import instances
+from .life.variants import KeptVariant
 from .lives import LIFE_LOST
 from .mask_sources import MASK, says_mask
 from .observations import require_numbers, surely_numbers
 from .refusal import Refusal, Trouble, reason_of
 from .rewards import reward_of
-from .variants import KeptVariant
 from .worlds import SharedWorld, SoloWorld
 
 # Odd and far from every small multiple: seeds after a fault do not meet those of neighbours.

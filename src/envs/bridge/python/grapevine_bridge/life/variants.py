@@ -14,7 +14,7 @@ from typing import Any
 import gymnasium
 import numpy
 
-from .life.chance import seed_globals
+from .chance import seed_globals
 
 GENERATORS = (numpy.random.Generator, numpy.random.RandomState, random.Random)
 
