@@ -11,7 +11,7 @@ async function served(context: TestContext, board: ReturnType<typeof leftmostBoa
   return async (moves: string, headers: Record<string, string> = {}) => {
     const response = await fetch(`${dashboard.url}api/board?moves=${moves}`, { headers })
     const answer = (await response.json()) as { error?: { code: string } }
-    return response.ok ? answer : `${response.status} ${answer.error?.code}`
+    return response.ok ? answer : [response.status, answer.error?.code]
   }
 }
 
@@ -25,8 +25,8 @@ test('the policy answers in either seat, keeps out of full columns, and does not
 
 test('an illegal move is not played, another origin is not answered, and other runs have no board', async (context) => {
   const ask = await served(context, leftmostBoard())
-  for (const moves of ['0,0,0,0,0,0,0', '7', '1,0,2,0,3,0,4,5']) assert.equal(await ask(moves), '409 illegal_move', moves)
-  for (const moves of ['-1', '1.5', '3,,3', 'left']) assert.equal(await ask(moves), '400 usage', moves)
-  assert.equal(await ask('3', { origin: 'http://elsewhere.example' }), '403 origin')
-  assert.equal(await (await served(context, leftmostBoard('KuhnPoker-v0')))('3'), '404 not_found')
+  for (const moves of ['0,0,0,0,0,0,0', '7', '1,0,2,0,3,0,4,5']) assert.deepEqual(await ask(moves), [409, 'illegal_move'], moves)
+  for (const moves of ['-1', '1.5', '3,,3', 'left']) assert.deepEqual(await ask(moves), [400, 'usage'], moves)
+  assert.deepEqual(await ask('3', { origin: 'http://elsewhere.example' }), [403, 'origin'])
+  assert.deepEqual(await (await served(context, leftmostBoard('KuhnPoker-v0')))('3'), [404, 'not_found'])
 })
