@@ -146,8 +146,9 @@ export class Keeper {
       )
       const standing = `${facts.version} ${facts.steps}`
       if (standing === this.#saved) return
-      const bytes = await ports.workers.compute.sealTensors(checkpointFile({ facts, manifestBytes: run.manifestBytes, state }))
+      // Before sealing, which takes the state's buffers to another thread.
       const games = 'environment' in run.manifest && run.manifest.environment.players === 2 ? savedReturns(state) : null
+      const bytes = await ports.workers.compute.sealTensors(checkpointFile({ facts, manifestBytes: run.manifestBytes, state }))
       const name = await this.#writer.write(bytes, facts, games === null ? 0 : EQUAL_WITHIN_ERRORS * meanAndError(games).error)
       this.#saved = standing
       emit({ event: 'checkpoint', path: pathOf(name) })
