@@ -1,6 +1,7 @@
 /** What a person should hear of a custom environment when a run starts: what would otherwise spoil the run without any error. */
 import { isFar } from '../envs/module/bounds.ts'
 import { farOutsideText, seedingHint, sharedStateText, unsavedTexts } from '../envs/module/findings.ts'
+import { noMoverTexts } from '../envs/module/turns.ts'
 import { variantKeeping } from '../envs/registry.ts'
 import { uncomparedFiles } from '../peer/joining/same-environment.ts'
 import type { Run } from '../peer/run/run.ts'
@@ -13,6 +14,7 @@ export function warnOfEnvironment(
 ): void {
   if (environment === null || 'program' in manifest) return
   for (const text of unsavedTexts(environment)) warn('statistics_not_saved', text)
+  for (const text of noMoverTexts(environment.id)) warn('no_player', text)
   const uncompared = joined ? uncomparedFiles(manifest, environment, settings) : null
   if (uncompared !== null) warn('files_not_compared', uncompared)
   const survey = 'found' in settings.run ? settings.run.found.survey : null

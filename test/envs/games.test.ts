@@ -9,6 +9,7 @@ import type { OwnEnvironment } from '../../src/envs/module/declared.ts'
 import { whyFormsDiffer } from '../../src/envs/module/forms.ts'
 import { registerModule } from '../../src/envs/module/module.ts'
 import { sampleVector } from '../../src/envs/module/sample.ts'
+import { noMoverTexts } from '../../src/envs/module/turns.ts'
 import { makeEnv, makeVectorEnv, registerEnv, takesTurns } from '../../src/envs/registry.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import * as boxes from '../support/boxes.ts'
@@ -26,7 +27,7 @@ function twoMoves(end: (action: number) => object, declared: object = {}, first:
       ...{ players: 2, observationSpace: { kind: 'discrete', n: 3 }, actionSpace: { kind: 'discrete', n: 2 }, ...declared },
       reset() {
         moves = 0
-        return { observation: 0, info: { player: first } }
+        return { observation: 0, info: first === null ? {} : { player: first } }
       },
       step: (action: number) =>
         ++moves === 1 ? { observation: 1, reward: 0, info: { player: 1 } } : { observation: 2, terminated: true, ...end(action) },
@@ -69,6 +70,13 @@ test('what is no zero-sum game of two players is refused before it is trained in
   refused(twoMoves(fair, {}, 2), /returned 2 as info.player/)
   refused(registerModule('three.ts', { ...boxes, id: 'Three-v0', players: 3 }, '1'), /has 3 players/)
   assert.equal(takesTurns(twoMoves(fair, { players: ['Ada', 'Ben'] })), false, 'a member that only has the name')
+})
+
+test('a module with players: 2 that names no player trains as one agent, as in the releases, and is told so', () => {
+  assert.deepEqual([takesTurns(twoMoves(() => ({ reward: 1 }))), noMoverTexts('Two-v0')], [true, []])
+  const id = twoMoves(() => ({ reward: 1 }), { players: 2 }, null)
+  assert.equal(takesTurns(id), false)
+  assert.match(noMoverTexts(id).join(), /trains as an environment of one agent/)
 })
 
 test('a move that throws again and again loses the game, and a rare one only cuts it', () => {

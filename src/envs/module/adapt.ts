@@ -10,7 +10,7 @@ import { type ActionForm, actionForm } from './acting.ts'
 import type { OwnEnvironment } from './declared.ts'
 import { type ObservationForm, observationForm } from './observing.ts'
 import { type Beginning, maskIn, readBeginning, readResult, requireReward } from './results.ts'
-import { moverReward, playerIn, tooManyPlayers } from './turns.ts'
+import { moverReward, namesMovers, playerIn, tooManyPlayers } from './turns.ts'
 
 type Info = Readonly<Record<string, unknown>>
 
@@ -18,7 +18,8 @@ type Info = Readonly<Record<string, unknown>>
 export function adaptEnvironment(made: unknown, id: string, players?: number): Environment {
   const own = requireEnvironment(made, id)
   const { agents = 1, saveState, restoreState, render } = own
-  const adapted = agents === 1 ? new Adapted(own, players !== undefined && players > 1 ? players : own.players) : new Team(own, agents)
+  const declared = players !== undefined && players > 1 ? players : own.players
+  const adapted = agents === 1 ? new Adapted(own, declared === 2 && !namesMovers(own, id) ? 1 : declared) : new Team(own, agents)
   return Object.assign(
     adapted,
     saveState === undefined ? {} : { saveState: () => adapted.save(saveState.call(own)) },

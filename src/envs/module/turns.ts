@@ -3,13 +3,39 @@
  * Whatever is no zero-sum game of two players throws GrapevineError `game`.
  */
 import { GrapevineError } from '../../util/errors.ts'
-import { type Result, requireReward } from './results.ts'
+import type { OwnEnvironment } from './declared.ts'
+import { type Result, readBeginning, requireReward } from './results.ts'
 import { isList } from './values.ts'
 
 /** Of the larger reward, or of 1: what float32 arithmetic may leave of a sum that should be zero. */
 const ZERO_SUM_TOLERANCE = 1e-5
 
 const SUPPORTED = 'games in turns must have two players whose rewards sum to zero'
+
+/** Ids whose instances were seen here to have `players: 2` and to name no player. */
+const withoutMovers = new Set<string>()
+
+/**
+ * Begins an episode to see. An environment of the releases may have `players: 2` and be no game, such as one with an opponent inside; it trains as it
+ * did. Where `reset` fails, the next one will tell.
+ */
+export function namesMovers(own: OwnEnvironment, id: string): boolean {
+  try {
+    if (readBeginning(own.reset({})).info.player !== undefined) return true
+  } catch {
+    return true
+  }
+  withoutMovers.add(id)
+  return false
+}
+
+/** One sentence where an instance of `id` was such an environment, since its author may have meant a game. */
+export function noMoverTexts(id: string): string[] {
+  if (!withoutMovers.has(id)) return []
+  return [
+    `${id} has players: 2, but its reset() returns no info.player, so it trains as an environment of one agent. For self-play, let reset() and step() say there who moves next, 0 or 1.`,
+  ]
+}
 
 /** `info.player`. A game that is over needs none: `last` then stands for it. */
 export function playerIn({ player }: Result['info'], last?: number): number {

@@ -9,6 +9,7 @@ import { GLOBAL_RANDOM_TEXT, seedingHint, sharedStateText, unsavedTexts } from '
 import { whyFormsDiffer } from '../../../envs/module/forms.ts'
 import { type Sample, sampleVector } from '../../../envs/module/sample.ts'
 import { forMs, type Survey, surveyEnvironment } from '../../../envs/module/survey.ts'
+import { noMoverTexts } from '../../../envs/module/turns.ts'
 import { findEnvironment, makeEnv, makeVectorEnv, takesTurns } from '../../../envs/registry.ts'
 import { sourceOf } from '../../../envs/source.ts'
 import { choicesOf } from '../../../envs/spaces.ts'
@@ -92,6 +93,7 @@ export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Tri
   const unsaved = unsavedTexts(findEnvironment(id, options))
   const notes = [
     ...unsaved,
+    ...noMoverTexts(id),
     ...(survey.differs === 'global random' ? [GLOBAL_RANDOM_TEXT] : []),
     ...(outside === null
       ? []
