@@ -241,8 +241,13 @@ export interface ThreadedJob {
  */
 export type Opponent = (observation: Float32Array, actionMask: Uint8Array, random: Random) => number | Float32Array
 
-/** A policy of a game with n discrete actions: flat observations before any wrapper [rows, d] to the probabilities of its actions [rows, n]. */
-export type ActionProbabilities = (observations: Float32Array) => ArrayLike<number>
+/** A game with discrete actions and no masks that is small enough to find a best response in. */
+export interface SolvableGame {
+  /** Every observation at which somebody moves, before any wrapper. */
+  positions(): readonly Float32Array[]
+  /** What a best response wins, as the mean over both seats, against the policy that has these probabilities [positions, actions]. */
+  exploitability(probabilities: readonly (readonly number[])[]): number
+}
 
 /** An entry of the registry. */
 export interface EnvironmentSpec {
@@ -275,8 +280,8 @@ export interface EnvironmentSpec {
   readonly options?: Readonly<Record<string, NumberOption>>
   /** Of a game: the opponents that it brings beside `random`, by name. */
   readonly opponents?: Readonly<Record<string, Opponent>> | undefined
-  /** Of a game that is small enough to solve: what a best response wins against `policy`, as the mean over both seats. */
-  readonly exploitability?: (policy: ActionProbabilities) => number
+  /** Of a game whose policies' exploitability is reported. */
+  readonly solvable?: SolvableGame
   /** What a custom environment is made of; absent: it is built in, or a program registered it. */
   readonly files?: FileSource
   /** Its instances as a vector over threads; absent: no other thread can create them. */

@@ -32,6 +32,11 @@ export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
     meaning: "in a game: Elo rating of the latest snapshot against this peer's earlier ones; the untrained network has 0",
     unit: 'points',
   },
+  'game/exploitability': {
+    meaning:
+      'in KuhnPoker-v0: what a best response wins against the sampling policy, as the mean over both seats; exact, and 0 at an equilibrium',
+    unit: 'reward',
+  },
   'game/snapshot_share': {
     meaning: 'in a game: share of the training games that are played against an earlier snapshot, because it beat the latest one',
     unit: 'fraction',

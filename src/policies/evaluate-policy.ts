@@ -5,6 +5,7 @@ import { makeVectorEnv } from '../envs/registry.ts'
 import { instancesWithin } from '../learn/collect/instances.ts'
 import type { ActingReplica } from '../learn/evaluate/episode-runner.ts'
 import { type Evaluation, type EvaluationOptions, Evaluator } from '../learn/evaluate/evaluate.ts'
+import { Exploitability } from '../learn/evaluate/exploitability.ts'
 import { playedVector } from '../learn/evaluate/match.ts'
 import type { OpponentChoice } from '../learn/evaluate/opponents.ts'
 import { MAX_EVALUATION_ROWS } from '../learn/limits.ts'
@@ -31,11 +32,15 @@ export function evaluatePolicy(policy: PolicyFile, engine: Engine, options: Poli
     network,
     engine,
   )
+  const exact = Exploitability.of(policy.facts, engine)
   try {
-    const evaluation = evaluator.evaluate(replicaOf(policy), options)
-    return { ...evaluation, sampled: evaluator.samples && !options.deterministic }
+    const replica = replicaOf(policy)
+    const { games, ...evaluation } = evaluator.evaluate(replica, options)
+    const measured = exact && { exploitability: exact.measure(replica, options.deterministic) }
+    return { ...evaluation, ...(games && { games: { ...games, ...measured } }), sampled: evaluator.samples && !options.deterministic }
   } finally {
     evaluator.dispose()
+    exact?.dispose()
   }
 }
 

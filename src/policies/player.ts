@@ -10,6 +10,7 @@ import { sizeOf } from '../envs/spaces.ts'
 import type { BoxSpace } from '../envs/types.ts'
 import { type ActingReplica, EpisodeRunner } from '../learn/evaluate/episode-runner.ts'
 import type { PlayedVector } from '../learn/evaluate/match.ts'
+import { softmax } from '../learn/maths/softmax.ts'
 import { isSquashed } from '../learn/networks/policy-head.ts'
 import type { NetworkSpec } from '../ports/learner.ts'
 import type { PlayFrame } from '../ports/play.ts'
@@ -116,11 +117,4 @@ function squashed({ low, high }: BoxSpace, mean: Float32Array, logStd: Float32Ar
     mean: actions.map((action, k) => low[k]! + half[k]! * (action + 1)),
     deviation: actions.map((action, k) => half[k]! * (1 - action * action) * exp(logStd[k]!)),
   }
-}
-
-function softmax(logits: readonly number[]): number[] {
-  const most = Math.max(...logits)
-  const weights = logits.map((logit) => exp(logit - most))
-  const sum = weights.reduce((total, weight) => total + weight, 0)
-  return weights.map((weight) => weight / sum)
 }

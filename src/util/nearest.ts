@@ -1,7 +1,10 @@
+/** Characters by which a further suggestion may differ more than the best one; beyond that it is only noise. */
+const MOST_WORSE = 4
+
 /**
  * The entries of `choices` most like `word`, best first, at most `most`: for messages such as "did you mean CartPole-v1?". An entry that `word`
  * begins, or that begins `word`, counts as differing by one character; what the entry has before its last slash may be left out for that. An entry of
- * which more than half differs is left out, not counting a flag's dashes.
+ * which more than half differs is left out, not counting a flag's dashes, and so is one that is much less alike than the best.
  */
 export function nearest(word: string, choices: readonly string[], most = 3): string[] {
   const wanted = word.toLowerCase()
@@ -9,6 +12,7 @@ export function nearest(word: string, choices: readonly string[], most = 3): str
     .map((choice) => ({ choice, distance: unlike(wanted, choice.toLowerCase()) }))
     .filter(({ choice, distance }) => distance <= Math.floor(Math.max(bare(word).length, bare(choice).length) / 2))
     .sort((a, b) => a.distance - b.distance || (a.choice < b.choice ? -1 : 1))
+    .filter(({ distance }, _, [best]) => distance <= best!.distance + MOST_WORSE)
     .slice(0, most)
     .map(({ choice }) => choice)
 }

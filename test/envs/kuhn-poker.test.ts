@@ -11,9 +11,8 @@ function stateOf(observation: Float32Array): string {
 }
 
 function exploitability(bets: (state: string) => number): number {
-  return findEnvironment(ID).exploitability!((observations) =>
-    Array.from({ length: observations.length / 7 }, (_, row) => bets(stateOf(observations.subarray(7 * row)))).flatMap((p) => [1 - p, p]),
-  )
+  const game = findEnvironment(ID).solvable!
+  return game.exploitability(game.positions().map((position) => [1 - bets(stateOf(position)), bets(stateOf(position))]))
 }
 
 function assertClose(actual: number, expected: number): void {

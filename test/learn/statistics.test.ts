@@ -49,7 +49,7 @@ function sharing(algorithm: string): LearnerSettings {
 }
 
 /** No Python runs here, no environment has an info (infos.test.ts), and none is a game (opponents.test.ts). */
-const ELSEWHERE = ['environment/restarts', 'rollout/success_rate', 'game/elo', 'game/snapshot_share']
+const ELSEWHERE = ['environment/restarts', 'rollout/success_rate', 'game/elo', 'game/exploitability', 'game/snapshot_share']
 
 test('every algorithm reports exactly what the table says of it', { timeout: 60_000 }, async () => {
   for (const algorithm of ALGORITHMS) {

@@ -6,14 +6,16 @@ import { table } from '../../observe/terminal/status-text.ts'
 /** Distinct games up to which an evaluation has only repeated itself: one for each seat and first mover. */
 const REPEATED_GAMES = 4
 
-/** Lines of a table: each seat, and both together with the mean return `overall`. */
+/** Lines of a table: each seat, and both together with the mean return `overall`; then the exploitability, where it is known. */
 export function seatLines(games: GameResults, overall: number): string[] {
   const row = (label: string, { wins, draws, losses }: Outcomes, returned: number | null) => {
     const all = wins + draws + losses
     return [label, ...[wins, draws, losses].map((n) => (all === 0 ? '-' : `${count(n)} (${percent(n / all)})`)), mean(returned)]
   }
   const rows = [...games.seats.map((seat, player) => row(`player ${player}`, seat, seat.mean)), row('both', games, overall)]
-  return table([['SEAT', 'WINS', 'DRAWS', 'LOSSES', 'RETURN'], ...rows], [false, true, true, true, true]).map((line) => `  ${line}`)
+  const lines = table([['SEAT', 'WINS', 'DRAWS', 'LOSSES', 'RETURN'], ...rows], [false, true, true, true, true])
+  const exact = games.exploitability === undefined ? [] : [`exploitability ${games.exploitability.toFixed(3)} (exact; 0 at an equilibrium)`]
+  return [...lines, ...exact].map((line) => `  ${line}`)
 }
 
 /** A warning where the games were copies of a few; null where they were not. */

@@ -10,7 +10,7 @@ import { ConnectFourRows } from './connect-four/connect-four.ts'
 import { searchMove } from './connect-four/search.ts'
 import { DeepSeaRows } from './deep-sea/deep-sea.ts'
 import { DEEP_SEA_OPTIONS } from './deep-sea/options.ts'
-import { kuhnExploitability } from './kuhn-poker/exploitability.ts'
+import { kuhnExploitability, kuhnPositions } from './kuhn-poker/exploitability.ts'
 import { KuhnPokerRows } from './kuhn-poker/kuhn-poker.ts'
 import { LanderRows } from './lander/lander.ts'
 import { MINATAR } from './minatar/specs.ts'
@@ -187,7 +187,7 @@ export const BUILTIN: readonly EnvironmentSpec[] = [
       masked: false,
       actionNames: ['pass', 'bet'],
       observationNames: ['jack', 'queen', 'king', 'first move: pass', 'first move: bet', 'second move: pass', 'second move: bet'],
-      exploitability: (policy) => kuhnExploitability(policy),
+      solvable: { positions: () => kuhnPositions(), exploitability: (probabilities) => kuhnExploitability(probabilities) },
     },
     (count) => new KuhnPokerRows(count),
   ),

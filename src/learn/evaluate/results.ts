@@ -13,6 +13,8 @@ export interface GameResults extends Outcomes {
   readonly seats: readonly (Outcomes & { readonly mean: number | null })[]
   /** Games that differ in seat, a position or a move. */
   readonly distinctGames: number
+  /** Of a saved policy in a game that computes it: what a best response wins against it, with the evaluation's kind of actions. */
+  readonly exploitability?: number
 }
 
 /** `returns` [games]: the policy is player k % 2 in game k. `hashes`: of those that ended. */

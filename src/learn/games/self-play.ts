@@ -7,6 +7,7 @@ import type { EpisodeEnd } from '../../envs/agents/running-episodes.ts'
 import { seededRandom } from '../../util/random.ts'
 import type { Algorithm } from '../algorithms/algorithm.ts'
 import type { Evaluation, EvaluationOptions, Evaluator } from '../evaluate/evaluate.ts'
+import { Exploitability } from '../evaluate/exploitability.ts'
 import { requireOpponent } from '../evaluate/opponents.ts'
 import { evaluatorInLearner, type LearnerParts } from '../inner-evaluation.ts'
 import { EPISODE_WINDOW, EVALUATION_EPISODES, MAX_ENVIRONMENT_SEED } from '../limits.ts'
@@ -26,6 +27,7 @@ export class SelfPlay {
   readonly #algorithm: Algorithm
   readonly #pool: Pool
   readonly #rival: Rival
+  readonly #exploitability: Exploitability | null
   #evaluator: Evaluator | null = null
   /** Steps at which the next games against the fixed opponent are due. */
   #dueSteps = 0
@@ -38,6 +40,7 @@ export class SelfPlay {
     this.#pool = new Pool(this.#parameters())
     parts.algorithm.episodes.isSelfPlay = true
     this.#rival = rival
+    this.#exploitability = Exploitability.of(parts.settings, parts.engine)
   }
 
   /** Throws what the environments and the opponent throw. */
@@ -56,7 +59,12 @@ export class SelfPlay {
 
   statistics(): Record<string, number> {
     const { environments } = this.#parts.settings.algorithm.hyperparameters
-    return { 'game/elo': this.#pool.rating, 'game/snapshot_share': this.#rival.shareOf(Number(environments)) }
+    const exact = this.#exploitability?.measure({ parameters: this.#parameters(), normalisers: this.#parts.core.normalisers().all }, false)
+    return {
+      'game/elo': this.#pool.rating,
+      'game/snapshot_share': this.#rival.shareOf(Number(environments)),
+      ...(exact !== undefined && { 'game/exploitability': exact }),
+    }
   }
 
   state(fields: StateFields): void {
@@ -73,6 +81,7 @@ export class SelfPlay {
 
   dispose(): void {
     this.#evaluator?.dispose()
+    this.#exploitability?.dispose()
   }
 
   #seatRival(): void {

@@ -46,6 +46,7 @@ const INFO_PREFIX = 'info/'
 
 /** Statistics that come first, with their titles and what they show. */
 const LEADING: readonly (readonly [name: string, title: string, about?: string])[] = [
+  ['game/exploitability', 'Exploitability', 'What a best response wins against the policy; 0 at an equilibrium.'],
   ['game/elo', 'Elo rating', "Against the peer's earlier snapshots; the untrained network has 0."],
   ['rollout/ep_len_mean', 'Episode length', 'Mean steps of the last 100 training episodes.'],
   ['train/approx_kl', 'KL divergence', 'Estimated between the policy that collected a rollout and the updated one.'],

@@ -70,6 +70,20 @@ test('an opponent that is unknown, has other spaces or is no policy is refused b
   }
 })
 
+test("Kuhn poker's eval gives the exploitability", async () => {
+  const poker = await trained(at('poker'), 'KuhnPoker-v0', 8_000)
+  const { exploitability } = await evaluated(at('poker'))
+  assert.ok(exploitability > 0.3 && exploitability < 0.458, String(exploitability))
+  assert.equal((await poker.evaluate()).exploitability, exploitability)
+  assert.match((await grapevine('eval', at('poker'))).out, new RegExp(`\n  exploitability ${exploitability.toFixed(3)} `))
+  assert.equal((await evaluated(data)).exploitability, undefined)
+})
+
+test("a checkpoint of Connect Four's default network, which is sealed in another thread, is written", async () => {
+  await trained(at('large'), 'ConnectFour-v0', 1)
+  assert.equal((await evaluated(at('large'), '--episodes', '2')).returns.length, 2)
+})
+
 test('the report has the Elo curve, and names the opponent', async () => {
   assert.equal((await grapevine('report', data, '--out', at('report.html'))).code, 0)
   const page = readFileSync(at('report.html'), 'utf8')

@@ -57,7 +57,7 @@ test('an environment comes once a run has asked for it', async () => {
   }
   assert.equal(new environments.MountainCarContinuousRows(2).count, 2)
   assert.equal(environments.searchMove(2, new Float32Array(84), { uniform: () => 0 } as Random), 0)
-  assert.ok(environments.kuhnExploitability(() => Array(24).fill(0.5)) > 0)
+  assert.ok(environments.kuhnExploitability(environments.kuhnPositions().map(() => [0.5, 0.5])) > 0)
   assert.throws(() => new environments.SpreadRows(1), { code: 'not_loaded' })
   await environments.fetchEnvironment()
   assert.equal(environments.withCompanions(new environments.SpreadRows(1)).agents, 1)

@@ -23,6 +23,7 @@ function statistic(key, title, about, scale = 'linear') {
 
 /** Of this peer. No algorithm reports all of them. */
 export const TRAINING = [
+  statistic('game/exploitability', 'Exploitability', 'What a best response wins against the policy; 0 at an equilibrium.'),
   statistic('game/elo', 'Elo rating', "Against this peer's earlier snapshots; the untrained network has 0."),
   statistic('rollout/ep_len_mean', 'Episode length', 'Steps per episode, mean of the last 100 training episodes.'),
   statistic('train/approx_kl', 'Approximate KL divergence', 'How far the policy has moved from the one that collected the samples.'),

@@ -64,11 +64,12 @@ async function loadConnectFour(): Promise<void> {
 }
 
 export let KuhnPokerRows: typeof poker.KuhnPokerRows = notYet('KuhnPoker', loadKuhnPoker)
+export let kuhnPositions: typeof exploitability.kuhnPositions = notYet('KuhnPoker', loadKuhnPoker)
 export let kuhnExploitability: typeof exploitability.kuhnExploitability = notYet('KuhnPoker', loadKuhnPoker)
 
 async function loadKuhnPoker(): Promise<void> {
   ;({ KuhnPokerRows } = await import('../../../envs/builtin/kuhn-poker/kuhn-poker.ts'))
-  ;({ kuhnExploitability } = await import('../../../envs/builtin/kuhn-poker/exploitability.ts'))
+  ;({ kuhnPositions, kuhnExploitability } = await import('../../../envs/builtin/kuhn-poker/exploitability.ts'))
 }
 
 export let makeGame: typeof games.makeGame = notYet('MinAtar', async () => {

@@ -55,7 +55,8 @@ def game_results(said: Mapping[str, Any]) -> dict[str, Any]:
     if "seats" not in said:
         return {}
     seats = tuple(Seat(one["wins"], one["draws"], one["losses"], None if one["mean"] is None else float(one["mean"])) for one in said["seats"])
-    return {**{name: said[name] for name in ("opponent", "wins", "draws", "losses")}, "seats": seats, "distinct_games": said["distinctGames"]}
+    same = {name: said.get(name) for name in ("opponent", "wins", "draws", "losses", "exploitability")}
+    return {**same, "seats": seats, "distinct_games": said["distinctGames"]}
 
 
 @dataclass(frozen=True)
@@ -79,6 +80,8 @@ class Evaluation:
     seats: tuple[Seat, ...] | None = None
     #: Games that differ in seat, a position or a move.
     distinct_games: int | None = None
+    #: What a best response wins against the policy; only KuhnPoker-v0 computes it.
+    exploitability: float | None = None
 
     def __repr__(self) -> str:
         of_games = () if self.seats is None else ("opponent", "wins", "draws", "losses")
