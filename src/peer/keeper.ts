@@ -3,6 +3,7 @@
  * written (a full disk) is told as a warning, does not end the run, and is tried again at the next turn.
  */
 
+import { hasTrials } from '../envs/trials/option.ts'
 import { savedReturnMean, savedReturns } from '../learn/collect/episodes.ts'
 import { EQUAL_WITHIN_ERRORS } from '../learn/games/limits.ts'
 import { meanAndError } from '../learn/search/rule.ts'
@@ -14,6 +15,7 @@ import { saveAddresses } from '../store/addresses.ts'
 import { type Checkpoint, type CheckpointFacts, checkpointFile, type Evaluated } from '../store/checkpoint-file.ts'
 import { CheckpointWriter } from '../store/checkpoints.ts'
 import { messageOf } from '../util/errors.ts'
+import type { RunManifest } from '../wire/manifest.ts'
 import type { EvaluatedReplica } from './evaluations.ts'
 import { ADDRESSES_PERIOD_MS } from './limits.ts'
 import type { PeerPorts, Run } from './run/run.ts'
@@ -147,9 +149,9 @@ export class Keeper {
       const standing = `${facts.version} ${facts.steps}`
       if (standing === this.#saved) return
       // Before sealing, which takes the state's buffers to another thread.
-      const games = 'environment' in run.manifest && run.manifest.environment.players === 2 ? savedReturns(state) : null
+      const returns = isMostlyLuck(run.manifest) ? savedReturns(state) : null
       const bytes = await ports.workers.compute.sealTensors(checkpointFile({ facts, manifestBytes: run.manifestBytes, state }))
-      const name = await this.#writer.write(bytes, facts, games === null ? 0 : EQUAL_WITHIN_ERRORS * meanAndError(games).error)
+      const name = await this.#writer.write(bytes, facts, returns === null ? 0 : EQUAL_WITHIN_ERRORS * meanAndError(returns).error)
       this.#saved = standing
       emit({ event: 'checkpoint', path: pathOf(name) })
     } catch (error) {
@@ -191,4 +193,9 @@ export class Keeper {
   #warn(code: string, message: string): void {
     this.#options.emit({ event: 'warning', code, message })
   }
+}
+
+/** Whether a hundred returns differ more by chance than by what was learned, so that the highest mean would pick an early checkpoint: games and trials. */
+function isMostlyLuck(manifest: RunManifest): boolean {
+  return 'environment' in manifest && (manifest.environment.players === 2 || hasTrials(manifest.environment.options))
 }
