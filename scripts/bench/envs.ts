@@ -122,7 +122,7 @@ function originals(id: string): string[] {
     const game = names[id.slice('MinAtar/'.length, -'-v0'.length)]
     return game === undefined ? [] : [`minatar:${game}`]
   }
-  return id.startsWith('Spread') || id.startsWith('DeepSea') ? [] : [`gym:${id}`]
+  return /^(Spread|DeepSea|ConnectFour|KuhnPoker)-/.test(id) ? [] : [`gym:${id}`]
 }
 
 function pythonSpeeds(python: string, id: string, seconds: number): Record<string, number> | string {
