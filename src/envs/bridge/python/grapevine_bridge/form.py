@@ -166,7 +166,8 @@ def found_mask(world, form):
     given = [(seat, info[MASK]) for seat, info in zip(world.seats, infos) if says_mask([info]) and info[MASK] is not None]
     try:
         for seat, mask in given:
-            form.role_of[seat].layout.allowed(mask)
+            if not form.role_of[seat].has_flat_mask:
+                form.role_of[seat].layout.allowed(mask)
     except Trouble as trouble:
         raise Refusal("begin", reason=str(trouble)) from None
     if given:
