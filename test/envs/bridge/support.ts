@@ -105,7 +105,7 @@ export function imports(modules: string): boolean {
  */
 export function withoutGymnasium(): string | false {
   if (process.env.CI === 'true') return false
-  return imports('gymnasium, ale_py, pettingzoo')
+  return imports('gymnasium, ale_py, pettingzoo, pygame')
     ? false
-    : 'python3 cannot import gymnasium, ale_py and pettingzoo; install them with: pip install gymnasium ale-py pettingzoo'
+    : 'python3 cannot import gymnasium, ale_py, pettingzoo and pygame; install them with: pip install gymnasium ale-py pettingzoo pygame-ce'
 }
