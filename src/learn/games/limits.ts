@@ -1,6 +1,9 @@
 /** Moves against the fixed opponent for each move of self-play. They need no backward pass, so they take a few per cent of the time. */
 export const SCORED_SHARE = 1 / 16
 
+/** Moves of the games against the fixed opponent that are played at a time, while learning waits: 20 games of chess have 7,000. */
+export const MOST_SCORED_MOVES = 1_000
+
 /** Moves against snapshots for each move of self-play; half as many, because two networks act in them. */
 export const RATED_SHARE = 1 / 32
 

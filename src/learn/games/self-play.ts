@@ -12,7 +12,7 @@ import { requireOpponent } from '../evaluate/opponents.ts'
 import { evaluatorInLearner, type LearnerParts } from '../inner-evaluation.ts'
 import { EPISODE_WINDOW, EVALUATION_EPISODES, MAX_ENVIRONMENT_SEED } from '../limits.ts'
 import type { StateFields } from '../state.ts'
-import { SCORED_SHARE } from './limits.ts'
+import { MOST_SCORED_MOVES, RATED_SHARE, RATING_GAMES, SCORED_SHARE } from './limits.ts'
 import { Pool } from './pool.ts'
 import { Rival } from './rival.ts'
 
@@ -46,9 +46,11 @@ export class SelfPlay {
   /** Throws what the environments and the opponent throw. */
   afterIteration(): void {
     const { episodes } = this.#algorithm
-    for (let played = 0; this.#dueSteps < episodes.steps && played < EPISODE_WINDOW; played += EVALUATION_EPISODES) this.#score(played)
+    for (let played = 0; this.#dueSteps < episodes.steps && played < EPISODE_WINDOW; ) played += this.#score(played)
     // More games of the same policy would only push these out of the window.
     this.#dueSteps = Math.max(this.#dueSteps, episodes.steps)
+    // Long games put off the first rating, which would otherwise take longer than all training before it.
+    if (episodes.steps * RATED_SHARE < RATING_GAMES * episodes.lengthMean!) return
     this.#pool.advance(
       episodes.steps,
       () => this.#parameters(),
@@ -90,12 +92,16 @@ export class SelfPlay {
     this.#rival.seat = Math.abs(Math.round(this.#pool.rating)) % 2
   }
 
-  #score(played: number): void {
+  /** Returns how many games it played: as many in each seat, and two while their length is unknown. */
+  #score(played: number): number {
+    const pairs = Math.floor(MOST_SCORED_MOVES / (2 * (this.#algorithm.episodes.lengthMean ?? MOST_SCORED_MOVES)))
+    const games = Math.min(2 * Math.max(1, pairs), EVALUATION_EPISODES)
     const ended: EpisodeEnd = (_, episodeReturn, length, info) => {
       this.#algorithm.episodes.recordFinished(episodeReturn, length, info)
       this.#dueSteps += length / SCORED_SHARE
     }
-    this.#play(this.#parameters(), { episodes: EVALUATION_EPISODES, ended }, `score ${played}`)
+    this.#play(this.#parameters(), { episodes: games, ended }, `score ${played}`)
+    return games
   }
 
   /** With sampled actions, as in training. Snapshots see observations as they are normalised now. */
