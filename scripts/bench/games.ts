@@ -1,13 +1,13 @@
 /**
- * What the defaults reach in the built-in games, beside the goals. Leaves with 1 where a goal is missed.
+ * What the defaults reach in the built-in games, beside the goals. Exits with code 1 where a goal is missed.
  *
  *   npm run bench -- games [--parts connect-four,peers,kuhn] [--seeds 3] [--seed 1] [--games 400] [--steps N] [--data-dir FOLDER]
  *
  * connect-four  One real peer trains to the end of its schedules, or for 10 CPU minutes of the whole process if that comes first. Its best
  *               checkpoint, which `grapevine eval` takes, and its last one play the searches of 2 and 4 plies: half of the games in each seat, from the
- *               empty board. The goals are for the best checkpoint with sampled actions. About 7 CPU minutes.
+ *               empty board. The goals are for the best checkpoint with sampled actions. About 5 CPU minutes.
  * peers         Four simulated peers make a quarter of those steps each, beside one that makes a quarter; the schedules of both end with their
- *               last step. About 10 CPU minutes.
+ *               last step. About 8 CPU minutes.
  * kuhn          The exact exploitability of one real peer at the end of its schedules, for --seeds seeds. About 15 CPU seconds a seed.
  *
  * --steps replaces the presets' horizonSteps. --data-dir keeps the real peers' data folders.
