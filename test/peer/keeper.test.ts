@@ -78,7 +78,7 @@ test('in a game a later checkpoint is the best unless it is clearly below the hi
       'episodes/counters': Float64Array.of(at, 100, 100),
       'episodes/returns': Float64Array.from({ length: 100 }, (_, i) => (i < losses[at]! ? -1 : 1)),
     })
-    const run = { id: 'a'.repeat(64), manifest: { environment }, manifestBytes: new Uint8Array(0) }
+    const run = { id: 'a'.repeat(64), manifest: { environment: { options: {}, ...environment } }, manifestBytes: new Uint8Array(0) }
     const keeper = new Keeper({
       run: { ...run, learner: { saveState, failed: new Promise(() => undefined) } },
       ports: { clock: new VirtualClock(), storage, network: {}, workers: { compute: { sealTensors: async () => Uint8Array.of(at) } } },
