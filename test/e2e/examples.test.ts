@@ -45,6 +45,13 @@ test('an environment of one’s own keeps the contract wherever it lies', async 
   assert.match((await said(['envs', '--check', copy])).out, /^Corridor-v0 keeps the contract/)
 })
 
+test('a game of one’s own keeps the contract wherever it lies', async () => {
+  ran.add('nim.ts')
+  const copy = join(folder, 'nim.ts')
+  copyFileSync(join(root, 'scripts/examples/nim.ts'), copy)
+  assert.match((await said(['envs', '--check', copy])).out, /keeps the contract.*random moves by two players/s)
+})
+
 test('a strategy of one’s own brings replicas together', () => {
   const [, first, last] = /: ([\d.]+) at first, ([\d.]+) after 60 rounds/.exec(example('own-strategy.ts')) ?? []
   assert.ok(Number(last) < Number(first) / 10, `${first} and ${last}`)

@@ -119,7 +119,8 @@ describe('what the page shows', { skip: skipWithoutBrowser }, () => {
     ])
     assert.deepEqual(await texts(page, '#swarm-way, #swarm-line'), ['Rounds with a common start', 'The reason.'])
     assert.match((await texts(page, '#swarm-r'))[0]!, /3 peers learn is worth r = 2\.5 independent changes/)
-    assert.deepEqual((await texts(page, '#training h3')).slice(0, 3), ['Episode length', 'Approximate KL divergence', 'Explained variance'])
+    const first = ['Exploitability', 'Elo rating', 'Episode length', 'Approximate KL divergence', 'Explained variance']
+    assert.deepEqual((await texts(page, '#training h3')).slice(0, 5), first)
     const known = await page.evaluate(async (path) => (await import(path)).TRAINING.map(({ key }: { key: string }) => key), '/panels.js')
     assert.deepEqual(await texts(page, '#training code'), known, 'every chart is of a statistic that learners report')
     assert.deepEqual(await texts(page, '#info h3'), info.toSorted())
