@@ -6,6 +6,7 @@ import { test } from 'node:test'
 import { allocateActions, allocateBuffers } from '../../../src/envs/buffers.ts'
 import { makeVectorEnv, stepsInThreads } from '../../../src/envs/registry.ts'
 import type { VectorEnvironment } from '../../../src/envs/types.ts'
+import { resolveHyperparameters } from '../../../src/learn/hyperparameters.ts'
 import { startLearnerThread } from '../../../src/platform/node/learner/learner-thread.ts'
 import { startPlanned } from '../../../src/platform/node/learner/planned.ts'
 import { loadOwnModule } from '../../../src/platform/node/modules/own-module.ts'
@@ -161,8 +162,11 @@ test('with --deterministic, instances that share their module stay in one thread
     export const make = () => ({ observationSpace: box, actionSpace: { kind: 'discrete', n: 3 }, step: seen, reset: ({ seed = 0 }) => seen(chance = seed) })`
   writeFileSync(file, source)
   const { id, module } = await loadOwnModule(file)
+  const partial = faultySettings('a2c', {}, 2)
   const settings = {
-    ...faultySettings('a2c', {}, 2),
+    ...partial,
+    // Complete, as a manifest has them: where a busy machine makes the steps look slow, an update is timed too.
+    algorithm: { ...partial.algorithm, hyperparameters: resolveHyperparameters('a2c', partial.algorithm.hyperparameters) },
     modules: [module],
     environment: { id, options: {} },
     cores: 2,
