@@ -1,11 +1,12 @@
 /** Searches between peers, on virtual time. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { MemberServer } from '../../src/peer/search/transfer.ts'
 import { peerStatus } from '../../src/peer/status.ts'
 import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import { resolveSimulation } from '../../src/sim/options.ts'
 import { type NodeEvent, runSimulation } from '../../src/sim/simulate.ts'
-import { claimTopic, decodeClaim, encodeClaim } from '../../src/wire/search/messages.ts'
+import { claimTopic, decodeClaim, encodeClaim, PLACE } from '../../src/wire/search/messages.ts'
 import { type VirtualPeer, type VirtualPeerOptions, VirtualSwarm } from '../support/virtual-swarm.ts'
 
 const SMALL = { layers: 16, environments: 4, rolloutLength: 16, batchSize: 32, epochs: 4, learningRate: 0.01, horizonSteps: 5_120 }
@@ -25,6 +26,15 @@ async function together(swarm: VirtualSwarm, joiners: readonly VirtualPeerOption
   for (const options of joiners) peers.push(await swarm.add({ ...common, join: peers[0]!.network.addresses(), ...options }))
   return peers
 }
+
+test('peers that join at the same time get the first places, although their source has heard of all of them', async () => {
+  let answer!: (peer: string, bytes: Uint8Array) => Promise<Uint8Array>
+  const joiners = ['a', 'b', 'c']
+  const network = { serve: (_protocol: string, _most: number, handler: typeof answer) => (answer = handler) }
+  new MemberServer({ network, authors: { partners: () => joiners.map((id) => ({ id })) } } as never).serve()
+  const places = await Promise.all(joiners.map(async (id) => (await answer(id, Uint8Array.of(PLACE)))[0]))
+  assert.deepEqual(places, [0, 1, 2])
+})
 
 test('a peer that claims a false score is never copied, and keeps nobody from copying an honest one', async () => {
   const swarm = new VirtualSwarm()

@@ -24,8 +24,8 @@ export class MemberServer {
   }
 
   serve(): void {
-    this.#context.network.serve(SEARCH_PROTOCOL, MAX_REQUEST_BYTES, async (peer, bytes) =>
-      bytes[0] === PLACE ? Uint8Array.of(this.#givePlace(peer)) : encodeStateResponse(this.#answer(bytes)),
+    this.#context.network.serve(SEARCH_PROTOCOL, MAX_REQUEST_BYTES, async (_, bytes) =>
+      bytes[0] === PLACE ? Uint8Array.of(this.#givePlace()) : encodeStateResponse(this.#answer(bytes)),
     )
   }
 
@@ -38,11 +38,9 @@ export class MemberServer {
     return place
   }
 
-  /** Peers that join at the same time have not heard of each other, so their source peer counts them. */
-  #givePlace(joiner: PeerId): number {
-    const place = Math.max(this.#nextPlace, this.#context.authors.partners().filter(({ id }) => id !== joiner).length)
-    this.#nextPlace = place + 1
-    return Math.min(place, LAST_PLACE)
+  /** In the order of the requests. Counting the peers that are there would skip the first places where several join at once. */
+  #givePlace(): number {
+    return Math.min(this.#nextPlace++, LAST_PLACE)
   }
 
   /** Null: there is no such member any more. */
