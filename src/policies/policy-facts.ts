@@ -51,7 +51,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
   const { actionSpace } = whole
   const inner = hasTrials(options) ? spacesWith(id, withoutTrials(options), [], input) : (spaces[0] ?? whole)
   return {
-    environment: { id, version: findEnvironment(id, options).version, options },
+    environment: { id, version: findEnvironment(id, options).version, options, ...(whole.isGame ? { players: 2 } : {}) },
     wrappers,
     algorithm: replica.algorithm,
     network: actingPart(replica.network),
@@ -71,9 +71,9 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
 
 function spacesWith(id: string, options: Readonly<Record<string, unknown>>, wrappers: readonly WrapperUse[], input: readonly number[]) {
   const environment = wrapFor(input, makeVectorEnv(id, 1, options), wrappers)
-  const { observationSpace, actionSpace, actionMasks } = environment
+  const { observationSpace, actionSpace, actionMasks, movers } = environment
   environment.close()
-  return { observationSpace, actionSpace, masked: actionMasks !== undefined }
+  return { observationSpace, actionSpace, masked: actionMasks !== undefined, isGame: movers !== undefined }
 }
 
 function normalisation({ options }: WrapperUse, space: BoxSpace, moments: Moments | undefined): ObservationStage {

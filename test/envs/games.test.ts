@@ -11,6 +11,8 @@ import { registerModule } from '../../src/envs/module/module.ts'
 import { sampleVector } from '../../src/envs/module/sample.ts'
 import { noMoverTexts } from '../../src/envs/module/turns.ts'
 import { makeEnv, makeVectorEnv, registerEnv, takesTurns } from '../../src/envs/registry.ts'
+import { preset, presetNetwork } from '../../src/learn/presets.ts'
+import { policyFacts } from '../../src/policies/policy-facts.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import * as boxes from '../support/boxes.ts'
 import { refusal } from '../support/refusal.ts'
@@ -119,4 +121,13 @@ test("a check reports player 0's return, and notes rewards that are always the s
   const { returns, advice } = checked(twoMoves(() => ({ reward: -1 })))
   assert.deepEqual(returns, new Set([1]))
   assert.match(advice.join(), /^Only player 0 gained anything in 300 random games/)
+})
+
+test('a policy that is exported without its manifest, as from a tab, says whether it plays a game', () => {
+  const players = ['KuhnPoker-v0', 'CartPole-v1'].map((id) => {
+    const network = presetNetwork('ppo', preset('ppo', id).network, id, {})
+    const origin = { run: '', version: 0, steps: 0, returnMean: null, normalisers: [] }
+    return policyFacts({ environment: { id, options: {} }, wrappers: [], algorithm: 'ppo', network, ...origin }).environment.players
+  })
+  assert.deepEqual(players, [2, undefined])
 })
