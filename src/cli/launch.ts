@@ -60,11 +60,11 @@ async function resolveAndRun(
   const options = earlyOptions([valueIn(file?.values, 'set'), onLine.set])
   timeDescribedTasks()
   if (typeof env === 'string' && namedSource(env)?.inPython) startTemplate(options.python)
-  const own = await ownEnvironment(env, options).catch(told(faults, ['env']))
+  const founds = command === 'start' && (onLine.resume ?? valueIn(file?.values, 'resume') ?? false) === false
+  const own = await ownEnvironment(env, options, founds).catch(told(faults, ['env']))
   const network = onLine.network ?? valueIn(file?.values, 'network')
   const networkModule = await readNetwork(network).catch(told(faults, ['network']))
   const program = await readProgram(onLine.program).catch(told(faults, ['program']))
-  const founds = command === 'start' && (onLine.resume ?? valueIn(file?.values, 'resume') ?? false) === false
   const withGraph = (await withPartnerGraph(onLine, note).catch(told(faults, ['partner']))) ?? onLine
   const given = (await withHostsFiles(withGraph).catch(told(faults, ['hosts']))) ?? withGraph
   const resolved = resolveSettings({

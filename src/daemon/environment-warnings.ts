@@ -1,6 +1,7 @@
 /** What a person should hear of a custom environment when a run starts: what would otherwise spoil the run without any error. */
 import { isFar } from '../envs/module/bounds.ts'
 import { farOutsideText, seedingHint, sharedStateText, unsavedTexts } from '../envs/module/findings.ts'
+import { oneAgentTexts } from '../envs/module/one-agent.ts'
 import { noMoverTexts } from '../envs/module/turns.ts'
 import { variantKeeping } from '../envs/registry.ts'
 import { uncomparedFiles } from '../peer/joining/same-environment.ts'
@@ -15,6 +16,7 @@ export function warnOfEnvironment(
   if (environment === null || 'program' in manifest) return
   for (const text of unsavedTexts(environment)) warn('statistics_not_saved', text)
   for (const text of noMoverTexts(environment.id)) warn('no_player', text)
+  for (const text of oneAgentTexts(manifest.environment)) warn('no_self_play', text)
   const uncompared = joined ? uncomparedFiles(manifest, environment, settings) : null
   if (uncompared !== null) warn('files_not_compared', uncompared)
   const survey = 'found' in settings.run ? settings.run.found.survey : null

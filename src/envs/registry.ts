@@ -11,6 +11,7 @@ import { BUILTIN } from './builtin/catalogue.ts'
 import { VECTOR_ROWS_MAX } from './limits.ts'
 import type { OwnEnvironment } from './module/declared.ts'
 import { allInstances, anotherOr, ownInstance, ownVector } from './module/instance.ts'
+import { ONE_AGENT } from './module/turns.ts'
 import { pettingZooMeant } from './pettingzoo-names.ts'
 import { gymEnvironment } from './python/gym.ts'
 import { vectorOfSingles } from './singles/from-singles.ts'
@@ -208,6 +209,7 @@ export function thresholdOf(id: string, options: Options): number | null {
 /** Whether `id` with `options` is a game of two players in turns. Of a module, an instance may be tried to see: throws `game` as `traitsOf` does. */
 export function takesTurns(id: string, options: Options = {}): boolean {
   const spec = findEnvironment(id, options)
+  if (options[ONE_AGENT] === true) return false
   const { kind } = sourceOf(id)
   const isKnown = kind !== 'module' || (spec.players !== undefined && spec.masked !== undefined)
   return (isKnown ? spec : lookAt(spec, options, () => makeEnv(id, options))).players === 2

@@ -9,7 +9,7 @@ import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { packaged, withoutNumpy } from '../python/support.ts'
 import { SOURCE_NODE } from '../support/source-node.ts'
 import { ROOT } from '../support/tiers.ts'
-import { RELEASES, type Release, unpacked } from './released.ts'
+import { installed, RELEASES, type Release, unpacked } from './released.ts'
 
 const run = promisify(execFile)
 
@@ -42,6 +42,23 @@ const STORED: readonly Stored[] = [
   { release: '6a90513', name: 'crlf', version: 1_280, mean: 0.97, until: 23_000, env: './tasks/crlf.ts' },
 ]
 
+/** 6a90513 took no notice of `players`. Each of ten moves earns 1 where it is the number of the next player; an option would change that. */
+const withPlayers = (players: number) => `
+export const players = ${players}
+export function make(options) {
+  let moves = 0
+  const view = () => ({ observation: moves % 2, info: { player: moves % 2 } })
+  return {
+    observationSpace: { kind: 'discrete', n: 2 },
+    actionSpace: { kind: 'discrete', n: 2 },
+    reset: () => ((moves = 0), view()),
+    step(action) {
+      const reward = action === ++moves % 2 && Object.keys(options).length === 0 ? 1 : 0
+      return { ...view(), reward, terminated: moves === 10, truncated: false }
+    },
+  }
+}`
+
 function assertNear(mean: number, expected: number): void {
   assert.ok(Math.abs(mean - expected) <= TOLERANCE * Math.abs(expected), `a return of ${mean}, at the release ${expected}`)
 }
@@ -69,6 +86,28 @@ describe('of the releases', { concurrency: 2 }, () => {
       const later = await evaluate(name, '--of', 'self')
       assert.ok(later.version > version, `version ${later.version}`)
       if (after !== undefined) assert.ok(later.mean >= (1 - TOLERANCE) * after, `a return of ${later.mean}, at the release ${after}`)
+    })
+  }
+
+  for (const players of [2, 3]) {
+    test(`a run of 6a90513 whose module has ${players} players and names who moves stays one of one agent`, async () => {
+      const { folder: cwd, launcher } = installed('6a90513')
+      writeFileSync(join(cwd, 'turns.ts'), withPlayers(players))
+      const using =
+        (command: string) =>
+        (...args: readonly string[]) =>
+          run(process.execPath, [command, ...args, '--env', './turns.ts'], { cwd })
+      const [released, grapevine] = [using(launcher), using(join(ROOT, 'src/cli/grapevine.cjs'))]
+      await released('start', '--algo', 'a2c', '--data-dir', 'run', '--until', 'steps=4000', '--no-http')
+      await released('export', 'run', '--out', 'policy.safetensors')
+
+      const resumed = await grapevine('start', '--resume', 'run', '--until', 'steps=6000', '--no-http', '--json')
+      assert.match(resumed.stdout, /"no_self_play"/)
+      for (const saved of ['run', 'policy.safetensors']) {
+        const { stdout, stderr } = await grapevine('eval', saved, '--episodes', '4', '--deterministic', '--json')
+        const { mean, opponent } = JSON.parse(stdout)
+        assert.deepEqual([mean, opponent, stderr], [10, undefined, ''])
+      }
     })
   }
 

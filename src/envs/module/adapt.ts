@@ -14,11 +14,11 @@ import { moverReward, namesMovers, playerIn, tooManyPlayers } from './turns.ts'
 
 type Info = Readonly<Record<string, unknown>>
 
-/** `made`: whatever its author's function gave. `players`: as its entry has them. Throws `environment` where that is none, and `space`. */
-export function adaptEnvironment(made: unknown, id: string, players?: number): Environment {
+/** `made`: whatever its author's function gave. `players`: as its entry has them; null: it is no game. Throws `environment` where that is none, and `space`. */
+export function adaptEnvironment(made: unknown, id: string, players?: number | null): Environment {
   const own = requireEnvironment(made, id)
   const { agents = 1, saveState, restoreState, render } = own
-  const declared = players !== undefined && players > 1 ? players : own.players
+  const declared = players === null || (players ?? 1) > 1 ? players : own.players
   const adapted = agents === 1 ? new Adapted(own, declared === 2 && !namesMovers(own, id) ? 1 : declared) : new Team(own, agents)
   return Object.assign(
     adapted,

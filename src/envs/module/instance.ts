@@ -4,13 +4,15 @@ import { besideOthers } from '../indexed.ts'
 import { callInstance, openInstance } from '../python/life/instances.ts'
 import type { Environment, VectorEnvironment } from '../types.ts'
 import { adaptEnvironment } from './adapt.ts'
+import { ONE_AGENT } from './turns.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
 /** Throws what `make` and `adaptEnvironment` throw. */
 export function ownInstance(id: string, options: Options, make: (options: Options) => unknown, players?: number): Environment {
-  const { made, close } = openInstance(options, make)
-  const environment = orClosing([{ close }], () => adaptEnvironment(made, id, players))
+  const { [ONE_AGENT]: isOneAgent, ...own } = options
+  const { made, close } = openInstance(own, make)
+  const environment = orClosing([{ close }], () => adaptEnvironment(made, id, isOneAgent === true ? null : players))
   const [reset, step] = [environment.reset.bind(environment), environment.step.bind(environment)]
   return Object.assign(environment, {
     reset: (how) => callInstance(() => reset(how), 'reset'),
@@ -21,7 +23,8 @@ export function ownInstance(id: string, options: Options, make: (options: Option
 
 /** A vector form of the author's own is one instance. The object is theirs, so it is read through and never changed. */
 export function ownVector(options: Options, make: (options: Options) => VectorEnvironment): VectorEnvironment {
-  const { made, close } = openInstance(options, make)
+  const { [ONE_AGENT]: _, ...own } = options
+  const { made, close } = openInstance(own, make)
   if (typeof made !== 'object' || made === null) return made
   const methods = new Map<PropertyKey, unknown>([['close', close]])
   return new Proxy(Object.create(made) as VectorEnvironment, {

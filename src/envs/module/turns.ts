@@ -10,6 +10,9 @@ import { isList } from './values.ts'
 /** Of the larger reward, or of 1: what float32 arithmetic may leave of a sum that should be zero. */
 const ZERO_SUM_TOLERANCE = 1e-5
 
+/** An option that never reaches the module: it is no game, whatever it says of its players (one-agent.ts). */
+export const ONE_AGENT = 'asOneAgent'
+
 const SUPPORTED = 'games in turns must have two players whose rewards sum to zero'
 
 /** Ids whose instances were seen here to have `players: 2` and to name no player. */

@@ -5,6 +5,7 @@
 import { ROBUST_RULES } from '../../average/combine.ts'
 import { ENGINES, engineWith } from '../../engines/capabilities.ts'
 import { isFileOf } from '../../envs/files/listing.ts'
+import { asTrained } from '../../envs/module/one-agent.ts'
 import { optionsHere, requireNamed } from '../../envs/python/tasks/arguments.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
 import { sourceOf } from '../../envs/source.ts'
@@ -184,7 +185,7 @@ function checkMemory(manifest: RunManifest, settings: Own, stored: boolean): voi
 
 function makeProbe({ environment, wrappers, network }: Manifest, options: Readonly<Record<string, unknown>>): VectorEnvironment {
   try {
-    return wrapFor(network.input, makeVectorEnv(environment.id, 1, options), wrappers)
+    return wrapFor(network.input, makeVectorEnv(environment.id, 1, asTrained(environment, options)), wrappers)
   } catch (error) {
     throw cannotJoin('environment', error instanceof Error ? error.message.replace(/\.$/, '') : String(error))
   }

@@ -2,6 +2,7 @@
  * A run as one peer holds it: the manifest that all agree on, and the learner built from it.
  */
 import { fromString as decodeText } from 'uint8arrays/from-string'
+import { asTrained } from '../../envs/module/one-agent.ts'
 import { optionsHere } from '../../envs/python/tasks/arguments.ts'
 import { thresholdOf } from '../../envs/registry.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
@@ -80,7 +81,7 @@ export function learnerSettings(
 ): LearnerSettings {
   const manifest = requireOwn(run)
   const { id, opponent } = manifest.environment
-  const options = optionsHere(manifest.environment, settings.environmentOptions)
+  const options = asTrained(manifest.environment, optionsHere(manifest.environment, settings.environmentOptions))
   const experienceShare = shareOf(sharingOf(manifest))
   return {
     modules: settings.modules,

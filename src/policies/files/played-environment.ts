@@ -5,6 +5,8 @@
 
 import { trainingDifferences } from '../../envs/files/difference.ts'
 import { listFiles } from '../../envs/files/listing.ts'
+import { asTrained } from '../../envs/module/one-agent.ts'
+import { ONE_AGENT } from '../../envs/module/turns.ts'
 import { hasVersion } from '../../envs/module/version.ts'
 import { manifestOptions, optionsHere, readArguments, requireNamed } from '../../envs/python/tasks/arguments.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
@@ -41,7 +43,7 @@ export function playedEnvironment(trained: Trained, choice: EnvironmentChoice, s
   if (id === environment.id) requireNamed(kept, {}, stored)
   // In any environment its network needs the feedback of trials.
   const trials = hasTrials(untyped) ? { [TRIAL_EPISODES]: untyped[TRIAL_EPISODES] } : {}
-  const options = { ...(id === environment.id ? optionsHere(kept, {}) : trials), ...typed }
+  const options = id === environment.id ? asTrained(environment, { ...optionsHere(kept, {}), ...typed }) : { ...trials, ...typed }
   const probe = wrapFor(network.input, makeVectorEnv(id, 1, options), wrappers)
   const fault = spacesFault(network, probe)
   probe.close()
@@ -66,10 +68,8 @@ export function playedHere<Policy extends PolicyFile>(
 function statedHere(trained: StatedEnvironment, { id, options }: { id: string; options: Options }): StatedEnvironment {
   const spec = findEnvironment(id, options)
   // Earlier runs have paths where later ones have digests.
-  const shown = Object.entries(manifestOptions(id, options)).map(([name, value]) => [
-    name,
-    options[name] === trained.options[name] ? options[name] : value,
-  ])
+  const { [ONE_AGENT]: _, ...stated } = manifestOptions(id, options)
+  const shown = Object.entries(stated).map(([name, value]) => [name, options[name] === trained.options[name] ? options[name] : value])
   const here = { id, version: hasVersion(spec, trained.version) ? trained.version : spec.version, options: Object.fromEntries(shown) }
   if (trained.files === undefined && here.version === trained.version) return here
   const listing = listFiles(spec, options, { include: [], exclude: [] }, trained.files?.excluded)
