@@ -34,13 +34,15 @@ export function trialPreset({ hyperparameters: preset, swarm, ...rest }: Preset,
   const { steps, observationBytes } = episodeOf(id, withoutTrials(options))
   const trialSteps = Math.min(steps * Number(options[TRIAL_EPISODES]), TRIAL_EPISODES_MAX)
   const rolloutLength = trialSteps * Math.ceil(ROLLOUT_STEPS / ENVIRONMENTS.most / trialSteps)
-  const wanted = Math.max(ENVIRONMENTS.least, Math.floor(ROLLOUT_STEPS / rolloutLength))
+  // With one update for each rollout, large ones leave too few updates to find out that the last reward matters.
+  const hasEpochs = 'epochs' in preset
+  const wanted = Math.max(ENVIRONMENTS.least, hasEpochs ? Math.floor(ROLLOUT_STEPS / rolloutLength) : 0)
   const environments = Math.max(1, Math.min(wanted, Math.floor(MAX_ROLLOUT_BYTES / observationBytes / rolloutLength)))
   // What is found out in the first episode pays in the last.
   const gamma = Math.max(Number(preset.gamma), 1 - 1 / trialSteps)
   const batchSize = Math.min(rolloutLength * Math.ceil(environments / MINIBATCHES), TRIAL_EPISODES_MAX)
-  const ofMinibatches = 'epochs' in preset ? { batchSize, epochs: 2, learningRate: 0.003, finalLearningRate: 0.0001 } : {}
-  const hyperparameters = { ...preset, environments, rolloutLength, gamma, ...ofMinibatches }
+  const rates = { learningRate: 0.003, finalLearningRate: 0.0001 }
+  const hyperparameters = { ...preset, environments, rolloutLength, gamma, ...rates, ...(hasEpochs && { batchSize, epochs: 2 }) }
   return { ...rest, hyperparameters, ...(swarm && { swarm: { ...swarm, shrink: 1 } }) }
 }
 

@@ -123,6 +123,8 @@ test('a run in trials gets a recurrent layer and rollouts of whole trials, also 
   }
   const bandit = planned({ env: 'Noisy-v0', set: ['trialEpisodes=10'] })
   assert.deepEqual(shape(bandit), [['trials'], 'ppo', 64, [5], 64, 20, 0.99])
+  for (const algo of ['a2c', 'impala'])
+    assert.deepEqual(shape(planned({ algo, env: 'Noisy-v0', set: ['trialEpisodes=10'] })), [['trials'], algo, 64, [5], 8, 20, 0.99])
   const cartPole = planned({}, { set: { trialEpisodes: 2, memory: 8 } })
   assert.deepEqual(shape(cartPole), [['trials'], 'ppo', 8, [8], 8, 1_000, 0.999])
   assert.deepEqual(planned({}, settingsIn(JSON.parse(JSON.stringify(cartPole)))).manifest, cartPole.manifest)
