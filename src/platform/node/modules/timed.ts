@@ -1,8 +1,17 @@
 /** Times the steps and resets of a vector that steps in this thread. */
+
+import { allocateActions, allocateBuffers } from '../../../envs/buffers.ts'
+import type { OwnEnvironment } from '../../../envs/module/declared.ts'
+import { makeVectorEnv, registerEnv } from '../../../envs/registry.ts'
 import type { CallTime, CallTimes } from '../../../envs/step-cost.ts'
 import type { VectorEnvironment } from '../../../envs/types.ts'
 import { overlay } from '../../../envs/wrappers/layer.ts'
 import { threadCpuMs, threadQueuedMs } from '../threads/thread-cpu.ts'
+
+/** Steps after which V8 has compiled what surrounds a module's step; they take about 20 ms. */
+const WARM_UP_STEPS = 1_000
+
+const IDLE = 'grapevine/Idle-v0'
 
 /** A step that ends the first instance's episode also resets, and counts as a reset. */
 export function timedVector(vector: VectorEnvironment): { readonly vector: VectorEnvironment; times(): CallTimes } {
@@ -21,6 +30,28 @@ export function timedVector(vector: VectorEnvironment): { readonly vector: Vecto
   const times = () =>
     steps.length === 0 ? { steps: resets.slice(1), resets: [], episodes: 0 } : { steps, resets, episodes: resets.length - 1 }
   return { vector: timed, times: () => ({ ...times(), workerBytes: null }) }
+}
+
+/**
+ * Steps a module that does nothing, in a trial's thread. Cold, the code around a module takes up to 0.1 ms a step, which would send the cheapest
+ * modules to worker threads. More steps of the user's module would do too, but a rare hang in them would refuse a run that survives it.
+ */
+export function warmUp(): void {
+  registerEnv(IDLE, { make: idle, maxEpisodeSteps: 10, masked: false })
+  const vector = makeVectorEnv(IDLE, 1, {}, { first: 0, tell: () => undefined })
+  const [actions, out] = [allocateActions(vector.actionSpace, 1), allocateBuffers(vector)]
+  vector.reset(0, out.observations)
+  for (let step = 0; step < WARM_UP_STEPS; step++) vector.step(actions, out)
+  vector.close()
+}
+
+function idle(): OwnEnvironment {
+  return {
+    observationSpace: { kind: 'box', shape: [1], low: 0, high: 1 },
+    actionSpace: { kind: 'discrete', n: 2 },
+    reset: () => ({ observation: [0] }),
+    step: () => ({ observation: [0], reward: 0, terminated: false, truncated: false }),
+  }
 }
 
 function timeOf(call: () => void): CallTime {

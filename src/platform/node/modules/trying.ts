@@ -19,7 +19,7 @@ import { GrapevineError, messageOf } from '../../../util/errors.ts'
 import { seededRandom } from '../../../util/random.ts'
 import type { Stage, Trial } from '../threads/trial-protocol.ts'
 import { packagesOf } from './sources.ts'
-import { timedVector } from './timed.ts'
+import { timedVector, warmUp } from './timed.ts'
 
 export interface Trying {
   /** What --env was. */
@@ -40,6 +40,7 @@ export function tryOut(id: string, trying: Trying): Trial {
   try {
     trying.enter('make')
     const isGame = takesTurns(id, trying.options)
+    if (sourceOf(id).kind === 'module') warmUp()
     // The first moves of a game are slow enough to send it to worker threads, and those of most games then take microseconds.
     const { masked, stepMs, times, saves } = stepped(id, trying, 1, isGame ? CHECK_STEPS : TRIAL_STEPS)
     const { maxEpisodeSteps } = findEnvironment(id, trying.options)
