@@ -109,7 +109,14 @@ def evaluated(data: bytes, environment: Environment, episodes: int, deterministi
         how = [*(["--deterministic"] if deterministic else []), *([] if seed is None else [f"--seed={seed}"])]
         return ["eval", _written(data, folder), f"--episodes={episodes}", *how, *_against(opponent, folder), *_flags(environment, folder)]
 
-    said, _, raised = answer(words)
+    try:
+        said, _, raised = answer(words)
+    except ValueError as error:
+        _, refused, why = str(error).partition(" cannot be the opponent. ")
+        if refused and isinstance(opponent, bytes):
+            # Its file was a temporary one.
+            raise ValueError(f"The policy given as opponent= does not fit. {why}") from None
+        raise
     if raised is not None and not environment.restarts:
         raise raised.error(f"The environment {raised.reason} while it was evaluated.")
     returns = [float(one) for one in said["returns"]]
