@@ -8,7 +8,7 @@ export const TIERS = ['quick', 'e2e', 'release', 'platforms'] as const
 export type Tier = (typeof TIERS)[number]
 
 const SLOW_FOLDERS: Readonly<Record<Exclude<Tier, 'quick'>, readonly string[]>> = {
-  e2e: ['test/e2e', 'test/python', 'test/envs/bridge'],
+  e2e: ['test/e2e', 'test/python', 'test/envs/bridge', 'test/sim/long'],
   release: ['test/release'],
   platforms: ['test/platforms'],
 }

@@ -1,9 +1,9 @@
 /** Each fault of a scenario happens to a swarm of real peers, and shows. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { median } from '../../src/average/sketch.ts'
-import { resolveSimulation } from '../../src/sim/options.ts'
-import { type NodeEvent, runSimulation } from '../../src/sim/simulate.ts'
+import { median } from '../../../src/average/sketch.ts'
+import { resolveSimulation } from '../../../src/sim/options.ts'
+import { type NodeEvent, runSimulation } from '../../../src/sim/simulate.ts'
 
 /** Six replicas that do not learn, a round a second; peers fall silent after 6 s. */
 async function scenario(steps: readonly object[], rounds: number, more: object = {}) {

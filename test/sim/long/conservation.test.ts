@@ -1,12 +1,12 @@
 /** What pairs exchange under faults never changes the mean of the swarm but by what the ledgers account for. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { meanOf, sumOfSquares } from '../../src/average/distance.ts'
-import { FaultyWires } from '../../src/sim/network/faulty-wires.ts'
-import { resolveSimulation } from '../../src/sim/options.ts'
-import { runSimulation } from '../../src/sim/simulate.ts'
-import { seededRandom } from '../../src/util/random.ts'
-import { VirtualSwarm } from '../support/virtual-swarm.ts'
+import { meanOf, sumOfSquares } from '../../../src/average/distance.ts'
+import { FaultyWires } from '../../../src/sim/network/faulty-wires.ts'
+import { resolveSimulation } from '../../../src/sim/options.ts'
+import { runSimulation } from '../../../src/sim/simulate.ts'
+import { seededRandom } from '../../../src/util/random.ts'
+import { VirtualSwarm } from '../../support/virtual-swarm.ts'
 
 const PAIRS = {
   nodes: 6,

@@ -1,10 +1,10 @@
 /** An observer follows a run, and the run does not notice: on virtual time, with the core that the daemon runs. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { relativeDistance } from '../../src/average/distance.ts'
-import { peerStatus } from '../../src/peer/status.ts'
-import { sha256Hex } from '../../src/util/sha256.ts'
-import { type VirtualPeer, VirtualSwarm } from '../support/virtual-swarm.ts'
+import { relativeDistance } from '../../../src/average/distance.ts'
+import { peerStatus } from '../../../src/peer/status.ts'
+import { sha256Hex } from '../../../src/util/sha256.ts'
+import { type VirtualPeer, VirtualSwarm } from '../../support/virtual-swarm.ts'
 
 const parametersOf = async ({ peer }: VirtualPeer) => (await peer.run.learner.snapshot()).parameters.slice()
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { resolveSimulation, type SimulateFlags } from '../../src/sim/options.ts'
-import { type NodeEvent, runSimulation } from '../../src/sim/simulate.ts'
+import { resolveSimulation, type SimulateFlags } from '../../../src/sim/options.ts'
+import { type NodeEvent, runSimulation } from '../../../src/sim/simulate.ts'
 
 async function simulate(flags: SimulateFlags) {
   const events: NodeEvent[] = []

@@ -1,9 +1,9 @@
 /** What a peer sends and takes in of others does not grow with the swarm, where its founder said how many there would be. Peers go their own way. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { SimulatedNode } from '../../src/sim/node.ts'
-import { resolveSimulation } from '../../src/sim/options.ts'
-import { runSimulation } from '../../src/sim/simulate.ts'
+import type { SimulatedNode } from '../../../src/sim/node.ts'
+import { resolveSimulation } from '../../../src/sim/options.ts'
+import { runSimulation } from '../../../src/sim/simulate.ts'
 
 /** In the first round nobody has heard of anybody; then come the three of a group. */
 const ROUNDS = 4
