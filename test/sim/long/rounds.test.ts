@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ARRIVING_MS } from '../../src/peer/averaging/limits.ts'
-import { Rounds } from '../../src/peer/averaging/rounds.ts'
-import { MAX_EPOCH } from '../../src/peer/members/limits.ts'
-import { VirtualClock } from '../../src/sim/clock.ts'
-import { encodeBeacon } from '../../src/wire/beacon.ts'
-import { beaconTopic } from '../../src/wire/protocol.ts'
-import { examplePeerId } from '../support/peer-ids.ts'
-import { type VirtualPeer, VirtualSwarm } from '../support/virtual-swarm.ts'
+import { ARRIVING_MS } from '../../../src/peer/averaging/limits.ts'
+import { Rounds } from '../../../src/peer/averaging/rounds.ts'
+import { MAX_EPOCH } from '../../../src/peer/members/limits.ts'
+import { VirtualClock } from '../../../src/sim/clock.ts'
+import { encodeBeacon } from '../../../src/wire/beacon.ts'
+import { beaconTopic } from '../../../src/wire/protocol.ts'
+import { examplePeerId } from '../../support/peer-ids.ts'
+import { type VirtualPeer, VirtualSwarm } from '../../support/virtual-swarm.ts'
 
 /** Rounds of a peer that hears what `ahead` says. */
 function rounds(clock: VirtualClock, ahead: () => readonly number[]): Rounds {
