@@ -2,9 +2,10 @@
  * In the place of the dashboard's own `connection.js`: the page asks the peer in this tab's worker where a dashboard asks its daemon. What shows the peer
  * is loaded once it takes part; what keeps it from that is told in one sentence.
  */
+import { leavePlace, openMarks } from './marks.ts'
 import type { FromPeer, ToPeer } from './messages.ts'
 import { pageLines } from './page-lines.ts'
-import { leavePlace, MARK_MS, markPlace, takePlace } from './places.ts'
+import { MARK_MS, takePlace } from './places.ts'
 
 /** In the tab's own memory, which outlives a reload: which of this browser's peers it is. */
 const PLACE = 'grapevine-place'
@@ -72,7 +73,7 @@ async function begin(): Promise<void> {
     end('This link has lost its end: take the whole one that the daemon printed, from http to the last letter.')
     return
   }
-  post({ begin: { invitation: `grapevine:${invitation}`, place: await place(), share: share() } })
+  post({ begin: { invitation: `grapevine:${invitation}`, place: await place().catch(placeOfItsOwn), share: share() } })
 }
 
 function asked(message: (number: number) => ToPeer): Promise<unknown> {
@@ -95,11 +96,17 @@ async function place(): Promise<number> {
   const kept = Number(sessionStorage.getItem(PLACE))
   const name = String(Math.random())
   const time = { now: Date.now, wait: (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms)) }
-  const taken = await takePlace(new BroadcastChannel(PLACE), localStorage, name, kept > 0 ? kept : null, time)
+  const marks = await openMarks()
+  const taken = await takePlace(new BroadcastChannel(PLACE), marks, name, kept > 0 ? kept : null, time)
   sessionStorage.setItem(PLACE, String(taken))
-  setInterval(() => markPlace(localStorage, name, taken, Date.now()), MARK_MS)
-  addEventListener('pagehide', () => leavePlace(localStorage, taken))
+  setInterval(() => void marks.replace(taken, name, { name, atMs: Date.now() }), MARK_MS)
+  addEventListener('pagehide', () => leavePlace(taken, name))
   return taken
+}
+
+/** Where the browser keeps no marks: a place that no other tab has. The peer warns that nothing is kept. */
+function placeOfItsOwn(): number {
+  return Math.ceil(Math.random() * Number.MAX_SAFE_INTEGER)
 }
 
 function share(): number {

@@ -7,10 +7,15 @@ import { mixesOf, statusWhere } from '../../support/tab.ts'
 
 const START_MS = 60_000
 
-test('two tabs and no daemon go on averaging', { skip: skipWithoutBrowser }, async (t) => {
-  const daemon = TestDaemon.spawn(t, ['start', '--browsers', '--set', 'maxStepsPerSecond=500'])
+test('two tabs that open at once are two peers, and go on averaging without a daemon', { skip: skipWithoutBrowser }, async (t) => {
+  const daemon = TestDaemon.spawn(t, ['start', '--browsers'], { stepsPerSecond: 500 })
   const [{ browsers }, browser] = await Promise.all([daemon.event('listening', START_MS), launchBrowser()])
   t.after(() => browser.close())
+  // As on a busy machine, where a tab learns too late of the other's messages and of its writes to localStorage.
+  await browser.context.addInitScript(() => {
+    BroadcastChannel.prototype.postMessage = () => {}
+    Object.defineProperty(window, 'localStorage', { value: sessionStorage })
+  })
   const pages = [await browser.context.newPage(), await browser.context.newPage()]
   const open = async (page: (typeof pages)[0]) => {
     await page.goto(browsers!)
@@ -19,6 +24,8 @@ test('two tabs and no daemon go on averaging', { skip: skipWithoutBrowser }, asy
     await page.getByRole('button', { name: 'Pause' }).click()
   }
   await Promise.all(pages.map(open))
+  const places = await Promise.all(pages.map((page) => page.evaluate(() => sessionStorage.getItem('grapevine-place'))))
+  assert.deepEqual(places.sort(), ['1', '2'])
   const [first, second] = pages as [(typeof pages)[0], (typeof pages)[0]]
   const { peer: other } = await statusWhere(second, ({ peers }) => peers.length === 2)
   const isConnected = ({ id, connected }: { readonly id: string; readonly connected: boolean }) => id === other && connected

@@ -2,17 +2,22 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Channel, leavePlace, takePlace } from '../../../src/platform/browser/places.ts'
+import { type Channel, type Mark, type Marks, takePlace } from '../../../src/platform/browser/places.ts'
 import { TimeShare } from '../../../src/platform/browser/time-share.ts'
 
 /** Tabs that hear each other, and forget each other once closed. */
 class Browser {
   readonly #channels = new Set<Channel>()
-  readonly #marks = new Map<string, string>()
-  readonly #marked = {
-    getItem: (key: string) => this.#marks.get(key) ?? null,
-    setItem: (key: string, value: string) => void this.#marks.set(key, value),
-    removeItem: (key: string) => void this.#marks.delete(key),
+  readonly #kept = new Map<number, Mark>()
+  readonly #left = new Set<string>()
+  readonly #marks: Marks = {
+    read: async (place) => this.#kept.get(place),
+    replace: async (place, expected, mark) => {
+      if (this.#kept.get(place)?.name !== expected) return false
+      this.#kept.set(place, mark)
+      return true
+    },
+    hasLeft: (_, name) => this.#left.has(name),
   }
   #opened = 0
   /** How long tabs take to hear a message, where a wait for others takes 1 ms. */
@@ -31,15 +36,11 @@ class Browser {
     }
     this.#channels.add(channel)
     const name = String(100 - ++this.#opened)
-    const place = takePlace(channel, this.#marked, name, before, { now: () => this.nowMs, wait: () => sleep(1) })
-    let has = 0
-    void place.then((taken) => {
-      has = taken
-    })
+    const place = takePlace(channel, this.#marks, name, before, { now: () => this.nowMs, wait: () => sleep(1) })
     const crash = () => void this.#channels.delete(channel)
     const close = () => {
       crash()
-      leavePlace(this.#marked, has)
+      this.#left.add(name)
     }
     return { place, close, crash }
   }
@@ -67,8 +68,9 @@ test('a tab that is too busy to answer keeps its place, and one that crashed doe
   assert.equal(await browser.open().place, 1)
 })
 
-test('tabs that open at once get places of their own', async () => {
+test('tabs that open at once get places of their own, before they hear of each other', async () => {
   const browser = new Browser()
+  browser.busyMs = 100
   const places = await Promise.all(Array.from({ length: 5 }, () => browser.open().place))
   assert.deepEqual(places.sort(), [1, 2, 3, 4, 5])
 })
