@@ -3,7 +3,7 @@
  * little else keeps it for ever. For some ten MiB of other buffers it marks the whole heap, where a look at the young objects would do.
  */
 import { runInNewContext } from 'node:vm'
-import { setFlag, withFlags } from './v8-flags.ts'
+import { setFlag, withFlags } from './threads/v8-flags.ts'
 
 type Collect = (options: { type: 'minor' | 'major' }) => void
 

@@ -4,9 +4,10 @@
  * Python starts with the first reset. `close` leaves neither child nor thread behind; an exit without it closes them, too.
  */
 import { writeSync } from 'node:fs'
-import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads'
+import { MessageChannel, type MessagePort, receiveMessageOnPort, type Worker } from 'node:worker_threads'
 import type { EpisodeInfo } from '../../ports/info.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { newWorker } from '../../util/threads/new-worker.ts'
 import { besideOthers, hasIndex } from '../indexed.ts'
 import { readInfo } from '../infos/read.ts'
 import type { Picture } from '../picture.ts'
@@ -323,7 +324,7 @@ function startThread(plan: BridgePlan, indices: readonly number[]): Thread {
   const { port1, port2 } = new MessageChannel()
   const data: BridgeThreadData = { plan, indices, port: port2 }
   // Arguments of the process, such as --eval, would keep the thread from starting.
-  const worker = new Worker(WORKER, { workerData: data, transferList: [port2], name: 'environment bridge', execArgv: [] })
+  const worker = newWorker(WORKER, { workerData: data, transferList: [port2], name: 'environment bridge', execArgv: [] })
   // The caller is told of its end by its own deadline; unheard, an error would end the process.
   worker.on('error', () => undefined)
   // Neither keeps a process alive that forgot to close its environment.

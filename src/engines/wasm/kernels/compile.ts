@@ -8,7 +8,7 @@
  *
  * On a V8 whose flags were not tried the kernels are compiled as any module is, and optimised once they have run for a moment.
  */
-import { triedV8, withFlags } from '../../../util/v8-flags.ts'
+import { triedV8, withFlags } from '../../../util/threads/v8-flags.ts'
 
 /** From this version on V8 aborts where it inlines without what its baseline compiler records. */
 const V8_THAT_NEEDS_FEEDBACK = 14

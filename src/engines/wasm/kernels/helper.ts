@@ -9,8 +9,9 @@
  *
  * This module is its own worker entry, so that it means the same in the source tree and in the published package.
  */
-import { isMainThread, Worker, workerData } from 'node:worker_threads'
+import { isMainThread, workerData } from 'node:worker_threads'
 import { GrapevineError } from '../../../util/errors.ts'
+import { newWorker } from '../../../util/threads/new-worker.ts'
 import { HELPER_DEADLINE_MS, HELPER_START_MS } from './limits.ts'
 import { instantiate, type KernelExports, type Kernels } from './load.ts'
 import type { Heap } from './memory.ts'
@@ -67,7 +68,7 @@ export class Helpers {
     this.#taker = new PartTaker(exports, memory, control, 0)
     for (let thread = 1; thread <= count; thread++) {
       const data: HelperData = { helper: 'kernels', memory, module, control, thread }
-      const worker = new Worker(new URL(import.meta.url), { workerData: data, name: 'kernels', stdout: false, stderr: false })
+      const worker = newWorker(new URL(import.meta.url), { workerData: data, name: 'kernels', stdout: false, stderr: false })
       // One that does not start takes no parts.
       worker.on('error', () => undefined)
       worker.unref()
