@@ -2,15 +2,18 @@
  * `node scripts/test.ts TIER [PART...]` runs the test files of a tier, or those whose path contains one of the PARTs, each once, with Node's runner.
  * The slow tiers first install their tools. Exits with code 1 when a test fails or none ran. With CI=true a skipped test is a failure.
  */
+import { createRequire } from 'node:module'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { run } from 'node:test'
 import { spec, tap } from 'node:test/reporters'
-import { filesOf, ROOT, TIERS } from '../test/support/tiers.ts'
+import { filesOf, filesUnder, ROOT, TIERS } from '../test/support/tiers.ts'
 import { installTools } from '../test/support/tools.ts'
 
 /** For one file on two cores with much else to do; it only ends what hangs. */
 const FILE_TIMEOUT_MS = 600_000
+
+const STRIP_CACHE = join(ROOT, 'src/platform/node/strip-cache.cjs')
 
 const [name, ...parts] = process.argv.slice(2)
 const tier = TIERS.find((known) => known === name)
@@ -20,12 +23,14 @@ if (files.length === 0) refuse(`No file of the tier ${tier} has ${parts.join(' o
 
 if (tier !== 'quick') installTools()
 process.chdir(ROOT)
+const { keepStripped } = createRequire(import.meta.url)(STRIP_CACHE) as { keepStripped(paths: readonly string[]): void }
+keepStripped(['src', 'scripts', 'test'].flatMap(filesUnder).filter((path) => path.endsWith('.ts')))
 const events = run({
   files,
   // One more than there are cores, since some files mostly wait. Slow tests have deadlines and get the machine to themselves.
   concurrency: tier === 'quick' ? availableParallelism() + 1 : 1,
   timeout: FILE_TIMEOUT_MS,
-  execArgv: ['--require', join(ROOT, 'src/platform/node/strip-cache.cjs')],
+  execArgv: ['--require', STRIP_CACHE],
 })
 events.on('test:fail', ({ todo }) => {
   if (!todo) process.exitCode = 1

@@ -108,6 +108,17 @@ function resolvePackage(specifier, context, nextResolve) {
 
 const isOurs = (url) => url.endsWith('.ts') && ours.some((folder) => url.startsWith(folder))
 
+/** Strips every file that is not kept yet. Before many processes start, this spares each of them loading Node's stripper. */
+exports.keepStripped = (paths) => {
+  for (const path of paths) {
+    try {
+      withoutTypes(readFileSync(path, 'utf8'))
+    } catch {
+      // Who loads the file is told what is wrong with it.
+    }
+  }
+}
+
 registerHooks({
   /** A relative path names its file outright: no disk need be asked where it leads. */
   resolve(specifier, context, nextResolve) {
