@@ -218,7 +218,9 @@ test('a learner that fails for good is told of once, and everything is undone be
   await assertNothingLeft(before, each)
 })
 
-/** Its steps take 10 ms at first, and 15 s later on, half of what a step may take: the third rollout of twenty steps takes minutes. */
+/**
+ * Its steps take 10 ms for longer than a start tries them, and 15 s later on, half of what a step may take: the third rollout of 30 steps takes minutes.
+ */
 const SLOWING = `
 const word = new Int32Array(new SharedArrayBuffer(4))
 export const id = 'Slowing-v0'
@@ -230,7 +232,7 @@ export function make() {
     actionSpace: { kind: 'discrete', n: 2 },
     reset: look,
     step() {
-      Atomics.wait(word, 0, 0, ++steps > 12 ? 15_000 : 10)
+      Atomics.wait(word, 0, 0, ++steps > 62 ? 15_000 : 10)
       return { ...look(), reward: 1, terminated: steps % 5 === 0, truncated: false }
     },
     close() {},
@@ -242,7 +244,7 @@ test('in the middle of a rollout that takes minutes a peer lets others join, and
   const file = join(folder, 'slowing.mjs')
   writeFileSync(file, SLOWING)
   const { id, module } = await loadOwnModule(file)
-  const flags = { env: id, algo: 'a2c', set: ['environments=4', 'rolloutLength=5'] }
+  const flags = { env: id, algo: 'a2c', set: ['environments=4', 'rolloutLength=30'] }
   const founder = subject(flags, [], [module])
   context.after(() => founder.daemon.stop())
   await founder.daemon.start()
@@ -258,7 +260,7 @@ test('in the middle of a rollout that takes minutes a peer lets others join, and
   await Promise.all([founder.daemon.stop(), joiner.daemon.stop()])
   for (const { dataDir } of [founder, joiner]) {
     const { facts } = await loadCheckpoint(folderStorage(dataDir), dataDir)
-    assert.deepEqual([facts.steps, facts.updates], [40, 2])
+    assert.deepEqual([facts.steps, facts.updates], [240, 2])
   }
 })
 

@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { filesUnder, ROOT } from '../../support/tiers.ts'
 import { temporaryFolder } from './folder.ts'
 
 const CACHE = join(import.meta.dirname, '../../../src/platform/node/strip-cache.cjs')
@@ -111,4 +112,9 @@ test('a second tree that links to the packages of the first finds what they expo
     write('src/main.ts', "const { said } = await import('said')\nconsole.log(said)")
     assert.equal(run(), 'linked')
   }
+})
+
+test('no thread of Node is started past the cache', () => {
+  const starts = (path: string) => path.endsWith('.ts') && readFileSync(join(ROOT, path), 'utf8').includes('new Worker(')
+  assert.deepEqual(filesUnder('src').filter(starts), ['src/platform/browser/connection.ts', 'src/util/threads/new-worker.ts'])
 })
