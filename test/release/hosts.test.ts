@@ -129,3 +129,19 @@ test('with a loopback --listen the peers of another machine stay on loopback, an
   assert.equal((await daemon.ended).code, 0)
   assert.deepEqual(peersIn(hosts.home('a')), [])
 })
+
+test('a search on hosts ends with the best of the members of all, and leaves no peer', { skip }, async (context) => {
+  const [network, hosts] = [new NatNetwork(), new FakeHosts(context)]
+  context.after(() => network.remove())
+  const env = { GRAPEVINE_SSH: await startServers(context, network, hosts) }
+  const task = ['--env', './my_env.py', '--search', 'learningRate=1e-5..1e-2,epochs=2..10', '--until', 'steps=10k']
+  const options = { ...network.open(), env, cwd: join(import.meta.dirname, '../../scripts/examples'), stepsPerSecond: 1_000 }
+  const daemon = TestDaemon.spawn(context, ['start', ...task, '--hosts', 'a,b:2', '--wait-for-peers', '3', '--peer-name', 'desk'], options)
+  assert.equal((await daemon.ended).code, 0, daemon.log.join('\n'))
+  const { policy, peers } = daemon.events.at(-2) as unknown as { policy: string; peers: { name: string; mean: number | null }[] }
+  const played = peers.filter(({ mean }) => mean !== null)
+  assert.deepEqual([...new Set(played.map(({ name }) => name))].sort(), ['a', 'b-1', 'b-2', 'desk'])
+  assert.ok(played[0]!.mean! > 0.9 && played.every(({ mean }) => mean! <= played[0]!.mean!), JSON.stringify(peers))
+  assert.ok(existsSync(policy))
+  await eventually('no process is left', 10_000, () => processesIn(join(hosts.root, 'homes')).length === 0)
+})
