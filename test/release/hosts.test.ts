@@ -56,8 +56,7 @@ test('one command each trains courier on three hosts, restarts one, moves all to
   const dataDir = join(cwd, 'run')
   cpSync(join(import.meta.dirname, '../support/courier'), cwd, { recursive: true })
   const start = async ({ before }: typeof office, ...more: readonly string[]) => {
-    // By default, peers that share rollouts average too seldom to wait for.
-    const args = ['start', '--env', './courier.py', '--set', 'env.processes=1', '--period', '64', '--hosts', NAMES.join(), ...more]
+    const args = ['start', '--env', './courier.py', '--set', 'env.processes=1', '--hosts', NAMES.join(), ...more]
     const daemon = TestDaemon.spawn(context, args, { before, cwd, dataDir, env, stepsPerSecond: null })
     const settled = NAMES.map((name) => daemon.event('host', DEADLINE_MS, ({ host, state }) => host === name && state !== 'copying'))
     return { daemon, said: (await Promise.all(settled)).map(({ message }) => message) }
