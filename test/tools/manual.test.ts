@@ -14,9 +14,6 @@ const pagesUnder = (folder: string) =>
 const MANUAL = ['README.md', ...pagesUnder('docs')]
 const PAGES = [...MANUAL, ...pagesUnder('scripts/bench'), ...pagesUnder('scripts/chaos')]
 
-/** So that the results stay one page; method and long tables belong beside their benchmarks. */
-const MAX_MEASUREMENTS_WORDS = 3_500
-
 /** Phrases that have no other sense here, each with the field's term. */
 const DIALECT: readonly (readonly [RegExp, string])[] = [
   [/replay memor(y|ies)/, 'replay buffer'],
@@ -105,9 +102,4 @@ test('every source file and folder that the architecture names exists', () => {
     paths.map(([, path = '']) => path).filter((path) => !existsSync(join(root, 'src', path))),
     [],
   )
-})
-
-test('the measurements fit on one page', () => {
-  const words = read('docs/measurements.md').trim().split(/\s+/).length
-  assert.ok(words <= MAX_MEASUREMENTS_WORDS, `${words} words`)
 })

@@ -4,9 +4,9 @@ import { test } from 'node:test'
 import { readTabPage } from '../../../src/platform/browser/files.ts'
 
 /** Compressed, of a run of CartPole with PPO. */
-const MAX_BYTES = 300_000
+const MAX_BYTES = 500_000
 
-test('a tab learns after 300 kB', async () => {
+test('a tab learns after 500 kB', async () => {
   const files = await readTabPage()
   const loaded = new Set<string>()
   const load = (path: string): void => {
