@@ -1,8 +1,10 @@
 /** `--partner graph:FILE`: the edges in the file take its place, so that settings and manifests hold the graph itself. */
+
 import { isGraph, nameOfGraph } from '../average/partners/graph.ts'
 import { readGraph, sizeOfGraph } from '../average/partners/graph-text.ts'
 import { systemLog } from '../platform/node/log.ts'
 import { readTextFile } from '../platform/node/text-file.ts'
+import { flag } from '../util/advice.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import type { Io } from './io.ts'
 
@@ -39,5 +41,5 @@ export async function withPartnerGraph<T>(settings: T, note: GraphNote): Promise
 }
 
 function refused(file: string, why: string): GrapevineError {
-  return new GrapevineError('usage', 'local', `The graph ${file} (--partner) cannot be used: ${why}.`)
+  return new GrapevineError('usage', 'local', `The graph ${file} (${flag('partner')}) cannot be used: ${why}.`)
 }

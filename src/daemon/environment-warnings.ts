@@ -1,4 +1,5 @@
 /** What a person should hear of a custom environment when a run starts: what would otherwise spoil the run without any error. */
+
 import { isFar } from '../envs/module/bounds.ts'
 import { farOutsideText, seedingHint, sharedStateText, unsavedTexts } from '../envs/module/findings.ts'
 import { oneAgentTexts } from '../envs/module/one-agent.ts'
@@ -7,6 +8,7 @@ import { variantKeeping } from '../envs/registry.ts'
 import { uncomparedFiles } from '../peer/joining/same-environment.ts'
 import type { Run } from '../peer/run/run.ts'
 import type { PeerSettings } from '../settings/settings.ts'
+import { flag } from '../util/advice.ts'
 
 export function warnOfEnvironment(
   { manifest, environment, joined }: Run,
@@ -36,6 +38,6 @@ export function warnOfEnvironment(
   if (differs === 'unseeded' && settings.deterministic)
     warn(
       'not_reproducible',
-      `${id} gives other steps with the same seed and actions, so --deterministic cannot repeat this run; ${seedingHint(id)}.`,
+      `${id} gives other steps with the same seed and actions, so ${flag('deterministic', true)} cannot repeat this run; ${seedingHint(id)}.`,
     )
 }

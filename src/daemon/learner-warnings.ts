@@ -1,4 +1,5 @@
 /** What a person should hear of the learner's threads, engine and returns. */
+
 import { findAlgorithm } from '../learn/algorithms/registry.ts'
 import { EPISODE_WINDOW } from '../learn/limits.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
@@ -6,6 +7,7 @@ import { mean, peerLabel } from '../observe/format.ts'
 import type { Run } from '../peer/run/run.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Learner, Progress } from '../ports/learner.ts'
+import { assignment, flag } from '../util/advice.ts'
 import { algorithmOf } from '../wire/manifest.ts'
 import { COMPARABLE_EPSILONS, ENDLESS_STEPS } from './limits.ts'
 import { oddReturns, type ReturnHistory, withReadings } from './odd-returns.ts'
@@ -27,7 +29,7 @@ export function watchActors(
   // Then they are the workers of a module.
   const areWorkers = environment?.inThreads !== undefined && environment.makeVector === undefined
   if (actors > 0 && !areWorkers && findAlgorithm(id)?.loadActor === undefined) {
-    const message = `${id} steps its environments in the learner's own thread; --actors ${actors} changes nothing.`
+    const message = `${id} steps its environments in the learner's own thread; ${flag('actors', actors)} changes nothing.`
     emit({ event: 'warning', code: 'actors_unused', message })
   }
   let known = 0
@@ -54,7 +56,7 @@ export function watchEpisodes({ learner, manifest, environment }: Run, emit: (ev
     if (episodes === 0 && steps < ENDLESS_STEPS) return
     stop()
     if (episodes > 0) return
-    const message = `No episode has ended in ${steps.toLocaleString('en-US')} steps over all environments, so no return is known yet. If episodes are long, nothing is wrong; if they never end, create a run with --set env.maxEpisodeSteps=N.`
+    const message = `No episode has ended in ${steps.toLocaleString('en-US')} steps over all environments, so no return is known yet. If episodes are long, nothing is wrong; if they never end, create a run with ${assignment('env.maxEpisodeSteps', 'N')}.`
     emit({ event: 'warning', code: 'no_episodes', message })
   })
   return stop
@@ -116,7 +118,7 @@ export function warnOfReplay({ learner, manifest }: Run, emit: (event: PeerEvent
   const { steps, statistics } = learner.progress()
   if (steps === 0 || statistics['replay/size'] !== 0 || 'program' in manifest) return
   const after = Number(manifest.algorithm.hyperparameters.learningStarts).toLocaleString('en-US')
-  const message = `The replay buffer starts empty, so this peer learns again after ${after} steps, and never if it is resumed before; start with --checkpoint-replay to keep the buffer.`
+  const message = `The replay buffer starts empty, so this peer learns again after ${after} steps, and never if it is resumed before; start with ${flag('checkpoint-replay', true)} to keep the buffer.`
   emit({ event: 'warning', code: 'replay_empty', message })
 }
 

@@ -1,7 +1,9 @@
 /** What a person should hear of a line that is slower than the run. */
+
 import type { PeerEvent } from '../observe/events.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Network } from '../ports/network.ts'
+import { flag } from '../util/advice.ts'
 import { LINE_CHECK_MS, LINE_SHARE_BORNE } from './limits.ts'
 
 /** Tells once, as soon as it is measured, what there is to send in an hour and what the line carries of it. The returned function ends the watch. */
@@ -14,7 +16,7 @@ export function watchLine(network: Pick<Network, 'load'>, clock: Clock, emit: (e
       return
     }
     const hourly = (bytes: number) => `${Math.round((bytes * 3_600_000) / load.ms / 1e6).toLocaleString('en-US')} MB`
-    const message = `This run has ${hourly(load.wantedBytes)} of snapshots to send in an hour, and the connection carries ${hourly(load.sentBytes)}: stale snapshots are dropped and only the latest is sent. A run created with --codec int8 or a longer --period sends less.`
+    const message = `This run has ${hourly(load.wantedBytes)} of snapshots to send in an hour, and the connection carries ${hourly(load.sentBytes)}: stale snapshots are dropped and only the latest is sent. A run created with ${flag('codec', 'int8')} or a longer ${flag('period')} sends less.`
     emit({ event: 'warning', code: 'slow_line', message })
   }
   look()

@@ -1,8 +1,10 @@
 /** Tells a person that more peers take part in a run than its way of averaging is for, and how to found its successor. */
+
 import { MOST_BROADCAST_PEERS, MOST_PEERS_WITHOUT_GROUPS } from '../average/limits.ts'
 import type { PeerEvent } from '../observe/events.ts'
 import { BEACON_PERIOD_PER_PEER_MS, SILENT_AFTER_PERIODS } from '../peer/members/limits.ts'
 import { type CommandSettings, successorCommand } from '../settings/machines/commands.ts'
+import { flag } from '../util/advice.ts'
 import type { RunManifest } from '../wire/manifest.ts'
 
 export interface SizeOptions {
@@ -46,6 +48,6 @@ function costOf({ strategy, partner, stretch }: RunManifest['averaging'], peers:
 
 /** Twice as many are expected, because a run that grew goes on growing. */
 function successor({ manifest, dataDir, settings }: SizeOptions, expect: number): string {
-  if ('program' in manifest) return `A run that your training loop creates with --expect ${expect} is for as many.`
+  if ('program' in manifest) return `A run that your training loop creates with ${flag('expect', expect)} is for as many.`
   return `To continue from these weights in a run for more peers: ${successorCommand(settings, manifest, dataDir, { expect: `${expect}` })}`
 }

@@ -7,6 +7,7 @@ import { requireLength } from '../learn/maths/shapes.ts'
 import type { NetworkLayout } from '../learn/networks/layout.ts'
 import { clipGlobalNorm, momentKinds, optimiserStep } from '../learn/networks/optimisers.ts'
 import type { NetworkSpec, Slice } from '../ports/learner.ts'
+import { flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { Arena, EngineNetwork, NetworkOutput, OptimiserSpec, OptimiserState } from './engine.ts'
 
@@ -35,11 +36,15 @@ export abstract class CanonicalNetwork implements EngineNetwork {
       throw new GrapevineError(
         'bad_network',
         'local',
-        'Critics of actions, as sac has them, run on the engine wasm only; use --engine wasm.',
+        `Critics of actions, as sac has them, run on the engine wasm only; use ${flag('engine', 'wasm')}.`,
       )
     }
     if (spec.memory !== undefined) {
-      throw new GrapevineError('bad_network', 'local', 'A recurrent layer (GRU) runs on the engine wasm only; use --engine wasm.')
+      throw new GrapevineError(
+        'bad_network',
+        'local',
+        `A recurrent layer (GRU) runs on the engine wasm only; use ${flag('engine', 'wasm')}.`,
+      )
     }
     if (!Number.isSafeInteger(maxBatch) || maxBatch < 1) {
       throw shapeError(`The largest batch is ${maxBatch}, and it must be a whole number of at least 1.`)

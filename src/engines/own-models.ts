@@ -5,9 +5,11 @@
  * Everything amiss throws GrapevineError `network_module`, which says what it is and what to do. The model is always called as in use, not as
  * in training: dropout does nothing.
  */
+
 import type { LayersModel, Tensor } from '@tensorflow/tfjs'
 import { layout } from '../learn/networks/layout.ts'
 import type { HeadSpec, NetworkSpec, OwnModelSpec } from '../ports/learner.ts'
+import { flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { Tfjs } from './tfjs/backend.ts'
 
@@ -45,7 +47,7 @@ export function registerOwnModel(model: OwnModel): void {
 export function findOwnModel(spec: NetworkSpec): OwnModel {
   const found = models.get(keyOf(spec))
   if (found !== undefined) return found
-  const message = `The network is a custom model (${spec.own?.id}), and the module that builds it was not given; name it with --network.`
+  const message = `The network is a custom model (${spec.own?.id}), and the module that builds it was not given; name it with ${flag('network')}.`
   throw new GrapevineError('bad_network', 'local', message)
 }
 
@@ -105,7 +107,9 @@ export function judge(
 }
 
 export function networkModuleError(file: string, what: string): GrapevineError<'network_module'> {
-  return new GrapevineError('network_module', 'local', `The module ${file} cannot serve as a network (--network): ${what}`, { file })
+  return new GrapevineError('network_module', 'local', `The module ${file} cannot serve as a network (${flag('network')}): ${what}`, {
+    file,
+  })
 }
 
 /** A sequential model keeps the model proper, with its outputs by name, to itself; one without an inputShape has none. */

@@ -2,6 +2,7 @@
  * `{index}` and `{index+N}` in an environment's options, which become a number that is unique among the instances of a peer. A value that is nothing
  * else becomes a number; in longer text, also inside lists and maps, the digits take its place.
  */
+import { assignment } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 
 type Options = Readonly<Record<string, unknown>>
@@ -47,8 +48,7 @@ export function sameButOffsets(a: unknown, b: unknown): boolean {
 }
 
 /** How a sentence ends that says that an instance cannot be created beside others. */
-export const ONE_INSTANCE_HINT =
-  'use one with --set environments=1, or give each its own port or folder with {index} in an argument, as in --set "env.port={index+5000}"'
+export const ONE_INSTANCE_HINT = `use one with ${assignment('environments', 1)}, or give each its own port or folder with {index} in an argument, as in ${assignment('env.port', '{index+5000}')}`
 
 /** `how` continues "another instance ...". */
 export function besideOthers(id: string, how: string): GrapevineError {

@@ -1,4 +1,5 @@
 /** PettingZoo's ids, and what to tell somebody who gave `--env` a name or a module of it that leads nowhere. Decided by the name alone. */
+import { flag } from '../util/advice.ts'
 
 /** Where PettingZoo's environments are imported from, by their names. Those of its Atari games are also Gymnasium's, and are left out. */
 const PACKAGES: readonly (readonly [RegExp, string])[] = [
@@ -35,10 +36,12 @@ export function pettingZooMeant(words: string, guess: boolean): string | null {
   const module = name === undefined ? null : [known ?? packageOf(path.slice(0, -1)), `${name}_v${version}`].filter(Boolean).join('.')
   const factory = known === 'pettingzoo.classic' ? 'env' : 'parallel_env'
   const line = `from ${module ?? (isNamed || path.length === given.length ? 'MODULE' : path.join('.'))} import ${factory}`
-  const file = `write the line "${line}" into zoo_env.py, and use --env ./zoo_env.py`
+  const file = `write the line "${line}" into zoo_env.py, and use ${flag('env', './zoo_env.py')}`
   // Python was asked for those that begin with gym:, and earlier versions of PettingZoo have no ids.
   const isUntried = known !== undefined && name !== undefined && !words.startsWith('gym:')
-  return isUntried ? `${what}, so use --env gym:${name}_v${version}; or ${file}` : `${what}, which can be given as a file: ${file}`
+  return isUntried
+    ? `${what}, so use ${flag('env', `gym:${name}_v${version}`)}; or ${file}`
+    : `${what}, which can be given as a file: ${file}`
 }
 
 function packageOf(path: readonly string[]): string {

@@ -10,6 +10,7 @@ import type { PeerSettings } from '../settings/settings.ts'
 import { defaultFolders, freeDefaultFolder } from '../store/data-folder.ts'
 import { encodeSwarmKey } from '../store/formats/swarm-key.ts'
 import { isLoopback } from '../util/addresses/address.ts'
+import { flag } from '../util/advice.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { SWARM_KEY_BYTES } from '../wire/limits.ts'
 import { HostRecord } from './record.ts'
@@ -42,7 +43,7 @@ export async function withSwarmKey(settings: PeerSettings, folder: string): Prom
     await writeNewFile(file, encodeSwarmKey(randomBytes(SWARM_KEY_BYTES)), true)
   } catch (error) {
     const isThere = (error as NodeJS.ErrnoException).code === 'EEXIST'
-    const message = `Cannot use the data folder ${folder}: ${messageOf(error)}; choose another with --data-dir.`
+    const message = `Cannot use the data folder ${folder}: ${messageOf(error)}; choose another with ${flag('data-dir')}.`
     if (!isThere) throw new GrapevineError('data_dir', 'local', message, { folder })
   }
   return { ...settings, swarmKey: { file } }

@@ -7,6 +7,7 @@
  *
  * `stop`, `stop --all` and a goal that is reached stop the launched peers too. After `detach`, a plain `stop` command or a failure, they continue.
  */
+
 import { resolve } from 'node:path'
 import { createPeer, type DaemonOverrides, type PeerDaemon } from '../daemon/daemon.ts'
 import { Listeners } from '../daemon/listeners.ts'
@@ -21,6 +22,7 @@ import type { PeerSettings } from '../settings/settings.ts'
 import { openDataFolder } from '../store/data-folder.ts'
 import { lockHolder } from '../store/lock.ts'
 import { loadRunSecret } from '../store/run-secret.ts'
+import { flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { launcherFolder, swarmKeyText, takesOver, withSwarmKey } from './folder.ts'
 import { type HostContext, type Joining, LaunchedHost } from './launched-host.ts'
@@ -240,7 +242,7 @@ export class Launcher implements PeerDaemon {
   }
 
   #noHosts(): GrapevineError {
-    const message = 'No host can be used; fix what was reported for each, or leave --hosts out to train here alone.'
+    const message = `No host can be used; fix what was reported for each, or leave ${flag('hosts')} out to train here alone.`
     return new GrapevineError('no_hosts', 'network', message, { hosts: Object.fromEntries(this.#failures) })
   }
 }

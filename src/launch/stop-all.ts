@@ -1,9 +1,11 @@
 /** `stop --all`: stops the daemon of a data folder and the peers that it launched, whether or not that daemon still runs. Their best policies are kept. */
+
 import { fetchSwarmPolicies } from '../daemon/swarm-policies.ts'
 import type { HostEvent } from '../observe/events.ts'
 import { stopDaemon } from '../platform/node/control.ts'
 import { findDaemon } from '../store/data-folder.ts'
 import { lockHolder } from '../store/lock.ts'
+import { flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { launchingFolders } from './folder.ts'
 import { LaunchedHost } from './launched-host.ts'
@@ -39,6 +41,6 @@ export async function stopAll(named: string | null, ssh: SshOptions, emit: (even
 async function defaultFolder(): Promise<string> {
   const folders = (await launchingFolders()).map(({ folder }) => folder)
   if (folders.length < 2) return folders[0] ?? findDaemon(null)
-  const message = `${folders.length} data folders have launched peers; say which with --data-dir: ${folders.join(', ')}.`
+  const message = `${folders.length} data folders have launched peers; say which with ${flag('data-dir')}: ${folders.join(', ')}.`
   throw new GrapevineError('several_daemons', 'local', message, { folders })
 }

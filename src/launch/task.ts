@@ -2,6 +2,7 @@
  * What a launched peer is given: the environment's files, and its settings. The files keep their places relative to each other and to the folder in
  * which the command was typed, so that relative paths mean the same on every host. Throws `usage` for an environment that no file or id names.
  */
+
 import { realpathSync } from 'node:fs'
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
 import { listFiles } from '../envs/files/listing.ts'
@@ -17,6 +18,7 @@ import { environmentSet, localOf } from '../settings/printed.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { loadCheckpoint } from '../store/checkpoints.ts'
 import { isLoopback } from '../util/addresses/address.ts'
+import { flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { decodeManifest, requireOwn } from '../wire/manifest.ts'
 import type { Layout } from './host/host.ts'
@@ -57,7 +59,7 @@ export async function taskOf(settings: PeerSettings, folder: string): Promise<Ta
   const [module] = settings.modules
   const { inPython, joinFlag } = sourceOf(id)
   if (module === undefined && (isOwn || joinFlag === '--env')) {
-    const message = `--hosts copies the environment's files, and no file is named for ${id}; name its module with --env.`
+    const message = `${flag('hosts')} copies the environment's files, and no file is named for ${id}; name its module with ${flag('env')}.`
     throw new GrapevineError('usage', 'local', message)
   }
   const listing = listFiles(findEnvironment(id, options), options, settings, excluded)
@@ -78,7 +80,7 @@ export async function taskOf(settings: PeerSettings, folder: string): Promise<Ta
   const root = commonFolder([cwd, listing?.folder ?? cwd, ...[...places.keys()].map((place) => dirname(place))])
   const apart = [...places.keys()].find((place) => isAbsolute(relative(root, place)))
   if (apart !== undefined && hasRemote(settings.hosts)) {
-    const message = `--hosts copies files with their places relative to ${cwd}, and ${apart} is on another drive; start from a folder on its drive, and keep all files of the environment there.`
+    const message = `${flag('hosts')} copies files with their places relative to ${cwd}, and ${apart} is on another drive; start from a folder on its drive, and keep all files of the environment there.`
     throw new GrapevineError('usage', 'local', message)
   }
   const nameOf = (path: string) => slashed(relative(root, path))

@@ -5,6 +5,7 @@
 
 import { ENGINES } from '../engines/capabilities.ts'
 import type { HyperValue, LearnerSettings } from '../ports/learner.ts'
+import { assignedName, flag } from '../util/advice.ts'
 import { byteSize } from '../util/byte-size.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { momentsOf, resolveHyperparameters } from './hyperparameters.ts'
@@ -67,8 +68,8 @@ export function requireRolloutFits(algorithm: Sized['algorithm']): void {
 
 function refuse(misfit: Misfit | null): void {
   if (misfit === null) return
-  const instead = misfit.isOfPeer ? ', or raise --max-memory if the machine has more' : ''
-  throw new GrapevineError('too_much_memory', 'local', `This run ${misfit.reason}; lower ${misfit.smaller} (--set)${instead}.`)
+  const instead = misfit.isOfPeer ? `, or raise ${flag('max-memory')} if the machine has more` : ''
+  throw new GrapevineError('too_much_memory', 'local', `This run ${misfit.reason}; lower ${assignedName(misfit.smaller)}${instead}.`)
 }
 
 /**

@@ -1,4 +1,5 @@
 /** What cannot play a game in turns, because it would mix the views of the two players, or does not know that what one wins the other loses. */
+import { assignedName, assignment, flag } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
 import { algorithmNamed, algorithmsWith } from './algorithms/registry.ts'
 
@@ -27,14 +28,14 @@ export function gameFaults({ algorithm, wrappers, recurrent }: GameRun): readonl
   return [
     ...(algorithmNamed(algorithm).games
       ? []
-      : [`Games in turns are for ${able}, and ${algorithm} cannot play both sides; leave --algo out.`]),
+      : [`Games in turns are for ${able}, and ${algorithm} cannot play both sides; leave ${flag('algo')} out.`]),
     ...(recurrent
       ? [
-          "A recurrent layer (--set memory) cannot play a game in turns: it would remember the other player's observations; leave it out, and put earlier moves into the observation.",
+          `A recurrent layer (${assignment('memory')}) cannot play a game in turns: it would remember the other player's observations; leave it out, and put earlier moves into the observation.`,
         ]
       : []),
     ...[...new Set(wrappers)]
       .filter((id) => WRAPPERS.has(id))
-      .map((id) => `Leave ${id} (--set) out of a game in turns: it ${WRAPPERS.get(id)}.`),
+      .map((id) => `Leave ${assignedName(id)} out of a game in turns: it ${WRAPPERS.get(id)}.`),
   ]
 }

@@ -1,6 +1,7 @@
 /** Whether an algorithm can learn from a given share of other peers' experience, by its definition. */
 
 import type { HyperValue } from '../ports/learner.ts'
+import { assignedName, flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { listed } from '../util/listed.ts'
 import { algorithmNamed, algorithmsWith } from './algorithms/registry.ts'
@@ -13,15 +14,15 @@ export function sharingFault(algorithm: string, hyperparameters: Readonly<Record
   const able = (how: 'pooled' | 'sampled') => listed(algorithmsWith(({ sharing }) => sharing?.[how]))
   if (sharesAll(share)) {
     if (pooled) return null
-    return `Peers share rollouts (--share-experience all) with the algorithms ${able('pooled')} only; leave it out for ${algorithm}.`
+    return `Peers share rollouts (${flag('share-experience', 'all')}) with the algorithms ${able('pooled')} only; leave it out for ${algorithm}.`
   }
   if (sampled === undefined) {
-    const instead = pooled ? '; peers that trust each other share all of it (--share-experience all)' : ''
-    return `Experience is shared (--share-experience) with the algorithms ${able('sampled')} only; ${algorithm} learns from nothing but what its own policy just did${instead}.`
+    const instead = pooled ? `; peers that trust each other share all of it (${flag('share-experience', 'all')})` : ''
+    return `Experience is shared (${flag('share-experience')}) with the algorithms ${able('sampled')} only; ${algorithm} learns from nothing but what its own policy just did${instead}.`
   }
   const { batchSize } = hyperparameters
   if (sampled !== 'replay' || typeof batchSize !== 'number' || foreignRows(share, batchSize).ofOne >= 1) return null
-  return `A share of ${share} (--share-experience), of which one peer may have ${Math.min(share, MAX_AUTHOR_SHARE)}, is less than one row of a batch of ${batchSize}; make batchSize (--set) larger${share < MAX_AUTHOR_SHARE ? ', or the share' : ''}.`
+  return `A share of ${share} (${flag('share-experience')}), of which one peer may have ${Math.min(share, MAX_AUTHOR_SHARE)}, is less than one row of a batch of ${batchSize}; make ${assignedName('batchSize')} larger${share < MAX_AUTHOR_SHARE ? ', or the share' : ''}.`
 }
 
 /** Throws GrapevineError `experience` with what `sharingFault` says. */

@@ -14,6 +14,7 @@ import { brightnesses } from '../envs/wrappers/pictures.ts'
 import { normalisedSpans, openVectors, spansOf } from '../envs/wrappers/spans.ts'
 import { type WrapperUse, wrapVector } from '../envs/wrappers/wrap.ts'
 import type { HyperValue, LayerSpec, NetworkSpec } from '../ports/learner.ts'
+import { assignedName, assignment } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { AlgorithmDefinition, Preset } from './algorithms/definition.ts'
 import { algorithmNamed } from './algorithms/registry.ts'
@@ -90,7 +91,7 @@ export function planTask(task: Task): TaskPlan {
       throw new GrapevineError(
         'unsupported_space',
         'local',
-        'convolutions (--set) are for image observations, and the observations of this environment have none.',
+        `${assignedName('convolutions')} are for image observations, and the observations of this environment have none.`,
       )
     const board = game && !tuned ? boardPlan(wrapped.observationSpace) : null
     const plan = networkPlan(board ?? chosen.network, task)
@@ -175,7 +176,7 @@ function requireJoinable(wrappers: readonly WrapperUse[], space: BoxSpace): void
   const values = normalised(space)
   if (values <= NORMALISER_VALUES_MAX || !wrappers.some(({ id }) => id === 'normaliseObservations')) return
   const limit = NORMALISER_VALUES_MAX.toLocaleString('en-US')
-  const message = `The wrapper normaliseObservations keeps statistics of ${values.toLocaleString('en-US')} values here, and peers can exchange those of ${limit}, so nobody could join; use scalePictures for image observations, or leave it out (--set wrappers=...).`
+  const message = `The wrapper normaliseObservations keeps statistics of ${values.toLocaleString('en-US')} values here, and peers can exchange those of ${limit}, so nobody could join; use scalePictures for image observations, or leave it out (${assignment('wrappers', '...')}).`
   throw new GrapevineError('usage', 'local', message, { values })
 }
 

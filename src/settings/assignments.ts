@@ -5,6 +5,7 @@ import { LOCAL_OPTIONS, readArguments } from '../envs/python/tasks/arguments.ts'
 import { type Range, readRange } from '../envs/singles/varying.ts'
 import { withoutTrials } from '../envs/trials/option.ts'
 import type { HyperValue } from '../ports/learner.ts'
+import { assignedName } from '../util/advice.ts'
 import type { Faults } from './faults.ts'
 import { readAssignments } from './readers.ts'
 import type { Read } from './values.ts'
@@ -36,14 +37,14 @@ export const OWN_ASSIGNMENTS = ['minPeriodMs', 'checkpointSeconds', 'maxStepsPer
 export function wholeAssignment(name: string, assigned: Assigned, min: number, max: number, faults: Faults): number | undefined {
   const value = assigned[name]
   if (value === undefined || (typeof value === 'number' && Number.isSafeInteger(value) && value >= min && value <= max)) return value
-  faults.add('usage', `${name} (--set) must be a whole number from ${min} to ${max}, not ${JSON.stringify(value)}`)
+  faults.add('usage', `${assignedName(name)} must be a whole number from ${min} to ${max}, not ${JSON.stringify(value)}`)
   return undefined
 }
 
 export function assignedBetween(name: string, assigned: Assigned, min: number, max: number, faults: Faults): number | undefined {
   const value = assigned[name]
   if (value === undefined || (typeof value === 'number' && value >= min && value <= max)) return value
-  faults.add('usage', `${name} (--set) must be a number from ${min} to ${max}, not ${JSON.stringify(value)}`)
+  faults.add('usage', `${assignedName(name)} must be a number from ${min} to ${max}, not ${JSON.stringify(value)}`)
   return undefined
 }
 

@@ -22,6 +22,7 @@ import { type SharingMode, shareOf } from '../peer/sharing/mode.ts'
 import type { HyperValue, MomentsPolicy } from '../ports/learner.ts'
 import type { ProgramSpec } from '../ports/program.ts'
 import type { SearchSpace } from '../ports/search-space.ts'
+import { assignedName, assignment, flag } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
 import type { RateRule } from '../wire/manifest.ts'
 import { type Assigned, assignedBetween, ENVIRONMENT_PREFIX, environmentOptions, OWN_ASSIGNMENTS, wholeAssignment } from './assignments.ts'
@@ -136,10 +137,16 @@ export function found(asked: GivenSettings, set: Assigned, randomSeed: number, f
     !faults.has('env') &&
     findEnvironment(environment, options).threshold === null
   ) {
-    faults.add('usage', `--until solved needs --threshold: no mean return counts as solved for ${environment} by itself.`)
+    faults.add(
+      'usage',
+      `${flag('until', 'solved')} needs ${flag('threshold')}: no mean return counts as solved for ${environment} by itself.`,
+    )
   }
   if (given.until?.kind === 'success' && !faults.has('env') && sourceOf(environment).kind === 'builtin')
-    faults.add('no_success', `--until success needs is_success in the info of an episode, and ${environment} has none; use --until solved.`)
+    faults.add(
+      'no_success',
+      `${flag('until', 'success')} needs is_success in the info of an episode, and ${environment} has none; use ${flag('until', 'solved')}.`,
+    )
   const opponent = String(assigned.opponent ?? DEFAULT_OPPONENT)
   if ('opponent' in assigned && !faults.has('env'))
     faults.try(() => requireOpponent({ id: environment, options, opponent }, ', and a policy file goes with grapevine eval --opponent'))
@@ -168,7 +175,7 @@ export function found(asked: GivenSettings, set: Assigned, randomSeed: number, f
   if (definition.needsWasm && (!ENGINES[given.engine ?? DEFAULT_ENGINE].critics || given.network !== undefined)) {
     faults.add(
       'usage',
-      `${algorithm} needs --engine wasm and built-in layers; leave --engine and --network out, or use ${DEFAULT_ALGORITHM}.`,
+      `${algorithm} needs ${flag('engine', 'wasm')} and built-in layers; leave ${flag('engine')} and ${flag('network')} out, or use ${DEFAULT_ALGORITHM}.`,
     )
   }
   // Whether choices, and the algorithm, suit the task shows when it is made, which is tried here where that starts nothing.
@@ -228,7 +235,9 @@ function gameChoiceFaults(algorithm: string, choices: TaskChoices, { actors }: G
   return [
     ...gameFaults({ algorithm, wrappers: ids, recurrent: hasMemory(choices) }),
     ...(typeof actors === 'number' && actors > 0
-      ? ['Actor threads (--actors) cannot play games in turns; leave it out, and the environments get threads where that pays (--cores).']
+      ? [
+          `Actor threads (${flag('actors')}) cannot play games in turns; leave it out, and the environments get threads where that pays (${flag('cores')}).`,
+        ]
       : []),
   ]
 }
@@ -242,10 +251,12 @@ export function foundProgram(
   faults: Faults,
 ): { readonly program: ProgramFounding } {
   for (const name of ['env', 'algo', 'preset', 'moments', 'share-experience', 'init-from'] as const)
-    if (name in given) faults.add('usage', `--${name} is for the built-in learners, and your training loop trains this run; leave it out.`)
-  if (given.search) faults.add('usage', '--search is for the built-in learners, and your training loop trains this run; leave it out.')
+    if (name in given)
+      faults.add('usage', `${flag(name)} is for the built-in learners, and your training loop trains this run; leave it out.`)
+  if (given.search)
+    faults.add('usage', `${flag('search')} is for the built-in learners, and your training loop trains this run; leave it out.`)
   for (const name of Object.keys(assigned).filter((name) => !['shrink', ...AVERAGING_ASSIGNMENTS, ...OWN_ASSIGNMENTS].includes(name)))
-    faults.add('usage', `"${name}" (--set) is for the built-in learners; set it in your training loop.`)
+    faults.add('usage', `${assignedName(`"${name}"`)} is for the built-in learners; set it in your training loop.`)
   const defaults = {
     strategy: 'auto',
     period: 1,
@@ -277,8 +288,9 @@ function averagingChoice(
   const outerMomentum = assignedBetween('outerMomentum', assigned, 0, 0.99, faults)
   const target = assignedBetween('consensusTarget', assigned, 0.001, 1, faults)
   for (const name of ['outerLearningRate', 'outerMomentum'])
-    if (name in assigned && given.outer !== 'nesterov') faults.add('usage', `${name} (--set) needs --outer nesterov`)
-  if ('consensusTarget' in assigned && given.period !== 'auto') faults.add('usage', 'consensusTarget (--set) needs --period auto')
+    if (name in assigned && given.outer !== 'nesterov') faults.add('usage', `${assignedName(name)} needs ${flag('outer', 'nesterov')}`)
+  if ('consensusTarget' in assigned && given.period !== 'auto')
+    faults.add('usage', `${assignedName('consensusTarget')} needs ${flag('period', 'auto')}`)
   return {
     // What suits few peers may not suit as many.
     strategy: given.strategy ?? ((given.expect ?? 0) > BROADCAST_PEERS ? 'auto' : (strategyNeeded(given) ?? defaults.strategy)),
@@ -308,8 +320,10 @@ function rateRule(assigned: Assigned, preset: RateRule | null, faults: Faults): 
   const from = assignedBetween('rateFrom', assigned, 1, MAX_RATE_PEERS, faults)
   const cap = assignedBetween('rateCap', assigned, 1, MAX_RATE_CAP, faults)
   const rule = assigned.rateRule ?? (preset === null && from === undefined && cap === undefined ? 'none' : 'sqrt')
-  if (rule !== 'sqrt' && rule !== 'none') faults.add('usage', `rateRule (--set) must be sqrt or none, not ${JSON.stringify(rule)}`)
-  if (rule === 'none' && (from ?? cap) !== undefined) faults.add('usage', 'rateFrom and rateCap (--set) make no sense with rateRule=none')
+  if (rule !== 'sqrt' && rule !== 'none')
+    faults.add('usage', `${assignedName('rateRule')} must be sqrt or none, not ${JSON.stringify(rule)}`)
+  if (rule === 'none' && (from ?? cap) !== undefined)
+    faults.add('usage', `${assignedName('rateFrom and rateCap')} make no sense with rateRule=none`)
   if (rule !== 'sqrt') return null
   return { rule, from: from ?? preset?.from ?? 1, cap: cap ?? preset?.cap ?? DEFAULT_RATE_CAP }
 }
@@ -319,7 +333,7 @@ function shrinkOf(algorithm: string, assigned: Assigned, preset: number, faults:
   if (shrink > 1 && !algorithmNamed(algorithm).shrinks)
     faults.add(
       'usage',
-      `shrink (--set) is for ${listed(algorithmsWith(({ shrinks }) => shrinks))}; ${algorithm} learns from short rollouts anyway`,
+      `${assignedName('shrink')} is for ${listed(algorithmsWith(({ shrinks }) => shrinks))}; ${algorithm} learns from short rollouts anyway`,
     )
   return shrink > 1 ? { shrink } : {}
 }
@@ -330,7 +344,7 @@ function checkOptions(environment: string, options: Readonly<Record<string, unkn
   if (hasTrials(options) && kind === 'program') {
     faults.add(
       'usage',
-      'Trials (--set trialEpisodes) need an environment that Grapevine resets, and agents are driven by your program; leave them out.',
+      `Trials (${assignment('trialEpisodes')}) need an environment that Grapevine resets, and agents are driven by your program; leave them out.`,
     )
     return
   }
@@ -348,7 +362,7 @@ function checkHyperparameters(algorithm: string, own: Readonly<Record<string, Hy
     else {
       const meant = hyperparameterMeant(name)
       const like = meant !== null && names.includes(meant) ? meant : name
-      faults.add('hyperparameter', `"${name}" (--set) is not a hyperparameter of ${algorithm}; ${hint(like, names)}`)
+      faults.add('hyperparameter', `${assignedName(`"${name}"`)} is not a hyperparameter of ${algorithm}; ${hint(like, names)}`)
     }
   }
   return faults.count === before

@@ -1,5 +1,6 @@
 /** What a person gave, by flags or in a file: the names that are known and belong there, with values that the schema takes. */
 
+import { flag } from '../util/advice.ts'
 import { settingMeant } from './elsewhere.ts'
 import { type Faults, hint } from './faults.ts'
 import { FOUNDING_NAMES, type GivenSettings, SETTING_NAMES, settingsSchema } from './flags.ts'
@@ -16,8 +17,8 @@ export function flagsOf(values: object): Record<string, unknown> {
   const given = Object.entries(values).filter(([, value]) => value !== undefined)
   return Object.fromEntries(
     given.map(([name, value]) => {
-      const flag = name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
-      return value === false && SETTING_NAMES.includes(`no-${flag}`) ? [`no-${flag}`, true] : [flag, value]
+      const dashed = name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
+      return value === false && SETTING_NAMES.includes(`no-${dashed}`) ? [`no-${dashed}`, true] : [dashed, value]
     }),
   )
 }
@@ -30,7 +31,7 @@ export function readGiven(values: unknown, command: 'start' | 'join', path: stri
   }
   const given = flagsOf(values)
   const refuse = (name: string, code: string, message: string) => {
-    if (!faults.wasTold(name)) faults.add(code, `${path === null ? `--${name}` : `"${name}" in ${path}`} ${message}`, name)
+    if (!faults.wasTold(name)) faults.add(code, `${path === null ? flag(name) : `"${name}" in ${path}`} ${message}`, name)
     delete given[name]
   }
   const known = command === 'start' ? SETTING_NAMES : SETTING_NAMES.filter((name) => !FOUNDING_NAMES.includes(name))
@@ -38,7 +39,7 @@ export function readGiven(values: unknown, command: 'start' | 'join', path: stri
   for (const name of Object.keys(given)) {
     if (known.includes(name)) continue
     if (FOUNDING_NAMES.includes(name)) refuse(name, 'usage', 'is decided by the run that you join; leave it out.')
-    else if (LINE_ONLY.includes(name)) refuse(name, 'usage', `is for the command line only; write --${name} there.`)
+    else if (LINE_ONLY.includes(name)) refuse(name, 'usage', `is for the command line only; write ${flag(name)} there.`)
     else {
       const meant = settingMeant(name, suggested)
       refuse(name, 'usage', `is no setting; ${meant === null ? hint(name, suggested) : `write ${meant.name}: ${meant.value}`}`)

@@ -7,6 +7,7 @@ import { scaledFinals } from '../learn/algorithms/finals.ts'
 import { algorithmNamed } from '../learn/algorithms/registry.ts'
 import { OFF_POLICY, withDefaults } from '../learn/algorithms/rules.ts'
 import type { HyperValue } from '../ports/learner.ts'
+import { assignedName } from '../util/advice.ts'
 import type { Assigned } from './assignments.ts'
 import type { Faults } from './faults.ts'
 
@@ -23,7 +24,10 @@ export function underOurNames(algorithm: string, assigned: Assigned, faults?: Fa
     const theirs = Object.hasOwn(rules, typed) ? null : typed.replaceAll('-', '_')
     const instead = unmatched.find(({ names }) => theirs !== null && names.includes(theirs))
     if (instead !== undefined) {
-      faults?.add('hyperparameter', `"${typed}" (--set) has no counterpart with the same meaning in ${algorithm}: ${instead.about}.`)
+      faults?.add(
+        'hyperparameter',
+        `${assignedName(`"${typed}"`)} has no counterpart with the same meaning in ${algorithm}: ${instead.about}.`,
+      )
       continue
     }
     const all = Object.entries(rules)
@@ -35,7 +39,7 @@ export function underOurNames(algorithm: string, assigned: Assigned, faults?: Fa
     if (before === undefined) translated.set(name, { typed, value })
     else if (before.value !== value) {
       const both = `${before.typed}=${assigned[before.typed]} and ${typed}=${given}`
-      faults?.add('hyperparameter', `${both} (--set) give the hyperparameter ${name} two different values; keep one of them.`)
+      faults?.add('hyperparameter', `${assignedName(both)} give the hyperparameter ${name} two different values; keep one of them.`)
     }
   }
   return Object.fromEntries([...translated].map(([name, { value }]) => [name, value]))

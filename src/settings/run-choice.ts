@@ -3,6 +3,7 @@
 import { namedSource } from '../envs/source.ts'
 import type { OwnModule } from '../ports/learner.ts'
 import type { ProgramOffer } from '../ports/program.ts'
+import { assignedName, flag } from '../util/advice.ts'
 import { type Assigned, isOwnAssignment, OWN_ASSIGNMENTS } from './assignments.ts'
 import type { Faults } from './faults.ts'
 import { FOUNDING_NAMES, type GivenSettings } from './flags.ts'
@@ -40,7 +41,8 @@ export function chooseRun(
   const namesTask = (sources.modules ?? []).some(({ file }) => namedSource(file)?.inPython)
   if (sources.command === 'join') {
     if (resumes) faults.add('usage', '--resume goes with start; grapevine start --resume finds the swarm by itself.')
-    if (given.rendezvous !== undefined) faults.add('usage', '--rendezvous goes with start, on every machine: it decides itself who joins.')
+    if (given.rendezvous !== undefined)
+      faults.add('usage', `${flag('rendezvous')} goes with start, on every machine: it decides itself who joins.`)
     return join(target, assigned, namesTask, faults)
   }
   if (resumes) return resume(given, assigned, namesTask, faults)
@@ -55,13 +57,16 @@ export function isRunDigits(text: string): boolean {
 
 function resume(given: GivenSettings, assigned: Assigned, namesTask: boolean, faults: Faults): RunChoice {
   for (const name of FOUNDING_NAMES) {
-    if (name in given) faults.add('usage', `--${name} is decided by the run that is resumed; leave it out.`)
+    if (name in given) faults.add('usage', `${flag(name)} is decided by the run that is resumed; leave it out.`)
   }
   refuseForeign(assigned, 'is resumed', namesTask, faults)
   if (typeof given.resume === 'string' && isRunDigits(given.resume)) return { resume: true, runDigits: given.resume }
   const folder = given['data-dir']
   if (typeof given.resume === 'string' && folder !== undefined && folder !== given.resume) {
-    faults.add('usage', `--resume names the folder ${given.resume} and --data-dir the folder ${folder}; a run resumes where it is stored.`)
+    faults.add(
+      'usage',
+      `--resume names the folder ${given.resume} and ${flag('data-dir')} the folder ${folder}; a run resumes where it is stored.`,
+    )
   }
   return { resume: true }
 }
@@ -72,7 +77,7 @@ function refuseForeign(assigned: Assigned, what: string, namesTask: boolean, fau
     if (isOwnAssignment(name, assigned, namesTask)) continue
     faults.add(
       'usage',
-      `"${name}" (--set) is decided by the run that ${what}; only ${OWN_ASSIGNMENTS.slice(0, -1).join(', ')} and ${OWN_ASSIGNMENTS.at(-1)} are your own.`,
+      `${assignedName(`"${name}"`)} is decided by the run that ${what}; only ${OWN_ASSIGNMENTS.slice(0, -1).join(', ')} and ${OWN_ASSIGNMENTS.at(-1)} are your own.`,
     )
   }
 }

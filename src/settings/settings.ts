@@ -13,6 +13,7 @@ import type { EngineName, OwnModule } from '../ports/learner.ts'
 import type { Chosen } from '../ports/machine.ts'
 import type { ProgramOffer } from '../ports/program.ts'
 import { isLoopback } from '../util/addresses/address.ts'
+import { flag } from '../util/advice.ts'
 import { type Flags, typedFlags } from '../util/shell/command.ts'
 import { type Assigned, environmentOptions, wholeAssignment } from './assignments.ts'
 import { type Fault, Faults } from './faults.ts'
@@ -203,30 +204,46 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const cores = given.cores ?? (beside === undefined ? defaultCores(sources.cores ?? 1) : coresOfEach(sources.cores ?? 1, beside + 1))
   const threadCores = given.observe === true || given.network !== undefined || isAgents ? 1 : cores
   const actors = actorCount(given, threadCores)
-  if (actors === 'not deterministic') faults.add('usage', '--deterministic needs --actors 0: threads differ in their order each time.')
+  if (actors === 'not deterministic')
+    faults.add('usage', `${flag('deterministic', true)} needs ${flag('actors', 0)}: threads differ in their order each time.`)
   const engine = given.engine ?? defaultEngine(given.network !== undefined)
   if (!ENGINES[engine].threads && typeof given.threads === 'number' && given.threads > 1)
-    faults.add('usage', `--threads ${given.threads} needs --engine ${engineWith('threads')}: ${engine} has threads of its own.`)
+    faults.add(
+      'usage',
+      `${flag('threads', given.threads)} needs ${flag('engine', engineWith('threads'))}: ${engine} has threads of its own.`,
+    )
   if (given.network !== undefined && !ENGINES[engine].customModels)
-    faults.add('usage', `--network needs --engine ${OWN_MODEL_ENGINE}, which is its default: a custom model runs on TensorFlow.js alone.`)
+    faults.add(
+      'usage',
+      `${flag('network')} needs ${flag('engine', OWN_MODEL_ENGINE)}, which is its default: a custom model runs on TensorFlow.js alone.`,
+    )
   if (given.network !== undefined && typeof actors === 'number' && actors > 0)
-    faults.add('usage', '--network needs --actors 0: threads that act share the memory of the engine wasm, which runs no custom model.')
+    faults.add(
+      'usage',
+      `${flag('network')} needs ${flag('actors', 0)}: threads that act share the memory of the engine wasm, which runs no custom model.`,
+    )
   if (isAgents && typeof actors === 'number' && actors > 0)
-    faults.add('usage', '--actors makes no sense with agents, which act by themselves; leave it out.')
+    faults.add('usage', `${flag('actors')} makes no sense with agents, which act by themselves; leave it out.`)
   if (isAgents && given['eval-every'] !== undefined)
     faults.add(
       'usage',
-      '--eval-every needs an environment that can be played at any time, and agents step theirs themselves; leave it out.',
+      `${flag('eval-every')} needs an environment that can be played at any time, and agents step theirs themselves; leave it out.`,
     )
   if (isAgents && given.search)
-    faults.add('usage', '--search needs an environment that can be played at any time, and agents step theirs themselves; leave it out.')
+    faults.add(
+      'usage',
+      `${flag('search')} needs an environment that can be played at any time, and agents step theirs themselves; leave it out.`,
+    )
   if (given.observe === true) refuseLearning(sources.command, given, faults)
   if (sources.program != null) refuseOwnLearner(given, assigned, faults)
   const rendezvous = sources.command === 'start' ? rendezvousOf(given, sources.variables ?? {}, faults) : null
   const lan = given.lan === true
   const listen = given.listen ?? defaultListen(lan || rendezvous?.lan === true || hasRemote(hosts))
   if (given.upnp === true && listen.every(isLoopback))
-    faults.add('usage', '--upnp needs --lan or --listen: a router opens no port of an address that is for this machine only.')
+    faults.add(
+      'usage',
+      `${flag('upnp', true)} needs ${flag('lan', true)} or ${flag('listen')}: a router opens no port of an address that is for this machine only.`,
+    )
   const isKnown = given['swarm-key'] !== undefined || target.swarmKey !== null || given.allow !== undefined || hasRemote(hosts)
   const trust = given.trust === true || isKnown || [...listen, ...target.addresses].every(isLoopback)
   faults.throwAny()
@@ -291,15 +308,16 @@ function refuseLearning(command: 'start' | 'join', given: GivenSettings, faults:
   if (command === 'start' && (given.resume === undefined || given.resume === false))
     faults.add(
       'usage',
-      '--observe follows a run of others, and start creates a new one with nobody to follow; use grapevine join ADDRESS --observe.',
+      `${flag('observe', true)} follows a run of others, and start creates a new one with nobody to follow; use grapevine join ADDRESS --observe.`,
     )
   const needs = [
     ['eval-every', given['eval-every'] !== undefined, 'evaluate its checkpoints with grapevine eval'],
-    ['until', given.until !== undefined && given.until.kind !== 'minutes', 'choose --until minutes=M'],
+    ['until', given.until !== undefined && given.until.kind !== 'minutes', `choose ${flag('until', 'minutes=M')}`],
     ['actors', typeof given.actors === 'number' && given.actors > 0, 'leave it out'],
   ] as const
   for (const [name, isGiven, instead] of needs) {
-    if (isGiven) faults.add('usage', `--${name} counts what this peer learns, and with --observe it learns nothing; ${instead}.`)
+    if (isGiven)
+      faults.add('usage', `${flag(name)} counts what this peer learns, and with ${flag('observe', true)} it learns nothing; ${instead}.`)
   }
 }
 
@@ -323,7 +341,7 @@ function refuseOwnLearner(given: GivenSettings, assigned: Assigned, faults: Faul
   const named = Object.entries(OF_OWN_LEARNERS).filter(([name]) => (chosen[name] ?? false) !== false)
   if ('maxStepsPerSecond' in assigned) named.push(['set maxStepsPerSecond', 'slow your loop down there'])
   for (const [name, instead] of named)
-    faults.add('usage', `--${name} is for the built-in learners, and your training loop trains this run: ${instead}.`)
+    faults.add('usage', `${flag(name)} is for the built-in learners, and your training loop trains this run: ${instead}.`)
 }
 
 function deepFreeze<T>(value: T): T {

@@ -1,4 +1,5 @@
 /** What `--share-experience` and `--outer`, or their absence, ask of a new run: a way of working together, or that one is chosen (peer/sharing/choice.ts). */
+
 import { BROADCAST_PEERS } from '../average/limits.ts'
 import { sourceOf } from '../envs/source.ts'
 import type { AlgorithmDefinition } from '../learn/algorithms/definition.ts'
@@ -6,6 +7,7 @@ import { algorithmNamed, algorithmsWith } from '../learn/algorithms/registry.ts'
 import { DEFAULT_PRESET, hasPreset } from '../learn/presets.ts'
 import { hasMemory, type Task } from '../learn/task-plan.ts'
 import { modeOfShare, NO_SHARING, type SharingMode } from '../peer/sharing/mode.ts'
+import { flag } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
 import { MAX_ROUND_PEERS } from '../wire/rounds/limits.ts'
 import type { Assigned } from './assignments.ts'
@@ -44,11 +46,13 @@ export function roundsRequest(
   faults: Faults,
 ): { readonly rounds?: RoundsRequest } {
   if (given.outer === 'auto') {
-    const needs = (what: string) => faults.add('usage', `--outer auto takes rounds with a common start, which need ${what}.`)
-    if (changes !== 'differ') needs(`${listed(algorithmsWith((other) => other.changes === 'differ'))}; with ${id}, choose --outer none`)
-    if (!['auto', 'broadcast', 'pairwise'].includes(given.strategy ?? 'auto')) needs('--strategy broadcast or pairwise beside them')
-    if ((given['share-experience'] ?? 'none') !== 'none') needs("each peer's own rollouts; leave --share-experience out")
-    if ((given.moments ?? 'local') !== 'local') needs("each peer's own optimiser moments; leave --moments out")
+    const needs = (what: string) => faults.add('usage', `${flag('outer', 'auto')} takes rounds with a common start, which need ${what}.`)
+    if (changes !== 'differ')
+      needs(`${listed(algorithmsWith((other) => other.changes === 'differ'))}; with ${id}, choose ${flag('outer', 'none')}`)
+    if (!['auto', 'broadcast', 'pairwise'].includes(given.strategy ?? 'auto'))
+      needs(`${flag('strategy', 'broadcast')} or pairwise beside them`)
+    if ((given['share-experience'] ?? 'none') !== 'none') needs(`each peer's own rollouts; leave ${flag('share-experience')} out`)
+    if ((given.moments ?? 'local') !== 'local') needs(`each peer's own optimiser moments; leave ${flag('moments')} out`)
     return { rounds: 'asked' }
   }
   const isChosen =

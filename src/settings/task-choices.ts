@@ -10,10 +10,12 @@
  * In a settings file they may be lists as well, also those that --dry-run prints: of wrappers as { id, options }, of layers as { kind, ... }; and
  * `network` may be the whole network that it prints.
  */
+
 import { z } from 'zod'
 import { wrapperIds } from '../envs/wrappers/wrap.ts'
 import type { TaskChoices } from '../learn/task-plan.ts'
 import type { HyperValue, LayerSpec, NetworkSpec } from '../ports/learner.ts'
+import { assignedName } from '../util/advice.ts'
 import { networkSchema } from '../wire/manifest.ts'
 import { type Assigned, wholeAssignment } from './assignments.ts'
 import { type Faults, hint } from './faults.ts'
@@ -31,7 +33,7 @@ export function taskChoices(assigned: Assigned, faults: Faults): TaskChoices {
     const value = assigned[name]
     if (value === undefined) return undefined
     const result = of(value)
-    if (result === null) faults.add('usage', `${name} (--set) must be written like ${like}, not ${shown(value)}`)
+    if (result === null) faults.add('usage', `${assignedName(name)} must be written like ${like}, not ${shown(value)}`)
     return result ?? undefined
   }
   const wrappers = read('wrappers', readWrappers, '"normaliseObservations,frameStack:frames=4", or none')
@@ -39,7 +41,8 @@ export function taskChoices(assigned: Assigned, faults: Faults): TaskChoices {
   const convolutions = read('convolutions', readConvolutions, '"16x8/4,32x4/2,256" (filters x kernel / stride, then dense layers)')
   const network = read('network', readNetwork, 'the network that --dry-run prints, in a settings file')
   const unknown = wrappers?.filter(({ id }) => !wrapperIds().includes(id)) ?? []
-  for (const { id } of unknown) faults.add('usage', `wrappers (--set) names no wrapper known here: "${id}"; ${hint(id, wrapperIds())}`)
+  for (const { id } of unknown)
+    faults.add('usage', `${assignedName('wrappers')} names no wrapper known here: "${id}"; ${hint(id, wrapperIds())}`)
   return {
     ...(wrappers === undefined || unknown.length > 0 ? {} : { wrappers }),
     ...(frameStack === undefined ? {} : { frameStack }),

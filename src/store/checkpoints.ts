@@ -3,7 +3,9 @@
  * replaced whole or not at all (Storage.write), so a crash leaves the one before. A damaged checkpoint is named and passed over for the one before. A
  * run without any whole checkpoint is an error, never a fresh start.
  */
+
 import type { Storage } from '../ports/storage.ts'
+import { flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { type Checkpoint, type CheckpointFacts, decodeCheckpoint } from './checkpoint-file.ts'
 import { KEPT_CHECKPOINTS, MAX_CHECKPOINT_BYTES, SCORED_EPISODES } from './limits.ts'
@@ -36,7 +38,7 @@ export async function loadCheckpoint(storage: Storage, folder: string, digits = 
     const message =
       runs === ''
         ? `There is no checkpoint in ${folder}; name the data folder of a run that has trained.`
-        : `There is no checkpoint of run ${digits} in ${folder}, only of ${runs}; name one of these, or another --data-dir.`
+        : `There is no checkpoint of run ${digits} in ${folder}, only of ${runs}; name one of these, or another ${flag('data-dir')}.`
     throw new GrapevineError('no_checkpoint', 'local', message, { folder })
   }
   const damaged: { name: string; problem: string }[] = []
@@ -50,7 +52,7 @@ export async function loadCheckpoint(storage: Storage, folder: string, digits = 
   throw new GrapevineError(
     'bad_checkpoint',
     'local',
-    `No checkpoint of the run in ${folder} is whole: ${list}. Restore one from a copy, join the run again through another of its peers, or create a new one in another folder (--data-dir).`,
+    `No checkpoint of the run in ${folder} is whole: ${list}. Restore one from a copy, join the run again through another of its peers, or create a new one in another folder (${flag('data-dir')}).`,
     { damaged },
   )
 }
@@ -89,7 +91,7 @@ export class CheckpointWriter {
       throw new GrapevineError(
         'checkpoint_size',
         'local',
-        `A checkpoint of ${bytes.length} bytes is over the limit of ${MAX_CHECKPOINT_BYTES}; leave out --checkpoint-replay.`,
+        `A checkpoint of ${bytes.length} bytes is over the limit of ${MAX_CHECKPOINT_BYTES}; leave out ${flag('checkpoint-replay', true)}.`,
       )
     }
     const before = await listCheckpoints(this.#storage)

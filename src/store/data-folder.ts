@@ -2,10 +2,12 @@
  * Where a daemon keeps its things. A folder that was named is used or fails; without a name the first of `~/.grapevine/default`,
  * `default-2`, ... that no live daemon holds is taken.
  */
+
 import { readdir, stat } from 'node:fs/promises'
 import { homedir, userInfo } from 'node:os'
 import { join, resolve, sep } from 'node:path'
 import { MAX_DEFAULT_FOLDERS } from '../platform/node/limits.ts'
+import { flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { acquireLock, type FolderLock, lockHolder } from './lock.ts'
 
@@ -45,7 +47,7 @@ async function openFirstFree(numbered: (number: number) => string, what: string)
       if (!(error instanceof GrapevineError && error.code === 'data_dir_in_use')) throw error
     }
   }
-  throw new GrapevineError('data_dir', 'local', `All ${MAX_DEFAULT_FOLDERS} ${what} are in use; choose one with --data-dir.`)
+  throw new GrapevineError('data_dir', 'local', `All ${MAX_DEFAULT_FOLDERS} ${what} are in use; choose one with ${flag('data-dir')}.`)
 }
 
 /** Fails with `data_dir` unless the folder, where one is named, is there: what is to be read is not made. */
@@ -71,7 +73,7 @@ export async function findDaemon(named: string | null, home = homeFolder()): Pro
     throw new GrapevineError(
       'several_daemons',
       'local',
-      `${folders.length} daemons run here; say which with --data-dir: ${folders.join(', ')}.`,
+      `${folders.length} daemons run here; say which with ${flag('data-dir')}: ${folders.join(', ')}.`,
       { folders },
     )
   }
@@ -80,7 +82,7 @@ export async function findDaemon(named: string | null, home = homeFolder()): Pro
     throw new GrapevineError(
       'no_daemon',
       'local',
-      `No daemon runs in a default folder of ${base}; start one, or name its folder with --data-dir.`,
+      `No daemon runs in a default folder of ${base}; start one, or name its folder with ${flag('data-dir')}.`,
     )
   }
   return folder

@@ -6,6 +6,7 @@
  * file every LOCK_REFRESH_MS, and is gone when it has not for LOCK_QUIET_MS (same machine) or LOCK_STALE_MS (another one). A holder that slept
  * that long, and lives, finds the token of its successor in the file: `verify` tells it before it writes.
  */
+
 import { randomUUID } from 'node:crypto'
 import { link, mkdir, open, readFile, stat, utimes } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
@@ -23,6 +24,7 @@ import { distance, isRunning, ownName, ownPlace, type Place, type ProcessName } 
 import { isDiskFull } from '../platform/node/storage.ts'
 import { move, remove } from '../platform/node/system/busy-files.ts'
 import { hasPipe } from '../platform/node/system/windows.ts'
+import { flag } from '../util/advice.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { commandLine } from '../util/shell/command.ts'
 
@@ -62,11 +64,13 @@ export async function acquireLock(folder: string): Promise<FolderLock> {
   } catch (error) {
     if (error instanceof GrapevineError) throw error
     const message = isDiskFull(error)
-      ? `The disk of the data folder ${folder} is full; make room there, or choose a folder on another disk with --data-dir.`
-      : `Cannot use the data folder ${folder}: ${messageOf(error)}; choose another with --data-dir.`
+      ? `The disk of the data folder ${folder} is full; make room there, or choose a folder on another disk with ${flag('data-dir')}.`
+      : `Cannot use the data folder ${folder}: ${messageOf(error)}; choose another with ${flag('data-dir')}.`
     throw new GrapevineError('data_dir', 'local', message, { folder })
   }
-  throw new GrapevineError('data_dir', 'local', `Cannot lock the data folder ${folder}; choose another with --data-dir.`, { folder })
+  throw new GrapevineError('data_dir', 'local', `Cannot lock the data folder ${folder}; choose another with ${flag('data-dir')}.`, {
+    folder,
+  })
 }
 
 /** The live process of this machine that holds the folder, or null. */
@@ -172,14 +176,14 @@ function inUse(folder: string, theirs: LockFile, mine: LockFile): GrapevineError
   const { pid, place } = theirs
   const away = place !== null && mine.place !== null && distance(place, mine.place) === 'elsewhere'
   const message = away
-    ? `The data folder ${folder} is in use by ${nameOf(theirs)}; choose another folder with --data-dir. If that machine is gone, the folder is free ${LOCK_STALE_MS / 60_000} minutes after its end.`
+    ? `The data folder ${folder} is in use by ${nameOf(theirs)}; choose another folder with ${flag('data-dir')}. If that machine is gone, the folder is free ${LOCK_STALE_MS / 60_000} minutes after its end.`
     : `The data folder ${folder} is in use by process ${pid}; stop that daemon (${commandLine(['stop'], { 'data-dir': folder })}) or choose another folder.`
   return new GrapevineError('data_dir_in_use', 'local', message, { folder, pid })
 }
 
 function takenOver(folder: string, theirs: LockFile | 'broken'): GrapevineError {
   const by = theirs === 'broken' ? 'another daemon' : nameOf(theirs)
-  const message = `This peer stood still, and ${by} took over its data folder ${folder} meanwhile; this one exits and writes nothing more there. Start it again with a folder of its own (--data-dir).`
+  const message = `This peer stood still, and ${by} took over its data folder ${folder} meanwhile; this one exits and writes nothing more there. Start it again with a folder of its own (${flag('data-dir')}).`
   return new GrapevineError('data_dir_lost', 'local', message, { folder })
 }
 

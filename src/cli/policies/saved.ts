@@ -6,6 +6,7 @@ import { harmless } from '../../observe/format.ts'
 import type { EnvironmentChoice } from '../../policies/files/played-environment.ts'
 import { isSearchFolder, REPLICAS, type SavedPolicy, type WhichReplica } from '../../policies/files/saved-policy.ts'
 import { ENVIRONMENT_PREFIX, earlyAssignments, earlyOptions, environmentOptions } from '../../settings/assignments.ts'
+import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type Flags, flagWords } from '../../util/shell/command.ts'
 import type { Output } from '../io.ts'
@@ -126,7 +127,7 @@ export async function hinted<T>(work: () => T | Promise<T>): Promise<T> {
       )
     }
     throw code === 'unknown_environment'
-      ? new GrapevineError(code, fault, `${message} (a custom environment needs --env MODULE).`, data)
+      ? new GrapevineError(code, fault, `${message} (a custom environment needs ${flag('env', 'MODULE')}).`, data)
       : error
   }
 }

@@ -2,11 +2,13 @@
  * The two files that say who may take part: the key of a private swarm, and a list of peer ids, one per line, `#` before a comment.
  * Both fail with a sentence that names the file: `swarm_key_file`, `allow_file`.
  */
+
 import { fromString as decodeText } from 'uint8arrays/from-string'
 import { readTextFile } from '../../platform/node/text-file.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { decodeSwarmKey } from '../../store/formats/swarm-key.ts'
 import { peerIdBytes } from '../../util/addresses/peer-id.ts'
+import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 
 /** The key itself or the file that holds it; null: the swarm has none. */
@@ -16,18 +18,18 @@ export async function swarmKeyOf(given: { readonly file: string } | { readonly h
 }
 
 async function readSwarmKey(path: string): Promise<Uint8Array> {
-  const key = decodeSwarmKey(new TextEncoder().encode(await readText(path, 'swarm_key_file', 'the swarm key (--swarm-key)')))
+  const key = decodeSwarmKey(new TextEncoder().encode(await readText(path, 'swarm_key_file', `the swarm key (${flag('swarm-key')})`)))
   if (key !== null) return key
   const message = `${path} is no swarm key: make one with grapevine keygen, or copy the file of the swarm again.`
   throw new GrapevineError('swarm_key_file', 'local', message, { path })
 }
 
 export async function readAllowList(path: string): Promise<ReadonlySet<PeerId>> {
-  const text = await readText(path, 'allow_file', 'the allow-list (--allow)')
+  const text = await readText(path, 'allow_file', `the allow-list (${flag('allow')})`)
   const lines = text.split('\n').map((line) => line.replace(/#.*/, '').trim())
   const bad = lines.findIndex((line) => line !== '' && peerIdBytes(line) === null)
   if (bad >= 0) {
-    const message = `Line ${bad + 1} of ${path} (--allow) is no peer id: each line is one, such as 12D3KooW..., as grapevine status prints it.`
+    const message = `Line ${bad + 1} of ${path} (${flag('allow')}) is no peer id: each line is one, such as 12D3KooW..., as grapevine status prints it.`
     throw new GrapevineError('allow_file', 'local', message, { path, line: bad + 1 })
   }
   return new Set(lines.filter((line) => line !== ''))

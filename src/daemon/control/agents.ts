@@ -7,10 +7,12 @@
  *                                                              with "info" metrics such as {"is_success":true}
  *   <- {"ok":true,"result":null}
  */
+
 import { TellingAgent } from '../../platform/node/agents/agent.ts'
 import { declaredAgent } from '../../platform/node/agents/task.ts'
 import type { Caller, ControlHandlers } from '../../platform/node/control.ts'
 import type { OwnModule } from '../../ports/learner.ts'
+import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
 export function agentCommands(modules: readonly OwnModule[]): ControlHandlers {
@@ -18,8 +20,7 @@ export function agentCommands(modules: readonly OwnModule[]): ControlHandlers {
   const agents = new WeakMap<Caller, TellingAgent>()
   const agentOf = (caller: Caller): TellingAgent => {
     if (task === undefined) {
-      const message =
-        'Agents need a run of their own environment: start it with --env ./agent.json, a file that declares their observation and action spaces.'
+      const message = `Agents need a run of their own environment: start it with ${flag('env', './agent.json')}, a file that declares their observation and action spaces.`
       throw new GrapevineError('usage', 'local', message)
     }
     const known = agents.get(caller)

@@ -1,7 +1,9 @@
 /** Why a daemon ends by itself: it has done what it was started for, or it cannot go on although its learner is well. */
+
 import type { Peer } from '../../peer/peer.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Until } from '../../settings/settings.ts'
+import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type Ends, successWatch } from './success-goal.ts'
 
@@ -9,14 +11,13 @@ const GIB = 1_073_741_824
 
 export function outOfMemory(usedBytes: number, limitBytes: number): GrapevineError {
   const gib = (bytes: number) => `${(bytes / GIB).toFixed(2)} GiB`
-  const message = `This peer has ${gib(usedBytes)} of memory, more than the ${gib(limitBytes)} it may have (--max-memory), and exits; start it again.`
+  const message = `This peer has ${gib(usedBytes)} of memory, more than the ${gib(limitBytes)} it may have (${flag('max-memory')}), and exits; start it again.`
   return new GrapevineError('out_of_memory', 'local', message, { usedBytes, limitBytes })
 }
 
 /** Of two peers with one identity others hear the one that began later, so the earlier one leaves. */
 export function identityInUse(): GrapevineError {
-  const message =
-    'Another peer began later with the identity of this one, from a copy of its data folder: others hear only that one, and this one exits; give each a separate folder (--data-dir).'
+  const message = `Another peer began later with the identity of this one, from a copy of its data folder: others hear only that one, and this one exits; give each a separate folder (${flag('data-dir')}).`
   return new GrapevineError('identity_in_use', 'local', message)
 }
 

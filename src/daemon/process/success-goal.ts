@@ -2,9 +2,11 @@
  * `--until success=R`: reached when that share of the last EPISODE_WINDOW training episodes succeeded. An episode without `is_success` counts as a
  * failure here, or an environment that reports successes alone would reach every goal with its first.
  */
+
 import { SUCCESS } from '../../envs/infos/read.ts'
 import { EPISODE_WINDOW } from '../../learn/limits.ts'
 import type { Progress } from '../../ports/learner.ts'
+import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
 export interface Ends {
@@ -37,12 +39,12 @@ export function successWatch(rate: number, start: Seen, ends: Ends): (progress: 
     if (isOver || episodes === start.episodes) return
     if (!isReported) {
       const names = Object.keys(info).slice(0, SHOWN_NAMES)
-      const fault = `--until success=${rate} needs ${SUCCESS} in the last info of an episode`
+      const fault = `${flag('until', `success=${rate}`)} needs ${SUCCESS} in the last info of an episode`
       const others = names.length === 0 ? '' : ` (they have ${names.join(', ')})`
       isOver = episodes - start.episodes >= EPISODE_WINDOW
       if (!isOver) warnOnce('no_success', `${fault}, and no episode has had it yet${others}; ${REMEDY}.`)
       else {
-        const message = `${fault}, and none of ${EPISODE_WINDOW} episodes had it${others}; ${REMEDY}, or choose another --until.`
+        const message = `${fault}, and none of ${EPISODE_WINDOW} episodes had it${others}; ${REMEDY}, or choose another ${flag('until')}.`
         ends.fail(new GrapevineError('no_success', 'local', message))
       }
     }
@@ -51,7 +53,7 @@ export function successWatch(rate: number, start: Seen, ends: Ends): (progress: 
     if (isOver) ends.stop('success')
     else if (successRate >= rate && successes.unreported > MAX_QUIETLY_UNREPORTED) {
       const fault = `${successes.unreported} of the last ${EPISODE_WINDOW} episodes had no ${SUCCESS}`
-      warnOnce('success_unreported', `${fault}: the success rate leaves them out, and --until counts them as failures; ${REMEDY}.`)
+      warnOnce('success_unreported', `${fault}: the success rate leaves them out, and ${flag('until')} counts them as failures; ${REMEDY}.`)
     }
   }
 }

@@ -2,10 +2,12 @@
  * Finds TensorFlow.js and a backend for it: `tensorflow` (native, the optional package tfjs-node), else `wasm`, else `cpu`.
  * TensorFlow.js is one per thread and has one current backend; `use` makes ours current before each pass.
  */
+
 import { createRequire } from 'node:module'
 import { dirname, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import util from 'node:util'
+import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { withoutNewErrorListeners } from '../../util/process-listeners.ts'
 import { completeWasmBackend } from './kernels.ts'
@@ -34,7 +36,7 @@ export async function loadBackend(wanted: TfjsBackendName | null): Promise<TfjsB
   throw new GrapevineError(
     'engine_unavailable',
     'local',
-    `TensorFlow.js has no usable backend here (${failures.join('; ')}); choose --engine wasm or install the package that is missing.`,
+    `TensorFlow.js has no usable backend here (${failures.join('; ')}); choose ${flag('engine', 'wasm')} or install the package that is missing.`,
   )
 }
 

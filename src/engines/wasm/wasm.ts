@@ -9,6 +9,7 @@
 
 import { requireLayers } from '../../learn/networks/layout.ts'
 import type { NetworkSpec } from '../../ports/learner.ts'
+import { flag } from '../../util/advice.ts'
 import type { Engine, EngineOptions } from '../engine.ts'
 import { chooseKernels } from './builds.ts'
 import { Helpers } from './kernels/helper.ts'
@@ -43,7 +44,7 @@ export function createWasmEngine(options: WasmEngineOptions): WasmEngine {
     memory,
     kernels: kernels.build,
     build: (spec, maxBatch) => {
-      requireLayers(spec, 'the engine wasm', 'use --engine tfjs')
+      requireLayers(spec, 'the engine wasm', `use ${flag('engine', 'tfjs')}`)
       return new KernelNetwork(spec, maxBatch, kernels, heap, helpers)
     },
   }

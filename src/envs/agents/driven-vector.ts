@@ -4,6 +4,7 @@
  */
 
 import type { EpisodeInfo } from '../../ports/info.ts'
+import { assignedName } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { choicesOf, sampleAction } from '../spaces.ts'
@@ -25,7 +26,7 @@ export class DrivenVector implements VectorEnvironment {
   /** `line`: null where nothing is learned, so that only the spaces count. Throws `usage` for several rows. */
   constructor(rows: number, observationSpace: BoxSpace, actionSpace: Space, masked: boolean, line: Line | null) {
     if (rows !== 1 && line !== null) {
-      const message = 'Agents are one environment for their learner, however many there are; leave environments (--set) out.'
+      const message = `Agents are one environment for their learner, however many there are; leave ${assignedName('environments')} out.`
       throw new GrapevineError('usage', 'local', message)
     }
     this.count = rows

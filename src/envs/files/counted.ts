@@ -1,7 +1,9 @@
 /** What never counts among an environment's files, although it lies below its folder: installed packages, caches and Grapevine's data folders. */
+
 import { readdirSync, realpathSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
+import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { INCLUDED_FILES_MAX } from './limits.ts'
 
@@ -49,7 +51,7 @@ export class SkippedFolders {
         folders.push(inner)
       }
       if (files.length <= INCLUDED_FILES_MAX) continue
-      const message = `${path} holds more than ${INCLUDED_FILES_MAX} files, too many to compare between peers; name a smaller folder with --include.`
+      const message = `${path} holds more than ${INCLUDED_FILES_MAX} files, too many to compare between peers; name a smaller folder with ${flag('include')}.`
       throw new GrapevineError('usage', 'local', message, { path })
     }
     return files

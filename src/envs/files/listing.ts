@@ -2,9 +2,11 @@
  * An environment is its files: the one named, the local modules that it imports, and what it reads below its folder while it is created and first
  * reset, corrected by `--include` and `--exclude`. Only what the environment or this machine's user named is opened; names from a manifest filter.
  */
+
 import { existsSync, realpathSync } from 'node:fs'
 import { dirname, isAbsolute, relative, resolve, sep } from 'node:path'
 import type { ListedFiles } from '../../ports/files.ts'
+import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import type { EnvironmentSpec } from '../types.ts'
 import { SkippedFolders } from './counted.ts'
@@ -52,7 +54,11 @@ export function listFiles(
   const included = includedPaths.map(nameOf)
   const excluded = exclude.flatMap((typed) => excludedNames(typed, folder, nameOf, paths))
   if (named !== null && excluded.includes(named))
-    throw new GrapevineError('usage', 'local', `--exclude names ${named}, the environment's own file, which always counts; leave it out.`)
+    throw new GrapevineError(
+      'usage',
+      'local',
+      `${flag('exclude')} names ${named}, the environment's own file, which always counts; leave it out.`,
+    )
 
   // The most specific path decides: a file can be included from an excluded folder, and the other way round.
   const counts = (name: string) => name === named || depthIn([...excluded, ...excludedByRun], name) < Math.max(0, depthIn(included, name))
@@ -99,7 +105,11 @@ function found(used: UsedFiles | null, nameOf: (path: string) => string, skipped
 function includedPath(typed: string, folder: string): string {
   const path = [resolve(typed), resolve(folder, typed)].find((one) => existsSync(one))
   if (path !== undefined) return path
-  throw new GrapevineError('usage', 'local', `--include names ${typed}, but there is nothing at ${resolve(typed)}; name a file or folder.`)
+  throw new GrapevineError(
+    'usage',
+    'local',
+    `${flag('include')} names ${typed}, but there is nothing at ${resolve(typed)}; name a file or folder.`,
+  )
 }
 
 /** What is excluded need not exist on this machine. No path that is only this machine's becomes a name. */
@@ -135,7 +145,7 @@ function digestOf(name: string, path: string): string {
   try {
     return fileDigest(path).slice(0, DIGEST_DIGITS)
   } catch (error) {
-    const message = `The environment's file ${name} cannot be read (${messageOf(error)}); make it readable, or leave it out with --exclude.`
+    const message = `The environment's file ${name} cannot be read (${messageOf(error)}); make it readable, or leave it out with ${flag('exclude')}.`
     throw new GrapevineError('environment_module', 'local', message, { file: path })
   }
 }

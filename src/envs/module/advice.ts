@@ -1,4 +1,5 @@
 /** What deserves a word before somebody trains on an environment, though nothing is wrong: seen in a sample of random steps. */
+import { assignment } from '../../util/advice.ts'
 import { CHECK_STEPS, LARGE_OBSERVATION, SLOW_STEP_MS } from '../limits.ts'
 import type { BoxSpace, Space } from '../types.ts'
 import type { Sample } from './sample.ts'
@@ -18,7 +19,7 @@ export function adviceOn(sample: Sample, { observationSpace, actionSpace, maxEpi
   const words: string[] = []
   if (lengths.length === 0 && maxEpisodeSteps === null && steps >= CHECK_STEPS)
     words.push(
-      `No episode ended in ${steps.toLocaleString('en-US')} random steps, and a return is known only at the end of one. If episodes end later, or with better actions, nothing is wrong; if they never end, give their length with --set env.maxEpisodeSteps=N.`,
+      `No episode ended in ${steps.toLocaleString('en-US')} random steps, and a return is known only at the end of one. If episodes end later, or with better actions, nothing is wrong; if they never end, give their length with ${assignment('env.maxEpisodeSteps', 'N')}.`,
     )
   if (rewards[0] === 0 && rewards[1] === 0)
     words.push(`Every reward of ${steps} random steps was 0: learning begins when chance finds another one; reward steps towards it, too.`)

@@ -3,8 +3,10 @@
  * process itself (killed, ended, silent past the deadline, frames that make no sense) rejects with ChildFailure, what Python refuses in words
  * and a start past its deadline with a GrapevineError. After either the child is only good for `stop`.
  */
+
 import { once } from 'node:events'
 import { closeSync, write } from 'node:fs'
+import { assignment } from '../../util/advice.ts'
 import { showPrinted } from '../../util/prints.ts'
 import { pixelPicture } from '../picture.ts'
 import { decodeHeader, HEADER_BYTES, type Header, isRowsLength, KIND, newFrame, type RowsLayout, setSequence } from './frames.ts'
@@ -214,7 +216,7 @@ export class PythonChild {
     if (expects === KIND.ready) return slowStart(this.#id, { python: this.#python, startTimeoutMs: timeoutMs })
     return new ChildFailure(
       `gave no answer for ${timeoutMs} ms`,
-      `If a step or reset needs longer, give --set env.stepTimeoutMs=${2 * timeoutMs}.`,
+      `If a step or reset needs longer, give ${assignment('env.stepTimeoutMs', 2 * timeoutMs)}.`,
     )
   }
 

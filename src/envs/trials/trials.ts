@@ -5,7 +5,9 @@
  *
  * The vector inside keeps a row's variant when it resets the row after a step, and draws another at any other reset (variant.ts).
  */
+
 import type { EpisodeInfo } from '../../ports/info.ts'
+import { assignedName, assignment } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { allocateBuffers } from '../buffers.ts'
 import { readInfo } from '../infos/read.ts'
@@ -32,13 +34,13 @@ export function inTrials(inner: VectorEnvironment, id: string, options: Options)
 /** Why this is no number of episodes of a trial; null: it is one. */
 function countFault(episodes: unknown): string | null {
   if (Number.isInteger(episodes) && (episodes as number) >= 1 && (episodes as number) <= TRIAL_EPISODES_MAX) return null
-  return `${TRIAL_EPISODES} (--set) must be a whole number from 1 to ${TRIAL_EPISODES_MAX}, not ${JSON.stringify(episodes)}.`
+  return `${assignedName(TRIAL_EPISODES)} must be a whole number from 1 to ${TRIAL_EPISODES_MAX}, not ${JSON.stringify(episodes)}.`
 }
 
 function environmentFault({ team, movers, restart }: VectorEnvironment, id: string): string | null {
-  const needs = (what: string) => `Trials (--set ${TRIAL_EPISODES}) are for one agent in whole episodes, and ${id} ${what}.`
+  const needs = (what: string) => `Trials (${assignment(TRIAL_EPISODES)}) are for one agent in whole episodes, and ${id} ${what}.`
   if (movers !== undefined) return needs('is a game of two players; leave them out')
-  if (team?.agents === 1) return needs('ends an episode with each life; add --set env.episodicLife=False')
+  if (team?.agents === 1) return needs(`ends an episode with each life; add ${assignment('env.episodicLife', false)}`)
   if (team !== undefined) return needs(`has ${team.agents} agents; leave them out`)
   return restart === undefined ? needs('cannot be reset by its learner; leave them out') : null
 }

@@ -1,4 +1,5 @@
 /** Wrappers that look across steps: a time limit, and the last few observations seen at once. */
+import { assignment } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { OBSERVATION_NUMBERS_MAX } from '../limits.ts'
 import { readOptions } from '../options.ts'
@@ -76,7 +77,7 @@ export function stackFrames(inner: VectorEnvironment, options: Options): Layer {
   const runs = stackedRuns(observationSpace, frames)
   const wide = runs.reduce((sum, run) => sum + run.cells * run.depth * run.frames, 0)
   if (wide > OBSERVATION_NUMBERS_MAX) {
-    const message = `A stack of ${frames} observations of ${width} numbers has ${wide}, over the limit of ${OBSERVATION_NUMBERS_MAX}; make the observation smaller, or stack fewer (--set frameStack=1).`
+    const message = `A stack of ${frames} observations of ${width} numbers has ${wide}, over the limit of ${OBSERVATION_NUMBERS_MAX}; make the observation smaller, or stack fewer (${assignment('frameStack', 1)}).`
     throw new GrapevineError('unsupported_space', 'local', message, { size: wide, limit: OBSERVATION_NUMBERS_MAX })
   }
   const plain = new Float32Array(count * width)

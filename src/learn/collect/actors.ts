@@ -6,6 +6,7 @@
 import type { Engine } from '../../engines/engine.ts'
 import type { WasmEngine } from '../../engines/wasm/wasm.ts'
 import type { LearnerSettings } from '../../ports/learner.ts'
+import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
 /** What the threads of one learner do, each with its own number. */
@@ -60,7 +61,7 @@ export function requireShared(engine: Engine): WasmEngine {
   throw new GrapevineError(
     'actors',
     'local',
-    'Actor threads share the memory of the engine wasm, and this learner runs on another; use --engine wasm, or --actors 0.',
+    `Actor threads share the memory of the engine wasm, and this learner runs on another; use ${flag('engine', 'wasm')}, or ${flag('actors', 0)}.`,
   )
 }
 
@@ -70,6 +71,6 @@ export function requireNoMoments(moments: readonly unknown[]): void {
   throw new GrapevineError(
     'actors',
     'local',
-    'Actor threads do not share the moments of normalising wrappers; use --actors 0 with this preset.',
+    `Actor threads do not share the moments of normalising wrappers; use ${flag('actors', 0)} with this preset.`,
   )
 }

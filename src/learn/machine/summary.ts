@@ -1,7 +1,9 @@
 /** A plan in one sentence: what a peer uses, and what limits its speed. */
+
 import { sourceOf } from '../../envs/source.ts'
 import type { LearnerSettings } from '../../ports/learner.ts'
 import type { MachinePlan, MachineReason } from '../../ports/machine.ts'
+import { flag } from '../../util/advice.ts'
 import { mostlyWaits } from './plan.ts'
 
 /** `vectors`: how many such vectors the learner has; `actors`: actor threads that step them, or 0. */
@@ -19,14 +21,14 @@ export function summaryOf(plan: MachinePlan, { environment, maxStepsPerSecond }:
   const limits: Readonly<Record<MachineReason, string>> = {
     unmeasured: threads + actors > 1 ? 'the cores that these run on' : 'one core',
     fast_steps: `${workers * threads > 1 ? 'the cores that these run on' : 'one core'}, as more workers would not pay`,
-    given: inPython && actors === 0 ? `env.processes=${workers}` : 'the number of --actors',
-    cores: `${several(cores, 'core')} (--cores)`,
+    given: inPython && actors === 0 ? `env.processes=${workers}` : `the number of ${flag('actors')}`,
+    cores: `${several(cores, 'core')} (${flag('cores')})`,
     memory: 'the memory that more workers would take',
     environments: 'the number of environments',
     updates: 'the updates',
     pace: `maxStepsPerSecond=${maxStepsPerSecond}`,
     refused: 'the environment, which failed in more workers or instances',
-    shared_state: 'one thread, which --deterministic needs as the instances share state or draw without a seed',
+    shared_state: `one thread, which ${flag('deterministic', true)} needs as the instances share state or draw without a seed`,
   }
   return `${several(vectors * environments, 'environment')}${cost} in ${where}${kernels}; the speed is limited by ${limits[plan.reason]}`
 }

@@ -5,8 +5,10 @@
  *
  * A description may come out of a file of others: whatever does not fit throws GrapevineError `bad_network`, before anything large is allocated.
  */
+
 import type { NetworkSpec, Slice } from '../../ports/learner.ts'
 import type { GraphActivation, GraphLayer, NetworkGraph, PolicyFacts } from '../../ports/policy.ts'
+import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { MAX_GRAPH_FLOATS } from '../limits.ts'
 import type { Layer, MemoryCell } from './layers.ts'
@@ -26,7 +28,7 @@ export interface ResolvedLayer {
 export function graphOf({ network, graph }: Pick<PolicyFacts, 'network' | 'graph'>): NetworkGraph {
   if (network.own === undefined) return layerGraph(network)
   if (graph !== undefined) return graph
-  const message = `The network is a custom model (${network.own.id}), and the file holds its weights alone; export it again with --network MODULE, or with --format tfjs for TensorFlow.js.`
+  const message = `The network is a custom model (${network.own.id}), and the file holds its weights alone; export it again with ${flag('network', 'MODULE')}, or with ${flag('format', 'tfjs')} for TensorFlow.js.`
   throw new GrapevineError('bad_network', 'local', message)
 }
 

@@ -6,6 +6,7 @@ import type { Critics, EngineNetwork } from '../../engines/engine.ts'
 import type { BoxSpace, Space } from '../../envs/types.ts'
 import { actionBounds } from '../../envs/wrappers/actions.ts'
 import type { LayerSpec, NetworkSpec } from '../../ports/learner.ts'
+import { assignedName } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { layout } from './layout.ts'
 import { networkInput } from './pictures.ts'
@@ -105,7 +106,7 @@ export function requireCritics(network: EngineNetwork, observationSize: number, 
   throw new GrapevineError(
     'network_mismatch',
     'local',
-    'The network needs the critics q1 and q2 of an observation and an action here, and their logTemperature; leave network (--set) out for sac.',
+    `The network needs the critics q1 and q2 of an observation and an action here, and their logTemperature; leave ${assignedName('network')} out for sac.`,
   )
 }
 

@@ -1,6 +1,8 @@
 /** Which search spaces an algorithm can have: its default one, one of named ranges, and what is wrong with one that a person or a peer gave. */
+
 import type { HyperValue } from '../../ports/learner.ts'
 import type { SearchRange, SearchScale, SearchSpace } from '../../ports/search-space.ts'
+import { flag } from '../../util/advice.ts'
 import { listed } from '../../util/listed.ts'
 import { algorithmNamed, algorithmsWith } from '../algorithms/registry.ts'
 import { type DefaultRange, type HyperparameterRule, withDefaults } from '../algorithms/rules.ts'
@@ -45,7 +47,7 @@ export function spaceFaults(algorithm: string, space: SearchSpace): string[] {
   const { search, hyperparameters: rules } = algorithmNamed(algorithm)
   if (search === undefined)
     return [
-      `${algorithm} has no search space, as ${listed(algorithmsWith((other) => other.search !== undefined))} have; choose one with --algo`,
+      `${algorithm} has no search space, as ${listed(algorithmsWith((other) => other.search !== undefined))} have; choose one with ${flag('algo')}`,
     ]
   if (Object.keys(space).length === 0) return ['the search space is empty']
   return Object.entries(space).flatMap(([name, range]) => {

@@ -6,6 +6,7 @@
 import type { Space } from '../../envs/types.ts'
 import type { RunningMoments } from '../../envs/wrappers/moments.ts'
 import type { ExperienceFormat, RolloutFormat, SharedExperience, SharedRollout } from '../../ports/learner.ts'
+import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Experience, ExperienceShape } from '../collect/experience.ts'
 import { MAX_AUTHOR_SHARE, MAX_FOREIGN_AUTHORS, MAX_FOREIGN_SHARE, MAX_REWARD_RATIO } from '../limits.ts'
@@ -127,6 +128,6 @@ export function requireSharedScale(moments: readonly RunningMoments[]): void {
   throw new GrapevineError(
     'experience',
     'local',
-    'Experience cannot be shared under normalising wrappers, because each peer scales observations by what it saw itself; leave --share-experience out, or use a preset without them.',
+    `Experience cannot be shared under normalising wrappers, because each peer scales observations by what it saw itself; leave ${flag('share-experience')} out, or use a preset without them.`,
   )
 }

@@ -3,10 +3,12 @@
  *
  * It reads from `Observed` and changes nothing but by its commands. Every request passes `judge` first. `close` ends all connections.
  */
+
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { isIPv6 } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { renderSVG } from 'uqr'
+import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { MAX_BODY_BYTES, MAX_HEADER_BYTES, MAX_HTTP_CONNECTIONS, REQUEST_ARRIVAL_MS } from '../limits.ts'
 import { type PageFile, readPage } from './files.ts'
@@ -250,7 +252,7 @@ function listen(server: Server, { host, port }: HttpAddress): Promise<void> {
   return new Promise((done, fail) => {
     server.once('error', (error: NodeJS.ErrnoException) => {
       const why = error.code === 'EADDRINUSE' ? 'another program listens there' : error.message
-      const message = `Cannot serve the dashboard on ${authority(host, port)}: ${why}; choose another address with --http ADDR:PORT, or --no-http.`
+      const message = `Cannot serve the dashboard on ${authority(host, port)}: ${why}; choose another address with ${flag('http', 'ADDR:PORT')}, or ${flag('no-http', true)}.`
       fail(new GrapevineError('http_address', 'local', message))
     })
     server.listen({ host, port }, () => {

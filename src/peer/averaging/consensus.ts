@@ -6,11 +6,13 @@
  * they are seconds old, and replicas that go on learning travel meanwhile; what is about to be mixed is fresh. The median over authors keeps a
  * few liars from moving the estimate.
  */
+
 import { BEARABLE_MOVES, CONSENSUS_MEMORY_MIXES, OTHER_CONSENSUS_LEVELS } from '../../average/limits.ts'
 import { nextPeriod, type PeriodBounds } from '../../average/period.ts'
 import { median } from '../../average/sketch.ts'
 import type { PeerEvent } from '../../observe/events.ts'
 import type { ConsensusLevels } from '../../ports/learner.ts'
+import { flag } from '../../util/advice.ts'
 
 export interface ConsensusOptions {
   /** null: nobody knows the algorithm, and the dangerous level follows from how far this peer moves by itself. */
@@ -103,6 +105,6 @@ const DANGER_OVER = 0.5
 
 /** What a person should hear of replicas that drift apart. `relative`: how far, as a share of their size. */
 export function farApart(relative: number): PeerEvent {
-  const message = `The swarm's replicas are ${relative.toFixed(2)} of their size apart, farther than learning is known to bear: averaging more often (--period, or --period auto) would help.`
+  const message = `The swarm's replicas are ${relative.toFixed(2)} of their size apart, farther than learning is known to bear: averaging more often (${flag('period')}, or ${flag('period', 'auto')}) would help.`
   return { event: 'warning', code: 'far_apart', message }
 }

@@ -2,6 +2,7 @@
  * Can this peer run that manifest? Checked before anything is allocated; the first field that cannot be satisfied is named in one sentence
  * (GrapevineError `cannot_join`, fault local, with `field`).
  */
+
 import { ROBUST_RULES } from '../../average/combine.ts'
 import { ENGINES, engineWith } from '../../engines/capabilities.ts'
 import { isFileOf } from '../../envs/files/listing.ts'
@@ -25,6 +26,7 @@ import type { NetworkSpec } from '../../ports/learner.ts'
 import { againWith, type CommandSettings } from '../../settings/machines/commands.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { strategyNames } from '../../settings/strategy-names.ts'
+import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import type { Flags } from '../../util/shell/command.ts'
 import { CODEC_FORMS, readCodecName } from '../../wire/codec-names.ts'
@@ -100,7 +102,10 @@ function checkEnvironment(manifest: Manifest, settings: Own, stored: boolean): E
     environment = findEnvironment(id, optionsHere(manifest.environment, settings.environmentOptions))
   } catch {
     const command = 'found' in settings.run ? '' : `: ${againWith(settings, { env: 'MODULE' })}`
-    throw cannotJoin('environment', `environment ${id} is not registered here (a custom environment needs --env MODULE)${command}`)
+    throw cannotJoin(
+      'environment',
+      `environment ${id} is not registered here (a custom environment needs ${flag('env', 'MODULE')})${command}`,
+    )
   }
   if (sourceOf(id).inPython) checkBridged(manifest, settings, stored)
   const fault = environmentFault(manifest, environment, settings, stored)
@@ -118,7 +123,7 @@ function checkExperience(manifest: Manifest, trust: boolean): void {
   if (participation(sharing, trust) === 'refuses')
     throw cannotJoin(
       'experience',
-      'every peer of it decides what the others learn from (--share-experience all); join with the invite token that grapevine invite prints, or if you know them all, add --trust',
+      `every peer of it decides what the others learn from (${flag('share-experience', 'all')}); join with the invite token that grapevine invite prints, or if you know them all, add ${flag('trust', true)}`,
     )
   if (fault !== null) throw cannotJoin('experience', `its experience cannot be shared here: ${fault.replace(/\.$/, '')}`)
 }
@@ -136,7 +141,10 @@ function checkBridged({ environment }: Manifest, settings: Own, stored: boolean)
   }
   if (allowPython || stored) return
   const { id } = environment
-  throw cannotJoin('environment', `environment ${id} runs in Python, which a run of others may start here only with --allow-python`)
+  throw cannotJoin(
+    'environment',
+    `environment ${id} runs in Python, which a run of others may start here only with ${flag('allow-python', true)}`,
+  )
 }
 
 /** A model of the founder's own is built by the very same module here, or not at all. */
@@ -144,18 +152,21 @@ function checkOwnModel({ own }: NetworkSpec, { networkModule, engine }: Pick<Pee
   const short = (digest: string) => digest.slice(0, SHOWN_DIGEST_DIGITS)
   if (own === undefined) {
     if (networkModule === null) return
-    throw cannotJoin('network', 'its network is made of built-in layers there and the module of --network here; leave --network out')
+    throw cannotJoin(
+      'network',
+      `its network is made of built-in layers there and the module of ${flag('network')} here; leave ${flag('network')} out`,
+    )
   }
   const theirs = `module ${own.id} (digest ${short(own.digest)})`
   if (networkModule === null)
-    throw cannotJoin('network', `its network is a model of ${theirs}, which is missing here; name its file with --network`)
+    throw cannotJoin('network', `its network is a model of ${theirs}, which is missing here; name its file with ${flag('network')}`)
   if (!isFileOf(networkModule, own.digest))
     throw cannotJoin(
       'network',
-      `its network is a model of ${theirs} there, and the file of --network differs here (digest ${short(networkModule.version)})`,
+      `its network is a model of ${theirs} there, and the file of ${flag('network')} differs here (digest ${short(networkModule.version)})`,
     )
   if (!ENGINES[engine].customModels)
-    throw cannotJoin('network', `its network is a model of ${theirs}, which needs --engine ${engineWith('customModels')}`)
+    throw cannotJoin('network', `its network is a model of ${theirs}, which needs ${flag('engine', engineWith('customModels'))}`)
 }
 
 function checkNetwork(manifest: Manifest, settings: Own, stored: boolean): void {

@@ -2,6 +2,7 @@
  * Founding a run: from the founder's choices and the preset of the algorithm and environment to a manifest that names everything the
  * swarm must agree on, and the learner built from it.
  */
+
 import { toString as encodeText } from 'uint8arrays/to-string'
 import { isPlainAveraging } from '../../average/outer.ts'
 import { trainingDifferences } from '../../envs/files/difference.ts'
@@ -20,6 +21,7 @@ import type { Random } from '../../ports/random.ts'
 import type { InitialWeights } from '../../ports/tensors.ts'
 import type { Founding, ProgramFounding } from '../../settings/founding.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
+import { assignedName, flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { withProtocol } from '../../wire/abilities.ts'
@@ -118,8 +120,8 @@ function checkExperienceFits(learner: Learner): void {
   if (bytes <= MAX_EXPERIENCE_BYTES) return
   const [what, advice] =
     format.kind === 'transitions'
-      ? ['transition', 'leave --share-experience out']
-      : ['rollout', 'make rolloutLength or environments (--set) smaller, or leave --share-experience out']
+      ? ['transition', `leave ${flag('share-experience')} out`]
+      : ['rollout', `make ${assignedName('rolloutLength or environments')} smaller, or leave ${flag('share-experience')} out`]
   throw new GrapevineError(
     'usage',
     'local',
@@ -144,9 +146,14 @@ export async function initialiseFrom(
 ): Promise<void> {
   const { parameters, taken, left } = takeOver(run.learner.describe().slices, run.initial, tensors)
   if (taken.length === 0) {
-    throw new GrapevineError('init_from', 'local', `Nothing in ${path} (--init-from) fits the network of this run: ${left.join(', ')}.`, {
-      path,
-    })
+    throw new GrapevineError(
+      'init_from',
+      'local',
+      `Nothing in ${path} (${flag('init-from')}) fits the network of this run: ${left.join(', ')}.`,
+      {
+        path,
+      },
+    )
   }
   if (left.length > 0)
     warn('init_from', `These parts of the network were not taken from ${path} and start from their initial values: ${left.join(', ')}.`)

@@ -5,6 +5,7 @@
  * Every way it can end is a GrapevineError that names the cause: refused, timeout, other_network, protocol_version, wrong_peer, self,
  * malformed (dialling); relayed (met through a relay, and not reached directly); no_run (a peer that has none yet); cannot_join with the field (manifest); no_donor (no peer could serve a snapshot).
  */
+
 import { toString as encodeText } from 'uint8arrays/to-string'
 import type { EnvironmentSpec } from '../../envs/types.ts'
 import { whyTooLarge } from '../../learn/footprint.ts'
@@ -12,6 +13,7 @@ import type { PeerId } from '../../ports/network.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { follow } from '../../util/abort.ts'
 import { isRelayed } from '../../util/addresses/address.ts'
+import { flag } from '../../util/advice.ts'
 import { withDeadline } from '../../util/deadline.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest, type Manifest, type ProgramManifest, runId } from '../../wire/manifest.ts'
@@ -207,7 +209,7 @@ function onlyRelayed(peer: PeerId): GrapevineError {
   return new GrapevineError(
     'relayed',
     'network',
-    `Peer ${peer} was met through a relay, but no direct connection to it came about within ${DIRECT_TIMEOUT_MS / 1_000} s, and weights never travel through a relay: join through another peer, or make one of the two reachable (forward a port and name it with --announce, or try --upnp).`,
+    `Peer ${peer} was met through a relay, but no direct connection to it came about within ${DIRECT_TIMEOUT_MS / 1_000} s, and weights never travel through a relay: join through another peer, or make one of the two reachable (forward a port and name it with ${flag('announce')}, or try ${flag('upnp', true)}).`,
   )
 }
 
@@ -237,8 +239,7 @@ async function manifestOf(peer: PeerId, ports: PeerPorts, signal: AbortSignal): 
 
 /** It was reached, and is gone before it was asked anything. */
 function hungUp(peer: PeerId): GrapevineError {
-  const why =
-    'it is leaving or full, or is connected to another peer that runs on a copy of our data folder (each needs its own: --data-dir)'
+  const why = `it is leaving or full, or is connected to another peer that runs on a copy of our data folder (each needs its own: ${flag('data-dir')})`
   return new GrapevineError('not_admitted', 'peer', `Peer ${peer} hung up as soon as it was reached: ${why}.`)
 }
 
@@ -271,7 +272,7 @@ function mostTelling(failures: readonly unknown[], addresses: readonly string[])
 function checkFits(manifest: Manifest, settings: PeerSettings, { workers }: PeerPorts): void {
   const misfit = settings.observe ? null : whyTooLarge(manifest, settings, workers.memoryBytes)
   if (misfit === null) return
-  const advice = misfit.isOfPeer ? '; raise --max-memory, or join from a machine with more memory' : ''
+  const advice = misfit.isOfPeer ? `; raise ${flag('max-memory')}, or join from a machine with more memory` : ''
   throw new GrapevineError('cannot_join', 'local', `Cannot take part in this run: it ${misfit.reason}${advice}.`, { field: 'algorithm' })
 }
 
@@ -280,7 +281,7 @@ function checkGoal({ until, threshold }: PeerSettings, environment: EnvironmentS
   throw new GrapevineError(
     'usage',
     'local',
-    `--until solved needs --threshold: no mean return counts as solved for ${environment?.id ?? 'a program'} by itself.`,
+    `${flag('until', 'solved')} needs ${flag('threshold')}: no mean return counts as solved for ${environment?.id ?? 'a program'} by itself.`,
   )
 }
 

@@ -1,8 +1,10 @@
 /** How much memory a peer of a run needs, and what to say where `--max-memory` allows less. */
+
 import { layout } from '../../learn/networks/layout.ts'
 import { programSlices } from '../../learn/networks/slices.ts'
 import { DEFAULT_MAX_MEMORY_BYTES } from '../../settings/limits.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
+import { flag } from '../../util/advice.ts'
 import type { RunManifest } from '../../wire/manifest.ts'
 import { BYTES_OF_TRAVELLING_MOMENTS, BYTES_PER_PARAMETER, BYTES_PER_PROGRAM_PARAMETER, PROCESS_BYTES } from './limits.ts'
 
@@ -13,7 +15,7 @@ interface MemoryNeed {
   /** "its 50000000 parameters need about 4.66 GiB" */
   readonly said: string
   /** With room for the rest of the process, which the flag limits as a whole. */
-  readonly flag: string
+  readonly enough: string
 }
 
 /** Why a peer with these settings cannot take part, as half a sentence; null: it can. `stored`: the run lies in its own data folder. */
@@ -24,14 +26,14 @@ export function memoryFault(
 ): string | null {
   // The default guards against the manifests of others. A stored run was created or accepted here.
   if (stored && memoryLimitBytes === null) return null
-  const { bytes, said, flag } = memoryNeed(manifest)
+  const { bytes, said, enough } = memoryNeed(manifest)
   if (bytes <= maxMemoryBytes) return null
-  return `${said}, --max-memory allows ${inGib(maxMemoryBytes)}; if this machine has the memory, give ${flag}`
+  return `${said}, ${flag('max-memory')} allows ${inGib(maxMemoryBytes)}; if this machine has the memory, give ${enough}`
 }
 
 /** What the creator of a run must know about its size; null: nothing. `limitBytes`: its own --max-memory, if given. */
 export function memoryWarning(manifest: RunManifest, limitBytes: number | null): string | null {
-  const { bytes, said, flag } = memoryNeed(manifest)
+  const { bytes, said, enough } = memoryNeed(manifest)
   if (limitBytes !== null && bytes > limitBytes)
     return `This run is too large for the memory limit of this peer: ${said}, and it exits above ${inGib(limitBytes)}. Start it and every peer that joins with ${flag}.`
   if (bytes <= DEFAULT_MAX_MEMORY_BYTES) return null
@@ -46,7 +48,7 @@ function memoryNeed(manifest: RunManifest): MemoryNeed {
   return {
     bytes,
     said: `its ${parameterCount} parameters need about ${inGib(bytes)}`,
-    flag: `--max-memory ${Math.ceil((bytes + PROCESS_BYTES) / GIB)}GiB`,
+    enough: flag('max-memory', `${Math.ceil((bytes + PROCESS_BYTES) / GIB)}GiB`),
   }
 }
 

@@ -1,4 +1,5 @@
 /** How a daemon comes to its run: it founds, joins or resumes one, as its settings say. Fails as `foundRun`, `joinRun` and `resumeRun` do. */
+
 import type { Network, PeerId } from '../../ports/network.ts'
 import type { Storage } from '../../ports/storage.ts'
 import type { InitialWeights } from '../../ports/tensors.ts'
@@ -10,6 +11,7 @@ import type { Checkpoint } from '../../store/checkpoint-file.ts'
 import { loadCheckpoint } from '../../store/checkpoints.ts'
 import { digitsOf } from '../../store/numbered-files.ts'
 import { isLoopback, readAddress } from '../../util/addresses/address.ts'
+import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest, runId, taskOf } from '../../wire/manifest.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
@@ -193,8 +195,7 @@ function leftBehind({ facts, manifestBytes }: Checkpoint, folder: string, settin
 /** What was copied from another machine's screen may name that machine only to itself. */
 function leadsNowhere(error: unknown, addresses: readonly string[]): unknown {
   if (!(error instanceof GrapevineError) || !isUnreachable(error) || !addresses.every(isThisMachine)) return error
-  const hint =
-    'This address means the machine that it is used on: if the other peer runs elsewhere, start it with --lan and take the address that it prints then.'
+  const hint = `This address means the machine that it is used on: if the other peer runs elsewhere, start it with ${flag('lan', true)} and take the address that it prints then.`
   return new GrapevineError(error.code, error.fault, `${error.message} ${hint}`, error.data)
 }
 

@@ -3,8 +3,10 @@
  * connection has room for that, and for nothing larger. A peer that reaches others only through relays learns alone: its user is told so once it has
  * lasted RELAYED_ONLY_AFTER_MS, and again each time it begins anew.
  */
+
 import { RELAYED_ONLY } from '../../observe/terminal/status-text.ts'
 import type { Network, PeerId } from '../../ports/network.ts'
+import { flag } from '../../util/advice.ts'
 import { MAX_BEACON_BYTES } from '../../wire/limits.ts'
 import { beaconTopic, relayedBeaconProtocol } from '../../wire/protocol.ts'
 import type { PeerContext } from './context.ts'
@@ -70,7 +72,7 @@ export class Relayed {
     this.#aloneSinceMs ??= clock.now()
     if (this.#told || clock.now() - this.#aloneSinceMs < RELAYED_ONLY_AFTER_MS) return
     this.#told = true
-    const message = `This peer is ${RELAYED_ONLY}. To help: forward a port to it and name it with --announce, or try --upnp.`
+    const message = `This peer is ${RELAYED_ONLY}. To help: forward a port to it and name it with ${flag('announce')}, or try ${flag('upnp', true)}.`
     emit({ event: 'warning', code: 'relayed_only', message })
   }
 }

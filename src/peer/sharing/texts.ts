@@ -1,5 +1,7 @@
 /** The reasons of mode.ts and the gain of worth.ts, in words. Nothing is decided here. */
+
 import type { PeerEvent } from '../../observe/events.ts'
+import { flag } from '../../util/advice.ts'
 import { MAX_ROUND_PEERS } from '../../wire/rounds/limits.ts'
 import { LEAST_GAIN } from './limits.ts'
 import type { PeerReason, RoundsReason, RoundsStanding, RunReason, SharingMode } from './mode.ts'
@@ -22,7 +24,7 @@ const ROUNDS_REASONS: Readonly<Record<RoundsReason, string>> = {
   many_peers: `a round with a common start has at most ${MAX_ROUND_PEERS} peers`,
 }
 
-const SEARCH_HINT = '; --search would use the machines better'
+const SEARCH_HINT = `; ${flag('search')} would use the machines better`
 
 const STEPPING = 'take one common step after each iteration'
 
@@ -48,7 +50,7 @@ export function aloneForecastText(reason: PeerReason): string {
 export function aloneWarning(reason: PeerReason): PeerEvent {
   const why =
     reason === 'untrusted'
-      ? "only trusted peers share rollouts, and it has no invite token with the run's secret; join with the token that grapevine invite prints on a trusted peer. In a run that has no secret, if you trust its peers, add --trust"
+      ? `only trusted peers share rollouts, and it has no invite token with the run's secret; join with the token that grapevine invite prints on a trusted peer. In a run that has no secret, if you trust its peers, add ${flag('trust', true)}`
       : `${PEER_REASONS[reason]}; it shares rollouts again when that pays`
   return { event: 'warning', code: 'collects_alone', message: `This peer uses only its own rollouts and averages, because ${why}.` }
 }
@@ -64,9 +66,9 @@ export function choiceText(mode: SharingMode): string | undefined {
 /** What a peer and its trusted peers do at present, and why. `against`: why it uses only its own rollouts in a run that pools them. */
 export function cooperationText(mode: SharingMode, against: PeerReason | null): string {
   if (against !== null) return `this peer uses its own rollouts and averages: ${PEER_REASONS[against]}`
-  if (mode.kind === 'sampled') return `all peers share a sample of their experience (--share-experience ${mode.share})`
+  if (mode.kind === 'sampled') return `all peers share a sample of their experience (${flag('share-experience', mode.share)})`
   if (mode.kind === 'none') return choiceText(mode) ?? 'peers average: the run was created without shared rollouts'
-  return mode.when === 'auto' ? POOLING : 'trusted peers share rollouts (--share-experience all)'
+  return mode.when === 'auto' ? POOLING : `trusted peers share rollouts (${flag('share-experience', 'all')})`
 }
 
 /** The same in a run with rounds with a common start. `canSearch`: its algorithm has a search space. */
@@ -99,7 +101,7 @@ function runReasonText(reason: RunReason): string {
     case 'slow_updates':
       return `${stepText(reason.stepMs)}, and ${PEER_REASONS.slow_updates}`
     case 'fast_steps':
-      return `${stepText(reason.stepMs)} only (--share-experience auto tries it anyway)`
+      return `${stepText(reason.stepMs)} only (${flag('share-experience', 'auto')} tries it anyway)`
     case 'large_observations':
       return 'observations are too large to send'
     case 'bandwidth':

@@ -6,14 +6,15 @@
  *   -> {"command":"status"}   (what a command takes beside its name stands next to it)
  *   <- {"ok":true,"result":{...}}   or   {"ok":false,"error":{"code":"...","message":"..."}}
  */
+
 import { chmod, mkdtemp, readFile, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises'
 import { createConnection, createServer, type Server, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { lockHolder } from '../../store/lock.ts'
+import { flag, flagsText } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
-import { quoted } from '../../util/shell/quoted.ts'
 import {
   CONTROL_TIMEOUT_MS,
   MAX_CONTROL_ANSWER_BYTES,
@@ -66,7 +67,7 @@ export async function serveControl(dataDir: string, handlers: ControlHandlers): 
     return await serve(dataDir, handlers)
   } catch (error) {
     if (error instanceof GrapevineError) throw error
-    const message = `Cannot open the control socket in ${dataDir}: ${messageOf(error)}; choose another folder with --data-dir.`
+    const message = `Cannot open the control socket in ${dataDir}: ${messageOf(error)}; choose another folder with ${flag('data-dir')}.`
     throw new GrapevineError('data_dir', 'local', message)
   }
 }
@@ -265,7 +266,7 @@ async function newSocketPath(dataDir: string, within: boolean): Promise<{ readon
     throw new GrapevineError(
       'data_dir',
       'local',
-      `The path ${dataDir} is too long for a socket, and so is ${privateFolder}; choose a shorter --data-dir.`,
+      `The path ${dataDir} is too long for a socket, and so is ${privateFolder}; choose a shorter ${flag('data-dir')}.`,
     )
   }
   await writeFile(pointer, elsewhere, { mode: 0o600 })
@@ -307,7 +308,7 @@ async function noDaemon(dataDir: string): Promise<GrapevineError> {
   return new GrapevineError(
     'no_daemon',
     'local',
-    `No daemon runs in ${dataDir}; start one there with --data-dir ${quoted(dataDir)}, or name another folder.`,
+    `No daemon runs in ${dataDir}; start one there with ${flagsText({ 'data-dir': dataDir })}, or name another folder.`,
   )
 }
 

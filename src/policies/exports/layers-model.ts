@@ -4,12 +4,14 @@
  * model's `userDefinedMetadata`. Where the environment says which choices are allowed, `action_mask` (1 or 0 for each) is a second input, and what stands
  * for a forbidden one is as good as minus infinity.
  */
+
 import type { io, LayersModel, SymbolicTensor, Tensor } from '@tensorflow/tfjs'
 import { findOwnModel } from '../../engines/own-models.ts'
 import type { Tfjs } from '../../engines/tfjs/backend.ts'
 import type { Layer } from '../../learn/networks/layers.ts'
 import { type FreeVector, LAYER_NORM_EPSILON, layout } from '../../learn/networks/layout.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
+import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
 /** Less than every logit and value by far, and a float32 whose half is none the less finite; minus infinity times 0 were no number. */
@@ -25,7 +27,7 @@ export async function encodeLayersModel(policy: PolicyFile, tf: Tfjs): Promise<L
   const { facts, parameters } = policy
   if (facts.network.own !== undefined) return encodeOwnModel(policy, tf)
   if (facts.network.memory !== undefined) {
-    const message = 'A recurrent network (GRU) cannot be exported for TensorFlow.js; use --format onnx or safetensors.'
+    const message = `A recurrent network (GRU) cannot be exported for TensorFlow.js; use ${flag('format', 'onnx')} or safetensors.`
     throw new GrapevineError('bad_network', 'local', message)
   }
   const { parts, torso, heads, vectors, inputSize } = layout(facts.network)

@@ -2,11 +2,13 @@
  * The layers of a model of one's own as a graph that carries no code: what ONNX and the small loader run. A layer of another kind throws
  * GrapevineError `network_layer`, whose data names it.
  */
+
 import type { LayersModel, SymbolicTensor } from '@tensorflow/tfjs'
 import { layerNames, type OwnModel } from '../../engines/own-models.ts'
 import { GRAPH_ACTIVATIONS } from '../../learn/networks/graph.ts'
 import { layout } from '../../learn/networks/layout.ts'
 import type { GraphActivation, GraphLayer, NetworkGraph } from '../../ports/policy.ts'
+import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
 type TfLayer = SymbolicTensor['sourceLayer']
@@ -108,6 +110,6 @@ function pair(value: unknown): readonly [number, number] {
 }
 
 function notDescribed(layer: string, kind: string, what: string): GrapevineError<'network_layer'> {
-  const message = `The layer ${layer} (${kind}${what}) of this network is not supported by the ONNX export and the small loader; use --format tfjs, or safetensors for the weights alone.`
+  const message = `The layer ${layer} (${kind}${what}) of this network is not supported by the ONNX export and the small loader; use ${flag('format', 'tfjs')}, or safetensors for the weights alone.`
   return new GrapevineError('network_layer', 'local', message, { layer, kind })
 }

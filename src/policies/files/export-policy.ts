@@ -1,4 +1,5 @@
 /** Writes a policy in the formats that others read. A file is replaced whole or not at all. */
+
 import { basename, dirname, resolve } from 'node:path'
 import { createEngine } from '../../engines/create.ts'
 import { findOwnModel } from '../../engines/own-models.ts'
@@ -8,6 +9,7 @@ import type { EngineName } from '../../ports/learner.ts'
 import type { PolicyFacts, PolicyFile } from '../../ports/policy.ts'
 import { sealTensors } from '../../store/formats/sealed-tensors.ts'
 import { policyTensors } from '../../store/policy-file.ts'
+import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { evaluatePolicy } from '../evaluate-policy.ts'
 
@@ -63,7 +65,10 @@ async function describedFacts(
 ): Promise<{ readonly facts: PolicyFacts; readonly lacking: string | null }> {
   if (facts.network.own === undefined || facts.graph !== undefined || format === 'tfjs') return { facts, lacking: null }
   if (engine === null)
-    return { facts, lacking: 'The file holds the weights alone; with --network MODULE it is one that grapevine-rl/policy can run.' }
+    return {
+      facts,
+      lacking: `The file holds the weights alone; with ${flag('network', 'MODULE')} it is one that grapevine-rl/policy can run.`,
+    }
   const { describeOwnModel } = await import('../exports/own-graph.ts')
   try {
     return { facts: { ...facts, graph: describeOwnModel(findOwnModel(facts.network)) }, lacking: null }
@@ -72,7 +77,7 @@ async function describedFacts(
     const { layer, kind } = error.data
     return {
       facts,
-      lacking: `The file holds the weights alone: grapevine-rl/policy cannot run the layer ${layer} (${kind}); use --format tfjs.`,
+      lacking: `The file holds the weights alone: grapevine-rl/policy cannot run the layer ${layer} (${kind}); use ${flag('format', 'tfjs')}.`,
     }
   }
 }

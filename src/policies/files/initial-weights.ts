@@ -14,6 +14,7 @@ import type { InitialWeights } from '../../ports/tensors.ts'
 import type { Checkpoint } from '../../store/checkpoint-file.ts'
 import { decodeSafetensors } from '../../store/formats/safetensors.ts'
 import { decodePolicy, isPolicy } from '../../store/policy-file.ts'
+import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest, requireOwn } from '../../wire/manifest.ts'
 import { checkpointAt, chosenCheckpoint, normalisersOf, requireWhole } from './saved-policy.ts'
@@ -32,7 +33,7 @@ export async function readInitialWeights(path: string): Promise<InitialWeights> 
     return { tensors: file.tensors, normalisers: exportedNormalisers(facts), environment: facts.environment }
   } catch (error) {
     const reason = messageOf(error).replace(/\.$/, '')
-    throw new GrapevineError('init_from', 'local', `Cannot begin with the weights in ${path} (--init-from): ${reason}.`, { path })
+    throw new GrapevineError('init_from', 'local', `Cannot begin with the weights in ${path} (${flag('init-from')}): ${reason}.`, { path })
   }
 }
 

@@ -2,6 +2,7 @@
  * The setting `hosts`: machines on which `start` launches peers. An entry is `[USER@]HOST[:PEERS] [python=PATH] [node=PATH] [cores=N]`, or a map
  * with these fields. Entries of one host add up, as in the node files of schedulers. A name is data for ssh; nothing is looked up here.
  */
+import { flag } from '../../util/advice.ts'
 import type { Faults } from '../faults.ts'
 import { MAX_CORES, MAX_PEERS_PER_HOST } from '../limits.ts'
 import { type Read, shown, wholeNumber } from '../values.ts'
@@ -22,7 +23,7 @@ const LOCALHOST = 'localhost'
 
 const FIELDS = ['python', 'node', 'cores']
 
-export const HOSTS_GO_WITH_START = '--hosts goes with start; to add hosts to a run that you have joined, give it with start --resume.'
+export const HOSTS_GO_WITH_START = `${flag('hosts')} goes with start; to add hosts to a run that you have joined, give it with start --resume.`
 
 export function isLocal({ name }: Pick<Host, 'name'>): boolean {
   return name === LOCALHOST
@@ -47,11 +48,17 @@ export function refuseWithHosts(
 ): void {
   if (command === 'join') faults.add('usage', HOSTS_GO_WITH_START)
   if (given.rendezvous !== undefined)
-    faults.add('usage', '--hosts starts the peers itself, and with --rendezvous a scheduler does; leave one of the two out.')
+    faults.add(
+      'usage',
+      `${flag('hosts')} starts the peers itself, and with ${flag('rendezvous')} a scheduler does; leave one of the two out.`,
+    )
   if (given.allow !== undefined)
-    faults.add('usage', '--allow cannot list the peers that --hosts will launch; leave it out, since a swarm key closes the run.')
+    faults.add(
+      'usage',
+      `${flag('allow')} cannot list the peers that ${flag('hosts')} will launch; leave it out, since a swarm key closes the run.`,
+    )
   if (isDriven)
-    faults.add('usage', '--hosts starts Grapevine on each host, and cannot start your program; start it on each machine yourself.')
+    faults.add('usage', `${flag('hosts')} starts Grapevine on each host, and cannot start your program; start it on each machine yourself.`)
 }
 
 /** Text with commas between the entries, or a list of such texts and of maps. */

@@ -1,5 +1,7 @@
 /** The address of `--rendezvous`: as it was given, or from the variables of a scheduler. Pure: nothing is looked up. */
+
 import { isLoopback, readAddress } from '../../util/addresses/address.ts'
+import { flag } from '../../util/advice.ts'
 import type { Faults } from '../faults.ts'
 import type { GivenSettings } from '../flags.ts'
 
@@ -25,7 +27,7 @@ const AUTO_PORTS = 10_000
 export function rendezvousOf(given: GivenSettings, variables: Variables, faults: Faults): Rendezvous | null {
   if (given.rendezvous === undefined) return null
   const refuse = (why: string) => {
-    faults.add('usage', `--rendezvous ${why}`)
+    faults.add('usage', `${flag('rendezvous')} ${why}`)
     return null
   }
   const text = given.rendezvous === 'auto' ? scheduled(variables) : given.rendezvous
@@ -36,7 +38,9 @@ export function rendezvousOf(given: GivenSettings, variables: Variables, faults:
   if (read.peer !== null) return refuse('needs HOST:PORT without a peer id, since any of the processes may take the address.')
   const lan = !isLoopback(read.target)
   if (lan && given['swarm-key'] === undefined && given.allow === undefined && given.trust !== true)
-    return refuse(`${text} lets anybody on that network into the run; create a key with grapevine keygen, and add --swarm-key FILE.`)
+    return refuse(
+      `${text} lets anybody on that network into the run; create a key with grapevine keygen, and add ${flag('swarm-key', 'FILE')}.`,
+    )
   const [, , host, , port] = read.target.split('/')
   return { host: host!, port: Number(port), address: read.target, seeded: given.seed !== undefined, lan }
 }

@@ -1,8 +1,10 @@
 /** What `--search` makes of a new run: its space, and no averaging. What it excludes is a fault. */
+
 import { algorithmNamed, DEFAULT_ALGORITHM } from '../../learn/algorithms/registry.ts'
 import { hyperparameterMeant } from '../../learn/other-names.ts'
 import { defaultSpace, namedRange, searchable, spaceFaults } from '../../learn/search/ranges.ts'
 import type { SearchRange, SearchSpace } from '../../ports/search-space.ts'
+import { assignedName, flag } from '../../util/advice.ts'
 import type { Assigned } from '../assignments.ts'
 import { type Faults, hint } from '../faults.ts'
 import type { GivenSettings } from '../flags.ts'
@@ -34,14 +36,21 @@ export function withoutAveraging(given: GivenSettings, assigned: Assigned, fault
   const excluded = (values: Readonly<Record<string, unknown>>, harmless: typeof OF_AVERAGING) =>
     Object.keys(harmless).filter((name) => values[name] !== undefined && !harmless[name]!.includes(values[name]))
   const names = [
-    ...excluded(given, OF_AVERAGING).map((name) => `--${name}`),
-    ...excluded(assigned, ASSIGNED_OF_AVERAGING).map((name) => `${name} (--set)`),
+    ...excluded(given, OF_AVERAGING).map((name) => flag(name)),
+    ...excluded(assigned, ASSIGNED_OF_AVERAGING).map((name) => assignedName(name)),
   ]
   for (const name of names)
-    faults.add('usage', `${name} is for peers that average or share experience, and with --search each learns by itself; leave one out.`)
-  if (given.browsers === true) faults.add('usage', '--browsers lets tabs take part, and a tab cannot search; leave it or --search out.')
+    faults.add(
+      'usage',
+      `${name} is for peers that average or share experience, and with ${flag('search')} each learns by itself; leave one out.`,
+    )
+  if (given.browsers === true)
+    faults.add('usage', `${flag('browsers', true)} lets tabs take part, and a tab cannot search; leave it or ${flag('search')} out.`)
   if (typeof given.actors === 'number' && given.actors > 0)
-    faults.add('usage', "--search needs --actors 0: actor threads would go on with another member's values; leave --actors out.")
+    faults.add(
+      'usage',
+      `${flag('search')} needs ${flag('actors', 0)}: actor threads would go on with another member's values; leave ${flag('actors')} out.`,
+    )
   const others = <T extends object>(values: T) => Object.fromEntries(Object.entries(values).filter(([name]) => !isOfAveraging(name))) as T
   return {
     given: { ...others(given), strategy: 'none', outer: 'none', 'share-experience': 'none' },
@@ -68,7 +77,7 @@ export function chosenSpace(
 ): SearchSpace {
   const usual = defaultSpace(algorithm, hyperparameters)
   const before = faults.count
-  const refuse = (reason: string) => faults.add('hyperparameter', `--search cannot be used: ${reason}`)
+  const refuse = (reason: string) => faults.add('hyperparameter', `${flag('search')} cannot be used: ${reason}`)
   const { hyperparameters: rules, unmatched = [], search } = algorithmNamed(algorithm)
   const space: Record<string, SearchRange> = asked === true ? { ...usual } : {}
   for (const { name: typed, ends } of asked === true || search === undefined ? [] : asked) {

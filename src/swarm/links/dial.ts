@@ -2,11 +2,13 @@
  * Dialling an address: connects, finds out which peer is there, and says in one sentence what went wrong. Every outcome comes within DIAL_TIMEOUT_MS
  * plus PROBE_TIMEOUT_MS or IDENTIFY_TIMEOUT_MS. The identity need not be known beforehand.
  */
+
 import type { Connection, Libp2p } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Clock } from '../../ports/clock.ts'
 import type { NetworkErrorCode, PeerId } from '../../ports/network.ts'
 import { readAddress } from '../../util/addresses/address.ts'
+import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { DIAL_TIMEOUT_MS, MAX_CONNECTIONS } from '../limits.ts'
 import { ForeignIdentityError, UnwelcomeError } from '../node.ts'
@@ -119,7 +121,7 @@ function notThrough(error: unknown, text: string): GrapevineError<NetworkErrorCo
   const name = error instanceof Error ? error.name : ''
   const why =
     name === 'UnsupportedProtocolError'
-      ? 'the peer there is no relay (one is started with --relay)'
+      ? `the peer there is no relay (one is started with ${flag('relay', true)})`
       : cause.includes('NO_RESERVATION')
         ? 'the target peer has no reservation there: it is gone, or has moved to another relay'
         : cause.includes('PERMISSION_DENIED')
@@ -190,10 +192,9 @@ export function explain(error: unknown, text: string, hasKey: boolean): Grapevin
   return otherNetwork(text, failure.heard === NONCE_BYTES ? { ...data, heardBytes: NONCE_BYTES } : data)
 }
 
-const PRIVATE =
-  'belongs to a private swarm: get the key of that swarm from its owner (--swarm-key FILE), or an invitation made with invite --with-key'
+const PRIVATE = `belongs to a private swarm: get the key of that swarm from its owner (${flag('swarm-key', 'FILE')}), or an invitation made with invite --with-key`
 const ANOTHER_KEY = 'does not understand us: its swarm has another key than the one given here, or it is no Grapevine peer at all'
-const PUBLIC = 'belongs to a swarm without a key: leave out --swarm-key'
+const PUBLIC = `belongs to a swarm without a key: leave out ${flag('swarm-key')}`
 
 function keyError(text: string, what: string, data: Readonly<Record<string, unknown>>): GrapevineError<NetworkErrorCode> {
   return new GrapevineError('swarm_key', 'network', `The peer at ${text} ${what}.`, data)
@@ -232,7 +233,7 @@ function selfError(text: string): GrapevineError<NetworkErrorCode> {
   return new GrapevineError(
     'self',
     'local',
-    `${text} is this very peer, or one that runs with a copy of its data folder: give the address of another one, or a folder of its own (--data-dir).`,
+    `${text} is this very peer, or one that runs with a copy of its data folder: give the address of another one, or a folder of its own (${flag('data-dir')}).`,
     { address: text },
   )
 }

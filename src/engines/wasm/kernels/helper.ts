@@ -9,7 +9,9 @@
  *
  * This module is its own worker entry, so that it means the same in the source tree and in the published package.
  */
+
 import { isMainThread, workerData } from 'node:worker_threads'
+import { flag } from '../../../util/advice.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { newWorker } from '../../../util/threads/new-worker.ts'
 import { HELPER_DEADLINE_MS, HELPER_START_MS } from './limits.ts'
@@ -97,7 +99,7 @@ export class Helpers {
     Atomics.notify(words, OPEN, parts - 1)
     this.#taker.takeAll()
     if (awaitWord(words, DONE, (done) => done === parts, HELPER_DEADLINE_MS)) return
-    const message = `A thread of the engine has not answered for ${HELPER_DEADLINE_MS / 1000} s; run with --threads 1 and report this.`
+    const message = `A thread of the engine has not answered for ${HELPER_DEADLINE_MS / 1000} s; run with ${flag('threads', 1)} and report this.`
     throw new GrapevineError('helper_lost', 'local', message)
   }
 }

@@ -3,7 +3,9 @@
  * taken. A thread is ended only when it has nothing open, or has not moved for CLOSE_TIMEOUT_MS. A thread's words also count for the threads that
  * it started, and a request to leave reaches those too.
  */
+
 import { getEnvironmentData, setEnvironmentData, threadId, type Worker } from 'node:worker_threads'
+import { assignment } from '../../../util/advice.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { CLOSE_TIMEOUT_MS, ENDING_POLL_MS, INDICES_MAX, LEFTOVER_GRACE_MS } from './limits.ts'
 
@@ -114,7 +116,7 @@ export function moved(): void {
 /** The lowest number that no other instance of this process has. Throws `option` where all are taken. */
 export function claimIndex(): number {
   for (let index = 0; index < INDICES_MAX; index++) if (Atomics.compareExchange(shared.owners, index, 0, threadId + 1) === 0) return index
-  const message = `{index} numbers at most ${INDICES_MAX.toLocaleString('en-US')} instances at once; use fewer with --set environments=N.`
+  const message = `{index} numbers at most ${INDICES_MAX.toLocaleString('en-US')} instances at once; use fewer with ${assignment('environments', 'N')}.`
   throw new GrapevineError('option', 'local', message)
 }
 

@@ -1,4 +1,5 @@
 /** Why a bridged environment cannot be, each as one sentence with what to do. */
+import { assignment } from '../../../util/advice.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { nearest } from '../../../util/nearest.ts'
 import { quotedProgram } from '../../../util/shell/quoted.ts'
@@ -15,7 +16,7 @@ export function startFailure(id: string, python: string, error: Error): Grapevin
 }
 
 function noPython(id: string, python: string, why: string): GrapevineError {
-  const remedy = `name yours with --set env.python=PATH, or install Python 3, then gymnasium with: ${pipInstall(python, 'gymnasium')}`
+  const remedy = `name yours with ${assignment('env.python', 'PATH')}, or install Python 3, then gymnasium with: ${pipInstall(python, 'gymnasium')}`
   return new GrapevineError('python_missing', 'local', `${id} needs Python, but ${why}; ${remedy}`, { id, python })
 }
 
@@ -33,7 +34,7 @@ export function slowStart(
   return new GrapevineError(
     'environment_failed',
     'local',
-    `${id} was not ready after ${startTimeoutMs} ms in "${python}"; start it there by hand to see where it hangs, or raise the option startTimeoutMs (--set env.startTimeoutMs=${2 * startTimeoutMs}).`,
+    `${id} was not ready after ${startTimeoutMs} ms in "${python}"; start it there by hand to see where it hangs, or raise the option startTimeoutMs (${assignment('env.startTimeoutMs', 2 * startTimeoutMs)}).`,
     { id, python },
   )
 }
@@ -126,12 +127,12 @@ export function refused(words: string, python: string, refusal: unknown): Grapev
       )
     case 'missing': {
       const missing = [said.names].flat().map(String)
-      const given = missing.map((name) => `--set env.${name}=VALUE`).join(' ')
+      const given = missing.map((name) => assignment(`env.${name}`, 'VALUE')).join(' ')
       const message = `${words} cannot be made without ${missing.join(' and ')}; give ${missing.length === 1 ? 'it' : 'them'} with ${given}.`
       return fail('option', message, { missing })
     }
     case 'extra':
-      return fail('option', `${words} has no argument ${said.name}; leave out --set env.${said.name}.`)
+      return fail('option', `${words} has no argument ${said.name}; leave out ${assignment(`env.${said.name}`)}.`)
     case 'make':
       return fail('environment_failed', `${words} cannot be made: it ${said.reason}.`, { making: said.reason })
     case 'begin':

@@ -1,4 +1,5 @@
 /** Averaging strategies of this build, and how `auto` chooses among them. */
+
 import { codecNamed, payloadBytes } from '../../../average/codecs.ts'
 import { BROADCAST_PEERS } from '../../../average/limits.ts'
 import { GRAPH_RULE, graphNamed } from '../../../average/partners/graph.ts'
@@ -6,6 +7,7 @@ import type { MomentKind } from '../../../ports/learner.ts'
 import type { PeerId } from '../../../ports/network.ts'
 import { addStrategyName, strategyNames } from '../../../settings/strategy-names.ts'
 import { peerIdBytes } from '../../../util/addresses/peer-id.ts'
+import { flag } from '../../../util/advice.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { encodedFrameBytes } from '../../../wire/frame.ts'
 import type { RunManifest } from '../../../wire/manifest.ts'
@@ -77,32 +79,35 @@ export function resolveAveraging(
   const name = chosen.strategy !== 'auto' ? chosen.strategy : bytes <= AUTO_GOSSIP_FRAME_BYTES && !many ? 'broadcast' : 'pairwise'
   const strategy = strategyNamed(name)
   if (name === 'push-sum' && codec.shareOf(model.parameterCount) < 1) {
-    throw usage(`--strategy push-sum sends whole replicas, and --codec ${chosen.codec} sends a part; choose f32, f16 or int8.`)
+    throw usage(
+      `${flag('strategy', 'push-sum')} sends whole replicas, and ${flag('codec', chosen.codec)} sends a part; choose f32, f16 or int8.`,
+    )
   }
   if (['pairwise', 'push-sum', 'server'].includes(name) && (chosen.robust === 'median' || chosen.robust === 'trimmed')) {
     throw usage(
-      `--robust ${chosen.robust} compares several neighbours at a time and ${name} has one; choose clip, or --strategy broadcast.`,
+      `${flag('robust', chosen.robust)} compares several neighbours at a time and ${name} has one; choose clip, or ${flag('strategy', 'broadcast')}.`,
     )
   }
   if (model.moments.length > 0 && (chosen.robust === 'median' || chosen.robust === 'trimmed')) {
     throw usage(
-      `--moments averaged gives moments the weight of their parameters, which --robust ${chosen.robust} has not; choose clip or none.`,
+      `${flag('moments', 'averaged')} gives moments the weight of their parameters, which ${flag('robust', chosen.robust)} has not; choose clip or none.`,
     )
   }
   if (name === 'broadcast' && bytes > MAX_GOSSIP_FRAME_BYTES) {
     throw usage(
-      `--strategy broadcast carries snapshots of at most ${MAX_GOSSIP_FRAME_BYTES} bytes and one of this model has ${bytes}; choose pairwise${chosen.codec === 'f32' ? ', or --codec f16' : ''}.`,
+      `${flag('strategy', 'broadcast')} carries snapshots of at most ${MAX_GOSSIP_FRAME_BYTES} bytes and one of this model has ${bytes}; choose pairwise${chosen.codec === 'f32' ? `, or ${flag('codec', 'f16')}` : ''}.`,
     )
   }
-  if (strategy.rules !== 'a peer' && chosen.server !== null) throw usage('--server goes with --strategy server only; leave it out.')
+  if (strategy.rules !== 'a peer' && chosen.server !== null)
+    throw usage(`${flag('server')} goes with ${flag('strategy', 'server')} only; leave it out.`)
   const usual = many && strategy.rules.includes('groups') ? 'groups' : strategy.rules[0]!
   const partner = strategy.rules === 'a peer' ? (chosen.server ?? self) : (chosen.partner ?? usual)
   if (strategy.rules === 'a peer' && chosen.partner !== null)
-    throw usage('--strategy server has one partner for all; name it with --server.')
+    throw usage(`${flag('strategy', 'server')} has one partner for all; name it with ${flag('server')}.`)
   const fault = partner === self ? null : partnerFault(strategy, partner)
   const stretch = name === 'broadcast' && chosen.expect !== undefined ? { stretch: BROADCAST_PEERS } : {}
   if (fault === null) return { strategy: name, partner, ...stretch }
-  throw usage(`--partner ${partner} does not go with --strategy ${name}; choose one of ${fault}.`)
+  throw usage(`${flag('partner', partner)} does not go with ${flag('strategy', name)}; choose one of ${fault}.`)
 }
 
 function usage(message: string): GrapevineError {

@@ -6,6 +6,7 @@
  * Initial weights follow from the run's seed: the model is built on the plain backend, whose bits are the same on every machine, while the
  * chance that unseeded initialisers ask for (Math.random) is a seeded stream.
  */
+
 import { basename, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { DEFAULT_ENGINE, engineWith } from '../../../engines/capabilities.ts'
@@ -16,6 +17,7 @@ import { isFileOf } from '../../../envs/files/listing.ts'
 import { describeDifference } from '../../../learn/networks/difference.ts'
 import { layout } from '../../../learn/networks/layout.ts'
 import type { EngineName, LearnerSettings, NetworkSpec, OwnModule } from '../../../ports/learner.ts'
+import { flag } from '../../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { registerOwnModule } from './own-module.ts'
@@ -51,10 +53,10 @@ export async function registerSavedNetwork(network: NetworkSpec, path: string | 
   const { own } = network
   if (own === undefined) {
     if (path === null) return DEFAULT_ENGINE
-    throw networkModuleError(path, 'the network of this policy is made of built-in layers; leave --network out.')
+    throw networkModuleError(path, `the network of this policy is made of built-in layers; leave ${flag('network')} out.`)
   }
   if (path === null) {
-    const message = `The network of this policy is a custom model (${own.id}); name the module that builds it with --network.`
+    const message = `The network of this policy is a custom model (${own.id}); name the module that builds it with ${flag('network')}.`
     throw new GrapevineError('network_module', 'local', message)
   }
   const module = readNetworkModule(path)

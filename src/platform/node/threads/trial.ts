@@ -2,9 +2,11 @@
  * An environment or a model of the user's own is tried in a thread before anything else touches it, so that one that never returns is told in a
  * sentence and holds nothing up.
  */
+
 import { resolve as absolute } from 'node:path'
 import type { Survey } from '../../../envs/module/survey.ts'
 import type { NetworkSpec, OwnModule } from '../../../ports/learner.ts'
+import { flag } from '../../../util/advice.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import type { NetworkTrialCalls } from '../entries/network-trial-worker.ts'
 import type { TrialCalls } from '../entries/trial-worker.ts'
@@ -96,7 +98,7 @@ export function tryNetwork(
   job: { readonly like: NetworkSpec; readonly seed: number } | null,
   limitMs = TRIAL_MS,
 ): Promise<NetworkSpec | null> {
-  const what = `The module ${module.file} cannot serve as a network (--network)`
+  const what = `The module ${module.file} cannot serve as a network (${flag('network')})`
   return tried<NetworkTrialCalls, NetworkSpec | null>('network-trial-worker', 'network_module', what, limitMs, (thread, watched) =>
     job === null ? thread.call('load', [module], watched) : thread.call('build', [module, job.like, job.seed], watched),
   )

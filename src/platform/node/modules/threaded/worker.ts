@@ -3,11 +3,13 @@
  * worker's instances do: their calls to whoever watches for a hang, their faults and what they print. A worker that hangs therefore looks like an
  * instance that hangs in the owner's thread, and one that ends like an instance that threw.
  */
+
 import { MessageChannel, type MessagePort, receiveMessageOnPort, type Worker } from 'node:worker_threads'
 import { beforeCall } from '../../../../envs/python/life/instances.ts'
 import { awaitThreads, isLeaving } from '../../../../envs/python/life/threads.ts'
 import { LEAVE_WATCH_MS } from '../../../../envs/python/limits.ts'
 import type { FaultTeller } from '../../../../envs/types.ts'
+import { flag } from '../../../../util/advice.ts'
 import { GrapevineError } from '../../../../util/errors.ts'
 import { showPrinted } from '../../../../util/prints.ts'
 import { startWorker } from '../../entries/start-worker.ts'
@@ -107,7 +109,7 @@ export class EnvironmentWorker {
       if (answered === Atomics.load(words, ASKED)) return this.#taken() ?? DONE
       if (life === ENDED) return this.#taken() ?? this.#lost('ended its thread; leave out process.exit()')
       if (life === STARTING && waitedMs >= START_TIMEOUT_MS)
-        return this.#lost(`got no thread within ${START_TIMEOUT_MS / 1_000} s; free some memory, or use fewer with --cores`)
+        return this.#lost(`got no thread within ${START_TIMEOUT_MS / 1_000} s; free some memory, or use fewer with ${flag('cores')}`)
       Atomics.wait(words, ANSWERED, answered, LEAVE_WATCH_MS)
     }
   }

@@ -1,0 +1,128 @@
+/**
+ * How a message names a setting: from its name and value, in the words of the interface that started this process. A message never spells a flag
+ * itself, so that its advice can be followed from Python too.
+ *
+ *                                     shell                  train, policy            loop
+ *   flag('max-memory', '6GiB')        --max-memory 6GiB      max_memory="6GiB"        flags=["--max-memory", "6GiB"]
+ *   assignment('env.fee', 0.1)        --set env.fee=0.1      env_kwargs={"fee": 0.1}
+ *   assignedName('batchSize')         batchSize (--set)      batch_size
+ */
+import { type Flags, flagWords } from './shell/command.ts'
+
+/** The command line (and the library, whose options are its flags), or in Python `grapevine.train`, a `Policy`, or a training loop's `Swarm`. */
+export type Caller = 'shell' | 'train' | 'policy' | 'loop'
+
+/** The environment variable in which the Python package names the caller. Threads and launched peers inherit it. */
+export const CALLER_VARIABLE = 'GRAPEVINE_CALLER'
+
+type Value = string | number | boolean
+
+/** Flags that `train` does not take: it decides them, or has nothing to return with them. */
+export const NOT_IN_TRAIN: readonly string[] = ['set', 'resume', 'continue', 'observe', 'network', 'program']
+
+/** The flags that are keywords of `Policy.evaluate`, and of `Swarm`. */
+const OF_POLICY = ['env', 'episodes', 'seed', 'deterministic', 'opponent']
+const OF_LOOP = ['lan', 'rendezvous', 'swarm-key', 'data-dir']
+
+/** Assignments whose keyword is not their name in snake case. */
+const KEYWORDS: ReadonlyMap<string, string> = new Map([
+  ['environments', 'n_envs'],
+  ['env.processes', 'processes'],
+])
+
+/** What the reader replaces. */
+const PLACEHOLDER = /^(?:N|VALUE|FILE|PATH|\.\.\.)$/
+
+export function caller(): Caller {
+  const named = globalThis.process?.env?.[CALLER_VARIABLE]
+  return named === 'train' || named === 'policy' || named === 'loop' ? named : 'shell'
+}
+
+/** Where the remedy itself differs. `python` stands for each of its callers that has no text. */
+export function byCaller(texts: { readonly shell: string } & { readonly [Name in Caller | 'python']?: string }): string {
+  return texts[caller()] ?? texts.python ?? texts.shell
+}
+
+/** A flag by its name without dashes. `value`: true for a switch; without one the flag is only mentioned. */
+export function flag(name: string, value?: Value): string {
+  const words = value === undefined || value === true ? [`--${name}`] : [`--${name}`, `${value}`]
+  const from = caller()
+  if (from === 'shell') return words.join(' ')
+  if (hasKeyword(from, name)) return `${snakeCase(name)}=${name === 'env' && value === 'MODULE' ? 'MyEnv' : literal(value)}`
+  if (from !== 'loop') return `the command line's ${words.join(' ')}`
+  return `flags=[${[...words.map((word) => JSON.stringify(word)), ...(value === undefined ? ['...'] : [])].join(', ')}]`
+}
+
+/** What `--set` takes: a hyperparameter, or `env.OPTION`. */
+export function assignment(name: string, value?: Value): string {
+  if (takesAssignments()) return assignmentKeywords([[name, value]]).join('')
+  const text = value === undefined ? name : `${name}=${value}`
+  return flag('set', caller() === 'shell' && text.includes('{') ? `"${text}"` : text)
+}
+
+/** The same as the subject or object of a sentence. `names` may be several, or quoted. */
+export function assignedName(names: string): string {
+  return takesAssignments() ? names.replace(/\w+/g, spelled) : `${names} (--set)`
+}
+
+/** A hyperparameter's name as the caller writes it. */
+export function spelled(name: string): string {
+  return takesAssignments() ? (KEYWORDS.get(name) ?? snakeCase(name)) : name
+}
+
+/** Several flags with their values, to be pasted: quoted for the shell, or as the arguments of a call. */
+export function flagsText(flags: Flags): string {
+  if (!takesAssignments()) return flagWords(flags).join(' ')
+  const keywords = Object.entries(flags).flatMap(([name, value]) => {
+    if (value === undefined || value === false) return []
+    if (name === 'set') return assignmentKeywords([value].flat().map((text) => assignmentIn(String(text))))
+    if (typeof value !== 'object') return [flag(name, value)]
+    return value.length === 0 ? [] : [`${flag(name)}${literal(value)}`]
+  })
+  return keywords.join(', ')
+}
+
+export function snakeCase(name: string): string {
+  return name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`).replaceAll('-', '_')
+}
+
+function hasKeyword(from: Caller, name: string): boolean {
+  return from === 'train' ? !NOT_IN_TRAIN.includes(name) : (from === 'policy' ? OF_POLICY : OF_LOOP).includes(name)
+}
+
+function takesAssignments(): boolean {
+  return caller() === 'train' || caller() === 'policy'
+}
+
+/** A call takes `env_kwargs` once, so the environment's options come together. */
+function assignmentKeywords(assigned: readonly (readonly [name: string, value: unknown])[]): string[] {
+  const { options = [], own = [] } = Object.groupBy(assigned, ([name]) =>
+    name.startsWith('env.') && !KEYWORDS.has(name) ? 'options' : 'own',
+  )
+  const kwargs = Object.fromEntries(options.map(([name, value = '...']) => [name.slice('env.'.length), value]))
+  return [
+    ...own.map(([name, value]) => `${spelled(name)}=${literal(value)}`),
+    ...(options.length > 0 ? [`env_kwargs=${literal(kwargs)}`] : []),
+  ]
+}
+
+/** Of NAME=VALUE, whose value is JSON or a bare text. */
+function assignmentIn(text: string): [name: string, value: unknown] {
+  const [name = '', value = ''] = text.split(/=(.*)/s)
+  try {
+    return [name, JSON.parse(value)]
+  } catch {
+    return [name, value]
+  }
+}
+
+/** As Python writes it. */
+function literal(value: unknown): string {
+  if (value === undefined) return ''
+  if (value === null) return 'None'
+  if (typeof value === 'boolean') return value ? 'True' : 'False'
+  if (Array.isArray(value)) return `[${value.map(literal).join(', ')}]`
+  if (typeof value !== 'object') return typeof value === 'string' && PLACEHOLDER.test(value) ? value : JSON.stringify(value)
+  const entries = Object.entries(value).map(([name, one]) => `${JSON.stringify(name)}: ${literal(one)}`)
+  return `{${entries.join(', ')}}`
+}
