@@ -7,7 +7,7 @@ import { mean, peerLabel } from '../observe/format.ts'
 import type { Run } from '../peer/run/run.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Learner, Progress } from '../ports/learner.ts'
-import { assignment, flag } from '../util/advice.ts'
+import { assignment, byCaller, flag } from '../util/advice.ts'
 import { algorithmOf } from '../wire/manifest.ts'
 import { COMPARABLE_EPSILONS, ENDLESS_STEPS } from './limits.ts'
 import { oddReturns, type ReturnHistory, withReadings } from './odd-returns.ts'
@@ -104,7 +104,7 @@ export function watchReturns({ learner, manifest }: Pick<Run, 'learner' | 'manif
         peer === own.peer
           ? ['This peer', 'the others']
           : [`Peer ${peerLabel(own.peers.find(({ id }) => id === peer) ?? { id: peer })}`, history.size === 2 ? 'this peer' : 'the others']
-      const message = `${who} has a mean return of ${mean(theirs)} against ${mean(others)} for ${rest}, far more apart than chance explains. If their environments differ, that harms the run for all: compare package versions, environment variables, ranges of --set, and files that grapevine envs --check does not list.`
+      const message = `${who} has a mean return of ${mean(theirs)} against ${mean(others)} for ${rest}, far more apart than chance explains. If their environments differ, that harms the run for all: compare package versions, environment variables, ${byCaller({ shell: 'ranges of --set', python: 'env_kwargs' })}, and files that grapevine envs --check does not list.`
       emit({ event: 'warning', code: 'returns_differ', message })
     }
   })

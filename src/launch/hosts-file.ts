@@ -1,10 +1,13 @@
-/** `--hosts FILE`: one entry per line (settings/machines/hosts.ts), `#` before a comment. Fails with `usage`, naming the file and the line. */
+/** `--hosts FILE`: entries (settings/machines/hosts.ts) separated by lines or commas, `#` before a comment. Fails with `usage`, naming the file and the line. */
 
 import { stat } from 'node:fs/promises'
 import { readTextFile } from '../platform/node/text-file.ts'
 import { type Host, isLocal, readHost } from '../settings/machines/hosts.ts'
 import { flag } from '../util/advice.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
+
+/** Up to the next comma, except one inside a field's value: between quotes, or before a later slash of the same path. */
+const ENTRY = /(?:="[^"]*"|='[^']*'|=[^\s:]*[/\\]|[^,])+/g
 
 /** Flags, or the values of a settings file, with the entries of a hosts file in the place of its name. */
 export async function withHostsFiles<Values>(values: Values): Promise<Values> {
@@ -27,10 +30,18 @@ async function readHostsFile(path: string): Promise<Host[]> {
     throw refusal(`Cannot read the hosts in ${path} (${flag('hosts')}): ${messageOf(error)}.`)
   })
   return text.split('\n').flatMap((line, i) => {
-    const entry = line.replace(/(^|\s)#.*/, '').trim()
-    if (entry === '') return []
-    const read = readHost(entry.replaceAll('\t', ' '))
-    if ('fault' in read) throw refusal(`Line ${i + 1} of ${path} (${flag('hosts')}) ${read.fault}.`)
-    return [read.value]
+    const faulty = (fault: string) => refusal(`Line ${i + 1} of ${path} (${flag('hosts')}) ${fault}.`)
+    const entries =
+      line
+        .replace(/(^|\s)#.*/, '')
+        .replaceAll('\t', ' ')
+        .match(ENTRY) ?? []
+    return entries.flatMap((entry) => {
+      if (entry.trim() === '') return []
+      const read = readHost(entry.trim())
+      if ('fault' in read) throw faulty(read.fault)
+      if (/[\s;]|^\d+$/.test(read.value.name)) throw faulty(`has "${read.value.name}", which is no host's name; write hosts as a,b:4`)
+      return [read.value]
+    })
   })
 }

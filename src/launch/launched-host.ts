@@ -2,6 +2,7 @@
  * One host, as its launcher sees it: prepared (connected, copied to, checked), started, stopped. One connection serves all of that. No method throws:
  * whatever goes wrong is one `host` event with the cause and the fix.
  */
+
 import { createReadStream } from 'node:fs'
 import { join, posix, resolve } from 'node:path'
 import { POSIX_PYTHON } from '../envs/python/command.ts'
@@ -12,6 +13,7 @@ import { systemClock } from '../platform/node/clock.ts'
 import { MAX_NAME_LENGTH } from '../settings/limits.ts'
 import { coresOfEach, type Host, isLocal } from '../settings/machines/hosts.ts'
 import { isLoopback, peerOf } from '../util/addresses/address.ts'
+import { byCaller } from '../util/advice.ts'
 import { within } from '../util/deadline.ts'
 import { messageOf } from '../util/errors.ts'
 import type { Calls } from './channel.ts'
@@ -25,6 +27,8 @@ import type { Link, Ssh } from './ssh.ts'
 import type { Task } from './task.ts'
 import type { SourceFile } from './tree.ts'
 import { Tunnel } from './tunnel.ts'
+
+const AGAIN = byCaller({ shell: 'the same command with --continue', python: "the same call with this run's data_dir=" })
 
 /** What all hosts of one data folder share. */
 export interface HostContext {
@@ -258,7 +262,7 @@ export class LaunchedHost {
     if (this.#leaving.signal.aborted) return
     const peer = this.#peers[number]!
     peer.state = cause === null ? 'stopped' : 'failed'
-    const what = cause === null ? 'has stopped' : `failed: ${cause.replace(/\.$/, '')}; the same command with --continue restarts it`
+    const what = cause === null ? 'has stopped' : `failed: ${cause.replace(/\.$/, '')}; ${AGAIN} restarts it`
     this.#tell(peer.state, `peer ${peer.name} ${what}`)
     this.#forgetIfIdle().catch(() => undefined)
   }
@@ -272,7 +276,7 @@ export class LaunchedHost {
     if (this.#link !== link || this.#leaving.signal.aborted) return
     this.#link = null
     this.#tunnel.close()
-    this.#tell('disconnected', `${cause}; its peers continue if it is up, and the same command with --continue restarts them if not`)
+    this.#tell('disconnected', `${cause}; its peers continue if it is up, and ${AGAIN} restarts them if not`)
   }
 
   #setAll(state: HostRow['state']): void {

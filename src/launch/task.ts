@@ -18,7 +18,7 @@ import { environmentSet, localOf } from '../settings/printed.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { loadCheckpoint } from '../store/checkpoints.ts'
 import { isLoopback } from '../util/addresses/address.ts'
-import { flag } from '../util/advice.ts'
+import { caller, flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { decodeManifest, requireOwn } from '../wire/manifest.ts'
 import type { Layout } from './host/host.ts'
@@ -98,7 +98,7 @@ export async function taskOf(settings: PeerSettings, folder: string): Promise<Ta
   }
   return {
     paths: new Map([...places].map(([place, path]) => [nameOf(place), path])),
-    layout: { cwd: nameOf(cwd), importRoot: byId && listing?.named != null ? nameOf(listing.folder) : null },
+    layout: { cwd: nameOf(cwd), importRoot: byId && listing?.named != null ? nameOf(listing.folder) : null, caller: caller() },
     needsCheck: 'env' in shared || network !== null,
     python: typeof options.python === 'string' && isAbsolute(options.python) ? options.python : null,
     flags(number, python, isCopy) {

@@ -14,6 +14,7 @@ import type { PeerSettings } from '../settings/settings.ts'
 import { saveAddresses } from '../store/addresses.ts'
 import { type Checkpoint, type CheckpointFacts, checkpointFile, type Evaluated } from '../store/checkpoint-file.ts'
 import { CheckpointWriter } from '../store/checkpoints.ts'
+import { resuming } from '../util/advice.ts'
 import { messageOf } from '../util/errors.ts'
 import type { RunManifest } from '../wire/manifest.ts'
 import type { EvaluatedReplica } from './evaluations.ts'
@@ -103,7 +104,7 @@ export class Keeper {
     this.#owesLast = false
     this.#warn(
       'checkpoint_late',
-      'There was no time for a last checkpoint: this machine, or its disk, is too busy. start --resume continues from the one before.',
+      `There was no time for a last checkpoint: this machine, or its disk, is too busy. ${resuming()} continues from the one before.`,
     )
   }
 
@@ -166,7 +167,7 @@ export class Keeper {
       this.#owesLast = false
       this.#warn(
         'checkpoint_failed',
-        `No last checkpoint could be written; start --resume continues from the one before, if there is one. ${reason}`,
+        `No last checkpoint could be written; ${resuming()} continues from the one before, if there is one. ${reason}`,
       )
     } else if (!this.#ending.signal.aborted) {
       this.#warn(

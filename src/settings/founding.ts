@@ -22,7 +22,7 @@ import { type SharingMode, shareOf } from '../peer/sharing/mode.ts'
 import type { HyperValue, MomentsPolicy } from '../ports/learner.ts'
 import type { ProgramSpec } from '../ports/program.ts'
 import type { SearchSpace } from '../ports/search-space.ts'
-import { assignedName, assignment, flag } from '../util/advice.ts'
+import { assignedName, assignment, byCaller, flag, spelled } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
 import type { RateRule } from '../wire/manifest.ts'
 import { type Assigned, assignedBetween, ENVIRONMENT_PREFIX, environmentOptions, OWN_ASSIGNMENTS, wholeAssignment } from './assignments.ts'
@@ -149,7 +149,12 @@ export function found(asked: GivenSettings, set: Assigned, randomSeed: number, f
     )
   const opponent = String(assigned.opponent ?? DEFAULT_OPPONENT)
   if ('opponent' in assigned && !faults.has('env'))
-    faults.try(() => requireOpponent({ id: environment, options, opponent }, ', and a policy file goes with grapevine eval --opponent'))
+    faults.try(() =>
+      requireOpponent(
+        { id: environment, options, opponent },
+        `, and a policy file goes with ${byCaller({ shell: 'grapevine eval --opponent', python: 'policy.evaluate(opponent=)' })}`,
+      ),
+    )
   const sharing = givenSharing(given)
   const usual = faults.has('env') || faults.has('algo') ? undefined : faults.try(() => preset(algorithm, subject, given.preset, game))
   const trials = hasTrials(options)
@@ -362,7 +367,10 @@ function checkHyperparameters(algorithm: string, own: Readonly<Record<string, Hy
     else {
       const meant = hyperparameterMeant(name)
       const like = meant !== null && names.includes(meant) ? meant : name
-      faults.add('hyperparameter', `${assignedName(`"${name}"`)} is not a hyperparameter of ${algorithm}; ${hint(like, names)}`)
+      faults.add(
+        'hyperparameter',
+        `${assignedName(`"${name}"`)} is not a hyperparameter of ${algorithm}; ${hint(spelled(like), names.map(spelled))}`,
+      )
     }
   }
   return faults.count === before

@@ -7,7 +7,7 @@ import { scaledFinals } from '../learn/algorithms/finals.ts'
 import { algorithmNamed } from '../learn/algorithms/registry.ts'
 import { OFF_POLICY, withDefaults } from '../learn/algorithms/rules.ts'
 import type { HyperValue } from '../ports/learner.ts'
-import { assignedName } from '../util/advice.ts'
+import { assignedName, snakeCase } from '../util/advice.ts'
 import type { Assigned } from './assignments.ts'
 import type { Faults } from './faults.ts'
 
@@ -46,9 +46,6 @@ export function underOurNames(algorithm: string, assigned: Assigned, faults?: Fa
 }
 
 /** As Python writes a name of ours. */
-export function snakeCase(name: string): string {
-  return name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
-}
 
 /** Of a run's steps, so that a short trial shows learning too. */
 const MOST_SHARE_BEFORE_UPDATES = 0.1

@@ -7,7 +7,7 @@
  *   convolutions=16x8/4,32x4/2,256                        filters x kernel / stride, then dense layers
  *   memory=64                                             units of a gated recurrent unit behind them
  *
- * In a settings file they may be lists as well, also those that --dry-run prints: of wrappers as { id, options }, of layers as { kind, ... }; and
+ * In a settings file they may be lists as well, also those that grapevine start --dry-run prints: of wrappers as { id, options }, of layers as { kind, ... }; and
  * `network` may be the whole network that it prints.
  */
 
@@ -39,7 +39,7 @@ export function taskChoices(assigned: Assigned, faults: Faults): TaskChoices {
   const wrappers = read('wrappers', readWrappers, '"normaliseObservations,frameStack:frames=4", or none')
   const layers = read('layers', readLayers, '"128,128", or none')
   const convolutions = read('convolutions', readConvolutions, '"16x8/4,32x4/2,256" (filters x kernel / stride, then dense layers)')
-  const network = read('network', readNetwork, 'the network that --dry-run prints, in a settings file')
+  const network = read('network', readNetwork, 'the network that grapevine start --dry-run prints, in a settings file')
   const unknown = wrappers?.filter(({ id }) => !wrapperIds().includes(id)) ?? []
   for (const { id } of unknown)
     faults.add('usage', `${assignedName('wrappers')} names no wrapper known here: "${id}"; ${hint(id, wrapperIds())}`)

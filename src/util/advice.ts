@@ -21,7 +21,7 @@ type Value = string | number | boolean
 export const NOT_IN_TRAIN: readonly string[] = ['set', 'resume', 'continue', 'observe', 'network', 'program']
 
 /** The flags that are keywords of `Policy.evaluate`, and of `Swarm`. */
-const OF_POLICY = ['env', 'episodes', 'seed', 'deterministic', 'opponent']
+const OF_POLICY = ['env', 'episodes', 'n-envs', 'seed', 'deterministic', 'opponent']
 const OF_LOOP = ['lan', 'rendezvous', 'swarm-key', 'data-dir']
 
 /** Assignments whose keyword is not their name in snake case. */
@@ -31,7 +31,7 @@ const KEYWORDS: ReadonlyMap<string, string> = new Map([
 ])
 
 /** What the reader replaces. */
-const PLACEHOLDER = /^(?:N|VALUE|FILE|PATH|\.\.\.)$/
+const PLACEHOLDER = /^(?:N|VALUE|FILE|KEY-FILE|PATH|\.\.\.)$/
 
 export function caller(): Caller {
   const named = globalThis.process?.env?.[CALLER_VARIABLE]
@@ -80,6 +80,16 @@ export function flagsText(flags: Flags): string {
     return value.length === 0 ? [] : [`${flag(name)}${literal(value)}`]
   })
   return keywords.join(', ')
+}
+
+/** How a run that has stopped goes on. */
+export function resuming(): string {
+  return byCaller({ shell: 'start --resume', python: 'data_dir= with this folder' })
+}
+
+/** Ends a sentence about an environment that failed. Python's caller has no file to check, and gets the traceback instead. */
+export function checking(): string {
+  return byCaller({ shell: 'correct it, then try it with `grapevine envs --check`', python: 'correct it, and try again' })
 }
 
 export function snakeCase(name: string): string {

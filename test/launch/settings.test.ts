@@ -63,6 +63,23 @@ test('a hosts file has comments and fields, and its faults name the line', async
   await assert.rejects(withHostsFiles({ hosts: 'missing-hosts.txt' }), { message: /^Cannot read the hosts in missing-hosts.txt/ })
 })
 
+test('commas in a hosts file separate hosts, and a line that can name no host is refused', async (context) => {
+  const path = join(new FakeHosts(context).root, 'hosts')
+  const read = async (text: string) => {
+    writeFileSync(path, text)
+    return settingsOf(await withHostsFiles({ hosts: path }))
+  }
+  const local = await read('localhost,localhost\n')
+  assert.deepEqual([local.hosts?.map(({ name, peers }) => [name, peers]), local.listen], [[['localhost', 2]], ['/ip4/127.0.0.1/tcp/0']])
+  const { hosts } = await read('a python=/x/python,b, c python="p,q",\nd python=p,ssh://e:22\n')
+  assert.deepEqual(
+    hosts?.map(({ name, python }) => `${name} ${python ?? ''}`.trim()),
+    ['a /x/python', 'b', 'c p,q', 'd p', 'ssh://e:22'],
+  )
+  await assert.rejects(read('localhost 4'), { message: /^Line 1 .* write localhost:4/ })
+  for (const line of ['a b', 'a;b', 'a,4']) await assert.rejects(read(line), { message: /^Line 1 .* no host's name/ })
+})
+
 test('other hosts make the launcher listen on the network, and localhost divides the cores', () => {
   const facts = (flags: Record<string, unknown>) => {
     const { listen, mdns, trust, cores } = settingsOf(flags)

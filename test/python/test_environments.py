@@ -13,7 +13,7 @@ import gymnasium as gym
 from coins import Coin
 from grapevine._spaces import find_bridge
 from grapevine._training.environment import environment_of
-from grapevine._training.errors import in_keywords
+from grapevine._training.errors import with_class_names
 
 SCRIPT = """
 import dataclasses, enum, functools, json, pathlib, sys
@@ -131,10 +131,6 @@ class Kinds(unittest.TestCase):
 
 
 class Sentences(unittest.TestCase):
-    def test_flags_become_keywords_but_not_in_a_command(self):
-        for flags, keywords in [
-            ("--until solved needs --threshold: start it with --lan", 'until="solved" needs threshold=: start it with lan=True'),
-            ('"epochs" (--set) of gym:Coin-env-v0; give --set env.size=VALUE', '"epochs" of Coin; give env_kwargs={"size": VALUE}'),
-            ("--hosts ran; to stop them: grapevine stop --all --data-dir run", "hosts= ran; to stop them: grapevine stop --all --data-dir run"),
-        ]:
-            self.assertEqual(in_keywords(flags), keywords)
+    def test_a_pickle_is_called_by_its_class_but_not_in_a_command(self):
+        file = "run/environments/0123456789abcdef/Coin-env.py"
+        self.assertEqual(with_class_names(f"gym:Coin-env-v0 of {file}: grapevine eval --env {file}"), f"Coin of Coin: grapevine eval --env {file}")

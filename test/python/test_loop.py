@@ -56,11 +56,6 @@ class Optimizer:
 
 
 class Loop(unittest.TestCase):
-    def test_a_refusal_says_where_its_flags_go_in_a_program(self):
-        told = str(grapevine.Refused("The run needs its key (--swarm-key); other machines need --lan."))
-        self.assertTrue(told.endswith('--lan. (In a program: Swarm(..., lan=True, flags=["--swarm-key", ...]).)'), told)
-        self.assertEqual(str(grapevine.Refused("Another shape.")), "Another shape.")
-
     def test_every_step_of_the_optimiser_is_an_update(self):
         rates = []
         swarm = types.SimpleNamespace(rate=2.0, updated=lambda: rates.append(optimizer.param_groups[0]["lr"]))

@@ -120,7 +120,3 @@ class Loops(WithPeers):
         self.assertEqual(loaded["w"].tolist(), [3, 3])
         with self.assertNoLogs("grapevine"):
             self.swarm(loaded)
-
-    def test_a_refusal_for_memory_has_the_flag_to_paste(self):
-        said = str(grapevine.Refused("It needs more, --max-memory allows 2.00 GiB; give --max-memory 6GiB."))
-        self.assertTrue(said.endswith('Swarm(..., flags=["--max-memory", "6GiB"]).)'), said)

@@ -20,5 +20,5 @@ class Rendezvous(WithPeers):
                 first, second = pool.map(lambda model: self.swarm(model, rendezvous="auto", task="walk"), models)
             np.testing.assert_array_equal(models[0]["w"], models[1]["w"])
             self.mix(first, second)
-            with self.assertRaisesRegex(grapevine.Refused, "--name is walk there and run here"):
+            with self.assertRaisesRegex(grapevine.Refused, r'flags=\["--name", \.\.\.\] is walk there and run here'):
                 self.swarm({"w": np.zeros(4, np.float32)}, rendezvous="auto", task="run")

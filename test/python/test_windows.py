@@ -17,7 +17,7 @@ from unittest import mock
 import numpy as np
 from grapevine import _daemon, _line
 from grapevine._training import files
-from grapevine._training.errors import in_keywords
+from grapevine._training.errors import with_class_names
 from grapevine._training.fingerprint import Fingerprint
 from peers import WithPeers
 
@@ -136,4 +136,4 @@ class Files(unittest.TestCase):
 
     def test_a_message_names_the_class_below_a_home_folder_with_a_space(self):
         said = r"In C:\a: C:\Users\Ada King\.grapevine\run\environments\0123456789abcdef\Walk-env.py cannot be made."
-        self.assertEqual(in_keywords(said), r"In C:\a: Walk cannot be made.")
+        self.assertEqual(with_class_names(said), r"In C:\a: Walk cannot be made.")

@@ -1,14 +1,16 @@
 /** What the commands for saved policies share: their path, and which run and replica of a data folder is meant. */
 
+import { existsSync } from 'node:fs'
+import { basename, dirname } from 'node:path'
 import { type Command, Option } from 'commander'
+import { namingFlags } from '../../envs/python/tasks/naming.ts'
 import { namedSource } from '../../envs/source.ts'
 import { harmless } from '../../observe/format.ts'
 import type { EnvironmentChoice } from '../../policies/files/played-environment.ts'
 import { isSearchFolder, REPLICAS, type SavedPolicy, type WhichReplica } from '../../policies/files/saved-policy.ts'
 import { ENVIRONMENT_PREFIX, earlyAssignments, earlyOptions, environmentOptions } from '../../settings/assignments.ts'
-import { flag } from '../../util/advice.ts'
+import { byCaller, flag, flagsText } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { type Flags, flagWords } from '../../util/shell/command.ts'
 import type { Output } from '../io.ts'
 import type { RunAt } from '../runs/choice.ts'
 
@@ -90,7 +92,7 @@ export async function savedPolicy(
   if (which === undefined) throw new GrapevineError('usage', 'local', `--of must be ${REPLICAS.join(', ')}, swarm, not "${of}".`)
   await saveNow(path, err)
   const { loadSavedPolicy } = await import('../../policies/files/saved-policy.ts')
-  const policy = await hinted(() => loadSavedPolicy(path, which satisfies WhichReplica, choice, run))
+  const policy = await hinted(() => loadSavedPolicy(path, which satisfies WhichReplica, choice, run), path)
   for (const { name, problem } of policy.damaged) {
     err.write(`grapevine: The checkpoint ${name} cannot be used (${problem}); an older one is taken.\n`)
   }
@@ -104,25 +106,24 @@ export async function reportedPlay(
   err: Pick<Output, 'write'>,
 ): Promise<{ readonly played: SavedPolicy; readonly differences: readonly string[] }> {
   const { playedHere } = await import('../../policies/files/played-environment.ts')
-  const here = await hinted(() => playedHere(policy, choice, policy.checkpoint !== null))
+  const here = await hinted(() => playedHere(policy, choice, policy.checkpoint !== null), policy.from)
   if (here.differences.length > 0)
     err.write(`grapevine: The environment differs from training: ${harmless(here.differences.join('; '))}.\n`)
   return here
 }
 
-/** Does `work`. Where it fails because an environment is not known here, the error says how to name it. */
-export async function hinted<T>(work: () => T | Promise<T>): Promise<T> {
+/** Does `work`. Where it fails because an environment is not known here, the error says how to name it. `path`: of the policy or its folder. */
+export async function hinted<T>(work: () => T | Promise<T>, path?: string): Promise<T> {
   try {
     return await work()
   } catch (error) {
     if (!(error instanceof GrapevineError)) throw error
     const { code, fault, message, data } = error
     if (code === 'unnamed') {
-      const flags = flagWords(data.flags as Flags).join(' ')
       throw new GrapevineError(
         'usage',
         fault,
-        `This policy cannot be played yet: ${message.replace(/\.$/, '')}; name it with ${flags}.`,
+        `This policy cannot be played yet: ${message.replace(/\.$/, '')}; name it with ${naming(error, path)}.`,
         data,
       )
     }
@@ -132,9 +133,25 @@ export async function hinted<T>(work: () => T | Promise<T>): Promise<T> {
   }
 }
 
+/** A file is named only where it exists. */
+function naming(unnamed: GrapevineError, path: string | undefined): string {
+  const flags = namingFlags(unnamed, path === undefined ? [] : [path, dirname(dirname(path))])
+  const env = String(flags.env)
+  if (!env.endsWith('.py') || existsSync(env)) return flagsText(flags)
+  const pickled = env.endsWith('-env.py') ? ', which grapevine.train keeps below environments/ in its data folder' : ''
+  return byCaller({
+    shell: `${flagsText({ ...flags, env: 'FILE' })}, where FILE is the path of ${basename(env)}${pickled}`,
+    python: flagsText({ ...flags, env: 'MODULE' }),
+  })
+}
+
 /** A whole number from a flag; throws `usage`. */
-export function wholeFlag(flag: string, text: string, min: number, max: number): number {
+export function wholeFlag(typed: string, text: string, min: number, max: number): number {
   const value = Number(text)
   if (/^\d+$/.test(text) && value >= min && value <= max) return value
-  throw new GrapevineError('usage', 'local', `${flag} must be a whole number from ${min} to ${max}, not "${text}".`)
+  throw new GrapevineError(
+    'usage',
+    'local',
+    `${flag(typed.slice('--'.length))} must be a whole number from ${min} to ${max}, not "${text}".`,
+  )
 }

@@ -10,7 +10,6 @@
 import { readdir, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
-import type { PeerDaemon } from '../../daemon/daemon.ts'
 import { nameTask } from '../../envs/python/tasks/names.ts'
 import { namedSource } from '../../envs/source.ts'
 import type { PeerEvent } from '../../observe/events.ts'
@@ -19,7 +18,9 @@ import { eventLine, liveStatus, solvedLine } from '../../observe/terminal/termin
 import { systemClock } from '../../platform/node/clock.ts'
 import type { SavedPolicy } from '../../policies/files/saved-policy.ts'
 import { earlyAssignments, environmentOptions } from '../../settings/assignments.ts'
+import { admissionFlags } from '../../settings/machines/commands.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
+import { flagsText } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { listed } from '../../util/listed.ts'
 import type { Context } from '../command.ts'
@@ -83,7 +84,7 @@ async function train(request: TrainRequest, context: Context): Promise<number> {
       const daemon = create(settings, overrides)
       resolved = settings
       if (message !== null) daemon.on(({ event }) => event === 'listening' && say({ event: 'warning', code: 'schedule_ended', message }))
-      reporter = new Reporter(daemon, request.join === null ? null : namedId(request, settings), say)
+      reporter = new Reporter(daemon, settings, request.join === null ? null : namedId(request, settings), say)
       return daemon
     }
   const code = await launch(request.join === null ? 'start' : 'join', flags, { ...context, around, concludes: true })
@@ -113,13 +114,15 @@ class Reporter {
   folder: string | null = null
   searches = false
   refusal: GrapevineError | null = null
-  readonly #daemon: PeerDaemon
+  readonly #daemon: ReturnType<CreateDaemon>
+  readonly #settings: PeerSettings
   readonly #named: string | null
   readonly #say: (message: object) => void
   #cancel = () => {}
 
-  constructor(daemon: PeerDaemon, named: string | null, say: (message: object) => void) {
+  constructor(daemon: ReturnType<CreateDaemon>, settings: PeerSettings, named: string | null, say: (message: object) => void) {
     this.#daemon = daemon
+    this.#settings = settings
     this.#named = named
     this.#say = say
     daemon.on((event) => this.#take(event))
@@ -148,7 +151,8 @@ class Reporter {
     }
     this.folder = dataDir
     this.searches = search !== undefined
-    this.#say({ event: 'ready', environment, algorithm, steps, dataDir, dashboard: dashboard?.url ?? null, invitation, tabLink })
+    const joining = invitation && flagsText({ join: invitation, ...admissionFlags(this.#daemon.settings ?? this.#settings) })
+    this.#say({ event: 'ready', environment, algorithm, steps, dataDir, dashboard: dashboard?.url ?? null, invitation, joining, tabLink })
     const tick = () => {
       this.#progress()
       this.#cancel = systemClock.after(LIVE_PERIOD_MS, tick)

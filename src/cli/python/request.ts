@@ -12,7 +12,8 @@ import type { Fault } from '../../settings/faults.ts'
 import { FOUNDING_NAMES, SETTING_NAMES } from '../../settings/flags.ts'
 import { EXTRA_ASSIGNMENTS } from '../../settings/founding.ts'
 import { flagsOf } from '../../settings/given.ts'
-import { snakeCase, underOurNames } from '../../settings/hyperparameters.ts'
+import { underOurNames } from '../../settings/hyperparameters.ts'
+import { NOT_IN_TRAIN, snakeCase } from '../../util/advice.ts'
 import { nearest } from '../../util/nearest.ts'
 import type { Manifest } from '../../wire/manifest.ts'
 import type { PeerFlags } from '../peer-options.ts'
@@ -38,10 +39,10 @@ export interface Continued {
 }
 
 /** Of `train` itself, so that a misspelt one is recognised. */
-const PARAMETERS = ['steps', 'env_kwargs', 'data_dir', 'callback', 'join', 'restart_envs', 'verbose']
+const PARAMETERS = ['steps', 'env_kwargs', 'data_dir', 'callback', 'join', 'processes', 'restart_envs', 'verbose']
 
-/** `train` decides these, or has nothing to return with them. */
-const NO_KEYWORDS = ['env', 'set', 'data-dir', 'resume', 'continue', 'observe', 'network', 'program']
+/** The first two have fields of their own in a request. */
+const NO_KEYWORDS = ['env', 'data-dir', ...NOT_IN_TRAIN]
 
 /** What Stable-Baselines3 and CleanRL take beside hyperparameters. */
 const INSTEAD: Readonly<Record<string, string>> = {
@@ -113,7 +114,7 @@ function namesOf(algorithm: string): string[] {
 }
 
 function unknown(keyword: string, known: readonly string[]): Fault {
-  const names = [...PARAMETERS, ...known.map((name) => snakeCase(name).replaceAll('-', '_'))]
+  const names = [...PARAMETERS, ...known.map(snakeCase)]
   const [close] = nearest(snakeCase(hyperparameterMeant(keyword) ?? keyword), [...new Set(names)], 1)
   const nearby = close === undefined ? 'help(grapevine.train) lists what it takes' : `did you mean ${close}?`
   return { code: 'keyword', message: `train() has no keyword "${keyword}"; ${Object.hasOwn(INSTEAD, keyword) ? INSTEAD[keyword] : nearby}` }

@@ -1,12 +1,15 @@
 /** What a survey and Python's description found, in sentences with the way out: the same at the start of a run and in `envs --check`. */
 
-import { assignment } from '../../util/advice.ts'
+import { assignment, byCaller, caller } from '../../util/advice.ts'
 import { sourceOf } from '../source.ts'
 import type { EnvironmentSpec } from '../types.ts'
 import { type Outside, outsideText } from './bounds.ts'
 
 export function sharedStateText(id: string): string {
-  const apart = sourceOf(id).inPython ? `, or give each of 8 its own process with ${assignment('env.processes', 8)}, in eval too` : ''
+  const apart =
+    sourceOf(id).inPython && caller() !== 'policy'
+      ? `, or give each of 8 its own process with ${assignment('env.processes', 8)}${byCaller({ shell: ', in eval too', python: '' })}`
+      : ''
   return `Instances of ${id} share state: with the same seed and actions, one gives other steps while a second one runs, so training learns from mixed-up episodes. Use one instance with ${assignment('environments', 1)}${apart}, or keep all state in the instance.`
 }
 

@@ -1,4 +1,5 @@
 /** When what fails again and again is given up: an environment, or a whole vector of them, that does nothing else. */
+import { checking } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { BROKEN_EPISODES_MAX, ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../limits.ts'
 
@@ -33,7 +34,7 @@ export class Patience {
     this.#goodSteps = 0
     this.#inARow++
     if (++this.#barren <= ENVIRONMENT_FAULTS_MAX && this.#inARow <= BROKEN_EPISODES_MAX) return `${this.#name} was recreated: ${reason}.`
-    const message = `${this.#name} is given up because it failed ${this.#inARow} times in a row, at last with "${reason}"; correct it, then try it with \`grapevine envs --check\`.`
+    const message = `${this.#name} is given up because it failed ${this.#inARow} times in a row, at last with "${reason}"; ${checking()}.`
     throw new GrapevineError('environment_failed', 'local', message, { reason, thrown: !(error instanceof GrapevineError) })
   }
 

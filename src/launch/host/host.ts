@@ -3,6 +3,7 @@
  * methods over ssh; for localhost the launcher calls them itself. Arguments and results are JSON. Peers lie in BASE/OWNER/RUN-NUMBER, so no run's
  * folder is ever used for another.
  */
+
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync } from 'node:fs'
@@ -12,6 +13,7 @@ import { delimiter, join, resolve } from 'node:path'
 import { askDaemon } from '../../platform/node/control.ts'
 import { availableCores } from '../../platform/node/cores.ts'
 import { homeFolder } from '../../store/data-folder.ts'
+import { CALLER_VARIABLE, type Caller } from '../../util/advice.ts'
 import { firstReachable } from '../reach.ts'
 import type { TreeFile } from '../tree.ts'
 import { type Carry, Tunnel } from '../tunnel.ts'
@@ -30,6 +32,8 @@ export interface Layout {
   readonly cwd: string
   /** For PYTHONPATH; null: none is needed. */
   readonly importRoot: string | null
+  /** Who reads the messages of its peers. */
+  readonly caller: Caller
 }
 
 export type Started =
@@ -176,14 +180,14 @@ export class HostAgent {
   }
 }
 
-function commandIn([grapevine, environment]: readonly string[], { cwd, importRoot }: Layout): Command {
+function commandIn([grapevine, environment]: readonly string[], { cwd, importRoot, caller }: Layout): Command {
   const { PYTHONPATH } = process.env
   const roots = importRoot === null ? [] : [resolve(environment!, importRoot), ...(PYTHONPATH ? [PYTHONPATH] : [])]
   mkdirSync(resolve(environment!, cwd), { recursive: true })
   return {
     program: join(grapevine!, 'lib/cli/grapevine.cjs'),
     cwd: resolve(environment!, cwd),
-    env: { ...process.env, ...(roots.length === 0 ? {} : { PYTHONPATH: roots.join(delimiter) }) },
+    env: { ...process.env, [CALLER_VARIABLE]: caller, ...(roots.length === 0 ? {} : { PYTHONPATH: roots.join(delimiter) }) },
   }
 }
 

@@ -2,7 +2,7 @@
 
 import type { HyperValue } from '../../ports/learner.ts'
 import type { SearchRange, SearchScale, SearchSpace } from '../../ports/search-space.ts'
-import { flag } from '../../util/advice.ts'
+import { byCaller, flag } from '../../util/advice.ts'
 import { listed } from '../../util/listed.ts'
 import { algorithmNamed, algorithmsWith } from '../algorithms/registry.ts'
 import { type DefaultRange, type HyperparameterRule, withDefaults } from '../algorithms/rules.ts'
@@ -62,7 +62,7 @@ function rangeFault(rule: HyperparameterRule, { low, high, scale, whole }: Searc
   const [min, max] = limitsOf(rule)
   const isWhole = rule.kind === 'integer'
   if (low > high) return `is reversed; write ${high}..${low}`
-  if (low === high) return 'is empty; give two different ends, or fix the value with --set'
+  if (low === high) return `is empty; give two different ends, or fix the value with ${byCaller({ shell: '--set', python: 'its keyword' })}`
   if (low < min || high > max) return `must lie within ${min}..${max}`
   if (isWhole && !(Number.isInteger(low) && Number.isInteger(high))) return 'must have whole numbers as its ends'
   if ((whole === true) !== isWhole || (scale === 'log' && low < 0) || (scale === 'horizon' && high > 1))

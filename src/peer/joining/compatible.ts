@@ -8,6 +8,7 @@ import { ENGINES, engineWith } from '../../engines/capabilities.ts'
 import { isFileOf } from '../../envs/files/listing.ts'
 import { asTrained } from '../../envs/module/one-agent.ts'
 import { optionsHere, requireNamed } from '../../envs/python/tasks/arguments.ts'
+import { namingFlags } from '../../envs/python/tasks/naming.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
 import { sourceOf } from '../../envs/source.ts'
 import type { EnvironmentSpec, VectorEnvironment } from '../../envs/types.ts'
@@ -28,7 +29,6 @@ import type { PeerSettings } from '../../settings/settings.ts'
 import { strategyNames } from '../../settings/strategy-names.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
-import type { Flags } from '../../util/shell/command.ts'
 import { CODEC_FORMS, readCodecName } from '../../wire/codec-names.ts'
 import type { Manifest, RunManifest } from '../../wire/manifest.ts'
 import { partnerFault, strategyNamed } from '../averaging/strategies/registry.ts'
@@ -137,7 +137,8 @@ function checkBridged({ environment }: Manifest, settings: Own, stored: boolean)
     const reason = messageOf(error).replace(/\.$/, '')
     if (!(error instanceof GrapevineError && error.code === 'unnamed')) throw cannotJoin('environment', reason)
     const who = stored ? 'name it again' : 'if you have it, and trust it, name it yourself'
-    throw cannotJoin('environment', `${reason}; ${who}: ${againWith(settings, error.data.flags as Flags)}`)
+    const flags = namingFlags(error, stored && settings.dataDir !== null ? [settings.dataDir] : [])
+    throw cannotJoin('environment', `${reason}; ${who}: ${againWith(settings, flags)}`)
   }
   if (allowPython || stored) return
   const { id } = environment

@@ -35,9 +35,9 @@ export function memoryFault(
 export function memoryWarning(manifest: RunManifest, limitBytes: number | null): string | null {
   const { bytes, said, enough } = memoryNeed(manifest)
   if (limitBytes !== null && bytes > limitBytes)
-    return `This run is too large for the memory limit of this peer: ${said}, and it exits above ${inGib(limitBytes)}. Start it and every peer that joins with ${flag}.`
+    return `This run is too large for the memory limit of this peer: ${said}, and it exits above ${inGib(limitBytes)}. Start it and every peer that joins with ${enough}.`
   if (bytes <= DEFAULT_MAX_MEMORY_BYTES) return null
-  return `Peers with default settings cannot join this run: ${said}, and the default limit is ${inGib(DEFAULT_MAX_MEMORY_BYTES)}. They must join with ${flag}.`
+  return `Peers with default settings cannot join this run: ${said}, and the default limit is ${inGib(DEFAULT_MAX_MEMORY_BYTES)}. They must join with ${enough}.`
 }
 
 function memoryNeed(manifest: RunManifest): MemoryNeed {

@@ -1,7 +1,9 @@
 /** Peers that meet at a rendezvous are all started with the settings of a new run. Is a run that exists the one that they describe? */
+
 import type { ProposedRun } from '../../settings/run-choice.ts'
 import { spaceText } from '../../settings/search/read.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
+import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import type { RunManifest } from '../../wire/manifest.ts'
@@ -32,10 +34,10 @@ function differences(manifest: RunManifest, proposed: ProposedRun, settings: Own
   const [ours, ...alternatives] = plansOf(proposed, manifest, settings).map(settingsOf) as [Settings, ...Settings[]]
   const names = [...new Set([...Object.keys(ours), ...Object.keys(theirs)])].filter(
     (name) =>
-      (name !== '--seed' || settings.rendezvous?.seeded === true) && [ours, ...alternatives].every((own) => own[name] !== theirs[name]),
+      (name !== flag('seed') || settings.rendezvous?.seeded === true) && [ours, ...alternatives].every((own) => own[name] !== theirs[name]),
   )
   // All else follows from these.
-  const causes = names.filter((name) => name === '--env' || name === '--algo')
+  const causes = names.filter((name) => name === flag('env') || name === flag('algo'))
   return (causes.length > 0 ? causes : names).map((name) => {
     const [there = 'not set', here = 'not set'] = [theirs[name], ours[name]]
     return Math.max(there.length, here.length) > SHOWN_CHARACTERS ? `${name} differs` : `${name} is ${there} there and ${here} here`
@@ -66,14 +68,22 @@ function settingsOf(plan: Plan): Settings {
     'program' in plan
       ? []
       : [
-          ...Object.entries({ '--env': plan.environment.id, '--algo': plan.algorithm.id, horizonSteps: plan.algorithm.horizonSteps }),
+          ...Object.entries({
+            [flag('env')]: plan.environment.id,
+            [flag('algo')]: plan.algorithm.id,
+            horizonSteps: plan.algorithm.horizonSteps,
+          }),
           ...prefixed('', plan.algorithm.hyperparameters),
-          ['--search', plan.search && spaceText(plan.search)] as const,
+          [flag('search'), plan.search && spaceText(plan.search)] as const,
           ['opponent', plan.environment.opponent] as const,
           ...prefixed('env.', plan.environment.options),
-          ...Object.entries({ 'the network': plan.network, 'the list of wrappers': plan.wrappers, '--share-experience': plan.experience }),
+          ...Object.entries({
+            'the network': plan.network,
+            'the list of wrappers': plan.wrappers,
+            [flag('share-experience')]: plan.experience,
+          }),
         ]
-  const all = [...learned, ...prefixed('averaging.', plan.averaging), ['--name', plan.name], ['--seed', plan.seed]] as const
+  const all = [...learned, ...prefixed('averaging.', plan.averaging), [flag('name'), plan.name], [flag('seed'), plan.seed]] as const
   return Object.fromEntries(all.map(([name, value]) => [name, typeof value === 'string' ? value : JSON.stringify(value, sortedKeys)]))
 }
 

@@ -7,6 +7,7 @@ import { optionsHere } from '../../envs/python/tasks/arguments.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
 import type { ListedFiles } from '../../ports/files.ts'
 import { type CommandSettings, successorCommand } from '../../settings/machines/commands.ts'
+import { byCaller, flagsText } from '../../util/advice.ts'
 import type { Manifest } from '../../wire/manifest.ts'
 
 /** Why it is not, with the way out; null: it is. `stored`: the manifest lies in this machine's own data folder. Throws what `listFiles` throws. */
@@ -30,8 +31,12 @@ export function environmentFault(manifest: Manifest, here: EnvironmentSpec, sett
   if (hasVersion(here, version)) return null
   const versions = `environment ${id} is version ${version} there and ${here.version} here`
   if (module === undefined) return versions
-  if (!stored) return `${versions}: ${module.file}, or a file that it imports, is not the one of this run; get theirs`
-  return `${module.file}, or a file that it imports, has changed since this run was created; put it back${restart}`
+  const what = byCaller({
+    shell: `${module.file}, or a file that it imports,`,
+    python: `${module.file} (its code, or a value or file that it uses)`,
+  })
+  if (!stored) return `${byCaller({ shell: `${versions}: `, python: '' })}${what} is not the one of this run; get theirs`
+  return `${what} has changed since this run was created; put it back${restart}`
 }
 
 /** A warning where the manifest lists no files and the environment here has more than one; null otherwise. */
@@ -53,13 +58,13 @@ function withoutArguments(files: ListedFiles | undefined, { environment }: Manif
 }
 
 function advice({ changed, missing, extra }: FileDifference, run: ListedFiles, here: ListedFiles | undefined, stored: boolean): string {
-  const flags = (flag: string, names: readonly string[]) => names.map((name) => `${flag} ${plainWord(name)}`).join(' ')
+  const flags = (name: string, paths: readonly string[]) => flagsText({ [name]: paths.map(plainWord) })
   const unrepeated = (run.included ?? []).filter((name) => here?.included?.includes(name) !== true)
-  if (missing.length > 0 && unrepeated.length > 0) return `the run was created with ${flags('--include', unrepeated)}, so add that here too`
+  if (missing.length > 0 && unrepeated.length > 0) return `the run was created with ${flags('include', unrepeated)}, so add that here too`
   const restore = stored ? 'put the earlier files back' : "get the files from the run's creator"
   if (changed.length > 0) return restore
-  if (extra.length > 0) return `if that does not change the environment, add ${flags('--exclude', extra.slice(0, 1))}; otherwise ${restore}`
-  return `if you have that file, add ${flags('--include', missing.slice(0, 1))}; otherwise ${restore}`
+  if (extra.length > 0) return `if that does not change the environment, add ${flags('exclude', extra.slice(0, 1))}; otherwise ${restore}`
+  return `if you have that file, add ${flags('include', missing.slice(0, 1))}; otherwise ${restore}`
 }
 
 /** A name that a peer chose is offered for pasting only where no shell makes anything of it. */

@@ -32,10 +32,10 @@ def command() -> list[str]:
     raise FileNotFoundError(f"Grapevine's daemon is not beside {HERE}; install the package with pip, or run npm ci in the clone.")
 
 
-def environment() -> dict[str, str]:
+def environment(caller: str = "shell") -> dict[str, str]:
     """Tasks in Python run in this Python, whether or not its folder is in the PATH; what the daemon prints to paste begins as this package is called."""
     path = os.pathsep.join([os.path.dirname(sys.executable), os.environ.get("PATH", os.defpath)])
-    return {**os.environ, "PATH": path, "GRAPEVINE_PYTHON": sys.executable, "GRAPEVINE_COMMAND": f"{_python_name()} -m grapevine"}
+    return {**os.environ, "PATH": path, "GRAPEVINE_PYTHON": sys.executable, "GRAPEVINE_CALLER": caller, "GRAPEVINE_COMMAND": f"{_python_name()} -m grapevine"}
 
 
 def apart() -> dict[str, Any]:

@@ -80,7 +80,7 @@ class Line:
             stdin=subprocess.DEVNULL,
             stdout=self._log,
             stderr=subprocess.STDOUT,
-            env=_daemon.environment(),
+            env=_daemon.environment("loop"),
             **_daemon.apart(),
         )
 

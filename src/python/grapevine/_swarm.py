@@ -16,7 +16,7 @@ from ._loop.essential import digests
 from ._line import LEAVING_SECONDS, Line, engine
 from ._moments import SharedMoments, take
 from ._parameters import Parameters, listed, log
-from ._loop.refused import Refused, for_programs
+from ._loop.refused import Refused
 
 __all__ = ["Refused", "SharedMoments", "Swarm", "join", "start"]
 
@@ -443,7 +443,7 @@ class Swarm:
             log.warning("Grapevine: %s.", event["message"])
         # Where no folder is named, nobody means to go on with what an earlier loop left in the usual one.
         elif event["event"] == "warning" and (self._named or event["code"] != "run_left"):
-            warnings.warn(f"Grapevine: {for_programs(event['message'])}", stacklevel=5)
+            warnings.warn(f"Grapevine: {event['message']}", stacklevel=5)
 
 
 def start(parameters: Any, **options: Any) -> Swarm:

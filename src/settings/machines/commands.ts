@@ -1,10 +1,12 @@
 /**
  * The commands that a peer suggests: to join its run, to resume it, and to create its successor. Each carries every flag that matters, with paths as
- * they were typed. None holds a secret, because messages become events.
+ * they were typed. For a caller in Python they are the keywords to change. None holds a secret, because messages become events.
  */
+
 import { setsOfOptions } from '../../envs/python/tasks/arguments.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { isLoopback } from '../../util/addresses/address.ts'
+import { caller, flag, flagsText } from '../../util/advice.ts'
 import { commandLine, type Flags, flagWords } from '../../util/shell/command.ts'
 import type { Manifest, RunManifest } from '../../wire/manifest.ts'
 import type { PeerSettings } from '../settings.ts'
@@ -17,19 +19,29 @@ export type CommandSettings = Pick<PeerSettings, 'run' | 'modules' | 'environmen
 
 /** What follows the address or invite token, on any machine that has the same files. Quoted. */
 export function joinFlags(settings: CommandSettings, environment: string): string[] {
-  const { modules, swarmKey, typed } = settings
+  const { modules } = settings
   return flagWords({
     ...environmentFlags(settings, environment),
     'allow-python': modules.length === 0 && sourceOf(environment).joinFlag === '--allow-python',
+    ...admissionFlags(settings),
+  })
+}
+
+/** What a joiner repeats beside its environment. */
+export function admissionFlags(settings: CommandSettings): Flags {
+  const { swarmKey, typed } = settings
+  return {
     ...accessFlags(settings),
     // A key that came in an invite token is passed on in one.
     ...(swarmKey !== null && 'hex' in swarmKey ? { 'swarm-key': undefined } : {}),
     'max-memory': typed?.['max-memory'],
-  })
+  }
 }
 
 /** Resumes the last run of `folder`, or the one with these digits. */
 export function resumeCommand(settings: CommandSettings, folder: string, manifest: RunManifest | null, digits?: string): string {
+  // A call resumes only the last run of its folder.
+  if (caller() !== 'shell' && digits === undefined) return flag('data-dir', folder)
   const environment = manifest === null || 'program' in manifest ? null : manifest.environment
   const isGiven = settings.modules.some(({ version }) => version === environment?.version)
   const isCustom = environment !== null && sourceOf(environment.id).joinFlag === '--env'
@@ -50,19 +62,24 @@ export function exportCommand(
 /** Creates a run like this one that begins with the weights in `folder`. A launcher keeps its folder, and so replaces the run on its hosts. */
 export function successorCommand(settings: CommandSettings, manifest: Manifest, folder: string, more: Flags = {}): string {
   const { environment, algorithm } = manifest
+  const folders = { 'init-from': folder, 'data-dir': settings.hosts === undefined ? `${folder.replace(/(?<=.)[/\\]+$/, '')}-2` : folder }
+  if (caller() === 'train') return flagsText({ ...more, ...folders })
   const { resume: _, continue: __, ...typed } = settings.typed ?? {}
   const { env = environment.id, ...files } = environmentFlags(settings, environment.id)
   return commandLine(['start'], {
     ...{ env, algo: algorithm.id, ...files, ...ownAccessFlags(settings), ...typed },
     // A peer that joined or resumed was not told the run's arguments.
     ...{ set: withSets(settings, setsOfOptions(environment.options, !('found' in settings.run))), ...more },
-    ...{ 'init-from': folder, 'data-dir': settings.hosts === undefined ? `${folder.replace(/(?<=.)[/\\]+$/, '')}-2` : folder },
+    ...folders,
   })
 }
 
 /** Advice to repeat this peer's command with `flags`. An invite token is not repeated. */
 export function againWith(settings: CommandSettings, flags: Flags): string {
   const { run, typed, dataDir } = settings
+  // The file of a custom environment may be a pickle, which stands for a class that the call names.
+  if (caller() === 'train')
+    return `call train with \`${flagsText(String(flags.env).endsWith('.py') ? { ...flags, env: 'MODULE' } : flags)}\``
   if ('join' in run && run.runId !== undefined) return `add \`${flagWords(flags).join(' ')}\` to the same command`
   const command = 'join' in run ? ['join', ...run.join] : ['start']
   const resume = 'resume' in run && (run.runDigits ?? true)

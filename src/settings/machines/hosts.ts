@@ -2,7 +2,7 @@
  * The setting `hosts`: machines on which `start` launches peers. An entry is `[USER@]HOST[:PEERS] [python=PATH] [node=PATH] [cores=N]`, or a map
  * with these fields. Entries of one host add up, as in the node files of schedulers. A name is data for ssh; nothing is looked up here.
  */
-import { flag } from '../../util/advice.ts'
+import { byCaller, flag } from '../../util/advice.ts'
 import type { Faults } from '../faults.ts'
 import { MAX_CORES, MAX_PEERS_PER_HOST } from '../limits.ts'
 import { type Read, shown, wholeNumber } from '../values.ts'
@@ -23,7 +23,10 @@ const LOCALHOST = 'localhost'
 
 const FIELDS = ['python', 'node', 'cores']
 
-export const HOSTS_GO_WITH_START = `${flag('hosts')} goes with start; to add hosts to a run that you have joined, give it with start --resume.`
+export const HOSTS_GO_WITH_START = byCaller({
+  shell: '--hosts goes with start; to add hosts to a run that you have joined, give it with start --resume.',
+  python: 'hosts= does not go with join=; to add hosts to a run that you have joined, give it with the data_dir= of that run.',
+})
 
 export function isLocal({ name }: Pick<Host, 'name'>): boolean {
   return name === LOCALHOST
@@ -85,6 +88,8 @@ export function readHost(entry: unknown): Read<Host> {
     return { fault: `has an entry without a host name: ${shown(entry)}; write them as a,b:4` }
   if (/^\.{0,2}\//.test(name))
     return { fault: `has the path ${shown(name)} where a host is expected; give the entries of that file as a list` }
+  const [, before, number] = /^(\S+)\s+(\d+)$/.exec(name) ?? []
+  if (number !== undefined) return { fault: `has ${shown(name)}; for ${number} peers on that host write ${before}:${number}` }
   const count = wholeNumber(peers, 1, MAX_PEERS_PER_HOST)
   if ('fault' in count)
     return { fault: `has ${shown(entry)}, whose number of peers ${count.fault}; for a port of ssh write ssh://${name}:PORT` }

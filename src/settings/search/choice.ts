@@ -4,7 +4,7 @@ import { algorithmNamed, DEFAULT_ALGORITHM } from '../../learn/algorithms/regist
 import { hyperparameterMeant } from '../../learn/other-names.ts'
 import { defaultSpace, namedRange, searchable, spaceFaults } from '../../learn/search/ranges.ts'
 import type { SearchRange, SearchSpace } from '../../ports/search-space.ts'
-import { assignedName, flag } from '../../util/advice.ts'
+import { assignedName, assignment, byCaller, flag } from '../../util/advice.ts'
 import type { Assigned } from '../assignments.ts'
 import { type Faults, hint } from '../faults.ts'
 import type { GivenSettings } from '../flags.ts'
@@ -87,7 +87,9 @@ export function chosenSpace(
     else if (!Object.hasOwn(rules, name) && !fixed.includes(name) && !name.startsWith('env.'))
       refuse(`"${typed}" is not a hyperparameter of ${algorithm}; ${hint(hyperparameterMeant(name) ?? name, searchable(algorithm))}`)
     else if (!searchable(algorithm).includes(name))
-      refuse(`${typed} cannot change during a run; fix it with --set, and search any of ${searchable(algorithm).join(', ')}`)
+      refuse(
+        `${typed} cannot change during a run; fix it with ${byCaller({ shell: '--set', python: assignment(typed) })}, and search any of ${searchable(algorithm).join(', ')}`,
+      )
     else if (Object.hasOwn(space, name)) refuse(`it names ${name} twice; keep one range`)
     else if (ends !== undefined) space[name] = namedRange(algorithm, name, ends)
     else if (usual[name] !== undefined) space[name] = usual[name]

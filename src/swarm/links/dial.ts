@@ -192,7 +192,7 @@ export function explain(error: unknown, text: string, hasKey: boolean): Grapevin
   return otherNetwork(text, failure.heard === NONCE_BYTES ? { ...data, heardBytes: NONCE_BYTES } : data)
 }
 
-const PRIVATE = `belongs to a private swarm: get the key of that swarm from its owner (${flag('swarm-key', 'FILE')}), or an invitation made with invite --with-key`
+const PRIVATE = `belongs to a private swarm: get the key of that swarm from its owner (${flag('swarm-key', 'FILE')}), or an invitation made with grapevine invite --with-key`
 const ANOTHER_KEY = 'does not understand us: its swarm has another key than the one given here, or it is no Grapevine peer at all'
 const PUBLIC = `belongs to a swarm without a key: leave out ${flag('swarm-key')}`
 

@@ -82,7 +82,7 @@ export function requireNamed({ id, version, options }: Stated, typed: Options, s
   const own = isOwnTask(id, version)
   const unnamed = (why: string): GrapevineError => {
     const flags = { env: own ? wordsOfVersion(version) : id, set: setsOfOptions(options, true) }
-    return new GrapevineError('unnamed', 'local', why, { id, flags })
+    return new GrapevineError('unnamed', 'local', why, { id, version, flags })
   }
   if (own && !isOwnTask(id, taskOf(id)?.version ?? GYMNASIUM_VERSION)) {
     throw unnamed(`its environment ${id} is a custom one${stored ? ', and a run does not store its code' : " of the run's creator"}.`)

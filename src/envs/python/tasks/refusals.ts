@@ -1,5 +1,5 @@
 /** Why a bridged environment cannot be, each as one sentence with what to do. */
-import { assignment } from '../../../util/advice.ts'
+import { assignment, byCaller, flagsText } from '../../../util/advice.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { nearest } from '../../../util/nearest.ts'
 import { quotedProgram } from '../../../util/shell/quoted.ts'
@@ -16,7 +16,7 @@ export function startFailure(id: string, python: string, error: Error): Grapevin
 }
 
 function noPython(id: string, python: string, why: string): GrapevineError {
-  const remedy = `name yours with ${assignment('env.python', 'PATH')}, or install Python 3, then gymnasium with: ${pipInstall(python, 'gymnasium')}`
+  const remedy = `name yours with ${byCaller({ shell: '--set env.python=PATH', python: "python=PATH in the host's entry" })}, or install Python 3, then gymnasium with: ${pipInstall(python, 'gymnasium')}`
   return new GrapevineError('python_missing', 'local', `${id} needs Python, but ${why}; ${remedy}`, { id, python })
 }
 
@@ -127,7 +127,7 @@ export function refused(words: string, python: string, refusal: unknown): Grapev
       )
     case 'missing': {
       const missing = [said.names].flat().map(String)
-      const given = missing.map((name) => assignment(`env.${name}`, 'VALUE')).join(' ')
+      const given = flagsText({ set: missing.map((name) => `env.${name}=VALUE`) })
       const message = `${words} cannot be made without ${missing.join(' and ')}; give ${missing.length === 1 ? 'it' : 'them'} with ${given}.`
       return fail('option', message, { missing })
     }

@@ -13,6 +13,7 @@ import { stepPatienceMs } from '../../../envs/source.ts'
 import { type CallAnswer, type CallArguments, CalledByName, type CallName } from '../../../learn/calls.ts'
 import { begunAnew } from '../../../learn/state.ts'
 import type { Learner, LearnerDescription, LearnerSettings, Progress } from '../../../ports/learner.ts'
+import { checking } from '../../../util/advice.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { LEARNER_HANG_MS, LEARNER_STOP_MS } from '../limits.ts'
 import { shareKernelRanking } from '../threads/kernel-ranking.ts'
@@ -227,7 +228,7 @@ function hung(environment: string, hangMs: number, times: number): GrapevineErro
   return new GrapevineError(
     'environment_hung',
     'local',
-    `${environment} did not come back from a step for ${hangMs / 1000} s, ${times} times in a row, and is given up; correct it, then try it with \`grapevine envs --check\`.`,
+    `${environment} did not come back from a step for ${hangMs / 1000} s, ${times} times in a row, and is given up; ${checking()}.`,
     { environment, times },
   )
 }

@@ -20,7 +20,7 @@ from pathlib import Path
 from typing import IO, Any, NamedTuple
 
 from .. import _daemon
-from .errors import Raised, TrainingError, error_of, in_keywords
+from .errors import Raised, TrainingError, error_of, with_class_names
 
 log = logging.getLogger("grapevine")
 
@@ -56,7 +56,7 @@ class Command:
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
-            env={**_daemon.environment(), "GRAPEVINE_NOTES": str(self.folder)},
+            env={**_daemon.environment("train" if words[0] == "start" else "policy"), "GRAPEVINE_NOTES": str(self.folder)},
             **_daemon.apart(),
         )
         pipes = (self._process.stdout, self._process.stderr)
@@ -118,7 +118,7 @@ class Command:
         code = self._process.returncode
         if code in good_codes:
             for remark in self._remarks if remarks else []:
-                log.warning("Grapevine: %s", in_keywords(remark))
+                log.warning("Grapevine: %s", with_class_names(remark))
             return None
         if self._error is not None:
             return error_of(self._error["code"], self._error["message"], code, self.raised(self._error["message"]))

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import sys
 import warnings
-from collections.abc import Mapping
 from typing import Any
 
 from .command import Message, log
@@ -25,8 +24,7 @@ class Display:
         self._bar: Any = None
         self._first = self._shown = 0
 
-    def begin(self, ready: Message, access: Mapping[str, object]) -> None:
-        """`access`: the keywords that a joiner repeats."""
+    def begin(self, ready: Message) -> None:
         self._first = ready["steps"]
         resuming = f", continuing from step {self._first:,}" if self._first > 0 else ""
         self.line(f"Grapevine: training {ready['name']} with {ready['algorithm']}{resuming}")
@@ -35,9 +33,8 @@ class Display:
             self.line(f"  dashboard    {ready['dashboard']}")
         if ready["tabLink"] is not None:
             self.line(f"  browsers     {ready['tabLink']}")
-        if ready["invitation"] is not None:
-            keywords = ", ".join(f"{name}={value!r}" for name, value in {"join": ready["invitation"], **access}.items())
-            self.line(f"  others add   {keywords}")
+        if ready["joining"] is not None:
+            self.line(f"  others add   {ready['joining']}")
         # Under pythonw there is no stream to draw on.
         if self._verbose and sys.stderr is not None:
             with warnings.catch_warnings():

@@ -51,6 +51,8 @@ class Environment:
     is_stated: bool = False
     #: An exception costs its episode, and the instance is created again.
     restarts: bool = False
+    #: Worker processes; None: the daemon decides.
+    processes: int | None = None
     #: The environment and its arguments, as the user gave them.
     given: tuple[Any, Mapping[str, Any]] | None = None
 
@@ -59,7 +61,7 @@ class Environment:
         if not env_kwargs or self.given is None:
             return self
         env, own = self.given
-        return dataclasses.replace(environment_of(env, {**own, **env_kwargs}), restarts=self.restarts)
+        return dataclasses.replace(environment_of(env, {**own, **env_kwargs}), restarts=self.restarts, processes=self.processes)
 
     def env_flag(self, folder: Path) -> str:
         """A pickle is written below `folder`."""
@@ -68,6 +70,8 @@ class Environment:
     def sets(self) -> list[str]:
         in_python = not isinstance(self.source, str) or self.source.startswith("gym:") or self.source.endswith(".py")
         options = {**self.options, "python": sys.executable} if in_python else self.options
+        if self.processes is not None:
+            options = {**options, "processes": self.processes}
         # Quoted, a text stays one even where it looks like a number.
         written = {name: value if isinstance(value, str) and not in_python else json.dumps(value, ensure_ascii=False) for name, value in options.items()}
         return [f"env.{name}={value}" for name, value in written.items()]

@@ -1,4 +1,4 @@
-"""The daemon's errors and warnings for a reader who writes Python: keywords in the place of flags, and exceptions of the usual classes."""
+"""The daemon's errors for a caller in Python: exceptions of the usual classes. Its advice comes in keywords: util/advice.ts."""
 
 from __future__ import annotations
 
@@ -10,12 +10,11 @@ BAD_USAGE = 2
 # Codes with that exit code where the environment is at fault, not the call.
 OF_ENVIRONMENT = ("environment_module", "environment_failed")
 
-# A command to paste keeps its flags.
-COMMAND = r"(`[^`]*`|(?:python -m )?grapevine [a-z]+ (?:--|\S+ --).*$)"
+# The file of a pickle, and the id that is made of its name. A home folder on Windows often has a space.
+PICKLE = r"(?:\b[A-Za-z]:\\[^:]*|\S*)[/\\]environments[/\\][0-9a-f]{16}[/\\]([\w-]+?)(?:-env)?\.py|(?:gym:|\./)?([\w-]+)-env(?:-v0|\.py)"
 
-# Flags without a value, and words that messages give as the value of one.
-SWITCHES = ("lan", "trust", "deterministic", "allow_python", "checkpoint_replay", "browsers")
-WORDS = "solved|auto|all|none|nesterov|wasm|tfjs|ppo|a2c|sac|apex"
+# A command for the shell needs the file itself.
+IN_COMMAND = r"""--env (?:'[^']*'|"[^"]*"|\S+)"""
 
 
 class TrainingError(RuntimeError):
@@ -38,7 +37,7 @@ class Raised(NamedTuple):
 
 
 def error_of(code: str, sentence: str, exit_code: int, raised: Raised | None) -> Exception:
-    text = in_keywords(sentence)
+    text = with_class_names(sentence)
     if raised is not None:
         return raised.error(text, code)
     if code == "keyword":
@@ -46,27 +45,6 @@ def error_of(code: str, sentence: str, exit_code: int, raised: Raised | None) ->
     return ValueError(text) if exit_code == BAD_USAGE and code not in OF_ENVIRONMENT else TrainingError(text, code)
 
 
-def in_keywords(sentence: str) -> str:
-    parts = re.split(COMMAND, sentence, flags=re.MULTILINE)
-    parts[::2] = map(_without_flags, parts[::2])
-    return "".join(parts)
-
-
-def _without_flags(text: str) -> str:
-    # The file of a pickle stands for the class. A home folder on Windows often has a space.
-    text = re.sub(r"(?:\b[A-Za-z]:\\[^:]*|\S*)[/\\]environments[/\\][0-9a-f]{16}[/\\]([\w-]+?)(?:-env)?\.py", r"\1", text)
-    text = re.sub(r"(?:gym:|\./)?([\w-]+)-env(?:-v0|\.py)", r"\1", text)
-    text = text.replace(" (--set)", "")
-    text = re.sub(r'--set "env\.(\w+)=([^"]+)"', r'env_kwargs={"\1": "\2"}', text)
-    text = re.sub(r"--set env\.(\w+)=(\w+)", r'env_kwargs={"\1": \2}', text)
-    text = re.sub(r"--set env\.(\w+)", r'env_kwargs["\1"]', text)
-    text = re.sub(r"--set (?=\w+=)", "", text)
-    text = re.sub(rf"(?<![\w-])--([a-z][a-z-]*)(?: ([A-Z]+|\d+|{WORDS})\b)?", _keyword, text)
-    return re.sub(r"(?<=did you mean )[a-z]+[A-Z]\w*", lambda name: re.sub("[A-Z]", r"_\g<0>", name[0]).lower(), text)
-
-
-def _keyword(flag: re.Match[str]) -> str:
-    name, value = flag[1].replace("-", "_"), flag[2] or ""
-    if name in SWITCHES:
-        return f"{name}=True {value}".rstrip()
-    return f'{name}="{value}"' if value.islower() else f"{name}={value}"
+def with_class_names(sentence: str) -> str:
+    """The daemon knows a class or function only as the file that it was pickled to."""
+    return re.sub(f"{IN_COMMAND}|{PICKLE}", lambda found: found[1] or found[2] or found[0], sentence)

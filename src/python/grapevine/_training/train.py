@@ -7,7 +7,6 @@ import dataclasses
 import json
 import numbers
 import os
-import re
 import shutil
 import time
 from collections.abc import Callable, Mapping, Sequence
@@ -21,7 +20,7 @@ from . import saved
 from .command import Command, Message, answer
 from .display import Display
 from .environment import Environment, EnvLike, environment_of
-from .errors import Raised, TrainingError, in_keywords
+from .errors import Raised, TrainingError, with_class_names
 from .statistics import Statistics, info_metrics
 
 # Exit codes: done, and a limit came before the goal of `until`.
@@ -50,6 +49,7 @@ def train(
     rendezvous: str | None = None,
     swarm_key: str | os.PathLike[str] | None = None,
     search: bool | str | Sequence[str] | Mapping[str, Any] = False,
+    processes: int | None = None,
     restart_envs: bool = False,
     verbose: bool = True,
     **settings: Any,
@@ -75,6 +75,7 @@ def train(
     swarm_key: the file of `grapevine keygen` that closes the swarm
     search: tune hyperparameters while training: True, or ranges such as {"learning_rate": (1e-5, 1e-2)}. The best policy of all members is
         returned, and a file in the data folder has its settings
+    processes: worker processes that share the environments, also in `evaluate`; by default as many as pay
     restart_envs: an exception of the environment costs only its episode, as on the command line, instead of ending training
     verbose: show the progress bar and the dashboard's link
     settings: hyperparameters by Grapevine's, Stable-Baselines3's or CleanRL's names (`learning_rate`, `n_steps`, `layers=[64, 64]`), and other flags
@@ -96,7 +97,7 @@ def train(
     display = Display(bool(verbose), request["steps"])
     # The daemon loads while the environment is pickled.
     with contextlib.closing(display), Command(["start", "--attached"], display.printed) as command:
-        environment = dataclasses.replace(environment_of(env, env_kwargs), restarts=restart_envs)
+        environment = dataclasses.replace(environment_of(env, env_kwargs), restarts=restart_envs, processes=_plain("processes", processes))
         folder = _new_folder(environment) if data_dir is None else Path(data_dir).expanduser().absolute()
         call = _Call(command, environment, display, callback, request["keywords"])
         try:
@@ -191,20 +192,20 @@ class _Call:
         if event == "ready":
             self._ready, self._began, self._told_steps = message, time.monotonic(), message["steps"]
             name = self._environment.name.removesuffix("-env") if not isinstance(self._environment.source, str) else message["environment"]
-            self._display.begin({**message, "name": name}, {key: self._keywords[key] for key in ("lan", "swarm_key") if key in self._keywords})
+            self._display.begin({**message, "name": name})
         elif event == "progress":
             self._latest = message
         elif event == "line":
             self._display.line(message["text"])
         elif event == "host":
             is_bad = message["state"] in ("failed", "disconnected")
-            (self._display.warn if is_bad else self._display.line)(f"host {message['host']}: {in_keywords(message['message'])}")
+            (self._display.warn if is_bad else self._display.line)(f"host {message['host']}: {with_class_names(message['message'])}")
         # After an error, `end` stops the hosts.
         elif event == "warning" and not (message["code"] == "hosts_running" and self._command.error_code):
             self._warn(message["message"])
 
     def _warn(self, sentence: str) -> None:
-        raised, text = self._command.raised(sentence), in_keywords(sentence)
+        raised, text = self._command.raised(sentence), with_class_names(sentence)
         if raised is not None and raised not in self._raised:
             self._raised.append(raised)
             text = f"{text}\n{raised.traceback}"
@@ -237,20 +238,9 @@ class _Call:
             self._stop()
 
     def _explained(self, failure: Exception) -> Exception:
-        """In the terms of this call, where the daemon's are those of files and commands."""
-        code, name = self._command.error_code, self._environment.name.removesuffix("-env")
-        if code == "unknown_environment" and self._environment.unknown is not None:
-            return ValueError(self._environment.unknown)
-        if code != "cannot_join":
-            return failure
-        text = re.sub(r", or begin a new run with what this one learned: `.*`", _NEW_RUN, str(failure))
-        if not isinstance(self._environment.source, str):
-            text = text.replace(", or a file that it imports,", " (its code, or a value or file that it uses)")
-            text = re.sub(rf"environment \S+ is version .* here: (?={re.escape(name)})", "", text)
-        return TrainingError(text, code)
-
-
-_NEW_RUN = ", or give another data_dir, with init_from= this one to begin with what it learned"
+        """Only this process knows what Gymnasium said of an id."""
+        is_unknown = self._command.error_code == "unknown_environment" and self._environment.unknown is not None
+        return ValueError(self._environment.unknown) if is_unknown else failure
 
 
 def _new_folder(environment: Environment) -> Path:
