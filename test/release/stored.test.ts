@@ -9,7 +9,7 @@ import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { packaged, withoutNumpy } from '../python/support.ts'
 import { SOURCE_NODE } from '../support/source-node.ts'
 import { ROOT } from '../support/tiers.ts'
-import { installed, RELEASES, type Release, unpacked } from './released.ts'
+import { installed, type Release, unpacked } from './released.ts'
 
 const run = promisify(execFile)
 
@@ -40,6 +40,11 @@ const STORED: readonly Stored[] = [
   { release: '6a90513', name: 'gru', version: 19_564, mean: 85.9, until: 23_000, policy: 'gru.safetensors' },
   { release: '6a90513', name: 'python', version: 320, mean: 10, until: 9_000, env: './tasks/doors.py' },
   { release: '6a90513', name: 'crlf', version: 1_280, mean: 0.97, until: 23_000, env: './tasks/crlf.ts' },
+  { release: '95b1df5', name: 'sac', version: 3_001, mean: -0.95, until: 4_500, env: './tasks/dial.py' },
+  { release: '95b1df5', name: 'files', version: 768, mean: -14.02, until: 15_000, env: './tasks/dial.py' },
+  { release: '95b1df5', name: 'game', version: 196, mean: 0.55, until: 207_800 },
+  { release: '95b1df5', name: 'search', version: 1_500, mean: 479.8, until: 83_000 },
+  { release: '95b1df5', name: 'rounds', version: 640, mean: -216.1, until: 13_000 },
 ]
 
 /** 6a90513 took no notice of `players`. Each of ten moves earns 1 where it is the number of the next player; an option would change that. */
@@ -111,7 +116,7 @@ describe('of the releases', { concurrency: 2 }, () => {
     })
   }
 
-  for (const release of RELEASES) {
+  for (const release of ['3afa0c7', '6a90513'] as const) {
     test(`a program that uses the library of ${release} runs`, async () => {
       const cwd = unpacked(release, 'stored')
       writeFileSync(join(cwd, 'package.json'), '{ "type": "module" }')
@@ -119,6 +124,12 @@ describe('of the releases', { concurrency: 2 }, () => {
       assert.match(stdout, /^the program of the release runs$/m)
     })
   }
+
+  test('a program that calls train of 95b1df5 continues its stored run', { skip: withoutGymnasium() }, async () => {
+    const cwd = unpacked('95b1df5', 'stored')
+    const { stdout } = await run('python3', ['program.py'], { cwd, env: { ...packaged(), TMPDIR: cwd } })
+    assert.match(stdout, /^the program of the release runs$/m)
+  })
 
   test("a program that uses the Python package of 6a90513 runs, and loads its loop's checkpoint", {
     skip: withoutNumpy(),
