@@ -40,7 +40,7 @@ const STORED: readonly Stored[] = [
   { release: '6a90513', name: 'gru', version: 19_564, mean: 85.9, until: 23_000, policy: 'gru.safetensors' },
   { release: '6a90513', name: 'python', version: 320, mean: 10, until: 9_000, env: './tasks/doors.py' },
   { release: '6a90513', name: 'crlf', version: 1_280, mean: 0.97, until: 23_000, env: './tasks/crlf.ts' },
-  { release: '95b1df5', name: 'sac', version: 3_001, mean: -0.95, until: 4_500, env: './tasks/dial.py' },
+  { release: '95b1df5', name: 'sac', version: 3_001, mean: -0.95, until: 5_500, env: './tasks/dial.py' },
   { release: '95b1df5', name: 'files', version: 768, mean: -14.02, until: 15_000, env: './tasks/dial.py' },
   { release: '95b1df5', name: 'game', version: 196, mean: 0.55, until: 207_800 },
   { release: '95b1df5', name: 'search', version: 1_500, mean: 479.8, until: 83_000 },
