@@ -8,7 +8,7 @@ import { listFiles } from '../../envs/files/listing.ts'
 import { asTrained } from '../../envs/module/one-agent.ts'
 import { ONE_AGENT } from '../../envs/module/turns.ts'
 import { hasVersion } from '../../envs/module/version.ts'
-import { manifestOptions, optionsHere, readArguments, requireNamed } from '../../envs/python/tasks/arguments.ts'
+import { manifestOptions, optionsForNamed, optionsHere, readArguments, requireNamed } from '../../envs/python/tasks/arguments.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { hasTrials, TRIAL_EPISODES } from '../../envs/trials/option.ts'
@@ -40,10 +40,12 @@ export function playedEnvironment(trained: Trained, choice: EnvironmentChoice, s
   const typed = sourceOf(id).inPython ? readArguments(given) : given
   const untyped = Object.fromEntries(Object.entries(environment.options).filter(([name]) => !Object.hasOwn(typed, name)))
   const kept = { ...environment, options: untyped }
-  if (id === environment.id) requireNamed(kept, {}, stored)
+  const named = choice.id === undefined || stored ? null : optionsForNamed(kept)
+  if (id === environment.id && named === null) requireNamed(kept, {}, stored)
   // In any environment its network needs the feedback of trials.
   const trials = hasTrials(untyped) ? { [TRIAL_EPISODES]: untyped[TRIAL_EPISODES] } : {}
-  const options = id === environment.id ? asTrained(environment, { ...optionsHere(kept, {}), ...typed }) : { ...trials, ...typed }
+  const options =
+    id === environment.id ? asTrained(environment, { ...(named ?? optionsHere(kept, {})), ...typed }) : { ...trials, ...typed }
   const probe = wrapFor(network.input, makeVectorEnv(id, 1, options), wrappers)
   const fault = spacesFault(network, probe)
   probe.close()

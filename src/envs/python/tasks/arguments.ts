@@ -104,6 +104,15 @@ export function requireNamed({ id, version, options }: Stated, typed: Options, s
     throw unnamed(`${untyped.join(' and ')} of ${id} must be given here: the arguments of a run are compared, and not followed.`)
 }
 
+/**
+ * What is left of an export's options for an environment that the user named, where that or the one of training is custom: only Grapevine's own. An
+ * export's arguments never reach custom code, which may hold its own, as an instance does. null: neither is custom.
+ */
+export function optionsForNamed({ id, version, options }: Stated): Options | null {
+  if (!isOwnTask(id, version) && !isOwnTask(id, taskOf(id)?.version ?? GYMNASIUM_VERSION)) return null
+  return Object.fromEntries(Object.entries(options).filter(([name]) => OURS.includes(name)))
+}
+
 function differs(id: string, name: string, how: string): GrapevineError {
   return new GrapevineError('option', 'local', `Option "${name}" of ${id} ${how}.`, { id, option: name })
 }
