@@ -4,6 +4,7 @@
  */
 import { assignment } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
+import { sortedJson } from '../util/sorted-json.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
@@ -43,7 +44,7 @@ export function withOffset(options: Options, more: number): Options {
 
 /** Whether two values differ in nothing but their N, which each peer may choose: two peers on one machine need other ports. */
 export function sameButOffsets(a: unknown, b: unknown): boolean {
-  const plain = (value: unknown) => JSON.stringify(mapText(value, (text) => text.replace(ANYWHERE, '{index}')))
+  const plain = (value: unknown) => sortedJson(mapText(value, (text) => text.replace(ANYWHERE, '{index}')))
   return plain(a) === plain(b)
 }
 

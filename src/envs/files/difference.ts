@@ -1,5 +1,7 @@
 /** How the files and arguments of an environment here differ from those of a run. Names are compared and shown, nothing else. */
 import type { ListedFiles, StatedEnvironment } from '../../ports/files.ts'
+import { byCaller } from '../../util/advice.ts'
+import { sortedJson } from '../../util/sorted-json.ts'
 import { SHOWN_NAMES_MAX } from './limits.ts'
 
 export interface FileDifference {
@@ -36,10 +38,9 @@ export function fileClauses({ changed, missing, extra }: FileDifference): string
 
 /** A clause for each way in which `here` is not what a policy was trained on. Files are compared where both have a list. */
 export function trainingDifferences(trained: StatedEnvironment, here: StatedEnvironment): string[] {
-  const shown = (value: unknown) => (value === undefined ? 'not set' : JSON.stringify(value))
   const options = [...new Set([...Object.keys(trained.options), ...Object.keys(here.options)])]
-    .filter((name) => shown(trained.options[name]) !== shown(here.options[name]))
-    .map((name) => `option env.${name} is ${shown(here.options[name])} here and was ${shown(trained.options[name])} in training`)
+    .filter((name) => sortedJson(trained.options[name]) !== sortedJson(here.options[name]))
+    .map((name) => optionClause(name, trained.options[name], here.options[name]))
   if (trained.id !== here.id) return [`the environment is ${here.id} here and was ${trained.id} in training`, ...options]
   if (trained.files !== undefined && here.files !== undefined)
     return [...options, ...fileClauses(fileDifference(trained.files.digests, here.files.digests))]
@@ -49,6 +50,13 @@ export function trainingDifferences(trained: StatedEnvironment, here: StatedEnvi
   if (names.length > 0)
     return [...options, `${names.length === 1 ? '' : 'at least one of '}${shownNames(names)} differs from the run's copy`]
   return [...options, `${here.id} has changed: it is version ${here.version} here and was ${trained.version} in training`]
+}
+
+function optionClause(name: string, trained: unknown, here: unknown): string {
+  const [is, was] = [`is ${sortedJson(here) ?? 'not set'} here`, `was ${sortedJson(trained) ?? 'not set'} in training`]
+  // From Python, an argument that is no option may be set inside the pickled environment.
+  const known = here === undefined ? was : trained === undefined ? is : `${is} and ${was}`
+  return byCaller({ shell: `option env.${name} ${is} and ${was}`, policy: `${name} ${known}` })
 }
 
 export function shownNames(names: readonly string[]): string {

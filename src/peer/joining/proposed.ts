@@ -6,6 +6,7 @@ import type { PeerSettings } from '../../settings/settings.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
+import { sortedJson } from '../../util/sorted-json.ts'
 import type { RunManifest } from '../../wire/manifest.ts'
 import { planRun } from './found.ts'
 import { planProgramRun } from './program-run.ts'
@@ -84,11 +85,5 @@ function settingsOf(plan: Plan): Settings {
           }),
         ]
   const all = [...learned, ...prefixed('averaging.', plan.averaging), [flag('name'), plan.name], [flag('seed'), plan.seed]] as const
-  return Object.fromEntries(all.map(([name, value]) => [name, typeof value === 'string' ? value : JSON.stringify(value, sortedKeys)]))
-}
-
-/** A manifest's keys are in the order of its encoding. */
-function sortedKeys(_: string, value: unknown): unknown {
-  if (value === null || typeof value !== 'object' || Array.isArray(value)) return value
-  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+  return Object.fromEntries(all.map(([name, value]) => [name, typeof value === 'string' ? value : sortedJson(value)]))
 }
