@@ -13,7 +13,7 @@ export function sabotaged(faults: readonly Sabotage[]): readonly string[] {
 export async function strike(daemon: TestDaemon, deadlineMs: number): Promise<void> {
   const done = () => daemon.log.filter((line) => line.startsWith(SABOTAGE_DONE)).length
   const before = done()
-  daemon.signal('SIGUSR2')
+  daemon.signal('SIGURG')
   for (const began = performance.now(); done() === before; ) {
     if (performance.now() - began > deadlineMs) throw new Error('the saboteur did not answer')
     await sleep(20)

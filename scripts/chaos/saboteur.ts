@@ -1,5 +1,5 @@
 /**
- * Runs inside a daemon, before its program (node --import): the faults that cannot be made from outside. With each SIGUSR2 it does the next of
+ * Runs inside a daemon, before its program (node --import): the faults that cannot be made from outside. With each SIGURG it does the next of
  * those that the variable SABOTAGE lists (JSON), and says so on stderr in a line that begins with SABOTAGE_DONE. The daemon knows nothing of it.
  */
 import { isMainThread } from 'node:worker_threads'
@@ -26,7 +26,7 @@ if (isMainThread && faults.length > 0) {
       return RealDate.now() + shiftMs
     }
   } as DateConstructor
-  process.on('SIGUSR2', () => {
+  process.on('SIGURG', () => {
     const fault = faults.shift()
     if (fault?.do === 'block') {
       // Not a busy loop, which would take a core from the learner.

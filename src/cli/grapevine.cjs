@@ -6,6 +6,10 @@
  * the number that `main(arguments, takeOver)` resolves to, or 0 on Ctrl-C while a daemon is being loaded: there is nothing to put away yet.
  * `takeOver` is called when the daemon sees to signals itself.
  */
+
+// Without a listener, SIGUSR1 opens Node's debugger to every user of this machine.
+process.on('SIGUSR1', () => {})
+
 const main = ['./main.ts', './main.js', '../../dist/lib/cli/main.js'].reduce((found, file) => found || resolved(file), undefined)
 const fromSource = /\.ts$/.test(main)
 
@@ -26,7 +30,7 @@ function hideTypeStrippingWarning() {
 }
 
 function leaveOnSignals() {
-  const signals = ['SIGINT', 'SIGTERM', 'SIGBREAK']
+  const signals = ['SIGINT', 'SIGTERM', 'SIGBREAK', 'SIGUSR1', 'SIGUSR2']
   const leave = () => process.exit(0)
   // What writes to no terminal outlives the one that it was started from.
   const hangUp = () => process.stdout.isTTY && leave()

@@ -5,6 +5,8 @@
 import type { SshOptions } from '../launch/ssh.ts'
 import { MAX_UNREAD_BYTES } from './limits.ts'
 
+const TERMINATING = ['SIGTERM', 'SIGUSR1', 'SIGUSR2'] as const
+
 export interface Output {
   write(text: string): void
   readonly isTerminal: boolean
@@ -21,7 +23,8 @@ export interface Io {
   /**
    * SIGINT, SIGTERM, `SIGHUP` when the terminal that shows `out` was closed, and `pipe` when the reader of `out` is gone. Whatever writes to no
    * terminal outlives the one that it was started from, as nohup wants, except on Windows, which ends every process of a window seconds after
-   * its SIGHUP. Ctrl-Break there counts as SIGINT. The returned function unsubscribes.
+   * its SIGHUP. Ctrl-Break there counts as SIGINT, and SIGUSR1 and SIGUSR2, with which schedulers announce the end, as SIGTERM.
+   * The returned function unsubscribes.
    */
   onLeave(listener: (why: 'SIGINT' | 'SIGTERM' | 'SIGHUP' | 'pipe') => void): () => void
   /** Ends the process at once. */
@@ -65,14 +68,14 @@ export function processIo(takeOver: () => void): Io {
       const closed = () => listener('pipe')
       process.on('SIGINT', interrupt)
       process.on('SIGBREAK', interrupt)
-      process.on('SIGTERM', terminate)
+      for (const signal of TERMINATING) process.on(signal, terminate)
       process.on('SIGHUP', hangUp)
       process.stdout.on('error', closed)
       takeOver()
       return () => {
         process.off('SIGINT', interrupt)
         process.off('SIGBREAK', interrupt)
-        process.off('SIGTERM', terminate)
+        for (const signal of TERMINATING) process.off(signal, terminate)
         process.off('SIGHUP', hangUp)
         process.stdout.off('error', closed)
       }

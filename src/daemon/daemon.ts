@@ -13,7 +13,7 @@ import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { MetricFiles } from '../observe/metrics/metric-files.ts'
 import { withOwnNetwork } from '../peer/joining/found.ts'
 import { obtainRun } from '../peer/joining/obtain.ts'
-import { storeOnceConfirmed, trustsAll } from '../peer/joining/secret.ts'
+import { storeOnceConfirmed } from '../peer/joining/secret.ts'
 import { Keeper } from '../peer/keeper.ts'
 import { Peer } from '../peer/peer.ts'
 import { learnerSettings, type PeerPorts, type Run } from '../peer/run/run.ts'
@@ -205,7 +205,7 @@ class Daemon implements PeerDaemon {
     const { ports, tabs, link } = await openPorts(opener, storage, bans, swarmKey)
     this.#ports = ports
     const { network } = ports
-    const { run, joined, secret, chosen } = await obtainRun({
+    const { run, joined, secret, trust, chosen } = await obtainRun({
       settings,
       ports,
       folder,
@@ -232,7 +232,7 @@ class Daemon implements PeerDaemon {
       minPeriodMs: settings.minPeriodMs,
       knownAddresses,
       waitForPeers: settings.waitForPeers,
-      trust: trustsAll(settings, secret, stored),
+      trust,
       credential: { secret, name },
       strictQuotas: settings.strictQuotas,
       observing: settings.observe,

@@ -65,10 +65,11 @@ export class Observer {
   }
 
   #inRandomOrder(): readonly Author[] {
-    const { authors, clock, network, random } = this.#context
+    const { authors, clock, network, random, trusted } = this.#context
     const connected = new Set(network.peers().map(({ id }) => id))
     const order = authors.partners().filter((author) => connected.has(author.id) && !authors.isMuted(author, clock.now()))
     return order
+      .filter(({ id }) => trusted.may(id, 'give', 'requested replica'))
       .map((author) => ({ author, at: random.uniform() }))
       .sort((a, b) => a.at - b.at)
       .map(({ author }) => author)

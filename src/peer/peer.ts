@@ -26,7 +26,7 @@ import { Authors } from './members/authors.ts'
 import type { PeerContext } from './members/context.ts'
 import type { OwnCredential } from './members/credentials.ts'
 import { Membership, muted } from './members/membership.ts'
-import { TrustedPeers } from './members/trusted.ts'
+import { type Granted, TrustedPeers } from './members/trusted.ts'
 import { Observer } from './observer.ts'
 import type { PeerPorts, Run } from './run/run.ts'
 import { Snapshots } from './run/snapshots.ts'
@@ -49,7 +49,7 @@ export interface PeerOptions {
   /** Training holds until this many others are alive. */
   readonly waitForPeers: number
   /** false: it trusts only those that prove the secret of `credential`. */
-  readonly trust?: boolean
+  readonly trust?: Granted
   readonly credential?: OwnCredential
   /** Quotas of authors per address hold for private and loopback addresses, too. */
   readonly strictQuotas?: boolean
@@ -111,7 +111,11 @@ export class Peer {
       learner,
       snapshots: new Snapshots(learner, ports.clock),
       authors,
-      trusted: new TrustedPeers(authors, trustScope(sharing, options.trust !== false, options.credential?.secret != null)),
+      trusted: new TrustedPeers(
+        authors,
+        trustScope(sharing, options.trust !== false, options.credential?.secret != null),
+        options.trust === 'loopback' ? ports.network : null,
+      ),
       incarnation,
       observing,
       signal: this.#stopping.signal,
@@ -200,7 +204,7 @@ export class Peer {
     for (const loop of this.#loops) loop.catch((error: unknown) => this.#loopFailed(error))
     this.#averaging.begin((await this.#context.snapshots.take()).parameters)
     this.#arrive()
-    await this.search?.arrive(this.#options.adopted?.standing.from)
+    await this.search?.arrive(this.#options.adopted?.standing.from, this.#membership)
     await this.#training.begin()
   }
 

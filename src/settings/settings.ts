@@ -245,7 +245,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
       `${flag('upnp', true)} needs ${flag('lan', true)} or ${flag('listen')}: a router opens no port of an address that is for this machine only.`,
     )
   const isKnown = given['swarm-key'] !== undefined || target.swarmKey !== null || given.allow !== undefined || hasRemote(hosts)
-  const trust = given.trust === true || isKnown || [...listen, ...target.addresses].every(isLoopback)
+  const trust = given.trust === true || isKnown || [...listen, ...(given.announce ?? []), ...target.addresses].every(isLoopback)
   faults.throwAny()
   return deepFreeze({
     run,

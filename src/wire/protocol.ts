@@ -12,6 +12,9 @@ export const AGENT_VERSION = `grapevine/${PROTOCOL_VERSION[0]}.${PROTOCOL_VERSIO
 /** Manifest and snapshots: see state.ts. */
 export const STATE_PROTOCOL = `/grapevine/state/${PROTOCOL_VERSION[0]}`
 
+/** The request is the asker's credential, or one byte while it takes no part yet; the answer is the other's: see credential.ts. */
+export const CREDENTIAL_PROTOCOL = `/grapevine/credential/${PROTOCOL_VERSION[0]}`
+
 /** Exchanges of parameters: see exchange.ts. */
 export const EXCHANGE_PROTOCOL = `/grapevine/exchange/${PROTOCOL_VERSION[0]}`
 

@@ -31,7 +31,7 @@ test('peers that join at the same time get the first places, although their sour
   let answer!: (peer: string, bytes: Uint8Array) => Promise<Uint8Array>
   const joiners = ['a', 'b', 'c']
   const network = { serve: (_protocol: string, _most: number, handler: typeof answer) => (answer = handler) }
-  new MemberServer({ network, authors: { partners: () => joiners.map((id) => ({ id })) } } as never).serve()
+  new MemberServer({ network, trusted: { may: () => true }, authors: { partners: () => joiners.map((id) => ({ id })) } } as never).serve()
   const places = await Promise.all(joiners.map(async (id) => (await answer(id, Uint8Array.of(PLACE)))[0]))
   assert.deepEqual(places, [0, 1, 2])
 })

@@ -1,13 +1,16 @@
 /** Trust by the run's secret, on virtual time: who trusts whom, who shares rollouts, names, and the swarm's totals. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { knownSecret, storeInvitedSecret, storeOnceConfirmed, trustsAll } from '../../src/peer/joining/secret.ts'
+import { grantedTrust, rememberAccess } from '../../src/peer/joining/own-trust.ts'
+import { knownSecret, storeInvitedSecret, storeOnceConfirmed } from '../../src/peer/joining/secret.ts'
 import { Authors } from '../../src/peer/members/authors.ts'
 import { MAX_AUTHORS } from '../../src/peer/members/limits.ts'
 import { TrustedPeers } from '../../src/peer/members/trusted.ts'
 import { peerStatus } from '../../src/peer/status.ts'
 import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
+import { saveAddresses } from '../../src/store/addresses.ts'
 import { loadRunSecret } from '../../src/store/run-secret.ts'
 import { decodeExperienceResponse, encodeExperienceRequest } from '../../src/wire/experience.ts'
 import { EXPERIENCE_PROTOCOL } from '../../src/wire/protocol.ts'
@@ -109,10 +112,35 @@ test("a token's secret replaces the stored one only once a peer has proved it; a
   await assert.rejects(knownSecret({ resume: true }, run, storage), { code: 'bad_secret' })
 })
 
-test('a peer that resumes on loopback and dials other machines goes by the secret, unless it has none or is told to trust all', () => {
-  const resumed = (flags = {}) =>
-    resolveSettings({ command: 'start', addresses: [], flags: { resume: true, ...flags }, file: null, randomSeed: 1 })
-  const [here, there] = [['/ip4/127.0.0.1/tcp/1'], ['/ip4/192.0.2.1/tcp/1']]
-  assert.equal(trustsAll(resumed(), secret, there), false)
-  assert.ok(trustsAll(resumed(), secret, here) && trustsAll(resumed(), null, there) && trustsAll(resumed({ trust: true }), secret, there))
+test('loopback grants trust only in a run that has never reached beyond this machine', async () => {
+  const settingsOf = (flags = {}, addresses: string[] = []) =>
+    resolveSettings({ command: addresses.length > 0 ? 'join' : 'start', addresses, flags, file: null, randomSeed: 1 })
+  const resumed = settingsOf({ resume: true })
+  for (const [first, before, after] of [
+    [settingsOf(), 'loopback', 'loopback'],
+    [settingsOf({}, ['127.0.0.1:1']), 'loopback', 'loopback'],
+    [settingsOf({}, ['192.0.2.1:1']), false, false],
+    [settingsOf({ lan: true }), false, false],
+    [settingsOf({ listen: ['127.0.0.1:1'], announce: ['192.0.2.1:1'] }), false, false],
+    [settingsOf({ lan: true, allow: 'peers.txt' }), true, false],
+  ] as const) {
+    const storage = new MemoryStorage()
+    assert.equal(await grantedTrust(first, 'run', storage), before)
+    for (const settings of [first, resumed]) await rememberAccess(settings, 'run', storage, undefined)
+    assert.equal(await grantedTrust(resumed, 'run', storage), after)
+    assert.equal(await grantedTrust(settingsOf({ resume: true, trust: true }), 'run', storage), true)
+  }
+  // Earlier versions stored only addresses.
+  const storage = new MemoryStorage()
+  await saveAddresses(storage, 'old', ['/ip4/192.0.2.1/tcp/1'])
+  await storage.write('access/damaged.json', Uint8Array.of(1))
+  for (const run of ['old', 'damaged']) assert.equal(await grantedTrust(resumed, run, storage), false)
+})
+
+test('a peer on loopback that comes to dial another machine trusts it only with a proof', () => {
+  const peers = () => ['127.0.0.1', '192.0.2.1'].map((id) => ({ id, addresses: [], observed: `/ip4/${id}/tcp/1` }))
+  const trusted = new TrustedPeers(new Authors(), 'all', { peers })
+  assert.deepEqual([trusted.has('127.0.0.1'), trusted.has('192.0.2.1')], [true, false])
+  trusted.note('192.0.2.1', PROVED)
+  assert.ok(trusted.has('192.0.2.1'))
 })

@@ -41,3 +41,41 @@ test('a peer with the token shares rollouts, also after --resume; a released pee
   assert.deepEqual([counters.experienceIn, counters.experienceOut, guest.all('refused'), creator.all('refused')], [0, 0, [], []])
   await Promise.all([creator, guest, resumed].map((daemon) => daemon.terminate()))
 })
+
+test('a guest shares no rollouts, replaces no weights and stays a guest across resumes; --announce opens a peer', {
+  skip,
+}, async (context) => {
+  const network = new NatNetwork()
+  context.after(() => network.remove())
+  const { before, host } = network.open()
+  const up = (line: string, dataDir?: string) =>
+    TestDaemon.spawn(context, `${line} --no-http`.split(' '), { before, ...(dataDir && { dataDir }) })
+  const owner = up(`start --algo impala --share-experience 0.2 --listen ${host}:4001`)
+  await owner.event('listening', DEADLINE_MS)
+  const guest = up(`join ${host}:4001 --listen ${host}:4002`)
+  await owner.event('mix', DEADLINE_MS)
+  const updatesOf = async (daemon: TestDaemon) => (await daemon.status(DEADLINE_MS)).updates
+  const met = await updatesOf(owner)
+  const { counters } = await owner.status(DEADLINE_MS, ({ updates }) => updates > met + 100)
+  assert.deepEqual([counters.experienceIn, counters.experienceOut], [0, 0])
+
+  await owner.terminate()
+  const left = await updatesOf(guest)
+  await guest.status(DEADLINE_MS, ({ updates }) => updates > left + 100)
+  const resumed = up(`start --resume --listen ${host}:4001`, owner.dataDir)
+  await resumed.event('mix', DEADLINE_MS)
+  assert.deepEqual(resumed.all('joined'), [])
+
+  await Promise.all([guest.terminate(), resumed.terminate()])
+  // These two end by the signals of `sbatch --signal`.
+  for (const [daemon, trusts, signal] of [
+    [up('start --resume', guest.dataDir), 'none', 'SIGUSR1'],
+    [up(`start --listen 127.0.0.1:4005 --announce ${host}:4006`), 'invited', 'SIGUSR2'],
+  ] as const) {
+    await daemon.event('stats', DEADLINE_MS)
+    assert.equal((await daemon.status(DEADLINE_MS)).trusts, trusts)
+    daemon.signal(signal)
+    await daemon.event('stopped', DEADLINE_MS)
+    assert.deepEqual([(await daemon.ended).code, daemon.log.filter((line) => /debugger/i.test(line))], [0, []])
+  }
+})

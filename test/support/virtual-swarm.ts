@@ -1,11 +1,13 @@
 /**
  * Peers of one run in one process on virtual time: the peer's core, inline learners, the network in memory. Wait with `until`, never sleep.
  */
+
 import assert from 'node:assert/strict'
 import type { WrapperUse } from '../../src/envs/wrappers/wrap.ts'
 import type { PeerEvent } from '../../src/observe/events.ts'
 import { foundRun } from '../../src/peer/joining/found.ts'
 import { joinRun } from '../../src/peer/joining/join.ts'
+import { grantedTrust, rememberAccess } from '../../src/peer/joining/own-trust.ts'
 import { resumeRun } from '../../src/peer/joining/resume.ts'
 import { Keeper } from '../../src/peer/keeper.ts'
 import { Peer, type PeerOptions } from '../../src/peer/peer.ts'
@@ -20,6 +22,7 @@ import { type MemoryHub, memoryNetwork } from '../../src/sim/network/network.ts'
 import type { Wires } from '../../src/sim/network/wires.ts'
 import { loadAddresses } from '../../src/store/addresses.ts'
 import { nextIncarnation } from '../../src/store/incarnation.ts'
+import { saveRunSecret } from '../../src/store/run-secret.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { examplePeerId } from './peer-ids.ts'
 
@@ -105,13 +108,15 @@ export class VirtualSwarm {
     const joined = 'join' in settings.run ? await joinRun(settings.run.join, settings, ports, signal, warn) : null
     if (joined !== null) emit({ event: 'joined', run: joined.run.id, from: joined.from, version: joined.version, digest: joined.digest })
     const run = resumed?.run ?? joined?.run ?? (await this.#found(settings, ports, options.wrappers))
+    if (options.credential?.secret) await saveRunSecret(ports.storage, run.id, options.credential.secret)
+    if (options.credential) await rememberAccess(settings, run.id, ports.storage, joined?.from)
     const incarnation = await nextIncarnation(ports.storage, clock.unixSeconds())
     const peer = new Peer(run, ports, {
       incarnation,
       minPeriodMs: settings.minPeriodMs,
       knownAddresses: [...(options.join ?? []), ...(await loadAddresses(ports.storage, run.id))],
       waitForPeers: settings.waitForPeers,
-      trust: options.credential === undefined ? settings.trust : settings.trustGiven === true,
+      trust: await grantedTrust(settings, run.id, ports.storage),
       ...(options.credential === undefined ? {} : { credential: options.credential }),
       strictQuotas: settings.strictQuotas,
       observing: settings.observe,
@@ -182,7 +187,9 @@ export class VirtualSwarm {
       file: null,
       randomSeed: 5,
     })
-    return options.join === undefined ? settings : { ...settings, run: { join: options.join } }
+    // No address of the memory network is on loopback.
+    const access = options.credential === undefined ? { trustGiven: true as const } : options.resume ? {} : { listen: ['/memory'] }
+    return { ...settings, ...access, ...(options.join === undefined ? {} : { run: { join: options.join } }) }
   }
 
   /** Lets virtual time pass until `condition` holds; fails after `limitMs` of it. */

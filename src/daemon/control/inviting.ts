@@ -17,7 +17,9 @@ export function invitation(
   secret?: Uint8Array | null,
 ): string {
   if (withKey && swarmKey === null) throw new GrapevineError('no_swarm_key', 'local', 'This swarm has no key: leave out --with-key.')
-  const addresses = inviting(network.addresses(), peer.addressBook())
+  // A joiner takes the replica of whichever answers first.
+  const others = peer.addressBook().filter((address) => peer.trusted.may(peerOf(address) ?? '', 'give', 'requested replica'))
+  const addresses = inviting(network.addresses(), others)
   return encodeInvitation({ run: peer.run.id, addresses, swarmKey: withKey ? swarmKey : null, secret: secret ?? undefined })
 }
 

@@ -19,5 +19,6 @@ createInterface({ input: process.stdin })
   .on('line', (line) => channel.take(line))
   .on('close', leave)
 process.stdout.on('error', leave)
-for (const signal of ['SIGHUP', 'SIGTERM']) process.on(signal, leave)
+// Without a listener, SIGUSR1 opens Node's debugger to every user of this machine.
+for (const signal of ['SIGHUP', 'SIGTERM', 'SIGUSR1', 'SIGUSR2']) process.on(signal, leave)
 channel.tell('ready')

@@ -41,7 +41,7 @@ export class Post {
 
   serve(): void {
     this.#options.network.serve(ROUND_PROTOCOL, ROUND_REQUEST_BYTES, async (peer, request) => {
-      const offered = this.#options.trusted.isMutual(peer) ? this.#offered.get(decodeRoundRequest(request)) : undefined
+      const offered = this.#options.trusted.may(peer, 'get', 'contribution') ? this.#offered.get(decodeRoundRequest(request)) : undefined
       if (offered === undefined) throw new GrapevineError('gone', 'peer', 'There is no such contribution for this peer.')
       return offered
     })
@@ -62,7 +62,7 @@ export class Post {
   /** The trusted others that are there. */
   trusted(): readonly PeerId[] {
     const { view, network, trusted } = this.#options
-    return view().filter((id) => id !== network.id && trusted.isMutual(id))
+    return view().filter((id) => id !== network.id && trusted.may(id, 'give', 'contribution'))
   }
 
   /** Those of them that are ready. */

@@ -2,6 +2,7 @@
  * Taking over one donor's snapshot: it is asked for, downloaded, verified, compared with where the beacons say that the swarm is, and put into the
  * learner. Where a donor fails, the next one is asked; a donor whose snapshot is near the swarm is preferred to one whose snapshot is far.
  */
+
 import { toString as encodeText } from 'uint8arrays/to-string'
 import type { Sketcher } from '../../average/sketch.ts'
 import type { Replica } from '../../ports/learner.ts'
@@ -15,6 +16,7 @@ import type { PeerPorts, Run } from '../run/run.ts'
 import { DonorCheck, FAR_DONOR, farDonor, type SketchedSnapshot } from './donor-check.ts'
 import { downloadBody, downloadManifest, freezeMs, requestOffer } from './download.ts'
 import { BUSY_PATIENCE_MS, BUSY_RETRY_MS, JOIN_TIMEOUT_MS, REPLICA_OVERHEAD_BYTES, RESET_RETRIES } from './limits.ts'
+import type { MayGiveReplica } from './own-trust.ts'
 
 /** Codes of a peer that is there and cannot serve yet. */
 const NOT_YET: readonly string[] = ['busy', 'gone']
@@ -36,7 +38,7 @@ interface Downloaded extends SketchedSnapshot {
   readonly replica: Replica
 }
 
-/** One donor's snapshot, whole, or another donor's: first the peer that gave the manifest, then others of the run: connected, at `addresses`, heard of. */
+/** One donor's snapshot, whole, or another donor's: first the peer that gave the manifest, then others of the run: connected, at `addresses`, heard of. Those must pass `mayGive`. */
 export async function adoptFrom(
   first: PeerId,
   addresses: readonly string[],
@@ -44,6 +46,7 @@ export async function adoptFrom(
   ports: PeerPorts,
   signal: AbortSignal,
   warn: Warn,
+  mayGive: MayGiveReplica,
 ): Promise<Adopted> {
   const failures: string[] = []
   const attempt = async <T>(work: () => Promise<T>): Promise<T | null> => {
@@ -76,6 +79,7 @@ export async function adoptFrom(
         asked.add(from)
         const snapshot = await attempt(async () => {
           if (from !== first) await requireSameRun(from, run, ports, inTime)
+          if (from !== first && !(await mayGive(from, true, inTime))) throw notTrusted(from)
           const offer = await requestOffer(ports, from, maxBodyBytes(run), inTime, BUSY_PATIENCE_MS)
           return download(from, offer, run, ports, signal, check.sketcher)
         })
@@ -111,6 +115,10 @@ export async function adoptFrom(
     'network',
     `Reached the swarm, but no peer could send its weights: ${[...new Set(failures)].join(' ')} Try again, or join through another peer.`,
   )
+}
+
+export function notTrusted(peer: PeerId): GrapevineError {
+  return new GrapevineError('refused', 'peer', `Peer ${peer} is not trusted.`)
 }
 
 /** Throws unless `peer` takes part in this run: a connected peer may be in another. */

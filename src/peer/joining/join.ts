@@ -19,7 +19,7 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest, type Manifest, type ProgramManifest, runId } from '../../wire/manifest.ts'
 import { relayedPeers } from '../members/relayed.ts'
 import { learnerSettings, type PeerPorts, type Run, runOf } from '../run/run.ts'
-import { type Adopted, adopt, adoptFrom, download, maxBodyBytes, requireSameRun, type Warn } from './adopt.ts'
+import { type Adopted, adopt, adoptFrom, download, maxBodyBytes, notTrusted, requireSameRun, type Warn } from './adopt.ts'
 import { checkCompatible } from './compatible.ts'
 import { DonorCheck, FAR_DONOR, farDonor } from './donor-check.ts'
 import { downloadManifest, freezeMs, requestOffer } from './download.ts'
@@ -33,7 +33,9 @@ import {
   NO_RUN_MS,
   NO_RUN_RETRY_MS,
 } from './limits.ts'
+import { replicaRule } from './own-trust.ts'
 import { programRun } from './program-run.ts'
+import { invitedSecret } from './secret.ts'
 
 export interface JoinedRun extends Adopted {
   readonly run: Run
@@ -50,7 +52,8 @@ export async function joinRun(
   const wanted = 'join' in settings.run ? (settings.run.runId ?? null) : null
   const { peer: first, manifestBytes } = await findRun(addresses, wanted, ports, signal)
   const run = await buildRun(manifestBytes, settings, ports)
-  const adopted = await adoptFrom(first, addresses, run, ports, signal, warn)
+  const mayGive = replicaRule(run, ports, settings.trust, invitedSecret(settings.run)?.secret ?? null)
+  const adopted = await adoptFrom(first, addresses, run, ports, signal, warn, mayGive)
   return { run, ...adopted }
 }
 
@@ -76,7 +79,7 @@ export async function buildRun(
 }
 
 /**
- * The snapshot of the first peer at `addresses` that takes part in the run, where it has more updates behind it than `version`; null where it has
+ * The snapshot of the first peer at `addresses` that takes part in the run and passes `mayGive`, where it has more updates behind it than `version`; null where it has
  * not, or where none answers. Throws only the reason of `signal`.
  */
 export async function catchUp(
@@ -86,6 +89,7 @@ export async function catchUp(
   ports: PeerPorts,
   signal: AbortSignal,
   warn: Warn,
+  mayGive: (peer: PeerId, address: string, signal: AbortSignal) => Promise<boolean>,
 ): Promise<Adopted | null> {
   const check = new DonorCheck(run, ports)
   const late = new GrapevineError('timeout', 'network', 'No peer answered in time.')
@@ -93,6 +97,7 @@ export async function catchUp(
     withDeadline(ports.clock, CATCH_UP_TIMEOUT_MS + freezeMs(maxBodyBytes(run)), others, late, async (inTime) => {
       const peer = await ports.network.dial(address, inTime)
       await requireSameRun(peer, run, ports, inTime)
+      if (!(await mayGive(peer, address, inTime))) throw notTrusted(peer)
       return { peer, offer: await requestOffer(ports, peer, maxBodyBytes(run), inTime) }
     })
   try {

@@ -14,6 +14,7 @@ import { isLoopback, readAddress } from '../../util/addresses/address.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest, runId, taskOf } from '../../wire/manifest.ts'
+import type { Granted } from '../members/trusted.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
 import { type TimeTask, withSharingChosen } from '../sharing/choice.ts'
 import { NO_SHARING, type SharingMode } from '../sharing/mode.ts'
@@ -22,6 +23,7 @@ import { checkCompatible } from './compatible.ts'
 import { foundRun, initialiseFrom } from './found.ts'
 import { awaitManifest, joinRun } from './join.ts'
 import { memoryWarning } from './memory-need.ts'
+import { grantedTrust, rememberAccess } from './own-trust.ts'
 import { foundProgramRun } from './program-run.ts'
 import { requireProposed } from './proposed.ts'
 import { resumeRun } from './resume.ts'
@@ -48,13 +50,15 @@ interface Obtained {
 }
 
 /** `secret`: the run's; null: this peer has none. */
-export async function obtainRun(obtaining: Obtaining): Promise<Obtained & { readonly secret: Uint8Array | null }> {
+export async function obtainRun(obtaining: Obtaining): Promise<Obtained & { readonly secret: Uint8Array | null; readonly trust: Granted }> {
   const { settings, ports } = obtaining
   await storeInvitedSecret(settings.run, ports.storage)
   const obtained = await obtain(obtaining)
   const { id } = obtained.run
   const secret = await knownSecret(settings.run, id, ports.storage)
-  return { ...obtained, secret: secret ?? (obtained.chosen === undefined ? null : await createSecret(id, ports)) }
+  await rememberAccess(settings, id, ports.storage, obtained.joined?.from)
+  const trust = await grantedTrust(settings, id, ports.storage)
+  return { ...obtained, trust, secret: secret ?? (obtained.chosen === undefined ? null : await createSecret(id, ports)) }
 }
 
 async function obtain({ settings, ports, folder, readWeights, timeTask, signal, warn }: Obtaining): Promise<Obtained> {
@@ -132,6 +136,10 @@ async function joinOrGoOn(
   choice: Extract<RunChoice, { readonly join: unknown }>,
   { settings, ports, folder, signal, warn }: Context,
 ): Promise<{ run: Run; joined: Adopted | null }> {
+  const resume = async ({ facts }: Checkpoint) => {
+    const { run, caughtUp } = await resumeRun({ ...settings, run: { resume: true, runDigits: facts.run } }, ports, folder, signal, warn)
+    return { run, joined: caughtUp }
+  }
   try {
     const { run, ...joined } = await joinRun(choice.join, settings, ports, signal, warn)
     return { run, joined }
@@ -141,15 +149,17 @@ async function joinOrGoOn(
     const own = isSelf(error) ? await storedCheckpoint(ports.storage, folder, settings, choice.runId) : null
     if (own !== null) {
       if (await hasTwin(choice.join, ports.network, signal)) throw error
-      const resumed = { ...settings, run: { resume: true, runDigits: own.facts.run } } as const
-      const { run, caughtUp } = await resumeRun(resumed, ports, folder, signal, warn)
-      return { run, joined: caughtUp }
+      return resume(own)
     }
     // Where the peer is gone, others of the run that was joined there before are as good. One that answers and refuses may be in another run by now.
     const known = isUnanswered(error) ? await storedRun(ports.storage) : null
     const isMeant = known !== null && (choice.runId ?? known.run) === known.run
     if (!isMeant || !choice.join.some((address) => known.addresses.includes(address))) throw leadsNowhere(error, choice.join)
     warn('joins_elsewhere', `${messageOf(error)} Joining its run through others that were there before.`)
+    // The user named none of those, so an untrusted one must not replace the replica that is kept here.
+    const trustsAll = await grantedTrust(settings, known.run, ports.storage)
+    const kept = trustsAll ? null : await storedCheckpoint(ports.storage, folder, settings, known.run)
+    if (kept !== null) return resume(kept)
     const again = { ...settings, run: { ...choice, join: known.addresses, runId: known.run } }
     const { run, ...joined } = await joinRun(known.addresses, again, ports, signal, warn)
     return { run, joined }

@@ -5,9 +5,7 @@
 import { fromString } from 'uint8arrays/from-string'
 import type { Storage } from '../../ports/storage.ts'
 import type { RunChoice } from '../../settings/run-choice.ts'
-import type { PeerSettings } from '../../settings/settings.ts'
 import { loadRunSecret, saveRunSecret } from '../../store/run-secret.ts'
-import { isLoopback } from '../../util/addresses/address.ts'
 import { equalBytes } from '../../util/bytes.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { RUN_SECRET_BYTES } from '../../wire/limits.ts'
@@ -56,16 +54,7 @@ export function storeOnceConfirmed(choice: RunChoice, run: string, trusted: Trus
   return release
 }
 
-/**
- * Whether every peer is trusted. Listening on loopback says that all peers are on this machine, except of a peer that was invited from another one
- * and resumes: it dials them, and goes by the secret as before. `storedAddresses`: of the run's peers.
- */
-export function trustsAll(settings: PeerSettings, secret: Uint8Array | null, storedAddresses: readonly string[]): boolean {
-  const isChosen = settings.trustGiven === true || settings.swarmKey !== null || settings.allow !== null
-  return settings.trust && (isChosen || secret === null || storedAddresses.every(isLoopback))
-}
-
-function invitedSecret(choice: RunChoice): { readonly run: string; readonly secret: Uint8Array } | null {
+export function invitedSecret(choice: RunChoice): { readonly run: string; readonly secret: Uint8Array } | null {
   if (!('join' in choice) || choice.runId === undefined || choice.secret === undefined) return null
   return { run: choice.runId, secret: fromString(choice.secret, 'base16') }
 }

@@ -2,13 +2,14 @@
  * How peers come to trust each other: each publishes its credential (wire/credential.ts), and notes in trusted.ts what those of the others prove.
  * Credentials have a gossip topic of their own, which untrusted peers forward too and released peers do not subscribe to. One goes out with the first
  * beacons after a peer came, and with every CREDENTIAL_EVERY_BEACONS-th; a trusted newcomer's is answered without waiting for a beacon.
+ * A peer that cannot wait for gossip asks directly.
  */
 import { shortId } from '../../observe/format.ts'
-import type { PeerId, Verdict } from '../../ports/network.ts'
+import type { Network, PeerId, Verdict } from '../../ports/network.ts'
 import { Gcra, KeyedGcra } from '../../util/gcra.ts'
 import { decodeCredential, encodeCredential } from '../../wire/credential.ts'
 import { MAX_CREDENTIAL_BYTES } from '../../wire/limits.ts'
-import { credentialTopic } from '../../wire/protocol.ts'
+import { CREDENTIAL_PROTOCOL, credentialTopic } from '../../wire/protocol.ts'
 import type { PeerContext } from './context.ts'
 import {
   BEACON_PERIOD_PER_PEER_MS,
@@ -18,6 +19,7 @@ import {
   GREETING_DELAY_MS,
   MAX_AUTHORS,
   MAX_WRONG_SECRETS_TOLD,
+  REQUEST_TIMEOUT_MS,
   TOTAL_BEACON_RATE,
 } from './limits.ts'
 
@@ -26,6 +28,11 @@ export interface OwnCredential {
   /** The run's; null: this peer has none. */
   readonly secret: Uint8Array | null
   readonly name: string | null
+}
+
+/** Fails as a request does, also with peers before 0.3.0. */
+export function requestCredential(network: Network, peer: PeerId, own: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+  return network.request(peer, CREDENTIAL_PROTOCOL, own, { maxResponseBytes: MAX_CREDENTIAL_BYTES, timeoutMs: REQUEST_TIMEOUT_MS, signal })
 }
 
 export class Credentials {
@@ -49,6 +56,17 @@ export class Credentials {
   subscribe(): void {
     const { network, run } = this.#context
     network.subscribe(credentialTopic(run.id), MAX_CREDENTIAL_BYTES, (author, bytes) => this.#receive(author, bytes))
+    network.serve(CREDENTIAL_PROTOCOL, MAX_CREDENTIAL_BYTES, async (peer, bytes) => {
+      if (bytes.length > 1) this.#receive(peer, bytes)
+      return this.#own
+    })
+  }
+
+  /** Afterwards each of the two knows whether it trusts the other. Where this fails, they find out by gossip. */
+  async exchange(peer: PeerId): Promise<void> {
+    const { network, signal } = this.#context
+    const theirs = await requestCredential(network, peer, this.#own, signal).catch(() => null)
+    if (theirs !== null) this.#receive(peer, theirs)
   }
 
   /** A peer came that may not have this one's credential. */

@@ -85,6 +85,10 @@ export class Membership {
     this.#receive(author, beacon)
   }
 
+  async exchangeCredentials(peer: PeerId): Promise<void> {
+    await this.#credentials?.exchange(peer)
+  }
+
   /** Says goodbye to all peers. */
   leave(): Promise<void> {
     return this.#beacons.leave()

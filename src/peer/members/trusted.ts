@@ -1,12 +1,42 @@
 /**
- * Which other peers this one trusts, and what they are called. A peer is trusted once it has proved the run's secret (credentials.ts), and every peer
- * is where all are known (swarm key, allow-list, loopback, `--trust`). The scores of trust.ts are another matter: they count refused messages.
+ * The one place that answers "may this peer give, or get, this kind of message?". A peer is trusted once it has proved the run's secret
+ * (credentials.ts), or without a proof where joining/own-trust.ts grants that. The scores of trust.ts are another matter: they count refused messages.
  */
+
 import type { TrustScope } from '../../observe/events.ts'
-import type { PeerId } from '../../ports/network.ts'
+import type { Network, PeerId } from '../../ports/network.ts'
+import { isLoopback } from '../../util/addresses/address.ts'
 import type { Credential } from '../../wire/credential.ts'
 import type { Authors } from './authors.ts'
 import { MAX_AUTHORS } from './limits.ts'
+
+/** Who is trusted without a proof: all peers, none, or all but those that are connected from another machine. */
+export type Granted = boolean | 'loopback'
+
+/** `mutual`: trusted peers that trust this one too. `trusted if any`: anybody, where this peer can trust nobody. */
+type Circle = 'trusted' | 'mutual' | 'trusted if any'
+
+/**
+ * Who may give each kind of message to this peer, and who may get it. What joining and averaging need is open to every admitted peer and not
+ * listed: the manifest, a copy of this peer's replica, heartbeats, credentials and parameter frames.
+ */
+export const RIGHTS = {
+  /** Replaces this peer's own. */
+  replica: { give: 'trusted' },
+  /** The same where the user asked for it, by `join` or `--observe`. */
+  'requested replica': { give: 'trusted if any' },
+  /** Rollouts and transitions, sampled or pooled. */
+  experience: { give: 'mutual', get: 'trusted' },
+  /** To a round with a common start. */
+  contribution: { give: 'mutual', get: 'mutual' },
+  /** The best one of a peer. */
+  policy: { give: 'mutual', get: 'trusted' },
+  /** Of a search: its claimed scores, its state, and a place for it. */
+  member: { give: 'mutual', get: 'trusted' },
+  name: { give: 'trusted' },
+} as const satisfies Record<string, { give: Circle; get?: Circle }>
+
+export type MessageKind = keyof typeof RIGHTS
 
 /** What a peer has shown of itself. `proved`: that it has the run's secret. */
 type Standing = Credential & { readonly proved: boolean }
@@ -14,12 +44,15 @@ type Standing = Credential & { readonly proved: boolean }
 export class TrustedPeers {
   readonly scope: TrustScope
   readonly #authors: Authors
+  readonly #loopbackOf: Pick<Network, 'peers'> | null
   /** Two maps with a bound each, so that invented peers push out no trusted one. */
   readonly #proved = new Map<PeerId, Standing>()
   readonly #unproved = new Map<PeerId, Standing>()
   readonly #listeners = new Set<() => void>()
 
-  constructor(authors: Authors, scope: TrustScope) {
+  /** With `loopbackOf`, the scope `all` leaves out the peers that this network reaches on other machines. */
+  constructor(authors: Authors, scope: TrustScope, loopbackOf: Pick<Network, 'peers'> | null = null) {
+    this.#loopbackOf = loopbackOf
     this.#authors = authors
     this.scope = scope
   }
@@ -29,8 +62,14 @@ export class TrustedPeers {
     return this.scope === 'all'
   }
 
+  may<Kind extends MessageKind>(peer: PeerId, way: keyof (typeof RIGHTS)[Kind], kind: Kind): boolean {
+    const circle = RIGHTS[kind][way] as Circle
+    if (circle === 'mutual') return this.isMutual(peer)
+    return this.has(peer) || (circle === 'trusted if any' && this.scope === 'none')
+  }
+
   has(peer: PeerId): boolean {
-    return this.all || this.#proved.has(peer)
+    return this.#proved.has(peer) || (this.all && !this.#isElsewhere(peer))
   }
 
   /** It is trusted, and trusts this peer as far as is known: a released peer does not say. */
@@ -53,7 +92,7 @@ export class TrustedPeers {
 
   /** null: it is not trusted, or has not given one. Two peers may give the same. */
   nameOf(peer: PeerId): string | null {
-    return this.has(peer) ? (this.#standingOf(peer)?.name ?? null) : null
+    return this.may(peer, 'give', 'name') ? (this.#standingOf(peer)?.name ?? null) : null
   }
 
   /** Keeps what `peer` shows in its newest incarnation; returns whether that is news. */
@@ -77,6 +116,11 @@ export class TrustedPeers {
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
+  }
+
+  #isElsewhere(peer: PeerId): boolean {
+    const { observed, relayed } = this.#loopbackOf?.peers().find(({ id }) => id === peer) ?? {}
+    return relayed === true || (observed !== undefined && !isLoopback(observed))
   }
 
   #standingOf(peer: PeerId): Standing | undefined {

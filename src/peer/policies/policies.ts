@@ -42,7 +42,7 @@ export class SwarmPolicies {
     this.#kept = new KeptPolicies({ ports, run: run.id, shape: run, roster, credential: new Uint8Array(), signal: this.#ending.signal })
     this.#server = new PolicyServer({
       ...{ ports, run: run.id, secret },
-      isTrusted: (id) => trusted.has(id),
+      trusted,
       best: () => this.#best(),
       onLeaving: (id) => this.#kept.fetch([id]),
     })
@@ -60,7 +60,9 @@ export class SwarmPolicies {
   /** From every trusted peer that is or was in the run. Never rejects. */
   fetchAll(): Promise<Fetched> {
     this.#note()
-    return this.#kept.fetch(this.#kept.ids)
+    const { trusted, authors } = this.#options.peer
+    // One that was trusted may be back as an untrusted peer.
+    return this.#kept.fetch(this.#kept.ids.filter((id) => authors.get(id)?.state !== 'alive' || trusted.may(id, 'give', 'policy')))
   }
 
   /** Exchanges policies with the connected trusted peers for HANDOVER_MS at most, while the learner and the network are still there. */

@@ -1,4 +1,5 @@
 /** Gives this peer's best policy to trusted peers (protocol.ts). It holds one copy, which all who download at the same time share. */
+
 import type { PeerId } from '../../ports/network.ts'
 import { type Checkpoint, checkpointFile } from '../../store/checkpoint-file.ts'
 import { actingState } from '../../store/swarm-policies.ts'
@@ -7,6 +8,7 @@ import { decodeCredential } from '../../wire/credential.ts'
 import { MAX_CREDENTIAL_BYTES } from '../../wire/limits.ts'
 import { decodeStateRequest, encodeStateResponse, type StateResponse } from '../../wire/state.ts'
 import { type Offered, offered } from '../joining/offered.ts'
+import type { TrustedPeers } from '../members/trusted.ts'
 import type { PeerPorts } from '../run/run.ts'
 import { OFFER_KEPT_MS } from './limits.ts'
 import { BEST, LEAVING, POLICY_PROTOCOL } from './protocol.ts'
@@ -16,7 +18,7 @@ export interface PolicyServerOptions {
   /** Run id, hex. */
   readonly run: string
   readonly secret: Uint8Array | null
-  readonly isTrusted: (peer: PeerId) => boolean
+  readonly trusted: TrustedPeers
   readonly best: () => Promise<Checkpoint>
   /** Settles when the policy of a peer that is leaving has been fetched, or cannot be. */
   readonly onLeaving: (peer: PeerId) => Promise<unknown>
@@ -46,9 +48,9 @@ export class PolicyServer {
 
   /** A request that cannot be read throws, which resets its stream. */
   async #answer(peer: PeerId, bytes: Uint8Array): Promise<StateResponse> {
-    const { isTrusted, onLeaving } = this.#options
-    if (bytes[0] === BEST) return isTrusted(peer) || this.#proves(peer, bytes.subarray(1)) ? this.#offer() : REFUSED
-    if (bytes[0] === LEAVING) return isTrusted(peer) ? onLeaving(peer).then(() => ({ kind: 'done' })) : REFUSED
+    const { trusted, onLeaving } = this.#options
+    if (bytes[0] === BEST) return trusted.may(peer, 'get', 'policy') || this.#proves(peer, bytes.subarray(1)) ? this.#offer() : REFUSED
+    if (bytes[0] === LEAVING) return trusted.may(peer, 'give', 'policy') ? onLeaving(peer).then(() => ({ kind: 'done' })) : REFUSED
     const request = decodeStateRequest(bytes)
     if (request.kind === 'done') return { kind: 'done' }
     if (request.kind !== 'range') return REFUSED

@@ -1,4 +1,4 @@
-/** What the peers of a search say of their members, by gossip. Nothing here is believed: a claim only nominates. Values are forced into the space. */
+/** What the trusted peers of a search say of their members, by gossip. Nothing here is believed: a claim only nominates. Values are forced into the space. */
 import { withinSpace } from '../../learn/search/space.ts'
 import type { PeerId, Verdict } from '../../ports/network.ts'
 import type { Copy, MemberStanding, SearchStatus } from '../../ports/search.ts'
@@ -45,11 +45,14 @@ export class Claims {
     this.#note(copy)
   }
 
-  /** Of the other living peers. */
+  /** The other living peers whose members belong to the population. */
+  peers(): readonly PeerId[] {
+    const { authors, trusted } = this.#context
+    return authors.partners().flatMap(({ id }) => (trusted.may(id, 'give', 'member') ? [id] : []))
+  }
+
   members(): SearchStatus['members'] {
-    return this.#context.authors
-      .partners()
-      .flatMap(({ id }) => this.#heard.get(id)?.members.map((member) => ({ ...member, peer: id })) ?? [])
+    return this.peers().flatMap((peer) => this.#heard.get(peer)?.members.map((member) => ({ ...member, peer })) ?? [])
   }
 
   copies(): readonly Copy[] {
@@ -57,7 +60,7 @@ export class Claims {
   }
 
   #receive(author: PeerId, bytes: Uint8Array): Verdict {
-    const { network, clock, authors, refuse } = this.#context
+    const { network, clock, authors, trusted, refuse } = this.#context
     if (author === network.id) return 'ignore'
     if (this.#rate.take(author, clock.now()) > 0) return 'excess'
     let claim: Claim
@@ -67,6 +70,8 @@ export class Claims {
       refuse(author, 'bad_search')
       return 'reject'
     }
+    // It is forwarded all the same: others may trust its author.
+    if (!trusted.may(author, 'give', 'member')) return 'accept'
     const before = this.#heard.get(author)
     if (before !== undefined && (claim.incarnation - before.incarnation || claim.sequence - before.sequence) <= 0) return 'ignore'
     if (before === undefined && this.#heard.size >= MAX_CLAIMANTS) {

@@ -1,11 +1,13 @@
 /**
- * A peer's part in a search, whose members live in its learner (learn/search/population.ts). It tells the learner how many peers there are, reports
+ * A peer's part in a search, whose members live in its learner (learn/search/population.ts). It tells the learner how many trusted peers there are, reports
  * what the members do, offers them to the others, and has them check those that are ahead. The learner never waits for any of it.
  */
+
 import type { PeerId } from '../../ports/network.ts'
 import type { Copy, MemberState, SearchProgress, SearchStatus } from '../../ports/search.ts'
 import type { SearchSpace } from '../../ports/search-space.ts'
 import type { PeerContext } from '../members/context.ts'
+import type { Membership } from '../members/membership.ts'
 import { Claims } from './claims.ts'
 import { CLAIM_GAP_MS, CLAIM_REPEATS, LOOK_MS, LOOKS_PER_CLAIM } from './limits.ts'
 import { Selection } from './selection.ts'
@@ -66,19 +68,20 @@ export class Search {
   }
 
   /** Before the peer learns. A joiner asks `source`, whose weights it took, for its place; without an answer it keeps the values that it drew. */
-  async arrive(source: PeerId | undefined): Promise<void> {
-    const { learner, observing } = this.#context
+  async arrive(source: PeerId | undefined, membership: Membership): Promise<void> {
+    const { learner, observing, trusted } = this.#context
+    if (source !== undefined) await membership.exchangeCredentials(source)
     this.look()
-    const place = source === undefined || observing ? null : await this.#server.takePlace(source)
+    const place = source === undefined || observing || !trusted.may(source, 'give', 'member') ? null : await this.#server.takePlace(source)
     if (place !== null) await learner.search({ kind: 'place', place })
   }
 
   /** At who is there, and at what the members have done. */
   look(): void {
-    const { learner, authors, emit, onFailure } = this.#context
+    const { learner, emit, onFailure } = this.#context
     const own = this.#own
     if (own === undefined) return
-    const peers = authors.partnerCount + 1
+    const peers = this.#claims.peers().length + 1
     const hasGrown = peers > this.#peers
     if (hasGrown) this.#repeats = CLAIM_REPEATS
     const isNews = peers !== this.#peers

@@ -1,4 +1,4 @@
-/** /grapevine/search/1: members between peers, and the places of joiners. A member is laid out before its score is claimed, so no request waits for the learner. */
+/** /grapevine/search/1: members between trusted peers, and the places of joiners. A member is laid out before its score is claimed, so no request waits for the learner. */
 import type { PeerId } from '../../ports/network.ts'
 import type { MemberState } from '../../ports/search.ts'
 import { equalBytes } from '../../util/bytes.ts'
@@ -6,7 +6,7 @@ import { MAX_REQUEST_BYTES } from '../../wire/limits.ts'
 import { normaliserBytes } from '../../wire/normaliser.ts'
 import { decodeMember, encodeMember, MEMBER, PLACE, SEARCH_PROTOCOL } from '../../wire/search/messages.ts'
 import { decodeStateRequest, encodeStateResponse, type StateResponse } from '../../wire/state.ts'
-import { maxBodyBytes } from '../joining/adopt.ts'
+import { maxBodyBytes, notTrusted } from '../joining/adopt.ts'
 import { askForOffer, downloadBody } from '../joining/download.ts'
 import { type Offered, offered } from '../joining/offered.ts'
 import type { PeerContext } from '../members/context.ts'
@@ -24,9 +24,11 @@ export class MemberServer {
   }
 
   serve(): void {
-    this.#context.network.serve(SEARCH_PROTOCOL, MAX_REQUEST_BYTES, async (_, bytes) =>
-      bytes[0] === PLACE ? Uint8Array.of(this.#givePlace()) : encodeStateResponse(this.#answer(bytes)),
-    )
+    const { network, trusted } = this.#context
+    network.serve(SEARCH_PROTOCOL, MAX_REQUEST_BYTES, async (peer, bytes) => {
+      if (!trusted.may(peer, 'get', 'member')) return encodeStateResponse({ kind: 'error', code: 'refused' })
+      return bytes[0] === PLACE ? Uint8Array.of(this.#givePlace()) : encodeStateResponse(this.#answer(bytes))
+    })
   }
 
   /** Null: `source` gives none. Those that join through this peer come after it. */
@@ -66,8 +68,10 @@ export class MemberServer {
 
 /** Fails within a deadline, with the codes of download.ts and of `decodeMember`. */
 export async function downloadMember(context: PeerContext, peer: PeerId, member: number): Promise<MemberState> {
-  const { network, clock, authors, run, signal } = context
+  const { network, clock, authors, trusted, run, signal } = context
   if (!network.peers().some(({ id }) => id === peer)) await reachPeer(context, authors.get(peer)?.beacon?.addresses ?? [])
+  // Only a connection shows whether it is on this machine.
+  if (!trusted.may(peer, 'give', 'member')) throw notTrusted(peer)
   const over = { network, clock, protocol: SEARCH_PROTOCOL }
   // Two moments are as large as parameters and target.
   const maxBytes = 2 * maxBodyBytes(run) + normaliserBytes(run.normaliserSizes)

@@ -25,8 +25,6 @@ interface OfferLimits {
   readonly rate: { readonly perSecond: number; readonly burst: number }
   /** Milliseconds that a request waits for the next offer where there is no new one; 0: it is answered at once. */
   readonly waitMs: number
-  /** Whether this peer gets any. */
-  readonly isFor: (peer: PeerId) => boolean
 }
 
 interface Offer {
@@ -87,8 +85,8 @@ export class Offers {
   }
 
   async #answer(peer: PeerId, bytes: Uint8Array): Promise<Uint8Array> {
-    const { clock, format, signal } = this.#options
-    const { waitMs, isFor } = this.#limits
+    const { clock, format, signal, trusted } = this.#options
+    const { waitMs } = this.#limits
     let request: ExperienceRequest
     try {
       request = decodeExperienceRequest(bytes)
@@ -96,7 +94,8 @@ export class Offers {
       const unknown = error instanceof GrapevineError && error.code === 'unknown_request'
       return encodeExperienceResponse({ kind: 'error', code: unknown ? 'unknown_request' : 'refused' }, format)
     }
-    if (!isFor(peer) || this.#asked.take(peer, clock.now()) > 0) return encodeExperienceResponse({ kind: 'error', code: 'refused' }, format)
+    if (!trusted.may(peer, 'get', 'experience') || this.#asked.take(peer, clock.now()) > 0)
+      return encodeExperienceResponse({ kind: 'error', code: 'refused' }, format)
     if (waitMs > 0 && !signal.aborted && this.#due(request).length === 0) await within(clock, waitMs, this.#next.promise)
     const due = this.#due(request)
     if (due.length === 0) return encodeExperienceResponse({ kind: 'nothing' }, format)

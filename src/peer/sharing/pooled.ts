@@ -44,9 +44,8 @@ export class PooledLane implements Lane {
 
   constructor(options: LaneOptions, when: 'always' | 'auto') {
     this.#options = options
-    const { trusted, view } = options
-    this.#offers = new Offers(options, { kept: KEPT_PARTS, rate: PART_REQUEST_RATE, waitMs: PART_WAIT_MS, isFor: (id) => trusted.has(id) })
-    this.#pulls = new Pulls({ ...options, view: () => view().filter((id) => trusted.isMutual(id)) }, KEPT_PARTS)
+    this.#offers = new Offers(options, { kept: KEPT_PARTS, rate: PART_REQUEST_RATE, waitMs: PART_WAIT_MS })
+    this.#pulls = new Pulls(options, KEPT_PARTS)
     this.#worth = when === 'auto' ? new SharingWorth() : null
   }
 
@@ -54,7 +53,7 @@ export class PooledLane implements Lane {
   get against(): PeerReason | null {
     const { network, trusted, view } = this.#options
     const present = view()
-    if (present.length > 1 && !present.some((id) => id !== network.id && trusted.isMutual(id))) return 'untrusted'
+    if (present.length > 1 && !present.some((id) => id !== network.id && trusted.may(id, 'give', 'experience'))) return 'untrusted'
     return this.#worth?.against ?? null
   }
 

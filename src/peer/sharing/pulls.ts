@@ -35,13 +35,13 @@ export class Pulls {
     this.#most = most
   }
 
-  /** Other peers that are there and not muted. */
+  /** Other peers that are there, may give experience and are not muted. */
   others(): PeerId[] {
-    const { network, authors, clock, view } = this.#options
+    const { network, authors, clock, view, trusted } = this.#options
     const nowMs = clock.now()
     return view().filter((id) => {
       const author = authors.get(id)
-      return id !== network.id && !(author !== undefined && authors.isMuted(author, nowMs))
+      return id !== network.id && trusted.may(id, 'give', 'experience') && !(author !== undefined && authors.isMuted(author, nowMs))
     })
   }
 

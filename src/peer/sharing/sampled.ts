@@ -1,4 +1,4 @@
-/** The lane of a sampled share: every so many updates it offers what its learner found most worth showing, and pulls the offers of a few random peers. */
+/** The lane of a sampled share: every so many updates it offers what its learner found most worth showing, and pulls the offers of a few random trusted peers. */
 import { HOLDING_PERIOD_MS, REQUEST_TIMEOUT_MS } from '../members/limits.ts'
 import type { Lane, LaneOptions } from './lane.ts'
 import { EXPERIENCE_PACE, EXPERIENCE_PERIOD_UPDATES, EXPERIENCE_PULLS, EXPERIENCE_REQUEST_RATE } from './limits.ts'
@@ -14,7 +14,7 @@ export class SampledLane implements Lane {
 
   constructor(options: LaneOptions) {
     this.#options = options
-    this.#offers = new Offers(options, { kept: 1, rate: EXPERIENCE_REQUEST_RATE, waitMs: 0, isFor: () => true })
+    this.#offers = new Offers(options, { kept: 1, rate: EXPERIENCE_REQUEST_RATE, waitMs: 0 })
     this.#pulls = new Pulls(options)
   }
 

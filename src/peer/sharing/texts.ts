@@ -66,7 +66,7 @@ export function choiceText(mode: SharingMode): string | undefined {
 /** What a peer and its trusted peers do at present, and why. `against`: why it uses only its own rollouts in a run that pools them. */
 export function cooperationText(mode: SharingMode, against: PeerReason | null): string {
   if (against !== null) return `this peer uses its own rollouts and averages: ${PEER_REASONS[against]}`
-  if (mode.kind === 'sampled') return `all peers share a sample of their experience (${flag('share-experience', mode.share)})`
+  if (mode.kind === 'sampled') return `trusted peers share a sample of their experience (${flag('share-experience', mode.share)})`
   if (mode.kind === 'none') return choiceText(mode) ?? 'peers average: the run was created without shared rollouts'
   return mode.when === 'auto' ? POOLING : `trusted peers share rollouts (${flag('share-experience', 'all')})`
 }

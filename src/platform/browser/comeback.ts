@@ -20,7 +20,7 @@ export async function comeBack(
   if (!(await listCheckpoints(ports.storage)).some((checkpoint) => checkpoint.run === runDigits)) return null
   await saveAddresses(ports.storage, run, addresses)
   try {
-    return await resumeRun({ ...settings, run: { resume: true, runDigits } }, ports, 'this browser', signal, warn)
+    return await resumeRun({ ...settings, run: { resume: true, runDigits } }, ports, 'this browser', signal, warn, addresses)
   } catch (error) {
     if (!(error instanceof GrapevineError && error.code === 'bad_checkpoint')) throw error
     warn('bad_checkpoint', `What this browser kept of the run is damaged, so the tab joins it again. ${messageOf(error)}`)

@@ -15,7 +15,7 @@ import type { PeerSettings } from '../settings.ts'
 const NAMING_DIGITS = 8
 
 export type CommandSettings = Pick<PeerSettings, 'run' | 'modules' | 'environmentOptions' | 'include' | 'exclude' | 'networkModule'> &
-  Pick<PeerSettings, 'dataDir' | 'listen' | 'mdns' | 'swarmKey' | 'allow' | 'trust' | 'typed' | 'hosts'>
+  Pick<PeerSettings, 'dataDir' | 'listen' | 'mdns' | 'swarmKey' | 'allow' | 'trust' | 'trustGiven' | 'typed' | 'hosts'>
 
 /** What follows the address or invite token, on any machine that has the same files. Quoted. */
 export function joinFlags(settings: CommandSettings, environment: string): string[] {
@@ -101,14 +101,14 @@ function environmentFlags({ modules, networkModule, environmentOptions, include,
 }
 
 /** Who can reach a peer, and whom it lets in and trusts. Without them a private run would be open. */
-function accessFlags({ listen, mdns, swarmKey, allow, trust }: CommandSettings): Flags {
+function accessFlags({ listen, mdns, swarmKey, allow, trust, trustGiven }: CommandSettings): Flags {
   const lan = !listen.every(isLoopback)
   return {
     lan,
     'no-mdns': lan && !mdns,
     'swarm-key': swarmKey === null ? undefined : 'file' in swarmKey ? swarmKey.file : 'KEY-FILE',
     allow: allow ?? undefined,
-    trust: trust && lan && swarmKey === null && allow === null,
+    trust: (trustGiven === true || (trust && lan)) && swarmKey === null && allow === null,
   }
 }
 

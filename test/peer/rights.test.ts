@@ -1,0 +1,151 @@
+/** Every kind of message, between a run's creator and a guest or a trusted peer, before and after both resume: whole peers, on virtual time. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { maxBodyBytes } from '../../src/peer/joining/adopt.ts'
+import { askForOffer } from '../../src/peer/joining/download.ts'
+import type { MessageKind } from '../../src/peer/members/trusted.ts'
+import { SwarmPolicies } from '../../src/peer/policies/policies.ts'
+import { BEST, POLICY_PROTOCOL } from '../../src/peer/policies/protocol.ts'
+import { MemoryStorage } from '../../src/platform/inline/storage.ts'
+import { saveAddresses } from '../../src/store/addresses.ts'
+import { STATE_PROTOCOL } from '../../src/wire/protocol.ts'
+import { MEMBER, SEARCH_PROTOCOL } from '../../src/wire/search/messages.ts'
+import { encodeStateRequest } from '../../src/wire/state.ts'
+import { type VirtualPeer, type VirtualPeerOptions, VirtualSwarm } from '../support/virtual-swarm.ts'
+
+const secret = new Uint8Array(16).fill(7)
+const SMALL = ['layers=4', 'environments=2', 'rolloutLength=16']
+const PPO = { algo: 'ppo', period: 2, set: [...SMALL, 'batchSize=16', 'epochs=1', 'horizonSteps=5120'] }
+const RUNS = {
+  sampled: { algo: 'impala', 'share-experience': 0.2, period: 2, set: SMALL },
+  pooled: { ...PPO, 'share-experience': 'auto' },
+  rounds: { ...PPO, env: 'Pendulum-v1', outer: 'auto' },
+  search: { algo: 'ppo', set: PPO.set, search: true },
+}
+
+type Member = VirtualPeer & { readonly policies: SwarmPolicies }
+/** Whether the message got through. */
+type Probe = (owner: Member, other: Member) => boolean | Promise<boolean>
+
+const counted =
+  (name: string): Probe =>
+  (owner) =>
+    owner.peer.counters()[name]! > 0
+const offers =
+  (protocol: string, request: (owner: Member) => Uint8Array): Probe =>
+  (owner, { ports }) =>
+    askForOffer(
+      { ...ports, protocol },
+      owner.network.id,
+      request(owner),
+      8 * maxBodyBytes(owner.peer.run),
+      new AbortController().signal,
+    ).then(
+      () => true,
+      (error) => (error.code === 'refused' ? false : Promise.reject(error)),
+    )
+const membersOf = (owner: Member, of: Member) => owner.peer.search!.status().members.filter(({ peer }) => peer === of.network.id)
+
+/** What the other peer does, in which run. Guests can do only what is `open`. Replicas are given at a start: see the tests. */
+const TABLE: Record<Exclude<MessageKind, `${string}replica`> | 'open', readonly [string, keyof typeof RUNS, Probe][]> = {
+  open: [
+    ['gives heartbeats', 'sampled', (owner) => owner.peer.alive === 1],
+    ['gets heartbeats', 'sampled', (_, other) => other.peer.alive === 1],
+    ['gives parameters', 'sampled', (owner) => owner.of('mix').length > 0],
+    ['gets parameters', 'sampled', (_, other) => other.of('mix').length > 0],
+    ['gets the replica', 'sampled', offers(STATE_PROTOCOL, () => encodeStateRequest({ kind: 'snapshot' }))],
+  ],
+  experience: [
+    ['gives', 'sampled', counted('experienceIn')],
+    ['gets', 'sampled', counted('experienceOut')],
+    ['gives', 'pooled', counted('experienceIn')],
+    ['gets', 'pooled', counted('experienceOut')],
+  ],
+  contribution: [
+    ['gives', 'rounds', counted('commonRounds')],
+    ['gets', 'rounds', (owner, other) => counted('commonRounds')(other, owner)],
+  ],
+  policy: [
+    ['gives', 'sampled', async (owner, other) => (await owner.policies.fetchAll())[other.network.id] === null],
+    ['gets', 'sampled', offers(POLICY_PROTOCOL, () => Uint8Array.of(BEST))],
+  ],
+  member: [
+    ['gives', 'search', (owner, other) => membersOf(owner, other).length > 0],
+    ['gets', 'search', offers(SEARCH_PROTOCOL, (owner) => Uint8Array.of(MEMBER, membersOf(owner, owner)[0]!.member))],
+    ["takes the place of the creator's", 'search', (owner) => membersOf(owner, owner).length < 4],
+  ],
+  name: [
+    ['gives', 'sampled', (owner, other) => owner.peer.names().has(other.network.id)],
+    ['gets', 'sampled', (owner, other) => other.peer.names().has(owner.network.id)],
+  ],
+}
+
+/** Starts a peer, each time with the same data folder. */
+function machine(swarm: VirtualSwarm, own: Uint8Array | null): (options: VirtualPeerOptions) => Promise<Member> {
+  const storage = new MemoryStorage()
+  return async (options) => {
+    const added = await swarm.add({ updateMs: 200, sliceUpdates: 1, storage, credential: { secret: own, name: 'lab' }, ...options })
+    const policies = new SwarmPolicies({ ...added, secret: own, roster: { name: null, swarmKeyFile: null, peers: [] } })
+    policies.start()
+    return { ...added, policies, leave: () => swarm.during(policies.stop()).then(added.leave) }
+  }
+}
+
+for (const [run, flags] of Object.entries(RUNS)) {
+  for (const isTrusted of [false, true]) {
+    test(`${run}: what a ${isTrusted ? 'trusted peer' : 'guest'} gives and gets, before and after a resume`, async () => {
+      const swarm = new VirtualSwarm()
+      const [first, second] = [machine(swarm, secret), machine(swarm, isTrusted ? secret : null)]
+      let owner = await first({ flags })
+      let other = await second({ join: owner.network.addresses() })
+      const check = async (when: string) => {
+        assert.deepEqual([owner.peer.trusted.scope, other.peer.trusted.scope], ['invited', isTrusted ? 'invited' : 'none'], when)
+        // The guest offers and asks for everything, so only the creator's checks stop it.
+        if (!isTrusted) other.peer.trusted.may = () => true
+        await swarm.clock.run(10_000)
+        for (const [kind, rows] of Object.entries(TABLE)) {
+          for (const [what, , probe] of rows.filter((row) => row[1] === run))
+            assert.equal(
+              await swarm.during(Promise.resolve(probe(owner, other))),
+              isTrusted || kind === 'open',
+              `${kind}: ${what}, ${when}`,
+            )
+        }
+      }
+      await check('before')
+      await owner.leave()
+      await swarm.clock.run(4_000)
+      owner = await first({ resume: { as: 1 } })
+      assert.equal(owner.of('joined').length > 0, isTrusted && run !== 'search', 'replica: gives')
+      await other.leave()
+      other = await second({ resume: { as: 2 } })
+      await check('after')
+      for (const peer of [owner, other]) await peer.leave()
+    })
+  }
+}
+
+test('requested replicas: an invited observer follows no guest, and a guest catches up only with the peer that it joined', async () => {
+  const swarm = new VirtualSwarm()
+  const owner = await machine(swarm, secret)({ flags: RUNS.sampled })
+  const join = owner.network.addresses()
+  const start = machine(swarm, null)
+  let guest = await start({ join })
+  const another = await machine(swarm, null)({ join })
+  await saveAddresses(guest.ports.storage, owner.peer.run.id, another.network.addresses())
+  const observer = await machine(swarm, secret)({ join, flags: { observe: true } })
+  const sourcesAtResume = async () => {
+    await guest.leave()
+    await swarm.clock.run(15_000)
+    guest = await start({ resume: { as: 2 } })
+    return guest.of('joined').map(({ from }) => from)
+  }
+  assert.deepEqual(await sourcesAtResume(), [owner.network.id])
+  await owner.leave()
+  assert.deepEqual(await sourcesAtResume(), [])
+  assert.deepEqual(
+    [owner, another].map(({ network }) => observer.peer.authors.get(network.id)!.mixes > 0),
+    [true, false],
+  )
+  for (const peer of [guest, another, observer]) await peer.leave()
+})
