@@ -38,7 +38,7 @@ const REQUIRE_IMPORTED = /^(import \{[^}]*?)\b__require\b,?/m
 
 /** The library says so itself where Node is too old, before anything else is loaded. */
 const VERSION_CHECK = `import { createRequire as requireOf } from 'node:module'
-const refusal = requireOf(import.meta.url)('./cli/node-version.cjs')(false)
+const refusal = requireOf(import.meta.url)('./cli/node-version.cjs')(false) ?? requireOf(import.meta.url)('./cli/address-limit.cjs')(false)
 if (refusal !== null) throw new Error(refusal)
 `
 

@@ -42,6 +42,8 @@ const LEFT_OUT: readonly [RegExp, string | ((text: string) => string)][] = [
   [/libp2p\/dist\/src\/connection-manager\/resolvers\/dnsaddr\.js$/, 'export const dnsaddrResolver = { canResolve: () => false }'],
   // It knows itself where its WebSockets lead (src/platform/browser/substitutes/swarm/transport.ts).
   [/@multiformats\/multiaddr-to-uri\/dist\/src\/index\.js$/, 'export const multiaddrToUri = undefined'],
+  // It has no ulimit.
+  [/src\/util\/threads\/address-space\.ts$/, 'export const spareAddresses = () => 1 / 0, overAddressLimit = () => null'],
   // Help is shown on command lines.
   [/src\/learn\/algorithms\/(rules|\w+\/hyperparameters)\.ts$/, withoutHelp],
   [/src\/learn\/algorithms\/\w+\/definition\.ts$/, (text) => withOneLazyPart(withoutHelp(text))],

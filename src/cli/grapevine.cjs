@@ -2,7 +2,7 @@
 /**
  * The command. A Node that is too old must get a sentence instead of a syntax error, so this file is plain JavaScript that Node 8 can
  * parse, and loads nothing of Grapevine before the version is known to do. The source tree needs a Node that runs TypeScript by itself;
- * the built package does not. What npm makes of a git URL has this file and, in dist, the built package. Exits 2 where Node is too old, else with
+ * the built package does not. What npm makes of a git URL has this file and, in dist, the built package. Exits 2 where Node is too old or `ulimit -v` too low, else with
  * the number that `main(arguments, takeOver)` resolves to, or 0 on Ctrl-C while a daemon is being loaded: there is nothing to put away yet.
  * `takeOver` is called when the daemon sees to signals itself.
  */
@@ -55,7 +55,7 @@ function run() {
   return load(pathToFileURL(main).href).then((cli) => cli.main(commandLine, takeOver))
 }
 
-const refusal = require('./node-version.cjs')(fromSource)
+const refusal = require('./node-version.cjs')(fromSource) || require('./address-limit.cjs')(true)
 if (refusal === null) {
   run().then(
     (code) => {

@@ -82,7 +82,7 @@ export function rankKernels(): readonly KernelBuild[] {
 
 function rank(): readonly KernelBuild[] {
   const builds = (['relaxed', 'deterministic', 'wide'] as const)
-    .map((build) => loadKernels(createMemory(), build))
+    .map((build) => loadKernels(createMemory('fixed'), build))
     .filter((found) => found !== null)
   const reference = builds.find(({ build }) => build === 'deterministic')
   const bits = reference === undefined ? null : everyBit(reference)

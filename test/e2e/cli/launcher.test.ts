@@ -14,7 +14,7 @@ const folder = scratchFolder()
 function tree(name: 'src' | 'lib', main: string, text: string): string {
   const cli = join(folder, name, 'cli')
   mkdirSync(cli, { recursive: true })
-  for (const file of ['grapevine.cjs', 'node-version.cjs'])
+  for (const file of ['grapevine.cjs', 'node-version.cjs', 'address-limit.cjs'])
     copyFileSync(join(import.meta.dirname, '../../../src/cli', file), join(cli, file))
   if (name === 'src') {
     mkdirSync(join(folder, 'src/platform/node'), { recursive: true })

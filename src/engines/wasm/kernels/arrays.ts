@@ -34,7 +34,7 @@ export function arrayMaths(): ArrayMaths {
 }
 
 function create(): ArrayMaths {
-  const memory = createMemory()
+  const memory = createMemory('fixed')
   const kernels = loadKernels(memory, 'deterministic')
   return kernels === null ? plain : new KernelArrays(kernels.exports as ArrayKernels, new Heap(memory))
 }

@@ -4,15 +4,29 @@
  *
  * Growing leaves older views of the memory valid, because its buffer is shared and never detached.
  */
+
 import { GrapevineError } from '../../../util/errors.ts'
+import { overAddressLimit, spareAddresses } from '../../../util/threads/address-space.ts'
 import { BLOCK_ALIGNMENT, GROWTH_PAGES, MEMORY_MAXIMUM_PAGES, RESERVED_BYTES } from './limits.ts'
 
 const PAGE_BYTES = 65_536
 /** Index of the word that holds the number of 64-byte lines handed out. */
 const USED_LINES = 1
 
-export function createMemory(): WebAssembly.Memory {
-  return new WebAssembly.Memory({ initial: 1, maximum: MEMORY_MAXIMUM_PAGES, shared: true })
+/** Under `ulimit -v`, the share of the spare addresses that a memory reserves. Every thread has a workspace; `fixed` ones need only LEAST_PAGES. */
+const SHARES = { networks: 1 / 6, workspace: 1 / 64, fixed: 0 }
+/** 16 MiB. */
+const LEAST_PAGES = 256
+
+/** Throws `address_space`. */
+export function createMemory(use: keyof typeof SHARES = 'networks'): WebAssembly.Memory {
+  const spare = spareAddresses() / PAGE_BYTES
+  const pages = Number.isFinite(spare) ? Math.max(LEAST_PAGES, Math.floor(SHARES[use] * spare)) : spare
+  try {
+    return new WebAssembly.Memory({ initial: 1, maximum: Math.min(pages, MEMORY_MAXIMUM_PAGES), shared: true })
+  } catch (error) {
+    throw overAddressLimit('the engine') ?? error
+  }
 }
 
 export class Heap {
@@ -64,11 +78,14 @@ export class Heap {
     try {
       this.memory.grow(Math.max(missing, Math.min(GROWTH_PAGES, room)))
     } catch {
-      throw new GrapevineError(
-        'out_of_memory',
-        'local',
-        `The networks of this process need more than ${Math.floor(end / 1_048_576)} MiB, which the system or 32-bit addresses do not give; use a smaller network or batch.`,
-        { bytes: end },
+      throw (
+        overAddressLimit('the networks') ??
+        new GrapevineError(
+          'out_of_memory',
+          'local',
+          `The networks of this process need more than ${Math.floor(end / 1_048_576)} MiB, which the system or 32-bit addresses do not give; use a smaller network or batch.`,
+          { bytes: end },
+        )
       )
     }
   }

@@ -57,7 +57,7 @@ interface MathsKernels {
 
 export class Workspace {
   readonly kernels: MathsKernels
-  readonly #heap = new Heap(createMemory())
+  readonly #heap = new Heap(createMemory('workspace'))
   /** All of the memory. */
   #floats: Float32Array = new Float32Array(0)
   #words: Int32Array = new Int32Array(0)

@@ -1,5 +1,7 @@
 /** Errors between threads: structured cloning would lose their class and code. */
+
 import { type Fault, GrapevineError, messageOf } from '../../../util/errors.ts'
+import { overAddressLimit } from '../../../util/threads/address-space.ts'
 
 export interface PlainError {
   readonly code: string | null
@@ -19,7 +21,9 @@ export function restoredError(error: PlainError): GrapevineError {
   return new GrapevineError(error.code, error.fault, error.message, error.data)
 }
 
-export function crashed(reason: string): GrapevineError<'learner_crashed'> {
+export function crashed(reason: string): GrapevineError {
+  const limited = /allocation failed|out of memory/i.test(reason) ? overAddressLimit('the learner') : null
+  if (limited !== null) return limited
   return new GrapevineError(
     'learner_crashed',
     'local',
