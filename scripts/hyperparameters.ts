@@ -26,7 +26,7 @@ export function hyperparameterReference(): string {
     "Set a hyperparameter with `--set NAME=VALUE`, or under `set` in a settings file or in the library. Stable-Baselines3's and CleanRL's names, and ours in snake_case, are accepted wherever ours are, so `--set learning_rate=3e-4` is `--set learningRate=3e-4`. The manifest and `--dry-run` show our names.",
     '',
     '- A preset overrides the defaults below. `grapevine start --env ID --algo NAME --dry-run` prints the values that a run would use.',
-    '- `learningRate` and `clipRange` move linearly to their final values over `horizonSteps` steps of each peer (`--set horizonSteps=N`). If you set only the first value, the final one keeps its ratio to it. For a constant learning rate, set both.',
+    '- `learningRate` and `clipRange` move linearly to their final values over `horizonSteps` steps ([whose steps count](algorithms.md#schedules-and-the-end-of-a-run)). If you set only the first value, the final one keeps its ratio to it. For a constant learning rate, set both.',
     '- Two names of one hyperparameter with different values are an error. A flag overrides a settings file under any name.',
     "- Where the two libraries use one name differently, Stable-Baselines3's meaning holds. In CleanRL's PPO, `batch_size` is the whole rollout, `vf_coef` weighs half the squared error, and `target_kl` has no factor of 1.5.",
     '- Hyperparameters belong to the run: `join` and `--resume` cannot change them.',

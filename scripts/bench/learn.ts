@@ -63,13 +63,15 @@ export async function main(args: readonly string[]): Promise<void> {
   const steps = Number(values.steps ?? horizonSteps)
   const evalEvery = Number(values['eval-every'] ?? Math.max(FINE_EVAL_EVERY, Math.ceil(steps / MAX_EVALUATIONS)))
   const options = foundingOptions(id, {})
+  const given = Object.fromEntries((values.set ?? []).map(assignment))
   const task = planTask({
     algorithm: values.algo,
     environment: id,
     environmentOptions: options,
     ...(values.preset === undefined ? {} : { preset: values.preset }),
     ...(values.wrappers === undefined ? {} : { wrappers: JSON.parse(values.wrappers) }),
-    hyperparameters: { ...settled.hyperparameters, ...Object.fromEntries((values.set ?? []).map(assignment)) },
+    hyperparameters: { ...settled.hyperparameters, ...given },
+    given: Object.keys(given),
   })
   const { wrappers, hyperparameters } = task
   const network =

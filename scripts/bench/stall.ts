@@ -167,6 +167,7 @@ function switchedLearner(learner: Learner, gossip: { readonly on: boolean }): Le
     },
     mix: (delta) => learner.mix(delta),
     mergeNormalisers: (others) => learner.mergeNormalisers(others),
+    setOthersSteps: (others) => learner.setOthersSteps(others),
     setRateFactor: (factor, isCommon) => learner.setRateFactor(factor, isCommon),
     setShrink: (times, batchTimes) => learner.setShrink(times, batchTimes),
     policyMoves: () => learner.policyMoves(),

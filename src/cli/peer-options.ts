@@ -69,7 +69,7 @@ const LOCAL: readonly [string, string][] = [
   ['--observe', 'follow the run without learning or averaging'],
   ['--checkpoint-replay', 'include the replay buffer in checkpoints'],
   ['--max-memory <size>', 'exit if this peer uses more memory: 512MiB, 2GiB'],
-  ['--until <goal>', 'stop at: solved, success=R, steps=N, minutes=M (never)'],
+  ['--until <goal>', 'stop at: solved, success=R, steps=N, total=N, minutes=M'],
   ['--threshold <return>', 'mean return that counts as solved'],
   ['--eval-every <steps>', 'evaluate during training, every so many steps'],
   ['--quiet', 'print only solved, warnings and errors'],

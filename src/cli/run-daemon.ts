@@ -190,6 +190,8 @@ function afterwards(until: Until): string {
       return `continuing until a success rate of ${until.rate}`
     case 'steps':
       return `continuing until ${until.steps.toLocaleString('en-US')} steps`
+    case 'total':
+      return `continuing until ${until.total.toLocaleString('en-US')} steps of all peers`
     case 'minutes':
       return `continuing until ${until.minutes} minutes are over`
   }

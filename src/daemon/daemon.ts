@@ -35,6 +35,7 @@ import { resumeCommand } from '../settings/machines/commands.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { loadAddresses } from '../store/addresses.ts'
 import { nextIncarnation } from '../store/incarnation.ts'
+import { loadSteps } from '../store/steps.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { watchCompany } from './company.ts'
 import { swarmKeyOf } from './control/access-files.ts'
@@ -222,6 +223,7 @@ class Daemon implements PeerDaemon {
     warnOfEnvironment(run, settings, this.#warn)
     const incarnation = await nextIncarnation(storage, systemClock.unixSeconds())
     const stored = await loadAddresses(storage, run.id)
+    const knownSteps = await loadSteps(storage, run.id)
     signal.throwIfAborted()
     const knownAddresses = [...new Set([...('join' in settings.run ? settings.run.join : []), ...stored])]
     const name = settings.peerName ?? hostname()
@@ -231,6 +233,8 @@ class Daemon implements PeerDaemon {
       incarnation,
       minPeriodMs: settings.minPeriodMs,
       knownAddresses,
+      knownSteps,
+      endsAtTotal: 'total' in settings.until,
       waitForPeers: settings.waitForPeers,
       trust,
       credential: { secret, name },
@@ -250,6 +254,7 @@ class Daemon implements PeerDaemon {
       settings,
       incarnation,
       addresses: () => peer.addressBook(),
+      othersSteps: () => peer.swarmSteps.byPeer(),
       pathOf: (name) => join(folder, name),
       emit: this.#emit,
     })

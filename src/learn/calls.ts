@@ -38,6 +38,7 @@ export abstract class CalledByName implements LearnerCalls {
   readonly mix = this.#named('mix')
   readonly mergeNormalisers = this.#named('mergeNormalisers')
   readonly setRateFactor = this.#named('setRateFactor')
+  readonly setOthersSteps = this.#named('setOthersSteps')
   readonly setShrink = this.#named('setShrink')
   readonly policyMoves = this.#named('policyMoves')
   readonly offerExperience = this.#named('offerExperience')
@@ -93,6 +94,7 @@ export function answersOf(core: PacedCore, pacer: Pacer, allocate: (length: numb
     },
     mergeNormalisers: (others) => core.mergeNormalisers(others),
     setRateFactor: (factor, isCommon) => core.setRateFactor(factor, isCommon),
+    setOthersSteps: (others) => core.setOthersSteps(others),
     setShrink: (times, batchTimes) => core.setShrink(times, batchTimes),
     policyMoves: () => core.policyMoves(),
     offerExperience: (most) => core.offerExperience(most),

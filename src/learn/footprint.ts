@@ -26,7 +26,7 @@ export interface Holder extends Pick<LearnerSettings, 'engine' | 'actors'> {
   /** null: none was given. */
   readonly memoryLimitBytes: number | null
   /** Where it stops after a number of steps, it fills no more of a replay buffer. */
-  readonly until: { readonly kind: string; readonly steps?: number }
+  readonly until: { readonly kind: string; readonly steps?: number; readonly total?: number }
 }
 
 /** One use of memory; `smaller`: the settings that shrink it. */
@@ -130,7 +130,7 @@ export function footprint(
   if (!isOffPolicy) return { inEngine, beside: [rollout] }
   const stored = { capacity: replayCapacity, observationSize: inputSize, bytes: byteObservations }
   requireReplayFits(stored)
-  const capacity = Math.min(replayCapacity, until.steps ?? replayCapacity)
+  const capacity = Math.min(replayCapacity, until.steps ?? until.total ?? replayCapacity)
   const replay = {
     what: `a replay buffer of ${counted(capacity)} steps`,
     smaller: 'replayCapacity',

@@ -15,6 +15,7 @@ import type {
   LearnerState,
   MomentMix,
   Normaliser,
+  OthersSteps,
   PolicyMoves,
   Progress,
   Replica,
@@ -59,6 +60,7 @@ export class LearnerCore {
   readonly #algorithm: Algorithm
   readonly #normalisers: readonly RunningMoments[]
   readonly #untilSteps: number | null
+  readonly #untilTotal: number
   readonly #mostShrink: number
   readonly #faults: NonNullable<Progress['actors']>
   #updates = 0
@@ -68,6 +70,9 @@ export class LearnerCore {
   #adoptedVersion = 0
   #adoptedSteps = 0
   #adoptedNormalisers: readonly Normaliser[] = []
+  #others: OthersSteps = { sum: 0, lead: 0 }
+  /** `#totalSteps` after the last update, so that only an update ends a learner that is under way; null before the first. */
+  #totalAtUpdate: number | null = null
   #rateFactor = 1
   /** Of the last update that somebody asked for. */
   #statistics: Record<string, number> = {}
@@ -89,6 +94,10 @@ export class LearnerCore {
     this.#normalisers = normalisers
     this.#faults = faults
     this.#untilSteps = settings.untilSteps
+    this.#untilTotal = settings.untilTotal ?? Number.POSITIVE_INFINITY
+    const { horizonCounts } = settings.algorithm
+    if (horizonCounts === 'peer') algorithm.update.countedSteps = () => Math.max(this.steps, this.#others.lead)
+    if (horizonCounts === 'total') algorithm.update.countedSteps = () => this.#totalSteps
     this.#mostShrink = mostShrink(settings)
     this.hasTarget = target !== null
     this.#resetMoments = settings.moments === 'reset'
@@ -119,7 +128,20 @@ export class LearnerCore {
 
   /** Whether the step limit is reached, so that the learner holds. */
   get exhausted(): boolean {
-    return this.#untilSteps !== null && this.steps >= this.#untilSteps
+    return this.#settledTotal >= this.#untilTotal || (this.#untilSteps !== null && this.steps >= this.#untilSteps)
+  }
+
+  get #settledTotal(): number {
+    return this.#totalAtUpdate ?? this.scheduleSteps
+  }
+
+  /** Of all trusted peers. Heartbeats are seconds old, so the replica's count is ahead of them where it learns from everybody's steps. */
+  get #totalSteps(): number {
+    return Math.max(this.steps + this.#others.sum, this.scheduleSteps)
+  }
+
+  setOthersSteps(others: OthersSteps): void {
+    this.#others = others
   }
 
   get solved(): Progress['solved'] {
@@ -148,6 +170,7 @@ export class LearnerCore {
     const { updates, bad, othersSteps = 0 } = this.#algorithm.iterate(scheduleSteps, this.#rateFactor)
     this.#updates += updates
     this.#adoptedSteps += othersSteps
+    this.#totalAtUpdate = this.#totalSteps
     this.selfPlay?.afterIteration()
     if (bad !== null) this.#badUpdates++
     if (updates > 0) this.#badInARow = 0
@@ -187,6 +210,7 @@ export class LearnerCore {
       ...infos,
       solved: this.solved,
       holding,
+      ...(Number.isFinite(this.#untilTotal) ? { totalSteps: this.#settledTotal } : {}),
       statistics,
       actors: copyOf(this.#algorithm.actors ?? (this.#faults.restarts > 0 ? this.#faults : null)),
       cpuMs,

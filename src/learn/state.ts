@@ -180,6 +180,12 @@ export function savedCounters(state: LearnerState): {
   return { version: adoptedVersion + updates, steps, updates, episodes }
 }
 
+/** The steps that a saved replica has learned from, other peers' included. */
+export function savedScheduleSteps(state: LearnerState): number {
+  const [, , , , adoptedSteps = 0] = state.counters ?? []
+  return adoptedSteps + savedCounters(state).steps
+}
+
 /** Whether a snapshot is made of this field of a saved learner. */
 export function isOfSnapshot(name: string): boolean {
   return /^(parameters|target|counters|episodes\/counters|normaliser\/.*|optimiser\/.*)$/.test(name)

@@ -49,6 +49,8 @@ export interface Task extends TaskChoices {
   readonly preset?: string
   /** Valid, and already merged with the preset and the defaults (settings/founding.ts). */
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
+  /** Names of the hyperparameters that the user gave, which no plan changes; absent: none. */
+  readonly given?: readonly string[]
   /** What a few steps showed; null: they failed; absent: none were made. */
   readonly survey?: Survey | null
 }
@@ -98,7 +100,7 @@ export function planTask(task: Task): TaskPlan {
     return {
       wrappers,
       network: task.network ?? networkFor(algorithm, plan, wrapped),
-      hyperparameters: tuned ? hyperparameters : suited(hyperparameters, chosen, wrapped),
+      hyperparameters: tuned ? hyperparameters : suited(task, wrapped),
     }
   } finally {
     inner.close()
@@ -223,8 +225,7 @@ function networkPlan(preset: NetworkPlan, { layers, convolutions, memory }: Task
  * action is numbers alone: it would widen them for ever. What the founder chose stays.
  */
 function suited(
-  hyperparameters: Readonly<Record<string, HyperValue>>,
-  { hyperparameters: preset }: Preset,
+  { hyperparameters, given = [] }: Task,
   { observationSpace, actionSpace }: VectorEnvironment,
 ): Readonly<Record<string, HyperValue>> {
   const observationBytes = observationSpace.low.length * Float32Array.BYTES_PER_ELEMENT
@@ -234,6 +235,6 @@ function suited(
     replayCapacity: Math.max(1, Math.floor(DEFAULT_REPLAY_BYTES / observationBytes)),
     ...(actionSpace.kind === 'box' ? { entropyCoefficient: 0 } : {}),
   }
-  const lower = Object.entries(most).filter(([name, limit]) => hyperparameters[name] === preset[name] && Number(preset[name]) > limit)
+  const lower = Object.entries(most).filter(([name, limit]) => !given.includes(name) && Number(hyperparameters[name]) > limit)
   return { ...hyperparameters, ...Object.fromEntries(lower) }
 }

@@ -107,7 +107,7 @@ export interface PeerFlags {
   readonly checkpointReplay?: boolean
   /** Exit if this peer uses more memory: 512MiB, 2GiB. */
   readonly maxMemory?: string
-  /** Stop at: solved, success=R, steps=N, minutes=M (never). */
+  /** Stop at: solved, success=R, steps=N, total=N, minutes=M. */
   readonly until?: 'solved' | (string & {})
   /** Mean return that counts as solved. */
   readonly threshold?: number

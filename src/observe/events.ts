@@ -113,6 +113,8 @@ export interface PeerStatus extends InfoMetrics {
   readonly stepsPerSecond: number | null
   readonly returnMean: number | null
   readonly episodes: number
+  /** Of all trusted peers; only with `--until total=N`. */
+  readonly totalSteps?: number
   /** These three are absent from the status of a released daemon. `cooperation`: what its trusted peers do together and why, in words. */
   readonly swarm?: SwarmTotals
   readonly trusts?: TrustScope

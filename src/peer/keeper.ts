@@ -9,11 +9,13 @@ import { EQUAL_WITHIN_ERRORS } from '../learn/games/limits.ts'
 import { meanAndError } from '../learn/search/rule.ts'
 import { replicaState, savedCounters } from '../learn/state.ts'
 import type { PeerEvent } from '../observe/events.ts'
-import type { Replica } from '../ports/learner.ts'
+import type { LearnerState, Replica } from '../ports/learner.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { saveAddresses } from '../store/addresses.ts'
 import { type Checkpoint, type CheckpointFacts, checkpointFile, type Evaluated } from '../store/checkpoint-file.ts'
 import { CheckpointWriter } from '../store/checkpoints.ts'
+import { MAX_CHECKPOINT_BYTES } from '../store/limits.ts'
+import { type StepsByPeer, saveSteps } from '../store/steps.ts'
 import { resuming } from '../util/advice.ts'
 import { messageOf } from '../util/errors.ts'
 import type { RunManifest } from '../wire/manifest.ts'
@@ -21,12 +23,16 @@ import type { EvaluatedReplica } from './evaluations.ts'
 import { ADDRESSES_PERIOD_MS } from './limits.ts'
 import type { PeerPorts, Run } from './run/run.ts'
 
+/** Of a checkpoint's arrays, which leaves 16 MiB for its header. */
+const MAX_STATE_BYTES = MAX_CHECKPOINT_BYTES - 16 * 1_048_576
+
 export interface KeeperOptions {
   readonly run: Run
   readonly ports: Pick<PeerPorts, 'clock' | 'storage' | 'workers' | 'network'>
   readonly settings: Pick<PeerSettings, 'checkpointMs' | 'checkpointReplay'>
   readonly incarnation: number
   readonly addresses: () => readonly string[]
+  readonly othersSteps?: () => StepsByPeer
   /** The path of a stored file as a person reads it. */
   readonly pathOf: (name: string) => string
   readonly emit: (event: PeerEvent) => void
@@ -45,6 +51,7 @@ export class Keeper {
   #owesLast = false
   /** The learner is lost, and what it held with it. */
   #learnerFailed = false
+  #replayFits = true
 
   constructor(options: KeeperOptions) {
     this.#options = options
@@ -139,9 +146,9 @@ export class Keeper {
 
   /** Never rejects. */
   async #save(isLast: boolean): Promise<void> {
-    const { run, ports, settings, pathOf, emit } = this.#options
+    const { run, ports, othersSteps, pathOf, emit } = this.#options
     try {
-      const state = await run.learner.saveState({ replay: settings.checkpointReplay }, this.#ending.signal)
+      const state = await this.#state()
       const facts = this.#facts(
         savedCounters(state),
         savedReturnMean(state, run.environment?.threshold ?? null) ?? run.learner.progress().returnMean,
@@ -155,9 +162,24 @@ export class Keeper {
       const name = await this.#writer.write(bytes, facts, returns === null ? 0 : EQUAL_WITHIN_ERRORS * meanAndError(returns).error)
       this.#saved = standing
       emit({ event: 'checkpoint', path: pathOf(name) })
+      await saveSteps(ports.storage, run.id, othersSteps?.() ?? {})
     } catch (error) {
       this.#saveFailed(messageOf(error), isLast)
     }
+  }
+
+  /** A replay buffer that has outgrown a checkpoint is left out, so that the policy is still saved. */
+  async #state(): Promise<LearnerState> {
+    const { run, settings } = this.#options
+    const replay = settings.checkpointReplay && this.#replayFits
+    const state = await run.learner.saveState({ replay }, this.#ending.signal)
+    if (!replay || Object.values(state).reduce((sum, { byteLength }) => sum + byteLength, 0) <= MAX_STATE_BYTES) return state
+    this.#replayFits = false
+    this.#warn(
+      'replay_too_large',
+      'The replay buffer no longer fits into a checkpoint (2 GiB) and is left out; a resumed run fills it again.',
+    )
+    return this.#state()
   }
 
   /** A learner that is lost ends the run, which its owner tells. What fails while the peer leaves is followed by a last checkpoint, if one is due. */

@@ -8,6 +8,7 @@
 import type { PeerEvent, SwarmTotals } from '../observe/events.ts'
 import type { LearnerSettings, Snapshot } from '../ports/learner.ts'
 import type { PeerId } from '../ports/network.ts'
+import type { StepsByPeer } from '../store/steps.ts'
 import { within } from '../util/deadline.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { Gcra } from '../util/gcra.ts'
@@ -26,6 +27,7 @@ import { Authors } from './members/authors.ts'
 import type { PeerContext } from './members/context.ts'
 import type { OwnCredential } from './members/credentials.ts'
 import { Membership, muted } from './members/membership.ts'
+import { SwarmSteps } from './members/steps.ts'
 import { type Granted, TrustedPeers } from './members/trusted.ts'
 import { Observer } from './observer.ts'
 import type { PeerPorts, Run } from './run/run.ts'
@@ -46,6 +48,10 @@ export interface PeerOptions {
   readonly stretch?: number
   /** Addresses to keep trying: those of the join line and those stored earlier. */
   readonly knownAddresses: readonly string[]
+  /** Of other peers, as stored earlier. */
+  readonly knownSteps?: StepsByPeer
+  /** Its learner stops at a total of all peers' steps. */
+  readonly endsAtTotal?: boolean
   /** Training holds until this many others are alive. */
   readonly waitForPeers: number
   /** false: it trusts only those that prove the secret of `credential`. */
@@ -78,6 +84,7 @@ export class Peer {
   readonly commonRounds: CommonRounds | null
   /** Null where the run is no search. */
   readonly search: Search | null
+  readonly swarmSteps: SwarmSteps
   readonly #context: PeerContext
   readonly #options: PeerOptions
   readonly #membership: Membership
@@ -127,6 +134,7 @@ export class Peer {
     learner.failed.catch(() => {
       this.#learnerFailed = true
     })
+    this.swarmSteps = new SwarmSteps(context, options.knownSteps)
     this.search = searchOf(context)
     this.#membership = new Membership({
       ...context,
@@ -204,6 +212,9 @@ export class Peer {
     for (const loop of this.#loops) loop.catch((error: unknown) => this.#loopFailed(error))
     this.#averaging.begin((await this.#context.snapshots.take()).parameters)
     this.#arrive()
+    const { manifest } = this.run
+    if (this.#options.endsAtTotal || ('algorithm' in manifest && manifest.algorithm.horizonCounts !== undefined))
+      this.#loops.push(this.swarmSteps.run().catch(this.#context.onFailure))
     await this.search?.arrive(this.#options.adopted?.standing.from, this.#membership)
     await this.#training.begin()
   }

@@ -66,6 +66,7 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
     ...infoMetrics(progress),
     episodes: progress.episodes,
     swarm: peer.swarm(),
+    ...(progress.totalSteps === undefined ? {} : { totalSteps: progress.totalSteps }),
     trusts: peer.trusted.scope,
     ...(peer.search === null
       ? {

@@ -97,7 +97,7 @@ export interface LearnerSettings {
   readonly environment: { readonly id: string; readonly options: Readonly<Record<string, unknown>>; readonly opponent?: string | undefined }
   /** Names of wrappers with their options, innermost first. */
   readonly wrappers: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
-  readonly algorithm: { readonly id: string; readonly hyperparameters: Readonly<Record<string, HyperValue>>; readonly horizonSteps: number }
+  readonly algorithm: { readonly id: string; readonly hyperparameters: Readonly<Record<string, HyperValue>> } & Horizon
   readonly network: NetworkSpec
   /** The module that builds `network.own`; null or absent: none was given here. */
   readonly networkModule?: OwnModule | null
@@ -127,6 +127,8 @@ export interface LearnerSettings {
   readonly maxStepsPerSecond?: number | null
   /** The learner holds by itself after this many environment steps (at the next update boundary); null: never. */
   readonly untilSteps: number | null
+  /** The same for the steps of all trusted peers together; absent: no limit. */
+  readonly untilTotal?: number
 }
 
 /** What a mix does to the optimiser's moments, where it does anything. */
@@ -256,6 +258,8 @@ export interface Progress extends TrainingInfo {
   /** Steps at which the threshold was first reached over 100 episodes, with the mean then; null before. */
   readonly solved: { readonly steps: number; readonly returnMean: number } | null
   readonly holding: boolean
+  /** Of all trusted peers, as `untilTotal` counts them; absent without that limit. */
+  readonly totalSteps?: number
   /** Named training statistics of the last update (`train/entropy_loss`, ...). */
   readonly statistics: Readonly<Record<string, number>>
   /** How often an actor thread, or an environment in the learner's own, crashed or hung and was replaced, and the last time in words; null without threads until an environment does. */
@@ -379,6 +383,8 @@ export interface LearnerCalls {
    * `isCommon`: the peer takes common steps, whose rate is that of `swarmSchedule`.
    */
   setRateFactor(factor: number, isCommon?: boolean): Promise<void>
+  /** For schedules and limits that count other peers' steps. */
+  setOthersSteps(others: OthersSteps): Promise<void>
   /** From the next rollout on, rollouts are `times` smaller than the run's hyper-parameters say, and batches `batchTimes` (absent: the same); 1: as they say. */
   setShrink(times: number, batchTimes?: number): Promise<void>
   /** For the check of the common step: call it after every iteration of a round, before the parameters change. Null: not known, or not yet. */
@@ -431,4 +437,21 @@ export interface Learner extends LearnerCalls {
 export interface ConsensusLevels {
   readonly target: number
   readonly danger: number
+}
+
+/** `peer`: the steps of one peer. `total`: those of all trusted peers together. */
+export type HorizonCounts = 'peer' | 'total'
+
+/** Where schedules end. */
+export interface Horizon {
+  readonly horizonSteps: number
+  /** Absent: the steps that the replica has learned from, other peers' too where rollouts are shared or rounds have a common start. */
+  readonly horizonCounts?: HorizonCounts
+}
+
+export interface OthersSteps {
+  /** Of all other trusted peers. */
+  readonly sum: number
+  /** Of the furthest peer, whose place in the schedules a joiner takes; 0 for the run's creator. */
+  readonly lead: number
 }

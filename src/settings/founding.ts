@@ -19,7 +19,7 @@ import { sharingFault } from '../learn/sharing-support.ts'
 import { hasMemory, planTask, type Task, type TaskChoices } from '../learn/task-plan.ts'
 import { presetSubject, TRIAL_MEMORY_UNITS, trialPreset } from '../learn/trial-plan.ts'
 import { type SharingMode, shareOf } from '../peer/sharing/mode.ts'
-import type { HyperValue, MomentsPolicy } from '../ports/learner.ts'
+import type { Horizon, HyperValue, MomentsPolicy } from '../ports/learner.ts'
 import type { ProgramSpec } from '../ports/program.ts'
 import type { SearchSpace } from '../ports/search-space.ts'
 import { assignedName, assignment, byCaller, flag, spelled } from '../util/advice.ts'
@@ -28,6 +28,7 @@ import type { RateRule } from '../wire/manifest.ts'
 import { type Assigned, assignedBetween, ENVIRONMENT_PREFIX, environmentOptions, OWN_ASSIGNMENTS, wholeAssignment } from './assignments.ts'
 import { type Faults, hint } from './faults.ts'
 import type { GivenSettings } from './flags.ts'
+import { chosenHorizon, horizonAtEnd } from './horizon.ts'
 import { overPreset, startingInTime } from './hyperparameters.ts'
 import { SHARING_PERIOD_TIMES } from './limits.ts'
 import { memoryFaults } from './memory-choice.ts'
@@ -64,8 +65,7 @@ interface AveragingChoice {
 }
 
 /** What `start` chooses for a new run; everything else comes from the preset of the algorithm and environment. */
-export interface Founding extends Task, AveragingChoice {
-  readonly horizonSteps: number
+export interface Founding extends Task, AveragingChoice, Horizon {
   readonly sharing: SharingMode
   /** Of a game: whom its returns are against; absent: the default. */
   readonly opponent?: string
@@ -107,6 +107,7 @@ const RATE_ASSIGNMENTS = ['rateRule', 'rateFrom', 'rateCap']
 const AVERAGING_ASSIGNMENTS = ['outerLearningRate', 'outerMomentum', 'consensusTarget', ...RATE_ASSIGNMENTS]
 export const EXTRA_ASSIGNMENTS = [
   'horizonSteps',
+  'horizonCounts',
   'shrink',
   'opponent',
   TRIAL_EPISODES,
@@ -118,7 +119,6 @@ export const EXTRA_ASSIGNMENTS = [
 export function found(asked: GivenSettings, set: Assigned, randomSeed: number, faults: Faults): { readonly found: Founding } {
   const { given, assigned } = asked.search ? withoutAveraging(asked, set, faults) : { given: asked, assigned: set }
   const environment = given.env ?? DEFAULT_ENVIRONMENT
-  const horizonSteps = wholeAssignment('horizonSteps', assigned, 1, Number.MAX_SAFE_INTEGER, faults)
   const own = Object.fromEntries(
     Object.entries(assigned).filter(([name]) => !EXTRA_ASSIGNMENTS.includes(name) && !name.startsWith(ENVIRONMENT_PREFIX)),
   )
@@ -161,8 +161,8 @@ export function found(asked: GivenSettings, set: Assigned, randomSeed: number, f
   const base = usual === undefined || !trials ? usual : isMade ? faults.try(() => trialPreset(usual, environment, options)) : undefined
   const definition = algorithmNamed(algorithm)
   const isUntuned = base !== undefined && !hasPreset(algorithm, subject, given.preset)
-  const steps = given.until?.kind === 'steps' ? given.until.steps : undefined
-  const hyperparameters = overPreset(algorithm, startingInTime(base?.hyperparameters ?? {}, isUntuned ? steps : undefined), own)
+  const end = horizonAtEnd(given)
+  const hyperparameters = overPreset(algorithm, startingInTime(base?.hyperparameters ?? {}, isUntuned ? end?.horizonSteps : undefined), own)
   if (sharing.kind !== 'none' && base !== undefined) {
     const fault = sharingFault(algorithm, hyperparameters, shareOf(sharing))
     if (fault !== null) faults.add('usage', fault)
@@ -175,6 +175,7 @@ export function found(asked: GivenSettings, set: Assigned, randomSeed: number, f
     ...(given.preset === undefined ? {} : { preset: given.preset }),
     ...choices,
     hyperparameters,
+    given: Object.keys(own),
   }
   if (base !== undefined && isValid) faults.try(() => requireRolloutFits({ id: algorithm, hyperparameters }))
   if (definition.needsWasm && (!ENGINES[given.engine ?? DEFAULT_ENGINE].critics || given.network !== undefined)) {
@@ -188,7 +189,8 @@ export function found(asked: GivenSettings, set: Assigned, randomSeed: number, f
   if ((Object.keys(choices).length > 0 || definition.actions !== 'any') && canTry) faults.try(() => planTask(task))
   const search = given.search && isValid ? chosenSpace(algorithm, hyperparameters, given.search, EXTRA_ASSIGNMENTS, faults) : undefined
   // A task that nobody tuned has no horizon of its own, and a search spreads its selections over the steps that it has.
-  const until = isUntuned || search !== undefined ? steps : undefined
+  const implied = isUntuned || search !== undefined ? end : undefined
+  const horizon = chosenHorizon(implied ?? { horizonSteps: base?.horizonSteps ?? 1 }, assigned, search !== undefined, faults)
   const averaging = averagingChoice(given, assigned, randomSeed, faults, {
     strategy: base?.swarm?.strategy ?? 'auto',
     period: (base?.period ?? 1) * (sharing.kind === 'none' ? 1 : SHARING_PERIOD_TIMES),
@@ -206,7 +208,7 @@ export function found(asked: GivenSettings, set: Assigned, randomSeed: number, f
       ...averaging,
       ...rounds,
       ...shrinkOf(algorithm, assigned, shrink ?? 1, faults),
-      horizonSteps: horizonSteps ?? until ?? base?.horizonSteps ?? 1,
+      ...horizon,
       sharing,
       ...(opponent === DEFAULT_OPPONENT ? {} : { opponent }),
       ...(search === undefined ? {} : { search }),

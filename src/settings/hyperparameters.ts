@@ -45,8 +45,6 @@ export function underOurNames(algorithm: string, assigned: Assigned, faults?: Fa
   return Object.fromEntries([...translated].map(([name, { value }]) => [name, value]))
 }
 
-/** As Python writes a name of ours. */
-
 /** Of a run's steps, so that a short trial shows learning too. */
 const MOST_SHARE_BEFORE_UPDATES = 0.1
 

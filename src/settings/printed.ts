@@ -26,7 +26,15 @@ export function settingsIn(values: unknown, assigned: Assigned = {}, search?: un
   const { manifest, settings, runDigits, resume } = values
   const founding = isMap(manifest) ? withSearch(foundingOf(withShapeOf(manifest, assigned), settings), values, search) : { set: {} }
   const local = localOf(asGiven(settings, values), !isMap(manifest) || isInPython(manifest))
-  const set = without(undefined, { ...founding.set, ...scaledIn(values, assigned), ...keptMemory(manifest, assigned), ...local.set })
+  // The printed way of counting belongs to the printed horizon.
+  const counting = 'horizonSteps' in assigned ? { horizonCounts: undefined } : {}
+  const set = without(undefined, {
+    ...founding.set,
+    ...counting,
+    ...scaledIn(values, assigned),
+    ...keptMemory(manifest, assigned),
+    ...local.set,
+  })
   return without(undefined, { ...founding, ...local, resume: runDigits ?? resume, set })
 }
 
@@ -89,7 +97,7 @@ function foundingOf(manifest: Map, settings: Map) {
   const isAuto = outer !== undefined && isPlainAveraging(mapOf(outer) as unknown as OuterSettings)
   const { learningRate, momentum } = mapOf(isAuto ? {} : outer)
   const { rule = 'none', from, cap } = mapOf(rate)
-  const { id: algo, hyperparameters, horizonSteps } = mapOf(algorithm)
+  const { id: algo, hyperparameters, horizonSteps, horizonCounts } = mapOf(algorithm)
   const [module] = listOf(settings.modules)
   // Only who founds the run is named so: it has no id yet.
   const served = strategy === 'server' ? { server: partner === 'this peer' ? undefined : partner } : { partner }
@@ -104,7 +112,7 @@ function foundingOf(manifest: Map, settings: Map) {
       ...addedDefaults(algo),
       ...mapOf(hyperparameters),
       ...(isDefaultCount(manifest, settings) ? { environments: undefined } : {}),
-      ...{ horizonSteps, wrappers, consensusTarget: periodTarget, outerLearningRate: learningRate, outerMomentum: momentum },
+      ...{ horizonSteps, horizonCounts, wrappers, consensusTarget: periodTarget, outerLearningRate: learningRate, outerMomentum: momentum },
       opponent: mapOf(environment).opponent,
       ...{ rateRule: rule, rateFrom: from, rateCap: cap, shrink },
       ...environmentSet(mapOf(environment).options, isInPython(manifest)),
@@ -149,8 +157,8 @@ export function localOf(settings: Map, inPython: boolean) {
     settings
   const { checkpointReplay, continues, memoryLimitBytes, minPeriodMs, maxStepsPerSecond, checkpointMs, environmentOptions } = settings
   const { host, port } = mapOf(http)
-  const { kind, rate, steps, minutes } = mapOf(until)
-  const limits = Object.entries({ success: rate, steps, minutes }).filter(([, most]) => most !== undefined)
+  const { kind, rate, steps, total, minutes } = mapOf(until)
+  const limits = Object.entries({ success: rate, steps, total, minutes }).filter(([, most]) => most !== undefined)
   const goals = [...(kind === 'solved' ? [kind] : []), ...limits.map(([name, most]) => `${name}=${most}`)]
   const some = (list: unknown) => (Array.isArray(list) && list.length === 0 ? undefined : list)
   // Null stands for what nobody chose.

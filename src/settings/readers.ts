@@ -116,9 +116,11 @@ export function readHttp(value: unknown): Read<{ readonly host: string; readonly
 }
 
 type UntilGiven =
-  | { readonly kind: 'solved'; readonly steps?: number; readonly minutes?: number }
-  | { readonly kind: 'success'; readonly rate: number; readonly steps?: number; readonly minutes?: number }
+  | { readonly kind: 'solved'; readonly steps?: number; readonly total?: number; readonly minutes?: number }
+  | { readonly kind: 'success'; readonly rate: number; readonly steps?: number; readonly total?: number; readonly minutes?: number }
   | { readonly kind: 'steps'; readonly steps: number }
+  /** Steps of all trusted peers together. */
+  | { readonly kind: 'total'; readonly total: number }
   | { readonly kind: 'minutes'; readonly minutes: number }
 
 /** One goal, or `solved` or `success=R` with what ends the run where it is not: solved,steps=1M. Of other goals that are given one after the other the last counts. */
@@ -142,16 +144,17 @@ export function readUntil(value: unknown): Read<UntilGiven> {
 
 function readGoal(value: unknown): Read<UntilGiven> {
   if (value === 'solved') return { value: { kind: 'solved' } }
-  const [, kind, amount] = typeof value === 'string' ? (/^(success|steps|minutes)=(.+)$/.exec(value) ?? []) : []
-  if (kind === undefined) return { fault: `must be solved, success=R, steps=N or minutes=M, not ${shown(value)}` }
+  const [, kind, amount] = typeof value === 'string' ? (/^(success|steps|total|minutes)=(.+)$/.exec(value) ?? []) : []
+  if (kind === undefined) return { fault: `must be solved, success=R, steps=N, total=N or minutes=M, not ${shown(value)}` }
   const number = asNumber(amount)
   if (kind === 'success') {
     if (number > 0 && number <= 1) return { value: { kind, rate: number } }
     return { fault: `success must be a share of episodes above 0 and at most 1, such as 0.9, not ${shown(amount)}` }
   }
-  if (kind === 'steps') {
+  if (kind === 'steps' || kind === 'total') {
     const steps = wholeNumber(amount, 1, Number.MAX_SAFE_INTEGER)
-    return 'value' in steps ? { value: { kind, steps: steps.value } } : { fault: `steps ${steps.fault}` }
+    if ('fault' in steps) return { fault: `${kind} ${steps.fault}` }
+    return { value: kind === 'steps' ? { kind, steps: steps.value } : { kind, total: steps.value } }
   }
   if (number > 0 && number <= MAX_UNTIL_MINUTES) return { value: { kind: 'minutes', minutes: number } }
   return { fault: `minutes must be a number above 0 and at most ${MAX_UNTIL_MINUTES}, not ${shown(amount)}` }

@@ -39,10 +39,12 @@ import { withSearchText } from './search/read.ts'
 export type Until =
   | { readonly kind: 'forever' }
   /** `steps` or `minutes` end it unsolved. */
-  | { readonly kind: 'solved'; readonly steps?: number; readonly minutes?: number }
+  | { readonly kind: 'solved'; readonly steps?: number; readonly total?: number; readonly minutes?: number }
   /** The same for a share of successful episodes. */
-  | { readonly kind: 'success'; readonly rate: number; readonly steps?: number; readonly minutes?: number }
+  | { readonly kind: 'success'; readonly rate: number; readonly steps?: number; readonly total?: number; readonly minutes?: number }
   | { readonly kind: 'steps'; readonly steps: number }
+  /** Steps of all trusted peers together. */
+  | { readonly kind: 'total'; readonly total: number }
   | { readonly kind: 'minutes'; readonly minutes: number }
 
 export interface PeerSettings {

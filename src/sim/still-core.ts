@@ -61,6 +61,8 @@ export class StillCore implements PacedCore {
   mergeNormalisers(): void {}
 
   setRateFactor(): void {}
+
+  setOthersSteps(): void {}
   setShrink(): void {}
 
   policyMoves(): null {

@@ -8,7 +8,7 @@ import { decode, encode } from 'cborg'
 import * as z from 'zod/mini'
 import english from 'zod/v4/locales/en.js'
 import type { StatedEnvironment } from '../ports/files.ts'
-import type { HyperValue, MomentsPolicy, NetworkSpec } from '../ports/learner.ts'
+import type { Horizon, HyperValue, MomentsPolicy, NetworkSpec } from '../ports/learner.ts'
 import type { ProgramSpec } from '../ports/program.ts'
 import type { SearchSpace } from '../ports/search-space.ts'
 import { equalBytes } from '../util/bytes.ts'
@@ -17,6 +17,7 @@ import { GrapevineError, messageOf } from '../util/errors.ts'
 import { sha256Hex } from '../util/sha256.ts'
 import { canGrow, lackedAbilities, withImplied, withoutImplied } from './abilities.ts'
 import { faultOfCbor } from './cbor-scan.ts'
+import { HORIZON_COUNTS, horizonAsRead, horizonAsWritten } from './horizon.ts'
 import {
   MAX_MANIFEST_ABILITIES,
   MAX_MANIFEST_BYTES,
@@ -63,7 +64,7 @@ interface Agreed {
     readonly outer?: { readonly learningRate: number; readonly momentum: number } | undefined
   }
   readonly seed: number
-  /** 16 random bytes, hex: two runs with the same settings differ. */
+  /** 16 random bytes, hex: two runs with the same settings differ. See also horizon.ts. */
   readonly nonce: string
 }
 
@@ -71,7 +72,7 @@ interface Agreed {
 export interface Manifest extends Agreed {
   readonly environment: StatedEnvironment
   readonly wrappers: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
-  readonly algorithm: { readonly id: string; readonly hyperparameters: Readonly<Record<string, HyperValue>>; readonly horizonSteps: number }
+  readonly algorithm: { readonly id: string; readonly hyperparameters: Readonly<Record<string, HyperValue>> } & Horizon
   readonly network: NetworkSpec
   /** Share of what a learner learns from that may be others' experience; 1: peers collect rollouts together; when absent: none is shared. */
   readonly experience?:
@@ -220,7 +221,12 @@ const ownSchema: z.ZodMiniType<Manifest> = z.strictObject({
     files: z.exactOptional(files),
   }),
   wrappers: z.array(z.strictObject(configured)),
-  algorithm: z.strictObject({ id, hyperparameters: z.record(key, hyperValue), horizonSteps: count }),
+  algorithm: z.strictObject({
+    id,
+    hyperparameters: z.record(key, hyperValue),
+    horizonSteps: count,
+    horizonCounts: z.exactOptional(z.enum(HORIZON_COUNTS)),
+  }),
   network: networkSchema,
   experience: z.exactOptional(z.strictObject({ share: z.number().check(z.positive(), z.lte(1)), auto: z.exactOptional(z.literal(true)) })),
   search: z.exactOptional(z.record(id, searchRange)),
@@ -249,7 +255,7 @@ const programRunSchema: z.ZodMiniType<ProgramManifest> = z.strictObject({ ...agr
 
 /** Deterministic CBOR of `manifest`: shortest numbers, keys sorted. Throws `bad_manifest` (fault local) when a field is not usable. */
 export function encodeManifest(manifest: RunManifest): Uint8Array {
-  const bytes = encode(withoutImplied(checked(manifest, 'local')))
+  const bytes = encode(withoutImplied(horizonAsWritten(checked(manifest, 'local'))))
   const fault = faultOfLength(bytes, manifest) ?? faultOfCbor(bytes, MAX_MANIFEST_DEPTH)
   if (fault !== null) throw badManifest('local', '', fault)
   return bytes
@@ -268,8 +274,9 @@ export function decodeManifest(bytes: Uint8Array): RunManifest {
   if (long !== null) throw badManifest('peer', '', long)
   const grows = canGrow(supportedMinor(value))
   const manifest = checked(grows ? withoutUnknown(value) : value, 'peer')
-  if (!equalBytes(encode(grows ? value : withoutImplied(manifest)), bytes)) throw badManifest('peer', '', 'is not in canonical form')
-  return withImplied(manifest)
+  if (!equalBytes(encode(grows ? value : withoutImplied(horizonAsWritten(manifest))), bytes))
+    throw badManifest('peer', '', 'is not in canonical form')
+  return withImplied(horizonAsRead(manifest))
 }
 
 /** SHA-256 of the encoded manifest, in hex. */

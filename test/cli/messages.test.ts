@@ -29,7 +29,7 @@ describe('one sentence for each wrong value', () => {
     ['start --max-memory 3', '--max-memory must be from 256MiB to 1024GiB, such as 2GiB, not "3".'],
     ['start --max-memory 9999GiB', '--max-memory must be from 256MiB to 1024GiB, such as 2GiB, not "9999GiB".'],
     ['start --name ', '--name must be 1 to 64 printable characters, not "".'],
-    ['start --until tomorrow', '--until must be solved, success=R, steps=N or minutes=M, not "tomorrow".'],
+    ['start --until tomorrow', '--until must be solved, success=R, steps=N, total=N or minutes=M, not "tomorrow".'],
     ['start --until steps=0', '--until steps must be a whole number from 1 to 9007199254740991, not "0".'],
     ['start --until minutes=-1', '--until minutes must be a number above 0 and at most 525600, not "-1".'],
     ['start --set outerLearningRate=1', 'outerLearningRate (--set) needs --outer nesterov.'],

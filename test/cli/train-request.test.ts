@@ -9,8 +9,8 @@ function call(keywords: TrainRequest['keywords'], more: Partial<TrainRequest> = 
   return callOf({ env: 'CartPole-v1', set: [], threshold: null, dataDir: '/run', steps: 5_000, join: null, keywords, ...more }, null)
 }
 
-function resolved(keywords: TrainRequest['keywords']) {
-  const { settings: flags, faults } = call(keywords).flags
+function resolved(keywords: TrainRequest['keywords'], more: Partial<TrainRequest> = {}) {
+  const { settings: flags, faults } = call(keywords, more).flags
   const settings = resolveSettings({ command: 'start', addresses: [], flags, faults, file: null, randomSeed: 1 })
   assert.ok('found' in settings.run)
   return { ...settings, ...settings.run.found }
@@ -26,13 +26,19 @@ test("a keyword is a hyperparameter under any library's name, or a flag", () => 
 })
 
 test('schedules end with the steps, unless those are the limit of a goal or a horizon is given', () => {
-  const calls = [{}, { horizon_steps: 70_000 }, { until: 'solved' }].map(resolved)
+  const calls = [{}, { horizon_steps: 70_000 }, { until: 'solved' }].map((keywords) => resolved(keywords))
+  calls.push(resolved({}, { steps: null, totalSteps: 9_000 }))
+  assert.deepEqual(
+    calls.map(({ horizonCounts }) => horizonCounts),
+    ['peer', undefined, undefined, 'total'],
+  )
   assert.deepEqual(
     calls.map(({ horizonSteps, until }) => [horizonSteps, until]),
     [
       [5_000, { kind: 'steps', steps: 5_000 }],
       [70_000, { kind: 'steps', steps: 5_000 }],
       [preset('a2c', 'CartPole-v1').horizonSteps, { kind: 'solved', steps: 5_000 }],
+      [9_000, { kind: 'total', total: 9_000 }],
     ],
   )
 })
@@ -40,5 +46,11 @@ test('schedules end with the steps, unless those are the limit of a goal or a ho
 test('a joiner keeps what is its own, and leaves the rest to the run', () => {
   const { flags, ignored } = call({ seed: 1, gamma: 0.9, cores: 1, checkpoint_seconds: 5 }, { join: ['127.0.0.1:1'] })
   assert.deepEqual(ignored, ['seed', 'gamma'])
-  assert.deepEqual(flags.settings, { cores: 1, until: 'steps=5000', 'data-dir': '/run', set: ['checkpointSeconds=5'] })
+  assert.deepEqual(flags.settings, {
+    'checkpoint-replay': true,
+    cores: 1,
+    until: 'steps=5000',
+    'data-dir': '/run',
+    set: ['checkpointSeconds=5'],
+  })
 })

@@ -15,6 +15,24 @@ function resolve(flags: Readonly<Record<string, unknown>>, values: unknown = {})
   return { settings, found: settings.run.found, manifest: planRun(settings.run.found, seededRandom(1), 'this peer') }
 }
 
+test('a horizon that the end of a run implies counts the same steps, also from a printed file', () => {
+  const horizon = ({ manifest: { algorithm } }: ReturnType<typeof resolve>) => [algorithm.horizonSteps, algorithm.horizonCounts]
+  for (const [until, counts] of [
+    ['steps=9k', 'peer'],
+    ['total=9k', 'total'],
+  ]) {
+    const flags = { env: 'Acrobot-v1', algo: 'impala', until }
+    const first = resolve(flags)
+    const again = resolve({}, settingsIn(first))
+    assert.deepEqual([horizon(first), horizon(again), again.settings.until], [[9_000, counts], [9_000, counts], first.settings.until])
+    const set = { horizonSteps: 9_000 }
+    for (const given of [resolve({ ...flags, set }), resolve({ set }, settingsIn(first, set))])
+      assert.deepEqual(horizon(given), [9_000, undefined])
+  }
+  assert.match(told({ set: 'horizonCounts=all' }), /must be peer or total/)
+  assert.match(told({ search: true, until: 'total=9k' }), /--set horizonSteps=N/)
+})
+
 function told(flags: Readonly<Record<string, unknown>>): string {
   try {
     resolve(flags)

@@ -20,6 +20,8 @@ test('what an environment is, and when two are the same', { skip }, () => runPyt
 
 test('policies, continued runs and errors', { skip }, () => runPython('test_train'))
 
+test('steps over several calls and peers', { skip }, () => runPython('test_steps'))
+
 test('agents with different spaces, and games in turns', { skip }, () => runPython('test_agents'))
 
 /** Without a main guard. Its class imports one module at once and one late, and reads a file beside it. It ends once `PEERS` others were seen. */

@@ -23,6 +23,7 @@ import type { Wires } from '../../src/sim/network/wires.ts'
 import { loadAddresses } from '../../src/store/addresses.ts'
 import { nextIncarnation } from '../../src/store/incarnation.ts'
 import { saveRunSecret } from '../../src/store/run-secret.ts'
+import { loadSteps } from '../../src/store/steps.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { examplePeerId } from './peer-ids.ts'
 
@@ -115,6 +116,8 @@ export class VirtualSwarm {
       incarnation,
       minPeriodMs: settings.minPeriodMs,
       knownAddresses: [...(options.join ?? []), ...(await loadAddresses(ports.storage, run.id))],
+      knownSteps: await loadSteps(ports.storage, run.id),
+      endsAtTotal: 'total' in settings.until,
       waitForPeers: settings.waitForPeers,
       trust: await grantedTrust(settings, run.id, ports.storage),
       ...(options.credential === undefined ? {} : { credential: options.credential }),
@@ -137,6 +140,7 @@ export class VirtualSwarm {
       settings,
       incarnation,
       addresses: () => peer.addressBook(),
+      othersSteps: () => peer.swarmSteps.byPeer(),
       pathOf: (name) => name,
       emit,
     })

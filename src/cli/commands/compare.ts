@@ -25,7 +25,7 @@ const FLAGS: readonly [string, string][] = [
   ['--search [ranges]', 'tune hyperparameters, as for `start`; off,on: without and with'],
   ['--seeds <n>', 'seeds per configuration (3)'],
   ['--seed <n>', 'the first seed (1)'],
-  ['--until <goal>', 'steps=N per peer (100k), and solved or success=R'],
+  ['--until <goal>', 'steps=N per peer (100k) or total=N; solved, success=R'],
   ['--threshold <return>', 'mean return that counts as solved'],
   ['--eval-every <steps>', 'evaluation interval, in total steps of all peers'],
   ['--episodes <n>', 'episodes per evaluation (20)'],

@@ -162,8 +162,21 @@ class Reporter {
 
   #progress(): void {
     const status = this.#daemon.status()
-    const { steps, updates, episodes, returnMean, successRate, info, swarm } = status
-    this.#say({ event: 'progress', steps, updates, episodes, returnMean, successRate, info, swarm, peers: liveStatus(status).peers })
+    const { steps, updates, episodes, returnMean, successRate, info, swarm, totalSteps = 0 } = status
+    const { until } = this.#settings
+    const totalLeft = 'total' in until ? until.total - totalSteps : null
+    this.#say({
+      event: 'progress',
+      steps,
+      updates,
+      episodes,
+      returnMean,
+      successRate,
+      info,
+      swarm,
+      totalLeft,
+      peers: liveStatus(status).peers,
+    })
   }
 }
 

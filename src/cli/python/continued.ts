@@ -1,6 +1,8 @@
 /** The run in the data folder that a call of `grapevine.train` continues, and whether the call means that run. */
 import { isDeepStrictEqual } from 'node:util'
 import { DEFAULT_OPPONENT } from '../../learn/evaluate/opponents.ts'
+import { resolveHyperparameters } from '../../learn/hyperparameters.ts'
+import { savedScheduleSteps } from '../../learn/state.ts'
 import { count } from '../../observe/format.ts'
 import { planRun } from '../../peer/joining/found.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
@@ -13,6 +15,7 @@ import { TASK_ASSIGNMENTS } from '../../settings/readers.ts'
 import { spaceText } from '../../settings/search/read.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { loadCheckpoint } from '../../store/checkpoints.ts'
+import { loadSteps } from '../../store/steps.ts'
 import { snakeCase } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
@@ -28,13 +31,20 @@ export async function continuedRun({ dataDir, join, keywords }: TrainRequest): P
     throw error
   })
   if (stored === null || (join !== null && readJoinWords(join).runId !== stored.facts.run)) return null
-  return { manifest: requireOwn(decodeManifest(stored.manifestBytes)), steps: stored.facts.steps }
+  const manifest = requireOwn(decodeManifest(stored.manifestBytes))
+  const { run, steps } = stored.facts
+  const heard = Object.values(await loadSteps(folderStorage(dataDir), run)).reduce((sum, others) => sum + others, steps)
+  return { manifest, steps, totalSteps: Math.max(heard, savedScheduleSteps(stored.state)) }
 }
 
 /** A warning where the learning rate has fallen to its final value, since a run's schedules cannot change; null: it has not. */
-export function endedSchedule({ manifest: { algorithm }, steps }: Continued): string | null {
+export function endedSchedule({ manifest: { algorithm }, steps, totalSteps }: Continued): string | null {
   const { learningRate, finalLearningRate = learningRate } = algorithm.hyperparameters
-  if (steps < algorithm.horizonSteps || Number(finalLearningRate) >= Number(learningRate)) return null
+  if (
+    (algorithm.horizonCounts === 'total' ? totalSteps : steps) < algorithm.horizonSteps ||
+    Number(finalLearningRate) >= Number(learningRate)
+  )
+    return null
   return `This run's learning rate fell from ${learningRate} to ${finalLearningRate} by step ${count(algorithm.horizonSteps)}, and stays there. To train in several calls, give the first horizon_steps= the steps of all; init_from= begins a new schedule with what was learned.`
 }
 
@@ -61,7 +71,13 @@ function differencesOf(manifest: Manifest, found: Founding, flags: PeerFlags, se
   ])
   if (causes.length > 0) return causes
   const { opponent = DEFAULT_OPPONENT } = environment
-  const theirs: Readonly<Record<string, unknown>> = { ...algorithm.hyperparameters, horizonSteps: algorithm.horizonSteps, opponent }
+  const { horizonSteps, horizonCounts = manifest.search === undefined ? 'not set' : 'peer' } = algorithm
+  const theirs: Readonly<Record<string, unknown>> = {
+    ...resolveHyperparameters(algorithm.id, algorithm.hyperparameters),
+    horizonSteps,
+    horizonCounts,
+    opponent,
+  }
   const given = Object.entries(underOurNames(algorithm.id, earlyAssignments([flags.settings.set])))
   // The default space lies around values that a later call need not repeat.
   const isAsStored = flags.settings.search === undefined || (flags.settings.search === true && manifest.search !== undefined)

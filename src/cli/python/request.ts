@@ -28,6 +28,8 @@ export interface TrainRequest {
   readonly dataDir: string
   /** More steps of this peer. */
   readonly steps: number | null
+  /** More steps of all trusted peers together. */
+  readonly totalSteps?: number | null
   readonly join: readonly string[] | null
   readonly keywords: Readonly<Record<string, unknown>>
 }
@@ -36,10 +38,12 @@ export interface TrainRequest {
 export interface Continued {
   readonly manifest: Manifest
   readonly steps: number
+  /** Of all trusted peers. */
+  readonly totalSteps: number
 }
 
 /** Of `train` itself, so that a misspelt one is recognised. */
-const PARAMETERS = ['steps', 'env_kwargs', 'data_dir', 'callback', 'join', 'processes', 'restart_envs', 'verbose']
+const PARAMETERS = ['steps', 'total_steps', 'env_kwargs', 'data_dir', 'callback', 'join', 'processes', 'restart_envs', 'verbose']
 
 /** The first two have fields of their own in a request. */
 const NO_KEYWORDS = ['env', 'data-dir', ...NOT_IN_TRAIN]
@@ -64,15 +68,22 @@ export interface Call {
 }
 
 export function callOf(request: TrainRequest, continued: Continued | null): Call {
-  const { env, join, steps, dataDir, threshold } = request
+  const { env, join, steps, totalSteps = null, dataDir, threshold } = request
   const { settings, assigned, faults, ignored } = sorted(request)
   const goals = settings.until === undefined ? [] : [settings.until]
-  const limit = steps === null ? [] : [`steps=${(continued?.steps ?? 0) + steps}`]
-  const horizon = continued?.manifest.algorithm.horizonSteps ?? (goals.length === 0 ? steps : null)
-  const set = [...(join === null && horizon !== null ? [`horizonSteps=${horizon}`] : []), ...assigned, ...request.set]
+  const limit = [
+    ...(steps === null ? [] : [`steps=${(continued?.steps ?? 0) + steps}`]),
+    ...(totalSteps === null ? [] : [`total=${(continued?.totalSteps ?? 0) + totalSteps}`]),
+  ]
+  const endsSchedules = goals.length === 0 && limit.length > 0 && !('horizonSteps' in earlyAssignments([assigned]))
+  const implied = endsSchedules ? [`horizonSteps=${steps ?? totalSteps}`, `horizonCounts=${steps === null ? 'total' : 'peer'}`] : []
+  const horizon = continued === null ? implied : [`horizonSteps=${continued.manifest.algorithm.horizonSteps}`]
+  const set = [...(join === null ? horizon : []), ...assigned, ...request.set]
   const all = {
     ...(join === null ? { algo: continued?.manifest.algorithm.id ?? algorithmFor(env, assigned) } : {}),
     threshold: threshold ?? undefined,
+    // The next call learns on from this one's replay buffer.
+    'checkpoint-replay': true,
     ...settings,
     // A joiner learns from the run which built-in environment it is.
     env: join === null || namedSource(env) !== null ? env : undefined,

@@ -31,22 +31,25 @@ export function isFolderLost(error: unknown): boolean {
   return error instanceof GrapevineError && error.code === 'data_dir_lost'
 }
 
-/** Calls `stop` at the first that comes: the task is solved, a success rate is reached, some minutes are over, some steps of its own are made. The returned function ends the watch. */
+/** Calls `stop` at the first that comes: the task is solved, a success rate is reached, some minutes are over, this peer or all together have made some steps. The returned function ends the watch. */
 export function watchUntil(until: Until, clock: Clock, peer: Peer, { stop, ...others }: Ends): () => void {
   const { learner } = peer.run
-  const { steps, minutes }: { readonly kind: string; readonly steps?: number; readonly minutes?: number } = until
+  const { steps, total, minutes }: { readonly kind: string; readonly total?: number; readonly steps?: number; readonly minutes?: number } =
+    until
   const ends: (() => void)[] = []
   if (until.kind === 'solved') ends.push(learner.onProgress((progress) => progress.solved !== null && stop('solved')))
   if (until.kind === 'success') ends.push(learner.onProgress(successWatch(until.rate, learner.progress(), { stop, ...others })))
   if (minutes !== undefined) ends.push(clock.after(minutes * 60_000, () => stop(`reached ${minutes} minutes`)))
-  if (steps !== undefined) {
+  const watchLimit = (isReached: () => boolean, reason: string) => {
     // In the middle of the last rollout its update is still to come: the learner holds after it.
-    const reached = () => learner.progress().holding && learner.progress().steps >= steps
+    const reached = () => learner.progress().holding && isReached()
     // The evaluation of the last step belongs to it.
-    const leave = () => void peer.evaluated().then(() => stop(`reached ${steps} steps`))
+    const leave = () => void peer.evaluated().then(() => stop(reason))
     ends.push(learner.onProgress(() => reached() && leave()))
     if (reached()) leave()
   }
+  if (steps !== undefined) watchLimit(() => learner.progress().steps >= steps, `reached ${steps} steps`)
+  if (total !== undefined) watchLimit(() => (learner.progress().totalSteps ?? 0) >= total, `reached ${total} steps in total`)
   return () => {
     for (const end of ends) end()
   }

@@ -39,6 +39,10 @@ export class UpdateStep {
   gradientNorm = 0
   /** Counts this peer's steps while the schedules count those of all that take common steps; null at other times. */
   ownSteps: (() => number) | null = null
+  /** Counts the steps of schedules where the run has `horizonCounts`; null: they are those given to `begin`. */
+  countedSteps: (() => number) | null = null
+  /** Where the schedules stand in this iteration. */
+  scheduleSteps = 0
   readonly #network: EngineNetwork
   readonly #parameters: Arena
   #settings: StepSettings
@@ -66,9 +70,11 @@ export class UpdateStep {
   /** Begins an iteration, with the arguments of `Algorithm.iterate`. */
   begin(steps: number, rateFactor: number): Iteration {
     const { learningRate, finalLearningRate = learningRate } = this.#settings
-    const schedule = [learningRate, finalLearningRate, this.#horizonSteps, steps] as const
+    const counted = this.countedSteps?.()
+    this.scheduleSteps = counted ?? steps
+    const schedule = [learningRate, finalLearningRate, this.#horizonSteps, this.scheduleSteps] as const
     this.learningRate =
-      this.ownSteps === null ? rateFactor * linearSchedule(...schedule) : swarmSchedule(...schedule, this.ownSteps(), rateFactor)
+      this.ownSteps === null ? rateFactor * linearSchedule(...schedule) : swarmSchedule(...schedule, counted ?? this.ownSteps(), rateFactor)
     this.iteration.updates = 0
     this.iteration.bad = null
     this.iteration.othersSteps = 0

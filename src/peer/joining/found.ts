@@ -61,6 +61,7 @@ export function planRun(founding: Founding, random: Random, self: PeerId, files:
       id: algorithm,
       hyperparameters,
       horizonSteps: founding.horizonSteps,
+      ...(founding.horizonCounts && { horizonCounts: founding.horizonCounts }),
     },
     network,
     ...sharingField(founding.sharing),

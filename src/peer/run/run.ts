@@ -107,5 +107,6 @@ export function learnerSettings(
     ...(manifest.averaging.moments === undefined ? {} : { moments: manifest.averaging.moments }),
     ...(experienceShare === 0 ? {} : { experienceShare }),
     untilSteps: ('steps' in settings.until ? settings.until.steps : null) ?? null,
+    ...('total' in settings.until ? { untilTotal: settings.until.total } : {}),
   }
 }

@@ -28,7 +28,7 @@ export function gridOf(given: Given, task: { readonly env: string; readonly dige
   const peers = list(given.peers ?? '1,2,4').map((text) => read('peers', wholeNumber(text, 1, MAX_NODES)))
   const seeds = read('seeds', wholeNumber(given.seeds ?? 3, 1, MAX_SEEDS))
   const first = read('seed', wholeNumber(given.seed ?? 1, 0, Number.MAX_SAFE_INTEGER))
-  const { steps, solved, rate } = endOf(given.until)
+  const { steps, isTotal, solved, rate } = endOf(given.until)
   const every = read('eval-every', wholeNumber(given['eval-every'] ?? Math.ceil(steps / EVALUATIONS_OF_A_RUN), 1, steps))
   const episodes = given.episodes === undefined ? {} : { episodes: read('episodes', wholeNumber(given.episodes, 1, MAX_EPISODES)) }
   const threshold = given.threshold === undefined ? null : asNumber(given.threshold)
@@ -45,22 +45,27 @@ export function gridOf(given: Given, task: { readonly env: string; readonly dige
     threshold: solved ? (rate ?? threshold) : null,
     ...(rate === null ? {} : { ofSuccess: true as const }),
   }
+  const stepsOf = (nodes: number) => (isTotal ? Math.ceil(steps / nodes) : steps)
   const cells: Cell[] = []
   for (let seed = first; seed < first + seeds; seed++) {
     for (const algo of given.algo === undefined ? [usualAlgorithm(task.env, given.search)] : list(given.algo)) {
       for (const study of combinations([...listed(given, OF_LEARNING), ...searches, ...sets, ...varied])) {
         // A task that nobody tuned has no horizon of its own, and a search spreads its selections over the steps that it has.
-        const horizon: Flags = hasPreset(algo, task.env) && !asksForSearch(study.search) ? {} : { 'set.horizonSteps': String(steps) }
-        const learning = { ...horizon, ...study }
-        const cell = (nodes: number, flags: Flags): Cell => ({
-          ...{ algo, env: task.env, nodes, seed, flags, study: learning, steps },
+        const isSearch = asksForSearch(study.search)
+        const hasHorizon = 'set.horizonSteps' in study || (hasPreset(algo, task.env) && !isSearch)
+        const learning = (nodes: number): Flags => ({
+          ...(hasHorizon ? {} : { 'set.horizonSteps': String(stepsOf(nodes)), ...(isSearch ? {} : { 'set.horizonCounts': 'peer' }) }),
+          ...study,
+        })
+        const cell = (nodes: number, swarm: Flags): Cell => ({
+          ...{ algo, env: task.env, nodes, seed, flags: { ...learning(nodes), ...swarm }, study: learning(1), steps: stepsOf(nodes) },
           // As often in all: what several peers learn in a while one needs longer for.
           evalEvery: Math.ceil(every / nodes),
           ...common,
         })
-        if (peers.includes(1)) cells.push(cell(1, learning))
+        if (peers.includes(1)) cells.push(cell(1, {}))
         for (const swarm of combinations([...listed(given, OF_SWARMS), ...conditions(given)])) {
-          for (const nodes of new Set(peers)) if (nodes > 1) cells.push(cell(nodes, { ...learning, ...swarm }))
+          for (const nodes of new Set(peers)) if (nodes > 1) cells.push(cell(nodes, swarm))
         }
         if (cells.length > MAX_CELLS) throw usage(`These are more than ${MAX_CELLS} runs; leave some values out.`)
       }
@@ -109,13 +114,25 @@ function assignments(flag: 'set' | 'vary', value: unknown): readonly (readonly [
   })
 }
 
-/** `solved`: a run ends at a threshold; `rate`: that is a success rate. */
-function endOf(value: unknown): { readonly steps: number; readonly solved: boolean; readonly rate: number | null } {
+/** `isTotal`: the peers divide the steps; `solved`: a run ends at a threshold; `rate`: that is a success rate. */
+function endOf(value: unknown): {
+  readonly steps: number
+  readonly isTotal: boolean
+  readonly solved: boolean
+  readonly rate: number | null
+} {
   const until = read('until', readUntil(value ?? `steps=${DEFAULT_STEPS}`))
-  if (until.kind === 'minutes' || (until.kind !== 'steps' && until.minutes !== undefined)) {
+  if ('minutes' in until) {
     throw usage('--until counts steps of each peer here, so that runs can be compared: steps=50k, or solved,steps=50k.')
   }
-  return { steps: until.steps ?? DEFAULT_STEPS, solved: until.kind !== 'steps', rate: until.kind === 'success' ? until.rate : null }
+  const { kind, steps, total }: { readonly kind: string; readonly steps?: number; readonly total?: number } = until
+  if (steps !== undefined && total !== undefined) throw usage('--until takes either steps=N or total=N here; leave one out.')
+  return {
+    steps: steps ?? total ?? DEFAULT_STEPS,
+    isTotal: total !== undefined,
+    solved: kind === 'solved' || kind === 'success',
+    rate: until.kind === 'success' ? until.rate : null,
+  }
 }
 
 function read<T>(flag: string, value: Read<T>): T {

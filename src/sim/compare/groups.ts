@@ -54,8 +54,8 @@ function named(name: string, value: string): string {
 
 /** A horizon as long as the run is nothing that was chosen. */
 function choicesOf({ env, algo, flags, steps }: Cell): Readonly<Record<string, string>> {
-  const { 'set.horizonSteps': horizon, ...others } = flags
-  return { env, algo, ...others, ...(horizon === undefined || horizon === String(steps) ? {} : { 'set.horizonSteps': horizon }) }
+  const { 'set.horizonSteps': horizon, 'set.horizonCounts': counts = 'peer', ...others } = flags
+  return { env, algo, ...(horizon === String(steps) && counts === 'peer' ? others : flags) }
 }
 
 /** Those of swarms: one peer alone has no choice of how to average. */

@@ -33,6 +33,7 @@ test('one seed after the other, evaluated as often in all whatever the number of
 
 test('a task that nobody tuned has its steps for a horizon, unless another is given', () => {
   const task = { env: './my-env.ts' }
-  assert.deepEqual(shape({ peers: '1', until: 'steps=5k' }, task), ['1 5000'])
+  assert.deepEqual(shape({ peers: '1', until: 'steps=5k' }, task), ['1 5000 peer'])
+  assert.deepEqual(shape({ peers: '1,4', until: 'total=8k' }, task), ['1 8000 peer', '4 2000 peer'])
   assert.deepEqual(shape({ peers: '1', until: 'steps=5k', set: ['horizonSteps=9000'] }, task), ['1 9000'])
 })

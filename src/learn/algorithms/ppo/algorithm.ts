@@ -116,7 +116,7 @@ export class PPO implements Algorithm {
     const { rollout, samples, minibatches } = this.#at
     const { advantages, returns } = samples
     const iteration = this.update.begin(steps, rateFactor)
-    this.#coefficients.clipRange = linearSchedule(clipRange, finalClipRange, this.#horizonSteps, steps)
+    this.#coefficients.clipRange = linearSchedule(clipRange, finalClipRange, this.#horizonSteps, this.update.scheduleSteps)
 
     const complete = rollout.collect(this.parameters, steps)
     iteration.othersSteps = rollout.othersSteps

@@ -220,6 +220,9 @@ export class ProgramLearner implements Learner {
     return null
   }
 
+  /** A training loop has its own schedules and its own end. */
+  async setOthersSteps(): Promise<void> {}
+
   async takeStart({ parameters, normalisers, scheduleSteps }: RoundStart): Promise<void> {
     for (let i = 0; i < parameters.length; i++) this.#pending[i]! += parameters[i]! - this.#replica[i]!
     this.#replica.set(parameters)

@@ -45,7 +45,8 @@ class Display:
             interval = 0 if is_live else PLAIN_SECONDS
             self._bar = tqdm(total=self._steps, unit="step", unit_scale=True, dynamic_ncols=True, miniters=1, mininterval=interval)
 
-    def progress(self, now: Statistics) -> None:
+    def progress(self, now: Statistics, total_left: int | None = None) -> None:
+        """`total_left`: the steps that all peers together have yet to make, where the bar counts those."""
         if self._bar is None:
             return
         shown = {
@@ -57,6 +58,8 @@ class Display:
         self._bar.set_postfix_str(", ".join(f"{name} {value}" for name, value in shown.items() if value is not None), refresh=False)
         # The last rollout is finished, so there may be more steps than were asked for.
         made = min(now.steps - self._first, self._steps or now.steps)
+        if total_left is not None and self._steps is not None:
+            made = max(self._shown, self._steps - max(0, total_left))
         self._bar.update(made - self._shown)
         self._shown = made
 

@@ -37,6 +37,7 @@ def train(
     env: EnvLike,
     steps: float | None = None,
     *,
+    total_steps: float | None = None,
     algo: str | None = None,
     seed: int | None = None,
     env_kwargs: Mapping[str, Any] | None = None,
@@ -62,6 +63,7 @@ def train(
     env: a Gymnasium or PettingZoo environment: its class, a function that returns one, an id as their `make` takes it, a file, or an instance,
         which is copied. It runs in worker processes of this Python
     steps: environment steps of this peer, and of each host's; where a run is continued, so many more. A new run's schedules end there
+    total_steps: in place of `steps`, the steps of all trusted peers together, so that more machines finish sooner
     algo: "ppo", "a2c", "sac", "dqn", "impala" or "a3c"; by default the one that is tuned for the environment, or PPO
     seed: of a new run; with `deterministic=True` a single peer repeats it exactly
     env_kwargs: keyword arguments of the environment
@@ -85,16 +87,19 @@ def train(
     """
     if callback is not None and not callable(callback):
         raise TypeError(f"callback must be a function that takes grapevine.Statistics, not {callback!r}.")
-    if steps is None and until is None and callback is None and join is None:
+    if steps is not None and total_steps is not None:
+        raise TypeError("train() takes either steps= (of each peer) or total_steps= (of all peers together); leave one out.")
+    if steps is None and total_steps is None and until is None and callback is None and join is None:
         raise TypeError('train() needs an end: steps=100_000, until="solved", or a callback that returns False.')
     named = {"algo": algo, "seed": seed, "until": until, "hosts": hosts or None, "lan": lan or None, "rendezvous": rendezvous}
     given = {name: value for name, value in {**named, "swarm_key": swarm_key, "search": None if search is False else search}.items() if value is not None}
     request: Message = {
-        "steps": None if steps is None else _whole(steps),
+        "steps": None if steps is None else _whole("steps", steps),
+        "totalSteps": None if total_steps is None else _whole("total_steps", total_steps),
         "join": [join] if isinstance(join, str) else _plain("join", join),
         "keywords": {name: _plain(name, value) for name, value in {**given, **settings}.items()},
     }
-    display = Display(bool(verbose), request["steps"])
+    display = Display(bool(verbose), request["steps"] or request["totalSteps"])
     # The daemon loads while the environment is pickled.
     with contextlib.closing(display), Command(["start", "--attached"], display.printed) as command:
         environment = dataclasses.replace(environment_of(env, env_kwargs), restarts=restart_envs, processes=_plain("processes", processes))
@@ -232,7 +237,7 @@ class _Call:
             dashboard=ready["dashboard"],
             invitation=ready["invitation"],
         )
-        self._display.progress(now)
+        self._display.progress(now, latest.get("totalLeft"))
         goes_on = None if self._callback is None else self._callback(now)
         if isinstance(goes_on, (bool, np.bool_)) and not goes_on:
             self._stop()
@@ -250,9 +255,9 @@ def _new_folder(environment: Environment) -> Path:
     return runs / f"{environment.name.removesuffix('-env')}-{time.strftime('%Y%m%d-%H%M%S')}-{os.urandom(2).hex()}"
 
 
-def _whole(steps: Any) -> int:
+def _whole(name: str, steps: Any) -> int:
     if isinstance(steps, bool) or not isinstance(steps, numbers.Real) or not float(steps).is_integer() or float(steps) < 1:
-        raise ValueError(f"steps must be a whole number above 0, such as 100_000, not {steps!r}.")
+        raise ValueError(f"{name} must be a whole number above 0, such as 100_000, not {steps!r}.")
     return int(float(steps))
 
 

@@ -1,0 +1,28 @@
+/** Where the schedules of a new run end, and whose steps count towards that. */
+import type { Horizon } from '../ports/learner.ts'
+import { assignedName, assignment, flag } from '../util/advice.ts'
+import { HORIZON_COUNTS } from '../wire/horizon.ts'
+import { type Assigned, wholeAssignment } from './assignments.ts'
+import type { Faults } from './faults.ts'
+import type { GivenSettings } from './flags.ts'
+
+/** The horizon that ends with the run; undefined: it has no fixed number of steps. */
+export function horizonAtEnd({ until }: GivenSettings): Required<Horizon> | undefined {
+  if (until?.kind === 'steps') return { horizonSteps: until.steps, horizonCounts: 'peer' }
+  return until?.kind === 'total' ? { horizonSteps: until.total, horizonCounts: 'total' } : undefined
+}
+
+/** What was set, over `usual`. A `horizonSteps` that is set alone counts the steps that the replica has learned from. */
+export function chosenHorizon(usual: Horizon, assigned: Assigned, isSearch: boolean, faults: Faults): Horizon {
+  const steps = wholeAssignment('horizonSteps', assigned, 1, Number.MAX_SAFE_INTEGER, faults)
+  const asked = assigned.horizonCounts ?? (steps === undefined ? usual.horizonCounts : undefined)
+  const horizonCounts = HORIZON_COUNTS.find((counts) => counts === asked)
+  if (horizonCounts !== asked) faults.add('usage', `${assignedName('horizonCounts')} must be peer or total, not ${JSON.stringify(asked)}`)
+  if (isSearch && horizonCounts === 'total')
+    faults.add(
+      'usage',
+      `${flag('search')} spreads its selections over the steps of each peer, which a total leaves open; give them with ${assignment('horizonSteps', 'N')}.`,
+    )
+  // The peers of a search count their own steps in any case.
+  return { horizonSteps: steps ?? usual.horizonSteps, ...(horizonCounts === undefined || isSearch ? {} : { horizonCounts }) }
+}

@@ -1,0 +1,22 @@
+/** The steps that other trusted peers had made at a run's last checkpoint, in `steps/RUN.json`. A damaged file counts as empty: peers report them again. */
+import * as z from 'zod/mini'
+import type { Storage } from '../ports/storage.ts'
+
+export type StepsByPeer = Readonly<Record<string, number>>
+
+const schema = z.record(z.string(), z.int().check(z.nonnegative()))
+
+const fileOf = (run: string) => `steps/${run}.json`
+
+export async function loadSteps(storage: Storage, run: string): Promise<StepsByPeer> {
+  const bytes = await storage.read(fileOf(run))
+  try {
+    return bytes === null ? {} : schema.parse(JSON.parse(new TextDecoder().decode(bytes)))
+  } catch {
+    return {}
+  }
+}
+
+export async function saveSteps(storage: Storage, run: string, steps: StepsByPeer): Promise<void> {
+  if (Object.keys(steps).length > 0) await storage.write(fileOf(run), new TextEncoder().encode(JSON.stringify(steps)))
+}

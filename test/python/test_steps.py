@@ -1,0 +1,43 @@
+"""What `steps` and `total_steps` of `grapevine.train` count, over several calls and several peers."""
+
+import json
+import urllib.request
+
+import gymnasium as gym
+from test_train import InHome, train
+
+
+class Aim(gym.Env):
+    observation_space = gym.spaces.Discrete(2)
+    action_space = gym.spaces.Box(-1, 1, (1,))
+
+    def reset(self, seed=None, options=None):
+        return 0, {}
+
+    def step(self, action):
+        return 0, -abs(float(action[0]) - 0.5), True, False, {}
+
+
+class Steps(InHome):
+    def test_sac_learns_on_from_the_replay_buffer_of_the_call_before(self):
+        seen = []
+        call = {"algo": "sac", "layers": [8], "learning_starts": 200, "n_envs": 1, "data_dir": self.folder / "run", "callback": seen.append}
+        for _ in range(2):
+            train(Aim, total_steps=200, horizon_steps=400, **call)
+        self.assertEqual((seen[-1].steps, seen[-1].updates), (400, 201))
+        with self.assertRaisesRegex(TypeError, "either steps="):
+            train(Aim, 200, total_steps=200)
+
+    def test_the_steps_of_a_host_do_not_shorten_the_schedule(self):
+        points = []
+
+        def watch(now):
+            if now.swarm_steps - now.steps > 1_000:
+                with urllib.request.urlopen(now.dashboard + "api/curves") as answer:
+                    points.extend(json.load(answer))
+            return not points
+
+        rates = {"learning_rate": 1e-3, "final_learning_rate": 1e-9, "rate_rule": "none"}
+        train(Aim, 100_000, n_envs=1, n_steps=32, max_steps_per_second=400, hosts=["localhost"], callback=watch, **rates)
+        counted = 100_000 * (1 - points[-1]["statistics"]["train/learning_rate"] / 1e-3)
+        self.assertAlmostEqual(counted, points[-1]["steps"], delta=100)
