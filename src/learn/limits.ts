@@ -52,8 +52,8 @@ export const COLLECTING_MEMORY_MS = 10_000
 /** Milliseconds between two progress reports, so that a fast learner does not flood its listeners. */
 export const PROGRESS_INTERVAL_MS = 100
 
-/** Steps after which an evaluation gives up on an episode: Gymnasium's limit for Atari, 30 minutes of play; only tasks without a limit get there. */
-export const EVALUATION_EPISODE_STEPS = 108_000
+/** Steps after which an evaluation cuts an episode that has no time limit: two years of minutes, and about a minute of play in Python. */
+export const EVALUATION_EPISODE_STEPS = 1_100_000
 
 /** Episodes of each of the two evaluations beside training: as many as the benchmark's evaluations on the way, so that figures compare. */
 export const EVALUATION_EPISODES = 20

@@ -15,11 +15,12 @@ import { systemLog } from '../platform/node/log.ts'
 import { registerSavedNetwork } from '../platform/node/modules/own-network.ts'
 import { evaluatePolicy } from '../policies/evaluate-policy.ts'
 import { chosenOpponent } from '../policies/files/chosen-opponent.ts'
-import { type ExportFormat, exportPolicy } from '../policies/files/export-policy.ts'
+import { type ExportFormat, exportPolicy, formatOf } from '../policies/files/export-policy.ts'
 import { type EnvironmentChoice, playedHere } from '../policies/files/played-environment.ts'
 import { isSearchFolder, loadSavedPolicy, loadSwarmPolicies, type SavedPolicy } from '../policies/files/saved-policy.ts'
 import { policyOf } from '../policies/trained-policy.ts'
 import type { Policy } from '../policy.ts'
+import type { EvaluationWarning } from '../ports/evaluator.ts'
 import type { InfoMetrics } from '../ports/info.ts'
 import { ENVIRONMENT_PREFIX, environmentOptions } from '../settings/assignments.ts'
 import { readAssignments } from '../settings/readers.ts'
@@ -34,6 +35,8 @@ export type EventNamed<Name extends PeerEvent['event']> = Extract<PeerEvent, { r
 export interface EvaluationChoice extends ReplicaChoice {
   /** Whole episodes (100). */
   readonly episodes?: number
+  /** Copies of the environment that share them (up to 20); 1 plays one instance's episodes in order, as a test set needs. */
+  readonly nEnvs?: number
   /** The most probable actions instead of samples (false). */
   readonly deterministic?: boolean
   /** Of environments and actions (1): equal seeds give equal evaluations. */
@@ -58,10 +61,12 @@ export interface EvaluatedPolicy extends InfoMetrics, Partial<GameResults> {
   readonly version: number
   /** How the environment differed from that of training; absent: it did not. */
   readonly differences?: readonly string[]
+  /** Of episodes that were repeated or cut, which are also emitted as process warnings; absent: none. */
+  readonly warnings?: readonly EvaluationWarning[]
 }
 
 export interface ExportChoice extends ReplicaChoice {
-  /** `safetensors` is what `loadPolicy` reads. */
+  /** `safetensors` is what `loadPolicy` reads, and the default unless the path ends in `.onnx`. */
   readonly format?: ExportFormat
 }
 
@@ -220,6 +225,7 @@ export class ProgramPeer implements Peer {
 
   async evaluate({
     episodes = 100,
+    nEnvs,
     deterministic = false,
     seed = 1,
     opponent: named,
@@ -227,18 +233,22 @@ export class ProgramPeer implements Peer {
     set,
     ...choice
   }: EvaluationChoice = {}): Promise<EvaluatedPolicy> {
-    const count = wholeNumber(episodes, 1, Number.MAX_SAFE_INTEGER)
-    if ('fault' in count) throw new GrapevineError('usage', 'local', `episodes ${count.fault}.`)
+    for (const [name, value] of Object.entries({ episodes, nEnvs: nEnvs ?? 1 })) {
+      const count = wholeNumber(value, 1, Number.MAX_SAFE_INTEGER)
+      if ('fault' in count) throw new GrapevineError('usage', 'local', `${name} ${count.fault}.`)
+    }
     const environment = { id: env, options: optionsOf(set ?? {}) }
     const { played: policy, differences } = playedHere(await this.#saved(choice), environment, true)
     const engine = await createEngine(await registerSavedNetwork(policy.facts.network, this.#network), { deterministic: true })
     const opponent = named === undefined ? undefined : await chosenOpponent(String(named), policy.facts, environment, deterministic)
-    const { mean, deviation, returns, lengths, games, ...metrics } = evaluatePolicy(policy, engine, {
+    const { mean, deviation, returns, lengths, games, warnings, ...metrics } = evaluatePolicy(policy, engine, {
       episodes,
       deterministic,
       seed,
       opponent,
+      nEnvs,
     })
+    for (const { code, message } of warnings) process.emitWarning(message, { code })
     return {
       mean,
       deviation,
@@ -248,10 +258,11 @@ export class ProgramPeer implements Peer {
       lengths: [...lengths],
       version: policy.facts.version,
       ...(differences.length === 0 ? {} : { differences }),
+      ...(warnings.length === 0 ? {} : { warnings }),
     }
   }
 
-  async export(path: string, { format = 'safetensors', ...choice }: ExportChoice = {}): Promise<void> {
+  async export(path: string, { format = formatOf(path), ...choice }: ExportChoice = {}): Promise<void> {
     const policy = await this.#saved(choice)
     const engine = await registerSavedNetwork(policy.facts.network, this.#network)
     await exportPolicy(policy, format, path, { engine, played: choice.of === 'mean' ? policy : null })

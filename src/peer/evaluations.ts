@@ -35,6 +35,8 @@ interface EvaluationsOptions extends PeerContext {
 export class Evaluations {
   readonly #options: EvaluationsOptions
   readonly #listeners = new Set<EvaluationListener>()
+  /** The codes of warnings that were given: every evaluation would repeat them. */
+  readonly #warned = new Set<string>()
   #nextSteps: number
   #made = 0
   #best = Number.NEGATIVE_INFINITY
@@ -85,6 +87,10 @@ export class Evaluations {
     const turn = this.#made++
     const returns = await evaluator.evaluate(replica, seededRandom(seed, 'evaluation', turn).uint32())
     emit({ event: 'evaluation', steps, ...finite(returns), ...infoMetrics(returns) })
+    for (const warning of returns.warnings ?? []) {
+      if (!this.#warned.has(warning.code)) emit({ event: 'warning', ...warning })
+      this.#warned.add(warning.code)
+    }
     const again =
       returns.deterministic >= this.#best ? await evaluator.evaluate(replica, seededRandom(seed, 'once more', turn).uint32()) : null
     const best = again !== null && again.deterministic >= this.#best ? again : null

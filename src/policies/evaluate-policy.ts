@@ -8,6 +8,7 @@ import { type Evaluation, type EvaluationOptions, Evaluator } from '../learn/eva
 import { Exploitability } from '../learn/evaluate/exploitability.ts'
 import { playedVector } from '../learn/evaluate/match.ts'
 import type { OpponentChoice } from '../learn/evaluate/opponents.ts'
+import { keptLimitWarnings } from '../learn/evaluate/warnings.ts'
 import { MAX_EVALUATION_ROWS } from '../learn/limits.ts'
 import type { Importance } from '../ports/play.ts'
 import type { PolicyFile } from '../ports/policy.ts'
@@ -16,17 +17,29 @@ import { Explainer } from './explain.ts'
 export interface PolicyPlay extends EvaluationOptions {
   /** Of a game; absent: that of the policy's run. */
   readonly opponent?: OpponentChoice | undefined
+  /** Copies of the environment that share the episodes; absent: as many as pay, and no more than in training. */
+  readonly nEnvs?: number | undefined
+}
+
+export interface PlayedPolicy extends PolicyFile {
+  /** The time limit of training in steps, where it holds for an environment that differs. */
+  readonly keptLimit?: number
 }
 
 export interface PolicyEvaluation extends Evaluation {
   /** Whether actions were drawn, rather than the likeliest taken, or those worth most. */
   readonly sampled: boolean
+  readonly nEnvs: number
+}
+
+function copiesFor({ facts }: PolicyFile, { episodes, nEnvs }: PolicyPlay): number {
+  return Math.min(episodes, nEnvs ?? instancesWithin(MAX_EVALUATION_ROWS, facts))
 }
 
 /** Throws GrapevineErrors of the registry, and `network_mismatch` where the environment is another than it was trained in. */
-export function evaluatePolicy(policy: PolicyFile, engine: Engine, options: PolicyPlay): PolicyEvaluation {
+export function evaluatePolicy(policy: PlayedPolicy, engine: Engine, options: PolicyPlay): PolicyEvaluation {
   const { environment, network } = policy.facts
-  const rows = instancesWithin(Math.min(options.episodes, MAX_EVALUATION_ROWS), policy.facts)
+  const rows = copiesFor(policy, options)
   const evaluator = new Evaluator(
     playedVector(policy.facts, makeVectorEnv(environment.id, rows, environment.options), options.opponent),
     network,
@@ -35,9 +48,15 @@ export function evaluatePolicy(policy: PolicyFile, engine: Engine, options: Poli
   const exact = Exploitability.of(policy.facts, engine)
   try {
     const replica = replicaOf(policy)
-    const { games, ...evaluation } = evaluator.evaluate(replica, options)
+    const { games, ...evaluation } = evaluator.evaluate(replica, { ...options, probes: true })
     const measured = exact && { exploitability: exact.measure(replica, options.deterministic) }
-    return { ...evaluation, ...(games && { games: { ...games, ...measured } }), sampled: evaluator.samples && !options.deterministic }
+    return {
+      ...evaluation,
+      ...(games && { games: { ...games, ...measured } }),
+      sampled: evaluator.samples && !options.deterministic,
+      nEnvs: rows,
+      warnings: [...evaluation.warnings, ...keptLimitWarnings(evaluation.lengths, policy.keptLimit)],
+    }
   } finally {
     evaluator.dispose()
     exact?.dispose()
@@ -46,7 +65,7 @@ export function evaluatePolicy(policy: PolicyFile, engine: Engine, options: Poli
 
 /** What it looks at, the most important first (see explain.ts). Throws as `evaluatePolicy` does. */
 export function explainPolicy(policy: PolicyFile, engine: Engine, options: PolicyPlay): readonly Importance[] {
-  const explainer = new Explainer(policy.facts, engine, instancesWithin(options.episodes, policy.facts), options.opponent)
+  const explainer = new Explainer(policy.facts, engine, copiesFor(policy, options), options.opponent)
   try {
     const explaining = explainer.explain(replicaOf(policy), options)
     for (;;) {

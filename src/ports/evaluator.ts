@@ -5,6 +5,12 @@
 import type { InfoMetrics } from './info.ts'
 import type { Replica } from './learner.ts'
 
+/** Why the result of an evaluation may mislead. */
+export interface EvaluationWarning {
+  readonly code: 'evaluation_cut' | 'evaluation_repeats'
+  readonly message: string
+}
+
 /** Mean raw returns over the episodes of one evaluation; metrics from `info` are of the greedy ones. */
 export interface EvaluationReturns extends InfoMetrics {
   /** Of the likeliest actions. */
@@ -13,6 +19,8 @@ export interface EvaluationReturns extends InfoMetrics {
   readonly stochastic: number | null
   /** Episodes behind each of the two. */
   readonly episodes: number
+  /** Absent: none. */
+  readonly warnings?: readonly EvaluationWarning[]
 }
 
 export interface ReplicaEvaluator {

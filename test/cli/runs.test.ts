@@ -96,6 +96,15 @@ test('--run chooses among the runs of a folder, with or without its path', async
   assert.equal((await evaluated(newer, '--run', 'Pendulum-v1')).algorithm, 'sac')
 })
 
+test('export takes the format from the ending, unless one is given', async () => {
+  const written = async (name: string, ...flags: string[]) => {
+    await said(['export', both, '--out', join(home, name), ...flags])
+    return readFileSync(join(home, name))
+  }
+  assert.deepEqual(await written('a.onnx'), await written('b.bin', '--format', 'onnx'))
+  assert.deepEqual(await written('c.onnx', '--format', 'safetensors'), await written('d.bin'))
+})
+
 test('an unknown or ambiguous run lists the candidates', async () => {
   for (const [word, message] of [
     ['CartPole-v1', /^grapevine: --run CartPole-v1 fits 2 runs; give the id of one:\n/],

@@ -6,7 +6,6 @@ import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
 import type { BoxSpace, Environment, Space, VectorEnvironment } from '../../src/envs/types.ts'
 import { type WrapperUse, wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import { Evaluator } from '../../src/learn/evaluate/evaluate.ts'
-import { EVALUATION_EPISODE_STEPS } from '../../src/learn/limits.ts'
 import { actorCriticNetwork, duelingNetwork } from '../../src/learn/networks/networks.ts'
 import type { NetworkSpec } from '../../src/ports/learner.ts'
 import './toy.ts'
@@ -17,8 +16,8 @@ const TWO: Space = { kind: 'discrete', n: 2 }
 const LINE: BoxSpace = { kind: 'box', shape: [1], low: Float32Array.of(-1), high: Float32Array.of(1) }
 const PLANE: BoxSpace = { kind: 'box', shape: [2], low: Float32Array.of(-1, -1), high: Float32Array.of(1, 1) }
 
-/** Sees 3; action 1 pays 2. Episodes of one and of nine steps in turn; `endless`: none ends. */
-registerEnv('Toy/Turns', ({ endless }): Environment => {
+/** Sees 3; action 1 pays 2. Episodes of one and of nine steps in turn. */
+registerEnv('Toy/Turns', (): Environment => {
   let episode = 0
   let step = 0
   const observation = Float32Array.of(3)
@@ -32,7 +31,7 @@ registerEnv('Toy/Turns', ({ endless }): Environment => {
     },
     step(action) {
       step++
-      const terminated = endless !== true && step >= (episode % 2 === 1 ? 1 : 9)
+      const terminated = step >= (episode % 2 === 1 ? 1 : 9)
       return { observation, reward: action === 1 ? 2 : 0, terminated, truncated: false, info: {} }
     },
     close() {},
@@ -41,14 +40,8 @@ registerEnv('Toy/Turns', ({ endless }): Environment => {
 
 const engine: Engine = await createEngine('wasm', { deterministic: true })
 
-function evaluatorOf(
-  id: string,
-  rows: number,
-  network: NetworkSpec,
-  wrappers: readonly WrapperUse[] = [],
-  options: Readonly<Record<string, unknown>> = {},
-): Evaluator {
-  return new Evaluator(wrapVector(makeVectorEnv(id, rows, options), wrappers), network, engine)
+function evaluatorOf(id: string, rows: number, network: NetworkSpec, wrappers: readonly WrapperUse[] = []): Evaluator {
+  return new Evaluator(wrapVector(makeVectorEnv(id, rows), wrappers), network, engine)
 }
 
 /** Canonical parameters with every slice zero but those named. */
@@ -166,12 +159,6 @@ test('a value-based replica takes its best action either way', () => {
   for (const deterministic of [true, false]) {
     assert.deepEqual([...evaluator.evaluate(replica, { episodes: 4, deterministic, seed: 5 }).returns], [2, 2, 2, 2])
   }
-})
-
-test('an episode that never ends is left in the end', () => {
-  const evaluator = evaluatorOf('Toy/Turns', 1, TURNS, [], { endless: true })
-  const { lengths } = evaluator.evaluate({ parameters: POSITIVE, normalisers: [] }, { episodes: 1, deterministic: true, seed: 1 })
-  assert.deepEqual([...lengths], [EVALUATION_EPISODE_STEPS])
 })
 
 test('a network that does not fit the actions is refused', () => {

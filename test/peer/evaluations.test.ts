@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { type EvaluatedReplica, Evaluations } from '../../src/peer/evaluations.ts'
 import type { Progress } from '../../src/ports/learner.ts'
 import { parameterDigest } from '../../src/util/sha256.ts'
+import { PROBLEMS } from '../learn/problems.ts'
 import { VirtualSwarm } from '../support/virtual-swarm.ts'
 
 const STEPS = 6_000
@@ -100,4 +101,10 @@ async function judged(means: readonly number[]): Promise<(number | null)[]> {
 test('luck and an absurd reward do not outlive the second look', async () => {
   // Lucky 500, in truth 60; 80 is better; 1e9 was one absurd reward; 475 has solved it, and the next that has is as good.
   assert.deepEqual(await judged([500, 60, 80, 78, 1e9, 20, 475, 470, 480, 470, 100]), [60, 78, null, 470, 470, null])
+})
+
+test('what is wrong with every evaluation is warned of once', async () => {
+  const { evaluations, warnings } = await alone({ env: PROBLEMS, 'eval-every': '2_000', set: ['environments=4', 'n_steps=32'] })
+  assert.ok(evaluations.length > 1, JSON.stringify([evaluations, warnings]))
+  assert.equal(warnings.filter(({ code }) => code === 'evaluation_repeats').length, 1)
 })

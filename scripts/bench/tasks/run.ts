@@ -42,7 +42,16 @@ export async function attempt(task: Task, seed: number): Promise<Outcome> {
     // What is somebody's own is named again, with its options.
     const own = /^\.\/|^gym:.*:/.test(env) ? ['--env', env, ...options] : []
     const play = async (...how: readonly string[]): Promise<number> => {
-      const played = await run(['eval', dataDir, ...own, '--episodes', String(task.episodes ?? 100), '--json', ...how])
+      const played = await run([
+        'eval',
+        dataDir,
+        ...own,
+        '--episodes',
+        String(task.episodes ?? 100),
+        '--json',
+        ...how,
+        ...(task.evalFlags ?? []),
+      ])
       if (played.code !== 0) throw new Error(played.err)
       return JSON.parse(played.out.trim().split('\n').at(-1)!).mean
     }

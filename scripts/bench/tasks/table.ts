@@ -20,6 +20,7 @@ export interface Task {
   readonly set?: readonly string[]
   readonly steps: number
   readonly seeds?: number
+  readonly evalFlags?: readonly string[]
   /** Episodes of the evaluation (100). */
   readonly episodes?: number
   /** Whether it needs a Python with Gymnasium, and which package beside it. */
@@ -80,10 +81,9 @@ export const TASKS: readonly Task[] = [
   ...[rewards(1), rewards(0.001), rewards(1_000), rewards(0.000001)],
   { name: 'two-rooms', env: 'two-rooms.ts', steps: 100_000, expected: atLeast(0.85) },
   { name: 'bandit', env: 'bandit.ts', set: ['trialEpisodes=10'], steps: 1_000_000, episodes: 20_000, expected: atLeast(6.5) },
-  // An evaluation leaves an episode after 108,000 steps.
   {
     ...{ name: 'thermostat endless', env: 'thermostat.ts', set: ['env.length=1000000000'] },
-    ...{ steps: 100_000, episodes: 20, expected: atLeast(94_000) },
+    ...{ steps: 100_000, episodes: 20, evalFlags: ['--set', 'env.maxEpisodeSteps=108000'], expected: atLeast(94_000) },
   },
   ...['plain', 'int', 'f64'].map((kind) => ({
     ...{ name: `sign kind=${kind}`, env: 'sign.ts', set: [`env.kind=${kind}`] },

@@ -2,6 +2,7 @@
 import { basename, dirname, resolve } from 'node:path'
 import type { Engine } from '../../engines/engine.ts'
 import { infoMetrics } from '../../envs/infos/metrics.ts'
+import { VECTOR_ROWS_MAX } from '../../envs/limits.ts'
 import { harmless, mean as shownMean } from '../../observe/format.ts'
 import { infoTexts, successText } from '../../observe/terminal/info-text.ts'
 import { interruptible } from '../../platform/node/interrupts.ts'
@@ -28,6 +29,7 @@ interface Flags {
   readonly run?: string
   readonly of?: string
   readonly episodes: string
+  readonly nEnvs?: string
   readonly seed: string
   readonly deterministic?: boolean
   readonly opponent?: string
@@ -43,6 +45,7 @@ export const addEval: AddCommand = (program, { io }, finish) => {
   const command = addSavedArguments(program.command('eval'))
     .description('Evaluate a trained policy and report its episode returns.')
     .option('--episodes <n>', `number of episodes (${EVAL_EPISODES})`, String(EVAL_EPISODES))
+    .option('--n-envs <n>', 'copies of the environment; 1 plays a test set in order')
     .option('--seed <n>', `seed of environments and actions (${EVAL_SEED})`, String(EVAL_SEED))
     .option('--deterministic', 'use greedy actions instead of sampling')
     .option('--opponent <name>', "in a game: random, the game's own, or a policy file")
@@ -54,16 +57,18 @@ export const addEval: AddCommand = (program, { io }, finish) => {
       examples('grapevine eval ~/.grapevine/default --deterministic', 'grapevine eval policy.safetensors --gif play.gif'),
     )
   command.action(async (path: string | undefined, { run, of: asked, env, set, gif, explain, network, json, ...flags }: Flags) => {
-    const episodes = wholeFlag('--episodes', flags.episodes, 1, MAX_EVAL_EPISODES)
+    const wanted = wholeFlag('--episodes', flags.episodes, 1, MAX_EVAL_EPISODES)
+    const copies = flags.nEnvs === undefined ? undefined : wholeFlag('--n-envs', flags.nEnvs, 1, VECTOR_ROWS_MAX)
     const seed = wholeFlag('--seed', flags.seed, 0, 4_294_967_295)
     const deterministic = flags.deterministic === true
     const [at] = await namedRuns('eval', path, run, io.err)
     const of = asked ?? (await usualReplica(at))
     const choice = await environmentChoice(env, set, io.err)
     const playOf = async ({ facts }: PolicyFile): Promise<PolicyPlay> => {
-      if (flags.opponent === undefined) return { episodes, deterministic, seed }
+      const usual = { episodes: wanted, nEnvs: copies, deterministic, seed }
+      if (flags.opponent === undefined) return usual
       const { chosenOpponent } = await import('../../policies/files/chosen-opponent.ts')
-      return { episodes, deterministic, seed, opponent: await chosenOpponent(flags.opponent, facts, choice, deterministic) }
+      return { ...usual, opponent: await chosenOpponent(flags.opponent, facts, choice, deterministic) }
     }
     const swarm =
       of === 'swarm'
@@ -78,15 +83,17 @@ export const addEval: AddCommand = (program, { io }, finish) => {
     const play = await playOf(policy)
     await warnOfStatistics(policy, io.err)
     const engine = await createEngine(await registerSavedNetwork(policy.facts.network, network ?? null), { deterministic: true })
-    const { returns, lengths, mean, deviation, sampled, games, ...metrics } =
+    const { returns, lengths, mean, deviation, sampled, games, nEnvs, warnings, ...metrics } =
       swarm?.evaluation ?? (await hinted(() => interruptible(() => evaluatePolicy(policy, engine, play))))
+    const episodes = returns.length
+    for (const { message } of warnings) io.err.write(`grapevine: ${message}\n`)
     const parts = explain === true ? await explained(policy, engine, play) : null
     if (gif !== undefined) await writeGif(policy, engine, play, gif)
     const repeated = games && repeatedText(games, episodes)
     if (repeated) io.err.write(`grapevine: ${repeated}\n`)
     const { environment, algorithm, version } = policy.facts
     const actions = sampled ? 'sampled' : 'likeliest'
-    const how = { episodes, deterministic, actions, seed }
+    const how = { episodes, deterministic, actions, seed, nEnvs }
     const report = {
       environment: environment.id,
       algorithm,
@@ -98,6 +105,7 @@ export const addEval: AddCommand = (program, { io }, finish) => {
       ...games,
       ...infoMetrics(metrics),
       ...(differences.length === 0 ? {} : { differences }),
+      ...(warnings.length === 0 ? {} : { warnings }),
       ...(swarm === null ? {} : { peers: swarm.peers }),
     }
     const { trialEpisodes } = environment.options

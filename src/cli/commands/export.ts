@@ -12,7 +12,7 @@ import { programOf } from '../program-words.ts'
 interface Flags {
   readonly run?: string
   readonly of?: string
-  readonly format: string
+  readonly format?: string
   readonly out?: string
   readonly env?: string
   readonly set?: readonly string[]
@@ -23,15 +23,16 @@ interface Flags {
 export const addExport: AddCommand = (program, { io }, finish) => {
   const command = addSavedArguments(program.command('export'))
     .description('Export a trained policy as safetensors, ONNX or TensorFlow.js.')
-    .option('--format <name>', 'safetensors, onnx or tfjs (safetensors)', 'safetensors')
+    .option('--format <name>', 'safetensors, onnx or tfjs (by the ending of --out)')
     .option('--out <file>', 'output file; a folder for tfjs')
     .option('--json', 'print one JSON object')
     .addHelpText(
       'after',
-      examples('grapevine export ~/.grapevine/default --out policy.safetensors', 'grapevine export ./run --format onnx --out policy.onnx'),
+      examples('grapevine export ~/.grapevine/default --out policy.safetensors', 'grapevine export ./run --out policy.onnx'),
     )
-  command.action(async (path: string | undefined, { run, of: asked, env, set, format, out, network, json }: Flags) => {
-    const { EXPORT_FORMATS, exportPolicy } = await import('../../policies/files/export-policy.ts')
+  command.action(async (path: string | undefined, { run, of: asked, env, set, format: given, out, network, json }: Flags) => {
+    const { EXPORT_FORMATS, exportPolicy, formatOf } = await import('../../policies/files/export-policy.ts')
+    const format = given ?? formatOf(out ?? '')
     const chosen = EXPORT_FORMATS.find((name) => name === format)
     if (chosen === undefined) throw new GrapevineError('usage', 'local', `--format must be ${EXPORT_FORMATS.join(', ')}, not "${format}".`)
     if (out === undefined) throw new GrapevineError('usage', 'local', 'export needs --out: the file to write (for tfjs, the folder).')
@@ -77,7 +78,9 @@ export const addExport: AddCommand = (program, { io }, finish) => {
     // An export holds all that another format needs, so it is converted without its environment.
     const here = swarm ?? (policy.checkpoint !== null || of === 'mean' ? await reportedPlay(policy, choice, io.err) : null)
     const { evaluation: ofMean, lacking } = await exportPolicy(policy, chosen, out, { engine, played: of === 'mean' ? here!.played : null })
-    const evaluation = swarm === null ? ofMean : { mean: swarm.evaluation.mean, episodes: swarm.evaluation.returns.length }
+    const played = swarm?.evaluation ?? ofMean
+    for (const { message } of played?.warnings ?? []) io.err.write(`grapevine: ${message}\n`)
+    const evaluation = played && { mean: played.mean, episodes: played.returns.length }
     const search = swarm?.policy.trial === undefined ? null : await import('../policies/search-end.ts')
     const found = await search?.settingsBeside(out, swarm!, { env, network, options: choice.options ?? {} })
     const differences = here?.differences ?? []

@@ -27,6 +27,7 @@ import { Remembered } from '../networks/memory.ts'
 import { requireDiscrete } from '../networks/networks.ts'
 import { createActingHead, forbidChoices, requireOutput } from '../networks/policy-head.ts'
 import type { PlayedVector } from './match.ts'
+import { hashed } from './repeats.ts'
 
 /** The part of a replica that acts. */
 export interface ActingReplica {
@@ -93,6 +94,12 @@ export class EpisodeRunner {
     this.#remembered?.clear()
     this.environment.match?.begin(seed)
     this.environment.reset(seed, this.#out.observations)
+  }
+
+  /** A hash of the current observations of `rows` rows from `first` on. */
+  seen(first: number, rows: number): number {
+    const width = this.environment.observationSpace.low.length
+    return hashed(1, new Int32Array(this.#out.observations.buffer), first * width, (first + rows) * width)
   }
 
   /** The forward pass over the current observations. Its outputs are unmasked until `step`. */

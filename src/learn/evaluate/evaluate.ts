@@ -6,19 +6,22 @@
  *   const { returns } = evaluator.evaluate(replica, { episodes: 100, deterministic: true, seed: 7 })
  *
  * Each environment plays a fixed share of the episodes, because taking those that end first would favour short ones. With several agents an
- * episode's return is the mean over them. In a game the policy is player k % 2 in episode k. Knows neither time nor messages.
+ * episode's return is the mean over them. In a game the policy is player k % 2 in episode k. Knows no time.
  */
 
 import type { Engine } from '../../engines/engine.ts'
 import type { EpisodeEnd } from '../../envs/agents/running-episodes.ts'
 import { InfoTable } from '../../envs/infos/table.ts'
+import type { EvaluationWarning } from '../../ports/evaluator.ts'
 import type { InfoMetrics } from '../../ports/info.ts'
 import type { NetworkSpec } from '../../ports/learner.ts'
 import { seededRandom } from '../../util/random.ts'
 import { EVALUATION_EPISODE_STEPS } from '../limits.ts'
 import { type ActingReplica, EpisodeRunner } from './episode-runner.ts'
 import type { PlayedVector } from './match.ts'
+import { Repeats } from './repeats.ts'
 import { type GameResults, gameResults } from './results.ts'
+import { cutWarning, repeatsWarning } from './warnings.ts'
 
 export interface EvaluationOptions {
   /** How many, over all environments. */
@@ -31,6 +34,8 @@ export interface EvaluationOptions {
   readonly snapshot?: Float32Array
   /** Hears of each episode that counts. */
   readonly ended?: EpisodeEnd
+  /** Where all environments played the same few episodes, they play on, uncounted, until it is clear whether they repeat each other. */
+  readonly probes?: boolean
 }
 
 export interface Evaluation extends InfoMetrics {
@@ -43,6 +48,7 @@ export interface Evaluation extends InfoMetrics {
   readonly deviation: number
   /** Of a game. */
   readonly games?: GameResults
+  readonly warnings: readonly EvaluationWarning[]
 }
 
 export class Evaluator {
@@ -67,7 +73,7 @@ export class Evaluator {
 
   /**
    * Plays the episodes. Throws GrapevineError `shape` where the replica does not fit. An environment without a time limit of its own is left
-   * after EVALUATION_EPISODE_STEPS steps per episode; the episode it is in then counts as it stands, those it did not begin as of length 0.
+   * once an episode has EVALUATION_EPISODE_STEPS steps; that episode counts as it stands, and those it did not begin are missing from the result.
    */
   evaluate(replica: ActingReplica, options: EvaluationOptions): Evaluation {
     const playing = this.play(replica, options)
@@ -78,7 +84,10 @@ export class Evaluator {
   }
 
   /** The same with a pause after each step of all rows, for a caller that has other things to do as well. One evaluation at a time. */
-  *play(replica: ActingReplica, { episodes, deterministic, seed, snapshot, ended }: EvaluationOptions): Generator<undefined, Evaluation> {
+  *play(
+    replica: ActingReplica,
+    { episodes, deterministic, seed, snapshot, ended, probes }: EvaluationOptions,
+  ): Generator<undefined, Evaluation> {
     const runner = this.#runner
     const { environment, running } = runner
     const { count: rows, match } = environment
@@ -90,38 +99,69 @@ export class Evaluator {
     const end = Int32Array.from({ length: count }, (_, i) => Math.ceil(((i + 1) * episodes) / count))
     const next = Int32Array.of(0, ...end.subarray(0, count - 1))
     const random = deterministic ? null : seededRandom(seed, 'evaluation')
-    let left = episodes
+    const idle = this.#played
     let infos = null as InfoTable | null
+    let cut = 0
     const distinct = new Set<number>()
-    const finish: EpisodeEnd = (row, episodeReturn, length, info) => {
-      const i = row / agents
-      if (next[i] === end[i]) return
-      returns[next[i]!] = episodeReturn
-      lengths[next[i]!] = length
+    // Sampled actions make equal problems end differently, and some problems differ only in how they end. Games have `distinct` instead.
+    const [starts, outcomes] = [new Repeats(count), new Repeats(count)]
+    const isProbing = (i: number) => probes === true && match === undefined && (outcomes.needsMore(i) || starts.needsMore(i))
+    const began = new Int32Array(count)
+    const begun = (i: number) => {
+      began[i] = runner.seen(i * agents, agents)
+      starts.add(i, String(began[i]))
+    }
+    const leave = (i: number) => idle.fill(1, i * agents, (i + 1) * agents)
+    const record: EpisodeEnd = (row, episodeReturn, length, info) => {
+      const episode = next[row / agents]!++
+      returns[episode] = episodeReturn
+      lengths[episode] = length
       if (info !== undefined) infos ??= new InfoTable(episodes)
-      infos?.set(next[i]!, info)
+      infos?.set(episode, info)
       if (match !== undefined) distinct.add(match.ended[row]!)
       ended?.(row, episodeReturn, length, info)
-      left--
-      if (++next[i]! === end[i]) this.#played.fill(1, row, row + agents)
     }
-    this.#finish = finish
-    this.#played.fill(0)
+    const leaveFinished = () => {
+      for (let i = 0; i < count; i++) if (next[i] === end[i] && idle[i * agents] === 0 && !isProbing(i)) leave(i)
+    }
+    this.#finish = (row, episodeReturn, length, info) => {
+      if (idle[row] === 1) return
+      const i = row / agents
+      if (next[i] !== end[i]) record(row, episodeReturn, length, info)
+      outcomes.add(i, `${began[i]} ${episodeReturn} ${length}`)
+      begun(i)
+      leaveFinished()
+    }
+    idle.fill(0)
     runner.load(replica, snapshot)
     runner.reset(seed)
     match?.seats.set(next.map((episode) => episode % 2))
-    for (let step = end[0]! * EVALUATION_EPISODE_STEPS; left > 0 && step > 0; step--) {
+    for (let i = 0; i < count; i++) begun(i)
+    leaveFinished()
+    while (idle.includes(0)) {
       runner.observe()
       runner.step(random)
+      for (let i = 0, row = 0; i < count; i++, row += agents) {
+        if (running.lengths[row] !== EVALUATION_EPISODE_STEPS || idle[row] === 1 || environment.hasTimeLimit?.()) continue
+        leave(i)
+        if (next[i] === end[i]) continue
+        record(row, running.returnOf(row, agents), EVALUATION_EPISODE_STEPS)
+        cut++
+      }
       yield
     }
-    for (let row = 0; row < rows; row += agents) finish(row, running.returnOf(row, agents), running.lengths[row]!)
+    const played = returns.filter((_, episode) => lengths[episode]! > 0)
+    const repeating = match === undefined ? Math.max(starts.copies, outcomes.copies) : 0
     return {
-      returns,
-      lengths,
-      ...summary(returns),
+      returns: played,
+      lengths: lengths.filter((length) => length > 0),
+      ...summary(played),
       ...infos?.means(),
-      ...(match && { games: gameResults(match.opponent.name, returns, distinct) }),
+      ...(match && { games: gameResults(match.opponent.name, returns, lengths, distinct) }),
+      warnings: [
+        ...(cut > 0 ? [cutWarning(cut, played.length, episodes)] : []),
+        ...(repeating > 0 ? [repeatsWarning(repeating, count)] : []),
+      ],
     }
   }
 

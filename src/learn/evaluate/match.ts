@@ -3,6 +3,7 @@
  * policy changes seats after every game. The opponent sees observations before any wrapper, and has a random stream for each row.
  */
 import { allocateActions } from '../../envs/buffers.ts'
+import { findEnvironment } from '../../envs/registry.ts'
 import { choicesOf, sizeOf } from '../../envs/spaces.ts'
 import type { Space, VectorBuffers, VectorEnvironment } from '../../envs/types.ts'
 import { wrapFor } from '../../envs/wrappers/channels-first.ts'
@@ -14,6 +15,7 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import type { Actions } from '../networks/heads/head.ts'
 import { type NamedOpponent, type OpponentChoice, opponentOf } from './opponents.ts'
+import { hashed } from './repeats.ts'
 
 /** What a policy is, and where it acts. */
 export type Played = Pick<LearnerSettings, 'environment' | 'wrappers' | 'network'>
@@ -21,6 +23,8 @@ export type Played = Pick<LearnerSettings, 'environment' | 'wrappers' | 'network
 export interface PlayedVector extends WrappedVector {
   /** Of a game. */
   readonly match?: Match
+  /** Whether its episodes are sure to end. */
+  hasTimeLimit?(): boolean
 }
 
 /**
@@ -33,18 +37,19 @@ export function playedVector(
   opponent?: OpponentChoice,
   disturbed = (seen: VectorEnvironment) => seen,
 ): PlayedVector {
+  const hasTimeLimit = () => {
+    const { maxEpisodeSteps = findEnvironment(environment.id, environment.options).maxEpisodeSteps } = environment.options
+    return maxEpisodeSteps !== null
+  }
   try {
-    if (inner.movers === undefined) return wrapFor(network.input, disturbed(inner), wrappers)
+    if (inner.movers === undefined) return { ...wrapFor(network.input, disturbed(inner), wrappers), hasTimeLimit }
     const match = new Match(inner, opponentOf(environment, inner.actionSpace, opponent))
-    return { ...wrapFor(network.input, disturbed(match.game), wrappers), match }
+    return { ...wrapFor(network.input, disturbed(match.game), wrappers), match, hasTimeLimit }
   } catch (error) {
     inner.close()
     throw error
   }
 }
-
-/** Of the hash that tells games apart. [Fowler, Noll and Vo] */
-const FNV_PRIME = 0x01000193
 
 export class Match {
   /** What is to be wrapped and stepped. */
@@ -146,10 +151,7 @@ export class Match {
     const bits = new Int32Array(values.buffer, values.byteOffset, values.length)
     const width = bits.length / this.seats.length
     for (let row = 0; row < this.seats.length; row++) {
-      let hash = this.#running[row]! + 1
-      // Floats such as 1 differ from 0 in their high bits alone, which a product does not carry down.
-      for (let i = row * width; i < (row + 1) * width; i++) hash = Math.imul(hash ^ (hash >>> 15) ^ bits[i]!, FNV_PRIME)
-      this.#running[row] = hash
+      this.#running[row] = hashed(this.#running[row]! + 1, bits, row * width, (row + 1) * width)
     }
   }
 }

@@ -29,11 +29,13 @@ export function* playBoth(evaluator: Evaluator, replica: ActingReplica, seed: nu
   })
   const deterministic = yield* evaluator.play(replica, options(true))
   const stochastic = evaluator.samples ? yield* evaluator.play(replica, options(false)) : null
+  const warnings = [...deterministic.warnings, ...(stochastic?.warnings ?? [])]
   return {
     deterministic: deterministic.mean,
     stochastic: stochastic?.mean ?? null,
-    episodes: EVALUATION_EPISODES,
+    episodes: deterministic.returns.length,
     ...infoMetrics(deterministic),
+    ...(warnings.length === 0 ? {} : { warnings }),
   }
 }
 

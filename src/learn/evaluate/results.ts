@@ -17,13 +17,13 @@ export interface GameResults extends Outcomes {
   readonly exploitability?: number
 }
 
-/** `returns` [games]: the policy is player k % 2 in game k. `hashes`: of those that ended. */
-export function gameResults(opponent: string, returns: Float64Array, hashes: ReadonlySet<number>): GameResults {
+/** `returns` [games]: the policy is player k % 2 in game k, which was not played where `lengths` has 0. `hashes`: of those that ended. */
+export function gameResults(opponent: string, returns: Float64Array, lengths: Int32Array, hashes: ReadonlySet<number>): GameResults {
   const seats = [0, 1].map((seat) => {
-    const own = returns.filter((_, game) => game % 2 === seat)
+    const own = returns.filter((_, game) => game % 2 === seat && lengths[game]! > 0)
     return { ...outcomes(own), mean: own.length === 0 ? null : own.reduce((sum, value) => sum + value, 0) / own.length }
   })
-  return { opponent, ...outcomes(returns), seats, distinctGames: hashes.size }
+  return { opponent, ...outcomes(returns.filter((_, game) => lengths[game]! > 0)), seats, distinctGames: hashes.size }
 }
 
 function outcomes(returns: Float64Array): Outcomes {

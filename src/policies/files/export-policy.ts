@@ -11,10 +11,15 @@ import { sealTensors } from '../../store/formats/sealed-tensors.ts'
 import { policyTensors } from '../../store/policy-file.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { evaluatePolicy } from '../evaluate-policy.ts'
+import { evaluatePolicy, type PolicyEvaluation } from '../evaluate-policy.ts'
 
 export const EXPORT_FORMATS = ['safetensors', 'onnx', 'tfjs'] as const
 export type ExportFormat = (typeof EXPORT_FORMATS)[number]
+
+/** Where none is given. */
+export function formatOf(out: string): ExportFormat {
+  return /\.onnx$/i.test(out) ? 'onnx' : 'safetensors'
+}
 
 /** Episodes of the evaluation of a mean, which nobody has evaluated yet, and their seed. */
 const MEAN_EPISODES = 20
@@ -28,7 +33,7 @@ export interface ExportOptions {
 }
 
 export interface ExportOutcome {
-  readonly evaluation: { readonly mean: number; readonly episodes: number } | null
+  readonly evaluation: PolicyEvaluation | null
   /** What the file lacks, for a person. */
   readonly lacking: string | null
 }
@@ -87,8 +92,7 @@ async function encoded(policy: PolicyFile, format: Exclude<ExportFormat, 'tfjs'>
   return (await import('../exports/onnx.ts')).encodeOnnx(policy)
 }
 
-async function meanReturn(policy: PolicyFile, name: EngineName): Promise<{ readonly mean: number; readonly episodes: number }> {
+async function meanReturn(policy: PolicyFile, name: EngineName): Promise<PolicyEvaluation> {
   const engine = await createEngine(name, { deterministic: true })
-  const { mean } = evaluatePolicy(policy, engine, { episodes: MEAN_EPISODES, deterministic: true, seed: MEAN_SEED })
-  return { mean, episodes: MEAN_EPISODES }
+  return evaluatePolicy(policy, engine, { episodes: MEAN_EPISODES, deterministic: true, seed: MEAN_SEED })
 }

@@ -17,6 +17,7 @@ import { spacesFault } from '../../learn/networks/fit.ts'
 import type { StatedEnvironment } from '../../ports/files.ts'
 import type { PolicyFacts, PolicyFile } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import type { PlayedPolicy } from '../evaluate-policy.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
@@ -59,11 +60,16 @@ export function playedHere<Policy extends PolicyFile>(
   policy: Policy,
   choice: EnvironmentChoice,
   stored: boolean,
-): { readonly played: Policy; readonly differences: readonly string[] } {
+): { readonly played: Policy & PlayedPolicy; readonly differences: readonly string[] } {
   const { environment } = policy.facts
   const played = playedEnvironment(policy.facts, choice, stored)
   const differences = trainingDifferences(environment, statedHere(environment, played))
-  return { played: { ...policy, facts: { ...policy.facts, environment: { ...environment, ...played } } }, differences }
+  const { maxEpisodeSteps: keptLimit } = played.options
+  const isKept = differences.length > 0 && typeof keptLimit === 'number' && choice.options?.maxEpisodeSteps === undefined
+  return {
+    played: { ...policy, ...(isKept && { keptLimit }), facts: { ...policy.facts, environment: { ...environment, ...played } } },
+    differences,
+  }
 }
 
 /** As a manifest would have it, as far as it can be compared with `trained`. */

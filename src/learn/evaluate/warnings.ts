@@ -1,0 +1,25 @@
+/** What makes the result of an evaluation misleading, for a person. */
+import type { EvaluationWarning } from '../../ports/evaluator.ts'
+import { assignment, byCaller } from '../../util/advice.ts'
+import { EVALUATION_EPISODE_STEPS } from '../limits.ts'
+
+/** `cut` of the `played` episodes did not end; `wanted` were asked for. */
+export function cutWarning(cut: number, played: number, wanted: number): EvaluationWarning {
+  const others = played < wanted ? `, and ${wanted - played} more were not played` : ''
+  const steps = EVALUATION_EPISODE_STEPS.toLocaleString('en-US')
+  const message = `The evaluation cut ${cut} of ${played} episodes after ${steps} steps, because the environment has no time limit. They count with their return so far and without info${others}; set a longer or shorter limit with ${assignment('env.maxEpisodeSteps', 'N')}.`
+  return { code: 'evaluation_cut', message }
+}
+
+/** Of episodes in another environment than that of training, whose time limit of `steps` still held. None where no episode reached it. */
+export function keptLimitWarnings(lengths: Int32Array, steps: number | undefined): EvaluationWarning[] {
+  const cut = lengths.filter((length) => length === steps).length
+  const message = `${cut} of ${lengths.length} episodes were cut at the time limit of training, ${steps} steps; set another with ${assignment('env.maxEpisodeSteps', 'N')}.`
+  return cut === 0 ? [] : [{ code: 'evaluation_cut', message }]
+}
+
+export function repeatsWarning(repeating: number, copies: number): EvaluationWarning {
+  const alone = byCaller({ shell: 'eval --n-envs 1', python: 'policy.evaluate(n_envs=1)' })
+  const message = `In the evaluation, ${repeating} of ${copies} copies of the environment repeated the episodes of another copy, so the same episodes count several times. Play a test set in order with ${alone}, or draw episodes from the seed that reset gets.`
+  return { code: 'evaluation_repeats', message }
+}
