@@ -3,7 +3,7 @@
  * Observations are row-major Float32Array; a discrete action is a number, a continuous one a Float32Array (float32 before use).
  */
 import type { StepCost } from '../ports/machine.ts'
-import type { Role } from '../ports/policy.ts'
+import type { Role, StoredSpaces } from '../ports/policy.ts'
 import type { Random } from '../ports/random.ts'
 import type { FileSource } from './files/used.ts'
 import type { NumberOption } from './options.ts'
@@ -274,6 +274,8 @@ export interface EnvironmentSpec {
   readonly drawn?: Readonly<Record<string, unknown>> | undefined
   /** Wrappers inside it whose running statistics nobody saves; absent: none is known. */
   readonly unsaved?: readonly { readonly name: string; readonly of: 'observations' | 'rewards' }[] | undefined
+  /** Of an environment in Python, for the files of its policies. */
+  readonly storedSpaces?: readonly StoredSpaces[] | undefined
   /** What a step costs here, of an environment in Python that was timed when it was described. */
   readonly stepCost?: StepCost | null
   /** Numbers that it takes as options, by name; absent: it has none, or does not tell. */

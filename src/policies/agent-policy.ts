@@ -3,7 +3,7 @@ import { ownAction, paddedMask, paddedObservation } from '../envs/agents/roles.t
 import { allowedFlags, maskLayout } from '../envs/module/masks.ts'
 import { requireLength } from '../learn/maths/shapes.ts'
 import { GrapevineError } from '../util/errors.ts'
-import type { Policy } from './trained-policy.ts'
+import { type Policy, warnOfMask } from './trained-policy.ts'
 
 /**
  * `policy` with the observations, masks and actions of one agent: its index in a TypeScript environment, or its name in PettingZoo. Where all agents
@@ -28,7 +28,13 @@ export function forAgent(policy: Policy, agent: string | number): Policy {
     reset: () => policy.reset(),
     act(observation, options = {}) {
       requireLength('observation', observation, size)
-      const row = paddedObservation(roles, index, Float32Array.from(observation), observationShape[0]!)
+      const row = paddedObservation(
+        roles,
+        index,
+        Float32Array.from(observation, (value) => value ?? Number.NaN),
+        observationShape[0]!,
+      )
+      if (options.actionMask === undefined && facts.spaces?.[index]?.masked) warnOfMask(policy)
       const actionMask = paddedMask(role, shared, allowedFlags(layout, options.actionMask))
       return ownAction(role, shared, policy.act(row, { ...options, actionMask }))
     },

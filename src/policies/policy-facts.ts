@@ -50,8 +50,9 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
   }
   const { actionSpace } = whole
   const inner = hasTrials(options) ? spacesWith(id, withoutTrials(options), [], input) : (spaces[0] ?? whole)
+  const { version, storedSpaces } = findEnvironment(id, options)
   return {
-    environment: { id, version: findEnvironment(id, options).version, options, ...(whole.isGame ? { players: 2 } : {}) },
+    environment: { id, version, options, ...(whole.isGame ? { players: 2 } : {}) },
     wrappers,
     algorithm: replica.algorithm,
     network: actingPart(replica.network),
@@ -61,6 +62,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
     action: actionFacts(actionSpace, act, replica.network.critics !== undefined),
     ...(whole.masked ? { masked: true } : {}),
     ...(inner.observationSpace.roles && { roles: inner.observationSpace.roles }),
+    ...(storedSpaces && { spaces: storedSpaces }),
     ...(replica.instances === undefined ? {} : { instances: replica.instances }),
     run: replica.run,
     version: replica.version,

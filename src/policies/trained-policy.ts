@@ -72,6 +72,18 @@ export function policyOf({ facts, parameters }: PolicyFile, { pass, random, afte
   return new NetworkPolicy(facts, pass ?? new ForwardPass(facts, parameters, ACTING_OUTPUTS), random ?? seededRandom(0, 'policy'), before)
 }
 
+const warned = new WeakSet<Policy>()
+
+/** Says, once for each policy, that it got no action mask. */
+export function warnOfMask(policy: Policy): void {
+  if (warned.has(policy)) return
+  warned.add(policy)
+  // biome-ignore lint/suspicious/noConsole: a policy that acts alone has no events, and browsers have no other place for a warning
+  console.warn(
+    'Grapevine: This policy was trained with action masks and got none, so it may take forbidden actions; call act(observation, { actionMask }).',
+  )
+}
+
 class NetworkPolicy implements TrainedPolicy {
   readonly facts: PolicyFacts
   readonly #forward: Pass
@@ -117,12 +129,14 @@ class NetworkPolicy implements TrainedPolicy {
       throw new GrapevineError('seed', 'local', `A seed is a whole number, not ${seed}.`)
     this.#observed.set(observation)
     for (let i = 0; i < this.#width; i++) {
-      const value = this.#observed[i]!
-      if (value - value !== 0)
+      // JSON turns NaN into null, which a typed array takes for 0.
+      const value = observation[i] === null ? null : this.#observed[i]
+      if (!Number.isFinite(value))
         throw new GrapevineError('observation', 'local', `Element ${i} of the observation is ${value}, not a finite number.`)
     }
     const masked = actionMask !== undefined
     if (masked) this.#readMask(actionMask)
+    else if (this.facts.masked) warnOfMask(this)
     const { action, trialEpisodes = 0 } = this.facts
     if (episodeStart && this.#episodes >= trialEpisodes) this.reset()
     if (trialEpisodes > 0 && this.#episodes > 0) {

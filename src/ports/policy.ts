@@ -92,6 +92,14 @@ export interface Role {
   readonly numbers: readonly number[]
 }
 
+/** Gymnasium's own spaces, which only Python reads: grapevine_bridge/stored_spaces.py. */
+export interface StoredSpaces {
+  readonly observation: unknown
+  readonly action: unknown
+  /** Whether the environment gives these agents action masks. */
+  readonly masked: boolean
+}
+
 /** What a policy was trained for and how it acts: what its file says beside the parameters. */
 export interface PolicyFacts {
   readonly environment: StatedEnvironment
@@ -117,6 +125,8 @@ export interface PolicyFacts {
   readonly masked?: boolean
   /** Of agents whose own spaces differ; the shape and the action above are then those that they share. */
   readonly roles?: readonly Role[]
+  /** Of an environment in Python: one entry, or one for each of `roles`. Absent in files of versions before 0.3. */
+  readonly spaces?: readonly StoredSpaces[]
   /** Instances of a custom environment that a peer trained in, which evaluation does not exceed; absent: any number. */
   readonly instances?: number
   readonly run: string

@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { scratchFolder } from '../support/scratch.ts'
 import { recorded } from './policies.ts'
 import { runPython, withoutNumpy } from './support.ts'
@@ -14,3 +15,5 @@ test('policies act in Python as they do here', { skip: withoutNumpy() }, async (
   writeFileSync(join(folder, 'cases.json'), JSON.stringify(described))
   await runPython('test_policy', { GRAPEVINE_POLICIES: folder })
 })
+
+test('test sets, long episodes, tables, masks and the spaces in a file', { skip: withoutGymnasium() }, () => runPython('test_predict'))

@@ -28,7 +28,7 @@ class Agents(InHome):
         crane = plain.predict(np.float32([9, 0, 0, 0, 0, 0, 0, 1]), deterministic=True)[0]
         for loaded in (plain, policy):
             self.assertEqual(loaded.predict([9], agent=3, deterministic=True)[0].tolist(), [crane[3], crane[2]])
-        self.assertEqual(plain.predict([[1, 2], [2, 1]], agent=0, action_masks=np.array([[1, 0], [0, 1]]))[0].tolist(), [0, 1])
+        self.assertEqual(plain.predict([[1, 2], [2, 1]], agent=0, action_masks=np.array([[1, 0], [0, 1]]))[0].tolist(), [10, 11])
 
     def test_a_game_is_trained_by_its_id_and_played_in_both_seats(self):
         policy = train("classic/tictactoe_v3", 128, n_envs=2, n_steps=32, seed=1)

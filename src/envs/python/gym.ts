@@ -69,6 +69,9 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
     get actionNames() {
       return facts().actionNames ?? undefined
     },
+    get storedSpaces() {
+      return facts().spaces ?? undefined
+    },
     get unsaved() {
       return facts().unsaved
     },

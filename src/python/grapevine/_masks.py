@@ -20,6 +20,7 @@ def allowed_flags(masks: Any, counts: Sequence[int], spaces: Spaces | None, rows
     from grapevine_bridge.masks import BadMask, choices_layout
 
     layout = choices_layout(counts, "row") if spaces is None else spaces.mask_layout
+    masks = np.array(masks.to_numpy().tolist()) if hasattr(masks, "to_numpy") else masks
     failures = []
     for each in _readings(masks, rows, single):
         try:

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import functools
+import logging
 import operator
 import sys
+import types
 from pathlib import Path
 from typing import Any
 
@@ -20,6 +22,24 @@ def find_bridge() -> None:
     folder = str(next(folder for folder in BRIDGES if folder.exists()))
     if folder not in sys.path:
         sys.path.append(folder)
+
+
+def spaces_in_file(stored: Any) -> Spaces | None:
+    """Of an entry of a policy's `spaces`. None where plain arrays are the same, which need no Gymnasium, and with a warning where that is missing."""
+    seen, done = stored["observation"], stored["action"]
+    is_vector = [space["kind"] == "Box" and len(space["shape"]) == 1 for space in (seen, done)]
+    if is_vector[0] and (done.get("dtype"), done.get("start")) == (("float32", None) if is_vector[1] else ("int64", 0)):
+        return None
+    find_bridge()
+    try:
+        from grapevine_bridge.stored_spaces import restored
+    except ModuleNotFoundError:
+        logging.getLogger("grapevine").warning(
+            "Grapevine: Without Gymnasium this policy takes and gives plain arrays, with discrete actions counted from 0; "
+            "for the spaces of its environment, install it with: pip install gymnasium"
+        )
+        return None
+    return Spaces(types.SimpleNamespace(observation_space=restored(seen), action_space=restored(done)))
 
 
 class Spaces:
@@ -54,13 +74,19 @@ class Spaces:
         return [_row(masks, i) for i in range(_length(masks))] if self._is_batch(observation) else [masks]
 
     def rows(self, observation: Any) -> tuple[np.ndarray, bool]:
-        """Observations [batch, width], and whether it was one alone."""
+        """Observations [batch, width], and whether it was one alone. Raises ValueError."""
+        from grapevine_bridge.refusal import Trouble
+
         is_batch = self._is_batch(observation)
         several = [observation] if not is_batch else [_row(observation, i) for i in range(_length(observation))]
         rows = np.zeros((len(several), self.width), np.float32)
         write = self._observations.writer(rows)
         for i, each in enumerate(several):
-            write(i, each)
+            try:
+                write(i, each)
+            except (Trouble, TypeError, ValueError, IndexError, OverflowError) as error:
+                why = str(error).replace("returned", "it got", 1) if isinstance(error, Trouble) else f"{each!r:.200} is not in its space ({error})"
+                raise ValueError(f"This policy cannot read {f'row {i} of the batch' if is_batch else 'the observation'}: {why}.") from None
         return rows, not is_batch
 
     def _is_batch(self, observation: Any) -> bool:

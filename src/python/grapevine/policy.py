@@ -11,6 +11,7 @@ second value that `predict` returns, and `stable_baselines3.common.evaluation.ev
 from __future__ import annotations
 
 import json
+import logging
 import math
 import os
 from pathlib import Path
@@ -18,10 +19,11 @@ from typing import Any, Mapping, Sequence
 
 import numpy as np
 
+from ._inputs import is_plain, without_tables
 from ._masks import allowed_flags
 from ._network import BadPolicy, Network
 from ._roles import Role, counts_of, roles_by_agent
-from ._spaces import Spaces
+from ._spaces import Spaces, spaces_in_file
 from ._tensors import read
 from ._training import saved
 from ._training.environment import Environment, EnvLike
@@ -31,14 +33,17 @@ from ._trial import Trial
 FORMAT = "grapevine policy 1"
 LOWEST = np.finfo(np.float32).min
 
+log = logging.getLogger("grapevine")
+
 State = tuple[np.ndarray, ...]
 
 
 def load_policy(path: str | os.PathLike[str], env: Any = None, seed: int | None = None) -> Policy:
     """The policy of a safetensors file that `save` or `grapevine export` wrote, of a checkpoint, or the newest of a data folder. Raises OSError and BadPolicy.
 
-    env: an environment of Gymnasium, or a vector of them, in whose own types the policy then takes observations and gives actions. Without it, both
-        are plain arrays: choices one-hot in observations and counted from 0 in actions, pictures as [height, width, channels]
+    env: an environment of Gymnasium, or a vector of them, in whose own types the policy then takes observations and gives actions. Without it, those are
+        the spaces in the file. Where it has none, and for observations that are given so, both are plain arrays: choices one-hot in observations and
+        counted from 0 in actions, pictures as [height, width, channels]
     seed: of the actions that are drawn
     """
     policy = policy_of(saved.export_at(Path(path), env), seed)
@@ -61,9 +66,10 @@ def policy_of(data: bytes, seed: int | None = None) -> Policy:
         policy = Policy(json.loads(metadata["policy"]), tensors, seed)
         # What does not fit together shows on the first observation.
         policy.predict(np.zeros(policy.facts["observationShape"]), deterministic=True)
+        policy._read_spaces()
     except BadPolicy:
         raise
-    except (KeyError, TypeError, IndexError, AttributeError, ValueError) as error:
+    except (KeyError, TypeError, IndexError, AttributeError, ValueError, AssertionError, OverflowError) as error:
         raise _bad(f"its description does not fit what it holds ({type(error).__name__}: {error})") from error
     policy.reset()
     policy._data = data
@@ -72,6 +78,13 @@ def policy_of(data: bytes, seed: int | None = None) -> Policy:
 
 class Policy:
     """`facts`: what the file says of it: environment, algorithm, network, steps, return. `data_dir`: of its run, where that is known."""
+
+    # Defaults, also for policies that an earlier version pickled.
+    _file_spaces: Mapping[Role | None, Spaces | None] = {}
+    # The roles that were trained with masks, until a missing one was warned of.
+    _masked: Sequence[Role | None] = ()
+    # The seeds of the environments in each evaluation so far.
+    _seeds: frozenset[range] = frozenset()
 
     def __init__(self, facts: Mapping[str, Any], tensors: Mapping[str, np.ndarray], seed: int | None = None) -> None:
         self.facts = facts
@@ -87,6 +100,11 @@ class Policy:
         self.data_dir: str | None = None
         self._data = b""
         self._env: EnvLike | Environment | None = None
+
+    def _read_spaces(self) -> None:
+        stored = dict(zip(dict.fromkeys(self._roles.values()) or [None], self.facts.get("spaces", ())))
+        self._file_spaces = {role: spaces_in_file(own) for role, own in stored.items()}
+        self._masked = [None, *(role for role, own in stored.items() if own["masked"])] if self.facts.get("masked") else ()
 
     def play_in(self, env: Any) -> None:
         """From now on takes observations and gives actions as `env` has them."""
@@ -114,14 +132,20 @@ class Policy:
         """
         The action for one observation, or those for a batch, and what to give as `state` next time. Without `state` the policy goes on from its last
         call, and `reset` or `episode_start` say where an episode begins. `action_masks`: the choices that are allowed, those of the first one first,
-        or in a form that the action space's `sample(mask=)` takes; for a batch, one for each observation. With an environment, a mask in the
+        or in a form that the action space's `sample(mask=)` takes; for a batch, one for each observation. A DataFrame is read by rows. A mask in the
         observation is used without being given. A policy that was trained with `trialEpisodes` needs `reward`, that of its last action, and keeps
         its state over so many episodes, which it counts by `episode_start`; `reset` begins a trial.
         `agent`: whose observation it is, among several. Each has its own state, and where their spaces differ the policy needs it.
         """
         role = self._role(agent)
-        x, single = self._rows(observation, role)
-        allowed = self._flags(observation, action_masks, len(x), single, role)
+        spaces = self._spaces_for(observation, role)
+        if spaces is not None:
+            observation = without_tables(observation, spaces.observation_space)
+        x, single = self._rows(observation, role) if spaces is None else spaces.rows(observation)
+        if not np.isfinite(x).all():
+            row, i = np.argwhere(~np.isfinite(x))[0]
+            raise ValueError(f"Element {i} of the observation{'' if single else f' in row {row}'} is {x[row, i]}, not a finite number.")
+        allowed = self._flags(observation, action_masks, len(x), single, role, spaces)
         if role is not None:
             x, allowed = role.padded(x), role.allowed(allowed, len(x))
         fresh = np.ones(len(x), bool) if episode_start is None else np.asarray(episode_start, bool).reshape(-1)
@@ -153,8 +177,8 @@ class Policy:
         self._states[agent] = tuple(frames) or None
         if role is not None:
             actions = role.actions(actions)
-        if role in self._spaces:
-            actions = self._spaces[role].actions(actions)
+        if spaces is not None:
+            actions = spaces.actions(actions)
         return (actions[0] if single else actions), self._states[agent]
 
     def evaluate(
@@ -166,15 +190,20 @@ class Policy:
         env: EnvLike | None = None,
         env_kwargs: Mapping[str, Any] | None = None,
         opponent: str | os.PathLike[str] | Policy | None = None,
+        n_envs: int | None = None,
     ) -> Evaluation:
         """
         Plays whole episodes in worker processes, as `grapevine eval` does: the same ones for the same `seed`. `env` and `env_kwargs` are as for `train`,
         and need the same spaces; by default they are those of training, or the environment that `load_policy` was given. A game is played against
         `opponent`, half of the episodes in each seat: "random", one that the environment brings, a policy or its file; by default that of training.
+        `n_envs` copies share the episodes, and copy i is seeded with `seed` + i; with 1, one instance plays them in order, as a test set needs.
         """
         against = opponent._data if isinstance(opponent, Policy) else opponent
         chosen = self._env if env is None else env
-        return saved.evaluated(self._data, saved.played_in(chosen, env_kwargs, self.facts), episodes, deterministic, seed, against)
+        result, seeds = saved.evaluated(self._data, saved.played_in(chosen, env_kwargs, self.facts), episodes, deterministic, seed, against, n_envs)
+        saved.warn_of_overlap(seeds, self._seeds)
+        self._seeds |= {seeds}
+        return result
 
     def save(self, path: str | os.PathLike[str]) -> None:
         """Writes a .safetensors file for `load_policy`, or an .onnx model, which includes the normalisation of observations."""
@@ -200,30 +229,42 @@ class Policy:
         names = ", ".join(self._roles)
         return f" The agents of this policy have different spaces, so call predict(observation, agent=NAME) with one of {names}." if names else ""
 
+    def _spaces_for(self, observation: Any, role: Role | None) -> Spaces | None:
+        """None: plain arrays."""
+        if role in self._spaces:
+            return self._spaces[role]
+        spaces = self._file_spaces.get(role)
+        return None if spaces is None or is_plain(observation, spaces.observation_space, self._shape if role is None else (role.width,)) else spaces
+
     def _rows(self, observation: Any, role: Role | None) -> tuple[np.ndarray, bool]:
         """Observations [batch, width], and whether it was one alone."""
-        if role in self._spaces:
-            return self._spaces[role].rows(observation)
-        x = np.asarray(observation, np.float32)
+        try:
+            x = np.asarray(observation, np.float32)
+        except TypeError as error:
+            hint = self._how_to_name() if role is None else ""
+            other = "" if self._file_spaces else " For observations of other spaces, give the environment: load_policy(path, env)."
+            raise ValueError(f"An observation of this policy is an array of finite numbers, and this one is not ({error}).{hint}{other}") from None
         expected = self._shape if role is None else (role.width,)
         width = math.prod(expected)
         single = x.shape in (expected, (width,))
         if not single and x.shape[1:] not in (expected, (width,)):
             hint = self._how_to_name() if role is None else ""
             raise ValueError(f"An observation of this policy has the shape {list(expected)}, and this one has {list(x.shape)}.{hint}")
-        x = x.reshape(-1, width)
-        if not np.isfinite(x).all():
-            row, i = np.argwhere(~np.isfinite(x))[0]
-            raise ValueError(f"Element {i} of the observation is {x[row, i]}, not a finite number.")
-        return x, single
+        return x.reshape(-1, width), single
 
-    def _flags(self, observation: Any, masks: Any, rows: int, single: bool, role: Role | None) -> np.ndarray | None:
+    def _flags(self, observation: Any, masks: Any, rows: int, single: bool, role: Role | None, spaces: Spaces | None) -> np.ndarray | None:
         """Which choices are allowed [rows, flags]; None: all."""
-        counts, spaces = counts_of(self.facts["action"]) if role is None else role.counts, self._spaces.get(role)
+        counts = counts_of(self.facts["action"]) if role is None else role.counts
         if not counts:
             return None
         if masks is None and spaces is not None:
             masks, single = spaces.masks_in(observation), False
+        if masks is None and role in self._masked:
+            self._masked = ()
+            log.warning(
+                "Grapevine: This policy was trained with action masks and got none, so it may take forbidden actions; "
+                "call predict(observation, action_masks=...)."
+            )
         return None if masks is None else allowed_flags(masks, counts, spaces, rows, single)
 
     def _act(self, outputs: Mapping[str, np.ndarray], deterministic: bool, masks: np.ndarray | None) -> np.ndarray:

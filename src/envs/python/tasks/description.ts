@@ -4,7 +4,7 @@
  */
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import type { StepCost } from '../../../ports/machine.ts'
-import type { Role } from '../../../ports/policy.ts'
+import type { Role, StoredSpaces } from '../../../ports/policy.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import type { UsedFiles } from '../../files/used.ts'
 import { withIndex } from '../../indexed.ts'
@@ -56,6 +56,7 @@ export interface Description extends Form {
   readonly release: string | null
   /** null: it is installed as a package. */
   readonly files?: UsedFiles | null
+  readonly spaces?: readonly StoredSpaces[] | null
   readonly actionNames: readonly string[] | null
   /** What its calls took on this machine; null: timing failed; absent: it was not timed. */
   readonly times?: CallTimes | null

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import os
 import statistics
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from pathlib import Path
 from typing import Any
 
 from .._spaces import Spaces
-from .command import answer
+from .command import answer, log
 from .environment import Environment, environment_of
 from .files import write_whole
 from .statistics import Evaluation, game_results, info_metrics
@@ -104,9 +104,13 @@ def _with_agents(spaces: Mapping[Any, tuple[Any, Any]], is_masked: bool) -> Envi
     return environment_of(StandIn, None)
 
 
-def evaluated(data: bytes, environment: Environment, episodes: int, deterministic: bool, seed: int | None, opponent: Opponent) -> Evaluation:
+def evaluated(
+    data: bytes, environment: Environment, episodes: int, deterministic: bool, seed: int | None, opponent: Opponent, n_envs: int | None
+) -> tuple[Evaluation, range]:
+    """With the seeds of its environments."""
+
     def words(folder: Path) -> list[str]:
-        how = [*(["--deterministic"] if deterministic else []), *([] if seed is None else [f"--seed={seed}"])]
+        how = [*(["--deterministic"] if deterministic else []), *(f"--{name}={n}" for name, n in (("seed", seed), ("n-envs", n_envs)) if n is not None)]
         return ["eval", _written(data, folder), f"--episodes={episodes}", *how, *_against(opponent, folder), *_flags(environment, folder)]
 
     try:
@@ -121,7 +125,16 @@ def evaluated(data: bytes, environment: Environment, episodes: int, deterministi
         raise raised.error(f"The environment {raised.reason} while it was evaluated.")
     returns = [float(one) for one in said["returns"]]
     games = game_results({**said, "opponent": "a policy"} if isinstance(opponent, bytes) else said)
-    return Evaluation(statistics.fmean(returns), statistics.pstdev(returns), returns=returns, lengths=said["lengths"], **info_metrics(said), **games)
+    result = Evaluation(statistics.fmean(returns), statistics.pstdev(returns), returns=returns, lengths=said["lengths"], **info_metrics(said), **games)
+    return result, range(said["seed"], said["seed"] + said["nEnvs"])
+
+
+def warn_of_overlap(seeds: range, earlier: Collection[range]) -> None:
+    """Evaluations with different seeds look independent, and are not where their environments share seeds."""
+    near = next((other for other in earlier if other.start != seeds.start and (other.start in seeds or seeds.start in other)), None)
+    if near is not None and seeds not in earlier:
+        message = "Grapevine: The evaluations with seed=%d and seed=%d share episodes, because copy i of the environment gets seed + i; use seeds %d or more apart."
+        log.warning(message, near.start, seeds.start, max(len(near), len(seeds)))
 
 
 def _against(opponent: Opponent, folder: Path) -> list[str]:

@@ -18,6 +18,7 @@ from .caller import note_spaces
 from .mask_sources import MASK, PROBE_STEPS, may_give_masks, says_mask
 from .observations import require_numbers
 from .refusal import Refusal, Trouble, reason_of
+from .stored_spaces import stored_spaces
 from .tasks import release_of
 from .worlds import world_of
 
@@ -214,6 +215,7 @@ def describe(task, arguments, stopwatch):
         "maxEpisodeSteps": None if limit is None else int(limit),
         "id": task.id,
         "release": release_of(task.module) if task.module else None,
+        "spaces": stored_spaces(world, form),
         "actionNames": None if form.is_padded else names_of(world.env, form.actions),
         **({"opponents": opponents} if opponents else {}),
         "draws": "rgb_array" in modes,

@@ -1,0 +1,91 @@
+/** A saved policy's results never mislead silently: repeated episodes, cut episodes, missing masks. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { createEngine } from '../../src/engines/create.ts'
+import { makeEnv } from '../../src/envs/registry.ts'
+import { Repeats } from '../../src/learn/evaluate/repeats.ts'
+import { EVALUATION_EPISODE_STEPS } from '../../src/learn/limits.ts'
+import { layout } from '../../src/learn/networks/layout.ts'
+import { actorCriticNetwork } from '../../src/learn/networks/networks.ts'
+import { evaluatePolicy, type PolicyPlay } from '../../src/policies/evaluate-policy.ts'
+import { playedHere } from '../../src/policies/files/played-environment.ts'
+import { policyFacts } from '../../src/policies/policy-facts.ts'
+import { policyOf } from '../../src/policies/trained-policy.ts'
+import type { PolicyFile } from '../../src/ports/policy.ts'
+import { PROBLEMS } from './problems.ts'
+
+const engine = await createEngine('wasm', { deterministic: true })
+const { observationSpace, actionSpace } = makeEnv(PROBLEMS)
+const network = actorCriticNetwork({ torso: [], head: [] }, observationSpace, actionSpace)
+
+function policyIn(options: Readonly<Record<string, unknown>>): PolicyFile {
+  const untrained = { wrappers: [], normalisers: [], algorithm: 'ppo', run: '', version: 0, steps: 0, returnMean: null }
+  const facts = policyFacts({ ...untrained, environment: { id: PROBLEMS, options }, network })
+  return { facts, parameters: new Float32Array(layout(facts.network).parameterCount) }
+}
+
+function played(policy: PolicyFile, how: Partial<PolicyPlay>) {
+  const { returns, lengths, warnings } = evaluatePolicy(policy, engine, { episodes: 40, deterministic: true, seed: 1, ...how })
+  return { returns: [...returns], lengths: [...lengths], said: warnings.map(({ message }) => message).join() }
+}
+
+test('copies that walk through the same problems are reported, however few episodes each plays', () => {
+  for (const [episodes, nEnvs] of [
+    [40, 8],
+    [10, 8],
+    [8, 8],
+    [2, 2],
+  ] as const) {
+    const { said, returns } = played(policyIn({}), { episodes, nEnvs })
+    assert.match(said, new RegExp(`${nEnvs - 1} of ${nEnvs} copies .* --n-envs 1`))
+    assert.equal(returns.length, episodes)
+  }
+  assert.match(played(policyIn({ shown: true, steps: 30 }), { deterministic: false }).said, /19 of 20 copies/)
+})
+
+test('so are copies that repeat each other in pairs', () => {
+  const repeats = new Repeats(4)
+  for (let episode = 0; episode < 5; episode++) for (let copy = 0; copy < 4; copy++) repeats.add(copy, String(2 * episode + (copy % 2)))
+  assert.equal(repeats.copies, 2)
+})
+
+test('one copy plays the problems in order', () => {
+  const { returns, said } = played(policyIn({}), { nEnvs: 1 })
+  assert.deepEqual([returns, said], [[...Array(40).keys()], ''])
+})
+
+test('episodes that agree by chance, or are all the same, are no repeats', () => {
+  for (const problems of [1, 2, 3, 40]) {
+    const policy = policyIn({ problems, drawn: true, shown: true })
+    for (let episodes = 2; episodes <= 100; episodes += 7)
+      for (const nEnvs of [2, 8, 20]) assert.equal(played(policy, { episodes, nEnvs, seed: 100 * episodes }).said, '')
+  }
+})
+
+test('only an episode without a time limit is cut, and those that were not played do not count', () => {
+  const steps = EVALUATION_EPISODE_STEPS + 1
+  const { lengths, said } = played(policyIn({ steps }), { episodes: 3, nEnvs: 1 })
+  assert.deepEqual(lengths, [EVALUATION_EPISODE_STEPS])
+  assert.match(said, /cut 1 of 1 episodes .* 2 more were not played.* --set env.maxEpisodeSteps=N/)
+  assert.deepEqual(played(policyIn({ steps, maxEpisodeSteps: 2 * steps }), { episodes: 1 }), { returns: [0], lengths: [steps], said: '' })
+})
+
+test("the training's time limit is reported where it cuts the episodes of another environment", () => {
+  const policy = policyIn({ steps: 9, maxEpisodeSteps: 5 })
+  const said = (options: Record<string, number>) => played(playedHere(policy, { options }, true).played, { episodes: 1 }).said
+  assert.match(said({ steps: 20 }), /cut at the time limit of training, 5 steps/)
+  assert.deepEqual([said({}), said({ steps: 3 }), said({ maxEpisodeSteps: 6 })], ['', '', ''])
+})
+
+test('act warns once of a missing mask, and refuses the null that JSON makes of NaN', (context) => {
+  const { mock } = context.mock.method(console, 'warn', () => undefined)
+  const file = policyIn({})
+  const policy = policyOf({ ...file, facts: { ...file.facts, masked: true } })
+  policyOf(file).act([0])
+  policy.act([0], { actionMask: [1, 0] })
+  assert.equal(mock.callCount(), 0)
+  policy.act([0])
+  policy.act([0])
+  assert.equal(mock.callCount(), 1)
+  assert.throws(() => policy.act(JSON.parse('[null]')), { code: 'observation' })
+})
