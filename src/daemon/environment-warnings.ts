@@ -18,7 +18,7 @@ export function warnOfEnvironment(
   if (environment === null || 'program' in manifest) return
   for (const text of unsavedTexts(environment)) warn('statistics_not_saved', text)
   for (const text of noMoverTexts(environment.id)) warn('no_player', text)
-  for (const text of oneAgentTexts(manifest.environment)) warn('no_self_play', text)
+  for (const text of oneAgentTexts(manifest.environment, environment)) warn('no_self_play', text)
   const uncompared = joined ? uncomparedFiles(manifest, environment, settings) : null
   if (uncompared !== null) warn('files_not_compared', uncompared)
   const survey = 'found' in settings.run ? settings.run.found.survey : null

@@ -1,18 +1,21 @@
 /**
  * Whether an environment is a game is decided when a run is created. Version 0.1.0 knew no games, so it trained a module with `players` and
- * `info.player` as one agent, and its runs and policies stay that way.
+ * `info.player` as one agent, and its runs and policies stay that way. So do those of version 0.2.0 with a PettingZoo game that
+ * declares `is_parallelizable`, whose players it moved at once.
  */
 import type { StatedEnvironment } from '../../ports/files.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { takesTurns } from '../registry.ts'
 import { sourceOf } from '../source.ts'
+import type { EnvironmentSpec } from '../types.ts'
 import { ONE_AGENT } from './turns.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
 /** `options`, with which the environment of a run or policy is created here, and `ONE_AGENT` where it would be taken for a game and was none there. */
 export function asTrained({ id, players }: Pick<StatedEnvironment, 'id' | 'players'>, options: Options): Options {
-  return players === undefined && sourceOf(id).kind === 'module' && isTakenForGame(id, options)
+  const { kind, inPython } = sourceOf(id)
+  return players === undefined && (kind === 'module' || inPython) && isTakenForGame(id, options)
     ? { ...options, [ONE_AGENT]: true }
     : options
 }
@@ -26,8 +29,14 @@ function isTakenForGame(id: string, options: Options): boolean {
   }
 }
 
-/** One sentence where a run is such a one. */
-export function oneAgentTexts(stated: StatedEnvironment): string[] {
+/** One sentence where a run does not let its players take their turns. */
+export function oneAgentTexts(stated: StatedEnvironment, environment: EnvironmentSpec): string[] {
+  if (sourceOf(stated.id).inPython) {
+    const atOnce = `The agents of ${stated.id} take turns, but its metadata has is_parallelizable, so this run moves them all at once`
+    if (stated.players === undefined && environment.players === 2) return [`${atOnce}. For self-play, start a new run.`]
+    const remedy = 'Self-play needs two players whose rewards sum to zero; otherwise apply all moves at the end of a cycle.'
+    return environment.hidesTurns ? [`${atOnce}, and some moves will be illegal. ${remedy}`] : []
+  }
   if (asTrained(stated, stated.options)[ONE_AGENT] === undefined) return []
   return [
     `${stated.id} has players that take turns, but this run was created without self-play, so it goes on training as one agent. For self-play, start a new run.`,

@@ -208,6 +208,7 @@ export class Lane {
       separateRandom: options.separateRandom,
       keepsVariant: options.keepsVariant,
       mask,
+      players,
       faults: {
         barrenFaults: ENVIRONMENT_FAULTS_MAX,
         brokenEpisodes: BROKEN_EPISODES_MAX,

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { BAD_USAGE, exitCodeOf } from '../../../src/cli/exit.ts'
 import { allocateBuffers } from '../../../src/envs/buffers.ts'
+import { asTrained, oneAgentTexts } from '../../../src/envs/module/one-agent.ts'
 import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
 import { findEnvironment, makeEnv, makeVectorEnv, takesTurns } from '../../../src/envs/registry.ts'
 import { seededRandom } from '../../../src/util/random.ts'
@@ -45,6 +46,35 @@ describe('games of PettingZoo', { skip: withoutGymnasium() }, () => {
     assert.throws(() => lost!(...asked), {
       message: /^The opponent "lost" of \.\/scripted\.py returned 'left', which is not in Discrete\(4\)/,
     })
+  })
+
+  test('rewards that only last() gives are paid once, and turns are taken despite is_parallelizable', (context) => {
+    for (const bent of [{ cleared: true }, { cleared: true, restarts: true, parallel: true }]) {
+      const options = { ...bent, toll: 5 }
+      const game = makeEnv(idOf('sticks.py', options), options)
+      context.after(() => game.close())
+      for (const seed of [0, 1]) {
+        game.reset({ seed })
+        assert.deepEqual([game.players, [2, 2, 1, 0].map((action) => game.step(action).reward)], [2, [-5, -5, -5, 1]])
+      }
+    }
+  })
+
+  test('an earlier run of such a game, and one of three players, move all at once and name the flag', (context) => {
+    for (const [players, rewards, advice] of [
+      ['ab', [0, 0], /is_parallelizable.*start a new run/],
+      ['abc', [-6, 0, 6], /is_parallelizable.*two players/],
+    ] as const) {
+      const options = { parallel: true, cleared: true, restarts: true, toll: 5, players }
+      const stated = { id: idOf('sticks.py', options), version: '1', options }
+      assert.match(oneAgentTexts(stated, findEnvironment(stated.id, options)).join(), advice)
+      const vector = makeVectorEnv(stated.id, 1, asTrained(stated, options))
+      context.after(() => vector.close())
+      const out = allocateBuffers(vector)
+      vector.reset(0, out.observations)
+      vector.step(new Int32Array(players.length).fill(2), out)
+      assert.deepEqual([...out.rewards], rewards)
+    }
   })
 
   test('more than two players, and rewards that do not sum to zero, are refused before a run exists', () => {

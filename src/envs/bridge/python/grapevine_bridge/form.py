@@ -11,9 +11,12 @@ import numpy
 
 from . import lives
 from .actions import names_of
+from .agents.cycles import Cycles
+from .agents.games import GameWorld
 from .agents.opponents import opponents_of
 from .agents.padding import PaddedActions, PaddedObservations, described_roles
 from .agents.roles import roles_of
+from .agents.turns import TurnTrial
 from .caller import note_spaces
 from .mask_sources import MASK, PROBE_STEPS, may_give_masks, says_mask
 from .observations import require_numbers
@@ -24,13 +27,16 @@ from .worlds import world_of
 
 # The argument that asks for what atari.py does; it is Grapevine's own.
 ATARI = "atariPreprocessing"
+# As in envs/module/turns.ts: the run was created without self-play.
+ONE_AGENT = "asOneAgent"
 # Resets that may fail before an environment counts as one that cannot begin.
 BEGINNINGS_MAX = 3
 
 
-def make_world(task, arguments, limit):
+def make_world(task, arguments, limit, in_turns=False):
     """Where pictures are wanted, they are, whether or not the environment has an argument for them."""
     arguments, make = dict(arguments), task.make
+    arguments.pop(ONE_AGENT, None)
     if arguments.pop(ATARI, False):
         from . import atari
 
@@ -61,7 +67,7 @@ def make_world(task, arguments, limit):
         cause = (is_repeated and error.__cause__) or error
         raise misfit(cause, arguments) or Refusal("make", reason=reason_of(cause)) from None
     try:
-        world = world_of(env, limit)
+        world = world_of(env, limit, in_turns)
     except AttributeError as error:
         raise Refusal("make", reason=reason_of(error)) from None
     world.lives = episodic
@@ -198,9 +204,23 @@ def masks_come_later(world, form):
     return False
 
 
+def as_played(world):
+    """The world, or the game that it turns out to be; and whether its agents are left to act at once although they take turns."""
+    if not isinstance(world.env, Cycles):
+        return world, False
+    game = GameWorld(world.env.aec_env, None)
+    try:
+        trial = TurnTrial(game, Form(game, found_mask(game, Form(game, None))))
+    except Refusal:
+        return world, False
+    trial.run()
+    return (game, False) if trial.is_game else (world, trial.breaks_cycles)
+
+
 def describe(task, arguments, stopwatch):
     """Everything, of an environment made for it, its form, and its world."""
     world = make_world(task, arguments, None)
+    world, hides_turns = (world, False) if arguments.get(ONE_AGENT) else as_played(world)
     note_spaces(world.names, world.spaces)
     stopwatch.attach(world)
     form = Form(world, None)
@@ -218,5 +238,6 @@ def describe(task, arguments, stopwatch):
         "spaces": stored_spaces(world, form),
         "actionNames": None if form.is_padded else names_of(world.env, form.actions),
         **({"opponents": opponents} if opponents else {}),
+        **({"hidesTurns": True} if hides_turns else {}),
         "draws": "rgb_array" in modes,
     }, form, world

@@ -80,6 +80,7 @@ class Rows:
         self.autoreset = request["autoreset"]
         self.indexed = request["indexed"]
         self.keeps_variant = request.get("keepsVariant", False)
+        self.in_turns = request.get("players") == 2
         self.worlds = [self.made(at) for at in range(request["count"])]
         self.form = form = Form(self.worlds[0], request["mask"])
         self.agents = form.agents
@@ -130,7 +131,7 @@ class Rows:
 
     def made(self, at):
         instances.turn(at)
-        world = make_world(self.task, {**self.arguments, **self.indexed[at]}, self.limit)
+        world = make_world(self.task, {**self.arguments, **self.indexed[at]}, self.limit, self.in_turns)
         if self.keeps_variant:
             world.env = KeptVariant(world.env)
         return world

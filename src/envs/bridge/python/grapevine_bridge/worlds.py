@@ -10,6 +10,7 @@ from collections.abc import Mapping
 
 import gymnasium
 
+from .agents.cycles import Cycles
 from .agents.games import GameWorld
 from .mask_sources import METHOD
 from .refusal import Refusal, Trouble
@@ -137,15 +138,15 @@ class SharedWorld:
         return [(infos or {}).get(name) or {} for name in self.names]
 
 
-def world_of(env, limit):
+def world_of(env, limit, in_turns=False):
     if isinstance(env, gymnasium.Env):
         return SoloWorld(env)
     if hasattr(env, "possible_agents") and hasattr(env, "last"):
-        if not (getattr(env, "metadata", None) or {}).get("is_parallelizable"):
+        if in_turns or not (getattr(env, "metadata", None) or {}).get("is_parallelizable"):
+            if len(env.possible_agents) > 2:
+                raise Refusal("players", players=len(env.possible_agents))
             return GameWorld(env, limit)
-        from pettingzoo.utils import aec_to_parallel
-
-        env = aec_to_parallel(env)
+        env = Cycles(env)
     if hasattr(env, "possible_agents"):
         return SharedWorld(env, limit)
     old = type(env).__module__.split(".")[0] == "gym" or any(base.__module__.split(".")[0] == "gym" for base in type(env).__mro__)

@@ -1,6 +1,6 @@
 """A game in turns (PettingZoo's AEC interface) as a world of one row, which is the view of the player to move.
 
-The reward of a step is the mover's. Raises Refusal for more than two players, and NotZeroSum for a move.
+The reward of a step is the mover's. Raises NotZeroSum for a move.
 """
 
 from __future__ import annotations
@@ -12,10 +12,7 @@ from typing import Any
 
 from ..mask_sources import METHOD
 from ..refusal import Refusal, Trouble
-from ..rewards import reward_of
-
-# As ZERO_SUM_TOLERANCE in envs/module/turns.ts, which says why.
-ZERO_SUM_TOLERANCE = 1e-5
+from .payments import Payments, is_zero_sum
 
 
 class NotZeroSum(Trouble):
@@ -37,8 +34,6 @@ class GameWorld:
         self.env = env
         self.names = list(env.possible_agents)
         self.players = len(self.names)
-        if self.players > 2:
-            raise Refusal("players", players=self.players)
         self.spaces = [(env.observation_space(name), env.action_space(name)) for name in self.names]
         #: Of its one row: who is to move.
         self.seats = [0]
@@ -65,6 +60,7 @@ class GameWorld:
     def reset(self, seed: int | None, options: Any) -> tuple[list[Any], list[Any]]:
         self._moves = 0
         self.env.reset(seed=seed, options=options)
+        self._payments = Payments(self.env, is_game=self.players == 2)
         if not self._is_playing(self.env.agent_selection):
             raise Trouble("left no player to move")
         info = self._look(self.env.agent_selection, False)
@@ -73,15 +69,14 @@ class GameWorld:
     def step(self, action: Any) -> tuple[Any, float, bool, bool, Any]:
         """As Gymnasium's."""
         env, mover = self.env, self.seats[0]
-        env.step(action)
+        rewards = self._payments.step(action)
         self._moves += 1
-        rewards = self._rewards()
         if all(map(self._is_playing, self.names)):
             info = self._look(env.agent_selection, False)
             terminated = truncated = False
         else:
             terminated, truncated, info = self._end(rewards)
-        if self.players == 2 and abs(sum(rewards)) > ZERO_SUM_TOLERANCE * max(1, abs(rewards[0])):
+        if self.players == 2 and not is_zero_sum(rewards):
             raise NotZeroSum(list(map(str, self.names)), rewards, mover, terminated or truncated)
         return self._observation, rewards[mover], terminated, truncated or self._moves == self._limit, info
 
@@ -104,11 +99,8 @@ class GameWorld:
             for _ in self.names:
                 if env.agent_selection not in env.agents or self._is_playing(env.agent_selection):
                     break
-                before = self._rewards()
-                env.step(None)
-                for seat, reward in enumerate(self._rewards()):
-                    # One that stands as it stood was not cleared.
-                    rewards[seat] += 0 if reward == before[seat] else reward
+                for seat, reward in enumerate(self._payments.step(None)):
+                    rewards[seat] += reward
         if is_over or not any(map(self._is_playing, self.names)):
             return terminated, not terminated, info
         if not self._is_playing(env.agent_selection):
@@ -125,10 +117,6 @@ class GameWorld:
         elif not is_out:
             raise Trouble(f"returned no observation for {name}, who is to move")
         return self.env.infos.get(name) or {}
-
-    def _rewards(self) -> list[float]:
-        given = self.env.rewards
-        return [reward_of(given.get(name, 0)) for name in self.names]
 
     def _is_playing(self, name: Any) -> bool:
         env = self.env
