@@ -18,6 +18,8 @@ const onLinux = skip || (process.platform === 'linux' ? false : 'finds processes
 
 test('what an environment is, and when two are the same', { skip }, () => runPython('test_environments'))
 
+test("the workers' environment is the user's", { skip }, () => runPython('test_copies'))
+
 test('policies, continued runs and errors', { skip }, () => runPython('test_train'))
 
 test('steps over several calls and peers', { skip }, () => runPython('test_steps'))

@@ -110,8 +110,9 @@ def load_bridge():
     """What can be imported only where Gymnasium is."""
     tasks.import_gymnasium()
     from grapevine_bridge import form, rows, timing
+    from grapevine_bridge.life import rehearsal
 
-    return form, rows, timing
+    return form, rows, timing, rehearsal
 
 
 def open_task(request):
@@ -151,7 +152,7 @@ def serve(pipes):
                 continue
             else:
                 request = json.loads(payload)
-                task, _, rows_module, _ = open_task(request)
+                task, _, rows_module, *_ = open_task(request)
                 seeds = [None if seed == request["seed"] else seed for seed in request["seeds"]]
                 if request["separateRandom"]:
                     instances.on_turn = SeparateGlobals(seeds)
@@ -176,7 +177,8 @@ def describe_once(pipes):
     request = json.loads(pipes.reader.read())
     watch = FileWatch()
     try:
-        task, form, _, timing = open_task(request)
+        task, form, _, timing, rehearsal = open_task(request)
+        rehearsal.answer_caller(lambda: task.make(request["arguments"], None))
         stopwatch = timing.Stopwatch()
         description, found, world = form.describe(task, request["arguments"], stopwatch)
         answer = {"description": description}

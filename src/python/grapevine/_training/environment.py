@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import ast
-import copy
 import dataclasses
 import functools
 import importlib
@@ -18,9 +16,10 @@ from typing import Any, Union
 
 import numpy as np
 
-from .._spaces import find_bridge
 from .fingerprint import is_environment
 from .pickling import Pickled, pickled
+from .surroundings import is_gymnasiums, portable
+from .values import bridge
 
 #: A class, a function that returns an environment, an id, a file, or an instance.
 EnvLike = Union[Callable[..., Any], str, "os.PathLike[str]", Any]
@@ -30,6 +29,9 @@ SAME_BUILT_IN = ("CartPole-v1", "Acrobot-v1", "MountainCar-v0", "MountainCarCont
 
 # Options of `--set env.NAME` that the bridge takes for itself, and that a constructor may have as well.
 TAKEN_BY_BRIDGE = ("python", "processes")
+
+# Options that never reach a constructor.
+OF_DAEMON = ("maxEpisodeSteps", "startTimeoutMs", "stepTimeoutMs")
 
 # Whole numbers beyond this are rounded by the daemon.
 EXACT_MAX = 2**53
@@ -62,6 +64,10 @@ class Environment:
             return self
         env, own = self.given
         return dataclasses.replace(environment_of(env, {**own, **env_kwargs}), restarts=self.restarts, processes=self.processes)
+
+    def stored_in(self, folder: Path) -> Environment:
+        """As the run in this data folder knows it."""
+        return self if isinstance(self.source, str) else dataclasses.replace(self, source=self.source.stored_in(folder, self.name))
 
     def env_flag(self, folder: Path) -> str:
         """A pickle is written below `folder`."""
@@ -104,7 +110,7 @@ def _of_function(create: Callable[..., Any], arguments: Mapping[str, Any], name:
     options = {key: value for key, value in arguments.items() if _travels(key, value)}
     others = {key: value for key, value in arguments.items() if key not in options}
     try:
-        source = pickled(functools.partial(create, **others) if others else create, folder)
+        source = pickled(functools.partial(create, **others) if others else create, folder, options)
     except Exception as error:
         fix = "create that in the environment's __init__, not in a global, a class attribute or env_kwargs"
         raise TypeError(f"The environment cannot be sent to worker processes, because it uses something that cannot be pickled ({error}); {fix}.") from error
@@ -116,7 +122,7 @@ def _of_function(create: Callable[..., Any], arguments: Mapping[str, Any], name:
 def _of_instance(env: Any, arguments: Mapping[str, Any]) -> Environment:
     inner = type(getattr(env, "unwrapped", env))
     name = inner.__name__ if is_environment(inner) else type(env).__name__
-    if any(key not in ("maxEpisodeSteps", "startTimeoutMs", "stepTimeoutMs") for key in arguments):
+    if any(key not in OF_DAEMON for key in arguments):
         raise TypeError(f"env_kwargs cannot change an instance that exists; give its class: grapevine.train({name}, env_kwargs=...).")
     try:
         source = pickled(_returning(env))
@@ -139,7 +145,7 @@ def _of_file(path: str, arguments: Mapping[str, Any]) -> Environment:
     stem = Path(path).stem
     if not path.endswith(".py") or all(_travels(key, value) for key, value in arguments.items()):
         return Environment(stem, path, arguments)
-    return _of_function(_bridge("pickled").OfFile(path), arguments, f"{stem}-env", os.path.dirname(path))
+    return _of_function(bridge("pickled").OfFile(path), arguments, f"{stem}-env", os.path.dirname(path))
 
 
 def _of_id(typed: str, arguments: Mapping[str, Any]) -> Environment:
@@ -153,39 +159,36 @@ def _of_id(typed: str, arguments: Mapping[str, Any]) -> Environment:
     module, _, plain = typed.removeprefix("gym:").rpartition(":")
     if module:
         importlib.import_module(module)
-    found = _bridge("tasks").find(gymnasium, plain)
-    packages = _bridge("known").packages_of(found or plain)
+    found = bridge("tasks").find(gymnasium, plain)
+    packages = bridge("known").packages_of(found or plain)
     options = {"maxEpisodeSteps" if key == "max_episode_steps" else key: value for key, value in arguments.items()}
     if found is None and not packages and (of_zoo := _of_pettingzoo(plain, arguments)):
         return of_zoo
     if found is None:
         return _of_unregistered(gymnasium, plain, options, any(package for _, package in packages))
     spec: Any = gymnasium.registry[found]
-    is_gymnasiums = _is_gymnasiums(gymnasium, spec)
-    if is_gymnasiums and typed in SAME_BUILT_IN and not arguments:
+    is_usual = is_gymnasiums(spec)
+    if is_usual and typed in SAME_BUILT_IN and not arguments:
         return Environment(typed, typed, {})
-    is_known = is_gymnasiums or (isinstance(spec.entry_point, str) and re.split(r"[.:]", spec.entry_point)[0] in dict(packages))
+    is_known = is_usual or (isinstance(spec.entry_point, str) and re.split(r"[.:]", spec.entry_point)[0] in dict(packages))
     # These take 1 for 1.0.
     if is_known and all(_travels(key, value, whole_floats=True) for key, value in options.items()):
         return Environment(_file_name(found), f"gym:{found}", options)
-    spec = copy.copy(spec)
-    if isinstance(spec.entry_point, str) and spec.entry_point.startswith("__main__:"):
-        spec.entry_point = gymnasium.envs.registration.load_env_creator(spec.entry_point)
-    made = _of_function(functools.partial(gymnasium.make, spec, disable_env_checker=True), arguments, found)
+    made = _of_function(functools.partial(gymnasium.make, portable(spec), disable_env_checker=True), arguments, found)
     return dataclasses.replace(made, threshold=spec.reward_threshold)
 
 
 def _of_pettingzoo(typed: str, arguments: Mapping[str, Any]) -> Environment | None:
     """None where its registry does not have the id."""
-    zoo = _bridge("agents.zoo")
+    zoo = bridge("agents.zoo")
     try:
         zoo.import_packages(typed)
-    except _bridge("refusal").Refusal as refusal:
+    except bridge("refusal").Refusal as refusal:
         raise ImportError(f"{typed} needs the package {refusal.json['package']}; install it with: pip install {refusal.json['install']}") from None
     spec = zoo.find(typed)
     if spec is None:
         return None
-    is_known = _bridge("tasks").maker_of(spec).split(".")[0] in zoo.PACKAGES.values() and spec.namespace in zoo.PACKAGES and not spec.kwargs
+    is_known = bridge("tasks").maker_of(spec).split(".")[0] in zoo.PACKAGES.values() and spec.namespace in zoo.PACKAGES and not spec.kwargs
     if is_known and all(_travels(key, value, whole_floats=True) for key, value in arguments.items()):
         return Environment(_file_name(spec.id), f"gym:{spec.id}", arguments)
     return _of_function(spec.make, arguments, spec.id)
@@ -203,25 +206,6 @@ def _of_unregistered(gymnasium: Any, plain: str, options: Mapping[str, Any], of_
     except gymnasium.error.Error as error:
         words = f'Gymnasium has no environment "{plain}": {error} A custom one is registered before, or given as its class.'
     return Environment(_file_name(plain), plain, options, unknown=words)
-
-
-def _is_gymnasiums(gymnasium: Any, spec: Any) -> bool:
-    """Whether a new process that imports Gymnasium has the same entry, which a script may have added, replaced or changed."""
-    try:
-        tree = ast.parse(Path(gymnasium.envs.__file__).read_bytes())
-    except OSError:
-        return False
-    for call in (node for node in ast.walk(tree) if isinstance(node, ast.Call)):
-        given = {keyword.arg: keyword.value for keyword in call.keywords}
-        if getattr(given.get("id"), "value", None) != spec.id:
-            continue
-        defaults: dict[str, Any] = {"entry_point": None, "max_episode_steps": None, "kwargs": {}}
-        try:
-            registered = {name: ast.literal_eval(given[name]) if name in given else usual for name, usual in defaults.items()}
-        except ValueError:
-            return False
-        return not spec.additional_wrappers and all(getattr(spec, name) == value for name, value in registered.items())
-    return False
 
 
 def _travels(name: str, value: Any, whole_floats: bool = False) -> bool:
@@ -243,8 +227,3 @@ def _travels(name: str, value: Any, whole_floats: bool = False) -> bool:
 
 def _file_name(name: str) -> str:
     return re.sub(r"[^A-Za-z0-9_-]", "-", name)
-
-
-def _bridge(module: str) -> Any:
-    find_bridge()
-    return importlib.import_module(f"grapevine_bridge.{module}")

@@ -3,7 +3,8 @@ A digest of what makes an environment, equal in every process that defines the s
 
 A pickle's bytes differ with file names, line numbers, addresses and the order of sets. This digest covers code that is pickled by value (by its syntax
 tree, or without a source by its bytecode), the values that it uses, and the names of what is imported. It leaves out what changes by itself: random
-generators, globals that the code assigns, and the state of an instance's episode.
+generators, globals that the code assigns, and the state of an instance's episode. Runs of version 0.2.0 have this digest, and newer ones
+that of sameness.py.
 """
 
 from __future__ import annotations
@@ -63,7 +64,7 @@ class Fingerprint:
         if isinstance(value, type):
             return self._class(value)
         if isinstance(value, types.FunctionType):
-            return _imported_name(value) or self._function(value)
+            return imported_name(value) or self._function(value)
         if isinstance(value, (staticmethod, classmethod)):
             return self._of(value.__func__)
         if isinstance(value, property):
@@ -76,12 +77,16 @@ class Fingerprint:
         keyed = sorted(((self._of(key), value) for key, value in items), key=lambda item: item[0])
         return [(key, self._of(value)) for key, value in keyed]
 
+    def _members(self, holder: object, members: Iterable[tuple[str, Any]]) -> object:
+        """Of a class, or without a `holder` the variables that a function uses."""
+        return self._items(members)
+
     def _class(self, kind: type) -> object:
         if is_environment(kind) and not {"Wrapper", "BaseParallelWrapper"} & _bases(kind):
             self.environments.append(kind)
         # Python's own entries differ between its versions, and some hold line numbers.
         members = [(name, one) for name, one in vars(kind).items() if not name.startswith("__") or isinstance(one, types.FunctionType)]
-        return _imported_name(kind) or (kind.__qualname__, self._of(kind.__bases__), self._items(members))
+        return imported_name(kind) or (kind.__qualname__, self._of(kind.__bases__), self._members(kind, members))
 
     def _function(self, function: types.FunctionType) -> object:
         code = function.__code__
@@ -91,7 +96,7 @@ class Fingerprint:
         for name, cell in zip(code.co_freevars, function.__closure__ or ()):
             if cell != types.CellType():
                 values.append((name, cell.cell_contents))
-        return self._source(code) or self._bytecode(code), self._of([function.__defaults__, function.__kwdefaults__]), self._items(values)
+        return self._source(code) or self._bytecode(code), self._of([function.__defaults__, function.__kwdefaults__]), self._members(None, values)
 
     def _source(self, code: types.CodeType) -> list[str]:
         """Empty where it is not known. Of a lambda: all that begin on its line."""
@@ -119,10 +124,10 @@ class Fingerprint:
         if isinstance(value, (np.ndarray, np.generic)):
             content = self._of(value.tolist()) if value.dtype.hasobject else hashlib.sha256(value.tobytes()).hexdigest()
             return value.dtype.str, value.shape, content
-        if _is_space(value):
+        if is_space(value):
             return re.sub(r" at 0x\w+", "", repr(value))
         if is_environment(kind):
-            return self._of(kind), self._items(_settings_of(value))
+            return self._of(kind), self._items(settings_of(value))
         try:
             reduce = copyreg.dispatch_table.get(kind)
             reduced = reduce(value) if reduce else value.__reduce_ex__(4)
@@ -162,7 +167,7 @@ def _bases(kind: type) -> set[str]:
     return {base.__name__ for base in kind.__mro__}
 
 
-def _is_space(value: object) -> bool:
+def is_space(value: object) -> bool:
     return any(base.__module__ == "gymnasium.spaces.space" for base in type(value).__mro__)
 
 
@@ -171,7 +176,7 @@ def _module_name(name: str) -> str:
     return "posixpath" if name == "ntpath" else name
 
 
-def _imported_name(value: Any) -> str | None:
+def imported_name(value: Any) -> str | None:
     """None where a worker cannot import it."""
     found: Any = None if value.__module__ == "__main__" else sys.modules.get(value.__module__)
     for name in value.__qualname__.split("."):
@@ -179,7 +184,7 @@ def _imported_name(value: Any) -> str | None:
     return f"{_module_name(value.__module__)}.{value.__qualname__}" if found is value else None
 
 
-def _settings_of(env: Any) -> Iterator[tuple[str, Any]]:
+def settings_of(env: Any) -> Iterator[tuple[str, Any]]:
     """The attributes that tell an instance from others of its class: spaces, constructor arguments, and numbers or texts that only it sets."""
     methods = [one for base in type(env).__mro__ for one in vars(base).values() if isinstance(one, types.FunctionType)]
     changing = names_in([one.__code__ for one in methods if one.__name__ != "__init__"], "STORE_ATTR")
@@ -188,7 +193,7 @@ def _settings_of(env: Any) -> Iterator[tuple[str, Any]]:
     is_installed = "-packages" in (getattr(sys.modules.get(type(env).__module__), "__file__", None) or "")
     for name, value in vars(env).items():
         is_given = name.lstrip("_") in arguments or name in ("spec", "_ezpickle_kwargs") or (not is_installed and _is_plain(value))
-        if _is_space(value) or (is_given and name not in changing and name != "render_mode" and not name.startswith("_np_random")):
+        if is_space(value) or (is_given and name not in changing and name != "render_mode" and not name.startswith("_np_random")):
             yield name, value
 
 

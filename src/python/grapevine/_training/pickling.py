@@ -8,18 +8,20 @@ from __future__ import annotations
 
 import base64
 import hashlib
-import io
-import marshal
 import os
 import pathlib
+import pickle
 import sys
-import types
 from collections.abc import Callable
-from dataclasses import dataclass
-from typing import Any
+from dataclasses import dataclass, replace
+from typing import Any, NamedTuple
 
+from .changes import Changes
 from .files import write_whole
 from .fingerprint import Fingerprint, below, names_in
+from .sameness import Sameness
+from .surroundings import OwnModules, is_users, registrations
+from .values import is_generator
 
 # Hex digits of the digest in the name of the file's folder: 64 bits tell accidents apart.
 DIGEST_DIGITS = 16
@@ -29,17 +31,29 @@ PATH_CHARACTERS_MAX = 200
 
 TEMPLATE = '''\
 # grapevine-digest: {digest}
+# contents: {digest}
 """An environment that grapevine.train pickled. Commands take this file as --env; do not edit it."""
 
 from grapevine_bridge.pickled import load
 
-make = load(__file__, digest={short!r}, python={python!r}, folder={folder!r}, paths={paths!r}, payload="{payload}")
+PAYLOAD, BEFORE = "{payload}", "{before}"
+
+make = load(__file__, digest={short!r}, python={python!r}, folder={folder!r}, paths={paths!r}, payload=PAYLOAD, before=BEFORE)
 
 
 def mentioned():
     """Never called. What the pickled code imports and names later is found here, and counts among the environment's files."""
 {imports}    return {texts!r}
 '''
+
+
+class Original(NamedTuple):
+    """What was pickled, in this process."""
+
+    create: Callable[..., Any]
+    folder: str
+    generators: list[Any]
+    has_instance: bool
 
 
 @dataclass(frozen=True)
@@ -49,6 +63,26 @@ class Pickled:
     digest: str
     text: str
     name: str | None
+    original: Original | None = None
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        """A policy holds this, and the plain pickle module must be able to write it."""
+        return Pickled, (self.digest, self.text, self.name)
+
+    def stored_in(self, folder: pathlib.Path, stem: str) -> Pickled:
+        """With the digest of version 0.2.0, if that stored it in `folder`. From then on the file's second line says which data it had."""
+        others = [path for path in folder.glob(f"environments/*/{stem}.py") if path.parent.name != self.digest]
+        for path in others:
+            with path.open(encoding="utf-8") as file:
+                stated, contents = file.readline(), file.readline()
+            if contents.startswith("# contents: "):
+                is_same = self.digest in contents
+            else:
+                is_same = self.original is not None and _digest(Fingerprint(self.original.create, self.original.folder)) in stated
+            if is_same:
+                rest = self.text.partition("\n")[2].replace(repr(self.digest), repr(path.parent.name), 1)
+                return replace(self, digest=path.parent.name, text=stated + rest)
+        return self
 
     def write(self, folder: pathlib.Path, stem: str) -> pathlib.Path:
         """Below `folder`, whole or not at all, and for this user only."""
@@ -59,29 +93,27 @@ class Pickled:
         return path
 
 
-def pickled(create: Callable[..., Any], folder: str | None = None) -> Pickled:
-    """`folder`: of the environment's files; by default the script's, or a notebook's working directory. Raises what pickling raises."""
-    import cloudpickle  # type: ignore[import-untyped]
+def pickled(create: Callable[..., Any], folder: str | None = None, options: object = None) -> Pickled:
+    """
+    `folder`: of the environment's files; by default the script's, or a notebook's working directory. `options`: arguments that come through the daemon,
+    which may name a registered id. Raises what pickling raises.
+    """
+    from .pickler import Pickler
 
     root = folder or script_folder()
-
-    class Pickler(cloudpickle.Pickler):  # type: ignore[misc]
-        def persistent_id(self, value: object) -> tuple[bool, str] | None:
-            """Paths into the folder, which has another place on a host."""
-            is_path = isinstance(value, pathlib.Path)
-            rest = below(str(value), root) if is_path or type(value) is str else None
-            return None if rest is None else (is_path, rest)
-
-        def reducer_override(self, value: object) -> Any:
-            """Code keeps its file's name for tracebacks, which newer versions of cloudpickle leave out. Linux has no WindowsPath."""
-            if type(value) is pathlib.WindowsPath:
-                return pathlib.Path, (value.as_posix(),)
-            return (marshal.loads, (marshal.dumps(value),)) if isinstance(value, types.CodeType) else super().reducer_override(value)
-
-    data = io.BytesIO()
-    Pickler(data).dump(create)
-    found = Fingerprint(create, root)
-    digest = hashlib.sha256(found.digest.encode()).hexdigest()
+    pickler = Pickler(root)
+    pickler.dumps(options)
+    data = pickler.dumps(create)
+    has_instance = pickler.has_instance
+    values, specs, counted, changes = _surroundings(pickler)
+    surroundings = pickler.dumps((values, specs))
+    shared = pickler.drawn
+    if has_instance and pickler.generators:
+        # The instances of a process have one class, and so share what its code draws from.
+        pickler.dumps(sorted(pickler.classes, key=repr))
+        shared |= pickler.drawn
+    found = Sameness([create, counted] if counted else create, root, changes)
+    digest = _digest(found)
     texts = {one for code in found.code for one in code.co_consts if isinstance(one, str) and len(one) <= PATH_CHARACTERS_MAX}
     modules = sorted(name for name in names_in(found.code, "IMPORT_NAME") if name)
     text = TEMPLATE.format(
@@ -90,11 +122,54 @@ def pickled(create: Callable[..., Any], folder: str | None = None) -> Pickled:
         python="{}.{}".format(*sys.version_info[:2]) if found.code else None,
         folder=root,
         paths=[_from(root, os.path.abspath(path)) for path in [root, *sys.path] if isinstance(path, str)],
-        payload=base64.b64encode(data.getvalue()).decode(),
+        payload=base64.b64encode(data).decode(),
+        before=base64.b64encode(pickle.dumps((dict(enumerate(pickler.generators)), shared, surroundings))).decode(),
         imports="".join(f"    import {name}\n" for name in modules),
         texts=sorted(texts),
     )
-    return Pickled(digest[:DIGEST_DIGITS], text, found.environments[0].__name__ if found.environments else None)
+    name = found.environments[0].__name__ if found.environments else None
+    return Pickled(digest[:DIGEST_DIGITS], text, name, Original(create, root, pickler.generators, has_instance))
+
+
+def _surroundings(pickler: Any) -> tuple[list[Any], list[Any], list[Any], Changes]:
+    """The values and registrations for what `pickler` has met, and those of them that tell one environment from another."""
+
+    def can_pickle(value: object) -> bool:
+        try:
+            pickler.dumps(value)
+        except Exception:  # noqa: BLE001
+            # The worker keeps what its import gives, and check.py reports it if that plays differently.
+            return False
+        return True
+
+    own = OwnModules()
+    specs: dict[str, Any] = {}
+    # Pickling a registration adds its id to the words.
+    words_before = set(pickler.words)
+    # A registered environment may make another one.
+    while True:
+        own.add(pickler.modules, True)
+        own.add(pickler.later_modules, False)
+        words = own.words | pickler.words
+        more = {spec.id: spec for spec in registrations(words) if spec.id not in specs}
+        if not more:
+            break
+        specs.update({name: spec if can_pickle(spec) else None for name, spec in more.items()})
+    changes = Changes([*pickler.classes, *own.classes()], own.trees)
+    values = list(filter(can_pickle, own.values(changes)))
+    counted: list[Any] = [
+        (holder.__name__, name, value)
+        for holder, name, value in values
+        if (name in words or isinstance(holder, type)) and own.counts(holder, name) and not (changes.has(holder, name) or is_generator(value))
+    ]
+    carried = list(filter(None, specs.values()))
+    # Whether an installed package has registered its own yet makes no difference.
+    counted += [spec for spec in carried if is_users(spec) and (spec.id in words_before or spec.id in own.words or not isinstance(spec.entry_point, str))]
+    return values, carried, counted, changes
+
+
+def _digest(found: Fingerprint) -> str:
+    return hashlib.sha256(found.digest.encode()).hexdigest()
 
 
 def script_folder() -> str:

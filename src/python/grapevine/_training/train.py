@@ -17,6 +17,7 @@ import numpy as np
 
 from ..policy import Policy, policy_of
 from . import saved
+from .check import CopyCheck
 from .command import Command, Message, answer
 from .display import Display
 from .environment import Environment, EnvLike, environment_of
@@ -104,9 +105,11 @@ def train(
     with contextlib.closing(display), Command(["start", "--attached"], display.printed) as command:
         environment = dataclasses.replace(environment_of(env, env_kwargs), restarts=restart_envs, processes=_plain("processes", processes))
         folder = _new_folder(environment) if data_dir is None else Path(data_dir).expanduser().absolute()
+        environment = environment.stored_in(folder)
         call = _Call(command, environment, display, callback, request["keywords"])
         try:
             env_flag = environment.env_flag(folder)
+            call.check.begin()
             command.say({**request, "env": env_flag, "set": environment.sets(), "threshold": environment.threshold, "dataDir": str(folder)})
             return call.result()
         finally:
@@ -127,6 +130,7 @@ class _Call:
         keywords: Mapping[str, Any],
     ) -> None:
         self._command, self._environment, self._display, self._callback, self._keywords = command, environment, display, callback, keywords
+        self.check = CopyCheck(environment, command.folder)
         self._ready: Message | None = None
         self._began = 0.0
         self._latest: Message | None = None
@@ -197,6 +201,7 @@ class _Call:
         if event == "ready":
             self._ready, self._began, self._told_steps = message, time.monotonic(), message["steps"]
             name = self._environment.name.removesuffix("-env") if not isinstance(self._environment.source, str) else message["environment"]
+            self.check.report(self._display, all(self._keywords.get(key) != 1 for key in ("n_envs", "num_envs", "environments")))
             self._display.begin({**message, "name": name})
         elif event == "progress":
             self._latest = message

@@ -16,6 +16,8 @@ from typing import Any
 VARIABLE = "GRAPEVINE_NOTES"
 SPACES = "spaces.pickle"
 FAILURE = "failure-"
+# Of life/rehearsal.py.
+ASKED, ANSWERED = "rehearsal-asked", "rehearsal-answered"
 
 # Different failures of one process that are kept. Each further one replaces the one before it, since the last ends a run.
 FAILURES_MAX = 20

@@ -6,6 +6,7 @@ The environment's folder is that of the user's script. A copy of the file, as on
 from __future__ import annotations
 
 import base64
+import copy
 import importlib
 import io
 import os
@@ -15,16 +16,18 @@ import sys
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from .life import chance
+from .life.instances import instances
 from .refusal import Refusal
 
 # The folder of each file that was loaded.
 folders: dict[str, str] = {}
 
 
-def load(file: str, *, digest: str, python: str | None, folder: str, paths: Sequence[str], payload: str) -> Callable[..., Any]:
+def load(file: str, *, digest: str, python: str | None, folder: str, paths: Sequence[str], payload: str, before: str = "") -> Callable[..., Any]:
     """
     The function `make` of `file`. `python`: the version of the bytecode in it, if any. `paths`: what the script imports from, relative where that is in
-    its `folder`. Raises Refusal.
+    its `folder`. `before`: the pickle's generators, and what is set in modules and registered before it is loaded. Raises Refusal.
     """
     here = "{}.{}".format(*sys.version_info[:2])
     if python not in (None, here):
@@ -34,18 +37,31 @@ def load(file: str, *, digest: str, python: str | None, folder: str, paths: Sequ
     folders[file] = root = folder if is_original else beside
     wanted = [os.path.normpath(os.path.join(root, path)) for path in paths if is_original or not os.path.isabs(path)]
     sys.path[:0] = [path for path in wanted if path not in sys.path]
+    generators, shared, surroundings = pickle.loads(base64.b64decode(before)) if before else ({}, set(), None)
+    if surroundings is not None:
+        values, specs = _Unpickler(surroundings, folder, root, generators).load()
+        for holder, name, value in values:
+            setattr(holder, name, value)
+        importlib.import_module("gymnasium").registry.update({spec.id: spec for spec in specs})
     data = base64.b64decode(payload)
-    create = _Unpickler(data, folder, root).load()
-    first = None
+    create = _Unpickler(data, folder, root, generators).load()
+    chance.copied[None] = generators
+    chance.seed_copied()
+    first, first_at = None, 0
 
     def make(**arguments: Any) -> Any:
-        nonlocal first
+        nonlocal first, first_at
         env = create(**arguments)
         inner = getattr(env, "unwrapped", env)
-        if inner is first:
-            # An instance, or a function that returns the same one each time: each needs its own.
-            return _Unpickler(data, folder, root).load()(**arguments)
-        first = inner if first is None else first
+        if first is None:
+            first, first_at = inner, instances.at
+        elif inner is first:
+            # An instance, or a function that returns the same one each time: each needs its own, with its own generators.
+            of_first = {number: one for number, one in generators.items() if number not in shared}
+            chance.copied[None] = {number: generators[number] for number in shared}
+            chance.copied.setdefault(first_at, of_first)
+            chance.copied[instances.at] = own = copy.deepcopy(of_first)
+            return _Unpickler(data, folder, root, {**generators, **own}).load()(**arguments)
         return env
 
     return make
@@ -54,11 +70,16 @@ def load(file: str, *, digest: str, python: str | None, folder: str, paths: Sequ
 class _Unpickler(pickle.Unpickler):
     """Paths into the script's `folder` lead into `root`, unless only the original has what they name."""
 
-    def __init__(self, data: bytes, folder: str, root: str) -> None:
+    def __init__(self, data: bytes, folder: str, root: str, generators: dict[int, Any]) -> None:
         super().__init__(io.BytesIO(data))
-        self._folder, self._root = folder, root
+        self._folder, self._root, self._generators = folder, root, generators
 
     def persistent_load(self, pid: Any) -> Any:
+        if isinstance(pid, int):
+            return self._generators[pid]
+        if isinstance(pid, str):
+            importlib.import_module(pid)
+            return chance.global_generators()[pid]
         is_path, rest = pid
         moved, original = self._root + rest, self._folder + rest
         path = original if not os.path.exists(moved) and os.path.exists(os.path.dirname(original)) else moved

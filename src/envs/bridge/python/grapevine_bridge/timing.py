@@ -79,12 +79,12 @@ class Stopwatch:
 
     def _timed(self, call: Callable[..., Any], times: list[list[float]]) -> Callable[..., Any]:
         def timed(*arguments: Any) -> Any:
-            queued, cpu, wall = _queued_s(), time.process_time(), time.perf_counter()
+            queued, cpu, wall = queued_s(), time.process_time(), time.perf_counter()
             try:
                 answer = call(*arguments)
             finally:
                 wall, cpu = time.perf_counter() - wall, time.process_time() - cpu
-                wall = max(min(wall, cpu), wall - (_queued_s() - queued))
+                wall = max(min(wall, cpu), wall - (queued_s() - queued))
                 times.append([1000 * wall, 1000 * cpu])
             self._seen = (answer[0], answer[1], len(answer) > 2 and bool(answer[2]))
             self._episodes += self._seen[2]
@@ -101,8 +101,8 @@ def _proc_field(path: str, index: int) -> int | None:
         return None
 
 
-def _queued_s() -> float:
-    return (_proc_field("/proc/thread-self/schedstat", 1) or 0) / 1e9
+def queued_s(process: str = "thread-self") -> float:
+    return (_proc_field(f"/proc/{process}/schedstat", 1) or 0) / 1e9
 
 
 def _resident_bytes() -> int | None:

@@ -1,47 +1,118 @@
-"""The global random generators, which many environments use instead of `self.np_random`: `random`, `numpy.random`, and PyTorch's where it is loaded."""
+"""
+The random generators that `reset(seed=...)` does not reach: those of `random`, `numpy.random` and PyTorch, and those that came in a pickle, where all
+copies would otherwise draw the same numbers.
+"""
 
 from __future__ import annotations
 
+import importlib.util
 import random
 import sys
+from collections.abc import Mapping
 from typing import Any
+
+from .instances import instances
+
+#: Generators of a pickle by their number in it: those of each instance, and under None those that all instances share.
+copied: dict[int | None, Mapping[int, Any]] = {}
+
+
+def global_generators() -> dict[str, Any]:
+    """By the module that has each."""
+    import numpy
+
+    of_torch = getattr(sys.modules.get("torch"), "default_generator", None)
+    return {"random": vars(random)["_inst"], "numpy": numpy.random.mtrand._rand, **({} if of_torch is None else {"torch": of_torch})}
+
+
+def generator_classes() -> tuple[type, ...]:
+    import numpy
+
+    return random.Random, numpy.random.Generator, numpy.random.RandomState, getattr(sys.modules.get("torch"), "Generator", random.Random)
+
+
+def seed_generator(generator: Any, seed: int) -> None:
+    if hasattr(generator, "bit_generator"):
+        generator.bit_generator.state = type(generator.bit_generator)(seed).state
+    elif hasattr(generator, "manual_seed"):
+        generator.manual_seed(seed)
+    else:
+        generator.seed(seed if isinstance(generator, random.Random) else seed % 2**32)
 
 
 def seed_globals(seed: int) -> None:
-    import numpy
+    """Also the copied generators that the instance whose turn it is draws from."""
+    for generator in global_generators().values():
+        seed_generator(generator, seed)
+    _latest.seed = seed
+    if "torch" not in sys.modules and _latest not in sys.meta_path:
+        sys.meta_path.insert(0, _latest)
+    seed_copied()
 
-    random.seed(seed)
-    numpy.random.seed(seed % 2**32)
-    torch = sys.modules.get("torch")
-    if torch is not None:
-        torch.default_generator.manual_seed(seed)
+
+def seed_copied() -> None:
+    """Each gets its own stream of the latest seed."""
+    for owner in (None, instances.at):
+        for number, generator in copied.get(owner, {}).items():
+            seed_generator(generator, random.Random(f"{_latest.seed}/{number}").getrandbits(63))
+
+
+class _LatestSeed:
+    """An import hook that seeds PyTorch as soon as it is loaded. Importing it beforehand would cost every environment seconds."""
+
+    seed = 0
+    _is_finding = False
+
+    def find_spec(self, name: str, path: object = None, target: object = None) -> Any:
+        if name != "torch" or self._is_finding:
+            return None
+        self._is_finding = True
+        try:
+            spec: Any = importlib.util.find_spec(name)
+        finally:
+            self._is_finding = False
+        if spec is None or spec.loader is None:
+            return None
+        execute = spec.loader.exec_module
+
+        def execute_and_seed(module: Any) -> None:
+            execute(module)
+            if module.__name__ == name and hasattr(module, "default_generator"):
+                seed_generator(module.default_generator, self.seed)
+
+        spec.loader.exec_module = execute_and_seed
+        return spec
+
+
+_latest = _LatestSeed()
 
 
 class SeparateGlobals:
-    """Gives each instance its own state of the global generators, so that it draws the same whichever instances share its process.
+    """Gives each instance its own state of the shared generators, so that it draws the same whichever instances share its process.
 
     It costs some 30 microseconds a step. `seeds`: of each instance's first draws; None: they follow those of the import.
     """
 
     def __init__(self, seeds: list[int | None]) -> None:
         self._seeds = seeds
-        self._states: dict[int, tuple[Any, Any, Any]] = {}
+        self._states: dict[int, list[tuple[Any, Any]]] = {}
         self._current: int | None = None
 
     def __call__(self, at: int) -> None:
-        import numpy
-
         if at == self._current:
             return
-        torch = sys.modules.get("torch")
         if self._current is not None:
-            self._states[self._current] = (random.getstate(), numpy.random.get_state(), torch and torch.get_rng_state())
+            self._states[self._current] = [_saved(one) for one in [*global_generators().values(), *copied.get(None, {}).values()]]
         self._current = at
         if at in self._states:
-            of_random, of_numpy, of_torch = self._states[at]
-            random.setstate(of_random)
-            numpy.random.set_state(of_numpy)
-            if torch is not None and of_torch is not None:
-                torch.set_rng_state(of_torch)
+            for restore, state in self._states[at]:
+                restore(state)
         elif (seed := self._seeds[at]) is not None:
             seed_globals(seed)
+
+
+def _saved(generator: Any) -> tuple[Any, Any]:
+    """The function that sets its state, and that state."""
+    if hasattr(generator, "bit_generator"):
+        return lambda state: setattr(generator.bit_generator, "state", state), generator.bit_generator.state
+    return (generator.setstate, generator.getstate()) if isinstance(generator, random.Random) else (generator.set_state, generator.get_state())

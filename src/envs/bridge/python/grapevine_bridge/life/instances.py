@@ -27,6 +27,8 @@ class Instances:
         self.alive: Callable[[], None] = lambda: None
         # Called with the number of the instance whose call begins.
         self.on_turn: Callable[[int], None] | None = None
+        # The number of the instance whose turn it is.
+        self.at = 0
         self._open: dict[int, Any] = {}
         self._alive_at = 0.0
         self._shielded = False
@@ -40,6 +42,7 @@ class Instances:
 
     def turn(self, at: int) -> None:
         """A call of instance `at` begins."""
+        self.at = at
         now = time.monotonic()
         if now - self._alive_at >= ALIVE_EVERY_S:
             self._alive_at = now

@@ -14,7 +14,7 @@ from typing import Any
 import gymnasium
 import numpy
 
-from .chance import seed_globals
+from .chance import seed_generator, seed_globals
 
 GENERATORS = (numpy.random.Generator, numpy.random.RandomState, random.Random)
 
@@ -55,11 +55,8 @@ class KeptVariant(gymnasium.Wrapper):  # type: ignore[misc,type-arg,unused-ignor
         seed_globals(seed)
         for holder, name, apart in self._places:
             generator = holder.get(name)
-            if isinstance(generator, numpy.random.Generator):
-                bits = generator.bit_generator
-                bits.state = type(bits)(seed ^ apart).state
-            elif isinstance(generator, (numpy.random.RandomState, random.Random)):
-                generator.seed(seed ^ apart)
+            if isinstance(generator, GENERATORS):
+                seed_generator(generator, seed ^ apart)
 
 
 def places_in(env: Any) -> Iterator[tuple[dict[str, Any], str, int]]:

@@ -1,0 +1,151 @@
+"""
+What an environment changes by being played: its episode, counters and caches. All else is data that the user gave it.
+
+This is read from the code that `reset`, `step` and the like can reach by name, so it is the same for a new instance and for one that was used.
+"""
+
+from __future__ import annotations
+
+import ast
+import functools
+import inspect
+import types
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+from typing import Any
+
+from .fingerprint import is_environment, names_in
+from .values import is_own
+
+PLAYING = ("reset", "step", "render", "close", "seed", "observe", "state", "action_masks", "__call__", "__next__", "__getitem__", "__setitem__")
+
+# Methods that change their object, and functions that change their first argument.
+ADDING = ("append", "appendleft", "extend", "insert", "add", "update", "setdefault", "put")
+MUTATING = (*ADDING, "pop", "popleft", "popitem", "remove", "discard", "clear", "fill", "sort", "reverse", "rotate")
+MUTATING_FIRST = ("shuffle", "heappush", "heappop", "copyto", "next", "insort")
+
+# Owners of a name, beside the class whose method assigns it on `self`.
+GLOBAL, OF_HELPER, OF_ENVIRONMENT = "global", "helper", "environment"
+
+
+class Changes:
+    """Of the environments among `classes`, which also has those of the objects that they hold. `ordered`: names of what they iterate over."""
+
+    def __init__(self, classes: Iterable[type], modules: Iterable[types.ModuleType] = ()) -> None:
+        self.ordered: set[str] = set()
+        self._names: dict[object, set[str]] = defaultdict(set)
+        self._unread: dict[str, list[tuple[object, Any]]] = defaultdict(list)
+        self._read: set[object] = set()
+        bases = {base for kind in classes if is_environment(kind) or is_own(kind.__module__) for base in kind.__mro__}
+        for owner in [*bases, *modules]:
+            for name, member in vars(owner).items():
+                self._unread[name].extend((owner, one) for one in functions_of(member) if owner in bases or is_own(one.__module__))
+                if isinstance(member, functools.cached_property):
+                    self._names[owner].add(name)
+        constructors = self._unread.pop("__init__", [])
+        getters = [name for base in bases for name, member in vars(base).items() if isinstance(member, property)]
+        self._follow([one for name in (*PLAYING, *getters) for one in self._unread.pop(name, [])], False)
+        self._follow([one for one in constructors if is_own(one[1].__module__)], True)
+
+    def has(self, holder: object, name: str) -> bool:
+        """Whether this attribute of an object, class or module changes. None stands for any module."""
+        if holder is None or isinstance(holder, types.ModuleType):
+            return name in self._names[GLOBAL]
+        if isinstance(holder, type):
+            return name in self._names[GLOBAL] or any(name in self._names[base, "in place"] for base in holder.__mro__)
+        return any(name in self._names[owner] for owner in [*type(holder).__mro__, OF_ENVIRONMENT if is_environment(type(holder)) else OF_HELPER])
+
+    def assigns(self, holder: object, name: str) -> bool:
+        """Whether an attribute that changes may be replaced, and not only changed in place."""
+        owners: list[object] = [GLOBAL, OF_HELPER, OF_ENVIRONMENT, *((base, "assigned") for base in type(holder).__mro__)]
+        return any(name in self._names[owner] for owner in owners) or not self.has(type(holder), name)
+
+    def touches(self, helper: object) -> bool:
+        """Whether any attribute changes, even one that it does not have yet."""
+        return any(self._names[base] for base in type(helper).__mro__) or not self._names[OF_HELPER].isdisjoint(dir(helper))
+
+    def _follow(self, pending: list[tuple[object, Any]], constructs: bool) -> None:
+        while pending:
+            owner, function = pending.pop()
+            if (owner, function) in self._read:
+                continue
+            self._read.add((owner, function))
+            self._note(owner, function, constructs)
+            for name in names_in([function.__code__], "LOAD_ATTR", "LOAD_METHOD", "LOAD_SUPER_ATTR", "LOAD_GLOBAL"):
+                pending.extend(self._unread.pop(name, []))
+                pending.extend((None, one) for one in functions_of(function.__globals__.get(name)) if is_own(one.__module__))
+
+    def _note(self, owner: object, function: Any, constructs: bool) -> None:
+        """What a constructor gives its instance is data."""
+        code = function.__code__
+        try:
+            source = inspect.getsource(code)
+            nodes = list(_usual_nodes(ast.parse(f"if 1:\n{source}" if source[:1].isspace() else source)))
+        except (OSError, SyntaxError):
+            nodes = []
+            self._names[owner] |= set() if constructs else names_in([code], "STORE_ATTR")
+        self._names[GLOBAL] |= names_in([code], "STORE_GLOBAL")
+        self.ordered.update(ast.unparse(one).rpartition(".")[2] for node in nodes for one in _iterated(node))
+        aliases = {target.id: node.value for node in nodes if isinstance(node, ast.Assign) for target in node.targets if isinstance(target, ast.Name)}
+        for target in (one for node in nodes for one in _changed(node)):
+            place = _container(target)
+            place = _container(aliases.get(place.id, place)) if isinstance(place, ast.Name) else place
+            if isinstance(place, ast.Name) and place.id not in code.co_varnames:
+                self._names[GLOBAL].add(place.id)
+            if not isinstance(place, ast.Attribute):
+                continue
+            base = ast.unparse(place.value)
+            if base in ("cls", "type(self)", "self.__class__") or isinstance(function.__globals__.get(base), (type, types.ModuleType)):
+                self._names[GLOBAL].add(place.attr)
+            elif not constructs:
+                self._names[owner if base == "self" else OF_ENVIRONMENT if base.endswith(("env", "unwrapped")) else OF_HELPER].add(place.attr)
+                if base == "self":
+                    self._names[owner, "in place" if isinstance(place.ctx, ast.Load) else "assigned"].add(place.attr)
+
+
+def functions_of(member: Any) -> Iterator[types.FunctionType]:
+    """A function, or those behind a decorator."""
+    if isinstance(member, types.FunctionType):
+        yield member
+    if type(member).__module__ in ("builtins", "functools") and not isinstance(member, (type, types.ModuleType)):
+        for name in ("__wrapped__", "fget", "func"):
+            if (inner := getattr(member, name, None)) is not None:
+                yield from functions_of(inner)
+
+
+def _usual_nodes(node: ast.AST) -> Iterator[ast.AST]:
+    """Without what only the `options` of a reset lead to, which the user gives."""
+    yield node
+    test = ast.unparse(node.test) if isinstance(node, ast.If) and not node.orelse else ""
+    if not (test == "options" or test.startswith(("options and", "options is not None"))):
+        for child in ast.iter_child_nodes(node):
+            yield from _usual_nodes(child)
+
+
+def _changed(node: ast.AST) -> Iterator[ast.expr]:
+    if isinstance(node, (ast.Attribute, ast.Subscript)) and not isinstance(node.ctx, ast.Load):
+        yield node
+    elif isinstance(node, ast.Call):
+        yield from (keyword.value for keyword in node.keywords if keyword.arg == "out")
+        if getattr(node.func, "attr", getattr(node.func, "id", None)) in MUTATING_FIRST:
+            yield from node.args[:1]
+        elif isinstance(node.func, ast.Attribute) and node.func.attr in MUTATING:
+            yield node.func.value
+
+
+def _iterated(node: ast.AST) -> Iterator[ast.expr]:
+    if isinstance(node, (ast.For, ast.comprehension)):
+        yield node.iter
+    elif isinstance(node, ast.Attribute) and node.attr in ("keys", "values", "items"):
+        yield node.value
+    elif isinstance(node, ast.Call) and getattr(node.func, "id", None) in ("list", "tuple", "enumerate", "zip"):
+        yield from node.args
+
+
+def _container(node: ast.expr) -> ast.expr:
+    """`self.table` of `self.table.loc[1][2]`."""
+    while isinstance(node, ast.Subscript):
+        node = node.value
+        if isinstance(node, ast.Attribute) and node.attr in ("loc", "iloc", "at", "iat", "flat") and ast.unparse(node.value) != "self":
+            node = node.value
+    return node
