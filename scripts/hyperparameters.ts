@@ -33,7 +33,14 @@ export function hyperparameterReference(): string {
     '- [`--search`](search.md) can vary those with an entry in its column. A range there is its default one, widened to hold the given value.',
     '',
     ...table(
-      ['`--algo`', 'actions', 'recurrent layer (GRU)', '`--actors`', '`--share-experience`', 'normalised without a preset'],
+      [
+        '`--algo`',
+        'actions',
+        'recurrent layer (GRU)',
+        '[actor threads](engine.md#more-cores)',
+        '`--share-experience`',
+        'normalised without a preset',
+      ],
       definitions.map(({ id, aliases = [], actions, recurrent, loadActor, sharing, normalisation }) =>
         row(
           [`[${code(id)}](#${id})`, ...aliases.map(code)].join(', '),

@@ -1,4 +1,4 @@
-/** The README and docs/: their links lead somewhere, and they use the words of Gymnasium and Stable-Baselines3. */
+/** The README and docs/: their links lead somewhere, they list every warning, and they use the words of Gymnasium and Stable-Baselines3. */
 import assert from 'node:assert/strict'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -6,10 +6,11 @@ import { test } from 'node:test'
 
 const root = join(import.meta.dirname, '../..')
 const read = (path: string) => readFileSync(join(root, path), 'utf8')
-const pagesUnder = (folder: string) =>
+const filesUnder = (folder: string, ending: string) =>
   readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
-    .filter((path) => path.endsWith('.md'))
+    .filter((path) => path.endsWith(ending))
     .map((path) => join(folder, path))
+const pagesUnder = (folder: string) => filesUnder(folder, '.md')
 
 const MANUAL = ['README.md', ...pagesUnder('docs')]
 const PAGES = [...MANUAL, ...pagesUnder('scripts/bench'), ...pagesUnder('scripts/chaos')]
@@ -102,4 +103,26 @@ test('every source file and folder that the architecture names exists', () => {
     paths.map(([, path = '']) => path).filter((path) => !existsSync(join(root, 'src', path))),
     [],
   )
+})
+
+/** The ways in which the source gives a warning its code. */
+const WARNING_CODES = [
+  /event: 'warning',\s+code: ('\w+'|[A-Z_]+)/g,
+  /\bwarn(?:Once)?\(\s*('\w+'|[A-Z_]+),/g,
+  /emitWarning\(.*code: ('\w+')/g,
+  /interface \w*Warning \{\s+readonly code: ('.*')/g,
+]
+
+function warningCodesIn(source: string): string[] {
+  const spelled = WARNING_CODES.flatMap((pattern) => [...source.matchAll(pattern)].flatMap(([, codes = '']) => codes.split(' | ')))
+  const resolved = (name: string) => new RegExp(`const ${name} = '(\\w+)'`).exec(source)?.[1] ?? name
+  return spelled.map((code) => (code.startsWith("'") ? code.slice(1, -1) : resolved(code)))
+}
+
+test('troubleshooting has one row for every warning code of the source, and for no other', () => {
+  const source = filesUnder('src', '.ts').map(read).join('\n')
+  // Reports build these two from the state of a host.
+  const codes = new Set([...warningCodesIn(source), 'host_failed', 'host_disconnected'])
+  const listed = [...read('docs/troubleshooting.md').matchAll(/^\| `(.*?)` \|/gm)].flatMap(([, cell = '']) => cell.split('`, `'))
+  assert.deepEqual(listed.sort(), [...codes].sort())
 })
