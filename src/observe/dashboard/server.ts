@@ -220,7 +220,7 @@ function json(response: ServerResponse, status: number, value: unknown): void {
 }
 
 function notFound(response: ServerResponse): void {
-  json(response, 404, { error: { code: 'not_found', message: 'There is nothing here; the README lists what there is.' } })
+  json(response, 404, { error: { code: 'not_found', message: 'There is nothing here; docs/dashboard.md lists the routes.' } })
 }
 
 function tooMany(response: ServerResponse): void {

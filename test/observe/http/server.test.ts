@@ -71,7 +71,7 @@ test('every route answers, and says that nothing foreign may be loaded', async (
   assert.deepEqual((await json('/api/invitation')).commands, ['pause', 'resume', 'stop', 'ban'])
   const { status, text } = await ask(url, '/../package.json')
   assert.equal(status, 404)
-  assert.deepEqual(JSON.parse(text).error, { code: 'not_found', message: 'There is nothing here; the README lists what there is.' })
+  assert.deepEqual(JSON.parse(text).error, { code: 'not_found', message: 'There is nothing here; docs/dashboard.md lists the routes.' })
 })
 
 test('/metrics is what Prometheus reads, with every name of the glossary and the values of the peer', async (context) => {
