@@ -52,7 +52,7 @@ const LEFT_OUT: readonly [RegExp, string | ((text: string) => string)][] = [
   // Grapevine walks through no network at random, and listens for silence itself (src/swarm/links/silence.ts).
   [/libp2p\/dist\/src\/random-walk\.js$/, 'export class RandomWalk {}'],
   [/libp2p\/dist\/src\/connection-monitor\.js$/, 'export class ConnectionMonitor {}'],
-  // It tags no peer to be kept and redials by itself (src/peer/members/redial.ts), and routes neither content nor peers.
+  // It tags no peer to be kept and redials by itself (src/peer/membership/redial.ts), and routes neither content nor peers.
   [/libp2p\/dist\/src\/connection-manager\/reconnect-queue\.js$/, 'export class ReconnectQueue {}'],
   [/libp2p\/dist\/src\/content-routing\.js$/, 'export class CompoundContentRouting {}'],
   [

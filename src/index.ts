@@ -87,7 +87,7 @@ type Named<Flags> = Flags & { readonly [Name in keyof Flags as Dashed<Name>]?: F
 
 /** The flags of `grapevine start` (or `join`), under their own names or as `dataDir`. A program gets a dashboard only where it names `http`. */
 export type PeerChoices = Named<PeerFlags> & {
-  /** Addresses of a run to join; without them a new run is founded. */
+  /** Addresses of a run to join; without them a new run is created. */
   readonly join?: readonly string[]
 }
 

@@ -12,7 +12,7 @@
  * `{ reward, episodeStart }`. Errors are GrapevineErrors: `bad_policy`, `bad_network`, `policy_unreachable`, and of `act`
  * `shape`, `observation`, `seed`, `action_mask`, `reward`.
  */
-import { layout } from './learn/networks/layout.ts'
+import { layout } from './engines/layout/layout.ts'
 import { type Policy, policyOf } from './policies/trained-policy.ts'
 import { sealIn } from './store/formats/seal.ts'
 import { decodePolicy, requireDigest } from './store/policy-file.ts'

@@ -10,7 +10,7 @@ import { parseArgs } from 'node:util'
 import { findEnvironment } from '../../src/envs/registry.ts'
 import { createLearner, type LearnerCore } from '../../src/learn/learner.ts'
 import { preset, presetNetwork } from '../../src/learn/presets.ts'
-import type { HyperValue, LearnerSettings } from '../../src/ports/learner.ts'
+import type { HyperValue, LearnerSettings } from '../../src/ports/learner-settings.ts'
 import { numberOf, numbersOf } from '../usage.ts'
 import { median } from './learn/statistics.ts'
 

@@ -10,7 +10,7 @@ import { parseArgs } from 'node:util'
 import { createLearner } from '../../src/learn/learner.ts'
 import { preset, presetNetwork } from '../../src/learn/presets.ts'
 import { actorThreads } from '../../src/platform/node/learner/actor-threads.ts'
-import type { LearnerSettings } from '../../src/ports/learner.ts'
+import type { LearnerSettings } from '../../src/ports/learner-settings.ts'
 import { numberOf, numbersOf } from '../usage.ts'
 import { median } from './learn/statistics.ts'
 

@@ -16,12 +16,12 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
-import { foundingOptions } from '../../src/envs/python/tasks/atari.ts'
+import { newRunOptions } from '../../src/envs/python/tasks/atari.ts'
 import { findEnvironment } from '../../src/envs/registry.ts'
 import { ALGORITHMS } from '../../src/learn/algorithms/registry.ts'
 import { preset, presetNetwork } from '../../src/learn/presets.ts'
 import { planTask } from '../../src/learn/task-plan.ts'
-import type { HyperValue, LearnerSettings } from '../../src/ports/learner.ts'
+import type { HyperValue, LearnerSettings } from '../../src/ports/learner-settings.ts'
 import { chosen, numberOf } from '../usage.ts'
 import { drawCurves } from './learn/picture.ts'
 import { iqmInterval, median } from './learn/statistics.ts'
@@ -62,7 +62,7 @@ export async function main(args: readonly string[]): Promise<void> {
   const horizonSteps = Number(values.horizon ?? settled.horizonSteps)
   const steps = Number(values.steps ?? horizonSteps)
   const evalEvery = Number(values['eval-every'] ?? Math.max(FINE_EVAL_EVERY, Math.ceil(steps / MAX_EVALUATIONS)))
-  const options = foundingOptions(id, {})
+  const options = newRunOptions(id, {})
   const given = Object.fromEntries((values.set ?? []).map(assignment))
   const task = planTask({
     algorithm: values.algo,

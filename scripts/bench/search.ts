@@ -18,7 +18,7 @@ import { findEnvironment } from '../../src/envs/registry.ts'
 import { defaultAlgorithm, preset } from '../../src/learn/presets.ts'
 import { drawValues } from '../../src/learn/search/space.ts'
 import type { SearchValues } from '../../src/ports/search-space.ts'
-import type { Founding } from '../../src/settings/founding.ts'
+import type { NewRun } from '../../src/settings/new-run.ts'
 import type { Cell } from '../../src/sim/compare/cell.ts'
 import { short } from '../../src/sim/compare/table.ts'
 import { seededRandom } from '../../src/util/random.ts'
@@ -149,7 +149,7 @@ function alone(task: Task, seed: number, values: SearchValues, study: Study): Pr
 /** As in a search, the first has the defaults, and the others draw from the default space. */
 async function bestApart(task: Task, seed: number, study: Study): Promise<Outcome> {
   const { run } = (await planHere(cellOf(task, PEERS, seed, { search: 'on' }, study))).settings.peer
-  const space = (run as { found: Founding }).found.search!
+  const space = (run as { newRun: NewRun }).newRun.search!
   const values = Array.from({ length: PEERS }, (_, peer) => (peer === 0 ? {} : drawValues(space, seededRandom(seed, 'apart', peer))))
   const outcomes = await inTurn([...values.entries()], ([peer, own]) => alone(task, seed + (peer + 1) * SEED_STRIDE, own, study))
   return outcomes.reduce((best, other) => (other.choosing > best.choosing ? other : best))

@@ -20,7 +20,7 @@ import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { parseArgs } from 'node:util'
 import { codecNamed } from '../../src/average/codecs.ts'
 import type { PeerEvent } from '../../src/observe/events.ts'
-import { foundRun } from '../../src/peer/joining/found.ts'
+import { createRun } from '../../src/peer/joining/create.ts'
 import { Peer } from '../../src/peer/peer.ts'
 import type { Run } from '../../src/peer/run/run.ts'
 import { systemClock } from '../../src/platform/node/clock.ts'
@@ -28,8 +28,9 @@ import { systemLog } from '../../src/platform/node/log.ts'
 import { systemRandom } from '../../src/platform/node/random.ts'
 import { folderStorage } from '../../src/platform/node/storage.ts'
 import { threadWorkers } from '../../src/platform/node/workers.ts'
-import type { Learner, Snapshot } from '../../src/ports/learner.ts'
+import type { Learner } from '../../src/ports/learner.ts'
 import type { Network } from '../../src/ports/network.ts'
+import type { Snapshot } from '../../src/ports/replica.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { createSwarm } from '../../src/swarm/host.ts'
 import { encodedFrameBytes, encodeFrame } from '../../src/wire/frame.ts'
@@ -79,8 +80,8 @@ export async function main(args: string[]): Promise<void> {
     await network.start(new AbortController().signal)
     const ports = { network, clock: systemClock, random: systemRandom, log, storage: folderStorage(folder), workers }
     const settings = resolveSettings({ command: 'start', addresses: [], flags: { threshold: '1e9' }, file: null, randomSeed: 1 })
-    if (!('found' in settings.run)) throw new Error('start founds a run')
-    const run = await foundRun(settings, settings.run.found, ports)
+    if (!('newRun' in settings.run)) throw new Error('start founds a run')
+    const run = await createRun(settings, settings.run.newRun, ports)
     await run.learner.run()
     await systemClock.sleep(WARM_UP_MS)
     await ordered(child, { record: await record(run, network.addresses()[0]!, minPeriodMs) })

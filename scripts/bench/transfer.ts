@@ -12,7 +12,7 @@
 import { parseArgs } from 'node:util'
 import { findEnvironment } from '../../src/envs/registry.ts'
 import { preset, presetNetwork } from '../../src/learn/presets.ts'
-import type { LearnerSettings } from '../../src/ports/learner.ts'
+import type { LearnerSettings } from '../../src/ports/learner-settings.ts'
 import { numberOf } from '../usage.ts'
 import { median } from './learn/statistics.ts'
 import { type Trained, train } from './learn/train.ts'

@@ -237,10 +237,10 @@ export async function allMix(daemons: readonly TestDaemon[], others: readonly st
 }
 
 /** Flags that only a founder takes. */
-const FOUNDING = ['--env', '--algo', '--strategy', '--codec', '--period', '--preset', '--partner', '--server']
+const NEW_RUN = ['--env', '--algo', '--strategy', '--codec', '--period', '--preset', '--partner', '--server']
 
 function localOnly(flags: readonly string[]): string[] {
-  return flags.filter((flag, i) => !FOUNDING.includes(flag) && !FOUNDING.includes(flags[i - 1] ?? ''))
+  return flags.filter((flag, i) => !NEW_RUN.includes(flag) && !NEW_RUN.includes(flags[i - 1] ?? ''))
 }
 
 export function isAlive(daemon: TestDaemon): boolean {

@@ -6,7 +6,7 @@
  * Both directions check lengths (`shape`, fault local). A value that is not finite decodes to one that is not finite, which the receiver's gate
  * refuses.
  */
-import type { MomentKind } from '../ports/learner.ts'
+import type { MomentKind } from '../ports/replica.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { CODEC_FORMS, type CodecChoice, type CodecName, readCodecName } from '../wire/codec-names.ts'
 import { coordinatesOf } from './coordinates.ts'
@@ -44,7 +44,7 @@ export interface Codec {
   errorBound(magnitude: number): number
 }
 
-/** Without `model` a vector is one slice. Throws `unknown_codec` (fault local): settings are checked when a run is founded or joined. */
+/** Without `model` a vector is one slice. Throws `unknown_codec` (fault local): settings are checked when a run is created or joined. */
 export function codecNamed(name: string, model?: CodecModel): Codec {
   const choice = readCodecName(name)
   if (choice === null) {

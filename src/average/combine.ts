@@ -13,7 +13,7 @@ export const ROBUST_RULES = ['clip', 'none', 'median', 'trimmed'] as const
 
 export type RobustRule = (typeof ROBUST_RULES)[number]
 
-/** Throws `unknown_robust_rule` (fault local): settings are checked when a run is founded or joined. */
+/** Throws `unknown_robust_rule` (fault local): settings are checked when a run is created or joined. */
 export function robustRule(name: string): RobustRule {
   const rule = ROBUST_RULES.find((known) => known === name)
   if (rule !== undefined) return rule

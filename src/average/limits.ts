@@ -6,7 +6,7 @@ import type { ConsensusLevels } from '../ports/learner.ts'
 export const MAX_GRAPH_EDGES = 2_500
 
 /**
- * Most peers that each send their snapshots to all others, where the founder says how many there will be: a line at home carries no more. From there on
+ * Most peers that each send their snapshots to all others, where the creator says how many there will be: a line at home carries no more. From there on
  * rounds get longer.
  */
 export const BROADCAST_PEERS = 8
@@ -30,12 +30,12 @@ export const ROUNDS_OF_GROUP = 3
 export const OUTLIER_RATIO = 3
 
 /**
- * How many times farther from the swarm's median than the swarm is wide, or than it has come from the initial weights, a donor's snapshot may
+ * How many times farther from the swarm's median than the swarm is wide, or than it has come from the initial weights, a source peer's snapshot may
  * be. Beacons are up to four seconds older than a snapshot, in which a young swarm can double its way.
  */
 export const FAR_RATIO = 3
 
-/** A snapshot of more updates than the beacons tell of may have come farther in proportion, up to this factor: its version is its donor's claim. */
+/** A snapshot of more updates than the beacons tell of may have come farther in proportion, up to this factor: its version is its source peer's claim. */
 export const MOST_HEAD_START = 4
 
 /** Share of the initial weights' norm below which nothing is far: of a swarm that has hardly moved there is nothing to be far from. */

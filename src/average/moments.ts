@@ -5,7 +5,7 @@
  *
  * Layout: the steps behind them (float64, little-endian), then the travelling values of one moment after the other.
  */
-import type { MomentKind, Moments } from '../ports/learner.ts'
+import type { MomentKind, Moments } from '../ports/replica.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { allocateFloats } from '../util/memory.ts'
 

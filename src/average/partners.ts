@@ -1,5 +1,5 @@
 /**
- * Partner rules: the peer with which a peer proposes to average in its round `epoch`. They are pure functions of a sorted view of the members, this
+ * Partner rules: the peer with which a peer proposes to average in its round `epoch`. They are pure functions of a sorted view of the peers, this
  * peer included. Every rule but `random` gives all peers with one view and one epoch the same pairs. null: no partner this round.
  *
  * [`exponential`: one-peer exponential graphs, arXiv 2110.13363]

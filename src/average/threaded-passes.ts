@@ -3,7 +3,7 @@
  * arguments and results are cloneable, and large arrays among the results lie in shared memory.
  */
 import { arrayMaths } from '../engines/wasm/kernels/arrays.ts'
-import type { Moments } from '../ports/learner.ts'
+import type { Moments } from '../ports/replica.ts'
 import type { Pass } from '../ports/workers.ts'
 import { equalBytes } from '../util/bytes.ts'
 import { allocateFloats, copyFloats } from '../util/memory.ts'

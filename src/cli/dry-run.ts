@@ -1,7 +1,7 @@
 /** What `--dry-run` prints: the manifest as far as it is known before the weights are drawn, the settings of this peer, and which of them are derived. */
 import { stringify } from 'yaml'
 import { requireFits } from '../learn/footprint.ts'
-import { planRun } from '../peer/joining/found.ts'
+import { planRun } from '../peer/joining/create.ts'
 import { planProgramRun } from '../peer/joining/program-run.ts'
 import { defaultMemoryLimit } from '../platform/node/memory-watchdog.ts'
 import { systemRandom } from '../platform/node/random.ts'
@@ -25,7 +25,7 @@ function runOf(settings: PeerSettings): object {
   if ('join' in run) return { join: run.join }
   if ('resume' in run) return run
   if ('program' in run) return { manifest: { ...planProgramRun(run.program, systemRandom, NO_PEER_YET), nonce: undefined } }
-  const plan = planRun(run.found, systemRandom, NO_PEER_YET, settings)
+  const plan = planRun(run.newRun, systemRandom, NO_PEER_YET, settings)
   requireFits(plan, settings, defaultMemoryLimit())
   return { manifest: { ...plan, nonce: undefined } }
 }

@@ -7,7 +7,7 @@ import { isKnownTask } from '../envs/python/tasks/choose.ts'
 import { timeDescribedTasks } from '../envs/python/tasks/description.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
 import { withHostsFiles } from '../launch/hosts-file.ts'
-import { withOwnNetwork } from '../peer/joining/found.ts'
+import { withOwnNetwork } from '../peer/joining/create.ts'
 import { withSharingChosen } from '../peer/sharing/choice.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { availableCores } from '../platform/node/cores.ts'
@@ -15,9 +15,9 @@ import { raiseAhead } from '../platform/node/learner/watched-thread.ts'
 import { readNetworkModule } from '../platform/node/modules/own-network.ts'
 import { withSurvey } from '../platform/node/modules/surveyed.ts'
 import { systemRandom } from '../platform/node/random.ts'
+import { tryNetwork } from '../platform/node/threads/preflight.ts'
 import { timeTask } from '../platform/node/threads/task-times.ts'
-import { tryNetwork } from '../platform/node/threads/trial.ts'
-import type { OwnModule } from '../ports/learner.ts'
+import type { OwnModule } from '../ports/learner-settings.ts'
 import type { ProgramOffer } from '../ports/program.ts'
 import { earlyAssignments, earlyOptions, withSetParsed } from '../settings/assignments.ts'
 import { told } from '../settings/faults.ts'
@@ -60,8 +60,8 @@ async function resolveAndRun(
   const options = earlyOptions([valueIn(file?.values, 'set'), onLine.set])
   timeDescribedTasks()
   if (typeof env === 'string' && namedSource(env)?.inPython) startTemplate(options.python)
-  const founds = command === 'start' && (onLine.resume ?? valueIn(file?.values, 'resume') ?? false) === false
-  const own = await ownEnvironment(env, options, founds).catch(told(faults, ['env']))
+  const creates = command === 'start' && (onLine.resume ?? valueIn(file?.values, 'resume') ?? false) === false
+  const own = await ownEnvironment(env, options, creates).catch(told(faults, ['env']))
   const network = onLine.network ?? valueIn(file?.values, 'network')
   const networkModule = await readNetwork(network).catch(told(faults, ['network']))
   const program = await readProgram(onLine.program).catch(told(faults, ['program']))
@@ -70,11 +70,11 @@ async function resolveAndRun(
   const resolved = resolveSettings({
     command,
     addresses: flags.words,
-    flags: own === null ? given : withEnvironment(founds, given, own.id),
+    flags: own === null ? given : withEnvironment(creates, given, own.id),
     typed: { ...flags.settings, config: flags.config ?? undefined, env, network },
     file: own === null ? file : withoutEnvironment(file),
     // What others find by its id alone needs no module.
-    modules: own === null || (founds && isKnownTask(own.module) && !needsTyping(options)) ? [] : [own.module],
+    modules: own === null || (creates && isKnownTask(own.module) && !needsTyping(options)) ? [] : [own.module],
     networkModule,
     program,
     faults,
@@ -86,7 +86,7 @@ async function resolveAndRun(
   if (resolved.nice !== null && !flags.dryRun) setPriority(resolved.nice)
   // This thread is idle while Python is surveyed, whose steps are timed already.
   const loadsMeanwhile = !flags.dryRun && own !== null && sourceOf(own.id).inPython
-  const [surveyed] = await Promise.all([withSurvey(resolved), loadsMeanwhile && prepare(founds && resolved.modules.length > 0)])
+  const [surveyed] = await Promise.all([withSurvey(resolved), loadsMeanwhile && prepare(creates && resolved.modules.length > 0)])
   const planned = await withOwnNetwork(surveyed, tryNetwork)
   // At a rendezvous only the creator's machine is timed.
   const settings = planned.rendezvous === undefined || flags.dryRun ? await withSharingChosen(planned, timeTask) : planned
@@ -147,6 +147,6 @@ function withoutEnvironment<T extends { readonly values: unknown } | null>(file:
  * With a module of the user's own the flag becomes its id. A peer that joins or resumes gives the module too, so that the run finds it here; the run
  * decides which environment it is.
  */
-function withEnvironment(founds: boolean, flags: Readonly<Record<string, unknown>>, id: string): Readonly<Record<string, unknown>> {
-  return { ...flags, env: founds ? id : undefined }
+function withEnvironment(creates: boolean, flags: Readonly<Record<string, unknown>>, id: string): Readonly<Record<string, unknown>> {
+  return { ...flags, env: creates ? id : undefined }
 }

@@ -3,8 +3,8 @@
 import { ONE_AGENT } from '../envs/module/turns.ts'
 import { namedSource } from '../envs/source.ts'
 import { loadOwnModule } from '../platform/node/modules/own-module.ts'
-import { tryModule } from '../platform/node/threads/trial.ts'
-import type { OwnModule } from '../ports/learner.ts'
+import { tryModule } from '../platform/node/threads/preflight.ts'
+import type { OwnModule } from '../ports/learner-settings.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { commandLine } from '../util/shell/command.ts'
 

@@ -9,7 +9,7 @@ import { readAddress } from '../util/addresses/address.ts'
 import { looksLikeInvitation, withoutTokens } from '../wire/invitation.ts'
 import { unknownFlag } from './unknown-flag.ts'
 
-const FOUNDING: readonly [string, string][] = [
+const NEW_RUN: readonly [string, string][] = [
   ['--env <id>', 'environment: see `grapevine envs`, or ./my-env.ts'],
   ['--algo <id>', 'algorithm (a2c; ppo where there is no preset)'],
   ['--preset <name>', 'preset of tuned hyperparameters (default)'],
@@ -101,8 +101,8 @@ export interface PeerFlags {
   readonly settings: Readonly<Record<string, unknown>>
 }
 
-export function addPeerOptions(command: Command, founding: boolean): void {
-  for (const [flags, description] of founding ? [...FOUNDING, ...LAUNCHING, ...LOCAL] : [...JOINING, ...LOCAL]) {
+export function addPeerOptions(command: Command, creates: boolean): void {
+  for (const [flags, description] of creates ? [...NEW_RUN, ...LAUNCHING, ...LOCAL] : [...JOINING, ...LOCAL]) {
     const option = new Option(flags, description)
     if (REPEATABLE.includes(option.long ?? '')) option.argParser(collected)
     command.addOption(option)
@@ -189,6 +189,6 @@ function flagFault(command: Command, word: string): string {
   if (name === '--resume') return '--resume goes with start; grapevine start --resume finds the swarm by itself.'
   if (name === '--rendezvous') return '--rendezvous goes with start, on every machine: it decides itself who joins.'
   if (name === '--hosts') return HOSTS_GO_WITH_START
-  if (FOUNDING.some(([flags]) => flags.startsWith(`${name} `))) return `${name} is decided by the run that you join; leave it out.`
+  if (NEW_RUN.some(([flags]) => flags.startsWith(`${name} `))) return `${name} is decided by the run that you join; leave it out.`
   return unknownFlag(command, name)
 }

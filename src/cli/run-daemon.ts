@@ -60,8 +60,8 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
             dataDir: daemon.dataDir ?? '',
             // With --continue the run may be an older one, for which it was decided otherwise.
             sharing:
-              ('found' in settings.run && status.steps === 0 && status.rounds === undefined
-                ? choiceText(settings.run.found.sharing)
+              ('newRun' in settings.run && status.steps === 0 && status.rounds === undefined
+                ? choiceText(settings.run.newRun.sharing)
                 : undefined) ?? status.cooperation,
             idleCores: idleCoresText(status, settings),
             trialEpisodes: (daemon.settings ?? settings).environmentOptions.trialEpisodes,

@@ -1,4 +1,4 @@
-/** Tells a person that a peer which should have others learns alone. A run that was founded to be alone hears nothing. */
+/** Tells a person that a peer which should have others learns alone. A run that was created to be alone hears nothing. */
 import type { PeerEvent } from '../observe/events.ts'
 import type { Clock } from '../ports/clock.ts'
 import { commandLine } from '../util/shell/command.ts'

@@ -11,7 +11,7 @@ import { join } from 'node:path'
 import { newToken } from '../observe/dashboard/guard.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { MetricFiles } from '../observe/metrics/metric-files.ts'
-import { withOwnNetwork } from '../peer/joining/found.ts'
+import { withOwnNetwork } from '../peer/joining/create.ts'
 import { obtainRun } from '../peer/joining/obtain.ts'
 import { storeOnceConfirmed } from '../peer/joining/secret.ts'
 import { Keeper } from '../peer/keeper.ts'
@@ -25,8 +25,8 @@ import { systemLog } from '../platform/node/log.ts'
 import { withSurvey } from '../platform/node/modules/surveyed.ts'
 import { folderStorage } from '../platform/node/storage.ts'
 import { Awake } from '../platform/node/system/awake.ts'
+import { tryNetwork } from '../platform/node/threads/preflight.ts'
 import { timeTask } from '../platform/node/threads/task-times.ts'
-import { tryNetwork } from '../platform/node/threads/trial.ts'
 import { readInitialWeights } from '../policies/files/initial-weights.ts'
 import type { Log } from '../ports/log.ts'
 import type { PeerId } from '../ports/network.ts'
@@ -185,7 +185,7 @@ class Daemon implements PeerDaemon {
 
   async #start(signal: AbortSignal): Promise<void> {
     const given = this.#settings
-    const planned = 'found' in given.run ? await withOwnNetwork(await withSurvey(given), tryNetwork) : given
+    const planned = 'newRun' in given.run ? await withOwnNetwork(await withSurvey(given), tryNetwork) : given
     const settings = await meetAtRendezvous(planned, { clock: systemClock, closers: this.#life.closers, warn: this.#warn, signal })
     this.#settings = settings
     const opener: Opener = {
@@ -285,7 +285,7 @@ class Daemon implements PeerDaemon {
       this.#emit({ event: 'joined', run: run.id, from: joined.from, version: joined.version, digest: joined.digest })
     }
     this.#life.closers.push(watchLine(network, systemClock, this.#emit))
-    // Nobody can join a run that its founder could not bring back after a power cut.
+    // Nobody can join a run that its creator could not bring back after a power cut.
     if (!run.joined) await keeper.checkpoint()
     this.#life.closers.push(await keepSnapshots(peer, keeper, ports))
     signal.throwIfAborted()

@@ -1,7 +1,7 @@
 /** What a person should hear whose peer lost its data folder while it ran: by a mistake, or to a program that cleans up. */
 
+import type { DataFolder } from '../platform/node/data-folder.ts'
 import type { Storage } from '../ports/storage.ts'
-import type { DataFolder } from '../store/data-folder.ts'
 import { hasIdentity } from '../store/identity.ts'
 
 /** `resume`: the command for that. Tells once. Never rejects. */

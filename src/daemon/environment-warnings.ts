@@ -21,11 +21,11 @@ export function warnOfEnvironment(
   for (const text of oneAgentTexts(manifest.environment, environment)) warn('no_self_play', text)
   const uncompared = joined ? uncomparedFiles(manifest, environment, settings) : null
   if (uncompared !== null) warn('files_not_compared', uncompared)
-  const survey = 'found' in settings.run ? settings.run.found.survey : null
+  const survey = 'newRun' in settings.run ? settings.run.newRun.survey : null
   if (survey === null || survey === undefined) return
   const { outside, differs } = survey
   const { id } = environment
-  if ('found' in settings.run && variantKeeping(id, settings.run.found.environmentOptions) === 'frozen')
+  if ('newRun' in settings.run && variantKeeping(id, settings.run.newRun.environmentOptions) === 'frozen')
     warn(
       'noise_repeats',
       `Every episode of a trial resets ${id} with the same seed, and its steps draw from that stream, so their noise repeats and returns will be too high; seed the noise with stepSeed, as in reset({ seed, stepSeed }).`,

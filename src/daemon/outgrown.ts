@@ -1,8 +1,8 @@
-/** Tells a person that more peers take part in a run than its way of averaging is for, and how to found its successor. */
+/** Tells a person that more peers take part in a run than its way of averaging is for, and how to create its successor. */
 
 import { MOST_BROADCAST_PEERS, MOST_PEERS_WITHOUT_GROUPS } from '../average/limits.ts'
 import type { PeerEvent } from '../observe/events.ts'
-import { BEACON_PERIOD_PER_PEER_MS, SILENT_AFTER_PERIODS } from '../peer/members/limits.ts'
+import { BEACON_PERIOD_PER_PEER_MS, SILENT_AFTER_PERIODS } from '../peer/membership/limits.ts'
 import { type CommandSettings, successorCommand } from '../settings/machines/commands.ts'
 import { flag } from '../util/advice.ts'
 import type { RunManifest } from '../wire/manifest.ts'

@@ -64,7 +64,7 @@ export function playSwarm(own: SavedPolicy, kept: SwarmPolicies, fetched: Fetche
     const played = policy === null ? null : { ...policy, facts: { ...policy.facts, environment } }
     const evaluation = played === null ? null : interruptible(() => evaluatePolicy(played, engine, how))
     const numbers = { version: policy?.facts.version ?? null, mean: evaluation?.mean ?? null, deviation: evaluation?.deviation ?? null }
-    const row: PeerResult = { ...entry, ...numbers, ...policy?.trial, ...infoMetrics(evaluation ?? {}) }
+    const row: PeerResult = { ...entry, ...numbers, ...policy?.searchMember, ...infoMetrics(evaluation ?? {}) }
     return { policy, played, evaluation, row }
   })
   // A tie goes to the policy that has learned more.

@@ -3,13 +3,13 @@
  * forward's batch, and optimisers in plain TypeScript on the arenas. Passes are the subclass's.
  */
 
-import { requireLength } from '../learn/maths/shapes.ts'
-import type { NetworkLayout } from '../learn/networks/layout.ts'
-import { clipGlobalNorm, momentKinds, optimiserStep } from '../learn/networks/optimisers.ts'
-import type { NetworkSpec, Slice } from '../ports/learner.ts'
+import type { NetworkSpec, Slice } from '../ports/model.ts'
 import { flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
+import { requireLength } from '../util/shapes.ts'
 import type { Arena, EngineNetwork, NetworkOutput, OptimiserSpec, OptimiserState } from './engine.ts'
+import type { NetworkLayout } from './layout/layout.ts'
+import { clipGlobalNorm, momentKinds, optimiserStep } from './optimisers.ts'
 
 /** One output: values and where its gradient is written, whole and as views of the last forward's batch. */
 interface OutputBuffers {

@@ -2,7 +2,7 @@
  * What each engine can do beyond the contract of engine.ts. Settings are checked against this before any engine is loaded, and code outside this
  * folder asks here instead of comparing names.
  */
-import type { EngineName } from '../ports/learner.ts'
+import type { EngineName } from '../ports/learner-settings.ts'
 import { MEMORY_MAXIMUM_PAGES } from './wasm/kernels/limits.ts'
 import { partsOf } from './wasm/kernels/parts.ts'
 

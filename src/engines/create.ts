@@ -1,6 +1,6 @@
 /** Engines by name; each is loaded only when it is asked for. */
 
-import type { EngineName } from '../ports/learner.ts'
+import type { EngineName } from '../ports/learner-settings.ts'
 import type { Engine, EngineOptions } from './engine.ts'
 
 /** Throws `engine_unavailable` when this machine cannot run it. */

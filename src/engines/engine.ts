@@ -5,7 +5,7 @@
  *
  * One EngineNetwork belongs to one thread; nothing is allocated per call; every length is checked and a wrong one throws GrapevineError `shape`.
  */
-import type { NetworkSpec, Slice } from '../ports/learner.ts'
+import type { NetworkSpec, Slice } from '../ports/model.ts'
 
 /** Float32 storage of one parameter-like vector (parameters, gradient, moment) in the engine's own packing. */
 export interface Arena {

@@ -7,10 +7,10 @@
  */
 
 import type { LayersModel, Tensor } from '@tensorflow/tfjs'
-import { layout } from '../learn/networks/layout.ts'
-import type { HeadSpec, NetworkSpec, OwnModelSpec } from '../ports/learner.ts'
+import type { HeadSpec, NetworkSpec, OwnModelSpec } from '../ports/model.ts'
 import { flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
+import { layout } from './layout/layout.ts'
 import type { Tfjs } from './tfjs/backend.ts'
 
 /** What the user's function is told; it returns a tf.LayersModel, or a promise of one. */

@@ -41,8 +41,8 @@ export const PICTURE_SIDE_MIN = 8
 export const NUMBER_MAX = 9e18
 
 /** Vector steps with which a module is tried before a run begins, and milliseconds that they may take: what is always wrong shows in the first ones. */
-export const TRIAL_STEPS = 20
-export const TRIAL_STEPS_MS = 500
+export const PREFLIGHT_STEPS = 20
+export const PREFLIGHT_STEPS_MS = 500
 
 /** Milliseconds of a step above which it decides how long training takes: a learner needs a hundredth of one. */
 export const SLOW_STEP_MS = 1
@@ -53,7 +53,7 @@ export const LARGE_OBSERVATION = 100
 /** Values that a normaliser may keep statistics of, where others are to join: what a frame between peers has room for (MAX_NORMALISER_VALUES). */
 export const NORMALISER_VALUES_MAX = 65_536
 
-/** Steps in which observations are compared with bounds of 0 and 1, within TRIAL_STEPS_MS: enough for a counter or a sum to leave them. */
+/** Steps in which observations are compared with bounds of 0 and 1, within PREFLIGHT_STEPS_MS: enough for a counter or a sum to leave them. */
 export const SURVEY_STEPS = 200
 
 /** Steps of a slow environment in that look, within SURVEY_REPEAT_MS: a second instance disturbs the first from its second step on. */

@@ -15,12 +15,12 @@ import { fetchSwarmPolicies } from '../daemon/swarm-policies.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import type { HostRow } from '../observe/terminal/hosts-text.ts'
 import { askDaemon, stopDaemon } from '../platform/node/control.ts'
+import { openDataFolder } from '../platform/node/data-folder.ts'
+import { lockHolder } from '../platform/node/lock.ts'
 import { systemLog } from '../platform/node/log.ts'
 import { folderStorage } from '../platform/node/storage.ts'
 import type { Host } from '../settings/machines/hosts.ts'
 import type { PeerSettings } from '../settings/settings.ts'
-import { openDataFolder } from '../store/data-folder.ts'
-import { lockHolder } from '../store/lock.ts'
 import { loadRunSecret } from '../store/run-secret.ts'
 import { flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -156,7 +156,7 @@ export class Launcher implements PeerDaemon {
     this.#ownsPeers = true
     if (isHeld && (await lockHolder(folder)) !== null) await stopDaemon(folder)
     const joining = await this.#startDaemon(folder)
-    const isNewRun = 'found' in this.#settings.run && !this.#settings.continues
+    const isNewRun = 'newRun' in this.#settings.run && !this.#settings.continues
     const start = async (host: LaunchedHost, i: number) => {
       if (await prepared[i]) return host.start(task, joining)
       // It cannot take the new run, and must not keep the old one.

@@ -115,12 +115,12 @@ export async function taskOf(settings: PeerSettings, folder: string): Promise<Ta
 /** Of the run that the launcher will create or resume. */
 async function environmentOf({ run, continues, environmentOptions }: PeerSettings, folder: string) {
   const digits = 'resume' in run ? run.runDigits : undefined
-  const loading = async () => ('found' in run && !continues ? null : loadCheckpoint(folderStorage(folder), folder, digits))
+  const loading = async () => ('newRun' in run && !continues ? null : loadCheckpoint(folderStorage(folder), folder, digits))
   const stored = await loading().catch((error: unknown) => {
-    if ('found' in run && error instanceof GrapevineError && error.code === 'no_checkpoint') return null
+    if ('newRun' in run && error instanceof GrapevineError && error.code === 'no_checkpoint') return null
     throw error
   })
-  if (stored === null) return { id: 'found' in run ? run.found.environment : '', options: environmentOptions, excluded: [], isOwn: false }
+  if (stored === null) return { id: 'newRun' in run ? run.newRun.environment : '', options: environmentOptions, excluded: [], isOwn: false }
   const { environment } = requireOwn(decodeManifest(stored.manifestBytes))
   const { id, version, files } = environment
   return { id, options: optionsHere(environment, environmentOptions), excluded: files?.excluded ?? [], isOwn: isOwnTask(id, version) }

@@ -2,10 +2,11 @@
  * Calls that a learner answers between two updates. They go by name, with their arguments, whether the learner lives in a thread or in the
  * caller's own. A new call needs its signature in the Learner port and one line each in `CalledByName` and `answersOf`; nothing else spells it out.
  */
-import type { LearnerCalls, LearnerDescription, MomentMix, Replica } from '../ports/learner.ts'
+import type { LearnerCalls, LearnerDescription } from '../ports/learner.ts'
+import type { MomentMix, Replica } from '../ports/replica.ts'
 import { GrapevineError } from '../util/errors.ts'
+import { requireLength } from '../util/shapes.ts'
 import type { LearnerCore, SnapshotTarget } from './learner.ts'
-import { requireLength } from './maths/shapes.ts'
 
 /** What of a learner's core is called and paced: in a simulation without learning another one stands in. */
 export type PacedCore = Pick<

@@ -4,14 +4,14 @@
  */
 
 import { ENGINES } from '../engines/capabilities.ts'
-import type { HyperValue, LearnerSettings } from '../ports/learner.ts'
+import { outputSize } from '../engines/layout/layers.ts'
+import { layout, type NetworkLayout } from '../engines/layout/layout.ts'
+import type { HyperValue, LearnerSettings } from '../ports/learner-settings.ts'
 import { assignedName, flag } from '../util/advice.ts'
 import { byteSize } from '../util/byte-size.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { momentsOf, resolveHyperparameters } from './hyperparameters.ts'
 import { MAX_ROLLOUT_STEPS } from './limits.ts'
-import { outputSize } from './networks/layers.ts'
-import { layout, type NetworkLayout } from './networks/layout.ts'
 import { replayBytes, requireReplayFits } from './replay/size.ts'
 
 const FLOAT_BYTES = Float32Array.BYTES_PER_ELEMENT

@@ -3,11 +3,12 @@
  * from a flag or from a peer, passes `resolveHyperparameters` before anything is built from it.
  */
 
-import type { HyperValue, MomentKind } from '../ports/learner.ts'
+import { momentKinds } from '../engines/optimisers.ts'
+import type { HyperValue } from '../ports/learner-settings.ts'
+import type { MomentKind } from '../ports/replica.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { algorithmNamed } from './algorithms/registry.ts'
 import { type HyperparameterRule, type HyperparameterRules, withDefaults } from './algorithms/rules.ts'
-import { momentKinds } from './networks/optimisers.ts'
 
 /** All hyperparameters of one algorithm, each with a valid value. */
 type Resolved = Readonly<Record<string, HyperValue>> & { readonly environments: number; readonly rolloutLength: number }

@@ -1,7 +1,9 @@
 /** Evaluation inside a learner's thread, between its iterations: for the members of a search, and for games. */
 import type { Engine } from '../engines/engine.ts'
 import type { WrappedVector } from '../envs/wrappers/wrap.ts'
-import type { LearnerSettings, Normaliser, RoundStart } from '../ports/learner.ts'
+import type { RoundStart } from '../ports/learner.ts'
+import type { LearnerSettings } from '../ports/learner-settings.ts'
+import type { Normaliser } from '../ports/replica.ts'
 import type { Algorithm } from './algorithms/algorithm.ts'
 import { type StepWatch, watchedEnvironments } from './collect/environments.ts'
 import { evaluationEnvironments } from './evaluate/environments.ts'

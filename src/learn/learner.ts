@@ -5,24 +5,15 @@
 
 import { createEngine } from '../engines/create.ts'
 import type { Engine } from '../engines/engine.ts'
+import { momentKinds } from '../engines/optimisers.ts'
 import { infoStatistics } from '../envs/infos/metrics.ts'
 import { takesTurns } from '../envs/registry.ts'
 import type { RunningMoments } from '../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../envs/wrappers/wrap.ts'
-import type {
-  LearnerDescription,
-  LearnerSettings,
-  LearnerState,
-  MomentMix,
-  Normaliser,
-  OthersSteps,
-  PolicyMoves,
-  Progress,
-  Replica,
-  RoundStart,
-  SaveOptions,
-  SharedExperience,
-} from '../ports/learner.ts'
+import type { SharedExperience } from '../ports/experience.ts'
+import type { LearnerDescription, OthersSteps, PolicyMoves, Progress, RoundStart } from '../ports/learner.ts'
+import type { LearnerSettings } from '../ports/learner-settings.ts'
+import type { LearnerState, MomentMix, Normaliser, Replica, SaveOptions } from '../ports/replica.ts'
 import type { SearchAnswer, SearchCall } from '../ports/search.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { Algorithm } from './algorithms/algorithm.ts'
@@ -36,7 +27,6 @@ import { MAX_BAD_UPDATES } from './limits.ts'
 import { mostShrink, widened } from './machine/widening.ts'
 import { initialParameters } from './networks/initialise.ts'
 import { mixMoments, readMoments } from './networks/moments.ts'
-import { momentKinds } from './networks/optimisers.ts'
 import { type Population, populationOf } from './search/population.ts'
 import { requireSharing } from './sharing-support.ts'
 import { arenaField, optimiserFields, type Room, restoreFields, type StateFields, saveFields } from './state.ts'

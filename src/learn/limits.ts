@@ -1,14 +1,5 @@
 /** Limits of the learning part, each with its unit and reason. */
 
-/** Bytes of parameters of one network: wasm32 holds gradients, moments and actors' copies beside them. */
-export const MAX_PARAMETER_BYTES = 256 * 1_048_576
-
-/** Floats of one layer's output for one observation: an 84x84 frame through 64 filters has 0.4 million, and batches multiply it. */
-export const MAX_LAYER_FLOATS = 4 * 1_048_576
-
-/** Parts of an observation that have layers of their own: a machine with a dozen cameras, and what it measures between them. */
-export const MAX_NETWORK_PARTS = 32
-
 /** Floats that all layers of a policy that is run on its own make of one observation: four of the largest layer; a file cannot ask for more memory. */
 export const MAX_GRAPH_FLOATS = 16 * 1_048_576
 

@@ -1,6 +1,6 @@
 /** Whether an algorithm can learn from a given share of other peers' experience, by its definition. */
 
-import type { HyperValue } from '../ports/learner.ts'
+import type { HyperValue } from '../ports/learner-settings.ts'
 import { assignedName, flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { listed } from '../util/listed.ts'

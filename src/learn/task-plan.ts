@@ -13,7 +13,8 @@ import { actionBounds } from '../envs/wrappers/actions.ts'
 import { brightnesses } from '../envs/wrappers/pictures.ts'
 import { normalisedSpans, openVectors, spansOf } from '../envs/wrappers/spans.ts'
 import { type WrapperUse, wrapVector } from '../envs/wrappers/wrap.ts'
-import type { HyperValue, LayerSpec, NetworkSpec } from '../ports/learner.ts'
+import type { HyperValue } from '../ports/learner-settings.ts'
+import type { LayerSpec, NetworkSpec } from '../ports/model.ts'
 import { assignedName, assignment } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { AlgorithmDefinition, Preset } from './algorithms/definition.ts'
@@ -26,7 +27,7 @@ import { hasPicture } from './networks/pictures.ts'
 import { hasPreset, networkFor, preset } from './presets.ts'
 import { presetSubject } from './trial-plan.ts'
 
-/** What a founder may choose instead of what the preset or the task gives. */
+/** What a creator may choose instead of what the preset or the task gives. */
 export interface TaskChoices {
   /** Innermost first. */
   readonly wrappers?: readonly WrapperUse[]
@@ -47,7 +48,7 @@ export interface Task extends TaskChoices {
   readonly environmentOptions: Readonly<Record<string, unknown>>
   /** Name of a preset; the default one when absent. */
   readonly preset?: string
-  /** Valid, and already merged with the preset and the defaults (settings/founding.ts). */
+  /** Valid, and already merged with the preset and the defaults (settings/new-run.ts). */
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
   /** Names of the hyperparameters that the user gave, which no plan changes; absent: none. */
   readonly given?: readonly string[]
@@ -191,7 +192,7 @@ function withFrames(wrappers: readonly WrapperUse[], frames: number | undefined)
     : [...wrappers, stack]
 }
 
-/** The reward normaliser discounts as the algorithm does, unless somebody chose otherwise: `from`: the preset whose wrappers these are; null: the founder's. */
+/** The reward normaliser discounts as the algorithm does, unless somebody chose otherwise: `from`: the preset whose wrappers these are; null: the creator's. */
 function withGamma(
   wrappers: readonly WrapperUse[],
   from: Preset | null,
@@ -222,7 +223,7 @@ function networkPlan(preset: NetworkPlan, { layers, convolutions, memory }: Task
 
 /**
  * Shorter rollouts, and a smaller replay memory, where observations are so large that those of the preset would not fit. No entropy bonus where an
- * action is numbers alone: it would widen them for ever. What the founder chose stays.
+ * action is numbers alone: it would widen them for ever. What the creator chose stays.
  */
 function suited(
   { hyperparameters, given = [] }: Task,

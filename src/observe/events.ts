@@ -30,7 +30,7 @@ export type PeerEvent =
       /** As of PeerStatus. */
       readonly machine?: MachineUse | undefined
     }
-  /** Holds the swarm's weights now. `digest`: SHA-256 (hex) of the parameters, equal to the donor's `served`. */
+  /** Holds the swarm's weights now. `digest`: SHA-256 (hex) of the parameters, equal to the source peer's `served`. */
   | { readonly event: 'joined'; readonly run: string; readonly from: string; readonly version: number; readonly digest: string }
   | { readonly event: 'served'; readonly peer: string; readonly version: number; readonly digest: string }
   | { readonly event: 'peer'; readonly id: string; readonly state: PeerState }

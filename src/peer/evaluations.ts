@@ -7,7 +7,7 @@ import type { EvaluationReturns, ReplicaEvaluator } from '../ports/evaluator.ts'
 import type { Progress } from '../ports/learner.ts'
 import { messageOf } from '../util/errors.ts'
 import { seededRandom } from '../util/random.ts'
-import type { PeerContext } from './members/context.ts'
+import type { PeerContext } from './membership/context.ts'
 import type { TakenSnapshot } from './run/snapshots.ts'
 
 /** One evaluation with the replica that it was made of. */

@@ -3,7 +3,7 @@
 /** Between two snapshots that an observer takes over: a dashboard stays live, and of a small model that is a few KiB a second. */
 export const OBSERVE_PERIOD_MS = 5_000
 
-/** An observer rests this many times as long as its last download took, so that it never fills a donor's places or link. */
+/** An observer rests this many times as long as its last download took, so that it never fills a source peer's places or link. */
 export const OBSERVE_REST = 10
 
 /** `stats` events. */

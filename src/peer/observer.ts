@@ -1,7 +1,7 @@
 /**
  * Following a run without learning, whatever its strategy. Every OBSERVE_PERIOD_MS the observer takes over the snapshot of one peer that takes part,
  * chosen at random, as a joiner does: downloaded, verified, and compared with what the beacons of all others say. It publishes no parameters and
- * exchanges none, so it moves no other replica; to donors it is a download now and then. Its beacons say that it observes, and peers that average
+ * exchanges none, so it moves no other replica; to source peers it is a download now and then. Its beacons say that it observes, and peers that average
  * pass it over.
  *
  * What fails is counted, and the next peer is asked. While averaging pauses elsewhere, the replica only stays as old as it is.
@@ -13,12 +13,12 @@ import { withDeadline } from '../util/deadline.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { tellMixed } from './averaging/mixing.ts'
 import { download, maxBodyBytes } from './joining/adopt.ts'
-import { judgeDonor } from './joining/donor-check.ts'
 import { requestOffer } from './joining/download.ts'
 import { JOIN_TIMEOUT_MS } from './joining/limits.ts'
+import { judgeSource } from './joining/source-check.ts'
 import { OBSERVE_PERIOD_MS, OBSERVE_REST } from './limits.ts'
-import type { Author } from './members/authors.ts'
-import type { PeerContext } from './members/context.ts'
+import type { Author } from './membership/authors.ts'
+import type { PeerContext } from './membership/context.ts'
 
 /** What its `mix` events name as strategy. */
 const OBSERVING = 'observe'
@@ -81,7 +81,7 @@ export class Observer {
     const offer = await requestOffer(this.#context, author.id, maxBodyBytes(run), signal)
     const receivedAtMs = clock.now()
     const snapshot = await download(author.id, offer, run, this.#context, signal, this.#sketcher)
-    if (judgeDonor(snapshot, authors.beacons(), run.initial) === 'far') {
+    if (judgeSource(snapshot, authors.beacons(), run.initial) === 'far') {
       this.#counts.snapshotsFar++
       authors.refuse(author, 'far_donor', clock.now())
       return false

@@ -6,8 +6,9 @@
  * before learning goes on.
  */
 import type { PeerEvent, SwarmTotals } from '../observe/events.ts'
-import type { LearnerSettings, Snapshot } from '../ports/learner.ts'
+import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { PeerId } from '../ports/network.ts'
+import type { Snapshot } from '../ports/replica.ts'
 import type { StepsByPeer } from '../store/steps.ts'
 import { within } from '../util/deadline.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
@@ -17,19 +18,19 @@ import type { LedgerEntry } from './averaging/exchange/ledger.ts'
 import { TOLD_REFUSALS } from './averaging/gate/limits.ts'
 import type { Mass } from './averaging/strategies/push-sum-mass.ts'
 import type { RoundOptions } from './averaging/strategies/strategy.ts'
-import { type CommonRounds, commonRoundsOf } from './common/rounds.ts'
 import { type EvaluationListener, Evaluations } from './evaluations.ts'
 import type { Adopted } from './joining/adopt.ts'
-import { Donor } from './joining/donor.ts'
-import { compareLater } from './joining/donor-check.ts'
+import { compareLater } from './joining/source-check.ts'
+import { StateServer } from './joining/state-server.ts'
 import { LOOPS_END_MS } from './limits.ts'
-import { Authors } from './members/authors.ts'
-import type { PeerContext } from './members/context.ts'
-import type { OwnCredential } from './members/credentials.ts'
-import { Membership, muted } from './members/membership.ts'
-import { SwarmSteps } from './members/steps.ts'
-import { type Granted, TrustedPeers } from './members/trusted.ts'
+import { Authors } from './membership/authors.ts'
+import type { PeerContext } from './membership/context.ts'
+import type { OwnCredential } from './membership/credentials.ts'
+import { Membership, muted } from './membership/membership.ts'
+import { SwarmSteps } from './membership/steps.ts'
+import { type Granted, TrustedPeers } from './membership/trusted.ts'
 import { Observer } from './observer.ts'
+import { type CommonRounds, commonRoundsOf } from './rounds/rounds.ts'
 import type { PeerPorts, Run } from './run/run.ts'
 import { Snapshots } from './run/snapshots.ts'
 import { type Search, searchOf } from './search/search.ts'
@@ -93,7 +94,7 @@ export class Peer {
   /** The run would pool rollouts, but this peer can trust no other. */
   readonly #staysAlone: boolean
   readonly #observer: Observer | null
-  readonly #donor: Donor
+  readonly #stateServer: StateServer
   readonly #evaluations: Evaluations | null
   readonly #training: Training
   readonly #stats: Stats
@@ -147,7 +148,7 @@ export class Peer {
         this.search?.look()
         this.#training.begin().catch(() => undefined)
       },
-      onDisconnected: (peer) => this.#donor.forget(peer),
+      onDisconnected: (peer) => this.#stateServer.forget(peer),
       onUsurped: () => options.onUsurped?.(),
     })
     this.#averaging = new Averaging({
@@ -181,7 +182,7 @@ export class Peer {
       }
       this.#experience = sharing.kind === 'pooled' ? new PooledLane(lane, sharing.when) : new SampledLane(lane)
     }
-    this.#donor = new Donor({ ...context, order: () => ({ epoch: this.#averaging.epoch, sequence: this.#averaging.sequence }) })
+    this.#stateServer = new StateServer({ ...context, order: () => ({ epoch: this.#averaging.epoch, sequence: this.#averaging.sequence }) })
     this.#evaluations =
       evaluation == null
         ? null
@@ -198,7 +199,7 @@ export class Peer {
     const driven = this.#options.pace === 'driven'
     if (this.#observer === null) this.#averaging.start()
     this.commonRounds?.start()
-    this.#donor.serve()
+    this.#stateServer.serve()
     this.#experience?.serve()
     if (this.#staysAlone && !this.observing) this.#options.emit(aloneWarning('untrusted'))
     this.#releases = [this.#membership.watch(), this.#training.watch()]
@@ -365,7 +366,7 @@ export class Peer {
       ...this.search?.counters(),
       framesDropped: this.authors.dropped,
       messagesLate: this.authors.late,
-      snapshotsServed: this.#donor.served,
+      snapshotsServed: this.#stateServer.served,
       ...this.#experience?.counters(),
       ...this.#context.network.counters(),
       ...prefixed('refused_', this.authors.refused()),

@@ -2,8 +2,8 @@
 import { infoMetrics } from '../envs/infos/metrics.ts'
 import type { SwarmTotals } from '../observe/events.ts'
 import { STATS_PERIOD_MS } from './limits.ts'
-import type { PeerContext } from './members/context.ts'
-import { roundedRate, swarmTotals } from './members/totals.ts'
+import type { PeerContext } from './membership/context.ts'
+import { roundedRate, swarmTotals } from './membership/totals.ts'
 
 interface StatsOptions extends PeerContext {
   /** Others that learn and average. */

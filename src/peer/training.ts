@@ -1,6 +1,6 @@
 /** When a peer learns: once enough others are alive, and not while it is paused; one that observes never does. Tells once that the task is solved. */
 import type { Progress } from '../ports/learner.ts'
-import type { PeerContext } from './members/context.ts'
+import type { PeerContext } from './membership/context.ts'
 
 interface TrainingOptions extends PeerContext {
   /** Are as many others alive as training holds for? */

@@ -1,8 +1,8 @@
 /** A policy that agents with different spaces share, as one of them calls it. It is not in the small loader, which every page with a policy fetches. */
 import { ownAction, paddedMask, paddedObservation } from '../envs/agents/roles.ts'
 import { allowedFlags, maskLayout } from '../envs/module/masks.ts'
-import { requireLength } from '../learn/maths/shapes.ts'
 import { GrapevineError } from '../util/errors.ts'
+import { requireLength } from '../util/shapes.ts'
 import { type Policy, warnOfMask } from './trained-policy.ts'
 
 /**

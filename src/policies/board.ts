@@ -2,13 +2,15 @@
  * Connect Four between a person and a run's current policy. Nothing is kept of a game: each call replays its moves by the environment's rules, and the
  * policy answers with its greedy move. That is one forward pass in the caller's thread, so the learner is asked for nothing but a replica.
  */
+
+import { layout } from '../engines/layout/layout.ts'
 import { CELLS, COLUMNS, connects, EMPTY, landingCell } from '../envs/builtin/connect-four/board.ts'
 import { makeEnv } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
 import type { ResetResult } from '../envs/types.ts'
-import { layout } from '../learn/networks/layout.ts'
-import type { LearnerSettings, Replica } from '../ports/learner.ts'
+import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { BoardGame } from '../ports/play.ts'
+import type { Replica } from '../ports/replica.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { policyFacts } from './policy-facts.ts'
 import { type Policy, policyOf } from './trained-policy.ts'

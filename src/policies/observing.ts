@@ -1,9 +1,9 @@
 /** What happens to an observation before a trained policy's network sees it: as the wrappers did it in training, one observation at a time. */
 
+import { product } from '../engines/layout/slices.ts'
 import { OUTCOME_SIZE } from '../envs/trials/feedback.ts'
-import { requireLength } from '../learn/maths/shapes.ts'
-import { product } from '../learn/networks/slices.ts'
 import type { ObservationStage, PolicyFacts } from '../ports/policy.ts'
+import { requireLength } from '../util/shapes.ts'
 
 export interface Stage {
   readonly width: number

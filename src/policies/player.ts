@@ -12,7 +12,7 @@ import { type ActingReplica, EpisodeRunner } from '../learn/evaluate/episode-run
 import type { PlayedVector } from '../learn/evaluate/match.ts'
 import { softmax } from '../learn/maths/softmax.ts'
 import { isSquashed } from '../learn/networks/policy-head.ts'
-import type { NetworkSpec } from '../ports/learner.ts'
+import type { NetworkSpec } from '../ports/model.ts'
 import type { PlayFrame } from '../ports/play.ts'
 import type { Random } from '../ports/random.ts'
 import { GrapevineError } from '../util/errors.ts'

@@ -1,4 +1,6 @@
 /** From a run's environment, wrappers and network to what a policy of it needs to act alone: the same pipeline as in training, as plain values. */
+
+import { actingPart } from '../engines/layout/layout.ts'
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
 import { hasTrials, TRIAL_EPISODES, withoutTrials } from '../envs/trials/option.ts'
 import type { BoxSpace, Space } from '../envs/types.ts'
@@ -10,9 +12,9 @@ import { normalisedSpans } from '../envs/wrappers/spans.ts'
 import { stackedRuns } from '../envs/wrappers/time.ts'
 import type { WrapperUse } from '../envs/wrappers/wrap.ts'
 import { LOG_STD_BOUNDS } from '../learn/maths/squashed.ts'
-import { actingPart } from '../learn/networks/layout.ts'
-import type { NetworkSpec, Normaliser } from '../ports/learner.ts'
+import type { NetworkSpec } from '../ports/model.ts'
 import type { ActionStage, ObservationStage, PolicyFacts } from '../ports/policy.ts'
+import type { Normaliser } from '../ports/replica.ts'
 
 export interface TrainedReplica {
   readonly environment: { readonly id: string; readonly options: Readonly<Record<string, unknown>> }

@@ -2,16 +2,16 @@
  * A trained policy that acts alone, one observation at a time: what normalised, stacked, clipped and rescaled in training does so here, too.
  */
 
+import { product } from '../engines/layout/slices.ts'
 import { OUTCOME_SIZE, writeAction } from '../envs/trials/feedback.ts'
 import { likeliestCategorical, sampleCategorical, sampleGaussian } from '../learn/maths/distributions.ts'
 import { forbid } from '../learn/maths/masks.ts'
-import { requireLength } from '../learn/maths/shapes.ts'
 import { ForwardPass } from '../learn/networks/forward.ts'
-import { product } from '../learn/networks/slices.ts'
 import type { ActionStage, PolicyFacts, PolicyFile } from '../ports/policy.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { tanh } from '../util/maths.ts'
 import { type SeededRandom, seededRandom } from '../util/random.ts'
+import { requireLength } from '../util/shapes.ts'
 import { choicesIn, observedWidth, type Stage, stagesOf } from './observing.ts'
 
 /** How an action is chosen. */

@@ -3,7 +3,7 @@
  * time (simulator), and training notices nothing. Values are structured-cloneable.
  */
 import type { InfoMetrics } from './info.ts'
-import type { Replica } from './learner.ts'
+import type { Replica } from './replica.ts'
 
 /** Why the result of an evaluation may mislead. */
 export interface EvaluationWarning {

@@ -1,6 +1,6 @@
 /** A trained policy as plain values: all that acting needs, and where it came from. JSON but for the arrays. */
 import type { StatedEnvironment } from './files.ts'
-import type { Activation, NetworkSpec } from './learner.ts'
+import type { Activation, NetworkSpec } from './model.ts'
 
 /** What happens to an observation before the network sees it, in this order. */
 export type ObservationStage =
@@ -63,7 +63,7 @@ export type GraphLayer<Weight = string> = { readonly name: string; readonly inpu
   | ({ readonly kind: 'pool'; readonly of: 'max' | 'average'; readonly size: readonly [number, number] } & Window)
   /** Over the last axis. */
   | { readonly kind: 'layerNorm'; readonly gain: Weight | null; readonly bias: Weight | null; readonly epsilon: number }
-  /** A gated recurrent unit (learn/maths/gru.ts): kernel [inputs, 3 units] and stateKernel [units, 3 units], each with its bias. */
+  /** A gated recurrent unit (engines/gru.ts): kernel [inputs, 3 units] and stateKernel [units, 3 units], each with its bias. */
   | { readonly kind: 'memory'; readonly kernel: Weight; readonly bias: Weight; readonly stateKernel: Weight; readonly stateBias: Weight }
   | { readonly kind: 'activation'; readonly activation: GraphActivation }
   | { readonly kind: 'reshape'; readonly shape: readonly number[] }

@@ -9,7 +9,7 @@ export interface Score {
   readonly error: number
 }
 
-/** One trial of the search: weights that learn with values of their own. */
+/** One member of the search: weights that learn with values of their own. */
 export interface MemberStanding {
   /** Its number on its peer, from 0 to 3. */
   readonly member: number

@@ -1,6 +1,6 @@
 /** Named arrays as they are stored in files. */
 import type { StatedEnvironment } from './files.ts'
-import type { Normaliser, StateArray } from './learner.ts'
+import type { Normaliser, StateArray } from './replica.ts'
 
 /** Row-major. */
 export interface Tensor {

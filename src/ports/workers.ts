@@ -1,7 +1,9 @@
 /** Where work runs that must not hold up the caller: threads in the daemon, inline in the simulator. */
 import type { ReplicaEvaluator } from './evaluator.ts'
-import type { Learner, LearnerSettings, Replica } from './learner.ts'
+import type { Learner } from './learner.ts'
+import type { LearnerSettings } from './learner-settings.ts'
 import type { ProgramSpec } from './program.ts'
+import type { Replica } from './replica.ts'
 import type { TensorFile } from './tensors.ts'
 
 /** Passes over large arrays; each call may run in a helper thread. Arrays may be transferred back and forth: the caller uses what is returned. */

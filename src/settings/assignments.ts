@@ -4,7 +4,7 @@ import { hasIndex } from '../envs/indexed.ts'
 import { LOCAL_OPTIONS, readArguments } from '../envs/python/tasks/arguments.ts'
 import { type Range, readRange } from '../envs/singles/varying.ts'
 import { withoutTrials } from '../envs/trials/option.ts'
-import type { HyperValue } from '../ports/learner.ts'
+import type { HyperValue } from '../ports/learner-settings.ts'
 import { assignedName } from '../util/advice.ts'
 import type { Faults } from './faults.ts'
 import { readAssignments } from './readers.ts'
@@ -31,7 +31,7 @@ export function readSet(set: unknown): Read<Assigned> {
   return set instanceof ParsedSet ? set.read : readAssignments(set)
 }
 
-/** Names that are this peer's own choice, also in a run that others founded. */
+/** Names that are this peer's own choice, also in a run that others created. */
 export const OWN_ASSIGNMENTS = ['minPeriodMs', 'checkpointSeconds', 'maxStepsPerSecond']
 
 export function wholeAssignment(name: string, assigned: Assigned, min: number, max: number, faults: Faults): number | undefined {

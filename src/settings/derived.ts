@@ -41,8 +41,8 @@ export function derivedOf({ run, trust, cores, actors, threads }: PeerSettings, 
     ...(given.actors === 'auto' ? { actors } : {}),
     ...((given.threads ?? 'auto') === 'auto' ? { threads } : {}),
   }
-  if (!('found' in run)) return local
-  const { algorithm, hyperparameters: values, search } = run.found
+  if (!('newRun' in run)) return local
+  const { algorithm, hyperparameters: values, search } = run.newRun
   const isGiven = (name: string) =>
     name in earlyAssignments([flags.set]) || (name in earlyAssignments([inFile.set]) && !file?.scaled.includes(name))
   const names = schedulesOf(algorithm).flatMap((pair) => (isGiven(pair[1]) ? [] : pair))

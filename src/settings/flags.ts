@@ -56,7 +56,7 @@ function withoutVersion(name: string, ids: readonly string[]): string | undefine
 }
 
 /** What deciding a run takes; only `start` takes it. */
-const foundingShape = {
+const newRunShape = {
   env: field((value) => {
     // What Gymnasium knows is asked in Python, when the environment is made.
     if (typeof value === 'string' && sourceOf(value).inPython) {
@@ -150,9 +150,9 @@ const localShape = {
   'wait-for-peers': field((value) => wholeNumber(value, 0, MAX_WAIT_FOR_PEERS)),
 }
 
-export const settingsSchema = z.strictObject({ ...foundingShape, ...localShape })
+export const settingsSchema = z.strictObject({ ...newRunShape, ...localShape })
 
-export const FOUNDING_NAMES: readonly string[] = Object.keys(foundingShape)
+export const NEW_RUN_NAMES: readonly string[] = Object.keys(newRunShape)
 export const SETTING_NAMES: readonly string[] = Object.keys(settingsSchema.shape)
 
 export type GivenSettings = z.output<typeof settingsSchema>

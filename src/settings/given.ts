@@ -3,8 +3,8 @@
 import { flag } from '../util/advice.ts'
 import { settingMeant } from './elsewhere.ts'
 import { type Faults, hint } from './faults.ts'
-import { FOUNDING_NAMES, type GivenSettings, SETTING_NAMES, settingsSchema } from './flags.ts'
-import { DEFAULT_ENVIRONMENT } from './founding.ts'
+import { type GivenSettings, NEW_RUN_NAMES, SETTING_NAMES, settingsSchema } from './flags.ts'
+import { DEFAULT_ENVIRONMENT } from './new-run.ts'
 
 /** How one command prints is no setting of a daemon. */
 const LINE_ONLY = ['config', 'quiet', 'verbose', 'json', 'dry-run']
@@ -34,11 +34,11 @@ export function readGiven(values: unknown, command: 'start' | 'join', path: stri
     if (!faults.wasTold(name)) faults.add(code, `${path === null ? flag(name) : `"${name}" in ${path}`} ${message}`, name)
     delete given[name]
   }
-  const known = command === 'start' ? SETTING_NAMES : SETTING_NAMES.filter((name) => !FOUNDING_NAMES.includes(name))
+  const known = command === 'start' ? SETTING_NAMES : SETTING_NAMES.filter((name) => !NEW_RUN_NAMES.includes(name))
   const suggested = known.filter((name) => !HIDDEN_NAMES.includes(name))
   for (const name of Object.keys(given)) {
     if (known.includes(name)) continue
-    if (FOUNDING_NAMES.includes(name)) refuse(name, 'usage', 'is decided by the run that you join; leave it out.')
+    if (NEW_RUN_NAMES.includes(name)) refuse(name, 'usage', 'is decided by the run that you join; leave it out.')
     else if (LINE_ONLY.includes(name)) refuse(name, 'usage', `is for the command line only; write ${flag(name)} there.`)
     else {
       const meant = settingMeant(name, suggested)

@@ -1,5 +1,5 @@
 /** Where the schedules of a new run end, and whose steps count towards that. */
-import type { Horizon } from '../ports/learner.ts'
+import type { Horizon } from '../ports/learner-settings.ts'
 import { assignedName, assignment, flag } from '../util/advice.ts'
 import { HORIZON_COUNTS } from '../wire/horizon.ts'
 import { type Assigned, wholeAssignment } from './assignments.ts'

@@ -6,7 +6,7 @@
 import { scaledFinals } from '../learn/algorithms/finals.ts'
 import { algorithmNamed } from '../learn/algorithms/registry.ts'
 import { OFF_POLICY, withDefaults } from '../learn/algorithms/rules.ts'
-import type { HyperValue } from '../ports/learner.ts'
+import type { HyperValue } from '../ports/learner-settings.ts'
 import { assignedName, snakeCase } from '../util/advice.ts'
 import type { Assigned } from './assignments.ts'
 import type { Faults } from './faults.ts'
@@ -45,7 +45,7 @@ export function underOurNames(algorithm: string, assigned: Assigned, faults?: Fa
   return Object.fromEntries([...translated].map(([name, { value }]) => [name, value]))
 }
 
-/** Of a run's steps, so that a short trial shows learning too. */
+/** Of a run's steps, so that a short run shows learning too. */
 const MOST_SHARE_BEFORE_UPDATES = 0.1
 
 /** A preset for a run that ends after `steps`: a long wait for the first update shrinks with it, down to the usual one. */

@@ -31,7 +31,7 @@ export const MAX_ADDRESSES_GIVEN = 64
 /** `--until minutes`: a year. */
 export const MAX_UNTIL_MINUTES = 525_600
 
-/** `--expect`: peers remember as many others (MAX_AUTHORS of peer/members). */
+/** `--expect`: peers remember as many others (MAX_AUTHORS of peer/membership). */
 export const MAX_EXPECTED_PEERS = 4_096
 
 /** `--wait-for-peers`. */

@@ -24,18 +24,18 @@ type Map = Readonly<Record<string, unknown>>
 export function settingsIn(values: unknown, assigned: Assigned = {}, search?: unknown): unknown {
   if (!isMap(values) || !isMap(values.settings)) return values
   const { manifest, settings, runDigits, resume } = values
-  const founding = isMap(manifest) ? withSearch(foundingOf(withShapeOf(manifest, assigned), settings), values, search) : { set: {} }
+  const newRun = isMap(manifest) ? withSearch(newRunOf(withShapeOf(manifest, assigned), settings), values, search) : { set: {} }
   const local = localOf(asGiven(settings, values), !isMap(manifest) || isInPython(manifest))
   // The printed way of counting belongs to the printed horizon.
   const counting = 'horizonSteps' in assigned ? { horizonCounts: undefined } : {}
   const set = without(undefined, {
-    ...founding.set,
+    ...newRun.set,
     ...counting,
     ...scaledIn(values, assigned),
     ...keptMemory(manifest, assigned),
     ...local.set,
   })
-  return without(undefined, { ...founding, ...local, resume: runDigits ?? resume, set })
+  return without(undefined, { ...newRun, ...local, resume: runDigits ?? resume, set })
 }
 
 /** The final values of a print's schedules that nobody gave or edited, in their printed ratio to the first values of now. */
@@ -91,7 +91,7 @@ function hasOtherLayers(assigned: Assigned): boolean {
   return 'layers' in assigned || 'convolutions' in assigned
 }
 
-function foundingOf(manifest: Map, settings: Map) {
+function newRunOf(manifest: Map, settings: Map) {
   const { name, seed, wrappers, network, averaging, environment, algorithm, experience } = manifest
   const { strategy, codec, robust, partner, period, periodTarget, moments, outer, rate, shrink = 1, stretch } = mapOf(averaging)
   const isAuto = outer !== undefined && isPlainAveraging(mapOf(outer) as unknown as OuterSettings)
@@ -99,7 +99,7 @@ function foundingOf(manifest: Map, settings: Map) {
   const { rule = 'none', from, cap } = mapOf(rate)
   const { id: algo, hyperparameters, horizonSteps, horizonCounts } = mapOf(algorithm)
   const [module] = listOf(settings.modules)
-  // Only who founds the run is named so: it has no id yet.
+  // Only who creates the run is named so: it has no id yet.
   const served = strategy === 'server' ? { server: partner === 'this peer' ? undefined : partner } : { partner }
   // Of a program's run nothing can be said about experience.
   const unshared = algo === undefined ? undefined : 'none'
@@ -123,15 +123,15 @@ function foundingOf(manifest: Map, settings: Map) {
 }
 
 /** With the printed search space. Where the run searches, or did and is told not to, how its peers would average is left to the defaults. */
-function withSearch(founding: Map & { readonly set: Map }, { manifest, derived }: Map, onLine: unknown): Map & { readonly set: Map } {
+function withSearch(newRun: Map & { readonly set: Map }, { manifest, derived }: Map, onLine: unknown): Map & { readonly set: Map } {
   const space = mapOf(manifest).search
-  if (space === undefined && !asksForSearch(onLine)) return founding
+  if (space === undefined && !asksForSearch(onLine)) return newRun
   const others = (values: Map) => Object.fromEntries(Object.entries(values).filter(([name]) => !isOfAveraging(name)))
   const ranges = isMap(space) ? spaceText(Object.fromEntries(Object.entries(space).map(([name, range]) => [name, Object(range)]))) : space
   // One that was edited is refused, not passed over.
-  const strategy = space !== undefined && founding.strategy !== 'none' ? founding.strategy : undefined
+  const strategy = space !== undefined && newRun.strategy !== 'none' ? newRun.strategy : undefined
   const search = ranges !== undefined && ranges === mapOf(derived).search ? true : ranges
-  return { ...others(founding), strategy, search, set: others(founding.set) }
+  return { ...others(newRun), strategy, search, set: others(newRun.set) }
 }
 
 /** What a manifest means where it does not name these hyperparameters; a preset must not fill them in. */

@@ -1,17 +1,17 @@
-/** Which run a daemon takes part in: a new one, the one that lies in the data folder, or that of others, which decides what its founder chose. */
+/** Which run a daemon takes part in: a new one, the one that lies in the data folder, or that of others, which decides what its creator chose. */
 
 import { namedSource } from '../envs/source.ts'
-import type { OwnModule } from '../ports/learner.ts'
+import type { OwnModule } from '../ports/learner-settings.ts'
 import type { ProgramOffer } from '../ports/program.ts'
 import { assignedName, flag } from '../util/advice.ts'
 import { type Assigned, isOwnAssignment, OWN_ASSIGNMENTS } from './assignments.ts'
 import type { Faults } from './faults.ts'
-import { FOUNDING_NAMES, type GivenSettings } from './flags.ts'
-import { type Founding, found, foundProgram, type ProgramFounding } from './founding.ts'
+import { type GivenSettings, NEW_RUN_NAMES } from './flags.ts'
 import type { JoinTarget } from './join-words.ts'
+import { type NewProgramRun, type NewRun, proposeProgramRun, proposeRun } from './new-run.ts'
 
 /**
- * A new run to found, one in a data folder to go on with (the last, or the one whose id begins with `runDigits`), or addresses of a run to join; an
+ * A new run to create, one in a data folder to go on with (the last, or the one whose id begins with `runDigits`), or addresses of a run to join; an
  * invitation names the run's id as well, and may carry its secret (hex), which nothing may print.
  */
 export type RunChoice =
@@ -20,7 +20,7 @@ export type RunChoice =
   | { readonly join: readonly string[]; readonly runId?: string; readonly secret?: string; readonly proposed?: ProposedRun }
 
 /** A run to create. A joiner has one at a rendezvous, where it would have created it had it come first. */
-export type ProposedRun = { readonly found: Founding } | { readonly program: ProgramFounding }
+export type ProposedRun = { readonly newRun: NewRun } | { readonly program: NewProgramRun }
 
 export function chooseRun(
   sources: {
@@ -47,7 +47,9 @@ export function chooseRun(
   }
   if (resumes) return resume(given, assigned, namesTask, faults)
   const { program, randomSeed } = sources
-  return program == null ? found(given, assigned, randomSeed, faults) : foundProgram(program.spec, given, assigned, randomSeed, faults)
+  return program == null
+    ? proposeRun(given, assigned, randomSeed, faults)
+    : proposeProgramRun(program.spec, given, assigned, randomSeed, faults)
 }
 
 /** Whether this is the beginning of a run's id, as messages and the names of its checkpoints have it; a folder of such a name is written ./NAME. */
@@ -56,7 +58,7 @@ export function isRunDigits(text: string): boolean {
 }
 
 function resume(given: GivenSettings, assigned: Assigned, namesTask: boolean, faults: Faults): RunChoice {
-  for (const name of FOUNDING_NAMES) {
+  for (const name of NEW_RUN_NAMES) {
     if (name in given) faults.add('usage', `${flag(name)} is decided by the run that is resumed; leave it out.`)
   }
   refuseForeign(assigned, 'is resumed', namesTask, faults)

@@ -1,5 +1,5 @@
 /**
- * Local settings of one daemon, resolved and frozen. What the swarm must agree on is in the manifest (`settings/founding.ts` proposes one).
+ * Local settings of one daemon, resolved and frozen. What the swarm must agree on is in the manifest (`settings/new-run.ts` proposes one).
  *
  * They come from flags and from a file, both read by one schema under the same names; a flag wins over the file, the file over the preset.
  * All faults are reported at once, each as a sentence that names the flag or field and what it may be.
@@ -9,7 +9,7 @@ import { DEFAULT_ENGINE, ENGINES, engineWith } from '../engines/capabilities.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
 import { defaultAlgorithm } from '../learn/presets.ts'
 import type { MetricFile } from '../observe/metrics/metric-files.ts'
-import type { EngineName, OwnModule } from '../ports/learner.ts'
+import type { EngineName, OwnModule } from '../ports/learner-settings.ts'
 import type { Chosen } from '../ports/machine.ts'
 import type { ProgramOffer } from '../ports/program.ts'
 import { isLoopback } from '../util/addresses/address.ts'
@@ -18,7 +18,6 @@ import { type Flags, typedFlags } from '../util/shell/command.ts'
 import { type Assigned, environmentOptions, wholeAssignment } from './assignments.ts'
 import { type Fault, Faults } from './faults.ts'
 import { actorCount, defaultCores, engineThreads, type GivenSettings } from './flags.ts'
-import { DEFAULT_ENVIRONMENT } from './founding.ts'
 import { readGiven } from './given.ts'
 import { underOurNames } from './hyperparameters.ts'
 import { readJoinWords } from './join-words.ts'
@@ -32,6 +31,7 @@ import {
 } from './limits.ts'
 import { coresOfEach, type Host, hasRemote, isLocal, refuseWithHosts } from './machines/hosts.ts'
 import { type Rendezvous, rendezvousOf, type Variables } from './machines/rendezvous.ts'
+import { DEFAULT_ENVIRONMENT } from './new-run.ts'
 import { chooseRun, isRunDigits, type RunChoice } from './run-choice.ts'
 import { algorithmToSearch } from './search/choice.ts'
 import { withSearchText } from './search/read.ts'
@@ -254,7 +254,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
     continues: given.continue === true,
     modules: sources.modules ?? [],
     // Without the defaults of a new run, which one that is continued may not have.
-    environmentOptions: environmentOptions(assigned, !('found' in run) || sourceOf(run.found.environment).inPython),
+    environmentOptions: environmentOptions(assigned, !('newRun' in run) || sourceOf(run.newRun.environment).inPython),
     include: given.include ?? [],
     exclude: given.exclude ?? [],
     networkModule: sources.networkModule ?? null,

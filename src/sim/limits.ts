@@ -61,7 +61,7 @@ export const MAX_SCENARIO_STEPS = 10_000
 /** Virtual milliseconds in which all peers have stopped: every deadline of theirs is shorter. */
 export const STOP_LIMIT_MS = 3_600_000
 
-/** Mixes of the founder that a page is shown between two figures: more than an eye follows. */
+/** Mixes of the creator that a page is shown between two figures: more than an eye follows. */
 export const MAX_WATCHED_MIXES = 20
 
 /** Rounds that `--delay` may keep a message: beyond, nothing is left to see of averaging. */

@@ -1,5 +1,5 @@
 /**
- * Lock step: all peers make `period` updates, then one averaging step with one view of the members. Averaging takes no time.
+ * Lock step: all peers make `period` updates, then one averaging step with one view of the peers. Averaging takes no time.
  *
  * A step of `pairwise` with the partner rule `random` is n/2 exchanges, one after the other, each of a uniformly random pair. With the other rules it
  * is one exchange of each pair that the rule brings together. With every other strategy all peers make their round at once. Experience is shared

@@ -1,7 +1,7 @@
 /**
  * The settings of a simulation: its own flags, and those of `start` that decide a run. All faults are reported at once, as `start` does.
  *
- * Mode: in lock step all peers make `period` updates, then one averaging step with one view of the members, and only updates take time. Free running
+ * Mode: in lock step all peers make `period` updates, then one averaging step with one view of the peers, and only updates take time. Free running
  * has peers go their own way on a network with latency, joins, beacons and faults. Lock step is the default. `--latency`, `--bandwidth`, `--slow`,
  * `--scenario`, `--search` and `--share-experience all` need time, and mean free running where no `--mode` is given.
  */
@@ -13,7 +13,7 @@ import { type TaskTimes, withSharingBy } from '../peer/sharing/choice.ts'
 import { earlyAssignments } from '../settings/assignments.ts'
 import { settingMeant } from '../settings/elsewhere.ts'
 import type { Fault } from '../settings/faults.ts'
-import { FOUNDING_NAMES } from '../settings/flags.ts'
+import { NEW_RUN_NAMES } from '../settings/flags.ts'
 import { flagsOf } from '../settings/given.ts'
 import { asksForSearch } from '../settings/search/read.ts'
 import { type PeerSettings, resolveSettings } from '../settings/settings.ts'
@@ -57,14 +57,14 @@ export interface SimulateSettings {
   readonly latencyMs: readonly [number, number]
   /** Of what leaves a peer; null: without bound. */
   readonly bytesPerMs: number | null
-  /** The first peers after the founder, so many, are so many times slower. */
+  /** The first peers after the creator, so many, are so many times slower. */
   readonly slow: { readonly count: number; readonly times: number } | null
   /** The last peers, so many, attack. */
   readonly hostile: { readonly count: number; readonly kind: string } | null
   readonly scenario: readonly ScenarioStep[]
   /** Whether peers average along a graph, which names them by their numbers here. */
   readonly graph: boolean
-  /** What every peer is set to; the run to found among it. */
+  /** What every peer is set to; the run to create among it. */
   readonly peer: PeerSettings
 }
 
@@ -105,15 +105,15 @@ export const simulationSchema = z.strictObject(shape)
 type Given = z.output<typeof simulationSchema>
 
 /** Of `start`, what decides a run, and how it learns. */
-const OF_START: readonly string[] = [...FOUNDING_NAMES, 'set', 'threshold']
+const OF_START: readonly string[] = [...NEW_RUN_NAMES, 'set', 'threshold']
 
 function simulateFlagNames(): readonly string[] {
   return [...Object.keys(shape), ...OF_START]
 }
 
 /** Throws one GrapevineError for all faults, as `resolveSettings` does; `found`: what the caller found wrong already. */
-export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] = []): SimulateSettings {
-  const faults: Fault[] = [...found]
+export function resolveSimulation(flags: SimulateFlags, newRun: readonly Fault[] = []): SimulateSettings {
+  const faults: Fault[] = [...newRun]
   const own: Record<string, unknown> = {}
   const ofStart: Record<string, unknown> = {}
   for (const [name, value] of Object.entries(flagsOf(flags))) {
@@ -145,19 +145,19 @@ export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] 
       '--share-experience auto measures how long steps take on a machine, and simulated ones take none; choose all, or leave it out.'
     throw new GrapevineError('usage', 'local', message)
   }
-  const searched = 'found' in asked.run && asked.run.found.search !== undefined ? asked.run.found : null
+  const searched = 'newRun' in asked.run && asked.run.newRun.search !== undefined ? asked.run.newRun : null
   const isFree = given.mode === 'free' || TIMED.some((name) => name in own) || searched !== null
   const rounds = given.rounds ?? (given['until-return'] === undefined ? DEFAULT_ROUNDS : PATIENT_ROUNDS)
   const hasHorizon = 'horizonSteps' in earlyAssignments([ofStart.set]) || given['until-return'] !== undefined
-  const timed = searched === null || hasHorizon ? asked : { ...asked, run: { found: endingAfter(rounds, searched) } }
+  const timed = searched === null || hasHorizon ? asked : { ...asked, run: { newRun: endingAfter(rounds, searched) } }
   const peer = withSharingBy(isFree && learning ? timesAt(asked.maxStepsPerSecond) : null, timed)
   const isPaced = searched === null || peer.maxStepsPerSecond !== null
-  const together = 'found' in peer.run && peer.run.found.sharing.kind === 'pooled'
+  const together = 'newRun' in peer.run && peer.run.newRun.sharing.kind === 'pooled'
   if (given.mode === 'lockstep' && together) {
     const message = '--share-experience all needs time, in which parts of rollouts travel, and in lock step none passes; add --mode free.'
     throw new GrapevineError('usage', 'local', message)
   }
-  const graph = 'found' in peer.run && peer.run.found.partner !== null ? graphNamed(peer.run.found.partner) : null
+  const graph = 'newRun' in peer.run && peer.run.newRun.partner !== null ? graphNamed(peer.run.newRun.partner) : null
   if (graph !== null && graph.peers !== (given.nodes ?? DEFAULT_NODES)) {
     const message = `The graph (--partner) is one of ${graph.peers} peers, 0 to ${graph.peers - 1}, and ${given.nodes ?? DEFAULT_NODES} are simulated; make the two the same.`
     throw new GrapevineError('usage', 'local', message)

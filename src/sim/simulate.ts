@@ -9,10 +9,11 @@ import { createLearner } from '../learn/learner.ts'
 import { sampleGaussian } from '../learn/maths/distributions.ts'
 import { preset, presetNetwork } from '../learn/presets.ts'
 import type { PeerEvent } from '../observe/events.ts'
-import { foundRun } from '../peer/joining/found.ts'
+import { createRun } from '../peer/joining/create.ts'
 import type { Run } from '../peer/run/run.ts'
-import type { LearnerSettings, NetworkSpec } from '../ports/learner.ts'
-import type { Founding } from '../settings/founding.ts'
+import type { LearnerSettings } from '../ports/learner-settings.ts'
+import type { NetworkSpec } from '../ports/model.ts'
+import type { NewRun } from '../settings/new-run.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { seededRandom } from '../util/random.ts'
 import type { Manifest } from '../wire/manifest.ts'
@@ -61,7 +62,7 @@ export interface SimulationResult {
   readonly faults: readonly FaultRecord[]
 }
 
-/** An event of one peer (its number, the founder 0), and when it happened. */
+/** An event of one peer (its number, the creator 0), and when it happened. */
 export type NodeEvent = PeerEvent & { readonly node: number; readonly seconds: number }
 
 /** What is told, and may be held, while a simulation runs. */
@@ -79,19 +80,19 @@ export interface SimulationHooks {
   readonly signal?: AbortSignal
 }
 
-/** Rejects with a GrapevineError when the run cannot be founded, and with the learner's error when learning fails in lock step. */
+/** Rejects with a GrapevineError when the run cannot be created, and with the learner's error when learning fails in lock step. */
 export async function runSimulation(settings: SimulateSettings, hooks: SimulationHooks = {}): Promise<SimulationResult> {
   const clock = new VirtualClock()
   const faults: FaultRecord[] = []
   /** Taking the swarm down is no part of the simulation. */
   let over = false
-  const { found } = settings.peer.run as { readonly found: Founding }
-  const founding: Founding = settings.dimension === null ? found : { ...found, network: plainNetwork(settings.dimension, found) }
-  const peer: PeerSettings = { ...settings.peer, run: { found: founding } }
+  const { newRun } = settings.peer.run as { readonly newRun: NewRun }
+  const created: NewRun = settings.dimension === null ? newRun : { ...newRun, network: plainNetwork(settings.dimension, newRun) }
+  const peer: PeerSettings = { ...settings.peer, run: { newRun: created } }
   const context: SwarmContext = {
     clock,
     settings: { ...settings, peer },
-    seed: found.seed,
+    seed: newRun.seed,
     makeCore: await coreMaker(settings),
     onFault: (record) => {
       faults.push(record)
@@ -100,13 +101,13 @@ export async function runSimulation(settings: SimulateSettings, hooks: Simulatio
     emit: (node, event) => {
       if (!over) hooks.onEvent?.({ ...event, node, seconds: clock.now() / 1_000 })
     },
-    prepare: (node, run) => (settings.init === 'independent' ? adoptOwn(found.seed, node, run) : Promise.resolve()),
-    foundRun: (ports) => foundRun(peer, founding, ports),
+    prepare: (node, run) => (settings.init === 'independent' ? adoptOwn(newRun.seed, node, run) : Promise.resolve()),
+    createRun: (ports) => createRun(peer, created, ports),
     between: hooks.between ?? null,
   }
   const swarm = settings.mode === 'lockstep' ? await lockstepSwarm(context) : await freeSwarm(context)
   try {
-    return { ...(await measure(swarm, settings, found.seed, clock, hooks)), faults }
+    return { ...(await measure(swarm, settings, newRun.seed, clock, hooks)), faults }
   } finally {
     over = true
     // What peers wait for while they stop may need time to pass.
@@ -168,7 +169,7 @@ async function adoptOwn(seed: number, node: number, { learner, parameterCount }:
 }
 
 /** A network of this many parameters that fits the environment of the run: a small output, and everything else in one vector. */
-function plainNetwork(parameters: number, { algorithm, environment, environmentOptions }: Founding): NetworkSpec {
+function plainNetwork(parameters: number, { algorithm, environment, environmentOptions }: NewRun): NetworkSpec {
   const { input } = presetNetwork(algorithm, preset(algorithm, environment).network, environment, environmentOptions)
   const output = input.reduce((product, size) => product * size, 1) + 1
   return {

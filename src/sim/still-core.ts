@@ -2,9 +2,12 @@
  * A replica that does not learn, for the bench of averaging: updates pass and change nothing. It starts from zeros, which all peers of a run
  * share; other values are adopted.
  */
+
+import { layout } from '../engines/layout/layout.ts'
 import type { PacedCore } from '../learn/calls.ts'
-import { layout } from '../learn/networks/layout.ts'
-import type { LearnerDescription, LearnerSettings, LearnerState, Normaliser, Progress, Replica, RoundStart } from '../ports/learner.ts'
+import type { LearnerDescription, Progress, RoundStart } from '../ports/learner.ts'
+import type { LearnerSettings } from '../ports/learner-settings.ts'
+import type { LearnerState, Normaliser, Replica } from '../ports/replica.ts'
 
 export class StillCore implements PacedCore {
   readonly description: LearnerDescription

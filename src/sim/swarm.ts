@@ -2,7 +2,7 @@
 import type { PacedCore } from '../learn/calls.ts'
 import type { PeerEvent } from '../observe/events.ts'
 import type { PeerPorts, Run } from '../peer/run/run.ts'
-import type { LearnerSettings } from '../ports/learner.ts'
+import type { LearnerSettings } from '../ports/learner-settings.ts'
 import { seededRandom } from '../util/random.ts'
 import type { Manifest } from '../wire/manifest.ts'
 import type { VirtualClock } from './clock.ts'
@@ -23,8 +23,8 @@ export interface SwarmContext {
   readonly settings: SimulateSettings
   readonly seed: number
   readonly makeCore: (settings: LearnerSettings) => Promise<PacedCore>
-  /** Founds the run on the first peer. */
-  readonly foundRun: (ports: PeerPorts) => Promise<Run>
+  /** Creates the run on the first peer. */
+  readonly createRun: (ports: PeerPorts) => Promise<Run>
   /** Gives a peer its first parameters. */
   readonly prepare: (node: number, run: Run) => Promise<void>
   readonly emit: (node: number, event: PeerEvent) => void
@@ -64,7 +64,7 @@ export async function populate(context: SwarmContext, { known, ...surroundings }
   let first: Run | null = null
   for (const node of nodes) {
     const ports = await node.open()
-    const run: Run = first === null ? await context.foundRun(ports) : await node.ownCopy(first, ports)
+    const run: Run = first === null ? await context.createRun(ports) : await node.ownCopy(first, ports)
     first ??= run
     await context.prepare(node.index, run)
     node.begin(run, ports, known(node))

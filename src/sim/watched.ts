@@ -1,5 +1,5 @@
 /**
- * A simulated swarm as the dashboard sees it. The founder is "this peer"; what it could not know of the others in a real swarm is read from them. It
+ * A simulated swarm as the dashboard sees it. The creator is "this peer"; what it could not know of the others in a real swarm is read from them. It
  * only reads, so a simulation that is watched is the same bit for bit.
  */
 import { consensusLevels } from '../average/period.ts'
@@ -7,7 +7,8 @@ import type { Link, Observed } from '../observe/dashboard/source.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { learnerSettings } from '../peer/run/run.ts'
 import { peerStatus } from '../peer/status.ts'
-import type { LearnerSettings, Replica } from '../ports/learner.ts'
+import type { LearnerSettings } from '../ports/learner-settings.ts'
+import type { Replica } from '../ports/replica.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { algorithmOf } from '../wire/manifest.ts'
@@ -25,7 +26,7 @@ export interface Onlooker {
   readonly now: () => number
   /** What the simulation was told, for the page to list. */
   readonly settings: unknown
-  /** Lets the founder's policy play in real time; the returned function ends it. */
+  /** Lets the creator's policy play in real time; the returned function ends it. */
   readonly play: (
     settings: LearnerSettings,
     replica: () => Promise<Replica>,
@@ -44,14 +45,14 @@ export class WatchedSwarm implements Observed {
   readonly #onlooker: Onlooker
   readonly #listeners = new Set<(event: PeerEvent) => void>()
   readonly #startedAtMs: number
-  /** Since the last figures were sent: the pairs that mixed, and the mixes of the founder that were shown. */
+  /** Since the last figures were sent: the pairs that mixed, and the mixes of the creator that were shown. */
   #mixed = new Map<string, Link>()
   #shown = 0
   #links: readonly Link[] = []
   #told: { readonly atMs: number; readonly steps: number } | null = null
   #stepsPerSecond: number | null = null
   #distance: number | null = null
-  /** The founder as it last stood, while it is down. */
+  /** The creator as it last stood, while it is down. */
   #last: PeerStatus | null = null
   #pause: PromiseWithResolvers<void> | null = null
   #over = false
@@ -60,8 +61,8 @@ export class WatchedSwarm implements Observed {
     this.#nodes = nodes
     this.#onlooker = onlooker
     this.#startedAtMs = onlooker.now()
-    const founder = nodes[0]!
-    const { manifest } = founder.run!
+    const creator = nodes[0]!
+    const { manifest } = creator.run!
     this.facts = { manifest, settings: onlooker.settings, consensus: consensusLevels(algorithmOf(manifest)) }
     this.commands = {
       pause: () => {
@@ -73,7 +74,7 @@ export class WatchedSwarm implements Observed {
         onlooker.stop()
       },
     }
-    const learner = learnerSettings(manifest, settings, founder.id, false)
+    const learner = learnerSettings(manifest, settings, creator.id, false)
     this.watch = (show, failed) => onlooker.play(learner, () => this.#replica(), show, failed)
   }
 
@@ -88,10 +89,10 @@ export class WatchedSwarm implements Observed {
   }
 
   status(): PeerStatus {
-    const [founder, ...others] = this.#nodes
-    const { peer, network } = founder!
+    const [creator, ...others] = this.#nodes
+    const { peer, network } = creator!
     if (peer !== null && network !== null && !this.#over) {
-      const own = peerStatus(peer, { network, clock: founder!.clock }, this.#onlooker.now() - this.#startedAtMs)
+      const own = peerStatus(peer, { network, clock: creator!.clock }, this.#onlooker.now() - this.#startedAtMs)
       const peers = others.map((node, i) => ({ ...rowOf(node, own), name: `node-${i + 1}` }))
       this.#last = {
         ...own,
@@ -125,7 +126,7 @@ export class WatchedSwarm implements Observed {
     return () => this.#listeners.delete(listener)
   }
 
-  /** What a peer tells. Mixes come by the thousand in a second: a part of the founder's is shown, and the others' as lines. */
+  /** What a peer tells. Mixes come by the thousand in a second: a part of the creator's is shown, and the others' as lines. */
   take({ node, seconds: _, ...event }: NodeEvent): void {
     if (event.event === 'mix') {
       const [a, b] = [this.#nodes[node]!.id, event.with]
@@ -140,7 +141,7 @@ export class WatchedSwarm implements Observed {
     this.#tell({ event: 'warning', code: 'fault', message: `At ${record.seconds.toFixed(1)} s of the simulation: ${record.do}${peers}.` })
   }
 
-  /** Figures of the founder after a round, the distance exact; at most once in `periodMs` of real time. */
+  /** Figures of the creator after a round, the distance exact; at most once in `periodMs` of real time. */
   round(curves: Curves, periodMs: number): void {
     const nowMs = this.#onlooker.now()
     if (this.#told !== null && nowMs - this.#told.atMs < periodMs) return
@@ -185,9 +186,9 @@ export class WatchedSwarm implements Observed {
   }
 }
 
-/** Another peer, as it really stands; its trust and refusals are those of the founder. */
-function rowOf(node: SimulatedNode, founder: PeerStatus): Row {
-  const known = founder.peers.find(({ id }) => id === node.id)
+/** Another peer, as it really stands; its trust and refusals are those of the creator. */
+function rowOf(node: SimulatedNode, creator: PeerStatus): Row {
+  const known = creator.peers.find(({ id }) => id === node.id)
   const progress = node.learner?.progress() ?? null
   return {
     mixes: 0,

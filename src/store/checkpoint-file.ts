@@ -5,7 +5,7 @@
 import { fromString as decodeText } from 'uint8arrays/from-string'
 import { toString as encodeText } from 'uint8arrays/to-string'
 import * as z from 'zod/mini'
-import type { LearnerState } from '../ports/learner.ts'
+import type { LearnerState } from '../ports/replica.ts'
 import type { TensorFile } from '../ports/tensors.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { decodeSafetensors } from './formats/safetensors.ts'
@@ -38,13 +38,13 @@ export interface CheckpointFacts {
   readonly returnMean: number | null
   /** null: it was not evaluated. */
   readonly evaluation: Evaluated | null
-  /** Of a peer that came to the run of another; absent of its founder, and in older files. */
+  /** Of a peer that came to the run of another; absent of its creator, and in older files. */
   readonly joined?: true | undefined
 }
 
 export interface CheckpointHeader {
   readonly facts: CheckpointFacts
-  /** As encoded by the run's founder. */
+  /** As encoded by the run's creator. */
   readonly manifestBytes: Uint8Array
 }
 

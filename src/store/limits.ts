@@ -3,7 +3,7 @@
 /** Addresses kept for one run: enough to find a swarm again of which most have moved; dialling them all takes a minute. */
 export const MAX_STORED_ADDRESSES = 128
 
-/** Runs whose addresses are kept, the latest first: a data folder may have founded many. */
+/** Runs whose addresses are kept, the latest first: a data folder may have created many. */
 export const MAX_STORED_RUNS = 8
 
 /** Bans kept: one sybil attack of a night; each is about 200 bytes. */

@@ -2,7 +2,7 @@
  * The members of a search in the policy that a peer gives to trusted peers: of each `member/N/parameters`, and in `member/N/numbers` its steps, its
  * values in the order of their names, and of each normaliser the count, the means and the sums of squares.
  */
-import type { LearnerState, Normaliser } from '../ports/learner.ts'
+import type { LearnerState, Normaliser } from '../ports/replica.ts'
 import type { SearchSpace, SearchValues } from '../ports/search-space.ts'
 
 export interface MemberPolicy {

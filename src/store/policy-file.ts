@@ -2,7 +2,7 @@
  * A trained policy as a safetensors file: one tensor for each named slice of its network, and in the metadata, as JSON, what acting needs.
  * Reading runs in Node and in a browser. Throws `bad_policy` where a file is none.
  */
-import type { Slice } from '../ports/learner.ts'
+import type { Slice } from '../ports/model.ts'
 import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
 import type { TensorFile } from '../ports/tensors.ts'
 import { GrapevineError } from '../util/errors.ts'

@@ -3,7 +3,7 @@
  * `PEER.safetensors` is the best checkpoint of each, without what only training needs, and in a search with its members. The list is a hint: one that cannot be read counts as empty.
  */
 import * as z from 'zod/mini'
-import type { LearnerState } from '../ports/learner.ts'
+import type { LearnerState } from '../ports/replica.ts'
 import type { Storage } from '../ports/storage.ts'
 import { equalBytes } from '../util/bytes.ts'
 import { GrapevineError } from '../util/errors.ts'

@@ -137,37 +137,37 @@ export const MAX_GOSSIP_BACKLOG_BYTES = 8_388_608
 export const SMALL_MESSAGE_BYTES = 2_048
 
 /** Of these, bytes that may wait at one neighbour before it gets no more: the beacons of some 30 peers. What it missed has newer ones behind it. */
-export const LANE_BACKLOG_BYTES = 32_768
+export const OUTBOX_BACKLOG_BYTES = 32_768
 
 /**
  * A copy of a snapshot is late when its neighbour has not taken it in after so many round trips of an empty line and so many milliseconds. On a line of
- * 1 Mbit/s one of CartPole takes 300 ms. A line is slow when half of the last LANE_MEMORY copies were late; then nothing follows a late one.
- * Elsewhere it takes LANE_LATE_COPIES: both event loops may be busy.
+ * 1 Mbit/s one of CartPole takes 300 ms. A line is slow when half of the last OUTBOX_MEMORY copies were late; then nothing follows a late one.
+ * Elsewhere it takes OUTBOX_LATE_COPIES: both event loops may be busy.
  */
-export const LANE_ROUND_TRIPS = 1.5
-export const LANE_GRACE_MS = 150
-export const LANE_MEMORY = 8
-export const LANE_LATE_COPIES = 3
+export const OUTBOX_ROUND_TRIPS = 1.5
+export const OUTBOX_GRACE_MS = 150
+export const OUTBOX_MEMORY = 8
+export const OUTBOX_LATE_COPIES = 3
 
 /**
  * A copy that takes longer than this, and than so many times what the last took that arrived, is held up by its neighbour and not by our own line.
- * The first copies of all have LANE_PATIENCE_MS in place of the latter.
+ * The first copies of all have OUTBOX_PATIENCE_MS in place of the latter.
  */
-export const LANE_STILL_MS = 1_000
-export const LANE_STILL_TIMES = 4
-export const LANE_PATIENCE_MS = 2_500
+export const OUTBOX_STILL_MS = 1_000
+export const OUTBOX_STILL_TIMES = 4
+export const OUTBOX_PATIENCE_MS = 2_500
 
 /**
- * A neighbour that takes longer than LANE_SHARED_MS for a copy has a line that several peers may share. It then rests for LANE_REST times the time that was
- * lost against the second quickest of the last LANE_LONG_MEMORY copies (at most LANE_MOST_SHARERS times as long), and for the share LANE_TRIAL of the time
+ * A neighbour that takes longer than OUTBOX_SHARED_MS for a copy has a line that several peers may share. It then rests for OUTBOX_REST times the time that was
+ * lost against the second quickest of the last OUTBOX_LONG_MEMORY copies (at most OUTBOX_MOST_SHARERS times as long), and for the share OUTBOX_PROBE of the time
  * in any case: a line shows how quick it is only while few send. Simulated with 8 senders and 1 Mbit/s, copies take 0.9 s in place of 2.4 s, and the line
  * is used for nine tenths of the time.
  */
-export const LANE_SHARED_MS = 500
-export const LANE_REST = 2
-export const LANE_TRIAL = 0.2
-export const LANE_LONG_MEMORY = 32
-export const LANE_MOST_SHARERS = 4
+export const OUTBOX_SHARED_MS = 500
+export const OUTBOX_REST = 2
+export const OUTBOX_PROBE = 0.2
+export const OUTBOX_LONG_MEMORY = 32
+export const OUTBOX_MOST_SHARERS = 4
 
 /**
  * Bytes of snapshots a millisecond for all browser tabs that are connected, each with the same share: tabs of a class share one wireless line, of which

@@ -7,7 +7,7 @@
  *
  * A new run names the lowest one that can describe it.
  */
-import type { NetworkSpec } from '../ports/learner.ts'
+import type { NetworkSpec } from '../ports/model.ts'
 import { PROTOCOL_VERSION } from './protocol.ts'
 
 /** Stored runs rely on this number. */

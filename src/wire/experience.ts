@@ -19,7 +19,7 @@ import type {
   SharedRollout,
   SharedTransitions,
   TransitionFormat,
-} from '../ports/learner.ts'
+} from '../ports/experience.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { Reader, Writer } from './binary.ts'
 import { readFloats, writeFloats } from './floats.ts'

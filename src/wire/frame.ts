@@ -5,8 +5,9 @@
  * zero (2); incarnation, sequence, version, epoch (8 each); SHA-256 of the payload (32); then the payload and the normaliser section (normaliser.ts).
  * Nothing is allocated for what a header claims: the payload is a view, made after its length was checked.
  */
-import type { Normaliser } from '../ports/learner.ts'
+
 import type { PeerId } from '../ports/network.ts'
+import type { Normaliser } from '../ports/replica.ts'
 import { PEER_ID_BYTES, peerIdBytes, peerIdText } from '../util/addresses/peer-id.ts'
 import { equalBytes } from '../util/bytes.ts'
 import { GrapevineError } from '../util/errors.ts'

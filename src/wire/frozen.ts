@@ -1,5 +1,5 @@
 /** A replica as a joiner downloads it: one body, named by the digests of its chunks. Making it takes several passes over the parameters. */
-import type { Replica } from '../ports/learner.ts'
+import type { Replica } from '../ports/replica.ts'
 import type { FrozenReplica } from '../ports/workers.ts'
 import { parameterDigest, sha256 } from '../util/sha256.ts'
 import { encodeReplica } from './replica.ts'

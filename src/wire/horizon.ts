@@ -2,7 +2,7 @@
  * How a manifest holds `algorithm.horizonCounts`. From protocol 1.2 on it is a field, which older peers skip. Before, peers refuse a field that they
  * do not know, so it is written as the first half of the nonce: they can still join, and count their own schedules as they always did.
  */
-import type { HorizonCounts } from '../ports/learner.ts'
+import type { HorizonCounts } from '../ports/learner-settings.ts'
 import { canGrow } from './abilities.ts'
 
 export const HORIZON_COUNTS = ['peer', 'total'] as const satisfies readonly HorizonCounts[]

@@ -2,7 +2,7 @@
  * Running moments of observations or rewards as they travel behind parameters: one byte with their number, then for each the count of
  * samples (8 bytes), the number of values (4), and mean and M2 (sum of squared deviations) as float64.
  */
-import type { Normaliser } from '../ports/learner.ts'
+import type { Normaliser } from '../ports/replica.ts'
 import type { Reader, Refusal, Writer } from './binary.ts'
 import { MAX_NORMALISER_VALUES, MAX_NORMALISERS } from './limits.ts'
 

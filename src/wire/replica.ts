@@ -1,10 +1,10 @@
 /**
- * The body of a snapshot: all that a joiner needs to go on where its donor stood.
+ * The body of a snapshot: all that a joiner needs to go on where its source peer stood.
  *
  * Layout, little-endian: magic GVRS, major, minor, 1 if target parameters follow, zero (8 bytes); number of parameters (4), zero (4);
  * version, steps (8 each); parameters and target as float32 in canonical order; the normaliser section (normaliser.ts).
  */
-import type { Replica } from '../ports/learner.ts'
+import type { Replica } from '../ports/replica.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { Reader, Writer } from './binary.ts'
 import { readFloats, writeFloats } from './floats.ts'

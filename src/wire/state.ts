@@ -1,11 +1,11 @@
 /**
- * Messages of /grapevine/state/1: how a joiner gets the manifest and one donor's frozen snapshot. There is one answer per request, of at most
+ * Messages of /grapevine/state/1: how a joiner gets the manifest and one source peer's frozen snapshot. There is one answer per request, of at most
  * MAX_RESPONSE_BYTES; the joiner pulls bodies in ranges.
  *
  *   1. `manifest` until the ranges make up `totalBytes`.
- *   2. `snapshot`: the donor freezes a copy and offers it, digests first.
+ *   2. `snapshot`: the source peer freezes a copy and offers it, digests first.
  *   3. `range` until the body is complete; each chunk is checked against its digest as soon as it is whole.
- *   4. `done`: the donor may forget the copy.
+ *   4. `done`: the source peer may forget the copy.
  *
  * Every request may be answered by `error`. A body is named by the digest of its length and its chunk digests. An offer that contradicts itself is
  * therefore refused, and ranges may come from any peer that holds the same body.
@@ -24,7 +24,7 @@ export type StateRequest =
   | { readonly kind: 'range'; readonly body: Uint8Array; readonly offset: number; readonly length: number }
   | { readonly kind: 'done'; readonly body: Uint8Array }
 
-/** busy: ask again later. gone: that body is no longer held. refused: not for this peer, or out of range. unknown_request: newer than the donor. */
+/** busy: ask again later. gone: that body is no longer held. refused: not for this peer, or out of range. unknown_request: newer than the source peer. */
 export type StateRefusal = 'busy' | 'gone' | 'refused' | 'unknown_request'
 
 export interface Offer {

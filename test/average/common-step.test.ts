@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Contributor } from '../../src/average/common/contributor.ts'
-import { type Contribution, commonStep, parameterGroups } from '../../src/average/common/step.ts'
+import { Contributor } from '../../src/average/rounds/contributor.ts'
+import { type Contribution, commonStep, parameterGroups } from '../../src/average/rounds/step.ts'
 
 const groupsOf = (...names: string[]) => parameterGroups(names.map((name, i) => ({ name, shape: [2], offset: 2 * i, length: 2 })))
 const POLICY = groupsOf('mean/kernel')

@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, trunc
 import { join } from 'node:path'
 import { test } from 'node:test'
 import type { Listing } from '../../src/cli/runs/listing.ts'
-import { acquireLock } from '../../src/store/lock.ts'
+import { acquireLock } from '../../src/platform/node/lock.ts'
 import { unpacked } from '../release/released.ts'
 import { scratchFolder } from '../support/scratch.ts'
 import { said } from './fake.ts'

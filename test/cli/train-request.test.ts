@@ -12,8 +12,8 @@ function call(keywords: TrainRequest['keywords'], more: Partial<TrainRequest> = 
 function resolved(keywords: TrainRequest['keywords'], more: Partial<TrainRequest> = {}) {
   const { settings: flags, faults } = call(keywords, more).flags
   const settings = resolveSettings({ command: 'start', addresses: [], flags, faults, file: null, randomSeed: 1 })
-  assert.ok('found' in settings.run)
-  return { ...settings, ...settings.run.found }
+  assert.ok('newRun' in settings.run)
+  return { ...settings, ...settings.run.newRun }
 }
 
 test("a keyword is a hyperparameter under any library's name, or a flag", () => {

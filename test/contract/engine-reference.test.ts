@@ -1,7 +1,7 @@
 /** The float64 reference network agrees with its own finite differences, so engines that agree with it have true gradients. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { layout } from '../../src/learn/networks/layout.ts'
+import { layout } from '../../src/engines/layout/layout.ts'
 import { networks, someParameters, someValues } from '../support/networks.ts'
 import { referencePass } from '../support/reference-network.ts'
 

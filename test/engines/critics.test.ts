@@ -1,9 +1,9 @@
 /** Critics of actions on the kernels: the passes of a network on its own, in the arenas of another, and the way back to the actions. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { layout } from '../../src/engines/layout/layout.ts'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
-import { layout } from '../../src/learn/networks/layout.ts'
-import type { CriticSpec, LayerSpec, NetworkSpec } from '../../src/ports/learner.ts'
+import type { CriticSpec, LayerSpec, NetworkSpec } from '../../src/ports/model.ts'
 import { someValues } from '../support/networks.ts'
 import { referencePass } from '../support/reference-network.ts'
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
-import type { LayerSpec, NetworkSpec } from '../../src/ports/learner.ts'
+import type { LayerSpec, NetworkSpec } from '../../src/ports/model.ts'
 import { assertClose } from '../learn/helpers.ts'
 import { someParameters, someValues } from '../support/networks.ts'
 

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as tf from '@tensorflow/tfjs'
 import { createEngine } from '../../src/engines/create.ts'
+import { layout } from '../../src/engines/layout/layout.ts'
 import { createTfjsEngine } from '../../src/engines/tfjs/tfjs.ts'
-import { layout } from '../../src/learn/networks/layout.ts'
 import { networks, someParameters, someValues } from '../support/networks.ts'
 
 const native = await import('@tensorflow/tfjs-node').then(

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
-import type { Activation } from '../../src/ports/learner.ts'
+import type { Activation } from '../../src/ports/model.ts'
 
 const POINTS = 40_000
 /** Largest error, absolute for tanh and relative (or of the smallest normal) for SiLU. */

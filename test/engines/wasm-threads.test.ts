@@ -5,7 +5,7 @@ import { firstRowOf, partsOf } from '../../src/engines/wasm/kernels/parts.ts'
 import { Payoff } from '../../src/engines/wasm/kernels/payoff.ts'
 import type { WasmNetwork } from '../../src/engines/wasm/network.ts'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
-import type { NetworkSpec } from '../../src/ports/learner.ts'
+import type { NetworkSpec } from '../../src/ports/model.ts'
 import { networks, someParameters, someValues } from '../support/networks.ts'
 
 const conv: NetworkSpec = {

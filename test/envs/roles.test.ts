@@ -1,13 +1,13 @@
 /** Agents with different spaces in a module, and the policy that they share. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { layout } from '../../src/engines/layout/layout.ts'
 import { checkEnvironment } from '../../src/envs/module/check.ts'
 import { makeEnv, makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
-import { layout } from '../../src/learn/networks/layout.ts'
 import { forAgent } from '../../src/policies/agent-policy.ts'
 import { policyFacts } from '../../src/policies/policy-facts.ts'
 import { policyOf } from '../../src/policies/trained-policy.ts'
-import type { NetworkSpec } from '../../src/ports/learner.ts'
+import type { NetworkSpec } from '../../src/ports/model.ts'
 import { assertCrew } from '../contract/roles.ts'
 import { crew } from '../support/crew.ts'
 

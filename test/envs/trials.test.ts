@@ -5,7 +5,7 @@ import { createEngine } from '../../src/engines/create.ts'
 import { allocateActions, allocateBuffers } from '../../src/envs/buffers.ts'
 import type { OwnEnvironment } from '../../src/envs/module/declared.ts'
 import { makeEnv, makeVectorEnv, registerEnv, thresholdOf, variantKeeping } from '../../src/envs/registry.ts'
-import { planRun } from '../../src/peer/joining/found.ts'
+import { planRun } from '../../src/peer/joining/create.ts'
 import { evaluatePolicy } from '../../src/policies/evaluate-policy.ts'
 import { policyFacts } from '../../src/policies/policy-facts.ts'
 import { policyOf } from '../../src/policies/trained-policy.ts'
@@ -57,8 +57,8 @@ const firsts = (values: readonly unknown[]) => values.map((value) => values.inde
 
 function planned(flags: Options, values: unknown = {}) {
   const settings = resolveSettings({ command: 'start', addresses: [], flags, file: { path: 'run.yaml', values }, randomSeed: 77 })
-  assert.ok('found' in settings.run)
-  return { settings, manifest: planRun(settings.run.found, seededRandom(1), 'this peer') }
+  assert.ok('newRun' in settings.run)
+  return { settings, manifest: planRun(settings.run.newRun, seededRandom(1), 'this peer') }
 }
 
 test('a trial is one episode, in which the last action, its reward and the end of an episode follow each observation', () => {

@@ -77,7 +77,7 @@ test('a founder puts a range into the manifest; who joins may have one of its ow
     resolveSettings({ command, addresses: command === 'join' ? ['127.0.0.1:4001'] : [], flags: { set }, file: null, randomSeed: 1 })
   const { run } = resolve('start', ['env.length=0.4..0.9'])
   const length = { drawnFrom: 0.4, drawnTo: 0.9 }
-  assert.deepEqual('found' in run && run.found.environmentOptions, { length })
+  assert.deepEqual('newRun' in run && run.newRun.environmentOptions, { length })
   const { environmentOptions } = resolve('join', ['env.length=0.9..1.2'])
   const manifest = { id: 'CartPole-v1', version: '1', options: { length, gravity: 5 } }
   assert.deepEqual(optionsHere(manifest, environmentOptions), { length: { drawnFrom: 0.9, drawnTo: 1.2 }, gravity: 5 })

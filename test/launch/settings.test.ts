@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { dryRun } from '../../src/cli/dry-run.ts'
 import { withHostsFiles } from '../../src/launch/hosts-file.ts'
-import { planRun } from '../../src/peer/joining/found.ts'
+import { planRun } from '../../src/peer/joining/create.ts'
 import { successorCommand } from '../../src/settings/machines/commands.ts'
 import { readHosts } from '../../src/settings/machines/hosts.ts'
 import { settingsIn } from '../../src/settings/printed.ts'
@@ -107,7 +107,7 @@ test('a dry run with hosts is a settings file, which opens nothing once they are
 
 test('the command that is suggested after an edit keeps the data folder, so that it replaces the run on the hosts', () => {
   const settings = settingsOf({ hosts: 'a,b', continue: true, 'data-dir': 'run' })
-  assert.ok('found' in settings.run)
-  const manifest = { ...planRun(settings.run.found, seededRandom(1, 'run'), 'self'), initialDigest: '' }
+  assert.ok('newRun' in settings.run)
+  const manifest = { ...planRun(settings.run.newRun, seededRandom(1, 'run'), 'self'), initialDigest: '' }
   assert.match(successorCommand(settings, manifest, 'run'), /--hosts a,b --data-dir run --init-from run$/)
 })

@@ -7,7 +7,7 @@ import type { BoxSpace, Environment, Space, VectorEnvironment } from '../../src/
 import { type WrapperUse, wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import { Evaluator } from '../../src/learn/evaluate/evaluate.ts'
 import { actorCriticNetwork, duelingNetwork } from '../../src/learn/networks/networks.ts'
-import type { NetworkSpec } from '../../src/ports/learner.ts'
+import type { NetworkSpec } from '../../src/ports/model.ts'
 import './toy.ts'
 import { assertClose } from './helpers.ts'
 

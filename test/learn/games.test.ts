@@ -1,6 +1,7 @@
 /** Games in turns: the signs of returns and advantages against values worked by hand, and what a run of one is made of. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { layout } from '../../src/engines/layout/layout.ts'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
 import { registerModule } from '../../src/envs/module/module.ts'
 import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
@@ -8,13 +9,13 @@ import { type WrapperUse, wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import { Episodes } from '../../src/learn/collect/episodes.ts'
 import { Rollout, type RolloutSource } from '../../src/learn/collect/rollout.ts'
 import { createLearner } from '../../src/learn/learner.ts'
-import { layout } from '../../src/learn/networks/layout.ts'
 import { createPolicyHead } from '../../src/learn/networks/policy-head.ts'
 import { SharedRollouts } from '../../src/learn/sharing/shared-rollouts.ts'
 import { checkCompatible } from '../../src/peer/joining/compatible.ts'
-import { planRun } from '../../src/peer/joining/found.ts'
+import { planRun } from '../../src/peer/joining/create.ts'
 import { withSurvey } from '../../src/platform/node/modules/surveyed.ts'
-import type { NetworkSpec, SharedRollout } from '../../src/ports/learner.ts'
+import type { SharedRollout } from '../../src/ports/experience.ts'
+import type { NetworkSpec } from '../../src/ports/model.ts'
 import type { PeerId } from '../../src/ports/network.ts'
 import { type PeerSettings, resolveSettings } from '../../src/settings/settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
@@ -119,8 +120,8 @@ function settingsOf(flags: Record<string, unknown>): PeerSettings {
 }
 
 function planOf({ run }: PeerSettings) {
-  assert.ok('found' in run)
-  return planRun(run.found, seededRandom(1), 'self' as PeerId)
+  assert.ok('newRun' in run)
+  return planRun(run.newRun, seededRandom(1), 'self' as PeerId)
 }
 
 test('a resumed game goes on bit for bit, whoever was to move', async () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { optimiserSpec } from '../../src/engines/optimisers.ts'
 import { ALGORITHMS, algorithmNamed } from '../../src/learn/algorithms/registry.ts'
 import { hyperparameterFaults, hyperparameterRules, resolveHyperparameters } from '../../src/learn/hyperparameters.ts'
-import { optimiserSpec } from '../../src/learn/networks/optimisers.ts'
 
 test('what is missing takes its default', () => {
   const resolved = resolveHyperparameters('a2c', { environments: 4, maxGradientNorm: null })

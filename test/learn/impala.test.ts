@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createLearner } from '../../src/learn/learner.ts'
 import { preset, presetNetwork } from '../../src/learn/presets.ts'
-import type { HyperValue, LearnerSettings } from '../../src/ports/learner.ts'
+import type { HyperValue, LearnerSettings } from '../../src/ports/learner-settings.ts'
 import { assertClose } from './helpers.ts'
 import { algorithmSettings, parametersOf, toySettings, update } from './toy.ts'
 

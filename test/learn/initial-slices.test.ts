@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { takeOver } from '../../src/learn/networks/initial-slices.ts'
-import type { Slice } from '../../src/ports/learner.ts'
+import type { Slice } from '../../src/ports/model.ts'
 
 const SLICES: readonly Slice[] = [
   { name: 'dense1/kernel', shape: [2, 2], offset: 0, length: 4 },

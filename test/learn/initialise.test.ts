@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { layout } from '../../src/engines/layout/layout.ts'
 import { initialParameters } from '../../src/learn/networks/initialise.ts'
-import { layout } from '../../src/learn/networks/layout.ts'
-import type { NetworkSpec } from '../../src/ports/learner.ts'
+import type { NetworkSpec } from '../../src/ports/model.ts'
 import { parameterDigest } from '../../src/util/sha256.ts'
 
 const spec: NetworkSpec = {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { inputSize, outputSize } from '../../src/engines/layout/layers.ts'
+import { layout } from '../../src/engines/layout/layout.ts'
 import { describeDifference } from '../../src/learn/networks/difference.ts'
-import { inputSize, outputSize } from '../../src/learn/networks/layers.ts'
-import { layout } from '../../src/learn/networks/layout.ts'
-import type { LayerSpec, NetworkSpec } from '../../src/ports/learner.ts'
+import type { LayerSpec, NetworkSpec } from '../../src/ports/model.ts'
 
 const dense = (units: number): LayerSpec => ({ kind: 'dense', units, activation: 'tanh' })
 const conv = (filters: number, kernel: number, stride: number): LayerSpec => ({ kind: 'conv', filters, kernel, stride, activation: 'relu' })

@@ -16,9 +16,9 @@ import { Rival } from '../../src/learn/games/rival.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { createPolicyHead } from '../../src/learn/networks/policy-head.ts'
 import { saveFields } from '../../src/learn/state.ts'
-import { planRun } from '../../src/peer/joining/found.ts'
+import { planRun } from '../../src/peer/joining/create.ts'
 import { Player } from '../../src/policies/player.ts'
-import type { NetworkSpec } from '../../src/ports/learner.ts'
+import type { NetworkSpec } from '../../src/ports/model.ts'
 import type { PeerId } from '../../src/ports/network.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
@@ -118,8 +118,8 @@ test('a watcher sees who moves, and the return of the policy', () => {
 test('a run names its opponent in the manifest, and never a path', () => {
   const planOf = (env: string, set: object) => {
     const { run } = resolveSettings({ command: 'start', addresses: [], flags: { env, set }, file: null, randomSeed: 1 })
-    assert.ok('found' in run)
-    return planRun(run.found, seededRandom(1), 'self' as PeerId).environment
+    assert.ok('newRun' in run)
+    return planRun(run.newRun, seededRandom(1), 'self' as PeerId).environment
   }
   assert.equal(planOf(id, { opponent: 'modest' }).opponent, 'modest')
   assert.deepEqual(planOf(id, { opponent: 'random' }), planOf(id, {}))

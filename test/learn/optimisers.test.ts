@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { OptimiserSpec } from '../../src/engines/engine.ts'
-import { clipGlobalNorm, momentKinds, optimiserStep } from '../../src/learn/networks/optimisers.ts'
+import { clipGlobalNorm, momentKinds, optimiserStep } from '../../src/engines/optimisers.ts'
 
 /** One parameter, from 1, with gradient 2 and then -1, at learning rate 0.1: its values after each step, worked out by hand. */
 const byHand: readonly [string, OptimiserSpec, readonly [number, number]][] = [

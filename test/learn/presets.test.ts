@@ -6,7 +6,7 @@ import { ALGORITHMS } from '../../src/learn/algorithms/registry.ts'
 import { hyperparameterFaults } from '../../src/learn/hyperparameters.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { DEFAULT_PRESET, preset, presetNames, presetNetwork } from '../../src/learn/presets.ts'
-import type { LearnerSettings } from '../../src/ports/learner.ts'
+import type { LearnerSettings } from '../../src/ports/learner-settings.ts'
 
 function settings(algorithm: string, environment: string, name: string, actorSeed: number): LearnerSettings {
   const { hyperparameters, network, horizonSteps, wrappers = [] } = preset(algorithm, environment, name)

@@ -7,7 +7,7 @@ import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import { Evaluator } from '../../src/learn/evaluate/evaluate.ts'
 import { createLearner, type LearnerCore } from '../../src/learn/learner.ts'
 import { preset } from '../../src/learn/presets.ts'
-import type { LearnerSettings } from '../../src/ports/learner.ts'
+import type { LearnerSettings } from '../../src/ports/learner-settings.ts'
 import { planOverPreset } from '../support/task-plan.ts'
 import { parametersOf, toySettings } from './toy.ts'
 

@@ -6,7 +6,7 @@ import { duelingNetwork, softActorCriticNetwork } from '../../src/learn/networks
 import { STATISTICS } from '../../src/learn/statistics.ts'
 import { actorThreads } from '../../src/platform/node/learner/actor-threads.ts'
 import { registerOwnModule } from '../../src/platform/node/modules/own-module.ts'
-import type { LearnerSettings } from '../../src/ports/learner.ts'
+import type { LearnerSettings } from '../../src/ports/learner-settings.ts'
 import { faultyModule, faultySettings } from '../support/faulty.ts'
 import { toySettings } from './toy.ts'
 

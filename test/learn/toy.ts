@@ -3,7 +3,8 @@ import { registerEnv } from '../../src/envs/registry.ts'
 import { vectorOfSingles } from '../../src/envs/singles/from-singles.ts'
 import type { BoxSpace, Environment, Space, StepResult } from '../../src/envs/types.ts'
 import type { LearnerCore } from '../../src/learn/learner.ts'
-import type { HyperValue, LearnerSettings, NetworkSpec } from '../../src/ports/learner.ts'
+import type { HyperValue, LearnerSettings } from '../../src/ports/learner-settings.ts'
+import type { NetworkSpec } from '../../src/ports/model.ts'
 
 /** Observation space of every toy: [2] */
 const OBSERVED: BoxSpace = { kind: 'box', shape: [2], low: Float32Array.of(-1, -1), high: Float32Array.of(1, 1) }

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MAX_FRAME_AGE_MS } from '../../src/peer/averaging/strategies/limits.ts'
-import { Authors } from '../../src/peer/members/authors.ts'
-import { MAX_AUTHORS, MAX_PENDING_FRAMES, SAMPLED_PARTNERS } from '../../src/peer/members/limits.ts'
+import { Authors } from '../../src/peer/membership/authors.ts'
+import { MAX_AUTHORS, MAX_PENDING_FRAMES, SAMPLED_PARTNERS } from '../../src/peer/membership/limits.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import type { Beacon } from '../../src/wire/beacon.ts'
 

@@ -1,8 +1,8 @@
 /** When beacons of a run for many go out, and when their absence counts. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Authors } from '../../src/peer/members/authors.ts'
-import { Beacons, type BeaconsOptions } from '../../src/peer/members/beacons.ts'
+import { Authors } from '../../src/peer/membership/authors.ts'
+import { Beacons, type BeaconsOptions } from '../../src/peer/membership/beacons.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 
 /** A peer without jitter whose rounds take so long, and that has just heard so many others. */

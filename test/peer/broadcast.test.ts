@@ -6,7 +6,7 @@ import type { OwnFrame } from '../../src/peer/averaging/own-frames.ts'
 import type { LastMix } from '../../src/peer/averaging/own-moves.ts'
 import { broadcast } from '../../src/peer/averaging/strategies/broadcast.ts'
 import type { StrategyContext } from '../../src/peer/averaging/strategies/strategy.ts'
-import { Authors } from '../../src/peer/members/authors.ts'
+import { Authors } from '../../src/peer/membership/authors.ts'
 import { VirtualSwarm } from '../support/virtual-swarm.ts'
 
 /** The strategy in a peer that stays at [10, 20]: `come` has others' snapshots arrive, `added` is what it made of them. */

@@ -1,10 +1,10 @@
 /** The pure parts of rounds with a common start, and which new runs have them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parameterGroups } from '../../src/average/common/step.ts'
+import { parameterGroups } from '../../src/average/rounds/step.ts'
 import { mostBeside } from '../../src/peer/averaging/beside.ts'
-import { type Contributed, digestOf, nextRound } from '../../src/peer/common/start.ts'
-import { planRun } from '../../src/peer/joining/found.ts'
+import { planRun } from '../../src/peer/joining/create.ts'
+import { type Contributed, digestOf, nextRound } from '../../src/peer/rounds/start.ts'
 import { withSharingChosen } from '../../src/peer/sharing/choice.ts'
 import { POOR_ROUNDS } from '../../src/peer/sharing/limits.ts'
 import { hasRounds } from '../../src/peer/sharing/mode.ts'
@@ -77,8 +77,8 @@ test('a peer gives rounds up where most of them do not pay, and tries again afte
 async function planned(flags: Readonly<Record<string, unknown>>, collecting = 0.1) {
   const asked = resolveSettings({ command: 'start', addresses: [], file: null, randomSeed: 1, flags: { algo: 'ppo', ...flags } })
   const { run } = await withSharingChosen(asked, async () => ({ stepMs: 1, collecting, bytesPerSecond: 1, partBytes: 1 }))
-  assert.ok('found' in run)
-  return planRun(run.found, seededRandom(1), 'this peer')
+  assert.ok('newRun' in run)
+  return planRun(run.newRun, seededRandom(1), 'this peer')
 }
 
 test('a new run has rounds unless its creator chose how peers average, its iterations are tiny, or pooling gains more', async () => {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { nameTask } from '../../src/envs/python/tasks/names.ts'
 import { checkCompatible } from '../../src/peer/joining/compatible.ts'
-import { planRun } from '../../src/peer/joining/found.ts'
+import { planRun } from '../../src/peer/joining/create.ts'
 import { type PeerSettings, resolveSettings } from '../../src/settings/settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { sha256Hex } from '../../src/util/sha256.ts'
@@ -13,8 +13,8 @@ import { examplePeerId } from '../support/peer-ids.ts'
 import { scratchFolder } from '../support/scratch.ts'
 
 const settings = resolveSettings({ command: 'start', addresses: [], flags: {}, file: null, randomSeed: 1 })
-assert.ok('found' in settings.run)
-const manifest: Manifest = { ...planRun(settings.run.found, seededRandom(1), examplePeerId(1)), initialDigest: '0'.repeat(64) }
+assert.ok('newRun' in settings.run)
+const manifest: Manifest = { ...planRun(settings.run.newRun, seededRandom(1), examplePeerId(1)), initialDigest: '0'.repeat(64) }
 const GIB = 2 ** 30
 
 function refusal(

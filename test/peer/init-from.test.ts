@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { initialiseFrom } from '../../src/peer/joining/found.ts'
+import { initialiseFrom } from '../../src/peer/joining/create.ts'
 import type { Run } from '../../src/peer/run/run.ts'
-import type { Normaliser, Replica } from '../../src/ports/learner.ts'
+import type { Normaliser, Replica } from '../../src/ports/replica.ts'
 
 test('weights bring along what their normalisers know, where the run has the same ones', async () => {
   const known: Normaliser = { count: 9, mean: Float64Array.of(1_000, 5), m2: Float64Array.of(3, 4) }

@@ -221,7 +221,7 @@ test('where every checkpoint of a folder is damaged, start --continue says so an
   const storage = new MemoryStorage()
   await storage.write('checkpoints/00000001-0123456789abcdef.safetensors', new Uint8Array(8))
   const obtaining = obtainRun({
-    settings: { run: { found: {} }, continues: true } as unknown as PeerSettings,
+    settings: { run: { newRun: {} }, continues: true } as unknown as PeerSettings,
     ports: { storage } as unknown as PeerPorts,
     folder: 'here',
     readWeights: () => assert.fail('nothing is founded'),

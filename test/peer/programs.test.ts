@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { PeerEvent } from '../../src/observe/events.ts'
 import { joinRun } from '../../src/peer/joining/join.ts'
-import { foundProgramRun } from '../../src/peer/joining/program-run.ts'
+import { createProgramRun } from '../../src/peer/joining/program-run.ts'
 import { Peer } from '../../src/peer/peer.ts'
 import type { PeerPorts } from '../../src/peer/run/run.ts'
 import { MemoryStorage } from '../../src/platform/inline/storage.ts'
@@ -77,7 +77,7 @@ async function start(swarm: VirtualSwarm, number: number, join: readonly string[
       await network.start(signal)
       const run =
         'program' in settings.run
-          ? await foundProgramRun(settings.run.program, ports)
+          ? await createProgramRun(settings.run.program, ports)
           : (await joinRun(join, settings, ports, signal, () => undefined)).run
       const made = new Peer(run, ports, {
         ...{ incarnation: 1, minPeriodMs: settings.minPeriodMs, knownAddresses: join, waitForPeers: 0 },

@@ -1,8 +1,8 @@
 /** Finding back to others, on virtual time. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { DIAL_TIMEOUT_MS, LOST_LATELY_MS, REDIAL_LAST_MS, TARGET_CONNECTIONS } from '../../src/peer/members/limits.ts'
-import { Redialler } from '../../src/peer/members/redial.ts'
+import { DIAL_TIMEOUT_MS, LOST_LATELY_MS, REDIAL_LAST_MS, TARGET_CONNECTIONS } from '../../src/peer/membership/limits.ts'
+import { Redialler } from '../../src/peer/membership/redial.ts'
 import type { Network } from '../../src/ports/network.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 import { seededRandom } from '../../src/util/random.ts'

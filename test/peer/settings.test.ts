@@ -2,9 +2,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { registerEnv } from '../../src/envs/registry.ts'
 import { resolveAveraging } from '../../src/peer/averaging/strategies/registry.ts'
-import type { MomentKind } from '../../src/ports/learner.ts'
-import type { Founding } from '../../src/settings/founding.ts'
+import type { MomentKind } from '../../src/ports/replica.ts'
 import { MAX_ADDRESSES_GIVEN } from '../../src/settings/limits.ts'
+import type { NewRun } from '../../src/settings/new-run.ts'
 import { localOf } from '../../src/settings/printed.ts'
 import { type PeerSettings, resolveSettings, type SettingsSources } from '../../src/settings/settings.ts'
 import { resolveSimulation } from '../../src/sim/options.ts'
@@ -27,8 +27,8 @@ function faults(sources: Partial<SettingsSources>): { code: string; lines: strin
 }
 
 function founding(settings: PeerSettings) {
-  assert.ok('found' in settings.run)
-  return settings.run.found
+  assert.ok('newRun' in settings.run)
+  return settings.run.newRun
 }
 
 const file = (values: unknown) => ({ path: 'run.yaml', values })
@@ -290,7 +290,7 @@ test('assignments that are none', () => {
 test('numbers are decimals, as text and in a file, and finite', () => {
   const found = (flags: Record<string, unknown>) => {
     const { run, threshold } = resolve({ flags })
-    return { ...('found' in run ? run.found : null), threshold }
+    return { ...('newRun' in run ? run.newRun : null), threshold }
   }
   assert.deepEqual([found({ seed: '1_000' }).seed, found({ threshold: '-.5e1' }).threshold], [1_000, -5])
   for (const seed of ['_', '', ' 5', '0x10', '1e', 'Infinity', Number.NaN]) {
@@ -322,8 +322,8 @@ test('addresses to join are bounded', () => {
 test('consensus control and the outer step have settings of their own, which need them', () => {
   const founding = (flags: Record<string, unknown>) => {
     const { run } = resolveSettings({ command: 'start', addresses: [], flags, file: null, randomSeed: 1 })
-    assert.ok('found' in run)
-    return run.found
+    assert.ok('newRun' in run)
+    return run.newRun
   }
   const plain = founding({})
   assert.deepEqual([plain.periodTarget, plain.outer, plain.robust], [null, { learningRate: 1, momentum: 0 }, 'clip'])
@@ -347,8 +347,8 @@ test('consensus control and the outer step have settings of their own, which nee
 test("the learning rate's rule is the preset's, and --set changes it, takes it away or begins one", () => {
   const rate = (env: string, algo: string, set: readonly string[]) => {
     const { run } = resolveSettings({ command: 'start', addresses: [], flags: { env, algo, set }, file: null, randomSeed: 1 })
-    assert.ok('found' in run)
-    return run.found.rate
+    assert.ok('newRun' in run)
+    return run.newRun.rate
   }
   const preset = rate('CartPole-v1', 'a2c', [])
   assert.equal(preset?.rule, 'sqrt')
@@ -370,10 +370,10 @@ test('all peers are trusted with a key, an allow-list, --trust, or on loopback',
     ({ command: 'start', addresses: [], flags: { algo: 'ppo', 'share-experience': 'all', ...flags }, file: null, randomSeed: 1 }) as const
   for (const flags of [{}, { lan: true, trust: true }, { lan: true, allow: 'peers.txt' }, { lan: true, 'swarm-key': 'swarm.key' }]) {
     const { run, trust } = resolveSettings(given(flags))
-    assert.ok('found' in run && run.found.sharing.kind === 'pooled' && trust)
+    assert.ok('newRun' in run && run.newRun.sharing.kind === 'pooled' && trust)
     // All make the updates of one peer: the learning rate stays, and rounds come seldom.
     const { run: alone } = resolveSettings(given({ 'share-experience': undefined }))
-    assert.ok('found' in alone && alone.found.rate !== null && run.found.rate === null && run.found.period === 10 * alone.found.period)
+    assert.ok('newRun' in alone && alone.newRun.rate !== null && run.newRun.rate === null && run.newRun.period === 10 * alone.newRun.period)
   }
   // There the run's secret decides, peer by peer.
   assert.equal(resolveSettings(given({ lan: true })).trust, false)
@@ -389,12 +389,12 @@ test('how far rollouts shrink is a choice of the founder, for PPO', () => {
   const given = (flags: Record<string, unknown>) => ({ command: 'start', addresses: [], flags, file: null, randomSeed: 1 }) as const
   const shrink = (...set: string[]) => {
     const { run } = resolveSettings(given({ algo: 'ppo', set }))
-    return 'found' in run ? run.found.shrink : null
+    return 'newRun' in run ? run.newRun.shrink : null
   }
   assert.deepEqual([shrink(), shrink('shrink=1'), shrink('shrink=4')], [undefined, undefined, 4])
   const untuned = (flags: Record<string, unknown>) => {
     const { run } = resolveSettings(given({ algo: 'ppo', env: 'MountainCar-v0', ...flags }))
-    return 'found' in run ? run.found.shrink : null
+    return 'newRun' in run ? run.newRun.shrink : null
   }
   // Released peers know no such field, so a founder who says nothing of peers gets none.
   assert.deepEqual([untuned({}), untuned({ expect: 1 }), untuned({ expect: 4, outer: 'none' })], [undefined, undefined, 8])
@@ -412,17 +412,17 @@ test('sharing experience is a choice of the founder, for algorithms that can, wi
     ['impala', 0.05, 0.05],
   ] as const) {
     const { run } = resolveSettings(given({ algo, 'share-experience': value }))
-    assert.ok('found' in run && run.found.sharing.kind === 'sampled' && run.found.sharing.share === share)
+    assert.ok('newRun' in run && run.newRun.sharing.kind === 'sampled' && run.newRun.sharing.share === share)
   }
   const { run } = resolveSettings(given({ algo: 'apex' }))
-  assert.ok('found' in run && run.found.sharing.kind === 'none')
+  assert.ok('newRun' in run && run.newRun.sharing.kind === 'none')
   // Averaging comes ten times as seldom as the preset says, unless somebody wants it otherwise.
   for (const [flags, period] of [
-    [{}, 10 * run.found.period],
+    [{}, 10 * run.newRun.period],
     [{ period: 30 }, 30],
   ] as const) {
     const { run: sharing } = resolveSettings(given({ algo: 'apex', 'share-experience': 0.1, ...flags }))
-    assert.ok('found' in sharing && sharing.found.period === period)
+    assert.ok('newRun' in sharing && sharing.newRun.period === period)
   }
   for (const [algo, instead] of [
     ['a2c', '; peers that trust each other share all of it (--share-experience all)'],
@@ -531,11 +531,11 @@ test('moments that travel count for what gossip can carry', () => {
 test("what --set env.NAME says is the environment's; what it does not take is told with the rest", () => {
   const resolve = (set: readonly string[], env = 'CartPole-v1') =>
     resolveSettings({ command: 'start', addresses: [], flags: { env, set }, file: null, randomSeed: 1 })
-  const { found } = resolve(['env.length=1.5', 'env.maxEpisodeSteps=50', 'gamma=0.9']).run as { found: Founding }
+  const { newRun: found } = resolve(['env.length=1.5', 'env.maxEpisodeSteps=50', 'gamma=0.9']).run as { newRun: NewRun }
   assert.deepEqual(found.environmentOptions, { length: 1.5, maxEpisodeSteps: 50 })
   assert.equal(found.hyperparameters.gamma, 0.9)
   assert.ok(!Object.keys(found.hyperparameters).some((name) => name.startsWith('env.')))
-  assert.deepEqual((resolve([]).run as { found: Founding }).found.environmentOptions, {})
+  assert.deepEqual((resolve([]).run as { newRun: NewRun }).newRun.environmentOptions, {})
   assert.throws(() => resolve(['env.length=1000', 'gama=1']), { message: /"length" of CartPole-v1 must be from 0\.01[\s\S]*"gama"/ })
   assert.throws(() => resolve(['env.size=3'], 'Pendulum-v1'), { message: 'Pendulum-v1 has no option "size"; it has none.' })
 })

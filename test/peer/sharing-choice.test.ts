@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { decode, encode } from 'cborg'
-import { planRun } from '../../src/peer/joining/found.ts'
+import { planRun } from '../../src/peer/joining/create.ts'
 import { type TaskTimes, withSharingChosen } from '../../src/peer/sharing/choice.ts'
 import { participation, sharingField, sharingOf } from '../../src/peer/sharing/mode.ts'
 import { choiceText } from '../../src/peer/sharing/texts.ts'
@@ -21,8 +21,8 @@ async function chosen(times: TaskTimes | null, flags: Readonly<Record<string, un
     flags: { algo: 'ppo', 'share-experience': 'auto', ...flags },
   })
   const { run } = await withSharingChosen(settings, async () => times)
-  assert.ok('found' in run)
-  return run.found
+  assert.ok('newRun' in run)
+  return run.newRun
 }
 
 test('a slow task is collected together while that pays, and averaged as without the flag otherwise', async () => {
@@ -104,7 +104,7 @@ test('the manifest of such a run has no field that released peers refuse, and is
 test('a simulation decides alike, by the time that it gives a step', () => {
   const share = (flags: Readonly<Record<string, unknown>>) => {
     const { run } = resolveSimulation({ env: 'MountainCar-v0', algo: 'ppo', ...flags }).peer
-    return 'found' in run ? run.found.sharing.kind : null
+    return 'newRun' in run ? run.newRun.sharing.kind : null
   }
   const slow = { set: ['maxStepsPerSecond=200'] }
   assert.equal(share({ ...slow, latency: '20ms' }), 'pooled')

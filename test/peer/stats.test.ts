@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { PeerEvent } from '../../src/observe/events.ts'
-import { Authors } from '../../src/peer/members/authors.ts'
-import type { PeerContext } from '../../src/peer/members/context.ts'
+import { Authors } from '../../src/peer/membership/authors.ts'
+import type { PeerContext } from '../../src/peer/membership/context.ts'
 import { Stats } from '../../src/peer/stats.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parse, stringify } from 'yaml'
-import { planRun } from '../../src/peer/joining/found.ts'
+import { planRun } from '../../src/peer/joining/create.ts'
 import { derivedOf } from '../../src/settings/derived.ts'
 import { settingsIn } from '../../src/settings/printed.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
@@ -11,8 +11,8 @@ import { seededRandom } from '../../src/util/random.ts'
 
 function resolve(flags: Readonly<Record<string, unknown>>, values: unknown = {}) {
   const settings = resolveSettings({ command: 'start', addresses: [], flags, file: { path: 'run.yaml', values }, randomSeed: 77 })
-  assert.ok('found' in settings.run)
-  return { settings, found: settings.run.found, manifest: planRun(settings.run.found, seededRandom(1), 'this peer') }
+  assert.ok('newRun' in settings.run)
+  return { settings, found: settings.run.newRun, manifest: planRun(settings.run.newRun, seededRandom(1), 'this peer') }
 }
 
 test('a horizon that the end of a run implies counts the same steps, also from a printed file', () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { TRUST_HALF_LIFE_MS } from '../../src/peer/members/limits.ts'
-import { distrusted, newTrust, trustAt } from '../../src/peer/members/trust.ts'
+import { TRUST_HALF_LIFE_MS } from '../../src/peer/membership/limits.ts'
+import { distrusted, newTrust, trustAt } from '../../src/peer/membership/trust.ts'
 
 describe('trust', () => {
   test('three poisoned frames mute, two do not', () => {

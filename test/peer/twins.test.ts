@@ -1,8 +1,8 @@
 /** Beacons that carry our own signature: of another who has our key, or our own that come back. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Authors } from '../../src/peer/members/authors.ts'
-import { Beacons, type BeaconsOptions } from '../../src/peer/members/beacons.ts'
+import { Authors } from '../../src/peer/membership/authors.ts'
+import { Beacons, type BeaconsOptions } from '../../src/peer/membership/beacons.ts'
 import { encodeBeacon } from '../../src/wire/beacon.ts'
 import { SKETCH_BUCKETS } from '../../src/wire/limits.ts'
 

@@ -5,8 +5,8 @@ import { warnOfEngine } from '../../src/daemon/learner-warnings.ts'
 import { outOfMemory } from '../../src/daemon/process/reasons-to-leave.ts'
 import type { PeerEvent } from '../../src/observe/events.ts'
 import { farApart } from '../../src/peer/averaging/consensus.ts'
-import type { Author } from '../../src/peer/members/authors.ts'
-import { muted } from '../../src/peer/members/membership.ts'
+import type { Author } from '../../src/peer/membership/authors.ts'
+import { muted } from '../../src/peer/membership/membership.ts'
 import type { Run } from '../../src/peer/run/run.ts'
 
 test('replicas far apart', () => {

@@ -1,7 +1,7 @@
 /** Policies with every kind of observation, network and action, and what the TypeScript loader does with them: for the one in Python. */
-import { layout } from '../../src/learn/networks/layout.ts'
+import { layout } from '../../src/engines/layout/layout.ts'
 import { loadPolicy } from '../../src/policy.ts'
-import type { NetworkSpec } from '../../src/ports/learner.ts'
+import type { NetworkSpec } from '../../src/ports/model.ts'
 import type { NetworkGraph, ObservationStage, PolicyFacts } from '../../src/ports/policy.ts'
 import { sealTensors } from '../../src/store/formats/sealed-tensors.ts'
 import { policyTensors } from '../../src/store/policy-file.ts'

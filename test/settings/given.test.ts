@@ -6,8 +6,8 @@ import { boxSpace } from '../../src/envs/spaces.ts'
 import type { Space } from '../../src/envs/types.ts'
 import { ALGORITHMS, algorithmNamed } from '../../src/learn/algorithms/registry.ts'
 import { isValid, resolveHyperparameters } from '../../src/learn/hyperparameters.ts'
-import { planRun } from '../../src/peer/joining/found.ts'
-import type { HyperValue } from '../../src/ports/learner.ts'
+import { planRun } from '../../src/peer/joining/create.ts'
+import type { HyperValue } from '../../src/ports/learner-settings.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
 import { seededRandom } from '../../src/util/random.ts'
@@ -35,8 +35,8 @@ function planned(env: string, algo: string, set: Readonly<Record<string, HyperVa
     file: null,
     randomSeed: 1,
   })
-  assert.ok('found' in run)
-  return resolveHyperparameters(algo, planRun(run.found, seededRandom(1), 'this peer').algorithm.hyperparameters)
+  assert.ok('newRun' in run)
+  return resolveHyperparameters(algo, planRun(run.newRun, seededRandom(1), 'this peer').algorithm.hyperparameters)
 }
 
 function canTrain(env: string, algo: string): boolean {

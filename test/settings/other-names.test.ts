@@ -11,8 +11,8 @@ type Values = Readonly<Record<string, unknown>>
 function run(flags: Values, values?: Values) {
   const file = values === undefined ? null : { path: 'run.yaml', values }
   const { run: chosen } = resolveSettings({ command: 'start', addresses: [], flags, file, randomSeed: 1 })
-  assert.ok('found' in chosen)
-  return chosen.found
+  assert.ok('newRun' in chosen)
+  return chosen.newRun
 }
 
 test('each library’s names give the same run as ours', () => {

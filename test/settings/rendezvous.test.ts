@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { createSocket } from 'node:dgram'
 import { test } from 'node:test'
 import { meetAtRendezvous } from '../../src/daemon/process/rendezvous.ts'
-import { planRun } from '../../src/peer/joining/found.ts'
+import { planRun } from '../../src/peer/joining/create.ts'
 import { requireProposed } from '../../src/peer/joining/proposed.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
@@ -33,11 +33,11 @@ test('peers listen on the network only for an address on it, which needs a key',
 test('a joiner names the settings that differ, and a seed only where it was given one', () => {
   const proposal = (flags: object, randomSeed: number) => {
     const settings = given({ rendezvous: 'localhost:4001', ...flags }, {}, randomSeed)
-    assert.ok('found' in settings.run)
+    assert.ok('newRun' in settings.run)
     return { settings, run: settings.run }
   }
   const refusal = (theirs: object, ours: object) => {
-    const plan = planRun(proposal(theirs, 1).run.found, seededRandom(1, 'nonce'), '12D3KooWcreator')
+    const plan = planRun(proposal(theirs, 1).run.newRun, seededRandom(1, 'nonce'), '12D3KooWcreator')
     const { settings, run } = proposal(ours, 2)
     try {
       requireProposed(decodeManifest(encodeManifest({ ...plan, initialDigest: 'ab'.repeat(32) })), run, settings)

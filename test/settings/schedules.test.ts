@@ -12,8 +12,8 @@ import { resolveSimulation } from '../../src/sim/options.ts'
 import { said } from '../cli/fake.ts'
 
 function hyperparametersOf({ run }: Pick<ReturnType<typeof resolveSettings>, 'run'>) {
-  assert.ok('found' in run)
-  return run.found.hyperparameters
+  assert.ok('newRun' in run)
+  return run.newRun.hyperparameters
 }
 
 const resolved = (flags: Readonly<Record<string, unknown>>, values: unknown = {}) =>

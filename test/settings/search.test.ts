@@ -95,8 +95,8 @@ test('bad input exits with code 2 and the reason, and nothing is written', async
 
 test('a simulated search runs free, and its horizon is its length', () => {
   const { mode, peer } = resolveSimulation({ search: true, algo: 'a2c', rounds: 7, set: { environments: 4, rolloutLength: 5 } })
-  assert.ok('found' in peer.run)
-  assert.deepEqual([mode, peer.run.found.horizonSteps], ['free', 7 * peer.run.found.period * 20])
+  assert.ok('newRun' in peer.run)
+  assert.deepEqual([mode, peer.run.newRun.horizonSteps], ['free', 7 * peer.run.newRun.period * 20])
   assert.throws(() => resolveSimulation({ search: true, mode: 'lockstep' }), /--search needs time/)
   assert.throws(() => resolveSimulation({ search: true, learning: 'off' }), /--search tunes how peers learn/)
 })

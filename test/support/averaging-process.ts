@@ -4,7 +4,7 @@
  */
 import process from 'node:process'
 import { meanOf, squaredDistance } from '../../src/average/distance.ts'
-import { foundRun } from '../../src/peer/joining/found.ts'
+import { createRun } from '../../src/peer/joining/create.ts'
 import { Peer } from '../../src/peer/peer.ts'
 import type { PeerPorts } from '../../src/peer/run/run.ts'
 import { InlineLearner } from '../../src/platform/inline/learner.ts'
@@ -55,12 +55,12 @@ const settings = resolveSettings({
   file: null,
   randomSeed: 1,
 })
-if (!('found' in settings.run)) throw new Error('a run is founded here')
+if (!('newRun' in settings.run)) throw new Error('a run is founded here')
 // Every process founds the same run: the same manifest has the same id.
-const run = await foundRun(
+const run = await createRun(
   settings,
   {
-    ...settings.run.found,
+    ...settings.run.newRun,
     network: {
       input: [4],
       torso: [],

@@ -1,7 +1,7 @@
 /** A board whose policy, of version 7, has only zeros for weights, and so plays the leftmost column that is not full. */
-import { layout } from '../../src/learn/networks/layout.ts'
+import { layout } from '../../src/engines/layout/layout.ts'
 import { boardOf } from '../../src/policies/board.ts'
-import type { NetworkSpec } from '../../src/ports/learner.ts'
+import type { NetworkSpec } from '../../src/ports/model.ts'
 
 const network: NetworkSpec = { input: [6, 7, 2], torso: [], heads: [{ name: 'logits', layers: [], size: 7, gain: 1 }], vectors: [] }
 

@@ -1,5 +1,5 @@
 /** Small formats of shared experience, one of each kind, and an offer in each. */
-import type { ExperienceFormat, RolloutFormat, RolloutPart, SharedExperience, TransitionFormat } from '../../src/ports/learner.ts'
+import type { ExperienceFormat, RolloutFormat, RolloutPart, SharedExperience, TransitionFormat } from '../../src/ports/experience.ts'
 import { encodeExperienceResponse } from '../../src/wire/experience.ts'
 import { RUN_PREFIX_BYTES } from '../../src/wire/frame.ts'
 

@@ -2,7 +2,7 @@
 
 import { createEngine } from '../../src/engines/create.ts'
 import type { EngineNetwork } from '../../src/engines/engine.ts'
-import type { NetworkSpec } from '../../src/ports/learner.ts'
+import type { NetworkSpec } from '../../src/ports/model.ts'
 import type { ObservationStage, PolicyFacts } from '../../src/ports/policy.ts'
 import { someParameters, someValues } from './networks.ts'
 

@@ -1,7 +1,7 @@
 /** The module of faulty-env.ts and settings of a learner in its environment, for what must survive crashes and hangs in threads. */
 import { fileURLToPath } from 'node:url'
 import { duelingNetwork } from '../../src/learn/networks/networks.ts'
-import type { LearnerSettings } from '../../src/ports/learner.ts'
+import type { LearnerSettings } from '../../src/ports/learner-settings.ts'
 import { toySettings } from '../learn/toy.ts'
 
 export const faultyModule = { file: fileURLToPath(new URL('./faulty-env.ts', import.meta.url)), version: 'test' }

@@ -1,6 +1,6 @@
 /** Networks that between them have every layer, activation and odd size: shared by the tests of the engines. */
 import { initialParameters } from '../../src/learn/networks/initialise.ts'
-import type { Activation, HeadSpec, LayerSpec, NetworkSpec } from '../../src/ports/learner.ts'
+import type { Activation, HeadSpec, LayerSpec, NetworkSpec } from '../../src/ports/model.ts'
 import { seededRandom } from '../../src/util/random.ts'
 
 const dense = (units: number, activation: Activation): LayerSpec => ({ kind: 'dense', units, activation })

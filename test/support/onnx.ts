@@ -1,6 +1,6 @@
 /** ONNX Runtime, which only the slow tiers install. */
 import * as ort from 'onnxruntime-web'
-import type { NetworkSpec } from '../../src/ports/learner.ts'
+import type { NetworkSpec } from '../../src/ports/model.ts'
 
 /** Outputs of an ONNX model for a batch of observations. */
 export async function runOnnx(bytes: Uint8Array, spec: NetworkSpec, observations: Float32Array) {

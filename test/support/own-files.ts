@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { checkCompatible } from '../../src/peer/joining/compatible.ts'
-import { planRun } from '../../src/peer/joining/found.ts'
+import { planRun } from '../../src/peer/joining/create.ts'
 import { loadOwnModule } from '../../src/platform/node/modules/own-module.ts'
 import { earlyOptions } from '../../src/settings/assignments.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
@@ -41,8 +41,8 @@ export async function createdWith(file: string, flags: Flags = {}): Promise<Mani
     modules: [module],
     randomSeed: 1,
   })
-  assert.ok('found' in settings.run)
-  const plan = planRun(settings.run.found, seededRandom(1), 'this peer', settings)
+  assert.ok('newRun' in settings.run)
+  const plan = planRun(settings.run.newRun, seededRandom(1), 'this peer', settings)
   return requireOwn(decodeManifest(encodeManifest({ ...plan, initialDigest: '0'.repeat(64) })))
 }
 

@@ -1,9 +1,9 @@
 /** A model of the architecture of a network spec, built with TensorFlow.js's own layers, as a user would write it. */
 import type { SymbolicTensor } from '@tensorflow/tfjs'
+import { layout } from '../../src/engines/layout/layout.ts'
 import { judge, type NetworkContext, type OwnModel, registerOwnModel } from '../../src/engines/own-models.ts'
 import { loadBackend } from '../../src/engines/tfjs/backend.ts'
-import { layout } from '../../src/learn/networks/layout.ts'
-import type { LayerSpec, NetworkSpec } from '../../src/ports/learner.ts'
+import type { LayerSpec, NetworkSpec } from '../../src/ports/model.ts'
 
 export type Tfjs = NetworkContext['tf']
 

@@ -1,6 +1,6 @@
 /** Settings of a learner that follows a preset: in one thread, with seeds 1 and 2, deterministic, without an end. */
 import { preset, presetNetwork } from '../../src/learn/presets.ts'
-import type { LearnerSettings } from '../../src/ports/learner.ts'
+import type { LearnerSettings } from '../../src/ports/learner-settings.ts'
 
 /** `changes.environment` may bring options; its id stays `environment`. */
 export function presetSettings(algorithm: string, environment: string, changes: Partial<LearnerSettings> = {}): LearnerSettings {

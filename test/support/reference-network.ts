@@ -2,9 +2,9 @@
  * A network in float64 and plain loops, slow and obvious: what the engines' outputs and gradients are compared with.
  * Parameters and gradients are canonical. Its own gradients are checked against finite differences.
  */
-import { type ConvLayer, type DenseLayer, inputSize, type Layer, type NormLayer, outputSize } from '../../src/learn/networks/layers.ts'
-import { LAYER_NORM_EPSILON, layout } from '../../src/learn/networks/layout.ts'
-import type { Activation, NetworkSpec, Slice } from '../../src/ports/learner.ts'
+import { type ConvLayer, type DenseLayer, inputSize, type Layer, type NormLayer, outputSize } from '../../src/engines/layout/layers.ts'
+import { LAYER_NORM_EPSILON, layout } from '../../src/engines/layout/layout.ts'
+import type { Activation, NetworkSpec, Slice } from '../../src/ports/model.ts'
 
 type Vector = ArrayLike<number>
 

@@ -4,7 +4,8 @@ import { fileURLToPath } from 'node:url'
 import { createLearner, type LearnerCore } from '../../src/learn/learner.ts'
 import { actorThreads } from '../../src/platform/node/learner/actor-threads.ts'
 import { registerOwnModule } from '../../src/platform/node/modules/own-module.ts'
-import type { LearnerSettings, Progress } from '../../src/ports/learner.ts'
+import type { Progress } from '../../src/ports/learner.ts'
+import type { LearnerSettings } from '../../src/ports/learner-settings.ts'
 import { faultySettings } from './faulty.ts'
 
 export const scoredModule = { file: fileURLToPath(new URL('./scored-env.ts', import.meta.url)), version: 'test' }

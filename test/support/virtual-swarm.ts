@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import type { WrapperUse } from '../../src/envs/wrappers/wrap.ts'
 import type { PeerEvent } from '../../src/observe/events.ts'
-import { foundRun } from '../../src/peer/joining/found.ts'
+import { createRun } from '../../src/peer/joining/create.ts'
 import { joinRun } from '../../src/peer/joining/join.ts'
 import { grantedTrust, rememberAccess } from '../../src/peer/joining/own-trust.ts'
 import { resumeRun } from '../../src/peer/joining/resume.ts'
@@ -172,9 +172,9 @@ export class VirtualSwarm {
   }
 
   #found(settings: PeerSettings, ports: PeerPorts, wrappers: readonly WrapperUse[] | undefined): Promise<Run> {
-    assert.ok('found' in settings.run)
-    const founding = wrappers === undefined ? settings.run.found : { ...settings.run.found, wrappers }
-    return foundRun(settings, founding, ports)
+    assert.ok('newRun' in settings.run)
+    const founding = wrappers === undefined ? settings.run.newRun : { ...settings.run.newRun, wrappers }
+    return createRun(settings, founding, ports)
   }
 
   #settings(options: VirtualPeerOptions): PeerSettings {

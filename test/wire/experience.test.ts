@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { ExperienceFormat } from '../../src/ports/learner.ts'
+import type { ExperienceFormat } from '../../src/ports/experience.ts'
 import {
   decodeExperienceRequest,
   decodeExperienceResponse,

@@ -8,7 +8,7 @@ import { makeVectorEnv } from '../../../src/envs/registry.ts'
 import { wrapVector } from '../../../src/envs/wrappers/wrap.ts'
 import { Evaluator } from '../../../src/learn/evaluate/evaluate.ts'
 import { createLearner, type LearnerCore } from '../../../src/learn/learner.ts'
-import type { LearnerSettings } from '../../../src/ports/learner.ts'
+import type { LearnerSettings } from '../../../src/ports/learner-settings.ts'
 import { SUSTAINED_EPISODES, Sustained } from '../../../src/sim/compare/sustained.ts'
 
 /** Points of the training curve. */

@@ -2,7 +2,7 @@
  * Replicas of 1,000 parameters that do not learn make a round a second. After WARM_UP seconds the time between two beacons of a peer is measured, a
  * minute at least. Then one peer is killed, and the time counts until the others have noticed.
  */
-import { CALM_BEACON_PERIOD_PER_PEER_MS } from '../../../src/peer/members/limits.ts'
+import { CALM_BEACON_PERIOD_PER_PEER_MS } from '../../../src/peer/membership/limits.ts'
 import type { MemoryPeer } from '../../../src/sim/network/memory-peer.ts'
 import type { SimulatedNode } from '../../../src/sim/node.ts'
 import { resolveSimulation } from '../../../src/sim/options.ts'

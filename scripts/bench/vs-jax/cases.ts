@@ -1,7 +1,8 @@
 /** The work that Grapevine and JAX are compared on. Each case states all its settings, so that no preset or default changes it. */
 import type { NetworkPlan } from '../../../src/learn/networks/networks.ts'
 import { presetNetwork } from '../../../src/learn/presets.ts'
-import type { HyperValue, LayerSpec, LearnerSettings } from '../../../src/ports/learner.ts'
+import type { HyperValue, LearnerSettings } from '../../../src/ports/learner-settings.ts'
+import type { LayerSpec } from '../../../src/ports/model.ts'
 import type { SpeedPlan } from '../vs-sb3/ours.ts'
 
 export interface Case {

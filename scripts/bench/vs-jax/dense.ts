@@ -1,7 +1,7 @@
 /** Our dense layers beside the same matrix products in NumPy's OpenBLAS, which stands for what the machine can do. */
 import { createWasmEngine } from '../../../src/engines/wasm/wasm.ts'
 import { initialParameters } from '../../../src/learn/networks/initialise.ts'
-import type { LayerSpec, NetworkSpec } from '../../../src/ports/learner.ts'
+import type { LayerSpec, NetworkSpec } from '../../../src/ports/model.ts'
 import { seededRandom } from '../../../src/util/random.ts'
 import { stretch } from '../engine/ours.ts'
 import { median } from '../learn/statistics.ts'

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { evaluatorFor } from '../../../src/learn/evaluate/replica-evaluation.ts'
 import { createLearner } from '../../../src/learn/learner.ts'
-import type { LearnerSettings } from '../../../src/ports/learner.ts'
+import type { LearnerSettings } from '../../../src/ports/learner-settings.ts'
 import { replicaOf, type TrainPlan, train } from '../learn/train.ts'
 import type { Cost } from './python.ts'
 

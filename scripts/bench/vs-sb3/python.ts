@@ -4,7 +4,7 @@ import { createWasmEngine } from '../../../src/engines/wasm/wasm.ts'
 import { makeVectorEnv } from '../../../src/envs/registry.ts'
 import { wrapVector } from '../../../src/envs/wrappers/wrap.ts'
 import { Evaluator } from '../../../src/learn/evaluate/evaluate.ts'
-import type { NetworkSpec } from '../../../src/ports/learner.ts'
+import type { NetworkSpec } from '../../../src/ports/model.ts'
 import { SUSTAINED_EPISODES, Sustained } from '../../../src/sim/compare/sustained.ts'
 import { type PythonProgram, startPython } from '../python/program.ts'
 

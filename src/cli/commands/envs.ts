@@ -5,7 +5,7 @@ import { rounded } from '../../envs/module/advice.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
 import { plural } from '../../observe/format.ts'
 import { table } from '../../observe/terminal/status-text.ts'
-import type { Trial } from '../../platform/node/threads/trial-protocol.ts'
+import type { Preflight } from '../../platform/node/threads/preflight-protocol.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { flagWords } from '../../util/shell/command.ts'
 import { type AddCommand, examples } from '../command.ts'
@@ -68,7 +68,7 @@ async function checkTask(
   print: (line: string) => void,
 ): Promise<number> {
   const [{ tryModule }, { earlyAssignments, earlyOptions }, { beforeTraining }, { checkedFiles }] = await Promise.all([
-    import('../../platform/node/threads/trial.ts'),
+    import('../../platform/node/threads/preflight.ts'),
     import('../../settings/assignments.ts'),
     import('../own-environment.ts'),
     import('../checked-files.ts'),
@@ -82,8 +82,8 @@ async function checkTask(
       'local',
       `environments (--set) must be an integer of at least 1, not ${JSON.stringify(environments)}.`,
     )
-  const trial = tryModule(env, true, CHECK_STAGE_MS, earlyOptions([sets]), environments as number | undefined).catch(beforeTraining)
-  const { id, problems, players, seen, advice = [] } = await trial
+  const preflight = tryModule(env, true, CHECK_STAGE_MS, earlyOptions([sets]), environments as number | undefined).catch(beforeTraining)
+  const { id, problems, players, seen, advice = [] } = await preflight
   const files = problems.length > 0 ? [] : await checkedFiles(env, earlyOptions([sets]), { include, exclude }).catch(beforeTraining)
   const command = [program, 'start', ...flagWords({ env, set: sets, include, exclude })].join(' ')
   const code = problems.length === 0 ? DONE : BAD_USAGE
@@ -105,7 +105,7 @@ async function checkTask(
   return code
 }
 
-function seenLine({ stepMs, episodes, returnMean, lengthMean }: NonNullable<Trial['seen']>, isGame: boolean): string {
+function seenLine({ stepMs, episodes, returnMean, lengthMean }: NonNullable<Preflight['seen']>, isGame: boolean): string {
   const took = stepMs < 1 ? `${rounded(stepMs * 1_000)} µs` : `${rounded(stepMs)} ms`
   const played =
     returnMean === null || lengthMean === null

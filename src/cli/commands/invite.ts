@@ -1,9 +1,9 @@
 /** `grapevine invite`: one word with which others join the run of a data folder. */
 import { askDaemon } from '../../platform/node/control.ts'
+import { findDaemon } from '../../platform/node/data-folder.ts'
+import { lockHolder } from '../../platform/node/lock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { storedRun } from '../../store/addresses.ts'
-import { findDaemon } from '../../store/data-folder.ts'
-import { lockHolder } from '../../store/lock.ts'
 import { loadRunSecret } from '../../store/run-secret.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { encodeInvitation } from '../../wire/invitation.ts'

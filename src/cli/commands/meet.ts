@@ -1,6 +1,6 @@
 /** `grapevine meet`: introduces a running daemon to another peer of its run. */
 import { askDaemon } from '../../platform/node/control.ts'
-import { findDaemon } from '../../store/data-folder.ts'
+import { findDaemon } from '../../platform/node/data-folder.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
 

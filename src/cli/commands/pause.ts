@@ -1,6 +1,6 @@
 /** `grapevine pause` and `grapevine resume`: a running daemon stops learning for a while; it goes on averaging and serving others. */
 import { askDaemon } from '../../platform/node/control.ts'
-import { findDaemon } from '../../store/data-folder.ts'
+import { findDaemon } from '../../platform/node/data-folder.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
 

@@ -3,7 +3,7 @@
 import { type PeerRow, peersText } from '../../observe/terminal/peers-text.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { askDaemon } from '../../platform/node/control.ts'
-import { findDaemon } from '../../store/data-folder.ts'
+import { findDaemon } from '../../platform/node/data-folder.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'

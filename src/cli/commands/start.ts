@@ -1,4 +1,4 @@
-/** `grapevine start`: founds a run and trains. */
+/** `grapevine start`: creates a run and trains. */
 import { Option } from 'commander'
 import { type AddCommand, examples } from '../command.ts'
 import { addPeerOptions, peerFlags } from '../peer-options.ts'

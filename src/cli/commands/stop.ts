@@ -2,7 +2,7 @@
 import type { HostEvent } from '../../observe/events.ts'
 import { harmless } from '../../observe/format.ts'
 import { stopDaemon } from '../../platform/node/control.ts'
-import { findDaemon } from '../../store/data-folder.ts'
+import { findDaemon } from '../../platform/node/data-folder.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
 import { type Io, sshOptions } from '../io.ts'

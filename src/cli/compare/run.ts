@@ -6,7 +6,7 @@ import { appendFile, writeFile } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { requireFits } from '../../learn/footprint.ts'
 import { compact, duration, harmless, mean, plural } from '../../observe/format.ts'
-import { planRun } from '../../peer/joining/found.ts'
+import { planRun } from '../../peer/joining/create.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { defaultMemoryLimit } from '../../platform/node/memory-watchdog.ts'
 import { readTextFile } from '../../platform/node/text-file.ts'
@@ -115,7 +115,7 @@ function check(grid: readonly Cell[], environment: string) {
 
 function impossible(peer: PeerSettings): GrapevineError | null {
   try {
-    if ('found' in peer.run) requireFits(planRun(peer.run.found, seededRandom('comparison'), ''), peer, defaultMemoryLimit())
+    if ('newRun' in peer.run) requireFits(planRun(peer.run.newRun, seededRandom('comparison'), ''), peer, defaultMemoryLimit())
     return null
   } catch (error) {
     if (error instanceof GrapevineError && error.code === 'usage') return error

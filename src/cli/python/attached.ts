@@ -79,7 +79,7 @@ async function train(request: TrainRequest, context: Context): Promise<number> {
   const around =
     (create: CreateDaemon): CreateDaemon =>
     (settings, overrides) => {
-      if (continued !== null && 'found' in settings.run) requireSameRun(continued, settings.run.found, flags, settings)
+      if (continued !== null && 'newRun' in settings.run) requireSameRun(continued, settings.run.newRun, flags, settings)
       const message = continued === null ? null : endedSchedule(continued)
       const daemon = create(settings, overrides)
       resolved = settings

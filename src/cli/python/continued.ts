@@ -4,13 +4,13 @@ import { DEFAULT_OPPONENT } from '../../learn/evaluate/opponents.ts'
 import { resolveHyperparameters } from '../../learn/hyperparameters.ts'
 import { savedScheduleSteps } from '../../learn/state.ts'
 import { count } from '../../observe/format.ts'
-import { planRun } from '../../peer/joining/found.ts'
+import { planRun } from '../../peer/joining/create.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { SearchSpace } from '../../ports/search-space.ts'
 import { earlyAssignments } from '../../settings/assignments.ts'
-import type { Founding } from '../../settings/founding.ts'
 import { underOurNames } from '../../settings/hyperparameters.ts'
 import { readJoinWords } from '../../settings/join-words.ts'
+import type { NewRun } from '../../settings/new-run.ts'
 import { TASK_ASSIGNMENTS } from '../../settings/readers.ts'
 import { spaceText } from '../../settings/search/read.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
@@ -49,8 +49,8 @@ export function endedSchedule({ manifest: { algorithm }, steps, totalSteps }: Co
 }
 
 /** `--continue` takes the run as it is, whatever the flags say. A call that says otherwise is refused instead: throws `usage`. */
-export function requireSameRun({ manifest }: Continued, found: Founding, flags: PeerFlags, settings: PeerSettings): void {
-  const differences = differencesOf(manifest, found, flags, settings)
+export function requireSameRun({ manifest }: Continued, newRun: NewRun, flags: PeerFlags, settings: PeerSettings): void {
+  const differences = differencesOf(manifest, newRun, flags, settings)
   if (differences.length === 0) return
   const folder = JSON.stringify(settings.dataDir)
   const message = `The run in ${settings.dataDir} cannot be continued with other settings: ${differences.join(', and ')}. Give another data_dir; with init_from=${folder} the new run begins with what this one learned.`
@@ -61,13 +61,13 @@ function searchText(space: SearchSpace | undefined): string {
   return space === undefined ? 'off' : spaceText(space)
 }
 
-function differencesOf(manifest: Manifest, found: Founding, flags: PeerFlags, settings: PeerSettings): string[] {
+function differencesOf(manifest: Manifest, newRun: NewRun, flags: PeerFlags, settings: PeerSettings): string[] {
   const { environment, algorithm, seed } = manifest
   const differing = (pairs: readonly (readonly [string, unknown, unknown])[]) =>
     pairs.filter(([, there, here]) => there !== here).map(([name, there, here]) => `${name} is ${there} there and ${here} here`)
   const causes = differing([
-    ['the environment', environment.id, found.environment],
-    ['algo', algorithm.id, found.algorithm],
+    ['the environment', environment.id, newRun.environment],
+    ['algo', algorithm.id, newRun.algorithm],
   ])
   if (causes.length > 0) return causes
   const { opponent = DEFAULT_OPPONENT } = environment
@@ -82,12 +82,12 @@ function differencesOf(manifest: Manifest, found: Founding, flags: PeerFlags, se
   // The default space lies around values that a later call need not repeat.
   const isAsStored = flags.settings.search === undefined || (flags.settings.search === true && manifest.search !== undefined)
   const values = differing([
-    ['search', searchText(manifest.search), searchText(isAsStored ? manifest.search : found.search)],
-    ['seed', seed, flags.settings.seed === undefined ? seed : found.seed],
+    ['search', searchText(manifest.search), searchText(isAsStored ? manifest.search : newRun.search)],
+    ['seed', seed, flags.settings.seed === undefined ? seed : newRun.seed],
     ...given.filter(([name]) => Object.hasOwn(theirs, name)).map(([name, value]) => [snakeCase(name), theirs[name], value] as const),
   ])
   if (!given.some(([name]) => TASK_ASSIGNMENTS.includes(name))) return values
-  const planned = planRun(found, seededRandom(0, 'nonce'), manifest.averaging.partner, settings)
+  const planned = planRun(newRun, seededRandom(0, 'nonce'), manifest.averaging.partner, settings)
   const [here, there] = [planned, manifest].map(({ network, wrappers }) => JSON.parse(JSON.stringify([network, wrappers])))
   return isDeepStrictEqual(here, there) ? values : [...values, 'the network or its wrappers differ']
 }

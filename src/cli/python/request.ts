@@ -9,10 +9,10 @@ import { hyperparameterMeant } from '../../learn/other-names.ts'
 import { defaultAlgorithm } from '../../learn/presets.ts'
 import { earlyAssignments, OWN_ASSIGNMENTS } from '../../settings/assignments.ts'
 import type { Fault } from '../../settings/faults.ts'
-import { FOUNDING_NAMES, SETTING_NAMES } from '../../settings/flags.ts'
-import { EXTRA_ASSIGNMENTS } from '../../settings/founding.ts'
+import { NEW_RUN_NAMES, SETTING_NAMES } from '../../settings/flags.ts'
 import { flagsOf } from '../../settings/given.ts'
 import { underOurNames } from '../../settings/hyperparameters.ts'
+import { EXTRA_ASSIGNMENTS } from '../../settings/new-run.ts'
 import { NOT_IN_TRAIN, snakeCase } from '../../util/advice.ts'
 import { nearest } from '../../util/nearest.ts'
 import type { Manifest } from '../../wire/manifest.ts'
@@ -108,7 +108,7 @@ function sorted({ keywords, join }: TrainRequest) {
     const keyword = snakeCase(typed).replace(/_$/, '')
     const flag = flags.find((name) => name === keyword.replaceAll('_', '-'))
     const name = hyperparameters.includes(keyword) ? keyword : EXTRA_ASSIGNMENTS.find((extra) => snakeCase(extra) === keyword)
-    const isOfRun = flag === undefined ? !OWN_ASSIGNMENTS.includes(name ?? '') : FOUNDING_NAMES.includes(flag)
+    const isOfRun = flag === undefined ? !OWN_ASSIGNMENTS.includes(name ?? '') : NEW_RUN_NAMES.includes(flag)
     if (flag === undefined && name === undefined) faults.push(unknown(typed, [...hyperparameters, ...EXTRA_ASSIGNMENTS, ...flags]))
     else if (join !== null && isOfRun) ignored.push(typed)
     else if (flag === undefined) assigned.push(`${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`)

@@ -1,6 +1,6 @@
 /** What a path and `--run` mean together. Fails with `usage`; where a run is unknown or ambiguous, the message lists the candidates. */
 import { plural } from '../../observe/format.ts'
-import { withTilde } from '../../store/data-folder.ts'
+import { withTilde } from '../../platform/node/data-folder.ts'
 import { digitsOf } from '../../store/numbered-files.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { commandLine } from '../../util/shell/command.ts'

@@ -1,7 +1,7 @@
 /** Listed runs for a person. */
 import { count, date, harmless, mean } from '../../observe/format.ts'
 import { table } from '../../observe/terminal/status-text.ts'
-import { withTilde } from '../../store/data-folder.ts'
+import { withTilde } from '../../platform/node/data-folder.ts'
 import { SHOWN_RUN_DIGITS } from '../limits.ts'
 import type { ListedRun, Problem } from './listing.ts'
 

@@ -11,7 +11,7 @@ import { paint } from '../../observe/terminal/terminal.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { readTextFile } from '../../platform/node/text-file.ts'
 import { type Fault, told } from '../../settings/faults.ts'
-import type { Founding } from '../../settings/founding.ts'
+import type { NewRun } from '../../settings/new-run.ts'
 import { readHttp } from '../../settings/readers.ts'
 import { resolveSimulation, type SimulateFlags, type SimulateSettings } from '../../sim/options.ts'
 import { followingSearch } from '../../sim/searched.ts'
@@ -90,7 +90,7 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
 }
 
 function searches({ peer }: SimulateSettings): boolean {
-  return 'found' in peer.run && peer.run.found.search !== undefined
+  return 'newRun' in peer.run && peer.run.newRun.search !== undefined
 }
 
 async function pageText(report: SimulationReport, { all }: SearchHistory): Promise<string> {
@@ -204,7 +204,7 @@ async function readScenarioFile(path: unknown, faults: Fault[]): Promise<{ reado
 function described(settings: SimulateSettings, result: SimulationResult, version: string): SimulationReport {
   const { nodes, mode, learning, peer } = settings
   const { strategy, codec } = result.averaging
-  const { environment, algorithm, seed } = (peer.run as { readonly found: Founding }).found
+  const { environment, algorithm, seed } = (peer.run as { readonly newRun: NewRun }).newRun
   const title = learning ? `${environment} with ${algorithm}` : `Averaging alone, ${result.summary.nodes} replicas`
   const how = mode === 'lockstep' ? 'in lock step' : 'free running'
   const subtitle = `${plural(nodes, 'peer')} ${how}, ${searches(settings) ? 'searching' : `strategy ${strategy}, codec ${codec}`}, seed ${seed}`

@@ -1,4 +1,4 @@
-/** The dashboard of a simulation: it shows the founder and its swarm while rounds go by, and lets a person hold or end them. */
+/** The dashboard of a simulation: it shows the creator and its swarm while rounds go by, and lets a person hold or end them. */
 
 import { newToken } from '../../observe/dashboard/guard.ts'
 import { serveDashboard } from '../../observe/dashboard/server.ts'

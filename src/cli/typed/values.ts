@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs'
 import type { Command } from 'commander'
-import { homeFolder } from '../../store/data-folder.ts'
+import { homeFolder } from '../../platform/node/data-folder.ts'
 
 /** Placeholders, and the flags whose placeholder names something else that a path may stand for. */
 const TAKES_PATH = /[<[|](file|folder|module|path)\b|^--(env|check|partner) /

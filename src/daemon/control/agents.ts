@@ -11,7 +11,7 @@
 import { TellingAgent } from '../../platform/node/agents/agent.ts'
 import { declaredAgent } from '../../platform/node/agents/task.ts'
 import type { Caller, ControlHandlers } from '../../platform/node/control.ts'
-import type { OwnModule } from '../../ports/learner.ts'
+import type { OwnModule } from '../../ports/learner-settings.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 

@@ -39,7 +39,7 @@ export async function meetAtRendezvous(settings: PeerSettings, { clock, closers,
       const others = isDefault ? [] : settings.listen.filter((own) => !own.endsWith(`/tcp/${port}`))
       return { ...settings, listen: [claimed.listen, ...others] }
     }
-    if (!('found' in run || 'program' in run)) return settings
+    if (!('newRun' in run || 'program' in run)) return settings
     if (await answers(rendezvous, signal)) return { ...settings, run: { join: [address], proposed: run } }
     const waitedMs = clock.now() - beganMs
     const what = `${host}:${port} is no free address of this machine, and no peer listens there`

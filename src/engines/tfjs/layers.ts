@@ -4,9 +4,9 @@
  * Callers run these inside `tidy`; tensors come and go in any shape whose first axis is the batch.
  */
 import type { Tensor, Tensor1D, Tensor2D, Tensor4D } from '@tensorflow/tfjs'
-import type { ConvLayer, DenseLayer, Layer, NormLayer } from '../../learn/networks/layers.ts'
-import { LAYER_NORM_EPSILON } from '../../learn/networks/layout.ts'
-import type { Activation } from '../../ports/learner.ts'
+import type { Activation } from '../../ports/model.ts'
+import type { ConvLayer, DenseLayer, Layer, NormLayer } from '../layout/layers.ts'
+import { LAYER_NORM_EPSILON } from '../layout/layout.ts'
 import type { Tfjs } from './backend.ts'
 
 /** What a backward pass needs of its forward pass. `weight` is the kernel or gain. `inner`: the value before the activation, or normalised input and 1 / deviation. */

@@ -7,10 +7,10 @@
  * its gradient is d advantage + d value / actions, by the chain rule.
  */
 import type { LayersModel, Tensor, Tensor1D, Variable } from '@tensorflow/tfjs'
-import { layout, type NetworkLayout } from '../../learn/networks/layout.ts'
-import type { NetworkSpec, OwnModelSpec } from '../../ports/learner.ts'
+import type { NetworkSpec, OwnModelSpec } from '../../ports/model.ts'
 import { CanonicalNetwork, part, unpairedError } from '../canonical-network.ts'
 import type { Arena } from '../engine.ts'
+import { layout, type NetworkLayout } from '../layout/layout.ts'
 import { findOwnModel, outputTensor } from '../own-models.ts'
 import type { Tfjs, TfjsBackend } from './backend.ts'
 

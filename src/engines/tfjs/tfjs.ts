@@ -4,11 +4,11 @@
  * in plain TypeScript on the arenas.
  */
 import type { Tensor, Tensor1D, Tensor2D } from '@tensorflow/tfjs'
-import type { Layer } from '../../learn/networks/layers.ts'
-import { layout, type NetworkLayout } from '../../learn/networks/layout.ts'
-import type { NetworkSpec } from '../../ports/learner.ts'
+import type { NetworkSpec } from '../../ports/model.ts'
 import { CanonicalNetwork, part, unpairedError } from '../canonical-network.ts'
 import type { Arena, Engine, EngineOptions } from '../engine.ts'
+import type { Layer } from '../layout/layers.ts'
+import { layout, type NetworkLayout } from '../layout/layout.ts'
 import { loadBackend, type TfjsBackend, type TfjsBackendName } from './backend.ts'
 import { backwardLayer, forwardLayer, type Trace } from './layers.ts'
 import { TfjsOwnNetwork } from './own.ts'

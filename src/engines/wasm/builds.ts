@@ -4,7 +4,7 @@
  * in which training spends its time. On small ones the builds differ by less than a busy machine does from itself.
  */
 
-import type { NetworkSpec } from '../../ports/learner.ts'
+import type { NetworkSpec } from '../../ports/model.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { type KernelBuild, type Kernels, loadKernels } from './kernels/load.ts'

@@ -4,8 +4,8 @@
  * Activations of the whole batch are kept (the way back needs them); gradients of activations live for one chunk of rows only.
  */
 
-import type { ConvLayer } from '../../learn/networks/layers.ts'
-import type { Activation } from '../../ports/learner.ts'
+import type { Activation } from '../../ports/model.ts'
+import type { ConvLayer } from '../layout/layers.ts'
 import { type Packing, roundUp } from './packing.ts'
 import type { Step } from './steps.ts'
 

@@ -1,9 +1,9 @@
 /** A network on the kernels: its arenas lie in their shared memory, and so does all that its passes (passes.ts) need. */
 
-import { requireLength } from '../../learn/maths/shapes.ts'
-import { layout } from '../../learn/networks/layout.ts'
-import type { NetworkSpec, Slice } from '../../ports/learner.ts'
+import type { NetworkSpec, Slice } from '../../ports/model.ts'
+import { requireLength } from '../../util/shapes.ts'
 import type { Arena, EngineNetwork, Memory, NetworkOutput, OptimiserSpec, OptimiserState } from '../engine.ts'
+import { layout } from '../layout/layout.ts'
 import type { Helpers } from './kernels/helper.ts'
 import type { Kernels } from './kernels/load.ts'
 import type { Heap } from './kernels/memory.ts'

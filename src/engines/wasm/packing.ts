@@ -6,7 +6,7 @@
  * column. Biases, gains and free vectors lie flat. Every tensor begins on a cache line; what is padding is zero and stays zero: its gradient is zero,
  * and every optimiser leaves a zero parameter with a zero gradient alone.
  */
-import type { Slice } from '../../ports/learner.ts'
+import type { Slice } from '../../ports/model.ts'
 
 /** Floats of a cache line. */
 const LINE = 16

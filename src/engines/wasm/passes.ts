@@ -3,11 +3,11 @@
  * built. A network has such passes for what acts, and, where it has critics, others for those.
  */
 
-import { copy } from '../../learn/maths/copy.ts'
-import { requireLength } from '../../learn/maths/shapes.ts'
-import type { NetworkLayout } from '../../learn/networks/layout.ts'
+import { copy } from '../../util/copy.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { requireLength } from '../../util/shapes.ts'
 import type { Arena, Critics, Memory, NetworkOutput } from '../engine.ts'
+import type { NetworkLayout } from '../layout/layout.ts'
 import type { Helpers } from './kernels/helper.ts'
 import { BLOCK_ALIGNMENT } from './kernels/limits.ts'
 import type { KernelExports } from './kernels/load.ts'

@@ -1,9 +1,10 @@
 /**
  * From a network's layout to what the kernels walk: the steps of the forward and the backward pass.
  */
-import type { ConvLayer, DenseLayer, Layer, NormLayer } from '../../learn/networks/layers.ts'
-import type { NetworkLayout, Part } from '../../learn/networks/layout.ts'
-import type { Slice } from '../../ports/learner.ts'
+
+import type { Slice } from '../../ports/model.ts'
+import type { ConvLayer, DenseLayer, Layer, NormLayer } from '../layout/layers.ts'
+import type { NetworkLayout, Part } from '../layout/layout.ts'
 import { type HeadBuffers, Matrices, type PlanOptions, read, type Value } from './matrices.ts'
 import type { PackedKernel, Packing } from './packing.ts'
 import { ACTIVATIONS, EPILOGUES, type Program, type Step } from './steps.ts'

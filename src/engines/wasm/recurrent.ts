@@ -2,11 +2,12 @@
  * Passes of a network with memory: the torso and what its output gives to the gates for all rows at once, then step by step what the states give to
  * them, then the heads for all rows again. The way back is the same in reverse [Werbos 1990, 10.1109/5.58337].
  */
-import { GATES, gruGradient, gruStep, type Tanh } from '../../learn/maths/gru.ts'
-import { requireLength } from '../../learn/maths/shapes.ts'
-import type { DenseLayer, MemoryCell } from '../../learn/networks/layers.ts'
-import type { NetworkLayout } from '../../learn/networks/layout.ts'
+
+import { requireLength } from '../../util/shapes.ts'
 import type { Arena, Memory } from '../engine.ts'
+import { GATES, gruGradient, gruStep, type Tanh } from '../gru.ts'
+import type { DenseLayer, MemoryCell } from '../layout/layers.ts'
+import type { NetworkLayout } from '../layout/layout.ts'
 import { KernelPasses, type PassOptions, shape } from './passes.ts'
 import { ACTIVATIONS, STEP_WORDS, writeSteps } from './steps.ts'
 

@@ -7,10 +7,10 @@
  * Without relaxed SIMD on this machine the engine falls back to the deterministic kernels; its `name` says so.
  */
 
-import { requireLayers } from '../../learn/networks/layout.ts'
-import type { NetworkSpec } from '../../ports/learner.ts'
+import type { NetworkSpec } from '../../ports/model.ts'
 import { flag } from '../../util/advice.ts'
 import type { Engine, EngineOptions } from '../engine.ts'
+import { requireLayers } from '../layout/layout.ts'
 import { chooseKernels } from './builds.ts'
 import { Helpers } from './kernels/helper.ts'
 import type { KernelBuild } from './kernels/load.ts'

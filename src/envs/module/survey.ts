@@ -4,7 +4,7 @@
  * are open at once than the run has.
  */
 import { seededRandom } from '../../util/random.ts'
-import { SURVEY_REPEAT_MS, SURVEY_STEPS, SURVEY_STEPS_MIN, TRIAL_STEPS, TRIAL_STEPS_MS } from '../limits.ts'
+import { PREFLIGHT_STEPS, PREFLIGHT_STEPS_MS, SURVEY_REPEAT_MS, SURVEY_STEPS, SURVEY_STEPS_MIN } from '../limits.ts'
 import { SEPARATE_RANDOM } from '../python/tasks/options.ts'
 import { findEnvironment, makeVectorEnv } from '../registry.ts'
 import { sourceOf } from '../source.ts'
@@ -90,8 +90,8 @@ function play(vector: VectorEnvironment, nowMs: () => number, before: Played | n
     }
     // Bounds of 0 and 1 decide against normalising, so they get a longer look.
     const trusted = openVectors(space).length < spansOf(space).filter(({ kind }) => kind === 'vector').length
-    const steps = before?.actions.length ?? (trusted ? SURVEY_STEPS : TRIAL_STEPS)
-    const [inTime, inLongerTime] = [forMs(TRIAL_STEPS_MS, nowMs), forMs(SURVEY_REPEAT_MS, nowMs)]
+    const steps = before?.actions.length ?? (trusted ? SURVEY_STEPS : PREFLIGHT_STEPS)
+    const [inTime, inLongerTime] = [forMs(PREFLIGHT_STEPS_MS, nowMs), forMs(SURVEY_REPEAT_MS, nowMs)]
     const goOn = () => [before !== null, inTime(), inLongerTime() && actions.length < SURVEY_STEPS_MIN].includes(true)
     const random = seededRandom(SEED, 'survey', vector.count)
     const { stepMs } = sampleVector(vector, { seed: SEED, random, steps, nowMs, goOn, choose, hear })

@@ -1,5 +1,5 @@
 /**
- * Runs founded by version 0.1.0 on pictures with channels first have networks that read them as they came, [channels, height, width]. Environments now
+ * Runs created by version 0.1.0 on pictures with channels first have networks that read them as they came, [channels, height, width]. Environments now
  * give every picture channels last, so for such a network it is turned back.
  */
 import { sizeOf } from '../spaces.ts'

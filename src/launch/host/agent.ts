@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { homeFolder } from '../../store/data-folder.ts'
+import { homeFolder } from '../../platform/node/data-folder.ts'
 import { Channel } from '../channel.ts'
 import { HostAgent } from './host.ts'
 

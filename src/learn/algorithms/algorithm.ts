@@ -8,7 +8,8 @@
 
 import type { Arena, Engine, EngineNetwork } from '../../engines/engine.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
-import type { LearnerSettings, PolicyMoves, Progress } from '../../ports/learner.ts'
+import type { PolicyMoves, Progress } from '../../ports/learner.ts'
+import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { ActorThreads } from '../collect/actors.ts'
 import type { Episodes } from '../collect/episodes.ts'
 import type { Sharing } from '../sharing/sharing.ts'

@@ -1,5 +1,5 @@
 /** The ends of linear schedules, which follow their starts. */
-import type { HyperValue } from '../../ports/learner.ts'
+import type { HyperValue } from '../../ports/learner-settings.ts'
 import { algorithmNamed } from './registry.ts'
 
 type Assigned = Readonly<Record<string, HyperValue>>

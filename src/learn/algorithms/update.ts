@@ -7,7 +7,7 @@
  *   return iteration
  */
 import type { Arena, EngineNetwork, OptimiserSpec, OptimiserState } from '../../engines/engine.ts'
-import type { LearnerSettings } from '../../ports/learner.ts'
+import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { linearSchedule, swarmSchedule } from '../maths/schedules.ts'
 
 /** What `iterate` did; one object, reused. */

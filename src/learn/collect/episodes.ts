@@ -7,9 +7,9 @@ import { type FinalInfo, RunningEpisodes } from '../../envs/agents/running-episo
 import { InfoTable, infoTableBytes } from '../../envs/infos/table.ts'
 import type { TeamStep } from '../../envs/types.ts'
 import type { EpisodeInfo, TrainingInfo } from '../../ports/info.ts'
-import type { LearnerState } from '../../ports/learner.ts'
+import type { LearnerState } from '../../ports/replica.ts'
+import { requireLength } from '../../util/shapes.ts'
 import { ABSURD_RETURN_RATIO, ABSURD_THRESHOLD_RATIO, EPISODE_WINDOW, MAX_ABSURD_RETURNS } from '../limits.ts'
-import { requireLength } from '../maths/shapes.ts'
 import type { StateFields } from '../state.ts'
 
 export class Episodes {

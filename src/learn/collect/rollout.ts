@@ -4,8 +4,8 @@
  */
 
 import type { Arena, EngineNetwork, Memory } from '../../engines/engine.ts'
+import { copy } from '../../util/copy.ts'
 import type { SeededRandom } from '../../util/random.ts'
-import { copy } from '../maths/copy.ts'
 import { discountsOf, generalisedAdvantages, type Trajectory } from '../maths/returns.ts'
 import type { Actions, PolicyHead } from '../networks/heads/head.ts'
 import type { StateFields } from '../state.ts'

@@ -1,7 +1,7 @@
 /** The environments in which a learner's replicas are evaluated. */
 import { makeVectorEnv } from '../../envs/registry.ts'
 import type { FaultTeller } from '../../envs/types.ts'
-import type { LearnerSettings } from '../../ports/learner.ts'
+import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { instancesWithin, trainedInstances } from '../collect/instances.ts'
 import { EVALUATION_ROWS } from '../limits.ts'
 import { type PlayedVector, playedVector } from './match.ts'

@@ -9,7 +9,7 @@ import type { Space, VectorBuffers, VectorEnvironment } from '../../envs/types.t
 import { wrapFor } from '../../envs/wrappers/channels-first.ts'
 import { changingObservations, overlay } from '../../envs/wrappers/layer.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
-import type { LearnerSettings } from '../../ports/learner.ts'
+import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { Random } from '../../ports/random.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'

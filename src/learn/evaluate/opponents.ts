@@ -2,7 +2,7 @@
 import { findEnvironment, takesTurns } from '../../envs/registry.ts'
 import { sampleAction } from '../../envs/spaces.ts'
 import type { Opponent, Space } from '../../envs/types.ts'
-import type { LearnerSettings } from '../../ports/learner.ts'
+import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
 export const DEFAULT_OPPONENT = 'random'

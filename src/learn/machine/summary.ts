@@ -1,7 +1,7 @@
 /** A plan in one sentence: what a peer uses, and what limits its speed. */
 
 import { sourceOf } from '../../envs/source.ts'
-import type { LearnerSettings } from '../../ports/learner.ts'
+import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { MachinePlan, MachineReason } from '../../ports/machine.ts'
 import { flag } from '../../util/advice.ts'
 import { mostlyWaits } from './plan.ts'

@@ -1,6 +1,6 @@
 /** How many times the manifest's environments a peer may run, and what its algorithm is given then. */
 import { hasIndex } from '../../envs/indexed.ts'
-import type { HyperValue, LearnerSettings } from '../../ports/learner.ts'
+import type { HyperValue, LearnerSettings } from '../../ports/learner-settings.ts'
 import { algorithmNamed } from '../algorithms/registry.ts'
 import { preset, presetNames } from '../presets.ts'
 import { MIN_SHRUNK_STRETCH_STEPS, MIN_STRETCH_STEPS, WIDENINGS } from './limits.ts'

@@ -7,8 +7,8 @@
 import type { Random } from '../../ports/random.ts'
 import { exp } from '../../util/maths.ts'
 import { standardNormal } from '../../util/normal.ts'
+import { requireLength } from '../../util/shapes.ts'
 import { possible } from './masks.ts'
-import { requireLength } from './shapes.ts'
 
 /** One action per row of `logits` [n, classes] into `actions` [n], by inverting the cumulative distribution; one uniform number per row. */
 export function sampleCategorical(logits: Float32Array, classes: number, random: Random, actions: Int32Array): void {

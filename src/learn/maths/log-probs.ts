@@ -5,7 +5,7 @@
  */
 import { workspace } from '../../engines/wasm/kernels/workspace.ts'
 import type { Random } from '../../ports/random.ts'
-import { requireLength } from './shapes.ts'
+import { requireLength } from '../../util/shapes.ts'
 
 const HALF_LOG_TWO_PI = 0.9189385332046727
 

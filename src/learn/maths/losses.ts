@@ -5,7 +5,7 @@
  */
 import { workspace } from '../../engines/wasm/kernels/workspace.ts'
 import { exp } from '../../util/maths.ts'
-import { requireLength } from './shapes.ts'
+import { requireLength } from '../../util/shapes.ts'
 
 /**
  * Policy-gradient loss -mean(A log pi(a|s)); advantages are constants. Writes dL/d(log pi) [n]. All arrays [n].

@@ -3,7 +3,7 @@
  * infinity. From there on its probability and its gradient are exactly 0, and no choice falls on it, so that nothing else needs to know of masks.
  */
 import type { VectorEnvironment } from '../../envs/types.ts'
-import { requireLength } from './shapes.ts'
+import { requireLength } from '../../util/shapes.ts'
 
 /** Flags of one action mask; 0: every choice is always allowed. */
 export function maskSize({ actionMasks, count }: Pick<VectorEnvironment, 'actionMasks' | 'count'>): number {

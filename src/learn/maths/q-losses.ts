@@ -2,8 +2,9 @@
  * The maths of Q-learning as pure functions over a batch of n samples and A actions: dueling values, double-Q targets, the weighted loss and
  * its derivatives. A wrong length throws GrapevineError `shape`. Nothing is allocated.
  */
+
+import { requireLength } from '../../util/shapes.ts'
 import { possible } from './masks.ts'
-import { requireLength } from './shapes.ts'
 
 /** Dueling values Q = V + A - mean_a A into `q` [n, A] from V [n] and A [n, A]. [Wang et al. 2016, arXiv 1511.06581, eq. 9] */
 export function duelingValues(values: Float32Array, advantages: Float32Array, q: Float32Array): void {

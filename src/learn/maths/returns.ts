@@ -5,7 +5,7 @@
  * A wrong length throws GrapevineError `shape`. Sums run in double precision; results are stored as float32.
  */
 import { workspace } from '../../engines/wasm/kernels/workspace.ts'
-import { requireLength } from './shapes.ts'
+import { requireLength } from '../../util/shapes.ts'
 
 /** Experience in time: T steps of B environments. */
 export interface Trajectory {

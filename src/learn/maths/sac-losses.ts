@@ -2,7 +2,7 @@
  * The losses of soft actor-critic over a batch of n samples, with their derivatives. A wrong length throws GrapevineError `shape`. Nothing is
  * allocated. [Haarnoja et al. 2018, arXiv 1812.05905, eq. 5 to 9 and 18]
  */
-import { requireLength } from './shapes.ts'
+import { requireLength } from '../../util/shapes.ts'
 
 /**
  * Targets y = R + d (min(Q1', Q2') - temperature log p') into `targets` [n], from target critics at the next observations and an action that the policy

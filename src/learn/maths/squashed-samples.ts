@@ -4,7 +4,7 @@
  */
 import { workspace } from '../../engines/wasm/kernels/workspace.ts'
 import type { Random } from '../../ports/random.ts'
-import { requireLength } from './shapes.ts'
+import { requireLength } from '../../util/shapes.ts'
 import { LOG_STD_BOUNDS } from './squashed.ts'
 
 const [LEAST, MOST] = LOG_STD_BOUNDS

@@ -5,7 +5,7 @@
 import type { Random } from '../../ports/random.ts'
 import { exp, tanh } from '../../util/maths.ts'
 import { standardNormal } from '../../util/normal.ts'
-import { requireLength } from './shapes.ts'
+import { requireLength } from '../../util/shapes.ts'
 
 /** Log standard deviations count as at least and at most this: beyond, all actions are the same, or all lie at the bounds. [Stable-Baselines3] */
 export const LOG_STD_BOUNDS = [-20, 2] as const

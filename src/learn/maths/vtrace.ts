@@ -3,8 +3,8 @@
  * Pure, over [T, B] arrays (row t * B + b). A truncated step bootstraps from its final observation and cuts the trace.
  */
 import { exp } from '../../util/maths.ts'
+import { requireLength } from '../../util/shapes.ts'
 import { requireTrajectory, type Trajectory } from './returns.ts'
-import { requireLength } from './shapes.ts'
 
 export interface VtraceOptions {
   /** Bound of the importance weights in the value targets. */

@@ -1,5 +1,5 @@
 /** Two networks compared by their slices, for a person who wonders why a run cannot be joined. */
-import type { Slice } from '../../ports/learner.ts'
+import type { Slice } from '../../ports/model.ts'
 
 /** The first mismatch of two lists of slices in words ("network dense2 is 64x4 there and 64x2 here"), or null when they are the same. */
 export function describeDifference(ours: readonly Slice[], theirs: readonly Slice[]): string | null {

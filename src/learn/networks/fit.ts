@@ -1,6 +1,6 @@
 /** Whether a network fits the spaces of an environment. */
 import type { VectorEnvironment } from '../../envs/types.ts'
-import type { NetworkSpec } from '../../ports/learner.ts'
+import type { NetworkSpec } from '../../ports/model.ts'
 import { policyOutputs } from './policy-head.ts'
 
 type Spaces = Pick<VectorEnvironment, 'observationSpace' | 'actionSpace'>

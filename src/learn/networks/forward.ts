@@ -2,14 +2,15 @@
  * The forward pass of one observation in plain TypeScript, for trained policies: small, without a kernel or a library, the same bits on every
  * machine (sums in float64 in a fixed order, the functions of util/maths). Engines agree with it to float32 rounding.
  */
-import type { Slice } from '../../ports/learner.ts'
+
+import { GATES, gruStep } from '../../engines/gru.ts'
+import { layout } from '../../engines/layout/layout.ts'
+import { product } from '../../engines/layout/slices.ts'
+import type { Slice } from '../../ports/model.ts'
 import type { GraphActivation, GraphLayer, PolicyFacts } from '../../ports/policy.ts'
 import { exp, log, tanh } from '../../util/maths.ts'
-import { GATES, gruStep } from '../maths/gru.ts'
-import { requireLength } from '../maths/shapes.ts'
+import { requireLength } from '../../util/shapes.ts'
 import { graphOf, type ResolvedLayer, resolveGraph, type Shape, span } from './graph.ts'
-import { layout } from './layout.ts'
-import { product } from './slices.ts'
 
 /** Reads the arrays of its inputs and fills that of its value. */
 type Step = () => void

@@ -6,14 +6,14 @@
  * A description may come out of a file of others: whatever does not fit throws GrapevineError `bad_network`, before anything large is allocated.
  */
 
-import type { NetworkSpec, Slice } from '../../ports/learner.ts'
+import type { Layer, MemoryCell } from '../../engines/layout/layers.ts'
+import { LAYER_NORM_EPSILON, layout } from '../../engines/layout/layout.ts'
+import { product } from '../../engines/layout/slices.ts'
+import type { NetworkSpec, Slice } from '../../ports/model.ts'
 import type { GraphActivation, GraphLayer, NetworkGraph, PolicyFacts } from '../../ports/policy.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { MAX_GRAPH_FLOATS } from '../limits.ts'
-import type { Layer, MemoryCell } from './layers.ts'
-import { LAYER_NORM_EPSILON, layout } from './layout.ts'
-import { product } from './slices.ts'
 
 export type Shape = readonly number[]
 

@@ -1,5 +1,5 @@
 /** Weights of an earlier run as the first ones of a new run: slices whose name and shape agree are taken over, the rest stay as they are. */
-import type { Slice } from '../../ports/learner.ts'
+import type { Slice } from '../../ports/model.ts'
 import type { Tensor } from '../../ports/tensors.ts'
 
 export interface TakenOver {

@@ -4,12 +4,13 @@
  * head's own gain for its output; or normal with variance 1 / inputs [LeCun et al. 1998, Efficient BackProp], times the head's gain for its output.
  * Biases are 0, gains of layer normalisation 1, free vectors their `initial`.
  */
-import type { NetworkSpec, Slice } from '../../ports/learner.ts'
+
+import type { Layer } from '../../engines/layout/layers.ts'
+import { layout } from '../../engines/layout/layout.ts'
+import type { NetworkSpec, Slice } from '../../ports/model.ts'
 import { standardNormal } from '../../util/normal.ts'
 import { type SeededRandom, seededRandom } from '../../util/random.ts'
 import { MAX_ORTHOGONAL_WORK } from '../limits.ts'
-import type { Layer } from './layers.ts'
-import { layout } from './layout.ts'
 
 export type InitialScheme = 'orthogonal' | 'lecun'
 

@@ -4,9 +4,9 @@
  */
 
 import type { EngineNetwork, OptimiserState } from '../../engines/engine.ts'
-import type { MomentMix } from '../../ports/learner.ts'
+import { momentKinds } from '../../engines/optimisers.ts'
+import type { MomentMix } from '../../ports/replica.ts'
 import { log, pow } from '../../util/maths.ts'
-import { momentKinds } from './optimisers.ts'
 
 /** One moment after the other into `into` [k n], canonical. */
 export function readMoments(network: EngineNetwork, { moments }: OptimiserState, into: Float32Array): void {

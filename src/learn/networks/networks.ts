@@ -3,12 +3,12 @@
  */
 
 import type { Critics, EngineNetwork } from '../../engines/engine.ts'
+import { layout } from '../../engines/layout/layout.ts'
 import type { BoxSpace, Space } from '../../envs/types.ts'
 import { actionBounds } from '../../envs/wrappers/actions.ts'
-import type { LayerSpec, NetworkSpec } from '../../ports/learner.ts'
+import type { LayerSpec, NetworkSpec } from '../../ports/model.ts'
 import { assignedName } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { layout } from './layout.ts'
 import { networkInput } from './pictures.ts'
 import { POLICY_GAIN, policyOutputs, requireOutput } from './policy-head.ts'
 

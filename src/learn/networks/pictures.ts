@@ -1,6 +1,6 @@
 /** From an observation to a network's input: pictures pass through convolutions that suit their size, vectors go as they are beside them. */
 import type { BoxSpace, ObservationPart } from '../../envs/types.ts'
-import type { LayerSpec, NetworkSpec, PartSpec } from '../../ports/learner.ts'
+import type { LayerSpec, NetworkSpec, PartSpec } from '../../ports/model.ts'
 
 /** Places that the convolutions leave for the dense layer behind them: 9 x 9 of Atari's 84 x 84, and 10 x 10 of 96 x 96. */
 const MOST_PLACES = 100

@@ -5,7 +5,7 @@
 
 import type { EngineNetwork } from '../../engines/engine.ts'
 import type { Space } from '../../envs/types.ts'
-import type { HeadSpec, VectorSpec } from '../../ports/learner.ts'
+import type { HeadSpec, VectorSpec } from '../../ports/model.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { forbid } from '../maths/masks.ts'
 import { CategoricalHead } from './heads/categorical.ts'

@@ -6,7 +6,7 @@
  */
 
 import type { Arena } from '../../engines/engine.ts'
-import type { LearnerSettings } from '../../ports/learner.ts'
+import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { log, pow } from '../../util/maths.ts'
 import type { SeededRandom } from '../../util/random.ts'

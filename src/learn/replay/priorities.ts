@@ -1,6 +1,6 @@
 /** How an error becomes a priority, a priority an error again, and the priorities of a batch its importance weights. [Schaul et al. 2016, arXiv 1511.05952] */
 import { pow } from '../../util/maths.ts'
-import { requireLength } from '../maths/shapes.ts'
+import { requireLength } from '../../util/shapes.ts'
 
 /** Keeps a transition without error in play. [RLlib's prioritized_replay_eps] */
 const PRIORITY_EPSILON = 1e-6

@@ -1,6 +1,6 @@
 /** Which search spaces an algorithm can have: its default one, one of named ranges, and what is wrong with one that a person or a peer gave. */
 
-import type { HyperValue } from '../../ports/learner.ts'
+import type { HyperValue } from '../../ports/learner-settings.ts'
 import type { SearchRange, SearchScale, SearchSpace } from '../../ports/search-space.ts'
 import { byCaller, flag } from '../../util/advice.ts'
 import { listed } from '../../util/listed.ts'

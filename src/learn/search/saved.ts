@@ -1,5 +1,5 @@
 /** A peer's members in the state of its learner, under `search/`: their arrays as fields, and all else as JSON. */
-import type { LearnerState, Normaliser } from '../../ports/learner.ts'
+import type { LearnerState, Normaliser } from '../../ports/replica.ts'
 import type { MemberStanding, MemberState, SearchEvent } from '../../ports/search.ts'
 import type { SearchValues } from '../../ports/search-space.ts'
 import { type StateFields, savedSnapshot } from '../state.ts'

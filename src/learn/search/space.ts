@@ -2,7 +2,7 @@
  * Values in a search space: the first ones, drawn ones, perturbed ones. Pure functions that give the same bits on every machine, whatever the order of
  * the space's names. Every result has each name of the space and no other, and lies inside it.
  */
-import type { HyperValue } from '../../ports/learner.ts'
+import type { HyperValue } from '../../ports/learner-settings.ts'
 import type { SearchRange, SearchSpace, SearchValues } from '../../ports/search-space.ts'
 import { exp, log } from '../../util/maths.ts'
 

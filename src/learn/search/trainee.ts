@@ -1,11 +1,12 @@
 /** A learner as its population uses it: members are put into it and taken out, and played in environments of their own, in the learner's thread. */
+
+import { momentKinds } from '../../engines/optimisers.ts'
 import type { MemberState } from '../../ports/search.ts'
 import type { SearchValues } from '../../ports/search-space.ts'
 import type { ActingReplica } from '../evaluate/episode-runner.ts'
 import type { Evaluation, Evaluator } from '../evaluate/evaluate.ts'
 import { evaluatorInLearner, type LearnerParts } from '../inner-evaluation.ts'
 import { readMoments } from '../networks/moments.ts'
-import { momentKinds } from '../networks/optimisers.ts'
 import { tuned } from './tuning.ts'
 
 export class Trainee {

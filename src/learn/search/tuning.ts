@@ -1,5 +1,5 @@
 /** The values that members begin with and go on with, and the hyperparameters that they make. Pure functions. */
-import type { HyperValue } from '../../ports/learner.ts'
+import type { HyperValue } from '../../ports/learner-settings.ts'
 import type { SearchSpace, SearchValues } from '../../ports/search-space.ts'
 import type { SeededRandom } from '../../util/random.ts'
 import { scaledFinals } from '../algorithms/finals.ts'

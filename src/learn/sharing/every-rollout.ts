@@ -2,7 +2,7 @@
  * Rollouts that several peers collect together, for an algorithm that corrects by importance weights: every peer makes one update of each rollout,
  * whoever collected it, in the order in which they come. One that is too old when its turn comes is dropped.
  */
-import type { RolloutFormat, SharedExperience } from '../../ports/learner.ts'
+import type { RolloutFormat, SharedExperience } from '../../ports/experience.ts'
 import { seededRandom } from '../../util/random.ts'
 import { Experience } from '../collect/experience.ts'
 import { PARTS_OF_ROLLOUT } from '../limits.ts'

@@ -3,7 +3,7 @@
  * none can push another's out or outshine it by inventing errors: priorities count only among one author's transitions, and importance
  * weights only within what was drawn of it. Authors take turns where there are more than places. Without a share it is the own memory alone.
  */
-import type { SharedExperience, SharedTransitions, TransitionFormat } from '../../ports/learner.ts'
+import type { SharedExperience, SharedTransitions, TransitionFormat } from '../../ports/experience.ts'
 import type { Random } from '../../ports/random.ts'
 import { FOREIGN_TRANSITIONS, MAX_FOREIGN_AUTHORS, MAX_FOREIGN_BYTES, OFFERED_TRANSITIONS } from '../limits.ts'
 import type { Actions } from '../networks/heads/head.ts'

@@ -3,7 +3,7 @@
  * updates in a row at most one is made from a foreign rollout, and of any 1 / MAX_AUTHOR_SHARE at most one from an author's.
  */
 import type { Space } from '../../envs/types.ts'
-import type { RolloutFormat, SharedExperience, SharedRollout } from '../../ports/learner.ts'
+import type { RolloutFormat, SharedExperience, SharedRollout } from '../../ports/experience.ts'
 import { Experience, type ExperienceShape } from '../collect/experience.ts'
 import { MAX_AUTHOR_SHARE, MAX_FOREIGN_SHARE } from '../limits.ts'
 import { arePlausible, fill, forgetOldest, formatOf, largestReward, type Sharing, sharedRollout } from './sharing.ts'

@@ -2,7 +2,7 @@
  * Parts of rollouts that peers pass on to each other until there are enough of them for an iteration. All peers that have the same parts choose the
  * same ones, in the same order. "Steps" here are environment steps behind the schedules, which all peers of a run count alike.
  */
-import type { RolloutPart, SharedRollout } from '../../ports/learner.ts'
+import type { RolloutPart, SharedRollout } from '../../ports/experience.ts'
 import { SPARE_WAITING_ROLLOUTS } from '../limits.ts'
 
 /** A rollout of a few steps, and where it belongs. */

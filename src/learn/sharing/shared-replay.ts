@@ -3,7 +3,7 @@
  * collected lies in a memory beside the own one, and each batch draws from the two in proportion to what they hold. Others' steps pay for updates as own
  * ones do.
  */
-import type { SharedExperience, SharedTransitions, TransitionFormat } from '../../ports/learner.ts'
+import type { SharedExperience, SharedTransitions, TransitionFormat } from '../../ports/experience.ts'
 import type { Random } from '../../ports/random.ts'
 import { MAX_FOREIGN_BYTES } from '../limits.ts'
 import type { Actions } from '../networks/heads/head.ts'

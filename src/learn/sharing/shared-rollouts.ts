@@ -9,7 +9,9 @@
 
 import type { Arena } from '../../engines/engine.ts'
 import type { RunningMoments } from '../../envs/wrappers/moments.ts'
-import type { LearnerSettings, Normaliser, RolloutFormat, SharedExperience } from '../../ports/learner.ts'
+import type { RolloutFormat, SharedExperience } from '../../ports/experience.ts'
+import type { LearnerSettings } from '../../ports/learner-settings.ts'
+import type { Normaliser } from '../../ports/replica.ts'
 import { seededRandom } from '../../util/random.ts'
 import { Collector, type CollectorOptions, type EpisodeRecord, experienceShape } from '../collect/collector.ts'
 import { Experience } from '../collect/experience.ts'

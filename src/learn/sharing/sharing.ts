@@ -5,7 +5,7 @@
 
 import type { Space } from '../../envs/types.ts'
 import type { RunningMoments } from '../../envs/wrappers/moments.ts'
-import type { ExperienceFormat, RolloutFormat, SharedExperience, SharedRollout } from '../../ports/learner.ts'
+import type { ExperienceFormat, RolloutFormat, SharedExperience, SharedRollout } from '../../ports/experience.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Experience, ExperienceShape } from '../collect/experience.ts'

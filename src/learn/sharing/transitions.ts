@@ -1,5 +1,5 @@
 /** Transitions on their way between peers and replay memories. */
-import type { SharedTransitions, TransitionFormat } from '../../ports/learner.ts'
+import type { SharedTransitions, TransitionFormat } from '../../ports/experience.ts'
 import type { Actions } from '../networks/heads/head.ts'
 import type { PrioritisedReplay, ReplayBatch, ReplayOptions } from '../replay/replay.ts'
 

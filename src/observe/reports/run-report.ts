@@ -47,7 +47,7 @@ export interface RunReport {
   readonly path: string
   /** Such as "CartPole-v1 with a2c". */
   readonly title: string
-  /** Of the run, as its founder called it; null where that is not known. */
+  /** Of the run, as its creator called it; null where that is not known. */
   readonly name: string | null
   /** A daemon has the data folder open. */
   readonly running: boolean

@@ -1,5 +1,5 @@
 /**
- * Ordinary averaging beside rounds with a common start (peer/common). A peer does not average with its mates, who hold its parameters already. With
+ * Ordinary averaging beside rounds with a common start (peer/rounds). A peer does not average with its mates, who hold its parameters already. With
  * all others it does, between two rounds, so that what they bring is part of the start and is never multiplied by the step factor.
  *
  * The common step moves a replica further than its own updates do, which widens the radius that the clip learns, and mates are missing from the

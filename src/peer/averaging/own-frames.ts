@@ -3,7 +3,7 @@ import type { Codec, CodecModel } from '../../average/codecs.ts'
 import { sumOfSquares } from '../../average/distance.ts'
 import { type CodecUse, framePass } from '../../average/threaded-passes.ts'
 import { reuseBytes } from '../../util/memory.ts'
-import type { PeerContext } from '../members/context.ts'
+import type { PeerContext } from '../membership/context.ts'
 import type { TakenSnapshot } from '../run/snapshots.ts'
 import type { LastMix, OwnMoves } from './own-moves.ts'
 

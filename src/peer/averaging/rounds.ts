@@ -6,8 +6,8 @@
 import { nextShift } from '../../average/partners.ts'
 import type { Progress } from '../../ports/learner.ts'
 import { withDeadline } from '../../util/deadline.ts'
-import type { PeerContext } from '../members/context.ts'
-import { HOLDING_PERIOD_MS } from '../members/limits.ts'
+import type { PeerContext } from '../membership/context.ts'
+import { HOLDING_PERIOD_MS } from '../membership/limits.ts'
 import { ARRIVING_MS, MIXES_PER_ROUND } from './limits.ts'
 import type { RoundOptions, RunningStrategy } from './strategies/strategy.ts'
 

@@ -2,7 +2,7 @@
  * Applies scaling.ts to a running peer. It counts the distinct authors whose snapshots were mixed in the last RATE_MEMORY_ROUNDS rounds and that are
  * still there, and tells the learner when its rate factor or rollout size changes, which holds from the next update on.
  */
-import type { CommonStep } from '../../average/common/step.ts'
+import type { CommonStep } from '../../average/rounds/step.ts'
 import type { Learner } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { hasRounds } from '../sharing/mode.ts'

@@ -10,13 +10,14 @@
  *
  * Peers count for the first two only while averaging takes noise away: their replicas agree, and they learn from different samples.
  *
- * In rounds with a common start the step factor is that of average/common/step.ts, and the peers are those of the last step. Its check allows a rate
+ * In rounds with a common start the step factor is that of average/rounds/step.ts, and the peers are those of the last step. Its check allows a rate
  * factor of peers / from, up to the cap. The rollout size follows r, by the agreement (peers / r - 1) / (peers - 1): the mean cosine between two peers'
  * changes. Where they agree, shorter rollouts would show the same, so they are halved; where they have long differed they are doubled again.
  */
-import type { CommonStep } from '../../average/common/step.ts'
+
 import { RATE_RISE } from '../../average/limits.ts'
 import { NO_OUTER_STEP } from '../../average/outer.ts'
+import type { CommonStep } from '../../average/rounds/step.ts'
 import { hasTrials } from '../../envs/trials/option.ts'
 import { SHARING_PERIOD_TIMES } from '../../settings/limits.ts'
 import type { Manifest, ProgramManifest } from '../../wire/manifest.ts'

@@ -1,22 +1,22 @@
 /**
- * Taking over one donor's snapshot: it is asked for, downloaded, verified, compared with where the beacons say that the swarm is, and put into the
- * learner. Where a donor fails, the next one is asked; a donor whose snapshot is near the swarm is preferred to one whose snapshot is far.
+ * Taking over one source peer's snapshot: it is asked for, downloaded, verified, compared with where the beacons say that the swarm is, and put into the
+ * learner. Where a source peer fails, the next one is asked; a source peer whose snapshot is near the swarm is preferred to one whose snapshot is far.
  */
 
 import { toString as encodeText } from 'uint8arrays/to-string'
 import type { Sketcher } from '../../average/sketch.ts'
-import type { Replica } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
+import type { Replica } from '../../ports/replica.ts'
 import { equalBytes } from '../../util/bytes.ts'
 import { withDeadline } from '../../util/deadline.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeReplica } from '../../wire/replica.ts'
 import type { Offer } from '../../wire/state.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
-import { DonorCheck, FAR_DONOR, farDonor, type SketchedSnapshot } from './donor-check.ts'
 import { downloadBody, downloadManifest, freezeMs, requestOffer } from './download.ts'
 import { BUSY_PATIENCE_MS, BUSY_RETRY_MS, JOIN_TIMEOUT_MS, REPLICA_OVERHEAD_BYTES, RESET_RETRIES } from './limits.ts'
 import type { MayGiveReplica } from './own-trust.ts'
+import { FAR_SOURCE, farSource, type SketchedSnapshot, SourceCheck } from './source-check.ts'
 
 /** Codes of a peer that is there and cannot serve yet. */
 const NOT_YET: readonly string[] = ['busy', 'gone']
@@ -38,7 +38,7 @@ interface Downloaded extends SketchedSnapshot {
   readonly replica: Replica
 }
 
-/** One donor's snapshot, whole, or another donor's: first the peer that gave the manifest, then others of the run: connected, at `addresses`, heard of. Those must pass `mayGive`. */
+/** One source peer's snapshot, whole, or another source peer's: first the peer that gave the manifest, then others of the run: connected, at `addresses`, heard of. Those must pass `mayGive`. */
 export async function adoptFrom(
   first: PeerId,
   addresses: readonly string[],
@@ -64,7 +64,7 @@ export async function adoptFrom(
   /** Some peer may have weights to give a little later. */
   let isPromising = false
   let resets = 0
-  const check = new DonorCheck(run, ports)
+  const check = new SourceCheck(run, ports)
   const asked = new Set<PeerId>()
   const dialled = new Set<string>()
   const nextAddress = () => [...addresses, ...check.addresses(asked)].find((address) => !dialled.has(address))
@@ -73,9 +73,9 @@ export async function adoptFrom(
   const limitMs = JOIN_TIMEOUT_MS + 2 * freezeMs(maxBodyBytes(run))
   const late = new GrapevineError('timeout', 'network', `It took more than ${Math.round(limitMs / 1_000)} s.`)
   const adopted = await withDeadline(ports.clock, limitMs, signal, late, async (inTime) => {
-    for (let donor: PeerId | null = first; !inTime.aborted; ) {
-      if (donor !== null && !asked.has(donor)) {
-        const from = donor
+    for (let source: PeerId | null = first; !inTime.aborted; ) {
+      if (source !== null && !asked.has(source)) {
+        const from = source
         asked.add(from)
         const snapshot = await attempt(async () => {
           if (from !== first) await requireSameRun(from, run, ports, inTime)
@@ -86,12 +86,12 @@ export async function adoptFrom(
         if (snapshot !== null && check.judge(snapshot) === 'far') far ??= snapshot
         else if (snapshot !== null) {
           const adopted = await attempt(() => adopt(snapshot, run, ports, check))
-          if (adopted !== null && far !== null) warn(FAR_DONOR, farDonor(far.from, `those of peer ${from} were taken instead`))
+          if (adopted !== null && far !== null) warn(FAR_SOURCE, farSource(far.from, `those of peer ${from} were taken instead`))
           if (adopted !== null) return adopted
         }
       }
-      donor = ports.network.peers().find(({ id, relayed }) => !asked.has(id) && relayed !== true)?.id ?? null
-      if (donor !== null) continue
+      source = ports.network.peers().find(({ id, relayed }) => !asked.has(id) && relayed !== true)?.id ?? null
+      if (source !== null) continue
       const address = nextAddress()
       if (address === undefined) {
         if (far !== null || !isPromising || ports.network.peers().length === 0) break
@@ -102,11 +102,11 @@ export async function adoptFrom(
         continue
       }
       dialled.add(address)
-      donor = await attempt(() => ports.network.dial(address, inTime))
+      source = await attempt(() => ports.network.dial(address, inTime))
     }
     if (far === null) return null
     const last = far
-    warn(FAR_DONOR, farDonor(last.from, 'taken all the same: no other peer gave any; to be safe, stop and join through another one'))
+    warn(FAR_SOURCE, farSource(last.from, 'taken all the same: no other peer gave any; to be safe, stop and join through another one'))
     return attempt(() => adopt(last, run, ports, check))
   })
   if (adopted !== null) return adopted
@@ -127,7 +127,7 @@ export async function requireSameRun(peer: PeerId, run: Run, ports: PeerPorts, s
   throw new GrapevineError('manifest_mismatch', 'peer', `Peer ${peer} takes part in another run.`)
 }
 
-/** A donor's snapshot, whole, of the very parameters that it offered, and not adopted yet. */
+/** A source peer's snapshot, whole, of the very parameters that it offered, and not adopted yet. */
 export async function download(
   from: PeerId,
   offer: Offer,
@@ -144,7 +144,7 @@ export async function download(
   return { from, version, sketch: sketcher.sketch(parameters), replica }
 }
 
-export async function adopt(snapshot: Downloaded, run: Run, ports: PeerPorts, check: DonorCheck): Promise<Adopted> {
+export async function adopt(snapshot: Downloaded, run: Run, ports: PeerPorts, check: SourceCheck): Promise<Adopted> {
   const { from, version, sketch, replica } = snapshot
   await run.learner.adopt(replica)
   const digest = await ports.workers.compute.digest((await run.learner.snapshot()).parameters)

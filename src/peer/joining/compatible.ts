@@ -5,6 +5,7 @@
 
 import { ROBUST_RULES } from '../../average/combine.ts'
 import { ENGINES, engineWith } from '../../engines/capabilities.ts'
+import { layout } from '../../engines/layout/layout.ts'
 import { isFileOf } from '../../envs/files/listing.ts'
 import { asTrained } from '../../envs/module/one-agent.ts'
 import { optionsHere, requireNamed } from '../../envs/python/tasks/arguments.ts'
@@ -20,10 +21,9 @@ import { hyperparameterFaults } from '../../learn/hyperparameters.ts'
 import { MAX_FOREIGN_SHARE } from '../../learn/limits.ts'
 import { describeDifference } from '../../learn/networks/difference.ts'
 import { fitted } from '../../learn/networks/fit.ts'
-import { layout } from '../../learn/networks/layout.ts'
 import { spaceFaults } from '../../learn/search/ranges.ts'
 import { sharingFault } from '../../learn/sharing-support.ts'
-import type { NetworkSpec } from '../../ports/learner.ts'
+import type { NetworkSpec } from '../../ports/model.ts'
 import { againWith, type CommandSettings } from '../../settings/machines/commands.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { strategyNames } from '../../settings/strategy-names.ts'
@@ -101,7 +101,7 @@ function checkEnvironment(manifest: Manifest, settings: Own, stored: boolean): E
   try {
     environment = findEnvironment(id, optionsHere(manifest.environment, settings.environmentOptions))
   } catch {
-    const command = 'found' in settings.run ? '' : `: ${againWith(settings, { env: 'MODULE' })}`
+    const command = 'newRun' in settings.run ? '' : `: ${againWith(settings, { env: 'MODULE' })}`
     throw cannotJoin(
       'environment',
       `environment ${id} is not registered here (a custom environment needs ${flag('env', 'MODULE')})${command}`,
@@ -148,7 +148,7 @@ function checkBridged({ environment }: Manifest, settings: Own, stored: boolean)
   )
 }
 
-/** A model of the founder's own is built by the very same module here, or not at all. */
+/** A model of the creator's own is built by the very same module here, or not at all. */
 function checkOwnModel({ own }: NetworkSpec, { networkModule, engine }: Pick<PeerSettings, 'networkModule' | 'engine'>): void {
   const short = (digest: string) => digest.slice(0, SHOWN_DIGEST_DIGITS)
   if (own === undefined) {

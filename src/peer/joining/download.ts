@@ -11,7 +11,7 @@ import { sha256 } from '../../util/sha256.ts'
 import { MAX_RESPONSE_BYTES, PROGRESS_BYTES, PROGRESS_MS, RANGE_BYTES } from '../../wire/limits.ts'
 import { STATE_PROTOCOL } from '../../wire/protocol.ts'
 import { chunkBytes, decodeStateResponse, encodeStateRequest, type Offer, type StateRequest, type StateResponse } from '../../wire/state.ts'
-import { REQUEST_TIMEOUT_MS } from '../members/limits.ts'
+import { REQUEST_TIMEOUT_MS } from '../membership/limits.ts'
 import {
   BUSY_RETRY_MS,
   DOWNLOAD_BASE_MS,
@@ -51,7 +51,7 @@ export function freezeMs(maxBodyBytes: number): number {
 }
 
 /**
- * What the donor offers; `maxBodyBytes`: the exact size is known from the manifest. Throws `busy` where it has served others for `patienceMs`, which by
+ * What the source peer offers; `maxBodyBytes`: the exact size is known from the manifest. Throws `busy` where it has served others for `patienceMs`, which by
  * default is as long as `signal` lasts.
  */
 export async function requestOffer(
@@ -88,7 +88,7 @@ export async function askForOffer(
   throw new GrapevineError('too_large', 'peer', message)
 }
 
-/** The body of `offer`, whole and verified; tells the donor that it may let go. */
+/** The body of `offer`, whole and verified; tells the source peer that it may let go. */
 export async function downloadBody(ports: DownloadPorts, peer: PeerId, offer: Offer, signal: AbortSignal): Promise<Uint8Array> {
   const overdue = new AbortController()
   const giveUp = (what: string) => () => overdue.abort(new GrapevineError('timeout', 'peer', `Peer ${peer} ${what}.`))

@@ -1,5 +1,5 @@
 /**
- * Joining: dial the given addresses, take the manifest of the first peer that gives one, check that we can run it, download one donor's
+ * Joining: dial the given addresses, take the manifest of the first peer that gives one, check that we can run it, download one source peer's
  * frozen snapshot and verify it (adopt.ts). Only then does the peer take part: a replica that starts from other weights destroys the average.
  *
  * Every way it can end is a GrapevineError that names the cause: refused, timeout, other_network, protocol_version, wrong_peer, self,
@@ -17,11 +17,10 @@ import { flag } from '../../util/advice.ts'
 import { withDeadline } from '../../util/deadline.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest, type Manifest, type ProgramManifest, runId } from '../../wire/manifest.ts'
-import { relayedPeers } from '../members/relayed.ts'
+import { relayedPeers } from '../membership/relayed.ts'
 import { learnerSettings, type PeerPorts, type Run, runOf } from '../run/run.ts'
 import { type Adopted, adopt, adoptFrom, download, maxBodyBytes, notTrusted, requireSameRun, type Warn } from './adopt.ts'
 import { checkCompatible } from './compatible.ts'
-import { DonorCheck, FAR_DONOR, farDonor } from './donor-check.ts'
 import { downloadManifest, freezeMs, requestOffer } from './download.ts'
 import { isAnswer, knock } from './knock.ts'
 import {
@@ -36,12 +35,13 @@ import {
 import { replicaRule } from './own-trust.ts'
 import { programRun } from './program-run.ts'
 import { invitedSecret } from './secret.ts'
+import { FAR_SOURCE, farSource, SourceCheck } from './source-check.ts'
 
 export interface JoinedRun extends Adopted {
   readonly run: Run
 }
 
-/** `settings.run.runId`: the only run that will do; peers of others are passed over. `warn` is told of a donor that stands far from the swarm. */
+/** `settings.run.runId`: the only run that will do; peers of others are passed over. `warn` is told of a source peer that stands far from the swarm. */
 export async function joinRun(
   addresses: readonly string[],
   settings: PeerSettings,
@@ -58,7 +58,7 @@ export async function joinRun(
 }
 
 /**
- * The run of a manifest, with a fresh learner; `stored`: it lies in this machine's own data folder, of a peer that `joined` it or founded it. Throws
+ * The run of a manifest, with a fresh learner; `stored`: it lies in this machine's own data folder, of a peer that `joined` it or created it. Throws
  * `cannot_join`, naming the field that cannot be satisfied here.
  */
 export async function buildRun(
@@ -91,7 +91,7 @@ export async function catchUp(
   warn: Warn,
   mayGive: (peer: PeerId, address: string, signal: AbortSignal) => Promise<boolean>,
 ): Promise<Adopted | null> {
-  const check = new DonorCheck(run, ports)
+  const check = new SourceCheck(run, ports)
   const late = new GrapevineError('timeout', 'network', 'No peer answered in time.')
   const ask = (address: string, others: AbortSignal) =>
     withDeadline(ports.clock, CATCH_UP_TIMEOUT_MS + freezeMs(maxBodyBytes(run)), others, late, async (inTime) => {
@@ -106,7 +106,7 @@ export async function catchUp(
     const snapshot = await download(peer, offer, run, ports, signal, check.sketcher)
     if (check.judge(snapshot) === 'far') {
       // This peer's own checkpoint is the better choice.
-      warn(FAR_DONOR, farDonor(peer, 'not taken: this peer resumes from its own checkpoint'))
+      warn(FAR_SOURCE, farSource(peer, 'not taken: this peer resumes from its own checkpoint'))
       return null
     }
     return await adopt(snapshot, run, ports, check)

@@ -1,4 +1,4 @@
-/** Limits of founding and joining, of downloads and of serving them: each with its unit and the reason for its value. */
+/** Limits of creating and joining, of downloads and of serving them: each with its unit and the reason for its value. */
 
 /** A frozen snapshot is kept this long for the joiner that asked for it. */
 export const FROZEN_SNAPSHOT_MS = 60_000
@@ -20,10 +20,10 @@ export const NO_RUN_RETRY_MS = 500
 /** A peer that goes on from a checkpoint looks this long for one that is ahead before it trains: an unreachable address takes 5 s to be given up. */
 export const CATCH_UP_TIMEOUT_MS = 5_000
 
-/** A whole join: addresses dialled, manifest read, first donor found, beside the time to freeze a snapshot. Half of it per address is plenty on any link that can average. */
+/** A whole join: addresses dialled, manifest read, first source peer found, beside the time to freeze a snapshot. Half of it per address is plenty on any link that can average. */
 export const JOIN_TIMEOUT_MS = 30_000
 
-/** Authors whose beacons a joiner keeps to compare its donor's snapshot with: a median of so many is not moved by a few. */
+/** Authors whose beacons a joiner keeps to compare its source peer's snapshot with: a median of so many is not moved by a few. */
 export const MAX_BEACONS_COMPARED = 64
 
 /** A snapshot that was adopted before others' beacons were heard is compared with them this much later: after two beacons of each peer. */
@@ -33,7 +33,7 @@ export const ARRIVAL_CHECK_MS = 5_000
 export const DIRECT_TIMEOUT_MS = 10_000
 export const DIRECT_POLL_MS = 100
 
-/** Waiting for a donor that is busy. */
+/** Waiting for a source peer that is busy. */
 export const BUSY_RETRY_MS = 500
 
 /** Bytes of a snapshot that a busy machine copies and hashes twice in a second, at least. An idle one does twenty times as many. */
@@ -68,7 +68,7 @@ export const BYTES_OF_TRAVELLING_MOMENTS = 2 * 6 * 4
 /** What a snapshot may hold beside its parameters: a header and normalisers (an Atari frame's moments are 441 KiB). */
 export const REPLICA_OVERHEAD_BYTES = 1_048_576
 
-/** A busy donor gets this long before another one is asked; serving a small model takes less. */
+/** A busy source peer gets this long before another one is asked; serving a small model takes less. */
 export const BUSY_PATIENCE_MS = 2_000
 
 /** How long the creator at a rendezvous may take from listening to having a run: it starts its simulators and times them meanwhile. */

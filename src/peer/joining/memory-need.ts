@@ -1,7 +1,7 @@
 /** How much memory a peer of a run needs, and what to say where `--max-memory` allows less. */
 
-import { layout } from '../../learn/networks/layout.ts'
-import { programSlices } from '../../learn/networks/slices.ts'
+import { layout } from '../../engines/layout/layout.ts'
+import { programSlices } from '../../engines/layout/slices.ts'
 import { DEFAULT_MAX_MEMORY_BYTES } from '../../settings/limits.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { flag } from '../../util/advice.ts'

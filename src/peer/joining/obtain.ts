@@ -1,4 +1,4 @@
-/** How a daemon comes to its run: it founds, joins or resumes one, as its settings say. Fails as `foundRun`, `joinRun` and `resumeRun` do. */
+/** How a daemon comes to its run: it creates, joins or resumes one, as its settings say. Fails as `createRun`, `joinRun` and `resumeRun` do. */
 
 import type { Network, PeerId } from '../../ports/network.ts'
 import type { Storage } from '../../ports/storage.ts'
@@ -14,17 +14,17 @@ import { isLoopback, readAddress } from '../../util/addresses/address.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest, runId, taskOf } from '../../wire/manifest.ts'
-import type { Granted } from '../members/trusted.ts'
+import type { Granted } from '../membership/trusted.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
 import { type TimeTask, withSharingChosen } from '../sharing/choice.ts'
 import { NO_SHARING, type SharingMode } from '../sharing/mode.ts'
 import type { Adopted } from './adopt.ts'
 import { checkCompatible } from './compatible.ts'
-import { foundRun, initialiseFrom } from './found.ts'
+import { createRun, initialiseFrom } from './create.ts'
 import { awaitManifest, joinRun } from './join.ts'
 import { memoryWarning } from './memory-need.ts'
 import { grantedTrust, rememberAccess } from './own-trust.ts'
-import { foundProgramRun } from './program-run.ts'
+import { createProgramRun } from './program-run.ts'
 import { requireProposed } from './proposed.ts'
 import { resumeRun } from './resume.ts'
 import { createSecret, knownSecret, storeInvitedSecret } from './secret.ts'
@@ -75,17 +75,17 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
     return { run, joined: null, chosen }
   }
   if ('program' in choice) {
-    const run = await foundProgramRun(choice.program, ports)
+    const run = await createProgramRun(choice.program, ports)
     return created(run, NO_SHARING)
   }
-  if ('found' in choice) {
+  if ('newRun' in choice) {
     // Read first: what is wrong with it is told before anything is built.
     const weights = settings.initFrom === null ? null : await readWeights(settings.initFrom)
     const { run: chosen } = await withSharingChosen(settings, timeTask)
-    const found = 'found' in chosen ? chosen.found : choice.found
-    const run = await foundRun(settings, found, ports)
+    const newRun = 'newRun' in chosen ? chosen.newRun : choice.newRun
+    const run = await createRun(settings, newRun, ports)
     if (weights !== null) await initialiseFrom(run, weights, settings.initFrom ?? '', warn)
-    return created(run, found.sharing)
+    return created(run, newRun.sharing)
   }
   const context = { settings, ports, folder, signal, warn }
   const { run, joined } = await (choice.proposed === undefined
@@ -101,7 +101,7 @@ type Context = Pick<Obtaining, 'settings' | 'ports' | 'folder' | 'signal' | 'war
 function isContinued({ manifestBytes }: Checkpoint, settings: PeerSettings): boolean {
   const { run, rendezvous, continues } = settings
   if ('proposed' in run) return false
-  if (continues || rendezvous === undefined || !('found' in run || 'program' in run)) return continues
+  if (continues || rendezvous === undefined || !('newRun' in run || 'program' in run)) return continues
   const manifest = decodeManifest(manifestBytes)
   try {
     requireProposed(manifest, run, settings)

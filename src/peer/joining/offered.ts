@@ -1,5 +1,5 @@
 /** A body with the offer by which download.ts fetches it. */
-import type { Replica } from '../../ports/learner.ts'
+import type { Replica } from '../../ports/replica.ts'
 import type { Compute } from '../../ports/workers.ts'
 import { bodyDigest, chunkBytes, type Offer } from '../../wire/state.ts'
 

@@ -1,31 +1,32 @@
 /**
- * Runs that programs of the users' train: founding one, and taking part in one. Each program begins with weights of its own, so the manifest has no
+ * Runs that programs of the users' train: creating one, and taking part in one. Each program begins with weights of its own, so the manifest has no
  * digest of them; who joins takes over the weights of a peer, as everywhere.
  */
+
+import { programSlices } from '../../engines/layout/slices.ts'
 import { describeDifference } from '../../learn/networks/difference.ts'
 import { counterparts } from '../../learn/networks/program-tensors.ts'
-import { programSlices } from '../../learn/networks/slices.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { ProgramOffer, ProgramSpec } from '../../ports/program.ts'
 import type { Random } from '../../ports/random.ts'
-import type { ProgramFounding } from '../../settings/founding.ts'
+import type { NewProgramRun } from '../../settings/new-run.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { encodeManifest, type ProgramManifest } from '../../wire/manifest.ts'
 import { resolveAveraging } from '../averaging/strategies/registry.ts'
 import { type PeerPorts, type Run, runOf } from '../run/run.ts'
-import { agreedBy } from './found.ts'
+import { agreedBy } from './create.ts'
 
-/** `self`: the founder, which is the server where no other peer is named. */
-export function planProgramRun(founding: ProgramFounding, random: Random, self: PeerId): ProgramManifest {
-  const { program } = founding
+/** `self`: the creator, which is the server where no other peer is named. */
+export function planProgramRun(newRun: NewProgramRun, random: Random, self: PeerId): ProgramManifest {
+  const { program } = newRun
   const slices = programSlices(program).map(({ length }) => length)
   const parameterCount = slices.reduce((sum, length) => sum + length, 0)
-  const averaging = resolveAveraging(founding, { parameterCount, slices, moments: [] }, self)
-  return { ...agreedBy(founding, averaging, random, founding.rounds !== undefined), program }
+  const averaging = resolveAveraging(newRun, { parameterCount, slices, moments: [] }, self)
+  return { ...agreedBy(newRun, averaging, random, newRun.rounds !== undefined), program }
 }
 
-export function foundProgramRun(founding: ProgramFounding, ports: PeerPorts): Promise<Run> {
-  const manifest = planProgramRun(founding, ports.random, ports.network.id)
+export function createProgramRun(newRun: NewProgramRun, ports: PeerPorts): Promise<Run> {
+  const manifest = planProgramRun(newRun, ports.random, ports.network.id)
   return programRun(encodeManifest(manifest), manifest, ports, false)
 }
 

@@ -8,7 +8,7 @@ import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { sortedJson } from '../../util/sorted-json.ts'
 import type { RunManifest } from '../../wire/manifest.ts'
-import { planRun } from './found.ts'
+import { planRun } from './create.ts'
 import { planProgramRun } from './program-run.ts'
 
 /** More differences than these are counted, not listed. */
@@ -51,9 +51,9 @@ function plansOf(proposed: ProposedRun, { averaging }: RunManifest, settings: Ow
   // The creator is the server unless another is named.
   const creator = averaging.partner
   if ('program' in proposed) return [planProgramRun(proposed.program, random, creator)]
-  const { found } = proposed
-  const pooled = found.undecided === undefined ? [] : [{ ...found, ...found.undecided.ifPooled, sharing: POOLED }]
-  return [found, ...pooled].map((founding) => planRun(founding, random, creator, settings))
+  const { newRun } = proposed
+  const pooled = newRun.undecided === undefined ? [] : [{ ...newRun, ...newRun.undecided.ifPooled, sharing: POOLED }]
+  return [newRun, ...pooled].map((choice) => planRun(choice, random, creator, settings))
 }
 
 const POOLED = { kind: 'pooled', when: 'auto' } as const

@@ -45,7 +45,7 @@ export async function resumeRun(
   })
   signal.throwIfAborted()
   await run.learner.restoreState(state)
-  // The members of a search are its own trials, however far others are.
+  // The members of a search are its own, however far others are.
   if ('search' in run.manifest) return { run, caughtUp: null }
   const given = 'join' in settings.run ? settings.run.join : link
   const { storage } = ports

@@ -9,7 +9,7 @@ import { loadRunSecret, saveRunSecret } from '../../store/run-secret.ts'
 import { equalBytes } from '../../util/bytes.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { RUN_SECRET_BYTES } from '../../wire/limits.ts'
-import type { TrustedPeers } from '../members/trusted.ts'
+import type { TrustedPeers } from '../membership/trusted.ts'
 import type { PeerPorts } from '../run/run.ts'
 
 type Warn = (code: string, message: string) => void

@@ -7,10 +7,12 @@ import { optionsHere } from '../../envs/python/tasks/arguments.ts'
 import { thresholdOf } from '../../envs/registry.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
 import type { Clock } from '../../ports/clock.ts'
-import type { Learner, LearnerSettings, Snapshot } from '../../ports/learner.ts'
+import type { Learner } from '../../ports/learner.ts'
+import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { Log } from '../../ports/log.ts'
 import type { Network, PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
+import type { Snapshot } from '../../ports/replica.ts'
 import type { Storage } from '../../ports/storage.ts'
 import type { Workers } from '../../ports/workers.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
@@ -39,7 +41,7 @@ export interface Run {
   /** null: a program of the user's learns, and has its own. */
   readonly environment: EnvironmentSpec | null
   readonly learner: Learner
-  /** Whether this peer came to the run of another; false: it founded it. */
+  /** Whether this peer came to the run of another; false: it created it. */
   readonly joined: boolean
   readonly parameterCount: number
   /** Values of each normaliser of the run's wrappers, innermost first. */
@@ -91,7 +93,7 @@ export function learnerSettings(
     network: manifest.network,
     networkModule: settings.networkModule,
     weightsSeed: manifest.seed,
-    // Every peer explores on its own, by who it is. A deterministic founder does without that, so that the same command gives the same curve in a new data
+    // Every peer explores on its own, by who it is. A deterministic creator does without that, so that the same command gives the same curve in a new data
     // folder as well; a joiner would be its double.
     actorSeed: seededRandom(manifest.seed, 'actor', settings.deterministic && !joined ? 'deterministic' : self).uint32(),
     engine: settings.engine,

@@ -1,9 +1,10 @@
 /**
- * Snapshots of the learner, one at a time: its buffer belongs to the caller only until the next snapshot, so rounds, beacons and donors take theirs
+ * Snapshots of the learner, one at a time: its buffer belongs to the caller only until the next snapshot, so rounds, beacons and source peers take theirs
  * here, in turn, and each gets a copy of its own.
  */
 import type { Clock } from '../../ports/clock.ts'
-import type { Learner, Snapshot } from '../../ports/learner.ts'
+import type { Learner } from '../../ports/learner.ts'
+import type { Snapshot } from '../../ports/replica.ts'
 import { copyFloats } from '../../util/memory.ts'
 
 export interface TakenSnapshot extends Snapshot {

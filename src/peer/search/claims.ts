@@ -5,8 +5,8 @@ import type { Copy, MemberStanding, SearchStatus } from '../../ports/search.ts'
 import type { SearchSpace } from '../../ports/search-space.ts'
 import { KeyedGcra } from '../../util/gcra.ts'
 import { CLAIMED_COPIES, type Claim, claimTopic, decodeClaim, encodeClaim, MAX_CLAIM_BYTES } from '../../wire/search/messages.ts'
-import type { PeerContext } from '../members/context.ts'
-import { MAX_AUTHORS } from '../members/limits.ts'
+import type { PeerContext } from '../membership/context.ts'
+import { MAX_AUTHORS } from '../membership/limits.ts'
 import { CLAIM_RATE, KEPT_COPIES, MAX_CLAIMANTS } from './limits.ts'
 
 export class Claims {

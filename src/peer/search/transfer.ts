@@ -9,8 +9,8 @@ import { decodeStateRequest, encodeStateResponse, type StateResponse } from '../
 import { maxBodyBytes, notTrusted } from '../joining/adopt.ts'
 import { askForOffer, downloadBody } from '../joining/download.ts'
 import { type Offered, offered } from '../joining/offered.ts'
-import type { PeerContext } from '../members/context.ts'
-import { reachPeer } from '../members/reach-peer.ts'
+import type { PeerContext } from '../membership/context.ts'
+import { reachPeer } from '../membership/reach-peer.ts'
 import { LAST_PLACE, PLACE_TIMEOUT_MS } from './limits.ts'
 
 export class MemberServer {

@@ -7,7 +7,7 @@ import { sourceOf } from '../../envs/source.ts'
 import { algorithmNamed } from '../../learn/algorithms/registry.ts'
 import { sharingFault } from '../../learn/sharing-support.ts'
 import { hasMemory } from '../../learn/task-plan.ts'
-import type { Founding } from '../../settings/founding.ts'
+import type { NewRun } from '../../settings/new-run.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { isLoopback } from '../../util/addresses/address.ts'
 import { MAX_EXPERIENCE_BYTES } from '../../wire/limits.ts'
@@ -28,55 +28,55 @@ export interface TaskTimes {
 }
 
 /** Times the environment and the updates of a new run for a moment; null: the environment failed, which its learner will report. */
-export type TimeTask = (found: Founding, settings: PeerSettings) => Promise<TaskTimes | null>
+export type TimeTask = (newRun: NewRun, settings: PeerSettings) => Promise<TaskTimes | null>
 
 /** The same settings where nothing is left to decide. */
 export async function withSharingChosen(settings: PeerSettings, timeTask: TimeTask): Promise<PeerSettings> {
   const { run } = settings
-  if (!('found' in run) || run.found.undecided === undefined) return settings
-  const reason = ruledOut(run.found, settings)
-  if (reason !== null) return decided(settings, run.found, { kind: 'none', reason })
+  if (!('newRun' in run) || run.newRun.undecided === undefined) return settings
+  const reason = ruledOut(run.newRun, settings)
+  if (reason !== null) return decided(settings, run.newRun, { kind: 'none', reason })
   // Agents step when their program likes, which only the run itself shows.
-  if (sourceOf(run.found.environment).kind === 'program')
-    return decided(settings, run.found, { kind: 'pooled', when: 'auto', reason: { code: 'driven' } })
-  return withSharingBy(await timeTask(run.found, settings), settings)
+  if (sourceOf(run.newRun.environment).kind === 'program')
+    return decided(settings, run.newRun, { kind: 'pooled', when: 'auto', reason: { code: 'driven' } })
+  return withSharingBy(await timeTask(run.newRun, settings), settings)
 }
 
 /** By these times; null: they are not known, and rollouts are not shared. */
 export function withSharingBy(times: TaskTimes | null, settings: PeerSettings): PeerSettings {
   const { run } = settings
-  if (!('found' in run) || run.found.undecided === undefined) return settings
-  if (times === null) return decided(settings, run.found, { kind: 'none', reason: { code: 'not_timed' } })
-  const reason = against(times, run.found, settings)
-  if (reason !== null) return decided(settings, run.found, { kind: 'none', reason })
-  return decided(settings, run.found, { kind: 'pooled', when: 'auto', reason: { code: 'slow_steps', collecting: times.collecting } })
+  if (!('newRun' in run) || run.newRun.undecided === undefined) return settings
+  if (times === null) return decided(settings, run.newRun, { kind: 'none', reason: { code: 'not_timed' } })
+  const reason = against(times, run.newRun, settings)
+  if (reason !== null) return decided(settings, run.newRun, { kind: 'none', reason })
+  return decided(settings, run.newRun, { kind: 'pooled', when: 'auto', reason: { code: 'slow_steps', collecting: times.collecting } })
 }
 
 /**
  * Whether a new run has rounds with a common start: by default where it shares no experience and a round outlasts a message. With one update a
  * rollout, a longer step does what a higher learning rate does, so such a run has them only where its learning rate does not rise with the peers.
  */
-export function takesRounds(found: Founding, hyperparameters: Founding['hyperparameters'], parameterCount: number): boolean {
-  const { rounds, sharing, algorithm, period, rate } = found
+export function takesRounds(newRun: NewRun, hyperparameters: NewRun['hyperparameters'], parameterCount: number): boolean {
+  const { rounds, sharing, algorithm, period, rate } = newRun
   if (rounds !== 'default' || sharing.kind !== 'none') return rounds === 'asked'
   const { environments, rolloutLength, epochs } = hyperparameters
   const passes = algorithmNamed(algorithm).shrinks ? Number(epochs) : rate === null ? period : 0
   return Number(environments) * Number(rolloutLength) * passes * parameterCount >= LEAST_ROUND_WORK
 }
 
-function decided(settings: PeerSettings, { undecided, ...found }: Founding, sharing: SharingMode): PeerSettings {
-  return { ...settings, run: { found: { ...found, ...(sharing.kind === 'pooled' ? undecided?.ifPooled : {}), sharing } } }
+function decided(settings: PeerSettings, { undecided, ...newRun }: NewRun, sharing: SharingMode): PeerSettings {
+  return { ...settings, run: { newRun: { ...newRun, ...(sharing.kind === 'pooled' ? undecided?.ifPooled : {}), sharing } } }
 }
 
 /** What rules pooling out without timing anything; null: nothing. */
-function ruledOut(found: Founding, { networkModule }: PeerSettings): RunReason | null {
+function ruledOut(newRun: NewRun, { networkModule }: PeerSettings): RunReason | null {
   if (networkModule !== null) return { code: 'custom_model' }
-  if (hasMemory(found)) return { code: 'recurrent' }
-  return sharingFault(found.algorithm, found.hyperparameters, 1) === null ? null : { code: 'algorithm', algorithm: found.algorithm }
+  if (hasMemory(newRun)) return { code: 'recurrent' }
+  return sharingFault(newRun.algorithm, newRun.hyperparameters, 1) === null ? null : { code: 'algorithm', algorithm: newRun.algorithm }
 }
 
 /** What speaks against pooling; null: nothing. */
-function against(times: TaskTimes, { undecided, rounds }: Founding, { listen, mdns, hosts, rendezvous }: PeerSettings): RunReason | null {
+function against(times: TaskTimes, { undecided, rounds }: NewRun, { listen, mdns, hosts, rendezvous }: PeerSettings): RunReason | null {
   const { stepMs, collecting, bytesPerSecond, partBytes } = times
   const roundsGainMore = rounds !== undefined && undecided?.asked !== true && timesSooner(collecting, 1) < ROUNDS_TIMES_SOONER
   if (!couldPay(collecting) || roundsGainMore) return { code: 'slow_updates', stepMs }

@@ -1,8 +1,8 @@
 /** The experience lane of one peer, of which there is one for each mode that shares: sampled.ts and pooled.ts. Learning never waits for it. */
-import type { ExperienceFormat } from '../../ports/learner.ts'
+import type { ExperienceFormat } from '../../ports/experience.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { EXPERIENCE_PROTOCOL, MASKED_EXPERIENCE_PROTOCOL } from '../../wire/protocol.ts'
-import type { PeerContext } from '../members/context.ts'
+import type { PeerContext } from '../membership/context.ts'
 
 export interface LaneOptions extends PeerContext {
   readonly format: ExperienceFormat

@@ -65,7 +65,7 @@ export function hasRounds({ averaging: { outer } }: Pick<Manifest, 'averaging'>)
 /** Why a peer of a run with such rounds only averages at present. */
 export type RoundsReason = 'changes_agree' | 'slow_link' | 'slow_peer' | 'unheard' | 'many_peers' | 'no_iterations'
 
-/** What a peer of such a run does at present. `r`: of the policy's changes (average/common/step.ts); null: not measured. */
+/** What a peer of such a run does at present. `r`: of the policy's changes (average/rounds/step.ts); null: not measured. */
 export type RoundsStanding =
   /** `waiting`: the share of its time. */
   | { readonly kind: 'rounds'; readonly peers: number; readonly r: number; readonly factor: number; readonly waiting: number }

@@ -1,5 +1,5 @@
 /** The giving side of a lane: keeps the learner's last offers, encoded beforehand, so that a request costs its answer and nothing else. */
-import type { SharedExperience } from '../../ports/learner.ts'
+import type { SharedExperience } from '../../ports/experience.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { within } from '../../util/deadline.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -14,8 +14,8 @@ import {
   type OfferNumber,
 } from '../../wire/experience.ts'
 import { MAX_REQUEST_BYTES } from '../../wire/limits.ts'
-import { isNewer } from '../members/authors.ts'
-import { MAX_AUTHORS } from '../members/limits.ts'
+import { isNewer } from '../membership/authors.ts'
+import { MAX_AUTHORS } from '../membership/limits.ts'
 import { type LaneOptions, protocolOf } from './lane.ts'
 
 interface OfferLimits {

@@ -4,10 +4,10 @@
  * request's deadline is learned from the last answers, so that a lost one costs a few parts' time. With `auto`, other peers are followed only while
  * that pays (worth.ts). Untrusted peers are neither asked nor answered.
  */
-import type { SharedExperience } from '../../ports/learner.ts'
+import type { SharedExperience } from '../../ports/experience.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { follow } from '../../util/abort.ts'
-import { REQUEST_TIMEOUT_MS } from '../members/limits.ts'
+import { REQUEST_TIMEOUT_MS } from '../membership/limits.ts'
 import type { Lane, LaneOptions } from './lane.ts'
 import {
   COLLECTORS_PERIOD_MS,

@@ -2,7 +2,7 @@
  * The taking side of a lane: requests a peer's next offers, checks them, and hands them to the learner. An answer that breaks the protocol is refused with
  * `bad_experience`, one of impossible rewards with `implausible_experience`; both cost trust, and a muted peer is not asked.
  */
-import type { SharedExperience } from '../../ports/learner.ts'
+import type { SharedExperience } from '../../ports/experience.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { equalBytes } from '../../util/bytes.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -14,7 +14,7 @@ import {
   splitAnswers,
 } from '../../wire/experience.ts'
 import { MAX_EXPERIENCE_BYTES } from '../../wire/limits.ts'
-import { type Author, isNewer } from '../members/authors.ts'
+import { type Author, isNewer } from '../membership/authors.ts'
 import { type LaneOptions, protocolOf } from './lane.ts'
 
 const NONE: OfferNumber = { incarnation: 0, sequence: 0 }

@@ -1,5 +1,5 @@
 /** The lane of a sampled share: every so many updates it offers what its learner found most worth showing, and pulls the offers of a few random trusted peers. */
-import { HOLDING_PERIOD_MS, REQUEST_TIMEOUT_MS } from '../members/limits.ts'
+import { HOLDING_PERIOD_MS, REQUEST_TIMEOUT_MS } from '../membership/limits.ts'
 import type { Lane, LaneOptions } from './lane.ts'
 import { EXPERIENCE_PACE, EXPERIENCE_PERIOD_UPDATES, EXPERIENCE_PULLS, EXPERIENCE_REQUEST_RATE } from './limits.ts'
 import { Offers } from './offers.ts'

@@ -5,7 +5,7 @@
  *
  * With `--outer auto`: whether it takes rounds with a common start, or only averages, by r and by what the rounds cost in waiting.
  */
-import type { CommonStep } from '../../average/common/step.ts'
+import type { CommonStep } from '../../average/rounds/step.ts'
 import {
   AGREEING_SHARE,
   FIRST_REST_WINDOWS,

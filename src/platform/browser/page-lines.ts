@@ -13,10 +13,10 @@ const OPEN_MS = 60_000
 /** Bytes that wait in the line before the peer hears that more have left. */
 const LOW_BYTES = 65_536
 
-type Post = (message: LineWords | LineMade, given?: Transferable[]) => void
+type RoundTransport = (message: LineWords | LineMade, given?: Transferable[]) => void
 
 /** Takes what the peer asks for; see LineWords. */
-export function pageLines(post: Post): (message: LineWords) => void {
+export function pageLines(post: RoundTransport): (message: LineWords) => void {
   const offers = new Map<number, RTCPeerConnection>()
   return ({ line, words }) => {
     const offer = offers.get(line)

@@ -3,8 +3,8 @@
  * to those that they name, and learns on this thread. The page asks it what a dashboard asks a daemon.
  */
 import { consensusLevels } from '../../average/period.ts'
+import { layout } from '../../engines/layout/layout.ts'
 import { createLearner } from '../../learn/learner.ts'
-import { layout } from '../../learn/networks/layout.ts'
 import { Recorder } from '../../observe/dashboard/recorder.ts'
 import type { Observed } from '../../observe/dashboard/source.ts'
 import type { PeerEvent, PeerStatus } from '../../observe/events.ts'
@@ -14,7 +14,7 @@ import { Peer } from '../../peer/peer.ts'
 import { learnerSettings, type PeerPorts } from '../../peer/run/run.ts'
 import { peerStatus } from '../../peer/status.ts'
 import { policyFacts } from '../../policies/policy-facts.ts'
-import type { LearnerSettings } from '../../ports/learner.ts'
+import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { Log } from '../../ports/log.ts'
 import { sealTensors } from '../../store/formats/sealed-tensors.ts'
 import { loadIdentity } from '../../store/identity.ts'

@@ -12,7 +12,6 @@ import { createConnection, createServer, type Server, type Socket } from 'node:n
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
-import { lockHolder } from '../../store/lock.ts'
 import { flag, flagsText } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import {
@@ -24,6 +23,7 @@ import {
   STOP_POLL_MS,
   STOP_WAIT_MS,
 } from './limits.ts'
+import { lockHolder } from './lock.ts'
 import { isRunning } from './processes.ts'
 import { pipeName } from './system/windows.ts'
 

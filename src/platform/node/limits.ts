@@ -56,8 +56,8 @@ export const LEARNER_STOP_MS = 500
 /** Bytes above which a pass over an array leaves the main thread: what is larger lies in shared memory. */
 export const INLINE_PASS_BYTES = LARGE_BYTES
 
-/** Milliseconds that one stage of a trial may take (importing a module, making its environment, a reset): a thousand times what small ones need. */
-export const TRIAL_MS = 10_000
+/** Milliseconds that one stage of a preflight may take (importing a module, making its environment, a reset): a thousand times what small ones need. */
+export const PREFLIGHT_MS = 10_000
 
 /** Milliseconds without a step after which an actor counts as hung: the slowest environments (Python's first import) take a fraction of it. */
 export const ACTOR_HANG_MS = 30_000
@@ -143,7 +143,7 @@ export const HELPER_GARBAGE_BYTES = 67_108_864
  */
 export const PASSED_GARBAGE_BYTES = 268_435_456
 
-/** Updates that are timed before a run is founded, of which the quickest counts: the first ones warm up. */
+/** Updates that are timed before a run is created, of which the quickest counts: the first ones warm up. */
 export const TIMED_UPDATES = 5
 
 /** Milliseconds for which another program may keep a file from being replaced or removed: a virus scanner reads a checkpoint in less. */

@@ -6,10 +6,10 @@
  */
 
 import type { io, LayersModel, SymbolicTensor, Tensor } from '@tensorflow/tfjs'
+import type { Layer } from '../../engines/layout/layers.ts'
+import { type FreeVector, LAYER_NORM_EPSILON, layout } from '../../engines/layout/layout.ts'
 import { findOwnModel } from '../../engines/own-models.ts'
 import type { Tfjs } from '../../engines/tfjs/backend.ts'
-import type { Layer } from '../../learn/networks/layers.ts'
-import { type FreeVector, LAYER_NORM_EPSILON, layout } from '../../learn/networks/layout.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'

@@ -5,9 +5,9 @@
  * frames, what a memory holds (input `memory`, zeros where an episode begins, and output `next_memory`, both [batch, units]), sampling, and moving actions into their bounds are the caller's.
  */
 
+import { layout } from '../../engines/layout/layout.ts'
 import { graphOf, type ResolvedLayer, resolveGraph, type Shape, span, type WindowedLayer } from '../../learn/networks/graph.ts'
-import { layout } from '../../learn/networks/layout.ts'
-import type { Slice } from '../../ports/learner.ts'
+import type { Slice } from '../../ports/model.ts'
 import type { GraphActivation, GraphLayer, PolicyFile } from '../../ports/policy.ts'
 import { inputNormalisations } from './normalisation.ts'
 import { Message } from './protobuf.ts'

@@ -4,9 +4,9 @@
  */
 
 import type { LayersModel, SymbolicTensor } from '@tensorflow/tfjs'
+import { layout } from '../../engines/layout/layout.ts'
 import { layerNames, type OwnModel } from '../../engines/own-models.ts'
 import { GRAPH_ACTIVATIONS } from '../../learn/networks/graph.ts'
-import { layout } from '../../learn/networks/layout.ts'
 import type { GraphActivation, GraphLayer, NetworkGraph } from '../../ports/policy.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'

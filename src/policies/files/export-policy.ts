@@ -2,10 +2,10 @@
 
 import { basename, dirname, resolve } from 'node:path'
 import { createEngine } from '../../engines/create.ts'
+import { layout } from '../../engines/layout/layout.ts'
 import { findOwnModel } from '../../engines/own-models.ts'
-import { layout } from '../../learn/networks/layout.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
-import type { EngineName } from '../../ports/learner.ts'
+import type { EngineName } from '../../ports/learner-settings.ts'
 import type { PolicyFacts, PolicyFile } from '../../ports/policy.ts'
 import { sealTensors } from '../../store/formats/sealed-tensors.ts'
 import { policyTensors } from '../../store/policy-file.ts'

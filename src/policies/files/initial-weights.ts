@@ -5,11 +5,11 @@
 
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import { layout } from '../../learn/networks/layout.ts'
+import { layout } from '../../engines/layout/layout.ts'
 import { readTensorFile } from '../../platform/node/bounded-file.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
-import type { Normaliser } from '../../ports/learner.ts'
 import type { PolicyFacts } from '../../ports/policy.ts'
+import type { Normaliser } from '../../ports/replica.ts'
 import type { InitialWeights } from '../../ports/tensors.ts'
 import type { Checkpoint } from '../../store/checkpoint-file.ts'
 import { decodeSafetensors } from '../../store/formats/safetensors.ts'

@@ -5,16 +5,16 @@
 
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
+import { layout } from '../../engines/layout/layout.ts'
 import { RunningMoments } from '../../envs/wrappers/moments.ts'
 import { trainedInstances } from '../../learn/collect/instances.ts'
-import { layout } from '../../learn/networks/layout.ts'
 import { savedMembers } from '../../learn/search/saved.ts'
 import { withinSpace } from '../../learn/search/space.ts'
 import { replicaState } from '../../learn/state.ts'
 import { readTensorFile } from '../../platform/node/bounded-file.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
-import type { LearnerState, Normaliser } from '../../ports/learner.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
+import type { LearnerState, Normaliser } from '../../ports/replica.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { type Checkpoint, decodeCheckpoint } from '../../store/checkpoint-file.ts'
 import { type LoadedCheckpoint, listCheckpoints, loadBest, loadCheckpoint } from '../../store/checkpoints.ts'
@@ -41,7 +41,7 @@ export interface SavedPolicy extends PolicyFile {
   /** Newer checkpoints of a data folder that cannot be used, newest first. */
   readonly damaged: LoadedCheckpoint['damaged']
   /** Of a member of a search. */
-  readonly trial?: Pick<MemberPolicy, 'member' | 'steps' | 'values'>
+  readonly searchMember?: Pick<MemberPolicy, 'member' | 'steps' | 'values'>
 }
 
 /**
@@ -89,7 +89,7 @@ export async function loadSwarmPolicies(path: string, choice: EnvironmentChoice,
     members.map(({ member, steps, values, ...acting }) => {
       const state = replicaState({ ...acting, target: null, version: checkpoint.facts.version, steps })
       const policy = fromCheckpoint({ ...checkpoint, facts: { ...checkpoint.facts, steps }, state }, from, choice)
-      return { ...policy, trial: { member, steps, values: withinSpace(space, values) } }
+      return { ...policy, searchMember: { member, steps, values: withinSpace(space, values) } }
     })
   const roster = await loadRoster(storage, own.facts.run)
   const peers: KeptPeer[] = []

@@ -69,7 +69,7 @@ export function successorCommand(settings: CommandSettings, manifest: Manifest, 
   return commandLine(['start'], {
     ...{ env, algo: algorithm.id, ...files, ...ownAccessFlags(settings), ...typed },
     // A peer that joined or resumed was not told the run's arguments.
-    ...{ set: withSets(settings, setsOfOptions(environment.options, !('found' in settings.run))), ...more },
+    ...{ set: withSets(settings, setsOfOptions(environment.options, !('newRun' in settings.run))), ...more },
     ...folders,
   })
 }

@@ -113,9 +113,9 @@ export async function evaluatorFor(
   { seed, episodes = SUSTAINED_EPISODES, ofSuccess }: Cell,
 ): Promise<(replica: ActingReplica, index: number) => number> {
   const { run } = settings.peer
-  if (!('found' in run)) throw new Error('a comparison creates its runs')
-  const { wrappers, network } = planTask(run.found)
-  const { environmentOptions: options, opponent } = run.found
+  if (!('newRun' in run)) throw new Error('a comparison creates its runs')
+  const { wrappers, network } = planTask(run.newRun)
+  const { environmentOptions: options, opponent } = run.newRun
   const made = playedVector(
     { environment: { id: environment, options, opponent }, wrappers, network },
     makeVectorEnv(environment, episodes, options),
@@ -166,8 +166,8 @@ export async function runCell(cell: Cell, environment: string, atEnd?: (peers: r
   }
   const { summary } = await runSimulation(planned.settings, {
     signal: over.signal,
-    onSwarm: ([founder]) => {
-      begunAtMs = founder!.clock.now()
+    onSwarm: ([creator]) => {
+      begunAtMs = creator!.clock.now()
     },
     between: { updates: () => updatesToGo, look },
   })

@@ -40,11 +40,11 @@ export function panelsOf(results: readonly CellResult[]): readonly Panel[] {
   const titles = [...new Set(swarms.map(({ study, label }) => JSON.stringify([study, label])))]
   return titles.map((title) => {
     const [study, label] = JSON.parse(title) as [string, string]
-    const members = [
+    const shown = [
       ...alone.filter((group) => group.study === study),
       ...swarms.filter((group) => group.study === study && group.label === label),
     ]
-    return { title: label, curves: members.map((group) => ({ name: peers(group), points: curveOf(group) })) }
+    return { title: label, curves: shown.map((group) => ({ name: peers(group), points: curveOf(group) })) }
   })
 }
 

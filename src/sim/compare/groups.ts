@@ -18,23 +18,23 @@ export interface Group {
 /** In the order in which they first come. */
 export function groupsOf(results: readonly CellResult[]): readonly Group[] {
   const common = commonChoices(results.map(({ cell }) => cell))
-  const byKey = new Map<string, { readonly cell: Cell; readonly members: CellResult[] }>()
+  const byKey = new Map<string, { readonly cell: Cell; readonly runs: CellResult[] }>()
   for (const result of results) {
     const { algo, env, nodes, flags, study = flags } = result.cell
     const key = JSON.stringify([algo, env, study, flags, nodes])
-    const group = byKey.get(key) ?? { cell: result.cell, members: [] }
-    group.members.push(result)
+    const group = byKey.get(key) ?? { cell: result.cell, runs: [] }
+    group.runs.push(result)
     byKey.set(key, group)
   }
-  return [...byKey.values()].map(({ cell, members }) => {
+  return [...byKey.values()].map(({ cell, runs }) => {
     const { algo, env, nodes, flags, study = flags } = cell
     const own = Object.entries(choicesOf(cell)).filter(([name, value]) => common[name] !== value)
     return {
       study: JSON.stringify([algo, env, study]),
       label: own.map(([name, value]) => named(name, value)).join(', '),
       nodes,
-      results: members,
-      steps: members.map(({ sustained }) => sustained ?? Number.POSITIVE_INFINITY),
+      results: runs,
+      steps: runs.map(({ sustained }) => sustained ?? Number.POSITIVE_INFINITY),
     }
   })
 }

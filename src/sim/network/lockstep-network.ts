@@ -27,7 +27,7 @@ interface Topic {
 
 export class LockstepHub {
   readonly options: LockstepHubOptions
-  readonly members: LockstepNetwork[] = []
+  readonly networks: LockstepNetwork[] = []
   readonly byId = new Map<PeerId, LockstepNetwork>()
   readonly #lost = new Map<string, boolean>()
   #step = 0
@@ -39,10 +39,10 @@ export class LockstepHub {
   }
 
   join(id: PeerId): Network {
-    const member = new LockstepNetwork(this, id, this.members.length)
-    this.members.push(member)
-    this.byId.set(id, member)
-    return member
+    const network = new LockstepNetwork(this, id, this.networks.length)
+    this.networks.push(network)
+    this.byId.set(id, network)
+    return network
   }
 
   /** A new step: fates are drawn anew, and what was sent for it arrives. */
@@ -113,13 +113,13 @@ class LockstepNetwork implements Network {
   async publish(topic: string, bytes: Uint8Array): Promise<number> {
     if (!this.#hub.options.carries(topic)) return 0
     let handed = 0
-    for (const member of this.#hub.members) {
-      const listener = member.#topics.get(topic)
-      if (listener === undefined || !this.#reaches(member) || bytes.length > listener.maxBytes) continue
+    for (const network of this.#hub.networks) {
+      const listener = network.#topics.get(topic)
+      if (listener === undefined || !this.#reaches(network) || bytes.length > listener.maxBytes) continue
       handed++
       this.#bytesOut += bytes.length
-      if (this.#hub.lost(`${this.index}>${member.index}`)) continue
-      member.#bytesIn += bytes.length
+      if (this.#hub.lost(`${this.index}>${network.index}`)) continue
+      network.#bytesIn += bytes.length
       listener.validator(this.id, bytes)
     }
     return handed
@@ -135,7 +135,7 @@ class LockstepNetwork implements Network {
 
   subscribers(topic: string): readonly PeerId[] {
     if (!this.#hub.options.carries(topic)) return []
-    return this.#hub.members.filter((member) => member.#topics.has(topic) && this.#reaches(member)).map(({ id }) => id)
+    return this.#hub.networks.filter((network) => network.#topics.has(topic) && this.#reaches(network)).map(({ id }) => id)
   }
 
   async request(peer: PeerId, protocol: string, body: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
@@ -183,8 +183,8 @@ class LockstepNetwork implements Network {
     return { bytesIn: this.#bytesIn, bytesOut: this.#bytesOut }
   }
 
-  #reaches(member: LockstepNetwork): boolean {
-    return member !== this && !member.#stopped
+  #reaches(network: LockstepNetwork): boolean {
+    return network !== this && !network.#stopped
   }
 }
 

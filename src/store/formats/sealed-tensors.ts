@@ -1,5 +1,5 @@
 /** Safetensors files that know when they are damaged (seal.ts). Any reader of safetensors reads them. */
-import type { StateArray } from '../../ports/learner.ts'
+import type { StateArray } from '../../ports/replica.ts'
 import type { TensorFile } from '../../ports/tensors.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { sha256Hex } from '../../util/sha256.ts'

@@ -19,7 +19,7 @@ import { type Gossiping, gossipingOf } from '../libp2p-internals.ts'
 import * as limits from '../limits.ts'
 import { slept } from '../operation.ts'
 import { Holding } from './holding.ts'
-import { Lanes } from './lanes.ts'
+import { Outboxes } from './outboxes.ts'
 import { lineOf, pace } from './pacing.ts'
 import { SETTINGS, TOPIC_SCORE } from './settings.ts'
 
@@ -47,7 +47,7 @@ export class Gossip {
   #running = false
   /** Settles with the last large message that is held back. */
   #held: Promise<void> = Promise.resolve()
-  readonly #lanes: Lanes
+  readonly #outboxes: Outboxes
 
   constructor(options: {
     readonly self: PeerId
@@ -64,7 +64,7 @@ export class Gossip {
     this.#log = options.log
     this.#clock = options.clock
     const line = (peer: PeerId) => lineOf(this.#service?.streamsOutbound.get(peer)?.rawStream)
-    this.#lanes = new Lanes(options.clock, options.random, line, options.tabs)
+    this.#outboxes = new Outboxes(options.clock, options.random, line, options.tabs)
     this.#stopping = options.stopping
   }
 
@@ -85,13 +85,13 @@ export class Gossip {
     })
     const service = create(components)
     this.#service = gossipingOf(service)
-    pace(this.#service, this.#lanes, (name) => this.#isCrowded(name))
+    pace(this.#service, this.#outboxes, (name) => this.#isCrowded(name))
     return service
   }
 
   /** How much of what there was to send was sent. */
   get load(): Load | null {
-    return this.#lanes.load
+    return this.#outboxes.load
   }
 
   /** Once libp2p runs: joins the topics that were subscribed to before. */

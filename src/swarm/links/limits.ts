@@ -5,7 +5,7 @@
 /** Milliseconds between two looks at every connection. Beacons come every 2 s or more often, so most looks find that something came. */
 export const LOOK_MS = 1_000
 
-/** Looks between two pings of a connection that is not quiet: the shortest answer tells how far away its peer is (gossip/lanes.ts). */
+/** Looks between two pings of a connection that is not quiet: the shortest answer tells how far away its peer is (gossip/outboxes.ts). */
 export const LOOKS_PER_PING = 5
 
 /**
@@ -35,7 +35,7 @@ export const LAST_WORD_MS = 300
 /** Connections that a peer keeps: the mesh of each topic, its partners, and as many again. More cost time for each beacon and tell nothing new. */
 export const KEPT_CONNECTIONS = 20
 
-/** A peer with so many others is not alone without us, and does not dial us again (TARGET_CONNECTIONS of peer/members/limits.ts). */
+/** A peer with so many others is not alone without us, and does not dial us again (TARGET_CONNECTIONS of peer/membership/limits.ts). */
 export const ENOUGH_CONNECTIONS = 8
 
 /** Connections above which released peers are hung up, too. They cannot say how many others they have; one that comes back needed ours. */

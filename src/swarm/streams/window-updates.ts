@@ -1,6 +1,6 @@
 /**
  * When a stream tells its other side that it has room again. yamux does so after every frame, so that each beacon costs a second packet. Here it waits
- * until more than SMALL_MESSAGE_BYTES were taken in, which is as exactly as senders look (gossip/lanes.ts).
+ * until more than SMALL_MESSAGE_BYTES were taken in, which is as exactly as senders look (gossip/outboxes.ts).
  */
 import { asError } from '../../util/errors.ts'
 import { ESTABLISHED, type YamuxStream } from '../libp2p-internals.ts'

@@ -10,7 +10,7 @@
  *
  * Steps without a change announce one that is too large for gossip: it is asked for by its round (8 bytes). No steps: the author passes this round.
  */
-import type { Normaliser } from '../../ports/learner.ts'
+import type { Normaliser } from '../../ports/replica.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { Reader, Writer } from '../binary.ts'
 import { readFloats, writeFloats } from '../floats.ts'

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as tf from '@tensorflow/tfjs'
-import { layout } from '../../../src/learn/networks/layout.ts'
+import { layout } from '../../../src/engines/layout/layout.ts'
 import { encodeLayersModel } from '../../../src/policies/exports/layers-model.ts'
 import { encodeOnnx } from '../../../src/policies/exports/onnx.ts'
 import { policyFacts } from '../../../src/policies/policy-facts.ts'

@@ -10,7 +10,7 @@ import type { PeerEvent } from '../../../src/observe/events.ts'
 import { actorThreads } from '../../../src/platform/node/learner/actor-threads.ts'
 import { startLearnerThread } from '../../../src/platform/node/learner/learner-thread.ts'
 import { registerOwnModule } from '../../../src/platform/node/modules/own-module.ts'
-import type { LearnerSettings } from '../../../src/ports/learner.ts'
+import type { LearnerSettings } from '../../../src/ports/learner-settings.ts'
 import type { Manifest } from '../../../src/wire/manifest.ts'
 import { faultyModule, faultySettings } from '../../support/faulty.ts'
 

@@ -7,7 +7,7 @@ import { exitCodeOf } from '../../../src/cli/exit.ts'
 import { findOwnModel } from '../../../src/engines/own-models.ts'
 import { preset, presetNetwork } from '../../../src/learn/presets.ts'
 import { buildOwnNetwork, readNetworkModule, registerSavedNetwork } from '../../../src/platform/node/modules/own-network.ts'
-import { tryNetwork } from '../../../src/platform/node/threads/trial.ts'
+import { tryNetwork } from '../../../src/platform/node/threads/preflight.ts'
 import { sha256Hex } from '../../../src/util/sha256.ts'
 import { temporaryFolder } from '../../platform/node/folder.ts'
 

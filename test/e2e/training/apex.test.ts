@@ -10,7 +10,7 @@ import { hyperparameterFaults } from '../../../src/learn/hyperparameters.ts'
 import { createLearner, type LearnerCore } from '../../../src/learn/learner.ts'
 import { duelingNetwork } from '../../../src/learn/networks/networks.ts'
 import { preset, presetNetwork } from '../../../src/learn/presets.ts'
-import type { HyperValue, LearnerSettings } from '../../../src/ports/learner.ts'
+import type { HyperValue, LearnerSettings } from '../../../src/ports/learner-settings.ts'
 import { assertClose } from '../../learn/helpers.ts'
 import { toySettings } from '../../learn/toy.ts'
 

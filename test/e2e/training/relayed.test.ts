@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { DIRECT_TIMEOUT_MS } from '../../../src/peer/joining/limits.ts'
-import { RELAYED_ONLY_AFTER_MS } from '../../../src/peer/members/limits.ts'
+import { RELAYED_ONLY_AFTER_MS } from '../../../src/peer/membership/limits.ts'
 import { MAX_BEACON_BYTES } from '../../../src/wire/limits.ts'
 import { EXCHANGE_PROTOCOL } from '../../../src/wire/protocol.ts'
 import { examplePeerId } from '../../support/peer-ids.ts'

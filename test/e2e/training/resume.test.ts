@@ -158,7 +158,7 @@ test("what is resumed decides what the run is; the rest is this peer's own", () 
   assert.equal(settings.dataDir, './here')
   assert.deepEqual([settings.checkpointMs, settings.checkpointReplay, settings.minPeriodMs, settings.mdns], [7_000, true, 0, true])
   assert.equal(resolve({ resume: true, 'data-dir': './there' }).dataDir, './there')
-  assert.ok('found' in resolve({ resume: false }).run)
+  assert.ok('newRun' in resolve({ resume: false }).run)
   const refusals: readonly [Readonly<Record<string, unknown>>, 'start' | 'join', RegExp][] = [
     [{ resume: true, env: 'CartPole-v1' }, 'start', /^--env is decided by the run that is resumed; leave it out\.$/],
     [{ resume: true, set: ['learningRate=1'] }, 'start', /^"learningRate" \(--set\) is decided by the run that is resumed/],

@@ -3,18 +3,18 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
+import { layout } from '../../../src/engines/layout/layout.ts'
 import { createWasmEngine } from '../../../src/engines/wasm/wasm.ts'
-import { foundingOptions } from '../../../src/envs/python/tasks/atari.ts'
+import { newRunOptions } from '../../../src/envs/python/tasks/atari.ts'
 import { makeVectorEnv } from '../../../src/envs/registry.ts'
 import { wrapVector } from '../../../src/envs/wrappers/wrap.ts'
 import { Evaluator } from '../../../src/learn/evaluate/evaluate.ts'
 import { createLearner } from '../../../src/learn/learner.ts'
-import { layout } from '../../../src/learn/networks/layout.ts'
 import { networkFor } from '../../../src/learn/presets.ts'
 import { buffers, withoutGymnasium } from './support.ts'
 
 const BREAKOUT = 'gym:BreakoutNoFrameskip-v4'
-const OPTIONS = foundingOptions(BREAKOUT, {})
+const OPTIONS = newRunOptions(BREAKOUT, {})
 const LIVES = 5
 /** Steps that a game of Breakout takes at least: a ball that nobody hits is lost after about 23. */
 const SHORTEST_GAME = 100

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { describe, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { needsTyping } from '../../../src/envs/python/tasks/arguments.ts'
-import { foundingOptions } from '../../../src/envs/python/tasks/atari.ts'
+import { newRunOptions } from '../../../src/envs/python/tasks/atari.ts'
 import { makeVectorEnv } from '../../../src/envs/registry.ts'
 import { wrapVector } from '../../../src/envs/wrappers/wrap.ts'
 import { planOverPreset } from '../../support/task-plan.ts'
@@ -12,17 +12,17 @@ import { buffers, withoutGymnasium } from './support.ts'
 
 test('games of Atari are founded with small grey screens, lives and FIRE, unless their founder says otherwise', () => {
   for (const id of ['gym:ALE/Pong-v5', 'gym:PongNoFrameskip-v4']) {
-    assert.deepEqual(foundingOptions(id, { difficulty: 1 }), {
+    assert.deepEqual(newRunOptions(id, { difficulty: 1 }), {
       difficulty: 1,
       atariPreprocessing: true,
       episodicLife: true,
       fireReset: true,
     })
-    assert.deepEqual(foundingOptions(id, { episodicLife: false }), { atariPreprocessing: true, episodicLife: false, fireReset: true })
+    assert.deepEqual(newRunOptions(id, { episodicLife: false }), { atariPreprocessing: true, episodicLife: false, fireReset: true })
     for (const options of [{ atariPreprocessing: true }, { atariPreprocessing: false }, { obs_type: 'ram' }])
-      assert.equal(foundingOptions(id, options), options)
+      assert.equal(newRunOptions(id, options), options)
   }
-  assert.deepEqual(foundingOptions('gym:CartPole-v1', {}), {})
+  assert.deepEqual(newRunOptions('gym:CartPole-v1', {}), {})
   assert.equal(needsTyping({ atariPreprocessing: true }), false, 'a joiner takes it from the manifest')
 })
 
@@ -73,7 +73,7 @@ describe('screens of Atari', { skip: withoutGymnasium() }, () => {
 
   test('are stacked in fours, and learned from with clipped rewards', () => {
     const environment = 'gym:ALE/Pong-v5'
-    const environmentOptions = foundingOptions(environment, {})
+    const environmentOptions = newRunOptions(environment, {})
     const { wrappers, network } = planOverPreset({ algorithm: 'ppo', environment, environmentOptions, hyperparameters: {} })
     assert.deepEqual(network.input, [84, 84, 4])
     assert.deepEqual(

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { askDaemon, serveControl, stopDaemon } from '../../../src/platform/node/control.ts'
 import { MAX_CONTROL_REQUEST_BYTES, MAX_SOCKET_PATH_BYTES } from '../../../src/platform/node/limits.ts'
-import { acquireLock } from '../../../src/store/lock.ts'
+import { acquireLock } from '../../../src/platform/node/lock.ts'
 import { GrapevineError } from '../../../src/util/errors.ts'
 import { temporaryFolder } from './folder.ts'
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { isAbsolute, join } from 'node:path'
 import { test } from 'node:test'
+import { findDaemon, homeFolder, openDataFolder } from '../../../src/platform/node/data-folder.ts'
 import { MAX_DEFAULT_FOLDERS } from '../../../src/platform/node/limits.ts'
-import { findDaemon, homeFolder, openDataFolder } from '../../../src/store/data-folder.ts'
 import { temporaryFolder } from './folder.ts'
 
 test('without a name, the first default folder that nobody holds', async (context) => {

@@ -6,9 +6,9 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { LOCK_QUIET_MS, LOCK_STALE_MS } from '../../../src/platform/node/limits.ts'
+import { acquireLock, lockHolder } from '../../../src/platform/node/lock.ts'
 import { distance, ownPlace, type Place } from '../../../src/platform/node/processes.ts'
 import { pipeName } from '../../../src/platform/node/system/windows.ts'
-import { acquireLock, lockHolder } from '../../../src/store/lock.ts'
 import { program } from '../../support/hosts.ts'
 import { asPlatform } from '../../support/other-systems.ts'
 import { scratchFolder } from '../../support/scratch.ts'
@@ -186,7 +186,7 @@ test('a Mac takes over its own lock under another host name, and not that of ano
   const script = `
     import fs from 'node:fs/promises'
     import { syncBuiltinESMExports } from 'node:module'
-    const { acquireLock } = await import(${JSON.stringify(import.meta.resolve('../../../src/store/lock.ts'))})
+    const { acquireLock } = await import(${JSON.stringify(import.meta.resolve('../../../src/platform/node/lock.ts'))})
     Object.defineProperty(process, 'platform', { value: 'darwin' })
     for (const [name, real] of [['readFile', fs.readFile], ['readlink', fs.readlink]])
       fs[name] = (path, ...rest) => real(path.replace(/^.proc/, '/no-proc'), ...rest)

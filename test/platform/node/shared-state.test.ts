@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { createLearner } from '../../../src/learn/learner.ts'
 import { isOfSnapshot, savedSnapshot } from '../../../src/learn/state.ts'
 import { readSharedState, type SharedState, SharedStateWriter } from '../../../src/platform/node/learner/shared-state.ts'
-import type { LearnerState, StateArray } from '../../../src/ports/learner.ts'
+import type { LearnerState, StateArray } from '../../../src/ports/replica.ts'
 import { presetSettings } from '../../support/preset-settings.ts'
 
 /** Writes field by field; `read` sees what was told by now, `told` counts it. */

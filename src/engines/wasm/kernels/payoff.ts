@@ -4,7 +4,7 @@
  */
 
 /** Milliseconds of passes that are timed with helpers, and without: dozens of the scheduler's time slices. */
-const SHARING_TRIAL_MS = 100
+const SHARING_PROBE_MS = 100
 
 /** Milliseconds of passes for which the better way is kept, so that the worse one has a fortieth of the time. */
 const SHARING_KEPT_MS = 4_000
@@ -28,7 +28,7 @@ export class Payoff {
   note(rows: number, ms: number): void {
     this.#rows += rows
     this.#ms += ms
-    if (this.#ms < (this.#phase === 'kept' ? SHARING_KEPT_MS : SHARING_TRIAL_MS)) return
+    if (this.#ms < (this.#phase === 'kept' ? SHARING_KEPT_MS : SHARING_PROBE_MS)) return
     const rowsPerMs = this.#rows / this.#ms
     if (this.#phase === 'shared') this.#sharedRowsPerMs = rowsPerMs
     if (this.#phase === 'alone') this.#pays = this.#sharedRowsPerMs >= SHARING_GAIN_MIN * rowsPerMs

@@ -7,7 +7,7 @@
  *   space.kernels.standardise(at, values.length)
  *   space.take(at, values)
  */
-import { copy, SHORT_COPY } from '../../../learn/maths/copy.ts'
+import { copy, SHORT_COPY } from '../../../util/copy.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { RESERVED_BYTES } from './limits.ts'
 import { loadKernels } from './load.ts'

@@ -29,7 +29,7 @@ export function readArguments(options: Options): Options {
   return Object.fromEntries(Object.entries(options).map(([name, value]) => [name, typeof value === 'string' ? readLiteral(value) : value]))
 }
 
-/** What the manifest of a run says of the options that its founder typed: nothing that is this machine's own, and digests in the place of files. */
+/** What the manifest of a run says of the options that its creator typed: nothing that is this machine's own, and digests in the place of files. */
 export function manifestOptions(id: string, options: Options): Options {
   if (!sourceOf(id).inPython) return options
   return Object.fromEntries(Object.entries(shared(options)).map(([name, value]) => [name, shown(value as Argument)]))

@@ -1,6 +1,6 @@
 /** A task in Python that a person named at this machine, with `--env`: found, described once, and known in this thread from then on. */
 import { resolve } from 'node:path'
-import type { OwnModule } from '../../../ports/learner.ts'
+import type { OwnModule } from '../../../ports/learner-settings.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
 import { fileDigest } from '../../files/digest.ts'
 import { DIGEST_DIGITS } from '../../files/limits.ts'

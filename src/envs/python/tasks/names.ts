@@ -4,7 +4,7 @@
  * form and a version for it, which are compared and never reach Python.
  */
 import { basename, isAbsolute } from 'node:path'
-import type { OwnModule } from '../../../ports/learner.ts'
+import type { OwnModule } from '../../../ports/learner-settings.ts'
 import { gymnasiumId, markCustom, sourceOf } from '../../source.ts'
 
 /** What Python is told to make environments of. */
@@ -54,7 +54,7 @@ export function versionOf(task: PythonTask, release: string): string {
   return `${wordsOf(task)} ${release}`
 }
 
-/** How the founder of a run named its own task; only for a person to read, who may not have it. */
+/** How the creator of a run named its own task; only for a person to read, who may not have it. */
 export function wordsOfVersion(version: string): string {
   const [words = ''] = version.split(' ')
   return /^(?:\.\/[\w.-]+\.py|gym:[\w./:-]+)$/.test(words) ? words : 'TASK'

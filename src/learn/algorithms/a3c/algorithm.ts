@@ -10,7 +10,8 @@
 
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import type { WrappedVector } from '../../../envs/wrappers/wrap.ts'
-import type { LearnerSettings, Progress } from '../../../ports/learner.ts'
+import type { Progress } from '../../../ports/learner.ts'
+import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import { type SeededRandom, seededRandom } from '../../../util/random.ts'
 import { requireNoMoments, requireShared } from '../../collect/actors.ts'
 import { Episodes } from '../../collect/episodes.ts'

@@ -1,5 +1,5 @@
+import { rmspropSpec } from '../../../engines/optimisers.ts'
 import { actorCriticNetwork } from '../../networks/networks.ts'
-import { rmspropSpec } from '../../networks/optimisers.ts'
 import { UNMATCHED } from '../a2c/hyperparameters.ts'
 import type { AlgorithmDefinition, Presets } from '../definition.ts'
 import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'

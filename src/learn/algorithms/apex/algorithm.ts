@@ -7,7 +7,8 @@
 
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import type { WrappedVector } from '../../../envs/wrappers/wrap.ts'
-import type { Progress, TransitionFormat } from '../../../ports/learner.ts'
+import type { TransitionFormat } from '../../../ports/experience.ts'
+import type { Progress } from '../../../ports/learner.ts'
 import { type SeededRandom, seededRandom } from '../../../util/random.ts'
 import { requireNoMoments, requireShared } from '../../collect/actors.ts'
 import { Collector, experienceShape } from '../../collect/collector.ts'

@@ -1,6 +1,6 @@
+import { optimiserSpec } from '../../../engines/optimisers.ts'
 import { ladder } from '../../maths/epsilon.ts'
 import { duelingNetwork } from '../../networks/networks.ts'
-import { optimiserSpec } from '../../networks/optimisers.ts'
 import type { AlgorithmDefinition, Presets } from '../definition.ts'
 import { HYPERPARAMETERS, type Hyperparameters, SEARCH, UNMATCHED } from './hyperparameters.ts'
 import presets from './presets.json' with { type: 'json' }

@@ -1,5 +1,5 @@
 /** What an actor thread of IMPALA collects. */
-import type { LearnerSettings } from '../../../ports/learner.ts'
+import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { ActorLoop } from '../../collect/actors.ts'
 import { experienceShape } from '../../collect/collector.ts'
 import { samplingPolicy } from '../../collect/sampling-policy.ts'

@@ -7,7 +7,8 @@
 
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import type { WrappedVector } from '../../../envs/wrappers/wrap.ts'
-import type { LearnerSettings, Progress } from '../../../ports/learner.ts'
+import type { Progress } from '../../../ports/learner.ts'
+import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import { exp } from '../../../util/maths.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { requireNoMoments, requireShared } from '../../collect/actors.ts'

@@ -1,5 +1,5 @@
+import { optimiserSpec } from '../../../engines/optimisers.ts'
 import { actorCriticNetwork } from '../../networks/networks.ts'
-import { optimiserSpec } from '../../networks/optimisers.ts'
 import { UNMATCHED } from '../a2c/hyperparameters.ts'
 import type { AlgorithmDefinition, Presets } from '../definition.ts'
 import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'

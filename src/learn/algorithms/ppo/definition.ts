@@ -1,5 +1,5 @@
+import { adamSpec } from '../../../engines/optimisers.ts'
 import { actorCriticNetwork } from '../../networks/networks.ts'
-import { adamSpec } from '../../networks/optimisers.ts'
 import type { AlgorithmDefinition, Presets } from '../definition.ts'
 import { HYPERPARAMETERS, type Hyperparameters, SEARCH, UNMATCHED } from './hyperparameters.ts'
 import presets from './presets.json' with { type: 'json' }

@@ -16,9 +16,9 @@ import {
 } from '../../../wire/exchange.ts'
 import { EXCHANGE_RANGE_BYTES, MAX_EXCHANGE_RESPONSE_BYTES } from '../../../wire/limits.ts'
 import { EXCHANGE_PROTOCOL } from '../../../wire/protocol.ts'
-import type { Authors } from '../../members/authors.ts'
-import { REQUEST_TIMEOUT_MS } from '../../members/limits.ts'
-import { reachPeer } from '../../members/reach-peer.ts'
+import type { Authors } from '../../membership/authors.ts'
+import { REQUEST_TIMEOUT_MS } from '../../membership/limits.ts'
+import { reachPeer } from '../../membership/reach-peer.ts'
 import {
   EXCHANGE_BASE_MS,
   EXCHANGE_BYTES_PER_SECOND,

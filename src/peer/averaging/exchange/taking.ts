@@ -1,7 +1,7 @@
 /** The other side's half of an exchange: pulled, passed through the gate, made a difference, and applied. */
 import { scalePass } from '../../../average/threaded-passes.ts'
-import type { Moments } from '../../../ports/learner.ts'
 import type { PeerId } from '../../../ports/network.ts'
+import type { Moments } from '../../../ports/replica.ts'
 import { giveBack } from '../../../util/memory.ts'
 import type { ExchangeId } from '../../../wire/exchange.ts'
 import { type Mixed, weighted } from '../mixing.ts'

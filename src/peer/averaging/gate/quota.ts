@@ -5,7 +5,7 @@
 import type { Network, PeerId } from '../../../ports/network.ts'
 import { networkOf } from '../../../util/addresses/address-range.ts'
 import { Gcra, KeyedGcra } from '../../../util/gcra.ts'
-import { MAX_AUTHORS } from '../../members/limits.ts'
+import { MAX_AUTHORS } from '../../membership/limits.ts'
 import {
   FLOOD_BYTE_RATE,
   FRAME_BYTE_RATE,

@@ -18,7 +18,7 @@ import { GRAPH_RULE, graphNamed, graphNeighbours } from '../../../average/partne
 import { ringNeighbours } from '../../../average/partners.ts'
 import type { PeerId, Verdict } from '../../../ports/network.ts'
 import { parameterTopic } from '../../../wire/protocol.ts'
-import type { PendingFrame } from '../../members/authors.ts'
+import type { PendingFrame } from '../../membership/authors.ts'
 import { MIXES_PER_ROUND } from '../limits.ts'
 import { weighted } from '../mixing.ts'
 import type { OwnFrame } from '../own-frames.ts'

@@ -9,8 +9,8 @@
 import { GRAPH_RULE } from '../../../average/partners/graph.ts'
 import { PAIR_RULES } from '../../../average/partners.ts'
 import { differencePass } from '../../../average/threaded-passes.ts'
-import type { Moments, Normaliser } from '../../../ports/learner.ts'
 import type { PeerId } from '../../../ports/network.ts'
+import type { Moments, Normaliser } from '../../../ports/replica.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import {
   decodeExchangeRequest,
@@ -21,7 +21,7 @@ import {
 } from '../../../wire/exchange.ts'
 import { MAX_RESPONSE_BYTES, RANGE_BYTES } from '../../../wire/limits.ts'
 import { EXCHANGE_PROTOCOL } from '../../../wire/protocol.ts'
-import type { Author } from '../../members/authors.ts'
+import type { Author } from '../../membership/authors.ts'
 import { askPatiently, exchangeTimeoutMs, isUnconnected, pullFrame, reaching } from '../exchange/asking.ts'
 import { ASK_AGAIN_FIRST_MS, ASK_AGAIN_LAST_MS, GIVE_UP_MS } from '../exchange/limits.ts'
 import { exchangeName } from '../exchange/outcomes.ts'

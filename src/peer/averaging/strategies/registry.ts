@@ -3,8 +3,8 @@
 import { codecNamed, payloadBytes } from '../../../average/codecs.ts'
 import { BROADCAST_PEERS } from '../../../average/limits.ts'
 import { GRAPH_RULE, graphNamed } from '../../../average/partners/graph.ts'
-import type { MomentKind } from '../../../ports/learner.ts'
 import type { PeerId } from '../../../ports/network.ts'
+import type { MomentKind } from '../../../ports/replica.ts'
 import { addStrategyName, strategyNames } from '../../../settings/strategy-names.ts'
 import { peerIdBytes } from '../../../util/addresses/peer-id.ts'
 import { flag } from '../../../util/advice.ts'
@@ -24,7 +24,7 @@ const none: Strategy = { name: 'none', rules: ['all'], start: () => null }
 
 const strategies = new Map<string, Strategy>([broadcast, pairwise, pushSum, server, none].map((strategy) => [strategy.name, strategy]))
 
-/** Throws `unknown_strategy` (fault local): settings are checked when a run is founded or joined. */
+/** Throws `unknown_strategy` (fault local): settings are checked when a run is created or joined. */
 export function strategyNamed(name: string): Strategy {
   const strategy = strategies.get(name)
   if (strategy !== undefined) return strategy

@@ -1,14 +1,14 @@
 /** What a learner's thread does for agents: it tells them the policy as it stands, in the form in which it acts alone, and whether it learns. */
 
+import { actingPart, layout } from '../../../engines/layout/layout.ts'
 import { findOwnModel } from '../../../engines/own-models.ts'
 import { Channel, policiesOf, RESTING, type ToldPolicy } from '../../../envs/agents/channel.ts'
 import { namedSource } from '../../../envs/source.ts'
 import { algorithmNamed } from '../../../learn/algorithms/registry.ts'
 import { resolveHyperparameters } from '../../../learn/hyperparameters.ts'
 import type { LearnerCore } from '../../../learn/learner.ts'
-import { actingPart, layout } from '../../../learn/networks/layout.ts'
 import { policyFacts } from '../../../policies/policy-facts.ts'
-import type { LearnerSettings } from '../../../ports/learner.ts'
+import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import { TELLING_SHARE } from './limits.ts'
 import { lineOf } from './task.ts'
 

@@ -4,16 +4,17 @@ import { createEngine } from '../../../engines/create.ts'
 import { findEnvironment, makeVectorEnv } from '../../../envs/registry.ts'
 import { playedVector } from '../../../learn/evaluate/match.ts'
 import { Player } from '../../../policies/player.ts'
-import type { LearnerSettings, Replica } from '../../../ports/learner.ts'
+import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { PlayFrame } from '../../../ports/play.ts'
+import type { Replica } from '../../../ports/replica.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { PLAY_NICENESS } from '../limits.ts'
 import { registerOwn } from '../modules/own-network.ts'
 import { standBehind } from '../priority.ts'
+import { FeatureImportance } from '../threads/feature-importance.ts'
 import { inheritKernelRanking } from '../threads/kernel-ranking.ts'
 import { forPage } from '../threads/png.ts'
 import { serveCalls } from '../threads/serve-calls.ts'
-import { Thinker } from '../threads/thinker.ts'
 
 export type PlayCalls = Awaited<ReturnType<typeof prepare>>
 
@@ -26,18 +27,18 @@ async function prepare(settings: LearnerSettings) {
   const { drawn, actionNames } = findEnvironment(id, options)
   const seen = playedVector(settings, makeVectorEnv(id, 1, { ...options, ...drawn }))
   const player = new Player(seen, settings.network, engine, seededRandom(settings.actorSeed, 'play'))
-  const thinker = new Thinker(settings, engine)
+  const featureImportance = new FeatureImportance(settings, engine)
   return {
     load(replica: Pick<Replica, 'parameters' | 'normalisers'>, version: number): void {
       player.load(replica, version)
-      thinker.replica = replica
+      featureImportance.replica = replica
     },
     step(): PlayFrame {
       const beganMs = performance.now()
       const frame = player.step()
-      thinker.think(performance.now() - beganMs)
+      featureImportance.think(performance.now() - beganMs)
       const names = actionNames === undefined ? {} : { actionNames }
-      return { ...frame, picture: forPage(frame.picture), ...names, ...thinker.found }
+      return { ...frame, picture: forPage(frame.picture), ...names, ...featureImportance.found }
     },
   }
 }

@@ -4,7 +4,8 @@
  */
 import type { MessagePort } from 'node:worker_threads'
 import type { KernelBuild } from '../../../engines/wasm/kernels/load.ts'
-import type { Learner, LearnerCalls, LearnerDescription, LearnerSettings, Progress } from '../../../ports/learner.ts'
+import type { Learner, LearnerCalls, LearnerDescription, Progress } from '../../../ports/learner.ts'
+import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { PlainError } from '../threads/thread-errors.ts'
 import type { SharedState } from './shared-state.ts'
 

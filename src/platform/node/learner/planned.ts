@@ -10,12 +10,13 @@ import { algorithmNamed } from '../../../learn/algorithms/registry.ts'
 import { paysForWorkers, planMachine, type Workload } from '../../../learn/machine/plan.ts'
 import { summaryOf } from '../../../learn/machine/summary.ts'
 import { wideningsOf } from '../../../learn/machine/widening.ts'
-import type { Learner, LearnerSettings } from '../../../ports/learner.ts'
+import type { Learner } from '../../../ports/learner.ts'
+import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { MachinePlan } from '../../../ports/machine.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { defaultMemoryLimit } from '../memory-watchdog.ts'
+import { measuredModule, surveyModule } from '../threads/preflight.ts'
 import { pythonStepCost, updateMsPerStep, updatesOf } from '../threads/task-times.ts'
-import { measuredModule, surveyModule } from '../threads/trial.ts'
 
 /** Share of a peer's memory that its workers may take; the rest is for the learner, its replay buffer and evaluations. */
 const WORKERS_MEMORY_SHARE = 0.5

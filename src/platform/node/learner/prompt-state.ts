@@ -3,7 +3,8 @@
  * between two updates; after LEARNER_ANSWER_MS the state that it left in shared memory at its last update boundary answers in its place.
  */
 import { isOfSnapshot, savedSnapshot } from '../../../learn/state.ts'
-import type { LearnerDescription, LearnerState, SaveOptions, Snapshot } from '../../../ports/learner.ts'
+import type { LearnerDescription } from '../../../ports/learner.ts'
+import type { LearnerState, SaveOptions, Snapshot } from '../../../ports/replica.ts'
 import { LEARNER_ANSWER_MS } from '../limits.ts'
 import type { OpenCalls } from './open-calls.ts'
 import { readSharedState, type SharedState } from './shared-state.ts'

@@ -7,7 +7,7 @@
  * before the state counts as done: it looks for messages after it has read how many are.
  */
 import type { Room } from '../../../learn/state.ts'
-import type { LearnerState, StateArray } from '../../../ports/learner.ts'
+import type { LearnerState, StateArray } from '../../../ports/replica.ts'
 
 const BEGUN = 0
 const DONE = 1

@@ -5,7 +5,8 @@
  */
 import { MessageChannel, type MessagePort, receiveMessageOnPort, type Worker } from 'node:worker_threads'
 import { endThread } from '../../../envs/python/life/threads.ts'
-import type { LearnerSettings, Progress } from '../../../ports/learner.ts'
+import type { Progress } from '../../../ports/learner.ts'
+import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { GrapevineError } from '../../../util/errors.ts'
 import { asError } from '../../../util/errors.ts'
 import { startWorker } from '../entries/start-worker.ts'

@@ -12,7 +12,7 @@ import { chooseTask } from '../../../envs/python/tasks/choose.ts'
 import { nameTask } from '../../../envs/python/tasks/names.ts'
 import { namedSource } from '../../../envs/source.ts'
 import type { EnvironmentSpec } from '../../../envs/types.ts'
-import type { OwnModule } from '../../../ports/learner.ts'
+import type { OwnModule } from '../../../ports/learner-settings.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
 import { readAgentFile, registerAgent } from '../agents/task.ts'
 import { keepPrintsApart } from './prints.ts'
@@ -22,7 +22,7 @@ import { usedFilesOf } from './used-files.ts'
 
 /**
  * Reads, imports and registers the module; returns the id of its environment. Throws `environment_module` with the reason. `options`: for a task in
- * Python, which may not be made without them; it throws what `chooseTask` throws. `tried`: what a trial found.
+ * Python, which may not be made without them; it throws what `chooseTask` throws. `tried`: what a preflight found.
  */
 export async function loadOwnModule(
   path: string,

@@ -6,10 +6,10 @@ import { takesTurns } from '../../../envs/registry.ts'
 import { sourceOf } from '../../../envs/source.ts'
 import { hasPreset, preset } from '../../../learn/presets.ts'
 import type { Task } from '../../../learn/task-plan.ts'
-import type { OwnModule } from '../../../ports/learner.ts'
+import type { OwnModule } from '../../../ports/learner-settings.ts'
 import type { Chosen } from '../../../ports/machine.ts'
 import { GrapevineError } from '../../../util/errors.ts'
-import { surveyModule } from '../threads/trial.ts'
+import { surveyModule } from '../threads/preflight.ts'
 
 interface Settings {
   readonly run: object
@@ -23,17 +23,17 @@ interface Settings {
 const COSTLY_STEP_MS = 5
 
 /**
- * The same settings with the survey in their founding. Throws `environment_failed` where the run's instances cannot be created side by side; any
+ * The same settings with the survey in their new run. Throws `environment_failed` where the run's instances cannot be created side by side; any
  * other failure is left to the learner, which survives more.
  */
 export async function withSurvey<S extends Settings>(settings: S): Promise<S> {
-  const { found } = settings.run as { readonly found?: Task }
-  if (found === undefined || found.survey !== undefined) return settings
-  const { environment: id, environmentOptions: options, algorithm } = found
+  const { newRun } = settings.run as { readonly newRun?: Task }
+  if (newRun === undefined || newRun.survey !== undefined) return settings
+  const { environment: id, environmentOptions: options, algorithm } = newRun
   const [module] = settings.modules
   const { kind, bundled } = sourceOf(id)
   if (kind === 'builtin' || kind === 'program' || (module === undefined && bundled && hasPreset(algorithm, id))) return settings
-  const instances = Number(found.hyperparameters.environments)
+  const instances = Number(newRun.hyperparameters.environments)
   const how = { instances, depth: settings.deterministic ? 'repeat' : 'brief' } as const
   let survey: Survey | null = null
   try {
@@ -47,13 +47,13 @@ export async function withSurvey<S extends Settings>(settings: S): Promise<S> {
   // The same command must give the same deterministic run, however busy the machine is.
   const isCostly = hasIndex(options) || (!settings.deterministic && (survey?.stepMs ?? 0) > COSTLY_STEP_MS)
   const isFree = isCostly && !settings.chosen.includes('environments') && !hasPreset(algorithm, id) && takesTurns(id, options)
-  return { ...settings, run: { found: { ...(isFree ? withFewerInstances(found) : found), survey } } }
+  return { ...settings, run: { newRun: { ...(isFree ? withFewerInstances(newRun) : newRun), survey } } }
 }
 
 /** A game has many instances by default; costly ones are as many as those of any other environment, with rollouts as large as before. */
-function withFewerInstances(found: Task): Task {
-  const { algorithm, environment, hyperparameters } = found
+function withFewerInstances(newRun: Task): Task {
+  const { algorithm, environment, hyperparameters } = newRun
   const environments = Number(preset(algorithm, environment).hyperparameters.environments)
   const rolloutLength = Math.ceil((Number(hyperparameters.environments) * Number(hyperparameters.rolloutLength)) / environments)
-  return { ...found, hyperparameters: { ...hyperparameters, environments, rolloutLength } }
+  return { ...newRun, hyperparameters: { ...hyperparameters, environments, rolloutLength } }
 }

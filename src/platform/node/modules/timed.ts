@@ -33,7 +33,7 @@ export function timedVector(vector: VectorEnvironment): { readonly vector: Vecto
 }
 
 /**
- * Steps a module that does nothing, in a trial's thread. Cold, the code around a module takes up to 0.1 ms a step, which would send the cheapest
+ * Steps a module that does nothing, in a preflight's thread. Cold, the code around a module takes up to 0.1 ms a step, which would send the cheapest
  * modules to worker threads. More steps of the user's module would do too, but a rare hang in them would refuse a run that survives it.
  */
 export function warmUp(): void {

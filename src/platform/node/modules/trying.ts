@@ -1,7 +1,7 @@
 /** What is tried of an environment in a thread of its own: before a run, whether it can be learned in at all; for `envs --check`, everything. */
 import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join, resolve } from 'node:path'
-import { CHECK_STEPS, LONG_EPISODE_MS, LONG_EPISODE_STEPS, TRIAL_STEPS, TRIAL_STEPS_MS } from '../../../envs/limits.ts'
+import { CHECK_STEPS, LONG_EPISODE_MS, LONG_EPISODE_STEPS, PREFLIGHT_STEPS, PREFLIGHT_STEPS_MS } from '../../../envs/limits.ts'
 import { adviceOn } from '../../../envs/module/advice.ts'
 import { BoundsWatch, isFar, outsideText } from '../../../envs/module/bounds.ts'
 import { checkEnvironment, maskHint } from '../../../envs/module/check.ts'
@@ -17,7 +17,7 @@ import { type CallTime, stepCostOf } from '../../../envs/step-cost.ts'
 import type { VectorBuffers } from '../../../envs/types.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
 import { seededRandom } from '../../../util/random.ts'
-import type { Stage, Trial } from '../threads/trial-protocol.ts'
+import type { Preflight, Stage } from '../threads/preflight-protocol.ts'
 import { packagesOf } from './sources.ts'
 import { timedVector, warmUp } from './timed.ts'
 
@@ -36,13 +36,13 @@ const nowMs = () => performance.now()
 const CHECK_ROWS = 8
 
 /** As a run would begin: a fault that a run survives is none here. */
-export function tryOut(id: string, trying: Trying): Trial {
+export function tryOut(id: string, trying: Trying): Preflight {
   try {
     trying.enter('make')
     const isGame = takesTurns(id, trying.options)
     if (sourceOf(id).kind === 'module') warmUp()
     // The first moves of a game are slow enough to send it to worker threads, and those of most games then take microseconds.
-    const { masked, stepMs, times, saves } = stepped(id, trying, 1, isGame ? CHECK_STEPS : TRIAL_STEPS)
+    const { masked, stepMs, times, saves } = stepped(id, trying, 1, isGame ? CHECK_STEPS : PREFLIGHT_STEPS)
     const { maxEpisodeSteps } = findEnvironment(id, trying.options)
     return {
       id,
@@ -59,7 +59,7 @@ export function tryOut(id: string, trying: Trying): Trial {
 }
 
 /** Everything that is wrong, and where nothing is, what else deserves a word. `instances`: how many the run will have. */
-export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Trial {
+export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Preflight {
   const { path, options, enter } = trying
   let seen: ReturnType<typeof stepped>
   let survey: Survey
@@ -73,14 +73,14 @@ export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Tri
     // What its author's own function threw says nothing else, nor does what was made anew behind the calls, as in Python.
     const found =
       error instanceof GrapevineError && !sourceOf(id).inPython && error.data.besideOthers !== true && error.code !== 'game'
-        ? problemsOf(id, options, TRIAL_STEPS, 1)
+        ? problemsOf(id, options, PREFLIGHT_STEPS, 1)
         : []
     return { id, problems: found.length > 0 ? found : [problemOf(error, path)], masked: false }
   }
   const { stepMs, masked, actionSpace, observationSpace, outside } = seen
   // Whatever else was seen may come of that.
   if (survey.differs === 'state') return { id, problems: [sharedStateText(id), ...faults.slice(0, 1)], masked }
-  const steps = Math.min(CHECK_STEPS, Math.ceil(TRIAL_STEPS_MS / stepMs))
+  const steps = Math.min(CHECK_STEPS, Math.ceil(PREFLIGHT_STEPS_MS / stepMs))
   // One in Python is made anew behind the calls that the contract is about: its faults would look like chance.
   const found = sourceOf(id).inPython && faults.length > 0 ? [] : problemsOf(id, options, steps, instances)
   const [fault] = faults
@@ -117,7 +117,7 @@ function stepped(id: string, { options, enter }: Trying, rows: number, steps: nu
   const vector = makeVectorEnv(id, rows, options, { first: 0, tell })
   try {
     enter('reset')
-    const inTime = forMs(TRIAL_STEPS_MS, nowMs)
+    const inTime = forMs(PREFLIGHT_STEPS_MS, nowMs)
     const goOn = () => {
       enter('step')
       return inTime()

@@ -3,9 +3,9 @@
  * order, or has buffers that the run was created without.
  */
 
+import { programSlices } from '../../../engines/layout/slices.ts'
 import { counterparts } from '../../../learn/networks/program-tensors.ts'
-import { programSlices } from '../../../learn/networks/slices.ts'
-import type { Slice } from '../../../ports/learner.ts'
+import type { Slice } from '../../../ports/model.ts'
 import type { ProgramOffer, ProgramSpec } from '../../../ports/program.ts'
 
 /** `length` numbers that begin at `inProgram` in one vector and at `inRun` in the other. */

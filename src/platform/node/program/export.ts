@@ -2,7 +2,7 @@
 
 import { stat } from 'node:fs/promises'
 import { basename, dirname, resolve } from 'node:path'
-import { programSlices } from '../../../learn/networks/slices.ts'
+import { programSlices } from '../../../engines/layout/slices.ts'
 import { checkpointAt, chosenCheckpoint, type WhichReplica } from '../../../policies/files/saved-policy.ts'
 import type { Checkpoint } from '../../../store/checkpoint-file.ts'
 import { sealTensors } from '../../../store/formats/sealed-tensors.ts'

@@ -4,26 +4,17 @@
  * neither side waits for the other, except in rounds with a common start (rounds.ts).
  */
 import { z } from 'zod'
+import { programSlices } from '../../../engines/layout/slices.ts'
 import { infoStatistics } from '../../../envs/infos/metrics.ts'
 import { readInfo } from '../../../envs/infos/read.ts'
 import { RunningMoments } from '../../../envs/wrappers/moments.ts'
 import { Episodes } from '../../../learn/collect/episodes.ts'
 import type { LeashedCore } from '../../../learn/leash.ts'
-import { programSlices } from '../../../learn/networks/slices.ts'
 import { restoreFields, type StateFields, saveFields } from '../../../learn/state.ts'
-import type {
-  Learner,
-  LearnerDescription,
-  LearnerState,
-  Normaliser,
-  Progress,
-  Replica,
-  RoundStart,
-  RoundWork,
-  Slice,
-  Snapshot,
-} from '../../../ports/learner.ts'
+import type { Learner, LearnerDescription, Progress, RoundStart, RoundWork } from '../../../ports/learner.ts'
+import type { Slice } from '../../../ports/model.ts'
 import type { ProgramOffer, ProgramSpec } from '../../../ports/program.ts'
+import type { LearnerState, Normaliser, Replica, Snapshot } from '../../../ports/replica.ts'
 import { allocateFloats } from '../../../util/memory.ts'
 import { arrange } from './arrangement.ts'
 import type { ProgramLine, ToldMoments } from './link.ts'

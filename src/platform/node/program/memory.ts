@@ -1,7 +1,7 @@
 /** The file that a program and its daemon share: two vectors [n] of float32, one written by each side. */
 import { closeSync, fstatSync, openSync, readSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
-import { programSlices } from '../../../learn/networks/slices.ts'
+import { programSlices } from '../../../engines/layout/slices.ts'
 import type { ProgramOffer } from '../../../ports/program.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import type { Stretch } from './arrangement.ts'

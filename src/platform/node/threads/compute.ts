@@ -2,7 +2,7 @@
  * Passes over large arrays off the main thread: inline up to INLINE_PASS_BYTES, in one helper thread above. The helper starts with the
  * first large array and does not keep the process alive; should it crash, what it was asked rejects and the next call starts another.
  */
-import type { Replica } from '../../../ports/learner.ts'
+import type { Replica } from '../../../ports/replica.ts'
 import type { TensorFile } from '../../../ports/tensors.ts'
 import type { Compute, FrozenReplica, Pass } from '../../../ports/workers.ts'
 import { sealTensors } from '../../../store/formats/sealed-tensors.ts'

@@ -4,7 +4,8 @@
  */
 import { stepPatienceMs } from '../../../envs/source.ts'
 import type { EvaluationReturns, ReplicaEvaluator } from '../../../ports/evaluator.ts'
-import type { LearnerSettings, Replica } from '../../../ports/learner.ts'
+import type { LearnerSettings } from '../../../ports/learner-settings.ts'
+import type { Replica } from '../../../ports/replica.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import type { EvaluatorCalls, EvaluatorData } from '../entries/evaluator-worker.ts'
 import { ACTOR_HANG_MS, ACTOR_WATCH_MS, LEARNER_STOP_MS } from '../limits.ts'

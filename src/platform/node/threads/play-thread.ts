@@ -3,8 +3,9 @@
  * The returned function ends it, and resolves when the thread is gone. What goes wrong is told once, and training goes on.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { LearnerSettings, Replica } from '../../../ports/learner.ts'
+import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { PlayFrame } from '../../../ports/play.ts'
+import type { Replica } from '../../../ports/replica.ts'
 import { messageOf } from '../../../util/errors.ts'
 import type { PlayCalls } from '../entries/play-worker.ts'
 import { PLAY_REPLICA_MS, PLAY_STEP_MS } from '../limits.ts'

@@ -7,11 +7,12 @@ import { sourceOf } from '../../../envs/source.ts'
 import { type Holder, requireFits } from '../../../learn/footprint.ts'
 import { stepsOfPart } from '../../../learn/sharing/shared-rollouts.ts'
 import { planTask, type Task } from '../../../learn/task-plan.ts'
-import type { LearnerSettings, NetworkSpec, OwnModule } from '../../../ports/learner.ts'
+import type { LearnerSettings, OwnModule } from '../../../ports/learner-settings.ts'
 import type { StepCost } from '../../../ports/machine.ts'
+import type { NetworkSpec } from '../../../ports/model.ts'
 import { TIMED_UPDATES } from '../limits.ts'
 import { defaultMemoryLimit } from '../memory-watchdog.ts'
-import { stepMsOf } from './trial.ts'
+import { stepMsOf } from './preflight.ts'
 
 /** Beside its observation, a step has an action, its log-probability, a reward, and how it ended. */
 const STEP_BYTES = 16

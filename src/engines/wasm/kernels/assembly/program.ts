@@ -94,7 +94,7 @@ class Step {
 
 const STEP_BYTES: usize = offsetof<Step>()
 
-/** Added to the variance by layer and batch normalisation; LAYER_NORM_EPSILON of src/learn/networks/layout.ts. */
+/** Added to the variance by layer and batch normalisation; LAYER_NORM_EPSILON of src/engines/layout/layout.ts. */
 const EPSILON: f32 = 1e-5
 
 /**

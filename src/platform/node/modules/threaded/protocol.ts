@@ -6,7 +6,7 @@ import type { MessagePort } from 'node:worker_threads'
 import { choicesOf, sizeOf } from '../../../../envs/spaces.ts'
 import type { ActionMasks, BoxSpace, Movers, Space, TeamRows, VectorBuffers } from '../../../../envs/types.ts'
 import type { EpisodeInfo } from '../../../../ports/info.ts'
-import type { OwnModule } from '../../../../ports/learner.ts'
+import type { OwnModule } from '../../../../ports/learner-settings.ts'
 import type { PlainError } from '../../threads/thread-errors.ts'
 
 /** Requests so far, modulo 2^32; the first is to create the instances. */

@@ -24,7 +24,7 @@ import type {
   VectorEnvironment,
 } from '../../../../envs/types.ts'
 import type { EpisodeInfo } from '../../../../ports/info.ts'
-import type { OwnModule } from '../../../../ports/learner.ts'
+import type { OwnModule } from '../../../../ports/learner-settings.ts'
 import { GrapevineError } from '../../../../util/errors.ts'
 import { type Created, type FinalInfos, type Request, type SharedRows, sharedRows, sharedWords } from './protocol.ts'
 import { EnvironmentWorker } from './worker.ts'

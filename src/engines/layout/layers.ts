@@ -1,0 +1,127 @@
+/** Single layers of a network: their shapes, and the slices of their weights. What makes none throws GrapevineError `bad_network`. */
+import type { Activation, LayerSpec, Slice } from '../../ports/model.ts'
+import { bad, bearable, positive, product, type SliceList } from './slices.ts'
+
+/** y = activation(x kernel + bias); kernel [inputs, units]. */
+export interface DenseLayer {
+  readonly kind: 'dense'
+  readonly name: string
+  readonly inputs: number
+  readonly units: number
+  readonly activation: Activation
+  readonly kernel: Slice
+  readonly bias: Slice
+  /** With batch normalisation: y = activation(gain normalised(x kernel) + bias). */
+  readonly gain?: Slice
+}
+
+/** Valid padding, NHWC; kernel [size, size, channels, filters]. `input` and `output` are [height, width, channels] of one row. */
+export interface ConvLayer {
+  readonly kind: 'conv'
+  readonly name: string
+  readonly input: readonly [number, number, number]
+  readonly output: readonly [number, number, number]
+  readonly size: number
+  readonly stride: number
+  readonly activation: Activation
+  readonly kernel: Slice
+  readonly bias: Slice
+}
+
+/** Each of the `groups` runs of `width` floats in a row (the last axis: units, or the channels of one place) is normalised, then scaled by gain [width] and shifted by bias [width]. */
+export interface NormLayer {
+  readonly kind: 'layerNorm'
+  readonly name: string
+  readonly groups: number
+  readonly width: number
+  readonly gain: Slice
+  readonly bias: Slice
+}
+
+export type Layer = DenseLayer | ConvLayer | NormLayer
+
+/** A gated recurrent unit: what its gates get of the torso's output, and of its state; both [.., 3 units] in the order r, z, n (maths/gru.ts). */
+export interface MemoryCell {
+  readonly units: number
+  readonly input: DenseLayer
+  readonly state: DenseLayer
+}
+
+/** Floats that a layer reads per row. */
+export function inputSize(layer: Layer): number {
+  if (layer.kind === 'dense') return layer.inputs
+  return layer.kind === 'conv' ? product(layer.input) : layer.groups * layer.width
+}
+
+/** Floats that a layer writes per row. */
+export function outputSize(layer: Layer): number {
+  if (layer.kind === 'dense') return layer.units
+  return layer.kind === 'conv' ? product(layer.output) : layer.groups * layer.width
+}
+
+/** From specs to layers with their slices, and the shape that comes out. */
+export function resolve(specs: readonly LayerSpec[], input: readonly number[], prefix: string, slices: SliceList) {
+  const layers: Layer[] = []
+  const counts = { dense: 0, conv: 0, norm: 0 }
+  let shape = input
+  for (const spec of specs) {
+    const kind = spec.kind === 'layerNorm' ? 'norm' : spec.kind
+    const name = `${prefix}${kind}${++counts[kind]}`
+    if (spec.kind === 'dense') {
+      positive(spec.units, name)
+      const layer = dense(name, product(shape), spec.units, spec.activation, slices)
+      layers.push(spec.batchNorm ? { ...layer, gain: slices.add(`${name}/gain`, [spec.units]) } : layer)
+      shape = [spec.units]
+    } else if (spec.kind === 'conv') {
+      const layer = conv(name, spec, shape, slices)
+      layers.push(layer)
+      shape = layer.output
+    } else {
+      const width = shape.at(-1)!
+      const gain = slices.add(`${name}/gain`, [width])
+      layers.push({ kind: 'layerNorm', name, groups: product(shape) / width, width, gain, bias: slices.add(`${name}/bias`, [width]) })
+    }
+    bearable(product(shape), name)
+  }
+  return { layers, shape }
+}
+
+export function dense(name: string, inputs: number, units: number, activation: Activation, slices: SliceList): DenseLayer {
+  const kernel = slices.add(`${name}/kernel`, [inputs, units])
+  return { kind: 'dense', name, inputs, units, activation, kernel, bias: slices.add(`${name}/bias`, [units]) }
+}
+
+export function memoryCell(inputs: number, units: number, slices: SliceList): MemoryCell {
+  positive(units, 'the recurrent layer')
+  bearable(3 * units, 'the recurrent layer')
+  const gates = (name: string, from: number) => dense(`memory/${name}`, from, 3 * units, 'linear', slices)
+  return { units, input: gates('input', inputs), state: gates('state', units) }
+}
+
+function conv(name: string, spec: Extract<LayerSpec, { kind: 'conv' }>, shape: readonly number[], slices: SliceList): ConvLayer {
+  const [height, width, channels] = shape
+  if (height === undefined || width === undefined || channels === undefined) {
+    throw bad(
+      `${name} needs an input of [height, width, channels] and gets a flat one of ${shape[0]}; put convolutions before dense layers`,
+    )
+  }
+  positive(spec.filters, name)
+  positive(spec.kernel, `the kernel of ${name}`)
+  positive(spec.stride, `the stride of ${name}`)
+  if (spec.kernel > height || spec.kernel > width) {
+    throw bad(`the ${spec.kernel}x${spec.kernel} kernel of ${name} is larger than its ${height}x${width} input; make it smaller`)
+  }
+  const places = (length: number) => Math.floor((length - spec.kernel) / spec.stride) + 1
+  const kernel = slices.add(`${name}/kernel`, [spec.kernel, spec.kernel, channels, spec.filters])
+  return {
+    kind: 'conv',
+    name,
+    input: [height, width, channels],
+    output: [places(height), places(width), spec.filters],
+    size: spec.kernel,
+    stride: spec.stride,
+    activation: spec.activation,
+    kernel,
+    bias: slices.add(`${name}/bias`, [spec.filters]),
+  }
+}

@@ -1,0 +1,200 @@
+/**
+ * What a network spec means, worked out once for every engine: the shape of each layer, the canonical slices, the outputs.
+ *
+ * Canonical order: layers of the observation's parts, torso layers, the memory (`memory/input`, `memory/state`), then each head's own layers and its linear output, then free vectors; kernel (or
+ * gain) before bias. Torso layers are numbered by kind from 1 (`conv1/kernel`, `dense2/bias`, `norm1/gain`), a head's own carry its name
+ * (`value/dense1/kernel`), a part's `part/` and its name (`part/camera/conv1/kernel`), a head's output is the name alone (`value/kernel`), a free
+ * vector too (`logStd`).
+ * Critics come last, with `critics/` before all their names, so that what acts lies at the front.
+ * A model of one's own has its weights in their own order, then free vectors; `torso` and `heads` are empty, for its layers are its own business.
+ * A spec that makes no network throws GrapevineError `bad_network`; nothing large is allocated before the sizes are known to be bearable.
+ */
+
+import type { NetworkSpec, OwnModelSpec, Slice } from '../../ports/model.ts'
+import type { NetworkOutput } from '../engine.ts'
+import { dense, type Layer, type MemoryCell, memoryCell, resolve } from './layers.ts'
+import { MAX_NETWORK_PARTS } from './limits.ts'
+import { bad, bearable, finite, named, positive, product, SliceList } from './slices.ts'
+
+/** Added to the variance by layer normalisation (PyTorch's default). */
+export const LAYER_NORM_EPSILON = 1e-5
+
+/** `size` floats of an observation from `offset` on, their layers, and how many floats those make of them. */
+export interface Part {
+  readonly name: string
+  readonly offset: number
+  readonly size: number
+  readonly shape: readonly number[]
+  readonly layers: readonly Layer[]
+  readonly outputSize: number
+}
+
+/** A chain of layers from the torso's output; the last one is the linear output of `size` units. */
+export interface Head {
+  readonly name: string
+  readonly size: number
+  readonly gain: number
+  readonly layers: readonly Layer[]
+}
+
+export interface FreeVector {
+  readonly name: string
+  readonly initial: number
+  readonly slice: Slice
+}
+
+export interface NetworkLayout {
+  /** Floats of one observation. */
+  readonly inputSize: number
+  /** Empty: the observation itself is the torso's input. */
+  readonly parts: readonly Part[]
+  /** Floats of the torso's output for one row. */
+  readonly torsoSize: number
+  readonly torso: readonly Layer[]
+  /** Between torso and heads; null: there is none. */
+  readonly memory: MemoryCell | null
+  readonly heads: readonly Head[]
+  readonly vectors: readonly FreeVector[]
+  readonly slices: readonly Slice[]
+  readonly parameterCount: number
+  /** Heads, then vectors, in the order of the spec. */
+  readonly outputs: readonly NetworkOutput[]
+  /** Their slices are among `slices`; null: there are none. */
+  readonly critics: NetworkLayout | null
+}
+
+export function layout(spec: NetworkSpec): NetworkLayout {
+  if (spec.input.length !== 1 && spec.input.length !== 3) {
+    throw bad(`a network's input must be [n] or [height, width, channels], and this one has ${spec.input.length} dimensions`)
+  }
+  for (const size of spec.input) positive(size, 'the input')
+  bearable(product(spec.input), 'the input')
+  if (spec.heads.length === 0) throw bad('a network needs at least one head, and this one has none')
+
+  const slices = new SliceList()
+  if (spec.own !== undefined) return ownLayout(spec, spec.own, slices)
+  const acting = layersOf(spec, slices)
+  if (spec.critics === undefined) return acting
+  slices.prefix = 'critics/'
+  const critics = layersOf(spec.critics, slices)
+  return { ...acting, critics, parameterCount: slices.count }
+}
+
+/** Of a network without its critics. */
+export function actingPart({ critics: _, ...acting }: NetworkSpec): NetworkSpec {
+  return acting
+}
+
+function layersOf(spec: NetworkSpec, slices: SliceList): NetworkLayout {
+  const parts = partsOf(spec, slices)
+  const joined = parts.reduce((total, { outputSize: size }) => total + size, 0)
+  if (parts.length > 0) bearable(joined, 'what the parts make together')
+  const torso = resolve(spec.torso, parts.length === 0 ? spec.input : [joined], '', slices)
+  const memory = spec.memory === undefined ? null : memoryCell(product(torso.shape), spec.memory, slices)
+  const top = memory === null ? torso.shape : [memory.units]
+  const heads = spec.heads.map((head): Head => {
+    named(head.name)
+    positive(head.size, `the output of head ${head.name}`)
+    finite(head.gain, `the gain of head ${head.name}`)
+    const hidden = resolve(head.layers, top, `${head.name}/`, slices)
+    const output = dense(head.name, product(hidden.shape), head.size, 'linear', slices)
+    return { name: head.name, size: head.size, gain: head.gain, layers: [...hidden.layers, output] }
+  })
+  const vectors = freeVectors(spec, slices)
+  const outputs: NetworkOutput[] = [
+    ...heads.map(({ name, size }) => ({ name, size, kind: 'head' as const })),
+    ...vectors.map(({ name, slice }) => ({ name, size: slice.length, kind: 'vector' as const })),
+  ]
+  distinct(outputs)
+  return {
+    inputSize: product(spec.input),
+    parts,
+    torsoSize: product(torso.shape),
+    torso: torso.layers,
+    memory,
+    heads,
+    vectors,
+    slices: slices.all,
+    parameterCount: slices.count,
+    outputs,
+    critics: null,
+  }
+}
+
+function partsOf({ parts = [], input }: NetworkSpec, slices: SliceList): readonly Part[] {
+  if (parts.length > MAX_NETWORK_PARTS)
+    throw bad(`the network reads an observation in ${parts.length} parts, more than ${MAX_NETWORK_PARTS}`)
+  let offset = 0
+  const resolved = parts.map(({ name, shape, layers }): Part => {
+    // Those of nested spaces have dots.
+    named(name.replaceAll('.', '_'))
+    if (shape.length !== 1 && shape.length !== 3) throw bad(`the part ${name} must be [n] or [height, width, channels], not [${shape}]`)
+    for (const size of shape) positive(size, `the part ${name}`)
+    const made = resolve(layers, shape, `part/${name}/`, slices)
+    const part = { name, offset, size: product(shape), shape, layers: made.layers, outputSize: product(made.shape) }
+    offset += part.size
+    return part
+  })
+  if (parts.length > 0 && (input.length !== 1 || offset !== input[0]))
+    throw bad(`the parts of an observation have ${offset} values together, and the network's input is [${input}]`)
+  const names = parts.map(({ name }) => name)
+  const twice = names.find((name, index) => names.indexOf(name) !== index)
+  if (twice !== undefined) throw bad(`two parts of an observation are named ${twice}; give each its own name`)
+  return resolved
+}
+
+/** The name of an output of an own model that is the same for every row, as the free vector of a built-in network. */
+const OWN_VECTOR = 'logStd'
+
+function ownLayout(spec: NetworkSpec, { weights }: OwnModelSpec, slices: SliceList): NetworkLayout {
+  if (spec.torso.length > 0 || spec.heads.some(({ layers }) => layers.length > 0)) {
+    throw bad('a network that is a custom model has no other layers, and this one lists some')
+  }
+  for (const { name, shape } of weights) {
+    for (const size of shape) positive(size, `the weight ${name}`)
+    slices.add(name, shape)
+  }
+  for (const { name, size } of spec.heads) {
+    named(name)
+    positive(size, `the output ${name}`)
+  }
+  const vectors = freeVectors(spec, slices)
+  const outputs: NetworkOutput[] = [
+    ...spec.heads.map(({ name, size }) => ({ name, size, kind: name === OWN_VECTOR ? ('vector' as const) : ('head' as const) })),
+    ...vectors.map(({ name, slice }) => ({ name, size: slice.length, kind: 'vector' as const })),
+  ]
+  distinct(outputs)
+  return {
+    inputSize: product(spec.input),
+    parts: [],
+    torsoSize: 0,
+    torso: [],
+    memory: null,
+    heads: [],
+    vectors,
+    slices: slices.all,
+    parameterCount: slices.count,
+    outputs,
+    critics: null,
+  }
+}
+
+/** `what` works layer by layer and has no use for a model of somebody's own. Throws `bad_network` with what to do instead. */
+export function requireLayers({ own }: NetworkSpec, what: string, instead: string): void {
+  if (own !== undefined) throw bad(`the network is a custom model (${own.id}), which ${what} cannot run; ${instead}`)
+}
+
+function freeVectors(spec: NetworkSpec, slices: SliceList): readonly FreeVector[] {
+  return spec.vectors.map((vector): FreeVector => {
+    named(vector.name)
+    positive(vector.size, `vector ${vector.name}`)
+    finite(vector.initial, `the initial value of vector ${vector.name}`)
+    return { name: vector.name, initial: vector.initial, slice: slices.add(vector.name, [vector.size]) }
+  })
+}
+
+function distinct(outputs: readonly NetworkOutput[]): void {
+  const names = outputs.map((output) => output.name)
+  const twice = names.find((name, index) => names.indexOf(name) !== index)
+  if (twice !== undefined) throw bad(`two outputs of the network are named ${twice}; give each its own name`)
+}

@@ -1,0 +1,67 @@
+/** Slices as a layout finds them, and what it refuses: sizes, names and numbers that make no network throw GrapevineError `bad_network`. */
+import type { Slice } from '../../ports/model.ts'
+import type { ProgramSpec } from '../../ports/program.ts'
+import { byteSize } from '../../util/byte-size.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { MAX_LAYER_FLOATS, MAX_PARAMETER_BYTES } from './limits.ts'
+
+/** Names and places of the slices so far; refuses a second one of the same name and more than the allowed bytes. */
+export class SliceList {
+  readonly all: Slice[] = []
+  count = 0
+  /** Before the names of the slices to come. */
+  prefix = ''
+  readonly #names = new Set<string>()
+
+  add(bare: string, shape: readonly number[]): Slice {
+    const name = this.prefix + bare
+    if (this.#names.has(name)) {
+      throw bad(`two parts of the network are named ${name}; rename the head or vector that clashes`)
+    }
+    const slice = { name, shape, offset: this.count, length: product(shape) }
+    this.count += slice.length
+    if (this.count * 4 > MAX_PARAMETER_BYTES) {
+      throw bad(
+        `the network passes ${MAX_PARAMETER_BYTES / 1_048_576} MiB of parameters at ${name}, where it has ${byteSize(this.count * 4)}; make it smaller`,
+      )
+    }
+    this.all.push(slice)
+    this.#names.add(name)
+    return slice
+  }
+}
+
+/** The parameters of a program of the user's. */
+export function programSlices({ parameters }: ProgramSpec): readonly Slice[] {
+  const slices = new SliceList()
+  for (const { name, shape } of parameters) slices.add(name, shape)
+  return slices.all
+}
+
+export function product(shape: readonly number[]): number {
+  return shape.reduce((total, length) => total * length, 1)
+}
+
+export function positive(value: number, what: string): void {
+  if (!Number.isSafeInteger(value) || value < 1) throw bad(`the size of ${what} is ${value}; it must be a whole number of at least 1`)
+}
+
+export function finite(value: number, what: string): void {
+  if (!Number.isFinite(value)) throw bad(`${what} is ${value}; it must be a finite number`)
+}
+
+export function bearable(floats: number, what: string): void {
+  if (floats > MAX_LAYER_FLOATS) {
+    throw bad(`${what} has ${floats} values for one observation, more than the ${MAX_LAYER_FLOATS} allowed; make it smaller`)
+  }
+}
+
+export function named(name: string): void {
+  if (!/^[A-Za-z][A-Za-z0-9_-]{0,63}$/.test(name)) {
+    throw bad(`${JSON.stringify(name)} cannot name an output; use a letter, then up to 63 letters, digits, - or _`)
+  }
+}
+
+export function bad(message: string): GrapevineError<'bad_network'> {
+  return new GrapevineError('bad_network', 'local', `${message}.`)
+}

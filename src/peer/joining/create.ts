@@ -1,0 +1,189 @@
+/**
+ * Creating a run: from the creator's choices and the preset of the algorithm and environment to a manifest that names everything the
+ * swarm must agree on, and the learner built from it.
+ */
+
+import { toString as encodeText } from 'uint8arrays/to-string'
+import { isPlainAveraging } from '../../average/outer.ts'
+import { layout } from '../../engines/layout/layout.ts'
+import { trainingDifferences } from '../../envs/files/difference.ts'
+import { listFiles } from '../../envs/files/listing.ts'
+import type { FileChoice } from '../../envs/files/used.ts'
+import { manifestOptions } from '../../envs/python/tasks/arguments.ts'
+import { findEnvironment, takesTurns } from '../../envs/registry.ts'
+import { requireFits } from '../../learn/footprint.ts'
+import { momentsOf } from '../../learn/hyperparameters.ts'
+import { takeOver } from '../../learn/networks/initial-slices.ts'
+import { planTask } from '../../learn/task-plan.ts'
+import type { Learner } from '../../ports/learner.ts'
+import type { OwnModule } from '../../ports/learner-settings.ts'
+import type { NetworkSpec } from '../../ports/model.ts'
+import type { PeerId } from '../../ports/network.ts'
+import type { Random } from '../../ports/random.ts'
+import type { InitialWeights } from '../../ports/tensors.ts'
+import type { NewProgramRun, NewRun } from '../../settings/new-run.ts'
+import type { PeerSettings } from '../../settings/settings.ts'
+import { assignedName, flag } from '../../util/advice.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { seededRandom } from '../../util/random.ts'
+import { withProtocol } from '../../wire/abilities.ts'
+import { experienceBytes } from '../../wire/experience.ts'
+import { MAX_EXPERIENCE_BYTES } from '../../wire/limits.ts'
+import { decodeManifest, encodeManifest, type Manifest } from '../../wire/manifest.ts'
+import { PROTOCOL_VERSION } from '../../wire/protocol.ts'
+import { type AgreedPartners, resolveAveraging } from '../averaging/strategies/registry.ts'
+import { learnerSettings, type PeerPorts, type Run, runOf } from '../run/run.ts'
+import { takesRounds } from '../sharing/choice.ts'
+import { sharingField } from '../sharing/mode.ts'
+
+/** What the creator decides; the digest of the initial weights follows from it. */
+export type RunPlan = Omit<Manifest, 'initialDigest'>
+
+/** Everything of the manifest but the digest. `self`: the creator, which is the server where no other peer is named. */
+export function planRun(newRun: NewRun, random: Random, self: PeerId, files: FileChoice = { include: [], exclude: [] }): RunPlan {
+  const environment = findEnvironment(newRun.environment, newRun.environmentOptions)
+  const { algorithm } = newRun
+  const { wrappers, network, hyperparameters } = planTask(newRun)
+  const { parameterCount, slices } = layout(network)
+  const moments = newRun.moments === 'averaged' ? momentsOf(algorithm, hyperparameters) : []
+  const partners = resolveAveraging(newRun, { parameterCount, slices: slices.map(({ length }) => length), moments }, self)
+  const listing = listFiles(environment, newRun.environmentOptions, files)
+  const plan: RunPlan = {
+    ...agreedBy(newRun, partners, random, takesRounds(newRun, hyperparameters, parameterCount)),
+    environment: {
+      id: environment.id,
+      version: listing?.version ?? environment.version,
+      options: manifestOptions(environment.id, newRun.environmentOptions),
+      ...(takesTurns(environment.id, newRun.environmentOptions) ? { players: 2 } : {}),
+      ...(newRun.opponent === undefined ? {} : { opponent: newRun.opponent }),
+      ...(listing === null || listing.isSingle ? {} : { files: listing.files }),
+    },
+    wrappers,
+    algorithm: {
+      id: algorithm,
+      hyperparameters,
+      horizonSteps: newRun.horizonSteps,
+      ...(newRun.horizonCounts && { horizonCounts: newRun.horizonCounts }),
+    },
+    network,
+    ...sharingField(newRun.sharing),
+    ...(newRun.search === undefined ? {} : { search: newRun.search }),
+  }
+  return withProtocol(plan)
+}
+
+/** What the manifests of all runs have. `rounds`: see `hasRounds`. */
+export function agreedBy(newRun: NewRun | NewProgramRun, { strategy, partner, stretch }: AgreedPartners, random: Random, rounds = false) {
+  return {
+    protocol: PROTOCOL_VERSION,
+    name: newRun.name,
+    averaging: {
+      strategy,
+      period: newRun.period,
+      codec: newRun.codec,
+      partner,
+      robust: newRun.robust,
+      ...(newRun.periodTarget === null ? {} : { periodTarget: newRun.periodTarget }),
+      ...(newRun.rate === null ? {} : { rate: newRun.rate }),
+      ...(newRun.shrink === undefined ? {} : { shrink: newRun.shrink }),
+      ...(stretch === undefined ? {} : { stretch }),
+      ...(newRun.moments === undefined ? {} : { moments: newRun.moments }),
+      ...(isPlainAveraging(newRun.outer) && !rounds ? {} : { outer: newRun.outer }),
+    },
+    seed: newRun.seed,
+    nonce: nonce(random),
+  }
+}
+
+/** Builds the learner, whose weights complete the manifest. */
+export async function createRun(settings: PeerSettings, newRun: NewRun, ports: PeerPorts): Promise<Run> {
+  const random = settings.deterministic ? seededRandom(newRun.seed, 'founding') : ports.random
+  const plan = planRun(newRun, random, ports.network.id, settings)
+  requireFits(plan, settings, ports.workers.memoryBytes)
+  const learner = await ports.workers.learner(learnerSettings(plan, settings, ports.network.id, false))
+  checkExperienceFits(learner)
+  const first = await learner.snapshot()
+  const initialDigest = encodeText(await ports.workers.compute.digest(first.parameters), 'base16')
+  const manifestBytes = encodeManifest({ ...plan, initialDigest })
+  // What we take part in is what others will read.
+  const manifest = decodeManifest(manifestBytes) as Manifest
+  return runOf(manifestBytes, manifest, findEnvironment(newRun.environment, newRun.environmentOptions), learner, false, first)
+}
+
+/** Throws `usage` where not even the least that is shared at a time fits into one message. */
+function checkExperienceFits(learner: Learner): void {
+  const format = learner.describe().experience
+  if (format === undefined) return
+  const bytes = experienceBytes(format, format.kind === 'transitions' ? 1 : 0)
+  if (bytes <= MAX_EXPERIENCE_BYTES) return
+  const [what, advice] =
+    format.kind === 'transitions'
+      ? ['transition', `leave ${flag('share-experience')} out`]
+      : ['rollout', `make ${assignedName('rolloutLength or environments')} smaller, or leave ${flag('share-experience')} out`]
+  throw new GrapevineError(
+    'usage',
+    'local',
+    `One ${what} of this run takes ${bytes} bytes, and peers share ${MAX_EXPERIENCE_BYTES} at a time; ${advice}.`,
+  )
+}
+
+/** 16 random bytes in hex. */
+function nonce(random: Random): string {
+  return Array.from({ length: 4 }, () => random.uint32().toString(16).padStart(8, '0')).join('')
+}
+
+/**
+ * Begins a new run with weights from elsewhere (transfer), before its first update. `warn` is told what was not taken over, and how
+ * the environment differs from the one they were trained in. Throws `init_from` where nothing fits.
+ */
+export async function initialiseFrom(
+  run: Run,
+  { tensors, normalisers, environment }: InitialWeights,
+  path: string,
+  warn: (code: string, message: string) => void,
+): Promise<void> {
+  const { parameters, taken, left } = takeOver(run.learner.describe().slices, run.initial, tensors)
+  if (taken.length === 0) {
+    throw new GrapevineError(
+      'init_from',
+      'local',
+      `Nothing in ${path} (${flag('init-from')}) fits the network of this run: ${left.join(', ')}.`,
+      {
+        path,
+      },
+    )
+  }
+  if (left.length > 0)
+    warn('init_from', `These parts of the network were not taken from ${path} and start from their initial values: ${left.join(', ')}.`)
+  const differences =
+    environment === undefined || 'program' in run.manifest ? [] : trainingDifferences(environment, run.manifest.environment)
+  if (differences.length > 0)
+    warn('init_from', `This run begins with the weights in ${path}, which were trained otherwise: ${differences.join('; ')}.`)
+  // Of other wrappers, or another observation, they would know nothing of use.
+  const same =
+    normalisers.length === run.normaliserSizes.length && normalisers.every(({ mean }, i) => mean.length === run.normaliserSizes[i])
+  if (!same && normalisers.length > 0)
+    warn(
+      'init_from',
+      `The normalisation statistics in ${path} do not fit the wrappers of this run, so its weights see differently scaled values.`,
+    )
+  await run.learner.adopt({ parameters, target: null, version: 0, steps: 0, normalisers: same ? normalisers : [] })
+}
+
+/** Builds the model for the inputs and outputs of `like` and tries it, or, with a job of null, loads its module only; throws what is wrong with it. */
+export type NetworkPreflight = (
+  module: OwnModule,
+  job: { readonly like: NetworkSpec; readonly seed: number } | null,
+) => Promise<NetworkSpec | null>
+
+/**
+ * Tries a model of one's own before anything starts: a new run gets the network that it makes. A run that was created elsewhere, or before, has
+ * its network already, so there the module is only loaded. The same settings where nothing of this is asked for, or the network is there.
+ */
+export async function withOwnNetwork(settings: PeerSettings, attempt: NetworkPreflight): Promise<PeerSettings> {
+  const { networkModule, run } = settings
+  if (networkModule === null || ('newRun' in run && run.newRun.network !== undefined)) return settings
+  const job = 'newRun' in run ? { like: planTask(run.newRun).network, seed: run.newRun.seed } : null
+  const network = await attempt(networkModule, job)
+  return 'newRun' in run && network !== null ? { ...settings, run: { newRun: { ...run.newRun, network } } } : settings
+}

@@ -1,0 +1,113 @@
+/**
+ * Is a source peer's snapshot where the swarm is? The beacons that a joiner hears before it takes part carry sketches of the replicas of their authors; a
+ * snapshot that is far from what all others tell is noticed by them. Bounded: the newest beacon of at most MAX_BEACONS_COMPARED authors.
+ */
+import { isFarFrom, Sketcher } from '../../average/sketch.ts'
+import type { PeerEvent } from '../../observe/events.ts'
+import type { Clock } from '../../ports/clock.ts'
+import type { PeerId, Verdict } from '../../ports/network.ts'
+import { type Beacon, decodeBeacon } from '../../wire/beacon.ts'
+import { MAX_BEACON_BYTES } from '../../wire/limits.ts'
+import { beaconTopic } from '../../wire/protocol.ts'
+import { type Authors, isNewer } from '../membership/authors.ts'
+import { MAX_ADDRESSES_PER_AUTHOR } from '../membership/limits.ts'
+import type { PeerPorts, Run } from '../run/run.ts'
+import { ARRIVAL_CHECK_MS, MAX_BEACONS_COMPARED } from './limits.ts'
+
+/** What of a source peer's snapshot can be compared with beacons. */
+export interface SketchedSnapshot {
+  readonly from: PeerId
+  readonly version: number
+  readonly sketch: Float32Array
+}
+
+/** `unknown`: no peer but the source peer was heard, or none that has trained. */
+export type SourceVerdict = 'near' | 'far' | 'unknown'
+
+export class SourceCheck {
+  readonly #beacons = new Map<PeerId, Beacon>()
+  readonly #bytes = new Map<PeerId, Uint8Array>()
+  readonly sketcher: Sketcher
+  readonly #initial: Float32Array
+  /** The replicas of a search are far apart on purpose. */
+  readonly #isSearch: boolean
+
+  /** Listens from now on, until the peer itself takes the topic over. */
+  constructor(run: Run, { network }: PeerPorts) {
+    this.sketcher = new Sketcher(run.id, run.initial)
+    this.#initial = run.initial
+    this.#isSearch = 'search' in run.manifest
+    network.subscribe(beaconTopic(run.id), MAX_BEACON_BYTES, (author, bytes) =>
+      author === network.id ? 'ignore' : this.#receive(author, bytes),
+    )
+  }
+
+  /** The newest beacon of each author, as it came: the peer need not wait for the next. */
+  heard(): ReadonlyMap<PeerId, Uint8Array> {
+    return this.#bytes
+  }
+
+  /** Where the others say that they can be reached, without those of `asked`. */
+  addresses(asked: ReadonlySet<PeerId>): readonly string[] {
+    const others = [...this.#beacons].filter(([id, { leaving }]) => !asked.has(id) && !leaving)
+    return others.flatMap(([, { addresses }]) => addresses.slice(0, MAX_ADDRESSES_PER_AUTHOR))
+  }
+
+  judge(snapshot: SketchedSnapshot): SourceVerdict {
+    return this.#isSearch ? 'unknown' : judgeSource(snapshot, this.#beacons, this.#initial)
+  }
+
+  #receive(author: PeerId, bytes: Uint8Array): Verdict {
+    let beacon: Beacon
+    try {
+      beacon = decodeBeacon(bytes)
+    } catch {
+      return 'reject'
+    }
+    const before = this.#beacons.get(author) ?? null
+    if (!isNewer(beacon, before) || (before === null && this.#beacons.size >= MAX_BEACONS_COMPARED)) return 'ignore'
+    this.#beacons.set(author, beacon)
+    this.#bytes.set(author, bytes.slice())
+    return 'accept'
+  }
+}
+
+/** By the beacons of all peers but the source peer. */
+export function judgeSource(
+  { from, version, sketch }: SketchedSnapshot,
+  beacons: ReadonlyMap<PeerId, Pick<Beacon, 'sketch' | 'version' | 'leaving' | 'observing'>>,
+  initial: Float32Array,
+): SourceVerdict {
+  // The replica of a peer that has not trained yet, or only observes, does not show where the swarm is.
+  const others = [...beacons]
+    .filter(([id, beacon]) => id !== from && beacon.version > 0 && !beacon.leaving && !beacon.observing)
+    .map(([, beacon]) => beacon)
+  if (others.length === 0) return 'unknown'
+  return isFarFrom({ sketch, version }, others, initial) ? 'far' : 'near'
+}
+
+/**
+ * Weights that were taken over before anybody else was heard are compared with the swarm's a little later; a person hears where they are far.
+ * `initial`: what the run began with. The returned function calls it off.
+ */
+export function compareLater(
+  snapshot: SketchedSnapshot,
+  initial: Float32Array,
+  authors: Authors,
+  clock: Clock,
+  emit: (event: PeerEvent) => void,
+): () => void {
+  return clock.after(ARRIVAL_CHECK_MS, () => {
+    if (judgeSource(snapshot, authors.beacons(), initial) !== 'far') return
+    const message = farSource(snapshot.from, 'taken before others were heard; to be safe, stop and join through another one')
+    emit({ event: 'warning', code: FAR_SOURCE, message })
+  })
+}
+
+/** The code of the warning. */
+export const FAR_SOURCE = 'far_donor'
+
+/** `then`: what was done about it, or what to do. */
+export function farSource(from: PeerId, then: string): string {
+  return `The weights of peer ${from} are far from where the heartbeats of all other peers say that the swarm is: that peer lies, or has gone astray (${then}).`
+}

@@ -1,0 +1,66 @@
+/**
+ * From the contributions to a round, what the next one begins with. Pure: peers with the same contributions in the same order get the same bits.
+ *
+ * Starts differ where a message reached only some peers, or a replica was averaged with an untrusted one. They are averaged then, and the step is
+ * added to their mean, so a difference is never multiplied by the step factor. A start that lags by rounds is replaced instead, with its change.
+ */
+
+import { meanOf } from '../../average/distance.ts'
+import { type CommonStep, commonStep, type ParameterGroup } from '../../average/rounds/step.ts'
+import { RunningMoments } from '../../envs/wrappers/moments.ts'
+import type { RoundStart } from '../../ports/learner.ts'
+import type { PeerId } from '../../ports/network.ts'
+import type { Normaliser } from '../../ports/replica.ts'
+import type { RoundBody, RoundNote } from '../../wire/rounds/contribution.ts'
+import { LAG_ROUNDS } from './limits.ts'
+
+export interface Contributed extends RoundNote {
+  readonly author: PeerId
+  readonly body: RoundBody
+}
+
+export interface NextRound {
+  readonly start: RoundStart
+  readonly step: CommonStep
+  /** Those that are in it. */
+  readonly counted: readonly Contributed[]
+}
+
+/** `contributions` are sorted by author; `own` is this peer's start. Null: none of those that count began at a start that is known here. */
+export function nextRound(
+  groups: readonly ParameterGroup[],
+  contributions: readonly Contributed[],
+  own: Float32Array,
+  ownDigest: number,
+): NextRound | null {
+  const furthest = Math.max(...contributions.map(({ scheduleSteps }) => scheduleSteps))
+  const lag = LAG_ROUNDS * contributions.reduce((sum, { steps }) => sum + steps, 0)
+  const counted = contributions.filter(({ scheduleSteps }) => scheduleSteps + lag >= furthest)
+  const known = new Map(contributions.flatMap(({ digest, body }) => (body.start === null ? [] : [[digest, body.start] as const])))
+  known.set(ownDigest, own)
+  const starts = counted.flatMap(({ digest }) => known.get(digest) ?? [])
+  if (starts.length === 0) return null
+  const start = new Set(starts).size === 1 ? starts[0]! : Float32Array.from(meanOf(starts))
+  const parameters = new Float32Array(start.length)
+  const changes = counted.map(({ steps, body: { change, report } }) => ({ steps, change, report }))
+  const step = commonStep(groups, changes, start, parameters)
+  const normalisers = counted[0]!.body.normalisers.map((_, i) => meanNormaliser(counted.map(({ body }) => body.normalisers[i]!)))
+  return { start: { parameters, normalisers, scheduleSteps: furthest + step.steps }, step, counted }
+}
+
+/** Tells starts apart; nobody who is heard in a round gains from a collision. [FNV-1a over words] */
+export function digestOf(parameters: Float32Array): number {
+  const words = new Int32Array(parameters.buffer, parameters.byteOffset, parameters.length)
+  let digest = 0x811c9dc5 | 0
+  for (let i = 0; i < words.length; i++) digest = Math.imul(digest ^ words[i]! ^ (digest >>> 15), 0x01000193)
+  return digest >>> 0
+}
+
+/** All peers hold the last mean and their own new samples, so this has the mean and variance of all their samples, and one peer's share of the count. */
+function meanNormaliser(parts: readonly Normaliser[]): Normaliser {
+  const moments = new RunningMoments(parts[0]!.mean.length)
+  moments.setOthers(parts)
+  const { count, mean, m2 } = moments.others()
+  const share = Math.round(count / parts.length)
+  return { count: share, mean, m2: m2.map((value) => (value * share) / Math.max(1, count)) }
+}

@@ -1,0 +1,110 @@
+/**
+ * Where a daemon keeps its things. A folder that was named is used or fails; without a name the first of `~/.grapevine/default`,
+ * `default-2`, ... that no live daemon holds is taken.
+ */
+
+import { readdir, stat } from 'node:fs/promises'
+import { homedir, userInfo } from 'node:os'
+import { join, resolve, sep } from 'node:path'
+import { flag } from '../../util/advice.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { MAX_DEFAULT_FOLDERS } from './limits.ts'
+import { acquireLock, type FolderLock, lockHolder } from './lock.ts'
+
+export interface DataFolder extends FolderLock {
+  /** Absolute. */
+  readonly path: string
+}
+
+/** Of the user. Services and scripts may start with an empty HOME, which would name the folder in which they stand. */
+export function homeFolder(): string {
+  return homedir() || userInfo().homedir
+}
+
+/** A path, or a text with paths in it, with `~` for the user's home folder. */
+export function withTilde(text: string): string {
+  const home = homeFolder()
+  if (text === home) return '~'
+  return text.split(home + sep).reduce((before, after) => `${before}${/(^|[\s'"(=])$/.test(before) ? '~' : home}${sep}${after}`)
+}
+
+/** Fails with `data_dir_in_use` or `data_dir`. `home` is the user's home folder. */
+export function openDataFolder(named: string | null, home = homeFolder()): Promise<DataFolder> {
+  if (named !== null) return open(resolve(named))
+  return openFirstFree((number) => defaultFolder(home, number), `default data folders in ${join(home, '.grapevine')}`)
+}
+
+/** For peers that were all given the same folder: that one, or where it is in use the first free one of `peers/2`, `peers/3`, ... in it. */
+export function openSharedFolder(named: string): Promise<DataFolder> {
+  return openFirstFree((number) => (number === 1 ? resolve(named) : resolve(named, 'peers', `${number}`)), `data folders in ${named}`)
+}
+
+async function openFirstFree(numbered: (number: number) => string, what: string): Promise<DataFolder> {
+  for (let number = 1; number <= MAX_DEFAULT_FOLDERS; number++) {
+    try {
+      return await open(numbered(number))
+    } catch (error) {
+      if (!(error instanceof GrapevineError && error.code === 'data_dir_in_use')) throw error
+    }
+  }
+  throw new GrapevineError('data_dir', 'local', `All ${MAX_DEFAULT_FOLDERS} ${what} are in use; choose one with ${flag('data-dir')}.`)
+}
+
+/** Fails with `data_dir` unless the folder, where one is named, is there: what is to be read is not made. */
+export async function requireFolder(named: string | null): Promise<void> {
+  if (named === null) return
+  const found = await stat(resolve(named)).catch(() => null)
+  if (found?.isDirectory() === true) return
+  throw new GrapevineError('data_dir', 'local', `There is no folder ${resolve(named)}; name the data folder of an earlier run.`, {
+    folder: resolve(named),
+  })
+}
+
+/**
+ * The folder that `status` and `stop` mean: the one named, else the one default folder with a live daemon.
+ * Fails with `no_daemon` when there is none and `several_daemons` when there are more.
+ */
+export async function findDaemon(named: string | null, home = homeFolder()): Promise<string> {
+  if (named !== null) return resolve(named)
+  const base = join(home, '.grapevine')
+  const folders: string[] = []
+  for (const folder of await defaultFolders(home)) if ((await lockHolder(folder)) !== null) folders.push(folder)
+  if (folders.length > 1) {
+    throw new GrapevineError(
+      'several_daemons',
+      'local',
+      `${folders.length} daemons run here; say which with ${flag('data-dir')}: ${folders.join(', ')}.`,
+      { folders },
+    )
+  }
+  const [folder] = folders
+  if (folder === undefined) {
+    throw new GrapevineError(
+      'no_daemon',
+      'local',
+      `No daemon runs in a default folder of ${base}; start one, or name its folder with ${flag('data-dir')}.`,
+    )
+  }
+  return folder
+}
+
+/** Those that exist. */
+export async function defaultFolders(home = homeFolder()): Promise<string[]> {
+  const names = await readdir(join(home, '.grapevine')).catch(() => [])
+  return names.sort().flatMap((name) => (/^default(-\d+)?$/.test(name) ? [join(home, '.grapevine', name)] : []))
+}
+
+/** The one that a daemon would take now; it is not made. */
+export async function freeDefaultFolder(home = homeFolder()): Promise<string> {
+  let number = 1
+  while (number < MAX_DEFAULT_FOLDERS && (await lockHolder(defaultFolder(home, number))) !== null) number++
+  return defaultFolder(home, number)
+}
+
+async function open(path: string): Promise<DataFolder> {
+  return { path, ...(await acquireLock(path)) }
+}
+
+function defaultFolder(home: string, number: number): string {
+  return join(home, '.grapevine', number === 1 ? 'default' : `default-${number}`)
+}

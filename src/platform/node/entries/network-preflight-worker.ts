@@ -1,0 +1,31 @@
+/** Entry of a preflight's thread for a model of one's own: builds it and runs both passes once; a shared word says how far it has come. */
+import { workerData } from 'node:worker_threads'
+import { tryOut } from '../../../engines/own-preflight.ts'
+import { loadBackend } from '../../../engines/tfjs/backend.ts'
+import type { OwnModule } from '../../../ports/learner-settings.ts'
+import type { NetworkSpec } from '../../../ports/model.ts'
+import { buildOwnNetwork, importNetworkModule } from '../modules/own-network.ts'
+import { enter } from '../threads/preflight-protocol.ts'
+import { serveCalls } from '../threads/serve-calls.ts'
+
+const stage: Int32Array = workerData
+
+const calls = {
+  async load(module: OwnModule): Promise<null> {
+    enter(stage, 'import')
+    await importNetworkModule(module)
+    return null
+  },
+  async build(module: OwnModule, like: NetworkSpec, seed: number): Promise<NetworkSpec> {
+    const network = await buildOwnNetwork(module, like, seed, (name) => enter(stage, name))
+    enter(stage, 'load')
+    const backend = await loadBackend(null)
+    enter(stage, 'pass')
+    tryOut(backend, network, module.file)
+    return network
+  },
+}
+
+export type NetworkPreflightCalls = typeof calls
+
+serveCalls(calls, { once: true })

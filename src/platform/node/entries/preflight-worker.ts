@@ -1,0 +1,47 @@
+/** Entry of a preflight's thread: imports what the user named with --env and tries its environment; a shared word says how far it has come. */
+import { workerData } from 'node:worker_threads'
+import { surveyEnvironment } from '../../../envs/module/survey.ts'
+import { closeInstances, watchCalls } from '../../../envs/python/life/instances.ts'
+import { newRunOptions } from '../../../envs/python/tasks/atari.ts'
+import { namedSource } from '../../../envs/source.ts'
+import { loadOwnModule } from '../modules/own-module.ts'
+import { examine, tryOut } from '../modules/trying.ts'
+import { CALLS, enter, type Stage, type SurveyJob } from '../threads/preflight-protocol.ts'
+import { serveCalls } from '../threads/serve-calls.ts'
+
+type Options = Readonly<Record<string, unknown>>
+
+const stage: Int32Array = workerData
+const enterStage = (name: Stage) => enter(stage, name)
+
+/** `path`: as --env has it: a module, an environment in Python, or an id. */
+async function withEnvironment<T>(path: string, options: Options, use: (id: string) => T): Promise<T> {
+  try {
+    enterStage('import')
+    return await use(namedSource(path) === null ? path : (await loadOwnModule(path, options)).id)
+  } finally {
+    // The next instance may need the same port.
+    closeInstances()
+  }
+}
+
+const calls = {
+  /** Whether it can be trained in. */
+  try: (path: string, options: Options) => withEnvironment(path, options, (id) => tryOut(id, { path, options, enter: enterStage })),
+  /** Everything that is wrong, in so many `instances` at most. */
+  examine: (path: string, options: Options, instances?: number) =>
+    withEnvironment(path, options, (id) => examine(id, { path, options: newRunOptions(id, options), enter: enterStage }, instances)),
+  survey: (path: string, options: Options, how: SurveyJob) =>
+    withEnvironment(path, options, (id) => {
+      enterStage('check')
+      return surveyEnvironment(id, options, { ...how, nowMs: () => performance.now() })
+    }),
+}
+
+export type PreflightCalls = typeof calls
+
+watchCalls((call) => {
+  Atomics.add(stage, CALLS, 1)
+  if (call !== undefined) enterStage(call)
+})
+serveCalls(calls, { once: true })

@@ -1,0 +1,126 @@
+/**
+ * An environment or a model of the user's own is tried in a thread before anything else touches it, so that one that never returns is told in a
+ * sentence and holds nothing up.
+ */
+
+import { resolve as absolute } from 'node:path'
+import type { Survey } from '../../../envs/module/survey.ts'
+import type { OwnModule } from '../../../ports/learner-settings.ts'
+import type { NetworkSpec } from '../../../ports/model.ts'
+import { flag } from '../../../util/advice.ts'
+import { GrapevineError } from '../../../util/errors.ts'
+import type { NetworkPreflightCalls } from '../entries/network-preflight-worker.ts'
+import type { PreflightCalls } from '../entries/preflight-worker.ts'
+import { closeOnSignals } from '../interrupts.ts'
+import { PREFLIGHT_MS } from '../limits.ts'
+import { CalledThread, type CallOptions } from './called-thread.ts'
+import { CALLS, PREFLIGHT_WORDS, type Preflight, STAGE, STAGES, type Stage, type SurveyJob } from './preflight-protocol.ts'
+import type { Calls } from './serve-calls.ts'
+
+/** What a preflight does with its thread. */
+type Job<Api extends Calls, T> = (thread: CalledThread<Api>, watched: CallOptions) => Promise<T>
+
+const WHAT = {
+  load: 'loading what tries it',
+  import: 'importing it',
+  make: 'its function "make"',
+  reset: 'its reset()',
+  step: 'its step()',
+  check: 'a call of its environment',
+  build: 'its function',
+  pass: 'a pass through its model',
+} as const satisfies Record<Stage, string>
+
+/**
+ * What --env names, made with `options`, and what is wrong with it: what keeps it from being learned in, or with `full` everything. Throws
+ * `environment_module` where it is no environment at all, or where one call takes `limitMs`. `instances`: how many `full` may create at once.
+ */
+export async function tryModule(
+  path: string,
+  full: boolean,
+  limitMs = PREFLIGHT_MS,
+  options: Readonly<Record<string, unknown>> = {},
+  instances?: number,
+): Promise<Preflight> {
+  return triedEnvironment(path, options, limitMs, (thread, watched) =>
+    full ? thread.call('examine', [path, options, instances], watched) : thread.call('try', [path, options], watched),
+  )
+}
+
+/** The survey of what --env names. Throws what `tryModule` and the environment throw. */
+export function surveyModule(path: string, options: Readonly<Record<string, unknown>>, how: SurveyJob): Promise<Survey> {
+  return triedEnvironment(path, options, PREFLIGHT_MS, (thread, watched) => thread.call('survey', [path, options, how], watched))
+}
+
+async function triedEnvironment<T extends Preflight | Survey>(
+  path: string,
+  options: Readonly<Record<string, unknown>>,
+  limitMs: number,
+  job: Job<PreflightCalls, T>,
+): Promise<T> {
+  const found = await tried('preflight-worker', 'environment_module', `The module ${path} cannot serve as an environment`, limitMs, job)
+  const what = nameOf(path, options)
+  last = {
+    ...(last?.what === what ? last : {}),
+    what,
+    stepMs: found.stepMs,
+    ...('cost' in found ? { cost: found.cost, saves: found.saves === true } : {}),
+  }
+  return found
+}
+
+type Measured = Pick<Preflight, 'cost' | 'saves'>
+
+/** The last preflights that came to an end: a start tries a module before it asks how long its steps take. */
+let last: ({ readonly what: string; readonly stepMs: number | undefined } & Measured) | null = null
+
+/** Milliseconds of one step of what --env names, which is tried unless it just was; null where it fails, whatever the reason. */
+export async function stepMsOf(path: string, options: Readonly<Record<string, unknown>>): Promise<number | null> {
+  const preflight = last?.what === nameOf(path, options) ? last : await tryModule(path, false, undefined, options).catch(() => null)
+  return preflight?.stepMs ?? null
+}
+
+/** What the plan of workers needs to know of a module, likewise; nothing where it fails. */
+export async function measuredModule(path: string, options: Readonly<Record<string, unknown>>): Promise<Measured> {
+  if (last?.what === nameOf(path, options) && last.cost !== undefined) return last
+  return tryModule(path, false, undefined, options).catch(() => ({}))
+}
+
+function nameOf(path: string, options: Readonly<Record<string, unknown>>): string {
+  return JSON.stringify([absolute(path), options])
+}
+
+/**
+ * A model of one's own: the network that it makes, or null where `job` is null and its module is only loaded. Throws `network_module` with what
+ * is wrong with it. `like`: a network with the inputs and outputs that are needed; `seed`: of the weights.
+ */
+export function tryNetwork(
+  module: OwnModule,
+  job: { readonly like: NetworkSpec; readonly seed: number } | null,
+  limitMs = PREFLIGHT_MS,
+): Promise<NetworkSpec | null> {
+  const what = `The module ${module.file} cannot serve as a network (${flag('network')})`
+  return tried<NetworkPreflightCalls, NetworkSpec | null>('network-preflight-worker', 'network_module', what, limitMs, (thread, watched) =>
+    job === null ? thread.call('load', [module], watched) : thread.call('build', [module, job.like, job.seed], watched),
+  )
+}
+
+/** `code` and `what`: of the error for a thread that crashes, exits, or stays in one call for `limitMs`. */
+async function tried<Api extends Calls, T>(entry: string, code: string, what: string, limitMs: number, job: Job<Api, T>): Promise<T> {
+  const words = new Int32Array(new SharedArrayBuffer(PREFLIGHT_WORDS * Int32Array.BYTES_PER_ELEMENT))
+  const stage = () => STAGES[Atomics.load(words, STAGE)]!
+  const thread = new CalledThread<Api>(entry, { workerData: words, name: 'preflight' }, (failure) => {
+    const silence =
+      failure.kind === 'stalled' ? `did not return within ${limitMs / 1_000} s` : 'ended the program; leave out process.exit()'
+    const how = failure.kind === 'threw' ? `crashed (${failure.message})` : silence
+    return new GrapevineError(code, 'local', `${what}: ${WHAT[stage()]} ${how}.`, { stage: stage() })
+  })
+  const progress = () => (stage() === 'load' ? null : `${stage()} ${Atomics.load(words, CALLS)}`)
+  const release = closeOnSignals()
+  try {
+    return await job(thread, { deadline: { progress, limitMs, pollMs: limitMs } })
+  } finally {
+    release()
+    await thread.terminate()
+  }
+}

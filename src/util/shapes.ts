@@ -1,0 +1,13 @@
+/** Checks that an array has the length its documentation states, before it is read or written. */
+import { GrapevineError } from './errors.ts'
+
+/** Throws GrapevineError `shape` unless `array` holds exactly `length` elements. */
+export function requireLength(name: string, array: { readonly length: number }, length: number): void {
+  if (array.length !== length) {
+    throw new GrapevineError('shape', 'local', `The array '${name}' has ${array.length} elements where ${length} are needed.`, {
+      name,
+      length: array.length,
+      needed: length,
+    })
+  }
+}
