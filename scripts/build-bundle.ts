@@ -1,7 +1,7 @@
 /**
  * The JavaScript of the built package: every entry (the command, the library, each thread) under its path in src, what several of them share in
  * `shared/`, and the libraries they use inside, so that the package depends on no other. TensorFlow.js is a file of its own, because it is seldom
- * loaded and CommonJS. What a module of src finds by `import.meta.url` is found from its old place in the tree.
+ * loaded and CommonJS.
  */
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -42,6 +42,9 @@ const refusal = requireOf(import.meta.url)('./cli/node-version.cjs')(false) ?? r
 if (refusal !== null) throw new Error(refusal)
 `
 
+/** Finds the package's files from its own place. */
+const LOCATOR = 'util/own-files.ts'
+
 const THREAD_ENTRIES = 'platform/node/entries'
 /** Loaded by its URL, beside the entries of threads: it is one itself. */
 const BY_URL = ['engines/wasm/kernels/helper']
@@ -60,8 +63,11 @@ export async function bundle(lib: string, entries: readonly string[]): Promise<v
     outdir: lib,
     chunkNames: 'shared/[hash]',
     external: ['@tensorflow/tfjs-node'],
-    plugins: [ownPlaces, tfjsApart],
+    plugins: [tfjsApart],
   })
+  const [locator = ''] =
+    Object.entries(metafile.outputs).find(([, { inputs }]) => Object.keys(inputs).some((path) => path.endsWith(LOCATOR))) ?? []
+  if (!/shared\/[^/]+$/.test(locator)) throw new Error(`${LOCATOR} must be bundled into shared/, not into "${locator}".`)
   for (const { path, text } of outputFiles) {
     const way = relative(dirname(path), lib).split(sep).join('/') || '.'
     const own = text.replace(REQUIRE_IMPORTED, '$1')
@@ -98,18 +104,6 @@ function bundled(options: BuildOptions) {
     write: false,
     logLevel: 'warning',
   })
-}
-
-const ownPlaces: Plugin = {
-  name: 'own places',
-  setup({ onLoad }) {
-    onLoad({ filter: /\.ts$/ }, ({ path }) => {
-      if (!path.startsWith(src + sep)) return undefined
-      const place = relative(src, path).split(sep).join('/').replace(/ts$/, 'js')
-      const url = `new URL('${LIB}/${place}', import.meta.url).href`
-      return { contents: readFileSync(path, 'utf8').replaceAll('import.meta.url', url), loader: 'ts' }
-    })
-  },
 }
 
 const tfjsApart: Plugin = {

@@ -2,11 +2,13 @@
  * The command line: finds the command, lets it run, and turns whatever went wrong into sentences on stderr (with --json also an `error`
  * event on stdout) and an exit code.
  */
+
 import { readFile } from 'node:fs/promises'
 import { Command, CommanderError } from 'commander'
 import { harmless } from '../observe/format.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { nearest } from '../util/nearest.ts'
+import { ownFile } from '../util/own-files.ts'
 import { type Context, examples } from './command.ts'
 import { addCompare } from './commands/compare.ts'
 import { addCompletion } from './commands/completion.ts'
@@ -164,6 +166,6 @@ function report(error: unknown, argv: readonly string[], io: Io): number {
 }
 
 async function packageVersion(): Promise<string> {
-  const text = await readFile(new URL('../../package.json', import.meta.url), 'utf8')
+  const text = await readFile(ownFile('../package.json'), 'utf8')
   return (JSON.parse(text) as { version: string }).version
 }

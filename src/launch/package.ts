@@ -2,6 +2,7 @@
  * This version of Grapevine as hosts get it: the built package, whose code the launcher itself runs. A clone runs its sources: where its dist was
  * built from others, they are built into node_modules/.cache, once for each state of them.
  */
+
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, readdir, readFile, stat } from 'node:fs/promises'
@@ -10,6 +11,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { move, remove } from '../platform/node/system/busy-files.ts'
 import { messageOf } from '../util/errors.ts'
+import { IS_SOURCE, ownFile } from '../util/own-files.ts'
 import { BUILD_KEPT_MS } from './limits.ts'
 import { pathsBelow, type SourceFile, sourceFiles, treeId } from './tree.ts'
 
@@ -19,18 +21,18 @@ export interface Package {
   readonly agent: string
 }
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url))
+const ROOT = fileURLToPath(ownFile('../'))
 const AGENT = 'lib/launch/host/agent.cjs'
 
 /** The command of this version on this machine. */
-export const PROGRAM = fileURLToPath(new URL('../cli/grapevine.cjs', import.meta.url))
+export const PROGRAM = fileURLToPath(ownFile('cli/grapevine.cjs'))
 
 /** Declarations and the page for browsers are of no use to a launched peer. */
 const UNUSED = /\.d\.ts$|\/built-from\.json$|\/platform\/browser\/built\//
 
 /** Throws where a clone cannot be built. */
 export async function ownPackage(): Promise<Package> {
-  const root = import.meta.url.endsWith('.ts') ? await built() : ROOT
+  const root = IS_SOURCE ? await built() : ROOT
   const paths = (await pathsBelow(root, 'lib')).filter(([name]) => !UNUSED.test(name))
   const files = await sourceFiles(new Map([...paths, ['package.json', join(root, 'package.json')]]))
   return { files, agent: await readFile(join(root, AGENT), 'utf8') }

@@ -1,7 +1,7 @@
 /** Files of the plotting library: in the source tree those of the installed package, in the built one copies beside this module. */
+import { IS_SOURCE, ownFile } from '../util/own-files.ts'
 export const PLOTS_FILES = ['uPlot.esm.js', 'uPlot.iife.min.js', 'uPlot.min.css'] as const
 
 export function plotsFile(name: (typeof PLOTS_FILES)[number]): URL {
-  const isSource = import.meta.url.endsWith('.ts')
-  return new URL(isSource ? import.meta.resolve(`uplot/dist/${name}`) : `./uplot/${name}`, import.meta.url)
+  return IS_SOURCE ? new URL(import.meta.resolve(`uplot/dist/${name}`)) : ownFile(`observe/uplot/${name}`)
 }

@@ -1,10 +1,9 @@
-/** What a clone needs on Windows: LF in its files, npm scripts that cmd runs, builds that know `\`, and a test run that fails where no test ran. */
+/** What a clone needs on Windows: LF in its files, npm scripts that cmd runs, and a test run that fails where no test ran. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { FILTERS } from '../../scripts/build-tab-left-out.ts'
 import { scratchFolder } from '../support/scratch.ts'
 import { filesUnder, ROOT } from '../support/tiers.ts'
 
@@ -20,14 +19,6 @@ test('no npm script has what only sh understands: single quotes, variables, patt
     scripts.filter((script) => /['$*;]|(^|&& )(\w+=|\.\/|(rm|cp|mv|mkdir|bash|sh) )/.test(script)),
     [],
   )
-})
-
-test("the tab's build leaves out the same files where paths have backslashes", () => {
-  const libraries = ['libp2p', '@libp2p/crypto', '@libp2p/utils'].flatMap((name) => filesUnder(`node_modules/${name}/dist/src`))
-  const paths = [...filesUnder('src'), ...libraries]
-  const leftOut = (slash: string) => FILTERS.map(({ filter }) => paths.filter((path) => filter.test(path.replaceAll('/', slash))))
-  assert.ok(leftOut('/').filter((found) => found.length > 0).length > 20, 'the files were found')
-  assert.deepEqual(leftOut('\\'), leftOut('/'))
 })
 
 test('a run of the tests takes a path with backslashes, and fails where no test ran', () => {

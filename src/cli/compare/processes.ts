@@ -1,12 +1,14 @@
 /** Runs of a comparison in processes of their own, so many at a time: `grapevine compare --cell JSON` prints the result of one. */
+
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { plural } from '../../observe/format.ts'
 import { type Cell, type CellResult, nameOf } from '../../sim/compare/cell.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { ownFile } from '../../util/own-files.ts'
 
 /** Beside this file in the source tree and in the built package. */
-const LAUNCHER = fileURLToPath(new URL('../grapevine.cjs', import.meta.url))
+const LAUNCHER = fileURLToPath(ownFile('cli/grapevine.cjs'))
 
 export interface Told {
   done(result: CellResult): void

@@ -1,17 +1,19 @@
 /** Reads what a page that stands alone is made of: the files of its kind, those of all such pages, and the plotting library's. */
+
 import { readFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { plotsFile } from '../../observe/plots-file.ts'
 import type { PageParts } from '../../observe/reports/self-contained.ts'
+import { ownFile } from '../../util/own-files.ts'
 
 /** `kind`: the folder of `observe` with its style and script. */
 export async function pageParts(kind: 'simulation-page' | 'report-page'): Promise<PageParts> {
   const text = (url: URL) => readFile(fileURLToPath(url), 'utf8')
   const [style, script, ownStyle, ownScript, plotScript, plotStyle] = await Promise.all([
-    text(new URL('../../observe/reports/self-contained/page.css', import.meta.url)),
-    text(new URL('../../observe/reports/self-contained/plots.js', import.meta.url)),
-    text(new URL(`../../observe/reports/${kind}/page.css`, import.meta.url)),
-    text(new URL(`../../observe/reports/${kind}/page.js`, import.meta.url)),
+    text(ownFile('observe/reports/self-contained/page.css')),
+    text(ownFile('observe/reports/self-contained/plots.js')),
+    text(ownFile(`observe/reports/${kind}/page.css`)),
+    text(ownFile(`observe/reports/${kind}/page.js`)),
     text(plotsFile('uPlot.iife.min.js')),
     text(plotsFile('uPlot.min.css')),
   ])

@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url'
 import util from 'node:util'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { IS_SOURCE, ownFile } from '../../util/own-files.ts'
 import { withoutNewErrorListeners } from '../../util/process-listeners.ts'
 import { completeWasmBackend } from './kernels.ts'
 
@@ -57,7 +58,7 @@ async function load(name: TfjsBackendName): Promise<Tfjs> {
 
 /** The folder of the backend's compiled files: the build puts them beside this module. */
 function binaries(): string {
-  if (!import.meta.url.endsWith('.ts')) return fileURLToPath(new URL('.', import.meta.url))
+  if (!IS_SOURCE) return fileURLToPath(ownFile('engines/tfjs/'))
   return dirname(createRequire(import.meta.url).resolve('@tensorflow/tfjs-backend-wasm'))
 }
 

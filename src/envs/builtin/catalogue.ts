@@ -15,9 +15,8 @@ import { KuhnPokerRows } from './kuhn-poker/kuhn-poker.ts'
 import { LanderRows } from './lander/lander.ts'
 import { MINATAR } from './minatar/specs.ts'
 import { type Rows, singleOf, vectorOf } from './rows.ts'
-import { AGENTS } from './spread/agents.ts'
 import { withCompanions } from './spread/companions.ts'
-import { SpreadRows } from './spread/spread.ts'
+import { AGENTS, SpreadRows } from './spread/spread.ts'
 
 type Facts = Omit<EnvironmentSpec, 'make' | 'makeVector'>
 

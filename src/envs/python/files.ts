@@ -1,11 +1,10 @@
 /** Where the bridge's files lie, in the source tree and in the published package alike. */
+
 import { fileURLToPath } from 'node:url'
+import { ownEntry, ownFile } from '../../util/own-files.ts'
 
 /** The Python side. */
-export const SCRIPT = fileURLToPath(new URL('../bridge/python/bridge.py', import.meta.url))
+export const SCRIPT = fileURLToPath(ownFile('envs/bridge/python/bridge.py'))
 
 /** The entry of the thread that owns the children; it is `.js` in the published package. */
-export const WORKER = new URL(
-  `../../platform/node/entries/bridge-worker${import.meta.url.endsWith('.ts') ? '.ts' : '.js'}`,
-  import.meta.url,
-)
+export const WORKER = ownEntry('platform/node/entries/bridge-worker')

@@ -1,8 +1,10 @@
 /**
  * The files of the page, read once when the server starts: its own, and those of the plotting library. Nothing else is ever served.
  */
+
 import { readFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
+import { ownFile } from '../../util/own-files.ts'
 import { plotsFile } from '../plots-file.ts'
 
 export interface PageFile {
@@ -43,7 +45,7 @@ const TYPES: Readonly<Record<string, string>> = {
 
 /** By path: `/` is the page itself. */
 export async function readPage(): Promise<ReadonlyMap<string, PageFile>> {
-  const own = OWN.map((name): [string, URL] => [name, new URL(`./page/${name}`, import.meta.url)])
+  const own = OWN.map((name): [string, URL] => [name, ownFile(`observe/dashboard/page/${name}`)])
   const plots = Object.entries(PLOTS).map(([name, file]): [string, URL] => [name, plotsFile(file)])
   const files = await Promise.all(
     [...own, ...plots].map(async ([name, url]): Promise<[string, PageFile]> => {

@@ -2,12 +2,14 @@
  * The files of the page that makes a tab a peer: those of the dashboard, with a peer in the tab in the place of the daemon that they ask. That peer comes
  * first, and what shows it only once it takes part.
  */
+
 import { readdir, readFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import { type PageFile, readPage } from '../../observe/dashboard/files.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { ownFile } from '../../util/own-files.ts'
 
 export interface TabFile extends PageFile {
   readonly compressed: Buffer
@@ -34,13 +36,13 @@ export async function readTabPage(): Promise<ReadonlyMap<string, TabFile>> {
 }
 
 async function builtNames(): Promise<readonly string[]> {
-  const names: readonly string[] = await readdir(new URL(BUILT, import.meta.url)).catch(() => [])
+  const names: readonly string[] = await readdir(ownFile(`platform/browser/${BUILT}`)).catch(() => [])
   return names.includes('peer.js') ? names : ['peer.js']
 }
 
 async function read(file: string, type: string): Promise<[string, PageFile]> {
   try {
-    return [`/${file.split('/').at(-1)}`, { type, bytes: await readFile(fileURLToPath(new URL(file, import.meta.url))) }]
+    return [`/${file.split('/').at(-1)}`, { type, bytes: await readFile(fileURLToPath(new URL(file, ownFile('platform/browser/')))) }]
   } catch (error) {
     const message = 'The page for browsers was not built; run npm run build, or start without --browsers.'
     throw new GrapevineError('page_missing', 'local', message, { cause: String(error) })

@@ -2,8 +2,10 @@
  * Entry of the tab's worker: a whole peer, which goes on when the page is hidden. It comes over WebSockets to the daemons that its invitation names and
  * to those that they name, and learns on this thread. The page asks it what a dashboard asks a daemon.
  */
+
 import { consensusLevels } from '../../average/period.ts'
 import { layout } from '../../engines/layout/layout.ts'
+import { hasTrials } from '../../envs/trials/option.ts'
 import { createLearner } from '../../learn/learner.ts'
 import { Recorder } from '../../observe/dashboard/recorder.ts'
 import type { Observed } from '../../observe/dashboard/source.ts'
@@ -35,10 +37,7 @@ import type { Beginning, FromPeer, LineMade, LineWords, ToPeer } from './message
 import { tabRandom } from './random.ts'
 import { tabPace, tabSettings } from './settings.ts'
 import { openStorage } from './storage.ts'
-import { fetchEnvironment } from './substitutes/environments.ts'
-import { fetchExchanges } from './substitutes/exchanges.ts'
 import { fetchKernels } from './substitutes/kernels.ts'
-import { fetchPushSum } from './substitutes/push-sum.ts'
 import { joinedRun } from './substitutes/swarm/transport.ts'
 import { TimeShare } from './time-share.ts'
 
@@ -93,6 +92,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
   // After each update the network has its turn.
   const pace = { updateMs: 0, sliceUpdates: 1, steps: timeShare }
   const makeCore = async (ofRun: LearnerSettings) => {
+    requireTabRun(ofRun)
     const core = await createLearner(ofRun)
     const update = core.update.bind(core)
     core.update = () => {
@@ -118,11 +118,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
     const { run, ...adopted } = await joinRun(invited.addresses, settings, ports, signal, warn)
     return { run, adopted }
   }
-  const { run, adopted } = await obtain().catch(async (error: unknown) => {
-    if (await fetchEnvironment()) return obtain()
-    throw error
-  })
-  if (run.manifest.averaging.strategy !== 'broadcast') await Promise.all([fetchExchanges(), fetchPushSum()])
+  const { run, adopted } = await obtain()
   const incarnation = await nextIncarnation(storage, clock.unixSeconds())
   const peer = new Peer(run, ports, {
     incarnation,
@@ -223,6 +219,12 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
   // The page asks for play only after `joined`, and learning does not wait for it.
   const { playInTab } = await import('./play.ts')
   tell({ joined: true })
+}
+
+function requireTabRun({ search, environment }: LearnerSettings): void {
+  if (search === undefined && !hasTrials(environment.options)) return
+  const what = search === undefined ? 'train in trials (trialEpisodes)' : 'search'
+  throw new GrapevineError('cannot_join', 'local', `A browser tab cannot ${what}; join with grapevine join.`)
 }
 
 async function answer(number: number, work: () => Promise<unknown>): Promise<void> {

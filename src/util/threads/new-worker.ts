@@ -1,9 +1,10 @@
 /** The only place that starts a thread of Node. */
 
 import { Worker, type WorkerOptions } from 'node:worker_threads'
+import { ownFile } from '../own-files.ts'
 import { overAddressLimit, spareAddresses } from './address-space.ts'
 
-const SOURCE_WORKER = '../../platform/node/entries/source-worker.cjs'
+const SOURCE_WORKER = 'platform/node/entries/source-worker.cjs'
 
 /** MiB of addresses for a thread's compiled code under `ulimit -v`. V8 would reserve 512; a learner's code takes a few. */
 const LIMITED_CODE_MIB = 32
@@ -27,5 +28,5 @@ export function newWorker(entry: URL, options: WorkerOptions): Worker {
 
 function start(entry: URL, options: WorkerOptions): Worker {
   if (!entry.pathname.endsWith('.ts')) return new Worker(entry, options)
-  return new Worker(new URL(SOURCE_WORKER, import.meta.url), { ...options, argv: [entry.href] })
+  return new Worker(ownFile(SOURCE_WORKER), { ...options, argv: [entry.href] })
 }

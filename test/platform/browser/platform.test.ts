@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { tabPath } from '../../../src/platform/browser/path.ts'
 import { openStorage } from '../../../src/platform/browser/storage.ts'
-import * as environments from '../../../src/platform/browser/substitutes/environments.ts'
 import { readFileSync } from '../../../src/platform/browser/substitutes/files.ts'
 import { Helpers } from '../../../src/platform/browser/substitutes/kernel-helper.ts'
 import { fetchKernels } from '../../../src/platform/browser/substitutes/kernels.ts'
@@ -11,7 +10,6 @@ import { gymEnvironment } from '../../../src/platform/browser/substitutes/python
 import * as digests from '../../../src/platform/browser/substitutes/sha256.ts'
 import * as identity from '../../../src/platform/browser/substitutes/swarm/identity.ts'
 import { createTfjsEngine } from '../../../src/platform/browser/substitutes/tfjs.ts'
-import type { Random } from '../../../src/ports/random.ts'
 import { keyFromSeed, peerIdOfKey } from '../../../src/swarm/identity.ts'
 import { parameterDigest, sha256Hex } from '../../../src/util/sha256.ts'
 
@@ -38,29 +36,6 @@ test('what a tab cannot have is said with the way out', async (context) => {
 
 test('the way in names the run by more digits than can be guessed, and not by all', () => {
   assert.equal(tabPath('0123456789abcdef'.repeat(4)), `/swarm/${'0123456789abcdef'.repeat(2)}`)
-})
-
-test('an environment comes once a run has asked for it', async () => {
-  assert.equal(await environments.fetchEnvironment(), false)
-  for (const [name, make] of Object.entries({
-    Acrobot: () => new environments.AcrobotRows(2),
-    MountainCar: () => new environments.MountainCarRows(2),
-    Pendulum: () => new environments.PendulumRows(2),
-    LunarLander: () => new environments.LanderRows(2, false),
-    DeepSea: () => new environments.DeepSeaRows(2, { size: 4, mapping: 0 }),
-    ConnectFour: () => new environments.ConnectFourRows(2),
-    KuhnPoker: () => new environments.KuhnPokerRows(2),
-  })) {
-    assert.throws(make, { code: 'not_loaded', message: `${name} is not loaded yet.` })
-    assert.equal(await environments.fetchEnvironment(), true)
-    assert.equal(make().count, 2)
-  }
-  assert.equal(new environments.MountainCarContinuousRows(2).count, 2)
-  assert.equal(environments.searchMove(2, new Float32Array(84), { uniform: () => 0 } as Random), 0)
-  assert.ok(environments.kuhnExploitability(environments.kuhnPositions().map(() => [0.5, 0.5])) > 0)
-  assert.throws(() => new environments.SpreadRows(1), { code: 'not_loaded' })
-  await environments.fetchEnvironment()
-  assert.equal(environments.withCompanions(new environments.SpreadRows(1)).agents, 1)
 })
 
 test('a browser that keeps nothing is named as the cause', async (context) => {

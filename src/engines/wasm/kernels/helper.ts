@@ -13,6 +13,7 @@
 import { isMainThread, workerData } from 'node:worker_threads'
 import { flag } from '../../../util/advice.ts'
 import { GrapevineError } from '../../../util/errors.ts'
+import { ownEntry } from '../../../util/own-files.ts'
 import { newWorker } from '../../../util/threads/new-worker.ts'
 import { HELPER_DEADLINE_MS, HELPER_START_MS } from './limits.ts'
 import { instantiate, type KernelExports, type Kernels } from './load.ts'
@@ -70,7 +71,7 @@ export class Helpers {
     this.#taker = new PartTaker(exports, memory, control, 0)
     for (let thread = 1; thread <= count; thread++) {
       const data: HelperData = { helper: 'kernels', memory, module, control, thread }
-      const worker = newWorker(new URL(import.meta.url), { workerData: data, name: 'kernels', stdout: false, stderr: false })
+      const worker = newWorker(ownEntry('engines/wasm/kernels/helper'), { workerData: data, name: 'kernels', stdout: false, stderr: false })
       // One that does not start takes no parts.
       worker.on('error', () => undefined)
       worker.unref()

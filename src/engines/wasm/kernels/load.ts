@@ -2,9 +2,11 @@
  * The compiled kernels: builds of src/engines/wasm/kernels/assembly (what sets them apart: assembly/simd.ts), loaded from the files beside this module,
  * which npm's prepare step makes. Instances hold no state: all of it lies in the memory they are given, and several threads may run on one memory.
  */
+
 import { existsSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { GrapevineError } from '../../../util/errors.ts'
+import { ownFile } from '../../../util/own-files.ts'
 import { compileEagerly } from './compile.ts'
 import { isFrom, sourcesDigest } from './sources.ts'
 
@@ -66,7 +68,7 @@ function compiled(build: KernelBuild): WebAssembly.Module | null {
 }
 
 function read(build: KernelBuild): Uint8Array<ArrayBuffer> {
-  const file = new URL(`./kernels-${build}.wasm`, import.meta.url)
+  const file = ownFile(`engines/wasm/kernels/kernels-${build}.wasm`)
   if (!existsSync(file)) throw missing(`The compiled kernels are missing at ${fileURLToPath(file)}`)
   const bytes = new Uint8Array(readFileSync(file))
   const digest = sourcesDigest()

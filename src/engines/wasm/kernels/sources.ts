@@ -2,8 +2,10 @@
  * The sources that compiled kernels were made from: their SHA-256 stands at the end of each build, in a custom section of WebAssembly. A tree whose
  * sources have changed since (after git pull, say) then ends with a sentence instead of computing wrong results.
  */
+
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
+import { ownFile } from '../../../util/own-files.ts'
 import { sha256Hex } from '../../../util/sha256.ts'
 
 const HEX_DIGITS = 64
@@ -11,7 +13,7 @@ const SECTION = 'sources'
 
 /** Of src/engines/wasm/kernels/assembly and the limits it imports, in hex; null where they are not, in the built package. */
 export function sourcesDigest(): string | null {
-  const folder = fileURLToPath(new URL('.', import.meta.url))
+  const folder = fileURLToPath(ownFile('engines/wasm/kernels/'))
   if (!existsSync(`${folder}assembly`)) return null
   const files = readdirSync(`${folder}assembly`, { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.ts'))

@@ -1,4 +1,4 @@
-/** The options of DeepSea-v0, known without loading it. */
+/** The options of DeepSea-v0. */
 import { MAX_DEEP_SEA_MAPPING, MAX_DEEP_SEA_SIZE } from '../../limits.ts'
 import type { NumberOption } from '../../options.ts'
 

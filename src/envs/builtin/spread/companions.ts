@@ -5,8 +5,8 @@
 
 import { sizeOf } from '../../spaces.ts'
 import type { Rows } from '../rows.ts'
-import { AGENTS } from './agents.ts'
 import { coverLandmark } from './heuristic.ts'
+import { AGENTS } from './spread.ts'
 
 /** `rows`: one world of Spread-v0. */
 export function withCompanions(rows: Rows): Rows {

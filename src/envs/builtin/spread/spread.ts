@@ -13,7 +13,8 @@ import { boxSpace } from '../../spaces.ts'
 import type { Space } from '../../types.ts'
 import { Pcg64Rows } from '../pcg64.ts'
 import type { Rows } from '../rows.ts'
-import { AGENTS } from './agents.ts'
+
+export const AGENTS = 3
 
 const LANDMARKS = 3
 /** Position and velocity of each agent, position of each landmark. */

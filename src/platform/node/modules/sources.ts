@@ -3,16 +3,18 @@
  * without their extension, folders whose package.json says CommonJS. What Node makes of them by itself stays as it is. Also tells which files a module
  * is made of. Hooks of Node that look at nothing but these modules and what they import by a relative path.
  */
+
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import nodeModule from 'node:module'
 import { fileURLToPath, pathToFileURL } from 'node:url'
+import { ownFile } from '../../../util/own-files.ts'
 import { lowered } from './lowered.ts'
 
 /** What each file of the user's own that was loaded in this thread imports: files by relative paths, as URLs, and packages. */
 const imports = new Map<string, { readonly files: Set<string>; readonly packages: Set<string> }>()
 
 /** Grapevine's own files are no part of anybody's module, also where one in this tree imports them. */
-const grapevine = new URL('../../..', import.meta.url).href
+const grapevine = ownFile('./').href
 
 const LATER_IMPORT = /\b(?:import|require)\(\s*['"](\.\.?\/[\w./-]+)['"]/g
 const ANY_IMPORT = /\b(?:import\(?|require\(|from)\s*['"](\.\.?\/[\w./-]+)['"]/g
