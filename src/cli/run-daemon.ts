@@ -4,7 +4,7 @@
  * Returns the exit code. Throws what goes wrong before the daemon can report it itself.
  */
 
-import type { DaemonOverrides, PeerDaemon } from '../daemon/daemon.ts'
+import type { DaemonOverrides, PeerDaemon } from '../daemon/contract.ts'
 import type { Launcher } from '../launch/launcher.ts'
 import { HOSTS_STOP_MS } from '../launch/limits.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'

@@ -8,19 +8,16 @@
 
 import { hostname } from 'node:os'
 import { join } from 'node:path'
-import { newToken } from '../observe/dashboard/guard.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
-import { MetricFiles } from '../observe/metrics/metric-files.ts'
 import { withOwnNetwork } from '../peer/joining/create.ts'
 import { obtainRun } from '../peer/joining/obtain.ts'
 import { storeOnceConfirmed } from '../peer/joining/secret.ts'
 import { Keeper } from '../peer/keeper.ts'
 import { Peer } from '../peer/peer.ts'
-import { learnerSettings, type PeerPorts, type Run } from '../peer/run/run.ts'
+import { learnerSettings, type Run } from '../peer/run/run.ts'
 import type { SharingMode } from '../peer/sharing/mode.ts'
 import { peerStatus } from '../peer/status.ts'
 import { systemClock } from '../platform/node/clock.ts'
-import { serveControl } from '../platform/node/control.ts'
 import { systemLog } from '../platform/node/log.ts'
 import { withSurvey } from '../platform/node/modules/surveyed.ts'
 import { folderStorage } from '../platform/node/storage.ts'
@@ -37,64 +34,27 @@ import { loadAddresses } from '../store/addresses.ts'
 import { nextIncarnation } from '../store/incarnation.ts'
 import { loadSteps } from '../store/steps.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
-import { watchCompany } from './company.ts'
+import type { DaemonOverrides, PeerDaemon } from './contract.ts'
 import { swarmKeyOf } from './control/access-files.ts'
-import { agentCommands } from './control/agents.ts'
 import { Bans } from './control/bans.ts'
-import { controlCommands, type Keys } from './control/control-commands.ts'
 import { invitation } from './control/inviting.ts'
 import type { Doorkeeper } from './control/keeping-out.ts'
-import { meet } from './control/meeting.ts'
-import { keepPolicies, type PolicyKeeping } from './control/policies.ts'
-import { type Dashboard, openDashboard } from './dashboard.ts'
+import { keepPolicies } from './control/policies.ts'
+import type { Dashboard } from './dashboard.ts'
 import { watchFolder } from './emptied-folder.ts'
-import { warnOfEnvironment } from './environment-warnings.ts'
-import { warnOfEngine, warnOfReplay, watchActors, watchEpisodes, watchReturns } from './learner-warnings.ts'
-import { watchLine } from './line-warning.ts'
+import { openControl, serveDashboard, writeMetrics } from './interfaces.ts'
 import { Listeners } from './listeners.ts'
-import { observedPeer, shownSettings } from './observed.ts'
-import { watchSize } from './outgrown.ts'
+import { shownSettings } from './observed.ts'
 import { Life } from './process/life.ts'
 import { type Opened, type Opener, openFolder, openPorts } from './process/opening.ts'
 import { identityInUse, isFolderLost, learnerIsWell, watchUntil } from './process/reasons-to-leave.ts'
 import { meetAtRendezvous } from './process/rendezvous.ts'
 import { RecordKeeper } from './record-keeper.ts'
+import type { Running } from './running.ts'
 import { keepSnapshots } from './snapshot-keeper.ts'
 import { type Tabs, tabLink } from './tabs.ts'
 import { withSystemAdvice } from './unreached.ts'
-
-/** One peer of a run as a program holds it. It starts once and stops once. */
-export interface PeerDaemon {
-  /** Resolves when the peer learns (or holds, waiting for others); rejects with a GrapevineError that says why not, or with the reason of `signal`. */
-  start(signal?: AbortSignal): Promise<void>
-  stop(reason?: string): Promise<void>
-  /** The returned function unsubscribes. */
-  on(listener: (event: PeerEvent) => void): () => void
-  /** What happens from now on, for `for await`; ends when the peer has stopped. */
-  readonly events: AsyncIterable<PeerEvent>
-  status(): PeerStatus
-  /** Settles once everything is undone: resolves when `until` was reached or `stop` was called, rejects when the learner failed for good. */
-  readonly finished: Promise<{ readonly reason: string }>
-  /** The folder in use; null before it is open. */
-  readonly dataDir: string | null
-  /** null without one. */
-  readonly dashboard: Dashboard | null
-  /** The link with which a browser takes part, with the key of a private swarm; absent or null: none can. */
-  readonly tabLink?: string | null
-  /**
-   * The invite token, with the run's secret where this peer has it, and with a swarm key that came in a token: whoever joins with it is trusted.
-   * Absent or null: it does not run, or listens nowhere.
-   */
-  readonly invitation?: string | null
-}
-
-export interface DaemonOverrides {
-  readonly log?: Log
-  /** Called in the place of `stop` when a goal is reached or a command asks for it. `all`: peers that were launched are meant too. */
-  readonly end?: (reason: string, all: boolean) => void
-  /** Is given a function that adds the owner's own events to the run's record. */
-  readonly shown?: (record: (event: PeerEvent) => void) => void
-}
+import { watchLearner, watchSwarm } from './warnings.ts'
 
 export function createPeer(settings: PeerSettings, overrides: DaemonOverrides = {}): PeerDaemon {
   return new Daemon(settings, overrides)
@@ -116,7 +76,7 @@ class Daemon implements PeerDaemon {
   #ports: Opened['ports'] | null = null
 
   readonly #emit = (event: PeerEvent) => {
-    // Whatever may not be written to a folder that is another's is no news of its own.
+    // Once the folder is lost, every write fails; the error has said so.
     if (event.event === 'warning' && isFolderLost(this.#life.failure?.error)) return
     this.#listeners.tell(event)
   }
@@ -217,10 +177,9 @@ class Daemon implements PeerDaemon {
     }).catch((error: unknown) => Promise.reject(withSystemAdvice(error)))
     signal.throwIfAborted()
     this.#chosen = chosen
-    this.#watchLearner(run)
-    warnOfEngine(run, settings.deterministic, this.#emit)
-    warnOfReplay(run, this.#emit)
-    warnOfEnvironment(run, settings, this.#warn)
+    const common = { settings, closers: this.#life.closers, on: opener.on, emit: this.#emit, warn: this.#warn, end: this.#end }
+    watchLearner(run, common)
+    run.learner.failed.catch((error: unknown) => this.#fail(error, 'failed'))
     const incarnation = await nextIncarnation(storage, systemClock.unixSeconds())
     const stored = await loadAddresses(storage, run.id)
     const knownSteps = await loadSteps(storage, run.id)
@@ -262,20 +221,20 @@ class Daemon implements PeerDaemon {
     const policies = await keepPolicies({ peer, ports, secret, keeper }, name, settings.swarmKey)
     this.#life.closers.push(() => keeper.giveUp())
     this.#life.closers.push(async () => {
-      // What a learner that failed holds is nothing to go on from. Saving and the goodbye do not wait for each other: time is short.
+      // A failed learner's state is not saved. Saving and the goodbye do not wait for each other: time is short.
       const isWell = this.#life.failure === null || learnerIsWell(this.#life.failure.error)
       await Promise.all([keeper.end(isWell), policies.stop(), peer.stop()])
     })
     await this.#beginRecord(peer, storage, incarnation)
-    const door = { peer, network, bans }
-    this.#invite = () => invitation(door, settings.swarmKey !== null && 'hex' in settings.swarmKey, swarmKey, secret)
-    await this.#serveControl(folder, door, keeper, { swarmKey, secret }, policies)
+    const running: Running = { ...common, peer, network, bans, ports, keeper, dataDir: folder, status: () => this.status() }
+    this.#invite = () => invitation(running, settings.swarmKey !== null && 'hex' in settings.swarmKey, swarmKey, secret)
+    await openControl(running, { swarmKey, secret }, policies)
     signal.throwIfAborted()
-    this.#writeMetrics(peer, storage)
-    await this.#serveDashboard(door, keeper, storage, ports)
+    writeMetrics(running)
+    this.#dashboard = await serveDashboard(running)
     signal.throwIfAborted()
     const http = this.#dashboard?.url ?? null
-    const browsers = this.#openTabs(tabs, door, swarmKey)
+    const browsers = this.#openTabs(tabs, running, swarmKey)
     const { machine } = run.learner.describe()
     this.#emit({ event: 'listening', addresses: network.addresses(), peer: network.id, run: run.id, http, ...browsers, machine })
     link?.say({
@@ -284,25 +243,19 @@ class Daemon implements PeerDaemon {
     if (joined !== null) {
       this.#emit({ event: 'joined', run: run.id, from: joined.from, version: joined.version, digest: joined.digest })
     }
-    this.#life.closers.push(watchLine(network, systemClock, this.#emit))
     // Nobody can join a run that its creator could not bring back after a power cut.
     if (!run.joined) await keeper.checkpoint()
     this.#life.closers.push(await keepSnapshots(peer, keeper, ports))
     signal.throwIfAborted()
     await peer.start()
     keeper.start()
-    const company = { alive: () => peer.alive, known: knownAddresses.length, dataDir: folder, clock: ports.clock, emit: this.#emit }
-    this.#life.closers.push(watchCompany({ ...company, on: (listener) => this.on(listener) }))
-    const size = { manifest: run.manifest, alive: () => peer.alive, dataDir: folder, settings, emit: this.#emit }
-    this.#life.closers.push(watchSize({ ...size, on: (listener) => this.on(listener) }))
-    const compared = { status: () => this.status(), clock: ports.clock, emit: this.#emit }
-    this.#life.closers.push(watchReturns(run, { ...compared, on: (listener) => this.on(listener) }))
+    watchSwarm(running, knownAddresses.length)
     this.#life.closers.push(peer.onEvaluated((evaluated) => keeper.evaluated(evaluated)))
     const ends = { stop: (reason: string) => this.#end(reason, true), fail: (error: unknown) => this.#fail(error, 'failed') }
     this.#life.closers.push(watchUntil(settings.until, systemClock, peer, { ...ends, warn: this.#warn }))
   }
 
-  /** What the event that says so tells of it: the link, without the key of a private swarm. */
+  /** Returns the link for the `listening` event, without the key of a private swarm. */
   #openTabs(tabs: Tabs | null, door: Doorkeeper, swarmKey: Uint8Array | null): { readonly browsers?: string } {
     if (tabs === null) return {}
     tabs.open(door.peer.run.id)
@@ -326,61 +279,11 @@ class Daemon implements PeerDaemon {
     this.#life.closers.push(() => this.#record.end(this.#life.reason))
   }
 
-  #watchLearner(run: Run): void {
-    this.#life.closers.push(watchEpisodes(run, this.#emit))
-    this.#life.closers.push(watchActors(run, this.#settings.actors, this.#emit))
-    run.learner.failed.catch((error: unknown) => this.#fail(error, 'failed'))
-  }
-
   #fail(error: unknown, reason: string): void {
     const code = error instanceof GrapevineError ? error.code : 'learner_failed'
     this.#emit({ event: 'error', code, message: messageOf(error) })
     this.#life.fail(error)
     void this.stop(reason)
-  }
-
-  async #serveControl(dataDir: string, door: Doorkeeper, keeper: Keeper, keys: Keys, policies: PolicyKeeping): Promise<void> {
-    const commands = controlCommands(door, keys, {
-      status: () => this.status(),
-      // The answer goes out first; the asker then waits for the folder's lock to be free.
-      stop: (all) => {
-        systemClock.after(10, () => this.#end('asked to stop', all))
-      },
-      meet: (address) => meet(door.peer.run, this.#ports!, address),
-      checkpoint: () => keeper.checkpoint(),
-    })
-    const control = await serveControl(dataDir, { ...commands, policies: policies.command, ...agentCommands(this.#settings.modules) })
-    this.#life.closers.push(() => control.close())
-  }
-
-  #writeMetrics(peer: Peer, storage: Storage): void {
-    const kinds = this.#settings.metrics
-    if (kinds.length === 0) return
-    const files = new MetricFiles({
-      kinds,
-      storage,
-      unixSeconds: () => systemClock.unixSeconds(),
-      statistics: () => peer.run.learner.progress().statistics,
-      failed: (message) => this.#warn('metrics_not_written', message),
-    })
-    this.#life.closers.push(() => files.written())
-    this.#life.closers.push(this.on((event) => files.take(event)))
-  }
-
-  async #serveDashboard(door: Doorkeeper, keeper: Keeper, storage: Storage, ports: PeerPorts): Promise<void> {
-    const { http } = this.#settings
-    if (http === null) return
-    const { peer } = door
-    const { manifest } = peer.run
-    const learner = 'program' in manifest ? null : learnerSettings(manifest, this.#settings, ports.network.id, peer.run.joined)
-    const observed = observedPeer(door, ports, this.#settings, {
-      status: () => this.status(),
-      on: (listener) => this.on(listener),
-      stop: () => this.#end('asked to stop', false),
-      checkpoint: () => keeper.checkpoint(),
-      learner,
-    })
-    this.#dashboard = await openDashboard(observed, http, newToken(), storage, this.#life.closers)
   }
 }
 

@@ -15,7 +15,7 @@ export function warnOfEnvironment(
   settings: PeerSettings,
   warn: (code: string, message: string) => void,
 ): void {
-  if (environment === null || 'program' in manifest) return
+  if (environment === null || manifest.program) return
   for (const text of unsavedTexts(environment)) warn('statistics_not_saved', text)
   for (const text of noMoverTexts(environment.id)) warn('no_player', text)
   for (const text of oneAgentTexts(manifest.environment, environment)) warn('no_self_play', text)

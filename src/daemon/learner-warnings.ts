@@ -49,7 +49,7 @@ export function watchActors(
 
 /** Tells once that no episode ends where nothing limits them: whoever waits for a return waits in vain. The returned function ends the watch. */
 export function watchEpisodes({ learner, manifest, environment }: Run, emit: (event: PeerEvent) => void): () => void {
-  if (environment === null || 'program' in manifest) return () => undefined
+  if (environment === null || manifest.program) return () => undefined
   const { maxEpisodeSteps = environment.maxEpisodeSteps } = manifest.environment.options
   if (maxEpisodeSteps !== null) return () => undefined
   const stop = learner.onProgress(({ steps, episodes }) => {
@@ -74,7 +74,7 @@ interface Compared {
  * report what they like. The returned function ends the watch.
  */
 export function watchReturns({ learner, manifest }: Pick<Run, 'learner' | 'manifest'>, { status, on, emit, clock }: Compared): () => void {
-  const settings = 'program' in manifest ? {} : manifest.algorithm.hyperparameters
+  const settings = manifest.algorithm?.hyperparameters ?? {}
   const hasEpsilons = 'epsilonBase' in settings
   // Such peers act with different policies.
   if (manifest.averaging.strategy === 'none' || (hasEpsilons && Number(settings.environments) < COMPARABLE_EPSILONS)) return () => undefined
@@ -116,7 +116,7 @@ export function watchReturns({ learner, manifest }: Pick<Run, 'learner' | 'manif
  */
 export function warnOfReplay({ learner, manifest }: Run, emit: (event: PeerEvent) => void): void {
   const { steps, statistics } = learner.progress()
-  if (steps === 0 || statistics['replay/size'] !== 0 || 'program' in manifest) return
+  if (steps === 0 || statistics['replay/size'] !== 0 || manifest.program) return
   const after = Number(manifest.algorithm.hyperparameters.learningStarts).toLocaleString('en-US')
   const message = `The replay buffer starts empty, so this peer learns again after ${after} steps, and never if it is resumed before; start with ${flag('checkpoint-replay', true)} to keep the buffer.`
   emit({ event: 'warning', code: 'replay_empty', message })

@@ -40,7 +40,7 @@ export function observedPeer(door: Doorkeeper, ports: PeerPorts, settings: PeerS
     learnerCpuMs: () => learner.progress().cpuMs,
     facts: {
       ...{ manifest, settings: shownSettings(settings) },
-      ...('program' in manifest ? {} : { consensus: consensusLevels(manifest.algorithm.id) }),
+      ...(manifest.algorithm && { consensus: consensusLevels(manifest.algorithm.id) }),
     },
     invitation: () => {
       const addresses = ports.network.addresses()
@@ -48,8 +48,7 @@ export function observedPeer(door: Doorkeeper, ports: PeerPorts, settings: PeerS
       const word = addresses.length === 0 ? null : invitation(door, false, null)
       if (word === null) return null
       // Programs join from within, and this is how the one in Python writes it.
-      const line =
-        'program' in manifest ? `join="${word}"` : ['grapevine join', word, ...joinFlags(settings, manifest.environment.id)].join(' ')
+      const line = manifest.program ? `join="${word}"` : ['grapevine join', word, ...joinFlags(settings, manifest.environment.id)].join(' ')
       return { line, word, beyondThisMachine: !addresses.every(isLoopback) }
     },
     links: null,

@@ -48,6 +48,6 @@ function costOf({ strategy, partner, stretch }: RunManifest['averaging'], peers:
 
 /** Twice as many are expected, because a run that grew goes on growing. */
 function successor({ manifest, dataDir, settings }: SizeOptions, expect: number): string {
-  if ('program' in manifest) return `A run that your training loop creates with ${flag('expect', expect)} is for as many.`
+  if (manifest.program) return `A run that your training loop creates with ${flag('expect', expect)} is for as many.`
   return `To continue from these weights in a run for more peers: ${successorCommand(settings, manifest, dataDir, { expect: `${expect}` })}`
 }

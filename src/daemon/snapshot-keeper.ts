@@ -16,7 +16,7 @@ export async function keepSnapshots(
   { storage, clock, workers, log }: Pick<PeerPorts, 'storage' | 'clock' | 'workers' | 'log'>,
 ): Promise<() => Promise<void>> {
   const { id, manifest, learner } = peer.run
-  if ('program' in manifest || sourceOf(manifest.environment.id).kind === 'program') return async () => undefined
+  if (manifest.program || sourceOf(manifest.environment.id).kind === 'program') return async () => undefined
   let last = (await listSnapshots(storage, id).catch(() => []))[0]?.number ?? null
   let restsUntilMs = 0
   let hasEnded = false

@@ -9,7 +9,8 @@
  */
 
 import { resolve } from 'node:path'
-import { createPeer, type DaemonOverrides, type PeerDaemon } from '../daemon/daemon.ts'
+import type { DaemonOverrides, PeerDaemon } from '../daemon/contract.ts'
+import { createPeer } from '../daemon/daemon.ts'
 import { Listeners } from '../daemon/listeners.ts'
 import { fetchSwarmPolicies } from '../daemon/swarm-policies.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'

@@ -1,6 +1,6 @@
 /** A peer as a program holds it: the daemon, its events by name, and what the command line does with a run. */
 
-import type { PeerDaemon } from '../daemon/daemon.ts'
+import type { PeerDaemon } from '../daemon/contract.ts'
 import { Listeners } from '../daemon/listeners.ts'
 import { choosingPlay, writeSettings } from '../daemon/search-result.ts'
 import { playSwarm } from '../daemon/swarm-best.ts'

@@ -220,5 +220,5 @@ export class Keeper {
 
 /** Whether a hundred returns differ more by chance than by what was learned, so that the highest mean would pick an early checkpoint: games and trials. */
 function isMostlyLuck(manifest: RunManifest): boolean {
-  return 'environment' in manifest && (manifest.environment.players === 2 || hasTrials(manifest.environment.options))
+  return manifest.environment?.players === 2 || hasTrials(manifest.environment?.options ?? {})
 }

@@ -214,7 +214,7 @@ export class Peer {
     this.#averaging.begin((await this.#context.snapshots.take()).parameters)
     this.#arrive()
     const { manifest } = this.run
-    if (this.#options.endsAtTotal || ('algorithm' in manifest && manifest.algorithm.horizonCounts !== undefined))
+    if (this.#options.endsAtTotal || manifest.algorithm?.horizonCounts !== undefined)
       this.#loops.push(this.swarmSteps.run().catch(this.#context.onFailure))
     await this.search?.arrive(this.#options.adopted?.standing.from, this.#membership)
     await this.#training.begin()

@@ -53,7 +53,7 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
     uptimeSeconds: Math.round(uptimeMs / 1_000),
     addresses: ports.network.addresses(),
     environment: taskOf(manifest),
-    ...('environment' in manifest && manifest.environment.players && { opponent: manifest.environment.opponent ?? DEFAULT_OPPONENT }),
+    ...(manifest.environment?.players && { opponent: manifest.environment.opponent ?? DEFAULT_OPPONENT }),
     algorithm: algorithmOf(manifest),
     strategy: manifest.averaging.strategy,
     ...graphOf(manifest.averaging.partner),

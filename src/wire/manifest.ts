@@ -72,6 +72,7 @@ interface Agreed {
 
 /** Of a run that learners of Grapevine's own train. */
 export interface Manifest extends Agreed {
+  readonly program?: never
   readonly environment: StatedEnvironment
   readonly wrappers: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
   readonly algorithm: { readonly id: string; readonly hyperparameters: Readonly<Record<string, HyperValue>> } & Horizon
@@ -90,8 +91,8 @@ export interface Manifest extends Agreed {
   readonly initialDigest: string
 }
 
-/** Of a run that programs of the users' train. */
-export interface ProgramManifest extends Agreed {
+/** Of a run that the users' training loops train. The other kind's fields read as undefined, so code asks for the field that it needs. */
+export interface ProgramManifest extends Agreed, Readonly<Partial<Record<Exclude<keyof Manifest, keyof Agreed | 'program'>, never>>> {
   readonly program: ProgramSpec
 }
 
@@ -99,17 +100,17 @@ export type RunManifest = Manifest | ProgramManifest
 
 /** What is learned, for people. */
 export function taskOf(manifest: RunManifest): string {
-  return 'program' in manifest ? manifest.program.task : manifest.environment.id
+  return manifest.program ? manifest.program.task : manifest.environment.id
 }
 
 /** What learns it, for people. */
 export function algorithmOf(manifest: RunManifest): string {
-  return 'program' in manifest ? 'a program' : manifest.algorithm.id
+  return manifest.algorithm?.id ?? 'a program'
 }
 
 /** For what needs an environment or a policy that Grapevine can run. Throws `program_learns` where there is none. */
 export function requireOwn<T extends Omit<Manifest, 'initialDigest'>>(manifest: T | ProgramManifest): T {
-  if (!('program' in manifest)) return manifest
+  if (!manifest.program) return manifest
   const message = `A custom training loop trains this run (${manifest.program.task}), so Grapevine has no environment and no policy of it to run; do that in the training loop.`
   throw new GrapevineError('program_learns', 'local', message)
 }
@@ -287,7 +288,7 @@ export function runId(bytes: Uint8Array): string {
 }
 
 function faultOfLength(bytes: Uint8Array, value: unknown): string | null {
-  const ofProgram = typeof value === 'object' && value !== null && 'program' in value
+  const ofProgram = schemaOf(value) === programRunSchema
   return overLimit(bytes, ofProgram ? MAX_PROGRAM_MANIFEST_BYTES : MAX_MANIFEST_BYTES)
 }
 

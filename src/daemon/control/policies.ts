@@ -20,7 +20,7 @@ export async function keepPolicies(
   swarmKey: PeerSettings['swarmKey'],
 ): Promise<PolicyKeeping> {
   const { peer, ports } = options
-  if ('program' in peer.run.manifest) return { command: async () => ({ fetched: {} }), stop: async () => undefined }
+  if (peer.run.manifest.program) return { command: async () => ({ fetched: {} }), stop: async () => undefined }
   const swarmKeyFile = swarmKey !== null && 'file' in swarmKey ? resolve(swarmKey.file) : null
   const policies = new SwarmPolicies({ ...options, roster: { ...(await loadRoster(ports.storage, peer.run.id)), name, swarmKeyFile } })
   policies.start()

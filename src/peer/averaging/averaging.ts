@@ -71,7 +71,7 @@ export class Averaging {
     this.#context = { ...options, codec, codecModel, frameBytes, moves }
     this.#clip = robust === 'none' ? null : new SelfCentredClip((id) => this.#distrust(id), this.#laggards())
     this.#consensus = new Consensus({
-      levels: 'program' in run.manifest ? null : consensusLevels(run.manifest.algorithm.id),
+      levels: run.manifest.program ? null : consensusLevels(run.manifest.algorithm.id),
       period,
       target: periodTarget,
       bounds: { least: 1, most: Math.max(period, MOST_AUTO_PERIOD_UPDATES) },
@@ -128,7 +128,7 @@ export class Averaging {
       strategy: this.#strategy,
       period: () => scaler.now().period,
       stretch: () => scaler.now().stretch,
-      patienceMs: 'program' in run.manifest && averaging.strategy === broadcast.name ? PROGRAM_ROUND_MS : undefined,
+      patienceMs: run.manifest.program && averaging.strategy === broadcast.name ? PROGRAM_ROUND_MS : undefined,
       inCompany: () => this.view().length > 1,
       isCovered: () => {
         mixing.periodEnded()

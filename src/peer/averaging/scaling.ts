@@ -74,7 +74,7 @@ export interface Scaling {
 }
 
 export type ScaledManifest =
-  | (Pick<Manifest, 'averaging' | 'experience'> & Partial<Pick<Manifest, 'algorithm' | 'environment'>>)
+  | (Pick<Manifest, 'averaging' | 'experience' | 'program'> & Partial<Pick<Manifest, 'algorithm' | 'environment'>>)
   | ProgramManifest
 
 export function scaling(manifest: ScaledManifest, { present, mixed }: PeerCounts, measured: Measurements): Scaling {
@@ -83,7 +83,7 @@ export function scaling(manifest: ScaledManifest, { present, mixed }: PeerCounts
   // With `auto` the manifest says how peers average that do not pool. While they do, all make the same updates, and rounds only correct drift.
   const poolsForNow = pools(sharing, 'auto') && !measured.collectsAlone
   const peers = measured.common?.peers ?? (measured.replicasAgree && !poolsForNow ? mixed : 1)
-  const borne = (ratio: number) => (measured.common === undefined || 'program' in manifest ? Math.sqrt(ratio) : ratio)
+  const borne = (ratio: number) => (measured.common === undefined || manifest.program ? Math.sqrt(ratio) : ratio)
   const wanted = rate === undefined ? 1 : Math.min(rate.cap, Math.max(1, borne(peers / rate.from)))
   // Peers that always pool learn from whole rollouts.
   const times = pools(sharing, 'always') ? 1 : powerOfTwoWithin(Math.min(peers, shrink))
@@ -104,7 +104,7 @@ function sizes(
   // Where a round has time for more, rollouts get longer before there are several.
   const iterations = Math.ceil(work / split)
   const shrink = (iterations * split) / work
-  const batchSize = 'algorithm' in manifest ? Number(manifest.algorithm?.hyperparameters.batchSize ?? 0) : 0
+  const batchSize = Number(manifest.algorithm?.hyperparameters.batchSize ?? 0)
   return { split, iterations, shrink, batchShrink: powerOfTwoWithin(Math.min(split, shrink, batchSize / LEAST_SPLIT_BATCH)) }
 }
 
@@ -121,7 +121,7 @@ function splitChange(steps: CommonMeasurements['steps']): number {
 function mostSplit(manifest: ScaledManifest, peers: number): number {
   const { shrink } = manifest.averaging
   // Of a training loop nothing is known, so all peers together keep its rollout size.
-  if ('program' in manifest) return Math.min(shrink ?? 1, peers)
+  if (manifest.program) return Math.min(shrink ?? 1, peers)
   // It keeps whole trials as well.
   if (hasTrials(manifest.environment?.options ?? {})) return 1
   const { rolloutLength = 0, gamma = 1, lambda = 1 } = manifest.algorithm?.hyperparameters ?? {}

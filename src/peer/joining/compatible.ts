@@ -49,7 +49,7 @@ type Own = CommandSettings & Pick<PeerSettings, 'maxMemoryBytes' | 'memoryLimitB
 export function checkCompatible(manifest: Manifest, settings: Own, stored?: boolean): EnvironmentSpec
 export function checkCompatible(manifest: RunManifest, settings: Own, stored?: boolean): EnvironmentSpec | null
 export function checkCompatible(manifest: RunManifest, settings: Own, stored = false): EnvironmentSpec | null {
-  if ('program' in manifest) {
+  if (manifest.program) {
     checkProgram(manifest, settings.program)
     checkMemory(manifest, settings, stored)
     checkAveraging(manifest)

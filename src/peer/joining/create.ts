@@ -155,8 +155,7 @@ export async function initialiseFrom(
   }
   if (left.length > 0)
     warn('init_from', `These parts of the network were not taken from ${path} and start from their initial values: ${left.join(', ')}.`)
-  const differences =
-    environment === undefined || 'program' in run.manifest ? [] : trainingDifferences(environment, run.manifest.environment)
+  const differences = environment === undefined || run.manifest.program ? [] : trainingDifferences(environment, run.manifest.environment)
   if (differences.length > 0)
     warn('init_from', `This run begins with the weights in ${path}, which were trained otherwise: ${differences.join('; ')}.`)
   // Of other wrappers, or another observation, they would know nothing of use.

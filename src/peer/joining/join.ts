@@ -70,7 +70,7 @@ export async function buildRun(
   const manifest = decodeManifest(manifestBytes)
   const environment = checkCompatible(manifest, settings, stored)
   checkGoal(settings, environment)
-  if ('program' in manifest || environment === null) return programRun(manifestBytes, manifest as ProgramManifest, ports, joined)
+  if (manifest.program || environment === null) return programRun(manifestBytes, manifest as ProgramManifest, ports, joined)
   if (!stored) checkFits(manifest, settings, ports)
   const learner = await ports.workers.learner(learnerSettings(manifest, settings, ports.network.id, joined))
   const initial = await learner.snapshot()

@@ -41,10 +41,10 @@ export function memoryWarning(manifest: RunManifest, limitBytes: number | null):
 }
 
 function memoryNeed(manifest: RunManifest): MemoryNeed {
-  const slices = 'program' in manifest ? programSlices(manifest.program) : layout(manifest.network).slices
+  const slices = manifest.program ? programSlices(manifest.program) : layout(manifest.network).slices
   const parameterCount = slices.reduce((sum, { length }) => sum + length, 0)
   const travelling = manifest.averaging.moments === 'averaged' ? BYTES_OF_TRAVELLING_MOMENTS : 0
-  const bytes = parameterCount * ('program' in manifest ? BYTES_PER_PROGRAM_PARAMETER : BYTES_PER_PARAMETER + travelling)
+  const bytes = parameterCount * (manifest.program ? BYTES_PER_PROGRAM_PARAMETER : BYTES_PER_PARAMETER + travelling)
   return {
     bytes,
     said: `its ${parameterCount} parameters need about ${inGib(bytes)}`,

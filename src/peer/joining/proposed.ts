@@ -65,25 +65,24 @@ type Settings = Readonly<Record<string, string | undefined>>
 
 function settingsOf(plan: Plan): Settings {
   const prefixed = (prefix: string, values: object) => Object.entries(values).map(([name, value]) => [prefix + name, value] as const)
-  const learned =
-    'program' in plan
-      ? []
-      : [
-          ...Object.entries({
-            [flag('env')]: plan.environment.id,
-            [flag('algo')]: plan.algorithm.id,
-            horizonSteps: plan.algorithm.horizonSteps,
-          }),
-          ...prefixed('', plan.algorithm.hyperparameters),
-          [flag('search'), plan.search && spaceText(plan.search)] as const,
-          ['opponent', plan.environment.opponent] as const,
-          ...prefixed('env.', plan.environment.options),
-          ...Object.entries({
-            'the network': plan.network,
-            'the list of wrappers': plan.wrappers,
-            [flag('share-experience')]: plan.experience,
-          }),
-        ]
+  const learned = plan.program
+    ? []
+    : [
+        ...Object.entries({
+          [flag('env')]: plan.environment.id,
+          [flag('algo')]: plan.algorithm.id,
+          horizonSteps: plan.algorithm.horizonSteps,
+        }),
+        ...prefixed('', plan.algorithm.hyperparameters),
+        [flag('search'), plan.search && spaceText(plan.search)] as const,
+        ['opponent', plan.environment.opponent] as const,
+        ...prefixed('env.', plan.environment.options),
+        ...Object.entries({
+          'the network': plan.network,
+          'the list of wrappers': plan.wrappers,
+          [flag('share-experience')]: plan.experience,
+        }),
+      ]
   const all = [...learned, ...prefixed('averaging.', plan.averaging), [flag('name'), plan.name], [flag('seed'), plan.seed]] as const
   return Object.fromEntries(all.map(([name, value]) => [name, typeof value === 'string' ? value : sortedJson(value)]))
 }

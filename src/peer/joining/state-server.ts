@@ -3,23 +3,17 @@
  * A copy is kept until its joiner hangs up, or for FROZEN_SNAPSHOT_MS after it was last asked for; at most MAX_DOWNLOADS_SERVED at once: more
  * joiners hear `busy`.
  */
+
 import { toString as encodeText } from 'uint8arrays/to-string'
 import type { PeerId } from '../../ports/network.ts'
 import { equalBytes } from '../../util/bytes.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { MAX_REQUEST_BYTES } from '../../wire/limits.ts'
 import { STATE_PROTOCOL } from '../../wire/protocol.ts'
-import {
-  bodyDigest,
-  decodeStateRequest,
-  encodeStateResponse,
-  type Offer,
-  type StateRefusal,
-  type StateRequest,
-  type StateResponse,
-} from '../../wire/state.ts'
+import { bodyDigest, decodeStateRequest, encodeStateResponse, type Offer, type StateRequest, type StateResponse } from '../../wire/state.ts'
 import type { PeerContext } from '../membership/context.ts'
 import { FROZEN_SNAPSHOT_MS, MAX_DOWNLOADS_SERVED } from './limits.ts'
+import { answerDownload, type Offered, refusal } from './offered.ts'
 
 interface StateServerOptions extends PeerContext {
   /** Own rounds and frames so far. */
@@ -27,9 +21,7 @@ interface StateServerOptions extends PeerContext {
 }
 
 /** A copy that one joiner is downloading. */
-interface Frozen {
-  readonly offer: Offer
-  readonly body: Uint8Array
+interface Frozen extends Offered {
   askedAtMs: number
 }
 
@@ -38,7 +30,7 @@ export class StateServer {
   readonly #frozen = new Map<PeerId, Frozen>()
   /** Joiners whose copy is being made. */
   readonly #freezing = new Set<PeerId>()
-  /** Joiners that were told where others are when they asked for this, as long as they are connected. */
+  /** Joiners that got other peers' addresses with this request, while they stay connected. */
   readonly #introduced = { manifest: new Set<PeerId>(), snapshot: new Set<PeerId>() }
   /** Downloads completed. */
   served = 0
@@ -74,13 +66,16 @@ export class StateServer {
       case 'snapshot':
         return this.#freeze(peer)
       case 'range':
-        return this.#range(request.body, request.offset, request.length)
+        this.#thaw()
+        return answerDownload([...this.#frozen.values()], request, (frozen) => {
+          frozen.askedAtMs = this.#options.clock.now()
+        })
       case 'done':
         return this.#done(peer, request.body)
     }
   }
 
-  /** Tells a joiner where others are, so that it can go on with them when this peer ends a moment later. */
+  /** Gives a joiner other peers' addresses, in case this peer stops a moment later. */
   #introduce(peer: PeerId, asked: 'manifest' | 'snapshot'): void {
     if (this.#introduced[asked].has(peer)) return
     this.#introduced[asked].add(peer)
@@ -124,18 +119,6 @@ export class StateServer {
     }
   }
 
-  /** Any peer that names a body that is held here may have it: the name is its digest. */
-  #range(body: Uint8Array, offset: number, length: number): StateResponse {
-    this.#thaw()
-    for (const frozen of this.#frozen.values()) {
-      if (!equalBytes(frozen.offer.body, body)) continue
-      if (offset >= frozen.body.length) return refusal('refused')
-      frozen.askedAtMs = this.#options.clock.now()
-      return { kind: 'range', bytes: frozen.body.subarray(offset, offset + length) }
-    }
-    return refusal('gone')
-  }
-
   #done(peer: PeerId, body: Uint8Array): StateResponse {
     const frozen = this.#frozen.get(peer)
     if (frozen === undefined || !equalBytes(frozen.offer.body, body)) return refusal('gone')
@@ -145,7 +128,7 @@ export class StateServer {
     return { kind: 'done' }
   }
 
-  /** An observer asks for the weights again and again: that it was given them is told once. */
+  /** An observer asks for the weights again and again: the event is emitted only the first time. */
   #tellServed(peer: PeerId, { version, parameterDigest }: Offer): void {
     const { authors, emit } = this.#options
     const author = authors.get(peer)
@@ -158,8 +141,4 @@ export class StateServer {
     const nowMs = this.#options.clock.now()
     for (const [peer, frozen] of this.#frozen) if (nowMs - frozen.askedAtMs > FROZEN_SNAPSHOT_MS) this.#frozen.delete(peer)
   }
-}
-
-function refusal(code: StateRefusal): StateResponse {
-  return { kind: 'error', code }
 }

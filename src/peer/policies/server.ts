@@ -3,11 +3,10 @@
 import type { PeerId } from '../../ports/network.ts'
 import { type Checkpoint, checkpointFile } from '../../store/checkpoint-file.ts'
 import { actingState } from '../../store/swarm-policies.ts'
-import { equalBytes } from '../../util/bytes.ts'
 import { decodeCredential } from '../../wire/credential.ts'
 import { MAX_CREDENTIAL_BYTES } from '../../wire/limits.ts'
 import { decodeStateRequest, encodeStateResponse, type StateResponse } from '../../wire/state.ts'
-import { type Offered, offered } from '../joining/offered.ts'
+import { answerDownload, type Offered, offered, refusal } from '../joining/offered.ts'
 import type { TrustedPeers } from '../membership/trusted.ts'
 import type { PeerPorts } from '../run/run.ts'
 import { OFFER_KEPT_MS } from './limits.ts'
@@ -24,7 +23,7 @@ export interface PolicyServerOptions {
   readonly onLeaving: (peer: PeerId) => Promise<unknown>
 }
 
-const REFUSED: StateResponse = { kind: 'error', code: 'refused' }
+const REFUSED = refusal('refused')
 
 export class PolicyServer {
   readonly #options: PolicyServerOptions
@@ -52,13 +51,8 @@ export class PolicyServer {
     if (bytes[0] === BEST) return trusted.may(peer, 'get', 'policy') || this.#proves(peer, bytes.subarray(1)) ? this.#offer() : REFUSED
     if (bytes[0] === LEAVING) return trusted.may(peer, 'give', 'policy') ? onLeaving(peer).then(() => ({ kind: 'done' })) : REFUSED
     const request = decodeStateRequest(bytes)
-    if (request.kind === 'done') return { kind: 'done' }
-    if (request.kind !== 'range') return REFUSED
-    // Only a peer that got the offer knows the digest that names the body.
-    const held = await this.#held
-    if (held === null || !equalBytes(held.offer.body, request.body)) return { kind: 'error', code: 'gone' }
-    this.#keep()
-    return { kind: 'range', bytes: held.body.subarray(request.offset, request.offset + request.length) }
+    const held = request.kind === 'range' ? await this.#held : null
+    return answerDownload(held === null ? [] : [held], request, () => this.#keep())
   }
 
   #proves(author: PeerId, credential: Uint8Array): boolean {

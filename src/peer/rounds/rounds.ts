@@ -77,7 +77,7 @@ export class CommonRounds implements Beside {
     this.#groups = parameterGroups(options.learner.describe().slices)
     this.#contributor = new Contributor(this.#groups)
     const { manifest } = options.run
-    this.#period = 'program' in manifest || algorithmNamed(manifest.algorithm.id).shrinks ? null : manifest.averaging.period
+    this.#period = manifest.program || algorithmNamed(manifest.algorithm.id).shrinks ? null : manifest.averaging.period
     this.#inbox = new Inbox(options.clock)
     this.#transport = new RoundTransport({ ...options, onMessage: (author, message, bytes) => this.#inbox.take(author, message, bytes) })
   }
@@ -139,7 +139,7 @@ export class CommonRounds implements Beside {
     if (step !== null && pace !== null)
       return { kind: 'rounds', peers, r: this.#worth.r ?? step.r, factor: step.factor, waiting: pace.waiting }
     const reason = this.#transport.trusted().length >= MAX_ROUND_PEERS ? 'many_peers' : this.#worth.against(this.#options.clock.now())
-    if (reason === null && this.#declines && 'program' in this.#options.run.manifest)
+    if (reason === null && this.#declines && this.#options.run.manifest.program)
       return { kind: 'averages', reason: 'no_iterations', r: null }
     return reason === null ? { kind: 'ready' } : { kind: 'averages', reason, r: this.#worth.r }
   }

@@ -16,9 +16,7 @@ import { MemberServer } from './transfer.ts'
 /** Null where the run is no search. */
 export function searchOf(context: PeerContext): Search | null {
   const { manifest } = context.run
-  return 'program' in manifest || manifest.search === undefined
-    ? null
-    : new Search(context, manifest.search, manifest.algorithm.horizonSteps)
+  return manifest.search === undefined ? null : new Search(context, manifest.search, manifest.algorithm.horizonSteps)
 }
 
 export class Search {

@@ -1,14 +1,13 @@
 /** /grapevine/search/1: members between trusted peers, and the places of joiners. A member is laid out before its score is claimed, so no request waits for the learner. */
 import type { PeerId } from '../../ports/network.ts'
 import type { MemberState } from '../../ports/search.ts'
-import { equalBytes } from '../../util/bytes.ts'
 import { MAX_REQUEST_BYTES } from '../../wire/limits.ts'
 import { normaliserBytes } from '../../wire/normaliser.ts'
 import { decodeMember, encodeMember, MEMBER, PLACE, SEARCH_PROTOCOL } from '../../wire/search/messages.ts'
 import { decodeStateRequest, encodeStateResponse, type StateResponse } from '../../wire/state.ts'
 import { maxBodyBytes, notTrusted } from '../joining/adopt.ts'
 import { askForOffer, downloadBody } from '../joining/download.ts'
-import { type Offered, offered } from '../joining/offered.ts'
+import { answerDownload, type Offered, offered, refusal } from '../joining/offered.ts'
 import type { PeerContext } from '../membership/context.ts'
 import { reachPeer } from '../membership/reach-peer.ts'
 import { LAST_PLACE, PLACE_TIMEOUT_MS } from './limits.ts'
@@ -26,7 +25,7 @@ export class MemberServer {
   serve(): void {
     const { network, trusted } = this.#context
     network.serve(SEARCH_PROTOCOL, MAX_REQUEST_BYTES, async (peer, bytes) => {
-      if (!trusted.may(peer, 'get', 'member')) return encodeStateResponse({ kind: 'error', code: 'refused' })
+      if (!trusted.may(peer, 'get', 'member')) return encodeStateResponse(refusal('refused'))
       return bytes[0] === PLACE ? Uint8Array.of(this.#givePlace()) : encodeStateResponse(this.#answer(bytes))
     })
   }
@@ -54,15 +53,9 @@ export class MemberServer {
 
   /** A request that cannot be read throws, which resets its stream. */
   #answer(bytes: Uint8Array): StateResponse {
-    const gone = { kind: 'error', code: 'gone' } as const
-    if (bytes[0] === MEMBER) {
-      const [latest] = this.#held.get(bytes[1]!) ?? []
-      return latest === undefined ? gone : { kind: 'offer', offer: latest.offer }
-    }
-    const request = decodeStateRequest(bytes)
-    if (request.kind !== 'range') return request.kind === 'done' ? { kind: 'done' } : { kind: 'error', code: 'refused' }
-    const held = [...this.#held.values()].flat().find(({ offer }) => equalBytes(offer.body, request.body))
-    return held === undefined ? gone : { kind: 'range', bytes: held.body.subarray(request.offset, request.offset + request.length) }
+    if (bytes[0] !== MEMBER) return answerDownload([...this.#held.values()].flat(), decodeStateRequest(bytes))
+    const [latest] = this.#held.get(bytes[1]!) ?? []
+    return latest === undefined ? refusal('gone') : { kind: 'offer', offer: latest.offer }
   }
 }
 

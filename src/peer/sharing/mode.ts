@@ -43,7 +43,7 @@ export function shareOf(mode: SharingMode): number {
 }
 
 export function sharingOf(manifest: Pick<Manifest, 'experience'> | ProgramManifest): SharingMode {
-  if ('program' in manifest || manifest.experience === undefined) return NO_SHARING
+  if (manifest.experience === undefined) return NO_SHARING
   const { share, auto } = manifest.experience
   return sharesAll(share) && auto === true ? { kind: 'pooled', when: 'auto' } : modeOfShare(share)
 }

@@ -42,7 +42,7 @@ export function admissionFlags(settings: CommandSettings): Flags {
 export function resumeCommand(settings: CommandSettings, folder: string, manifest: RunManifest | null, digits?: string): string {
   // A call resumes only the last run of its folder.
   if (caller() !== 'shell' && digits === undefined) return flag('data-dir', folder)
-  const environment = manifest === null || 'program' in manifest ? null : manifest.environment
+  const environment = manifest?.environment ?? null
   const isGiven = settings.modules.some(({ version }) => version === environment?.version)
   const isCustom = environment !== null && sourceOf(environment.id).joinFlag === '--env'
   const files = isGiven || isCustom ? { env: 'FILE', ...environmentFlags(settings, environment!.id) } : {}

@@ -42,9 +42,7 @@ export const broadcast: Strategy = {
     // Medians need all snapshots at once, and momentum goes from round to round. A program learns in bursts: what one of them brought would be passed
     // back to it before it is mixed, and count for more than its share.
     const waits =
-      (robust !== 'clip' && robust !== 'none') ||
-      !isPlainAveraging(run.manifest.averaging.outer ?? NO_OUTER_STEP) ||
-      'program' in run.manifest
+      (robust !== 'clip' && robust !== 'none') || !isPlainAveraging(run.manifest.averaging.outer ?? NO_OUTER_STEP) || run.manifest.program
     const mixesPerRound = waits ? 1 : MIXES_PER_ROUND
     // Where a codec sends a part of the coordinates, each is mixed too seldom for a round's way to matter.
     const whole = codec.coordinates(run.parameterCount) === null

@@ -1,0 +1,21 @@
+/** What the parts of a daemon get once its peer exists. Each part pushes to `closers` what undoes it. */
+import type { PeerEvent, PeerStatus } from '../observe/events.ts'
+import type { Keeper } from '../peer/keeper.ts'
+import type { PeerPorts } from '../peer/run/run.ts'
+import type { PeerSettings } from '../settings/settings.ts'
+import type { Doorkeeper } from './control/keeping-out.ts'
+import type { Closers } from './process/closers.ts'
+
+export interface Running extends Doorkeeper {
+  readonly settings: PeerSettings
+  readonly dataDir: string
+  readonly ports: PeerPorts
+  readonly keeper: Keeper
+  readonly closers: Closers
+  readonly status: () => PeerStatus
+  readonly on: (listener: (event: PeerEvent) => void) => () => void
+  readonly emit: (event: PeerEvent) => void
+  readonly warn: (code: string, message: string) => void
+  /** Stops the daemon. `all`: the peers that it launched too. */
+  readonly end: (reason: string, all: boolean) => void
+}

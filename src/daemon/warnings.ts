@@ -1,0 +1,28 @@
+/** The list of what a daemon warns of. Each warning has its own module. */
+import type { Run } from '../peer/run/run.ts'
+import { systemClock } from '../platform/node/clock.ts'
+import { watchCompany } from './company.ts'
+import { warnOfEnvironment } from './environment-warnings.ts'
+import { warnOfEngine, warnOfReplay, watchActors, watchEpisodes, watchReturns } from './learner-warnings.ts'
+import { watchLine } from './line-warning.ts'
+import { watchSize } from './outgrown.ts'
+import type { Running } from './running.ts'
+
+/** As soon as the learner exists. */
+export function watchLearner(run: Run, { settings, closers, emit, warn }: Pick<Running, 'settings' | 'closers' | 'emit' | 'warn'>): void {
+  closers.push(watchEpisodes(run, emit))
+  closers.push(watchActors(run, settings.actors, emit))
+  warnOfEngine(run, settings.deterministic, emit)
+  warnOfReplay(run, emit)
+  warnOfEnvironment(run, settings, warn)
+}
+
+/** Once the peer takes part. `known`: how many addresses of others it began with. */
+export function watchSwarm(running: Running, known: number): void {
+  const { peer, ports, closers, emit } = running
+  const watched = { ...running, known, manifest: peer.run.manifest, clock: ports.clock, alive: () => peer.alive }
+  closers.push(watchLine(ports.network, systemClock, emit))
+  closers.push(watchCompany(watched))
+  closers.push(watchSize(watched))
+  closers.push(watchReturns(peer.run, watched))
+}
