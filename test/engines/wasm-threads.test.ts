@@ -67,20 +67,19 @@ test('helpers rest while they do not pay, and come back when they do', () => {
   assert.ok(shareOfTime(2) > 0.93)
 })
 
-test('goes on with other batches and networks, and after a pause in which the helper sleeps', async () => {
-  const network = engines.get(2)!.build(specs['MLP 4-64-64']!, 2048)
-  const parameters = network.allocate()
-  network.write(parameters, someParameters(network.spec, 1))
-  const observations = someValues(2048 * 4, -1, 1, 1)
-  const first = new Map<number, Float32Array>()
-  for (const batch of [2048, 8, 1024, 2048, 1500, 1500]) {
-    network.forward(parameters, observations.subarray(0, batch * 4), batch)
-    const output = network.output('value').slice()
-    const before = first.get(8) ?? output
-    assert.deepEqual(output.subarray(0, 8), before.subarray(0, 8))
-    first.set(8, before)
-    await new Promise((resolve) => setImmediate(resolve))
+test('a helper falls asleep between batches, and the batch that wakes it gives the same bits', async (context) => {
+  const notify = context.mock.method(Atomics, 'notify')
+  const build = (threads: number) => engines.get(threads)!.build(specs['MLP 4-64-64']!, 2048)
+  const alone = pass(build(1), 0, 2048)
+  // notify returns how many threads slept. Each new network begins by sharing its batches.
+  const woke = () => notify.mock.calls.some(({ result }) => result === 1)
+  for (let tries = 0; tries < 200 && !woke(); tries++) {
+    await new Promise((resolve) => setTimeout(resolve, 10))
+    const network = build(2)
+    assert.deepEqual(pass(network, 0, 2048), alone)
+    network.dispose()
   }
+  assert.ok(woke(), 'the helper never slept')
 })
 
 /** Of the rows `from` to before `to` of one long batch. */

@@ -90,7 +90,7 @@ class Daemon(unittest.TestCase):
         line = _line.Line([], {}, 1)
         with (
             mock.patch.object(_daemon, "command", list),
-            mock.patch.object(_daemon, "environment", dict),
+            mock.patch.object(_daemon, "environment", return_value={}),
             mock.patch.multiple(subprocess, create=True, Popen=mock.DEFAULT, **flags) as mocked,
             on_windows(),
         ):

@@ -16,11 +16,12 @@ const CASES: readonly {
   readonly steps: number
   readonly updateMs: number
   readonly above: number
+  readonly seeds?: readonly number[]
 }[] = [
   { algo: 'a2c', apart: 0.09, steps: 24_000, updateMs: 10, above: 60 },
   { algo: 'a3c', apart: 0.1, steps: 24_000, updateMs: 10, above: 60 },
-  // Of seeds 1 to 6, five end above 130; with 3 one peer ends at 53.
-  { algo: 'impala', own: { seed: 1 }, apart: 0.05, steps: 24_000, updateMs: 10, above: 60 },
+  // Its returns vary most between seeds, so their median counts.
+  { algo: 'impala', seeds: [1, 2, 3], apart: 0.05, steps: 24_000, updateMs: 10, above: 60 },
   { algo: 'ppo', apart: 0.25, steps: 6_000, updateMs: 10, above: 60 },
   { algo: 'apex', apart: 0.15, steps: 9_000, updateMs: 2, above: 60 },
   { algo: 'sac', own: { env: 'Pendulum-v1', period: 200 }, apart: 0.15, steps: 4_500, updateMs: 2, above: -1_150 },
@@ -28,27 +29,35 @@ const CASES: readonly {
 
 const parametersOf = async ({ peer }: VirtualPeer) => (await peer.run.learner.snapshot()).parameters.slice()
 
-for (const { algo, own = {}, apart, steps, updateMs, above } of CASES) {
-  test(`two peers learn with ${algo} and stay together`, async () => {
-    const swarm = new VirtualSwarm()
-    const options = { updateMs, waitForPeers: 1, flags: { algo, seed: 3, ...own, deterministic: true, until: `steps=${steps}` } }
-    // The second explores on its own: deterministic peers of one run are the same.
-    const apartFlags = { until: options.flags.until }
-    const first = await swarm.add(options)
-    const second = await swarm.add({ ...options, flags: apartFlags, join: first.network.addresses() })
-    const peers = [first, second]
-    await swarm.until(() => peers.every(({ peer }) => peer.run.learner.progress().steps >= steps), 600_000, 'both learn to the end')
-    const learned = await swarm.during(Promise.all(peers.map(parametersOf)))
-    for (const { peer, of } of peers) {
-      const { returnMean, statistics } = peer.run.learner.progress()
-      assert.ok(of('mix').length >= 10, `${of('mix').length} mixes`)
-      assert.equal(of('refused').length, 0)
-      assert.ok(returnMean! > above, `mean return ${returnMean}`)
-      assert.equal(statistics['train/skipped_updates'], 0)
-    }
-    const { relative } = exactConsensusDistance(learned)
-    assert.ok(relative! > 0 && relative! < apart, `relative distance ${relative}`)
-    await first.leave()
-    await second.leave()
+/** Returns the lower of the two peers' mean returns. */
+async function trainTogether({ algo, own = {}, apart, steps, updateMs }: (typeof CASES)[number], seed: number) {
+  const swarm = new VirtualSwarm()
+  const options = { updateMs, waitForPeers: 1, flags: { algo, seed, ...own, deterministic: true, until: `steps=${steps}` } }
+  // The second explores on its own: deterministic peers of one run are the same.
+  const apartFlags = { until: options.flags.until }
+  const first = await swarm.add(options)
+  const second = await swarm.add({ ...options, flags: apartFlags, join: first.network.addresses() })
+  const peers = [first, second]
+  await swarm.until(() => peers.every(({ peer }) => peer.run.learner.progress().steps >= steps), 600_000, 'both learn to the end')
+  const learned = await swarm.during(Promise.all(peers.map(parametersOf)))
+  for (const { peer, of } of peers) {
+    const { statistics } = peer.run.learner.progress()
+    assert.ok(of('mix').length >= 10, `${of('mix').length} mixes`)
+    assert.equal(of('refused').length, 0)
+    assert.equal(statistics['train/skipped_updates'], 0)
+  }
+  const { relative } = exactConsensusDistance(learned)
+  assert.ok(relative! > 0 && relative! < apart, `relative distance ${relative}`)
+  const lower = Math.min(...peers.map(({ peer }) => peer.run.learner.progress().returnMean ?? -Infinity))
+  await first.leave()
+  await second.leave()
+  return lower
+}
+
+for (const one of CASES) {
+  test(`two peers learn with ${one.algo} and stay together`, async () => {
+    const returns = []
+    for (const seed of one.seeds ?? [3]) returns.push(await trainTogether(one, seed))
+    assert.ok(returns.sort((a, b) => a - b)[returns.length >> 1]! > one.above, `mean returns ${returns}`)
   })
 }

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { totalmem } from 'node:os'
 import { test } from 'node:test'
 import { MEMORY_CHECK_MS } from '../../../src/platform/node/limits.ts'
 import { defaultMemoryLimit, watchMemory } from '../../../src/platform/node/memory-watchdog.ts'
@@ -27,5 +28,6 @@ test('two looks in a row over the limit call once; a peak or the limit itself do
 })
 
 test('without being told a process may have most of the machine, not all', () => {
-  assert.ok(defaultMemoryLimit() > 100_000_000)
+  const share = defaultMemoryLimit() / Math.min(totalmem(), process.constrainedMemory() || Infinity)
+  assert.ok(share > 0.5 && share < 0.95, `${share}`)
 })
