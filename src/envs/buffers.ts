@@ -1,6 +1,7 @@
-/** Arrays for the steps of a vector environment, all zero. */
-import { sizeOf } from './spaces.ts'
-import type { Movers, Space, VectorBuffers, VectorEnvironment } from './types.ts'
+/** Arrays for the steps of a vector environment, and checks of their lengths. */
+import { GrapevineError } from '../util/errors.ts'
+import { choicesOf, sizeOf } from './spaces.ts'
+import type { ActionMasks, Movers, Space, VectorBuffers, VectorEnvironment } from './types.ts'
 
 /** What `environment.step` writes into; `buffers.observations` also serves its reset. */
 export function allocateBuffers({ count, observationSpace }: VectorEnvironment): VectorBuffers {
@@ -22,4 +23,23 @@ export function allocateMovers(count: number): Movers {
 /** One action for each of `count` rows. */
 export function allocateActions(space: Space, count: number): Int32Array | Float32Array {
   return space.kind === 'discrete' ? new Int32Array(count) : new Float32Array(count * sizeOf(space))
+}
+
+/** For `count` rows, with every action allowed. */
+export function allocateMasks(space: Space, count: number): ActionMasks {
+  const allowed = () => new Uint8Array(count * choicesOf(space)).fill(1)
+  return { observations: allowed(), finalObservations: allowed() }
+}
+
+/** Throws `shape` unless `out` has `count` rows with observations of `width` values. */
+export function checkBuffers(out: VectorBuffers, count: number, width: number): void {
+  checkLength('observations', out.observations.length, count * width)
+  checkLength('final observations', out.finalObservations.length, count * width)
+  checkLength('rewards', Math.min(out.rewards.length, out.terminated.length, out.truncated.length), count)
+}
+
+export function checkLength(what: string, got: number, expected: number): void {
+  if (got === expected) return
+  const message = `The array of ${what} has ${got} elements where this environment writes ${expected}.`
+  throw new GrapevineError('shape', 'local', message, { expected, got })
 }

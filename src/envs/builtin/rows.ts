@@ -3,6 +3,7 @@
  * `singleOf` make the two public forms of it, so that the scalar form equals a row of the vector form by construction.
  */
 import { GrapevineError } from '../../util/errors.ts'
+import { checkBuffers, checkLength } from '../buffers.ts'
 import { packArrays, type StateArray, unpackArrays } from '../memory.ts'
 import type { Picture } from '../picture.ts'
 import { asRow, checkActions, sizeOf } from '../spaces.ts'
@@ -78,7 +79,7 @@ class RowsVector implements VectorEnvironment {
 
   reset(seed: number | null, observations: Float32Array): void {
     const { agents } = this.#rows
-    this.#checkLength('observations', observations.length, this.count * this.#width)
+    checkLength('observations', observations.length, this.count * this.#width)
     for (let row = 0; row < this.count; row += agents) {
       if (seed !== null) this.#rows.seed(row, seed + row / agents)
       this.#begin(row, observations)
@@ -88,9 +89,7 @@ class RowsVector implements VectorEnvironment {
   step(actions: Int32Array | Float32Array, out: VectorBuffers): void {
     const rows = this.#rows
     const { observations, rewards, terminated, truncated } = out
-    this.#checkLength('observations', observations.length, this.count * this.#width)
-    this.#checkLength('final observations', out.finalObservations.length, this.count * this.#width)
-    this.#checkLength('rewards', Math.min(rewards.length, terminated.length, truncated.length), this.count)
+    checkBuffers(out, this.count, this.#width)
     checkActions(this.actionSpace, actions, this.count)
     rows.step(actions, observations, rewards, terminated)
     const { agents } = rows
@@ -135,14 +134,6 @@ class RowsVector implements VectorEnvironment {
     this.elapsed[first] = 0
     this.#rows.begin(first)
     for (let row = first; row < first + this.#rows.agents; row++) this.#rows.observe(row, observations, row * this.#width)
-  }
-
-  #checkLength(what: string, got: number, expected: number): void {
-    if (got !== expected)
-      throw new GrapevineError('shape', 'local', `The array of ${what} has ${got} elements where this environment writes ${expected}.`, {
-        expected,
-        got,
-      })
   }
 }
 

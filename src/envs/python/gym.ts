@@ -5,6 +5,8 @@
 import { GrapevineError } from '../../util/errors.ts'
 import { isPettingZooId } from '../pettingzoo-names.ts'
 import type { EnvironmentSpec } from '../types.ts'
+import { WorkerVector } from '../workers/vector.ts'
+import { Bridge } from './bridge.ts'
 import { bridgedOpponents } from './opponents.ts'
 import { type BridgePlan, planBridge } from './plan.ts'
 import { BridgeSingle } from './single.ts'
@@ -12,7 +14,6 @@ import { type Description, describe, isDescribed, measuredCost } from './tasks/d
 import { GYMNASIUM_VERSION, taskOf } from './tasks/names.ts'
 import { type BridgeOptions, DRAWING, readBridgeOptions } from './tasks/options.ts'
 import { pythonSources } from './tasks/sources.ts'
-import { BridgeVector } from './vector.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
@@ -86,6 +87,6 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
     },
     files: pythonSources(known.task, (given) => described(readBridgeOptions(id, given))),
     make: (given) => new BridgeSingle(plan(1, given, null, false)),
-    makeVector: (count, given, maxEpisodeSteps, tell) => new BridgeVector(plan(count, given, maxEpisodeSteps, true), tell),
+    makeVector: (count, given, maxEpisodeSteps, tell) => new WorkerVector(new Bridge(plan(count, given, maxEpisodeSteps, true), tell)),
   }
 }

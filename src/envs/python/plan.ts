@@ -1,7 +1,6 @@
 /**
- * What the thread that makes a bridged environment and the thread that owns its children share: one block of control words, one block with
- * the actions and the answers, and a port for everything rare. A lane takes one request at a time, but that `close` may come
- * in the middle of another; the caller sleeps on the word PULSE.
+ * What a `Bridge` shares with the thread that owns its Python processes: control words, memory for actions and answers, and a port for rare messages.
+ * A lane takes one request at a time, except that `close` may interrupt another. The caller sleeps on the word PULSE.
  */
 import type { MessagePort } from 'node:worker_threads'
 import { GrapevineError } from '../../util/errors.ts'
@@ -12,10 +11,10 @@ import type { Description } from './tasks/description.ts'
 import type { PythonTask } from './tasks/names.ts'
 import type { BridgeOptions } from './tasks/options.ts'
 
-/** Control words. PULSE changes whenever there is news: an answer, or a child that is started again (its deadline begins anew). */
+/** Control words. PULSE changes with every answer, restart or sign of life, and each change restarts the caller's deadline. */
 export const PULSE = 0
-/** Changes with everything that is told on the port: a failure, an episode that was lost, a child that was started again, an info, a picture. */
-export const TOLD = 1
+/** Counts the notices on the port, so that a step without any need not read it. */
+export const NOTICES = 1
 const CONTROL_WORDS = 2
 
 /** Words of each lane. Requests answered so far, modulo 2^32. */
@@ -47,7 +46,7 @@ export type BridgeRequest =
   | { readonly render: number }
   | { readonly move: Move }
   | {
-      /** `seed` null: streams go on; `flags` null: every row; `options`: JSON for the environments' reset, or empty. */
+      /** `seed` null: no new seed; `flags` null: every row; `options`: JSON for the environments' reset, or empty. */
       readonly seed: number | null
       readonly flags: Uint8Array | null
       readonly options: string
@@ -74,7 +73,7 @@ export interface Move {
 /** Its action as a row, or why there is none ("raised ..."). */
 export type Moved = { readonly action: readonly number[] } | { readonly reason: string }
 
-/** The rows of one child: those of whole worlds. */
+/** The rows that one process steps: whole environments. */
 export interface LanePlan {
   readonly first: number
   readonly layout: RowsLayout

@@ -1,9 +1,8 @@
 /**
- * The bridge's thread: takes the caller's requests, one at a time for each lane (`close` at any time), has the lane answer them, and wakes the caller.
- * Steps that the caller wrote to a child itself are only watched here, and made up for where the child is lost.
+ * The bridge's thread. It passes requests to each lane's supervisor, one at a time (`close` at any time), and wakes the caller when they are done.
+ * A direct step, which the caller writes to the process itself, is only timed here, and completed if the process fails.
  */
 import { GrapevineError } from '../../util/errors.ts'
-import { Lane } from './lane.ts'
 import { STEP_WATCH_MS } from './limits.ts'
 import {
   ANSWERED,
@@ -13,12 +12,13 @@ import {
   type BridgeRequest,
   type BridgeThreadData,
   BUSY,
+  NOTICES,
   PULSE,
   READY,
   SLOW,
   STATE,
-  TOLD,
 } from './plan.ts'
+import { Supervisor } from './supervisor.ts'
 
 /** Serves until every lane is closed, after which nothing keeps the thread alive. */
 export function serveBridge({ plan, indices, port }: BridgeThreadData): void {
@@ -37,12 +37,12 @@ function pulse({ control }: BridgePlan): void {
   Atomics.notify(control, PULSE)
 }
 
-/** Of one lane. */
+/** Serves one lane. */
 class Server {
   readonly #plan: BridgePlan
   readonly #words: Int32Array
   readonly #post: (notice: BridgeNotice) => void
-  readonly #lane: Lane
+  readonly #supervisor: Supervisor
   readonly #watch: NodeJS.Timeout
   /** When a call of an instance last began. */
   #aliveAtMs = 0
@@ -54,12 +54,12 @@ class Server {
     this.#plan = plan
     this.#words = plan.lanes[index]!.words
     this.#post = post
-    this.#lane = new Lane(plan, index, indices, {
+    this.#supervisor = new Supervisor(plan, index, indices, {
       lost: (message) => {
-        this.#tell({ kind: 'lost', message })
+        this.#notify({ kind: 'lost', message })
         pulse(plan)
       },
-      info: (row, info) => this.#tell({ kind: 'info', row, info }),
+      info: (row, info) => this.#notify({ kind: 'info', row, info }),
       stepped: () => this.#settle(),
       broken: (error) => void this.#mend(error),
       alive: () => {
@@ -74,28 +74,28 @@ class Server {
     if (request === 'close') {
       this.#closing = true
       clearInterval(this.#watch)
-      // A step that the caller wrote ends here, too.
+      // A direct step ends here, too.
       if (Atomics.load(this.#words, STATE) === BUSY) Atomics.add(this.#words, ANSWERED, 1)
     }
     try {
-      const answer = await perform(this.#lane, request)
-      if (answer !== null) this.#tell(answer)
+      const answer = await perform(this.#supervisor, request)
+      if (answer !== null) this.#notify(answer)
       this.#finish()
     } catch (error) {
       this.#finish(error)
     }
   }
 
-  /** The step that the caller wrote is over. */
+  /** The direct step is over. */
   #settle(failure?: unknown): void {
     if (!this.#closing) this.#finish(failure)
   }
 
-  /** The child is lost: in a step that the caller wrote, or between two. */
+  /** The child is lost: in a direct step, or between two. */
   async #mend(error: Error): Promise<void> {
     if (Atomics.compareExchange(this.#words, STATE, READY, SLOW) !== BUSY || this.#mending) return
     this.#mending = true
-    const failure = await this.#lane.step(error).then(
+    const failure = await this.#supervisor.step(error).then(
       () => undefined,
       (reason: unknown) => reason,
     )
@@ -103,21 +103,21 @@ class Server {
     this.#settle(failure)
   }
 
-  /** Wakes the caller; the lane has done what was asked. */
+  /** Wakes the caller; its request is done. */
   #finish(failure?: unknown): void {
-    // What closing cut short has not failed.
-    if (failure !== undefined && !this.#closing) this.#tell(failed(failure))
-    Atomics.store(this.#words, STATE, !this.#closing && this.#lane.isReady ? READY : SLOW)
+    // A request that `close` interrupted is not a failure.
+    if (failure !== undefined && !this.#closing) this.#notify(failed(failure))
+    Atomics.store(this.#words, STATE, !this.#closing && this.#supervisor.isReady ? READY : SLOW)
     Atomics.add(this.#words, ANSWERED, 1)
     pulse(this.#plan)
   }
 
-  #tell(notice: BridgeNotice): void {
+  #notify(notice: BridgeNotice): void {
     this.#post(notice)
-    Atomics.add(this.#plan.control, TOLD, 1)
+    Atomics.add(this.#plan.control, NOTICES, 1)
   }
 
-  /** Ends a child that does not answer a step of the caller's in time. */
+  /** Ends a child that does not answer a direct step in time. */
   #watchSteps(): NodeJS.Timeout {
     const { stepTimeoutMs } = this.#plan.options
     let step = 0
@@ -127,19 +127,19 @@ class Server {
       if (Atomics.load(this.#words, STATE) !== BUSY || now !== step) {
         step = now
         sinceMs = performance.now()
-      } else if (!this.#mending && performance.now() - Math.max(sinceMs, this.#aliveAtMs) > stepTimeoutMs) this.#lane.late()
+      } else if (!this.#mending && performance.now() - Math.max(sinceMs, this.#aliveAtMs) > stepTimeoutMs) this.#supervisor.late()
     }
     return setInterval(look, Math.min(STEP_WATCH_MS, stepTimeoutMs / 4))
   }
 }
 
 /** Resolves with a move, or with a picture where one was asked for and is this lane's. */
-async function perform(lane: Lane, request: BridgeRequest): Promise<BridgeNotice | null> {
-  if (request === 'step') await lane.step()
-  else if (request === 'close') await lane.close()
-  else if ('move' in request) return { kind: 'moved', moved: await lane.move(request.move) }
-  else if ('render' in request) return lane.render(request.render).then((drawn) => drawn && { kind: 'drawn', drawn })
-  else await lane.reset(request.seed, request.flags, request.options)
+async function perform(supervisor: Supervisor, request: BridgeRequest): Promise<BridgeNotice | null> {
+  if (request === 'step') await supervisor.step()
+  else if (request === 'close') await supervisor.close()
+  else if ('move' in request) return { kind: 'moved', moved: await supervisor.move(request.move) }
+  else if ('render' in request) return supervisor.render(request.render).then((drawn) => drawn && { kind: 'drawn', drawn })
+  else await supervisor.reset(request.seed, request.flags, request.options)
   return null
 }
 

@@ -4,17 +4,16 @@ import { episodeOver } from '../builtin/rows.ts'
 import type { Picture } from '../picture.ts'
 import { asRow, checkActions, sizeOf } from '../spaces.ts'
 import type { AgentSteps, BoxSpace, Environment, ResetOptions, ResetResult, Space, StepResult } from '../types.ts'
+import type { LaneRows } from '../workers/transport.ts'
 import { Bridge } from './bridge.ts'
 import type { BridgePlan } from './plan.ts'
-import { actionSpaceOf, isTeam, observationSpaceOf } from './tasks/description.ts'
-import { DRAWING } from './tasks/options.ts'
+import { isTeam } from './tasks/description.ts'
 
 export class BridgeSingle implements Environment {
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
   readonly agents: number
   readonly players: 1 | 2
-  /** Where it was made for pictures. */
   readonly render?: () => Picture
   readonly #bridge: Bridge
   readonly #isTeam: boolean
@@ -24,21 +23,21 @@ export class BridgeSingle implements Environment {
 
   /** `plan` is one of a single environment without autoreset. */
   constructor(plan: BridgePlan) {
-    this.observationSpace = observationSpaceOf(plan.description)
-    this.actionSpace = actionSpaceOf(plan.description)
+    this.#bridge = new Bridge(plan)
+    this.observationSpace = this.#bridge.observationSpace
+    this.actionSpace = this.#bridge.actionSpace
     this.agents = plan.description.agents
     this.players = plan.description.players ?? 1
     this.#isTeam = isTeam(plan.description)
-    this.#bridge = new Bridge(plan)
     this.#width = sizeOf(this.observationSpace)
-    if (plan.options.arguments.render_mode === DRAWING) this.render = () => this.#bridge.render(0)
+    if (this.#bridge.render) this.render = () => this.#bridge.render!(0)
   }
 
   reset({ seed, options }: ResetOptions = {}): ResetResult {
-    this.#bridge.reset(seed ?? (this.#phase === 'fresh' ? 0 : null), null, options === undefined ? '' : JSON.stringify(options))
+    this.#bridge.reset(seed ?? null, null, options === undefined ? '' : JSON.stringify(options))
     this.#phase = 'running'
     if (!this.#isTeam) return this.#seen()
-    const present = this.#bridge.answer(0).present.slice()
+    const present = this.#bridge.rows(0).team!.present.slice()
     return { ...this.#seen((agent) => present[agent] === 0), team: { present } }
   }
 
@@ -46,10 +45,7 @@ export class BridgeSingle implements Environment {
     if (this.#phase !== 'running') throw episodeOver(this.#phase === 'fresh')
     if (this.#isTeam) return this.#stepAgents(action)
     const actions = asRow(this.actionSpace, action, this.#discrete)
-    checkActions(this.actionSpace, actions, 1)
-    this.#bridge.actions.set(actions)
-    this.#bridge.step()
-    const answer = this.#bridge.answer(0)
+    const answer = this.#step(actions)
     const terminated = answer.terminated[0] === 1
     const truncated = answer.truncated[0] === 1
     if (terminated || truncated) this.#phase = 'over'
@@ -61,28 +57,32 @@ export class BridgeSingle implements Environment {
     this.#bridge.close()
   }
 
+  #step(actions: Int32Array | Float32Array): LaneRows {
+    checkActions(this.actionSpace, actions, this.agents)
+    this.#bridge.begin(0, actions)
+    this.#bridge.finish([0])
+    return this.#bridge.rows(0)
+  }
+
   /** `action`: a row for each agent, numbers of a discrete space as well. */
   #stepAgents(action: number | Float32Array): StepResult {
     const rows = typeof action === 'number' ? Float32Array.of(action) : action
     const actions = this.actionSpace.kind === 'discrete' ? Int32Array.from(rows) : rows
-    checkActions(this.actionSpace, actions, this.agents)
-    const absent = this.#bridge.answer(0).present.map((flag) => 1 - flag)
-    this.#bridge.actions.set(actions)
-    this.#bridge.step()
-    const answer = this.#bridge.answer(0)
+    const absent = this.#bridge.rows(0).team!.present.map((flag) => 1 - flag)
+    const answer = this.#step(actions)
     const ofActing = (flags: Uint8Array) => flags.map((flag, agent) => (absent[agent] === 1 ? 0 : flag))
     const team: AgentSteps = {
       rewards: Float32Array.from(answer.rewards),
       terminated: ofActing(answer.terminated),
       truncated: ofActing(answer.truncated),
       absent,
-      present: answer.present.slice(),
+      present: answer.team!.present.slice(),
     }
-    const over = answer.over[0] === 1
+    const over = answer.team!.over[0] === 1
     const cut = over && team.truncated.some((flag, agent) => flag === 1 && team.terminated[agent] === 0)
     if (over) this.#phase = 'over'
     const { observation, info } = this.#seen((agent) => absent[agent] === 1 && team.present[agent] === 0)
-    const reward = answer.rewards.reduce((sum, value) => sum + value, 0)
+    const reward = [...answer.rewards].reduce((sum, value) => sum + value, 0)
     return {
       observation,
       reward,
@@ -94,14 +94,14 @@ export class BridgeSingle implements Environment {
   }
 
   #seen(seesNothing: (agent: number) => boolean = () => false): Pick<StepResult, 'observation' | 'info'> {
-    const { observations, masks, movers } = this.#bridge.answer(0)
+    const { observations, masks, movers } = this.#bridge.rows(0)
     const observation = new Float32Array(observations)
     for (let agent = 0; agent < this.agents; agent++) {
       if (seesNothing(agent)) observation.set(blankObservation(this.observationSpace), agent * this.#width)
     }
     return {
       observation,
-      info: { ...(masks.length > 0 && { actionMask: masks.slice() }), ...(movers.length > 0 && { player: movers[0] }) },
+      info: { ...(masks && { actionMask: masks.observations.slice() }), ...(movers && { player: movers.observations[0] }) },
     }
   }
 }

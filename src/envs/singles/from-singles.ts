@@ -2,9 +2,9 @@
 import type { EpisodeInfo } from '../../ports/info.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { endAbsentSteps, teamRows } from '../agents/team-rows.ts'
-import { allocateMovers } from '../buffers.ts'
+import { allocateMasks, allocateMovers } from '../buffers.ts'
 import { readInfo } from '../infos/read.ts'
-import { checkActions, choicesOf, sizeOf } from '../spaces.ts'
+import { checkActions, sizeOf } from '../spaces.ts'
 import type {
   ActionMasks,
   BoxSpace,
@@ -80,7 +80,8 @@ class SinglesVector implements VectorEnvironment {
   }
 
   get actionMasks(): ActionMasks | undefined {
-    if (this.#masks === undefined && !this.#denied && !this.#begun && this.#masked()) this.#allocateMasks()
+    if (this.#masks === undefined && !this.#denied && !this.#begun && this.#masked())
+      this.#masks = allocateMasks(this.actionSpace, this.count)
     this.#denied = this.#masks === undefined
     return this.#masks
   }
@@ -177,12 +178,6 @@ class SinglesVector implements VectorEnvironment {
     if (ended) this.#keepFinal(result, i, out)
   }
 
-  #allocateMasks(): ActionMasks {
-    const allowed = () => new Uint8Array(this.count * choicesOf(this.actionSpace)).fill(1)
-    this.#masks = { observations: allowed(), finalObservations: allowed() }
-    return this.#masks
-  }
-
   /** The mover and the mask of an info; where it has no mask, everything is allowed. */
   #note({ actionMask, player }: StepResult['info'], i: number, of: keyof ActionMasks): void {
     if (this.movers !== undefined) this.movers[of][i] = player as number
@@ -191,7 +186,8 @@ class SinglesVector implements VectorEnvironment {
       const message = 'The environment gave its first info.actionMask in the middle of an episode; give one from reset() on.'
       throw new GrapevineError('action_mask', 'local', message)
     }
-    const masks = (this.#masks ?? this.#allocateMasks())[of]
+    this.#masks ??= allocateMasks(this.actionSpace, this.count)
+    const masks = this.#masks[of]
     const size = masks.length / this.#singles.length
     if (actionMask instanceof Uint8Array) masks.set(actionMask, i * size)
     else masks.fill(1, i * size, (i + 1) * size)

@@ -1,16 +1,16 @@
 /**
- * The lanes of a vector (`Lanes`) as wrapped vectors of their own, which the collector steps each at its own pace. What wrappers keep for each row is
- * the lane's; normalisers count into the statistics of the whole vector.
+ * Turns each lane (the adjacent rows that one worker steps) into a wrapped vector, so that the collector can step it at its own pace. Wrappers keep
+ * their per-row state in the lane; normalisers update the statistics of the whole vector.
  */
 import type { ActionMasks, Lanes, Movers, VectorEnvironment } from '../../envs/types.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 
 export interface Split {
-  /** Neighbouring rows each, in order; all have `begin`. A reset of one shows where `reset` left its rows. */
+  /** One for each lane, in order; all have `begin`. Their own `reset` only returns the observations of the `reset` below. */
   readonly vectors: readonly WrappedVector[]
   /** Begins new episodes in all at once; row i is seeded with `seed` + i. */
   reset(seed: number): void
-  /** As of Lanes. */
+  /** See `Lanes.next`. */
   next(): number
 }
 

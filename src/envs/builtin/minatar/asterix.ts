@@ -15,8 +15,8 @@ const RAMP_TIMER = 6
 const RAMP_INDEX = 7
 /** Three numbers for each of rows 1 to 8: kind (0 none, 1 enemy, 2 gold), x, step (-1 or 1). */
 const THINGS = 8
-const LANES = 8
-const NUMBERS = THINGS + 3 * LANES
+const TRACKS = 8
+const NUMBERS = THINGS + 3 * TRACKS
 
 const ENEMY = 1
 const GOLD = 2
@@ -46,7 +46,7 @@ export class AsterixRows extends GridRows {
     if (action === LEFT) s[at + X] = Math.max(0, s[at + X]! - 1)
     else if (action === RIGHT) s[at + X] = Math.min(SIZE - 1, s[at + X]! + 1)
     else if (action === UP) s[at + Y] = Math.max(1, s[at + Y]! - 1)
-    else if (action === DOWN) s[at + Y] = Math.min(LANES, s[at + Y]! + 1)
+    else if (action === DOWN) s[at + Y] = Math.min(TRACKS, s[at + Y]! + 1)
     let reward = this.#touch(at)
     if (s[at + MOVE_TIMER] === 0) {
       s[at + MOVE_TIMER] = s[at + MOVE_SPEED]!
@@ -109,13 +109,13 @@ export class AsterixRows extends GridRows {
   protected draw(at: number, out: Float32Array, to: number): void {
     const s = this.state
     out[to + this.cell(s[at + X]!, s[at + Y]!, 0)] = 1
-    for (let lane = 0; lane < LANES; lane++) {
-      const thing = at + THINGS + 3 * lane
+    for (let track = 0; track < TRACKS; track++) {
+      const thing = at + THINGS + 3 * track
       if (s[thing] === 0) continue
       const x = s[thing + 1]!
-      out[to + this.cell(x, lane + 1, s[thing] === GOLD ? 3 : 1)] = 1
+      out[to + this.cell(x, track + 1, s[thing] === GOLD ? 3 : 1)] = 1
       const behind = x - s[thing + 2]!
-      if (behind >= 0 && behind < SIZE) out[to + this.cell(behind, lane + 1, 2)] = 1
+      if (behind >= 0 && behind < SIZE) out[to + this.cell(behind, track + 1, 2)] = 1
     }
   }
 }

@@ -1,5 +1,5 @@
 /**
- * MinAtar Freeway: lead a chicken from row 9 across eight lanes to row 0, 1 point each time; a car sends it back. Over after 2,501 frames.
+ * MinAtar Freeway: lead a chicken from row 9 across eight tracks to row 0, 1 point each time; a car sends it back. Over after 2,501 frames.
  * Channels: chicken, car, then one for each speed (1, the fastest, to 5) with the cell behind a car. Never gets harder.
  */
 import { DOWN, UP } from './actions.ts'
@@ -10,8 +10,8 @@ const MOVE_TIMER = 1
 const TIME_LEFT = 2
 /** Three numbers for each of rows 1 to 8: x, timer, speed (frames between moves, negative to the left). */
 const CARS = 3
-const LANES = 8
-const NUMBERS = CARS + 3 * LANES
+const TRACKS = 8
+const NUMBERS = CARS + 3 * TRACKS
 
 const COLUMN = 4
 const HOME = SIZE - 1
@@ -55,9 +55,9 @@ export class FreewayRows extends GridRows {
       this.#hurry(row, at)
       s[at + Y] = HOME
     }
-    for (let lane = 1; lane <= LANES; lane++) {
-      const car = at + CARS + 3 * (lane - 1)
-      if (s[car] === COLUMN && s[at + Y] === lane) s[at + Y] = HOME
+    for (let track = 1; track <= TRACKS; track++) {
+      const car = at + CARS + 3 * (track - 1)
+      if (s[car] === COLUMN && s[at + Y] === track) s[at + Y] = HOME
       if (s[car + 1]! > 0) {
         s[car + 1]! -= 1
         continue
@@ -65,7 +65,7 @@ export class FreewayRows extends GridRows {
       const speed = s[car + 2]!
       s[car + 1] = Math.abs(speed)
       s[car] = (s[car]! + (speed > 0 ? 1 : SIZE - 1)) % SIZE
-      if (s[car] === COLUMN && s[at + Y] === lane) s[at + Y] = HOME
+      if (s[car] === COLUMN && s[at + Y] === track) s[at + Y] = HOME
     }
     if (s[at + MOVE_TIMER]! > 0) s[at + MOVE_TIMER]! -= 1
     s[at + TIME_LEFT]! -= 1
@@ -76,12 +76,12 @@ export class FreewayRows extends GridRows {
   protected draw(at: number, out: Float32Array, to: number): void {
     const s = this.state
     out[to + this.cell(COLUMN, s[at + Y]!, 0)] = 1
-    for (let lane = 1; lane <= LANES; lane++) {
-      const car = at + CARS + 3 * (lane - 1)
+    for (let track = 1; track <= TRACKS; track++) {
+      const car = at + CARS + 3 * (track - 1)
       const x = s[car]!
       const speed = s[car + 2]!
-      out[to + this.cell(x, lane, 1)] = 1
-      out[to + this.cell((x + (speed > 0 ? SIZE - 1 : 1)) % SIZE, lane, 1 + Math.abs(speed))] = 1
+      out[to + this.cell(x, track, 1)] = 1
+      out[to + this.cell((x + (speed > 0 ? SIZE - 1 : 1)) % SIZE, track, 1 + Math.abs(speed))] = 1
     }
   }
 }

@@ -1,6 +1,7 @@
 /**
  * Node 26 strips types and no longer transforms them. This writes the two constructs that environments commonly have, enums and parameter properties,
  * as TypeScript that needs stripping only. Lines stay where they were. What it does not recognise stays, for Node to refuse.
+ * No library fits: amaro would nearly double the package, and sucrase silently drops namespaces and gives some string enums extra members.
  */
 
 interface Edit {

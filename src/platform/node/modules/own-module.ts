@@ -17,7 +17,7 @@ import { GrapevineError, messageOf } from '../../../util/errors.ts'
 import { readAgentFile, registerAgent } from '../agents/task.ts'
 import { keepPrintsApart } from './prints.ts'
 import { importOwn, placeOf } from './sources.ts'
-import { threadedVector } from './threaded/vector.ts'
+import { threadedVector } from './threaded/transport.ts'
 import { usedFilesOf } from './used-files.ts'
 
 /**

@@ -1,6 +1,6 @@
 /**
- * What a vector over threads shares with each of its workers: a few words, the arrays of a step, and a port for everything rare. Requests come one
- * at a time. A step needs no message: a request for which the port holds nothing is one.
+ * What the transport shares with each environment thread: control words, the arrays of a step, and a port for rare messages. Requests come one at a
+ * time. A request without a message on the port is a step.
  */
 import type { MessagePort } from 'node:worker_threads'
 import { choicesOf, sizeOf } from '../../../../envs/spaces.ts'

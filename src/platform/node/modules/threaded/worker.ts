@@ -1,7 +1,6 @@
 /**
- * One worker of a vector over threads, as the thread that owns the vector sees it. That thread sleeps while it waits, and passes on what the
- * worker's instances do: their calls to whoever watches for a hang, their faults and what they print. A worker that hangs therefore looks like an
- * instance that hangs in the owner's thread, and one that ends like an instance that threw.
+ * The owner's handle on one environment thread. While the owner waits, it forwards the instances' faults and output, and reports their calls to the
+ * hang watchdog. A worker that hangs therefore looks like an instance that hangs in the owner's thread, and one that exits like an instance that threw.
  */
 
 import { MessageChannel, type MessagePort, receiveMessageOnPort, type Worker } from 'node:worker_threads'
@@ -56,7 +55,7 @@ export class EnvironmentWorker {
     this.#port = port1
     this.#words[ASKED] = 1
     this.#thread = startWorker('environment-worker', { workerData: data, transferList: [port2], name: 'environments' })
-    // Its end is read from its words, because the owner's event loop seldom turns; unheard, an error would end the owner.
+    // An exit is read from shared memory, because the owner's event loop seldom runs. Without a listener, an error would end the owner.
     this.#thread.on('error', () => undefined)
     // Neither keeps a process alive that forgot to close its environments.
     this.#thread.unref()
@@ -88,7 +87,7 @@ export class EnvironmentWorker {
     return Atomics.load(this.#words, ANSWERED) === Atomics.load(this.#words, ASKED) || Atomics.load(this.#words, LIFE) === ENDED
   }
 
-  /** Passes on what it did since the last look; returns for how many milliseconds it has been seen in the same call. */
+  /** Forwards what the worker did since the last look; returns the milliseconds that it has spent in its current call. */
   look(): number {
     this.#listen()
     const calls = Atomics.load(this.#words, CALLS)

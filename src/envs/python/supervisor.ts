@@ -1,7 +1,7 @@
 /**
- * The worlds of one child, kept alive. An episode that Python lost is ended where it was last seen. A child that fails is killed, told of and started again; new episodes begin in its rows, and the step
- * that meets the failure reports all of them truncated with the observations seen last. After FAILURES_MAX failures without recovery it is
- * given up. New episodes after a restart have seeds of their own, so that what killed a child does not come back by itself.
+ * Keeps the Python process of one lane running. A process that fails is killed, reported and restarted, and that step truncates all its episodes at
+ * their last observations. The new episodes get other seeds, so that the crash does not simply repeat. After FAILURES_MAX failures without recovery it
+ * throws `environment_failed`. A "world" is one instance with all its agents; a direct step is one that the caller wrote to the process itself.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { indexedOptions, withIndex } from '../indexed.ts'
@@ -25,24 +25,24 @@ const NONSENSE = 'answered with flags that make no sense'
 /** Odd and far from every small multiple: seeds of restarts do not meet those of neighbouring rows. */
 const SEED_STRIDE = 0x9e3779b1
 
-/** What a lane tells its server. */
-export interface LaneOwner {
+/** What a supervisor reports. */
+export interface SupervisorOwner {
   /** A sentence for each lost episode, and before a child is started again. */
   lost(message: string): void
   /** The last info of an episode in a row of the vector. */
   info(row: number, info: unknown): void
-  /** The step that the caller wrote is answered. */
+  /** The direct step is answered. */
   stepped(): void
-  /** The child is lost while no request of the thread is under way: in a step that the caller wrote, or in none. */
+  /** The process failed in a direct step or while idle. */
   broken(error: Error): void
   /** Another call of an instance begins. */
   alive(): void
 }
 
-export class Lane {
+export class Supervisor {
   readonly #plan: BridgePlan
   readonly #lane: LanePlan
-  readonly #owner: LaneOwner
+  readonly #owner: SupervisorOwner
   readonly #slots: readonly [Uint8Array, Uint8Array]
   readonly #actions: Uint8Array
   readonly #stepFrame: Uint8Array
@@ -63,7 +63,7 @@ export class Lane {
   readonly #indexed: readonly Readonly<Record<string, unknown>>[]
 
   /** `indices`: of all worlds of the vector. */
-  constructor(plan: BridgePlan, index: number, indices: readonly number[], owner: LaneOwner) {
+  constructor(plan: BridgePlan, index: number, indices: readonly number[], owner: SupervisorOwner) {
     const lane = plan.lanes[index]!
     const { count, maxBytes } = lane.layout
     this.#plan = plan
@@ -80,10 +80,7 @@ export class Lane {
     this.#indexed = this.#seeds.map((world) => withIndex(indexed, indices[world] ?? 0))
   }
 
-  /**
-   * Begins episodes in the worlds whose first row has the flag 1 (null: all); world i of the vector is seeded with `seed` + i (null: its stream
-   * goes on).
-   */
+  /** This lane's part of `Transport.reset`; `flags` covers the whole vector. */
   async reset(seed: number | null, flags: Uint8Array | null, options: string): Promise<void> {
     const { first, layout } = this.#lane
     const { agents } = this.#plan.description
@@ -107,12 +104,12 @@ export class Lane {
     return this.#child !== null && this.#child.requests !== null && this.#begun && !this.#lost
   }
 
-  /** The step that the caller wrote was not answered in time. */
+  /** The direct step was not answered in time. */
   late(): void {
     this.#child?.late(this.#plan.options.stepTimeoutMs)
   }
 
-  /** `failure`: of the child in a step that the caller wrote, which is made up for. */
+  /** `failure`: why a direct step failed, which this step replaces. */
   async step(failure: Error | null = null): Promise<void> {
     let failed = failure
     await this.#persist(async () => {
@@ -125,7 +122,7 @@ export class Lane {
       if (!this.#lost) {
         this.#stepFrame.set(this.#actions, HEADER_BYTES)
         await this.#rows(this.#stepFrame)
-        // A child that gets through whole episodes does more than fail.
+        // A process that completes an episode counts as recovered.
         if (endLost(this.#lane.layout, this.#next, this.#last, this.#plan.autoreset, false) > 0) this.#failures = 0
         return
       }
@@ -137,7 +134,7 @@ export class Lane {
     Atomics.xor(this.#lane.words, SLOT, 1)
   }
 
-  /** What a row of the vector looks like; null: it is another lane's. */
+  /** Renders a row of the vector; null if it is in another lane. */
   async render(row: number): Promise<Drawn | null> {
     const { first, layout } = this.#lane
     if (this.#child === null || row < first || row >= first + layout.count) return null
@@ -154,7 +151,7 @@ export class Lane {
     }
   }
 
-  /** Ends the child, in the middle of a step, too: that rejects. */
+  /** Ends the process; a step in progress rejects. */
   async close(): Promise<void> {
     this.#closed = true
     await this.#starting
@@ -202,7 +199,7 @@ export class Lane {
       maxEpisodeSteps,
       autoreset,
       indexed: this.#indexed,
-      // What a module draws when it is imported is part of the task, and so the same in all children.
+      // Random numbers drawn during import define the task, so all processes share this seed.
       seed: this.#seeds[0]! - this.#lane.first / agents,
       seeds: this.#freshSeeds(true),
       separateRandom: options.separateRandom,
@@ -230,7 +227,7 @@ export class Lane {
     else this.#owner.lost(`Environment ${row} of ${this.#plan.id} ${notice.reason}; it was recreated and its episode was cut.`)
   }
 
-  /** The step that the caller wrote is answered in the next slot. */
+  /** The direct step is answered in the next slot. */
   #finish(length: number): void {
     const { layout } = this.#lane
     const next = this.#next
@@ -253,7 +250,7 @@ export class Lane {
     if (!finalsAgree(layout, into, length, this.#plan.autoreset)) throw new ChildFailure(NONSENSE)
   }
 
-  /** Repeats `attempt` with a new child for as long as the old ones fail and patience lasts. */
+  /** Repeats `attempt` with a new process after each failure, up to FAILURES_MAX times. */
   async #persist(attempt: () => Promise<void>): Promise<void> {
     for (;;) {
       try {
@@ -291,13 +288,13 @@ export class Lane {
     )
   }
 
-  /** The rows' seeds; after a restart, and unless they were `asked` for, others than before. */
+  /** The worlds' seeds. They change with each restart if the caller gave none (`unasked`). */
   #freshSeeds(unasked: boolean): number[] {
     if (!unasked || this.#restarts === 0) return this.#seeds
     return this.#seeds.map((seed) => (seed + this.#restarts * SEED_STRIDE) % 2 ** 32)
   }
 
-  /** Rows of worlds that nobody asked to begin anew look as they did; the next step reports them truncated. */
+  /** Unflagged worlds keep their last observations; the next step reports them truncated. */
   #keepUnflagged(flags: Uint8Array): void {
     const { layout } = this.#lane
     for (let row = 0; row < layout.count; row++) {

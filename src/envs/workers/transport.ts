@@ -1,0 +1,47 @@
+/**
+ * How a `WorkerVector` reaches its workers: Python processes (`envs/python/bridge.ts`) or threads (`platform/node/modules/threaded`). A lane is the
+ * adjacent rows that one worker steps. Calls block the caller, and deadlines and crashes are the transport's job.
+ */
+import type { EpisodeInfo } from '../../ports/info.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import type { ActionMasks, Movers, TeamRows, VectorBuffers, VectorEnvironment } from '../types.ts'
+
+/** A worker's last answer, in shared memory; valid until its next request. */
+export interface LaneRows extends Omit<VectorBuffers, 'observations' | 'finalObservations' | 'rewards'> {
+  readonly observations: Float32Array | Uint8Array
+  readonly finalObservations: Float32Array | Uint8Array
+  readonly rewards: Float32Array | Float64Array
+  readonly masks: ActionMasks | undefined
+  /** Without `absent`, the agents that were not present before the step are absent. */
+  readonly team: (Omit<TeamRows, 'absent'> & Partial<TeamRows>) | undefined
+  readonly movers: Movers | undefined
+}
+
+/** `reset`, `render`, `saveState` and `restoreState` are always preceded by `finish`, so no lane is stepping. */
+export interface Transport extends Pick<VectorEnvironment, 'observationSpace' | 'actionSpace' | 'render' | 'saveState' | 'restoreState'> {
+  readonly lanes: number
+  /** Whether workers send final masks and observations only for the rows that ended, the observations without gaps between them. */
+  readonly packsFinals: boolean
+  /** By row of the vector: the last info of the episode that its last step or restart ended. */
+  readonly infos: readonly (EpisodeInfo | undefined)[]
+  rows(lane: number): LaneRows
+  /** Resets the environments whose first row is flagged (null: all); environment i gets `seed` + i (null: no new seed). */
+  reset(seed: number | null, flags: Uint8Array | null): void
+  /** Starts a step with a copy of `actions`, and returns at once. */
+  begin(lane: number, actions: Int32Array | Float32Array): void
+  /** Waits for the steps of all `lanes`, then throws the first error. */
+  finish(lanes: readonly number[]): void
+  isDone(lane: number): boolean
+  /** Whether the lane may be hanging, and has to be waited for before any other. */
+  isOverdue?(lane: number): boolean
+  /** A counter that changes whenever a worker answers. */
+  pulse(): number
+  /** Sleeps while that counter is `pulse`; may return sooner. */
+  sleep(pulse: number): void
+  /** Ends the workers, also during a step. Later requests throw `closedError`. */
+  close(): void
+}
+
+export function closedError(id: string): GrapevineError {
+  return new GrapevineError('closed', 'local', `${id} was closed and takes no more calls; make it again.`)
+}
