@@ -13,6 +13,7 @@ import { findEnvironment } from '../envs/registry.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
 import { modulesOf } from '../platform/node/modules/sources.ts'
 import { folderStorage } from '../platform/node/storage.ts'
+import { FLAGS } from '../settings/flag-table.ts'
 import { hasRemote } from '../settings/machines/hosts.ts'
 import { environmentSet, localOf } from '../settings/printed.ts'
 import type { PeerSettings } from '../settings/settings.ts'
@@ -28,30 +29,16 @@ import { slashed } from './tree.ts'
 type Options = Readonly<Record<string, unknown>>
 
 export interface Task {
-  /** Of the environment's tree: paths on this machine, by name. */
+  /** The files to copy: their paths on this machine, by their names in the copy. */
   readonly paths: ReadonlyMap<string, string>
   readonly layout: Layout
   /** Whether a host may lack something that it needs. */
   readonly needsCheck: boolean
-  /** The launcher's own, where it was given by its path: a host that has no such file takes the default. */
+  /** The launcher's interpreter, if given by its path. A host without that file uses its default. */
   readonly python: string | null
   /** The settings of the peer with this number among those of its machine, counted from 0. `isCopy`: it runs on copies of the files. */
   flags(number: number, python: string | undefined, isCopy: boolean): Options
 }
-
-/** The settings that mean the same on every machine. */
-const PASSED_ON = [
-  'engine',
-  'nice',
-  'metrics',
-  'until',
-  'threshold',
-  'eval-every',
-  'max-memory',
-  'checkpoint-replay',
-  'strict-quotas',
-  'trust',
-]
 
 /** `folder`: the data folder, which may hold the run. */
 export async function taskOf(settings: PeerSettings, folder: string): Promise<Task> {
@@ -86,9 +73,9 @@ export async function taskOf(settings: PeerSettings, folder: string): Promise<Ta
   const nameOf = (path: string) => slashed(relative(root, path))
   const local = localOf({ ...settings, environmentOptions: {} }, false)
   const shared = {
-    ...Object.fromEntries(Object.entries(local).filter(([name]) => PASSED_ON.includes(name))),
+    ...Object.fromEntries(Object.entries(local).filter(([name]) => FLAGS[name]?.inherited === true)),
     ...(byId ? (inPython ? { env: module?.file ?? id } : {}) : { env: fromCwd(resolve(listing!.folder, listing!.named!)) }),
-    // What `auto` came to here is each host's to decide.
+    // Each host resolves `auto` for itself.
     actors: settings.chosen.includes('actors') ? settings.actors : settings.actors > 0 ? 'auto' : undefined,
     threads: settings.chosen.includes('threads') ? settings.threads : undefined,
     ...(network === null ? {} : { network: fromCwd(network) }),
@@ -112,7 +99,7 @@ export async function taskOf(settings: PeerSettings, folder: string): Promise<Ta
   }
 }
 
-/** Of the run that the launcher will create or resume. */
+/** The environment of the run that the launcher will create or resume. */
 async function environmentOf({ run, continues, environmentOptions }: PeerSettings, folder: string) {
   const digits = 'resume' in run ? run.runDigits : undefined
   const loading = async () => ('newRun' in run && !continues ? null : loadCheckpoint(folderStorage(folder), folder, digits))

@@ -1,6 +1,6 @@
 /**
  * What `createPeer` and `simulate` take, under the names of the flags in camel case.
- * Made by `node scripts/choices.ts > src/library/choices.ts` from the flags and their schema; a test compares.
+ * Made by `node scripts/flags.ts` from the flags and their schema; a test compares.
  */
 
 /** The flags of `grapevine start` and `join`. */
@@ -13,7 +13,7 @@ export interface PeerFlags {
   readonly preset?: string
   /** Seed of the weights and of the run (random). */
   readonly seed?: number
-  /** Averaging: auto, broadcast, pairwise, push-sum, server, none. */
+  /** Averaging: auto, broadcast, pairwise, push-sum, server, none (auto). */
   readonly strategy?: 'auto' | 'broadcast' | 'pairwise' | 'push-sum' | 'server' | 'none' | (string & {})
   /** Expected number of peers; averaging is tuned for it. */
   readonly expect?: number
@@ -24,7 +24,7 @@ export interface PeerFlags {
   /** Parameter encoding: f32, f16, int8, subset:0.1 (f32). */
   readonly codec?: 'f32' | 'f16' | 'int8' | (string & {})
   /** Updates between averaging rounds, or auto. */
-  readonly period?: 'auto' | number
+  readonly period?: number | 'auto'
   /** Optimiser moments after averaging: local, averaged, reset (local). */
   readonly moments?: 'local' | 'averaged' | 'reset'
   /** Step after averaging: auto, nesterov, none (auto). */
@@ -115,8 +115,11 @@ export interface PeerFlags {
   readonly evalEvery?: number
 }
 
+// biome-ignore format: generated
+type SharedFlag = 'env' | 'algo' | 'preset' | 'seed' | 'strategy' | 'expect' | 'partner' | 'codec' | 'period' | 'moments' | 'outer' | 'robust' | 'shareExperience' | 'search' | 'name' | 'set'
+
 /** The flags of `grapevine simulate`. */
-export interface SimulationFlags {
+export interface SimulationFlags extends Pick<PeerFlags, SharedFlag> {
   /** Peers (8). */
   readonly nodes?: number
   /** Averaging rounds (100). */
@@ -125,34 +128,6 @@ export interface SimulationFlags {
   readonly untilReturn?: number
   /** Lockstep or free (free where time matters). */
   readonly mode?: 'lockstep' | 'free'
-  /** Environment: one of `listEnvironments()`, or what `registerEnv` registered. */
-  readonly env?: string
-  /** Algorithm (a2c). */
-  readonly algo?: 'a2c' | 'a3c' | 'apex' | 'impala' | 'ppo' | 'sac' | (string & {})
-  /** Preset of tuned hyperparameters (default). */
-  readonly preset?: string
-  /** A hyperparameter, or minPeriodMs; repeatable. */
-  readonly set?: Readonly<Record<string, unknown>> | readonly string[]
-  /** Averaging strategy, as for `start` (auto). */
-  readonly strategy?: 'auto' | 'broadcast' | 'pairwise' | 'push-sum' | 'server' | 'none' | (string & {})
-  /** Average as a run created for this many peers. */
-  readonly expect?: number
-  /** Partners: all, random, matching, exponential, ring, groups, or along a graph: 'graph:0-1 1-2'. */
-  readonly partner?: 'all' | 'random' | 'matching' | 'exponential' | 'ring' | 'groups' | (string & {})
-  /** Parameter encoding, as for `start` (f32). */
-  readonly codec?: 'f32' | 'f16' | 'int8' | (string & {})
-  /** Updates between averaging rounds. */
-  readonly period?: 'auto' | number
-  /** Robust aggregation: clip, median, trimmed, none (clip). */
-  readonly robust?: 'clip' | 'none' | 'median' | 'trimmed'
-  /** Optimiser moments after averaging: local, averaged, reset (local). */
-  readonly moments?: 'local' | 'averaged' | 'reset'
-  /** Step after averaging: auto, nesterov, none (auto). */
-  readonly outer?: 'auto' | 'none' | 'nesterov'
-  /** Use other peers' experience: up to 0.2, all, none. */
-  readonly shareExperience?: string | number | 'auto'
-  /** Tune hyperparameters in place of averaging: true, or ranges such as { learningRate: [1e-5, 1e-2] }. */
-  readonly search?: boolean | string | readonly string[] | Readonly<Record<string, string | true | readonly [low: number, high: number]>>
   /** Off: averaging only (on). */
   readonly learning?: 'on' | 'off' | boolean
   /** Shared, or independent: N(0,1) each (shared). */
@@ -177,6 +152,4 @@ export interface SimulationFlags {
   readonly scenario?: readonly Readonly<Record<string, unknown>>[]
   /** Seed of all random draws (1). */
   readonly seed?: number
-  /** Name of the run. */
-  readonly name?: string
 }

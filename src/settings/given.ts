@@ -3,14 +3,9 @@
 import { flag } from '../util/advice.ts'
 import { settingMeant } from './elsewhere.ts'
 import { type Faults, hint } from './faults.ts'
+import { COMMAND_FLAGS, FLAGS } from './flag-table.ts'
 import { type GivenSettings, NEW_RUN_NAMES, SETTING_NAMES, settingsSchema } from './flags.ts'
 import { DEFAULT_ENVIRONMENT } from './new-run.ts'
-
-/** How one command prints is no setting of a daemon. */
-const LINE_ONLY = ['config', 'quiet', 'verbose', 'json', 'dry-run']
-
-/** For tests, and for programs that start their daemon; never suggested. */
-const HIDDEN_NAMES = ['wait-for-peers', 'program']
 
 /** Settings under the names of their flags: a program may write `dataDir` for `data-dir`, and `http: false` for `no-http: true`. */
 export function flagsOf(values: object): Record<string, unknown> {
@@ -35,11 +30,11 @@ export function readGiven(values: unknown, command: 'start' | 'join', path: stri
     delete given[name]
   }
   const known = command === 'start' ? SETTING_NAMES : SETTING_NAMES.filter((name) => !NEW_RUN_NAMES.includes(name))
-  const suggested = known.filter((name) => !HIDDEN_NAMES.includes(name))
+  const suggested = known.filter((name) => !FLAGS[name]?.hidden)
   for (const name of Object.keys(given)) {
     if (known.includes(name)) continue
     if (NEW_RUN_NAMES.includes(name)) refuse(name, 'usage', 'is decided by the run that you join; leave it out.')
-    else if (LINE_ONLY.includes(name)) refuse(name, 'usage', `is for the command line only; write ${flag(name)} there.`)
+    else if (Object.hasOwn(COMMAND_FLAGS, name)) refuse(name, 'usage', `is for the command line only; write ${flag(name)} there.`)
     else {
       const meant = settingMeant(name, suggested)
       refuse(name, 'usage', `is no setting; ${meant === null ? hint(name, suggested) : `write ${meant.name}: ${meant.value}`}`)

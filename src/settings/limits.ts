@@ -34,6 +34,12 @@ export const MAX_UNTIL_MINUTES = 525_600
 /** `--expect`: peers remember as many others (MAX_AUTHORS of peer/membership). */
 export const MAX_EXPECTED_PEERS = 4_096
 
+/** `--nice`: the lowest priority. Values below 0 need privileges. */
+export const MAX_NICENESS = 19
+
+/** Seeds have 32 bits. */
+export const MAX_SEED = 4_294_967_295
+
 /** `--wait-for-peers`. */
 export const MAX_WAIT_FOR_PEERS = 64
 

@@ -1,6 +1,6 @@
 /**
- * What `--dry-run` prints, as a settings file: `grapevine start ... --dry-run > run.yaml`, then `start --config run.yaml`. Values are taken as they
- * stand, also where a person changed them; the schema of the settings judges them. What nobody gave (defaults that follow other settings, and the
+ * What `--dry-run` prints, as a settings file: `grapevine start ... --dry-run > run.yaml`, then `start --config run.yaml`. Values may be
+ * edited, and are validated like any other setting. What the user did not give (defaults that follow other settings, and the
  * section `derived`) is left out and derived again, so that the file grants nothing and flags beside it have their whole effect.
  */
 import { isPlainAveraging, type OuterSettings } from '../average/outer.ts'
@@ -12,6 +12,7 @@ import { hyperparameterRules } from '../learn/hyperparameters.ts'
 import { preset } from '../learn/presets.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { type Assigned, earlyOptions } from './assignments.ts'
+import { type Flag, LOCAL_FLAGS, settingOf } from './flag-table.ts'
 import { underOurNames } from './hyperparameters.ts'
 import { type Host, hasRemote } from './machines/hosts.ts'
 import { isOfAveraging } from './search/choice.ts'
@@ -20,7 +21,7 @@ import { defaultEngine, defaultListen } from './settings.ts'
 
 type Map = Readonly<Record<string, unknown>>
 
-/** The file's own values where it is no such print. `assigned`, `search`: what `--set` and `--search` give on the command line. */
+/** Any other settings file is returned unchanged. `assigned`, `search`: what `--set` and `--search` give on the command line. */
 export function settingsIn(values: unknown, assigned: Assigned = {}, search?: unknown): unknown {
   if (!isMap(values) || !isMap(values.settings)) return values
   const { manifest, settings, runDigits, resume } = values
@@ -38,7 +39,7 @@ export function settingsIn(values: unknown, assigned: Assigned = {}, search?: un
   return without(undefined, { ...newRun, ...local, resume: runDigits ?? resume, set })
 }
 
-/** The final values of a print's schedules that nobody gave or edited, in their printed ratio to the first values of now. */
+/** The schedules' final values that the user neither gave nor edited, scaled to keep their printed ratio to the initial values. */
 export function scaledIn(values: unknown, assigned: Assigned): Assigned {
   const { manifest, derived } = mapOf(values)
   const { id, hyperparameters } = mapOf(mapOf(manifest).algorithm)
@@ -72,7 +73,7 @@ function asGiven(settings: Map, { derived: listed, join }: Map): Map {
   }
 }
 
-/** Of a print without the section `derived`: whether its peers are trusted without `--trust`. */
+/** For output without the section `derived`: whether its peers are trusted without `--trust`. */
 function isTrustExplained({ swarmKey, allow, listen }: Map, join: unknown): boolean {
   return (swarmKey ?? allow ?? null) !== null || [...listOf(listen), ...listOf(join)].every((address) => isLoopback(String(address)))
 }
@@ -99,9 +100,9 @@ function newRunOf(manifest: Map, settings: Map) {
   const { rule = 'none', from, cap } = mapOf(rate)
   const { id: algo, hyperparameters, horizonSteps, horizonCounts } = mapOf(algorithm)
   const [module] = listOf(settings.modules)
-  // Only who creates the run is named so: it has no id yet.
+  // "this peer" is the run's creator, which has no id yet.
   const served = strategy === 'server' ? { server: partner === 'this peer' ? undefined : partner } : { partner }
-  // Of a program's run nothing can be said about experience.
+  // A run of the user's training loop refuses --share-experience.
   const unshared = algo === undefined ? undefined : 'none'
   return {
     ...{ env: mapOf(module).file ?? mapOf(environment).id, algo, name, seed, strategy, codec, robust, moments, ...served, expect: stretch },
@@ -116,19 +117,19 @@ function newRunOf(manifest: Map, settings: Map) {
       opponent: mapOf(environment).opponent,
       ...{ rateRule: rule, rateFrom: from, rateCap: cap, shrink },
       ...environmentSet(mapOf(environment).options, isInPython(manifest)),
-      // A model of one's own is built by its module.
+      // A custom model is built by its module.
       network: mapOf(network).own === undefined ? network : undefined,
     },
   }
 }
 
-/** With the printed search space. Where the run searches, or did and is told not to, how its peers would average is left to the defaults. */
+/** Adds the printed search space. If the file or the command line has a search, the averaging settings return to their defaults. */
 function withSearch(newRun: Map & { readonly set: Map }, { manifest, derived }: Map, onLine: unknown): Map & { readonly set: Map } {
   const space = mapOf(manifest).search
   if (space === undefined && !asksForSearch(onLine)) return newRun
   const others = (values: Map) => Object.fromEntries(Object.entries(values).filter(([name]) => !isOfAveraging(name)))
   const ranges = isMap(space) ? spaceText(Object.fromEntries(Object.entries(space).map(([name, range]) => [name, Object(range)]))) : space
-  // One that was edited is refused, not passed over.
+  // An edited strategy is kept, so that it is refused rather than ignored.
   const strategy = space !== undefined && newRun.strategy !== 'none' ? newRun.strategy : undefined
   const search = ranges !== undefined && ranges === mapOf(derived).search ? true : ranges
   return { ...others(newRun), strategy, search, set: others(newRun.set) }
@@ -150,41 +151,29 @@ function isDefaultCount({ algorithm, environment }: Map, { chosen }: Map): boole
   return mapOf(hyperparameters).environments === preset(known, String(task), undefined, players === 2).hyperparameters.environments
 }
 
+/** The inverse of a type's reader. Null or undefined: not given. */
+function asTyped(type: Flag['type'], value: unknown): unknown {
+  const { host, port, kind, rate, steps, total, minutes } = mapOf(value)
+  if (type === 'size') return typeof value === 'number' ? `${value / 1_048_576}MiB` : null
+  if (type === 'http') return host === undefined ? null : `${/:/.test(String(host)) ? `[${host}]` : host}:${port}`
+  if (type === 'until') {
+    const limits = Object.entries(without(undefined, { success: rate, steps, total, minutes }))
+    return [...(kind === 'solved' ? [kind] : []), ...limits.map(([name, most]) => `${name}=${most}`)].join(',') || null
+  }
+  return Array.isArray(value) && value.length === 0 ? null : value
+}
+
 /** The settings of a peer under the names of their flags. */
 export function localOf(settings: Map, inPython: boolean) {
-  const { networkModule, dataDir, listen, announce, mdns, engine, deterministic, threads, actors, allowPython, swarmKey } = settings
-  const { allow, strictQuotas, trust, relay, browsers, upnp, nice, metrics, http, until, threshold, evalEvery, initFrom, observe } =
-    settings
-  const { checkpointReplay, continues, memoryLimitBytes, minPeriodMs, maxStepsPerSecond, checkpointMs, environmentOptions } = settings
-  const { host, port } = mapOf(http)
-  const { kind, rate, steps, total, minutes } = mapOf(until)
-  const limits = Object.entries({ success: rate, steps, total, minutes }).filter(([, most]) => most !== undefined)
-  const goals = [...(kind === 'solved' ? [kind] : []), ...limits.map(([name, most]) => `${name}=${most}`)]
-  const some = (list: unknown) => (Array.isArray(list) && list.length === 0 ? undefined : list)
-  // Null stands for what nobody chose.
+  const { minPeriodMs, maxStepsPerSecond, checkpointMs, environmentOptions } = settings
+  const rows = Object.entries<Flag>(LOCAL_FLAGS).filter(([, { hidden }]) => !hidden)
   const chosen = without(null, {
-    ...{ network: mapOf(networkModule).file, 'data-dir': dataDir, listen: some(listen), announce: some(announce), lan: mdns, engine },
-    ...{ deterministic, threads, actors, 'allow-python': allowPython, 'swarm-key': mapOf(swarmKey).file, allow, nice },
-    ...{
-      'strict-quotas': strictQuotas,
-      trust,
-      'peer-name': settings.peerName,
-      relay,
-      browsers,
-      upnp,
-      metrics: some(metrics),
-      threshold,
-      'eval-every': evalEvery,
-      'init-from': initFrom,
-    },
+    ...Object.fromEntries(rows.map(([name, { type }]) => [name, asTyped(type, settings[settingOf(name)])])),
+    network: mapOf(settings.networkModule).file,
+    'swarm-key': mapOf(settings.swarmKey).file,
     rendezvous: mapOf(settings.rendezvous).address,
-    ...{ cores: settings.cores, include: some(settings.include), exclude: some(settings.exclude) },
-    ...{ hosts: settings.hosts, observe, 'checkpoint-replay': checkpointReplay, continue: continues },
-    ...(http === null
-      ? { 'no-http': true }
-      : { http: host === undefined ? undefined : `${/:/.test(String(host)) ? `[${host}]` : host}:${port}` }),
-    until: goals.length === 0 ? undefined : goals.join(','),
-    'max-memory': typeof memoryLimitBytes === 'number' ? `${memoryLimitBytes / 1_048_576}MiB` : undefined,
+    'no-http': settings.http === null || null,
+    'init-from': settings.initFrom,
   })
   const checkpointSeconds = typeof checkpointMs === 'number' ? checkpointMs / 1_000 : undefined
   return {

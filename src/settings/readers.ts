@@ -55,10 +55,6 @@ export function readPartner(value: unknown): Read<string> {
     : { value: nameOfGraph(read.graph) }
 }
 
-export function readFileName(value: unknown): Read<string> {
-  return typeof value === 'string' && value !== '' ? { value } : { fault: `must be a file, not ${shown(value)}` }
-}
-
 export function readPaths(value: unknown): Read<readonly string[]> {
   const paths: unknown[] = Array.isArray(value) ? value : [value]
   if (paths.every((path): path is string => typeof path === 'string' && path !== '')) return { value: paths }
@@ -115,7 +111,8 @@ export function readHttp(value: unknown): Read<{ readonly host: string; readonly
   return { fault: `must be ADDRESS:PORT with an IP address, such as 127.0.0.1:8080, not ${shown(value)}` }
 }
 
-type UntilGiven =
+/** With `solved` or `success`, a limit on steps or minutes ends a run that has not reached its goal. */
+export type UntilGiven =
   | { readonly kind: 'solved'; readonly steps?: number; readonly total?: number; readonly minutes?: number }
   | { readonly kind: 'success'; readonly rate: number; readonly steps?: number; readonly total?: number; readonly minutes?: number }
   | { readonly kind: 'steps'; readonly steps: number }

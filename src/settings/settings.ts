@@ -8,8 +8,7 @@
 import { DEFAULT_ENGINE, ENGINES, engineWith } from '../engines/capabilities.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
 import { defaultAlgorithm } from '../learn/presets.ts'
-import type { MetricFile } from '../observe/metrics/metric-files.ts'
-import type { EngineName, OwnModule } from '../ports/learner-settings.ts'
+import type { OwnModule } from '../ports/learner-settings.ts'
 import type { Chosen } from '../ports/machine.ts'
 import type { ProgramOffer } from '../ports/program.ts'
 import { isLoopback } from '../util/addresses/address.ts'
@@ -17,7 +16,8 @@ import { flag } from '../util/advice.ts'
 import { type Flags, typedFlags } from '../util/shell/command.ts'
 import { type Assigned, environmentOptions, wholeAssignment } from './assignments.ts'
 import { type Fault, Faults } from './faults.ts'
-import { actorCount, defaultCores, engineThreads, type GivenSettings } from './flags.ts'
+import { copiedSettings, MAX_THREADS } from './flag-table.ts'
+import type { CopiedSettings, GivenSettings } from './flags.ts'
 import { readGiven } from './given.ts'
 import { underOurNames } from './hyperparameters.ts'
 import { readJoinWords } from './join-words.ts'
@@ -32,103 +32,48 @@ import {
 import { coresOfEach, type Host, hasRemote, isLocal, refuseWithHosts } from './machines/hosts.ts'
 import { type Rendezvous, rendezvousOf, type Variables } from './machines/rendezvous.ts'
 import { DEFAULT_ENVIRONMENT } from './new-run.ts'
+import type { UntilGiven } from './readers.ts'
 import { chooseRun, isRunDigits, type RunChoice } from './run-choice.ts'
 import { algorithmToSearch } from './search/choice.ts'
 import { withSearchText } from './search/read.ts'
 
-export type Until =
-  | { readonly kind: 'forever' }
-  /** `steps` or `minutes` end it unsolved. */
-  | { readonly kind: 'solved'; readonly steps?: number; readonly total?: number; readonly minutes?: number }
-  /** The same for a share of successful episodes. */
-  | { readonly kind: 'success'; readonly rate: number; readonly steps?: number; readonly total?: number; readonly minutes?: number }
-  | { readonly kind: 'steps'; readonly steps: number }
-  /** Steps of all trusted peers together. */
-  | { readonly kind: 'total'; readonly total: number }
-  | { readonly kind: 'minutes'; readonly minutes: number }
+export type Until = UntilGiven | { readonly kind: 'forever' }
 
-export interface PeerSettings {
+/** Most local flags have a field through flag-table.ts. The fields below need more than one flag's value. */
+export interface PeerSettings extends CopiedSettings {
+  /** With `continues`, it applies only if the data folder holds no run. */
   readonly run: RunChoice
-  /** Where the data folder holds a run, that one goes on, and what `run` says is for a folder without one. */
-  readonly continues: boolean
-  /** Environments of one's own, for the learner's thread. */
+  /** Custom environments, for the learner's thread. */
   readonly modules: readonly OwnModule[]
-  /** What this machine's person said of the environment; of a run that exists, only what may differ from machine to machine, and what has to be repeated. */
+  /** As given on this machine. For an existing run, only those that may differ between machines or must be repeated. */
   readonly environmentOptions: Readonly<Record<string, unknown>>
-  /** Files and folders that count among the environment's files although they were not found, and those that do not count; as they were typed. */
-  readonly include: readonly string[]
-  readonly exclude: readonly string[]
-  /** The module that builds the network, where that is a model of one's own. */
+  /** The module that builds a custom model. */
   readonly networkModule: OwnModule | null
-  /** The user's program that learns in the place of a learner of ours; null: none does. */
+  /** The user's training loop; null: a built-in learner trains. */
   readonly program: ProgramOffer | null
-  /** Where the peers of a scheduler's job meet; absent: `run` alone says how this peer comes to its run. */
+  /** Where the peers of a scheduler's job meet. */
   readonly rendezvous?: Rendezvous
-  /** null: the first free default folder. */
-  readonly dataDir: string | null
-  /** What trusted peers call this one; absent: its host's name. */
   readonly peerName?: string
-  /** Where further peers are launched; absent: nowhere. */
   readonly hosts?: readonly Host[]
-  /** Multiaddrs to listen on. */
-  readonly listen: readonly string[]
-  readonly announce: readonly string[]
-  readonly mdns: boolean
-  /** Browsers may take part, by the page that is served at the swarm's port. */
-  readonly browsers: boolean
-  readonly engine: EngineName
-  readonly deterministic: boolean
-  /** Cores that environment workers and kernel threads may keep busy. */
   readonly cores: number
+  /** The counts that the user gave, which the machine's plan must not change. */
   readonly chosen: readonly Chosen[]
-  /** Threads of the engine over which large batches are split; unless they are `chosen`, at most. */
+  /** Engine threads; an upper limit unless `chosen`. */
   readonly threads: number
-  /** Threads that act beside the learner's; 0: none. */
   readonly actors: number
-  /** Whether a run of others may start Python here, with the environments installed for it. */
-  readonly allowPython: boolean
-  /** The key of a private swarm: a file, or the key itself in hex, from an invitation. */
+  /** A file, or the key itself in hex from an invite token. */
   readonly swarmKey: { readonly file: string } | { readonly hex: string } | null
-  /** File with the ids of the peers that may take part; null: everyone may. */
-  readonly allow: string | null
-  /** Quotas of authors per address hold for private and loopback addresses, too. */
-  readonly strictQuotas: boolean
-  /** Whether all peers are trusted, also without the run's secret: by a key, a list, because all are on this machine, or because the user says so. */
-  readonly trust: boolean
-  /** Present where the user says so. */
+  /** The user gave `--trust`. `trust` is also true with a swarm key, an allow-list, or only loopback addresses. */
   readonly trustGiven?: true
-  /** Keeps places for peers behind NAT, and passes their control messages on. */
-  readonly relay: boolean
-  /** Asks the router to open the port. */
-  readonly upnp: boolean
-  /** How far behind other programs it stands for the processor, of 19; null: as it was started. */
-  readonly nice: number | null
-  /** Files of metrics that are written into the folder `metrics` of the data folder. */
-  readonly metrics: readonly MetricFile[]
-  /** Where the dashboard listens; null: nowhere. Port 0: any free one. */
-  readonly http: { readonly host: string; readonly port: number } | null
   readonly until: Until
-  /** Overrides the environment's threshold. */
-  readonly threshold: number | null
-  /** Environment steps between evaluations; null: none. */
-  readonly evalEvery: number | null
   readonly minPeriodMs: number
-  /** Environment steps a second at most; null: as many as it can. */
+  /** null: no limit. */
   readonly maxStepsPerSecond: number | null
-  /** Between two checkpoints. */
   readonly checkpointMs: number
-  /** A file whose weights a new run begins with; null: those drawn from its seed. */
+  /** The file with a new run's initial weights; null: they are drawn from its seed. */
   readonly initFrom: string | null
-  /** Whether checkpoints hold the replay memory. */
-  readonly checkpointReplay: boolean
-  /** Follows the run without learning. */
-  readonly observe: boolean
-  /** What a run may need here; checked before a run is joined. */
+  /** The most that a run may need here; checked before joining. */
   readonly maxMemoryBytes: number
-  /** Memory of the process beyond which it leaves with exit code 75; null: most of what the machine has. */
-  readonly memoryLimitBytes: number | null
-  /** Hidden, for tests: training holds until this many peers are alive. */
-  readonly waitForPeers: number
   /** The flags as they were typed, for the commands that this peer suggests. */
   readonly typed?: Flags
 }
@@ -148,7 +93,7 @@ export interface SettingsSources {
   readonly networkModule?: OwnModule | null
   /** Read by the caller already, from where `program` says. */
   readonly program?: ProgramOffer | null
-  /** What the caller found wrong already. */
+  /** Faults that the caller has already found. */
   readonly faults?: readonly Fault[]
   /** Cores that this process may use, from which the default of `--cores` follows; absent: one. */
   readonly cores?: number
@@ -158,10 +103,10 @@ export interface SettingsSources {
   readonly randomSeed: number
 }
 
-/** What can differentiate a model of one's own. */
+/** The engine that can train a custom model. */
 const OWN_MODEL_ENGINE = engineWith('customModels')
 
-/** This machine only, and never in the way of another daemon. */
+/** Loopback and a free port, so that daemons do not collide. */
 const DEFAULT_HTTP = { host: '127.0.0.1', port: 0 }
 
 const THIS_MACHINE = ['/ip4/127.0.0.1/tcp/0']
@@ -173,6 +118,22 @@ export function defaultListen(lan: boolean): readonly string[] {
 
 export function defaultEngine(hasOwnModel: boolean): PeerSettings['engine'] {
   return hasOwnModel ? OWN_MODEL_ENGINE : DEFAULT_ENGINE
+}
+
+/** Leaves one core to other programs, if at least two remain. */
+export function defaultCores(available: number): number {
+  return Math.min(available, Math.max(2, available - 1))
+}
+
+/** `auto` is every core but the learner's, or none with `--deterministic`, because actor threads are not reproducible. */
+function actorCount({ actors, deterministic }: GivenSettings, cores: number): number | 'not deterministic' {
+  if (actors === 'auto') return deterministic === true ? 0 : Math.max(0, cores - 1)
+  return deterministic === true && actors !== undefined && actors > 0 ? 'not deterministic' : (actors ?? 0)
+}
+
+/** By default, the cores that actor threads leave. The machine's plan starts only as many as the run's batches can use. */
+function engineThreads({ threads }: GivenSettings, actors: number, cores: number): number {
+  return typeof threads === 'number' ? threads : Math.min(MAX_THREADS, Math.max(1, cores - actors))
 }
 
 /**
@@ -198,7 +159,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const minPeriodMs = wholeAssignment('minPeriodMs', assigned, 0, MAX_MIN_PERIOD_MS, faults) ?? DEFAULT_MIN_PERIOD_MS
   const checkpointSeconds = wholeAssignment('checkpointSeconds', assigned, 1, MAX_CHECKPOINT_SECONDS, faults) ?? DEFAULT_CHECKPOINT_SECONDS
   const maxStepsPerSecond = wholeAssignment('maxStepsPerSecond', assigned, 1, MAX_STEPS_PER_SECOND, faults) ?? null
-  // Threads that act are of no use to an observer, and cannot run a model of one's own.
+  // Actor threads are of no use to an observer, and cannot run a custom model.
   const isAgents = (sources.modules ?? []).some(({ file: module }) => namedSource(module)?.kind === 'program')
   const hosts = given.hosts?.map((host) => (given.cores === undefined ? host : { cores: given.cores, ...host }))
   if (hosts !== undefined) refuseWithHosts(sources.command, given, isAgents || sources.program != null, faults)
@@ -249,63 +210,48 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const isKnown = given['swarm-key'] !== undefined || target.swarmKey !== null || given.allow !== undefined || hasRemote(hosts)
   const trust = given.trust === true || isKnown || [...listen, ...(given.announce ?? []), ...target.addresses].every(isLoopback)
   faults.throwAny()
-  return deepFreeze({
-    run,
-    continues: given.continue === true,
-    modules: sources.modules ?? [],
-    // Without the defaults of a new run, which one that is continued may not have.
-    environmentOptions: environmentOptions(assigned, !('newRun' in run) || sourceOf(run.newRun.environment).inPython),
-    include: given.include ?? [],
-    exclude: given.exclude ?? [],
-    networkModule: sources.networkModule ?? null,
-    program: sources.program ?? null,
-    dataDir: given['data-dir'] ?? (typeof given.resume === 'string' && !isRunDigits(given.resume) ? given.resume : null),
-    ...(given['peer-name'] === undefined ? {} : { peerName: given['peer-name'] }),
-    ...(rendezvous === null ? {} : { rendezvous }),
-    ...(hosts === undefined ? {} : { hosts }),
-    listen,
-    announce: given.announce ?? [],
-    mdns: lan && given['no-mdns'] !== true,
-    browsers: given.browsers === true,
-    engine,
-    deterministic: given.deterministic === true,
-    cores,
-    chosen: [
-      ...(['actors', 'threads'] as const).filter((name) => typeof given[name] === 'number'),
-      ...('environments' in assigned ? (['environments'] as const) : []),
-    ],
-    threads: engineThreads(given, actors === 'not deterministic' ? 0 : actors, ENGINES[engine].threads ? threadCores : 1),
-    actors: actors === 'not deterministic' ? 0 : actors,
-    // Who names the task has allowed it.
-    allowPython: given['allow-python'] === true || (sources.modules ?? []).some(({ file }) => namedSource(file)?.inPython),
-    // A file that was named wins over the key of an invitation.
-    swarmKey: given['swarm-key'] === undefined ? target.swarmKey : { file: given['swarm-key'] },
-    allow: given.allow ?? null,
-    strictQuotas: given['strict-quotas'] === true,
-    trust,
-    ...(given.trust === true ? { trustGiven: true as const } : {}),
-    relay: given.relay === true,
-    upnp: given.upnp === true,
-    nice: given.nice ?? null,
-    metrics: given.metrics ?? [],
-    http: given['no-http'] === true ? null : (given.http ?? DEFAULT_HTTP),
-    until: given.until ?? { kind: 'forever' },
-    threshold: given.threshold ?? null,
-    evalEvery: given['eval-every'] ?? null,
-    minPeriodMs,
-    maxStepsPerSecond,
-    checkpointMs: 1_000 * checkpointSeconds,
-    initFrom: given['init-from'] ?? null,
-    observe: given.observe === true,
-    checkpointReplay: given['checkpoint-replay'] === true,
-    maxMemoryBytes: given['max-memory'] ?? DEFAULT_MAX_MEMORY_BYTES,
-    memoryLimitBytes: given['max-memory'] ?? null,
-    waitForPeers: given['wait-for-peers'] ?? 0,
-    typed: typedFlags(withSearchText(sources.typed ?? sources.flags)),
-  })
+  return deepFreeze(
+    inPrintedOrder({
+      ...(copiedSettings(given) as CopiedSettings),
+      run,
+      modules: sources.modules ?? [],
+      // Without a new run's defaults, because a resumed run may not have them.
+      environmentOptions: environmentOptions(assigned, !('newRun' in run) || sourceOf(run.newRun.environment).inPython),
+      networkModule: sources.networkModule ?? null,
+      program: sources.program ?? null,
+      dataDir: given['data-dir'] ?? (typeof given.resume === 'string' && !isRunDigits(given.resume) ? given.resume : null),
+      ...(given['peer-name'] === undefined ? {} : { peerName: given['peer-name'] }),
+      ...(rendezvous === null ? {} : { rendezvous }),
+      ...(hosts === undefined ? {} : { hosts }),
+      listen,
+      mdns: lan && given['no-mdns'] !== true,
+      engine,
+      cores,
+      chosen: [
+        ...(['actors', 'threads'] as const).filter((name) => typeof given[name] === 'number'),
+        ...('environments' in assigned ? (['environments'] as const) : []),
+      ],
+      threads: engineThreads(given, actors === 'not deterministic' ? 0 : actors, ENGINES[engine].threads ? threadCores : 1),
+      actors: actors === 'not deterministic' ? 0 : actors,
+      // Naming a Python environment allows Python.
+      allowPython: given['allow-python'] === true || (sources.modules ?? []).some(({ file }) => namedSource(file)?.inPython),
+      // A file that was named wins over the key of an invitation.
+      swarmKey: given['swarm-key'] === undefined ? target.swarmKey : { file: given['swarm-key'] },
+      trust,
+      ...(given.trust === true ? { trustGiven: true as const } : {}),
+      http: given['no-http'] === true ? null : (given.http ?? DEFAULT_HTTP),
+      until: given.until ?? { kind: 'forever' },
+      minPeriodMs,
+      maxStepsPerSecond,
+      checkpointMs: 1_000 * checkpointSeconds,
+      initFrom: given['init-from'] ?? null,
+      maxMemoryBytes: given['max-memory'] ?? DEFAULT_MAX_MEMORY_BYTES,
+      typed: typedFlags(withSearchText(sources.typed ?? sources.flags)),
+    }),
+  )
 }
 
-/** An observer learns nothing, so what learning needs has no meaning for it. */
+/** An observer does not learn, so flags about learning are refused. */
 function refuseLearning(command: 'start' | 'join', given: GivenSettings, faults: Faults): void {
   if (command === 'start' && (given.resume === undefined || given.resume === false))
     faults.add(
@@ -323,7 +269,7 @@ function refuseLearning(command: 'start' | 'join', given: GivenSettings, faults:
   }
 }
 
-/** What only a learner of Grapevine's own knows how to do, with what a program does instead. */
+/** Flags that only the built-in learners support, each with advice for the user's training loop. */
 const OF_OWN_LEARNERS: Readonly<Record<string, string>> = {
   'eval-every': 'evaluate there, and pass the returns on',
   until: 'end your loop there',
@@ -344,6 +290,16 @@ function refuseOwnLearner(given: GivenSettings, assigned: Assigned, faults: Faul
   if ('maxStepsPerSecond' in assigned) named.push(['set maxStepsPerSecond', 'slow your loop down there'])
   for (const [name, instead] of named)
     faults.add('usage', `${flag(name)} is for the built-in learners, and your training loop trains this run: ${instead}.`)
+}
+
+/** The order in which releases print the settings, so that saved `--dry-run` files compare line by line. New fields follow and need no entry. */
+const PRINTED_ORDER = `continues modules environmentOptions include exclude networkModule program dataDir peerName rendezvous hosts listen announce
+  mdns browsers engine deterministic cores chosen threads actors allowPython swarmKey allow strictQuotas trust trustGiven relay upnp nice metrics
+  http until threshold evalEvery minPeriodMs maxStepsPerSecond checkpointMs initFrom observe checkpointReplay maxMemoryBytes memoryLimitBytes`
+
+function inPrintedOrder(settings: PeerSettings): PeerSettings {
+  const first = PRINTED_ORDER.split(/\s+/).filter((name) => name in settings)
+  return { ...Object.fromEntries(first.map((name) => [name, null])), ...settings }
 }
 
 function deepFreeze<T>(value: T): T {

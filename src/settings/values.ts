@@ -49,6 +49,11 @@ export function asNumber(value: unknown): number {
   return written ? Number(value.replaceAll('_', '')) : Number.NaN
 }
 
+export function readNumber(value: unknown): Read<number> {
+  const number = asNumber(value)
+  return Number.isFinite(number) ? { value: number } : { fault: `must be a number, not ${shown(value)}` }
+}
+
 /** Also as people say it: 100k, 1.5M. */
 export function wholeNumber(value: unknown, min: number, max: number, instead = ''): Read<number> {
   const number = asNumber(typeof value === 'string' ? value.replace(/k$/i, 'e3').replace(/m$/i, 'e6') : value)

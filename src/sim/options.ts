@@ -17,7 +17,7 @@ import { NEW_RUN_NAMES } from '../settings/flags.ts'
 import { flagsOf } from '../settings/given.ts'
 import { asksForSearch } from '../settings/search/read.ts'
 import { type PeerSettings, resolveSettings } from '../settings/settings.ts'
-import { asNumber, field, oneOf, type Read, shown, wholeNumber } from '../settings/values.ts'
+import { field, oneOf, type Read, readNumber, shown, wholeNumber } from '../settings/values.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { nearest } from '../util/nearest.ts'
 import { ATTACK_KINDS } from './hostile/kinds.ts'
@@ -243,11 +243,6 @@ function suggestion(name: string): string {
   if (meant !== null) return `write ${meant.name}: ${meant.value}.`
   const [close] = nearest(name, simulateFlagNames(), 1)
   return close === undefined ? 'see grapevine simulate --help.' : `did you mean ${close}?`
-}
-
-function readNumber(value: unknown): Read<number> {
-  const number = asNumber(value)
-  return Number.isFinite(number) ? { value: number } : { fault: `must be a number, not ${shown(value)}` }
 }
 
 /** `2`, or `1-4`, in rounds. */

@@ -1,14 +1,12 @@
 /** The types of what the library takes are those of the command line's flags. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { test } from 'node:test'
-import { choices } from '../../scripts/choices.ts'
+import { generatedFiles } from '../../scripts/flags.ts'
 import { createPeer, type PeerChoices, type SimulationChoices } from '../../src/index.ts'
 
-test('the types are those of the flags', async () => {
-  const written = readFileSync(join(import.meta.dirname, '../../src/library/choices.ts'), 'utf8')
-  assert.equal(written, await choices(), 'run: node scripts/choices.ts > /tmp/choices.ts && mv /tmp/choices.ts src/library/choices.ts')
+test('the types and the flag reference are current', async () => {
+  for (const [path, text] of await generatedFiles()) assert.equal(readFileSync(path, 'utf8'), text, 'run: node scripts/flags.ts')
 })
 
 test('flags are typed under both of their names, and what is no flag is refused', () => {

@@ -1,6 +1,6 @@
 /** `grapevine completion SHELL`: a script that completes commands and flags in bash, zsh or fish, made from the commands themselves. */
 import { type Command, Option } from 'commander'
-import { ENGINE_NAMES } from '../../engines/capabilities.ts'
+import { FLAGS } from '../../settings/flag-table.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { nearest } from '../../util/nearest.ts'
 import { type AddCommand, examples } from '../command.ts'
@@ -15,25 +15,14 @@ type Values = Readonly<Record<string, readonly string[]>>
 const FILES = /<(file|folder|module)>/
 
 export async function knownValues(program: Command): Promise<Values> {
-  const { listEnvironments } = await import('../../envs/registry.ts')
-  const { ALGORITHMS, algorithmsWith } = await import('../../learn/algorithms/registry.ts')
-  const { searchable } = await import('../../learn/search/ranges.ts')
-  const { strategyNames } = await import('../../settings/strategy-names.ts')
-  const { PARTNER_RULES } = await import('../../average/partners.ts')
-  const { ROBUST_RULES } = await import('../../average/combine.ts')
+  const { wordsOf } = await import('../../settings/flags.ts')
+  const ofTable = Object.entries(FLAGS).map(([name, row]) => [`--${name}`, wordsOf(row)] as const)
   const options = program.commands.flatMap((command) => command.options)
   // A number or a name is nobody's file.
   const others = options.filter(({ required, flags, hidden }) => required && !hidden && !FILES.test(flags))
   return {
     ...Object.fromEntries(others.map(({ long }) => [long!, []])),
-    '--strategy': ['auto', ...strategyNames()],
-    '--partner': [...PARTNER_RULES, 'graph:'],
-    '--robust': ROBUST_RULES,
-    '--codec': ['f32', 'f16', 'int8', 'subset:'],
-    '--period': ['auto'],
-    '--moments': ['local', 'averaged', 'reset'],
-    '--outer': ['auto', 'none', 'nesterov'],
-    '--metrics': ['tensorboard', 'csv'],
+    ...Object.fromEntries(ofTable.filter(([, words]) => words.length > 0)),
     '--format': ['safetensors', 'onnx', 'tfjs'],
     '--of': ['best', 'self', 'mean', 'swarm'],
     // All three shells run this when the word is completed.
@@ -41,11 +30,6 @@ export async function knownValues(program: Command): Promise<Values> {
     '--mode': ['lockstep', 'free'],
     '--learning': ['on', 'off'],
     '--init': ['shared', 'independent'],
-    '--env': listEnvironments().map(({ id }) => id),
-    '--algo': ALGORITHMS,
-    '--search': [...new Set(algorithmsWith(({ search }) => search).flatMap(searchable))],
-    '--engine': ENGINE_NAMES,
-    '--until': ['solved', 'success=', 'steps=', 'minutes='],
   }
 }
 

@@ -1,27 +1,23 @@
 /** `grapevine simulate`: a whole swarm in this process, on virtual time. */
-import { Option } from 'commander'
+import { type Flag, LOCAL_FLAGS, RUN_FLAGS } from '../../settings/flag-table.ts'
 import { type AddCommand, examples, givenFlags } from '../command.ts'
-import { addHelpAll, collected } from '../peer-options.ts'
+import { addHelpAll, optionOf } from '../peer-options.ts'
+
+const { server: _, 'init-from': __, ...OF_RUN } = RUN_FLAGS
+
+/** The flags that it shares with `start`. */
+const SHARED: Readonly<Record<string, Flag>> = {
+  ...OF_RUN,
+  seed: { ...RUN_FLAGS.seed, help: 'seed of all random draws', default: 1 },
+  'share-experience': { ...RUN_FLAGS['share-experience'], help: "use other peers' experience: up to 0.2, all, none" },
+  set: { ...LOCAL_FLAGS.set, help: 'a hyperparameter, or minPeriodMs; repeatable' },
+}
 
 const FLAGS: readonly [string, string][] = [
   ['--nodes <n>', 'peers (8)'],
   ['--rounds <n>', 'averaging rounds (100)'],
   ['--until-return <r>', "end when the peers' mean return reaches this"],
   ['--mode <name>', 'lockstep or free (free where time matters)'],
-  ['--env <id>', 'environment: see `grapevine envs`, or ./my-env.ts'],
-  ['--algo <id>', 'algorithm (a2c)'],
-  ['--preset <name>', 'preset of tuned hyperparameters (default)'],
-  ['--set <key=value>', 'a hyperparameter, or minPeriodMs; repeatable'],
-  ['--strategy <name>', 'averaging strategy, as for `start` (auto)'],
-  ['--expect <peers>', 'average as a run created for this many peers'],
-  ['--partner <rule>', 'partners: all, random, matching, exponential, ring, groups, graph:FILE'],
-  ['--codec <name>', 'parameter encoding, as for `start` (f32)'],
-  ['--period <updates>', 'updates between averaging rounds'],
-  ['--robust <rule>', 'robust aggregation: clip, median, trimmed, none (clip)'],
-  ['--moments <policy>', 'optimiser moments after averaging: local, averaged, reset (local)'],
-  ['--outer <step>', 'step after averaging: auto, nesterov, none (auto)'],
-  ['--share-experience <x>', "use other peers' experience: up to 0.2, all, none"],
-  ['--search [ranges]', 'tune hyperparameters, as for `start`'],
   ['--learning <on|off>', 'off: averaging only (on)'],
   ['--init <name>', 'shared, or independent: N(0,1) each (shared)'],
   ['--dim <n>', 'with --learning off: size of a replica (1000)'],
@@ -33,8 +29,6 @@ const FLAGS: readonly [string, string][] = [
   ['--slow <n:k>', 'make this many peers k times slower'],
   ['--hostile <n:kind>', 'make this many peers attack, such as 1:sign-flip'],
   ['--scenario <file>', 'YAML file of faults and their times'],
-  ['--seed <n>', 'seed of all random draws (1)'],
-  ['--name <text>', 'name of the run'],
   ['--report <file>', 'write an HTML report with curves'],
   ['--http <addr:port>', 'serve a live dashboard, such as 127.0.0.1:8080'],
   ['--verbose', 'with --json: also an event per averaging step'],
@@ -62,11 +56,8 @@ const OF_THE_LINE = ['json', 'verbose', 'report', 'http', 'help-all']
 
 export const addSimulate: AddCommand = (program, { io, version }, finish) => {
   const command = program.command('simulate').description('Simulate a swarm in one process, reproducibly from a seed.')
-  for (const [flags, description] of FLAGS) {
-    const option = new Option(flags, description)
-    if (option.long === '--set' || option.long === '--search') option.argParser(collected)
-    command.addOption(option)
-  }
+  for (const [flags, description] of FLAGS) command.option(flags, description)
+  for (const [name, row] of Object.entries(SHARED)) command.addOption(optionOf(name, row))
   addHelpAll(command, COMMON)
   command.addHelpText(
     'after',

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { availableCores } from '../../../src/platform/node/cores.ts'
-import { defaultCores } from '../../../src/settings/flags.ts'
+import { defaultCores } from '../../../src/settings/settings.ts'
 
 const within = (cgroup: string, files: Readonly<Record<string, string>>, allowed = 16) =>
   availableCores(allowed, (path) => (path === '/proc/self/cgroup' ? cgroup : (files[path.replace('/sys/fs/cgroup/', '')] ?? null)))

@@ -1,13 +1,17 @@
 /**
- * `node scripts/choices.ts`: prints src/library/choices.ts, the types of what `createPeer` and `simulate` take: the flags of the command line with
- * their help, and of each the kinds of values that its schema accepts.
+ * `node scripts/flags.ts`: writes what is generated from the table of flags: docs/flags.md, and src/library/choices.ts with the types that
+ * `createPeer` and `simulate` take.
  */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { Command } from 'commander'
 import { knownValues } from '../src/cli/commands/completion.ts'
 import { addSimulate } from '../src/cli/commands/simulate.ts'
 import { addPeerOptions } from '../src/cli/peer-options.ts'
+import { COMMAND_FLAGS, FLAGS, type Flag, LOCAL_FLAGS, REPEATABLE, RUN_FLAGS } from '../src/settings/flag-table.ts'
 import { settingsSchema } from '../src/settings/flags.ts'
 import { simulationSchema } from '../src/sim/options.ts'
+import { NOT_IN_TRAIN } from '../src/util/advice.ts'
 
 type Fields = Readonly<Record<string, { safeParse(value: unknown): { readonly success: boolean } }>>
 
@@ -18,15 +22,10 @@ const SHAPES: Readonly<Record<string, string>> = {
   set: 'Readonly<Record<string, unknown>> | readonly string[]',
   search: 'boolean | string | readonly string[] | Readonly<Record<string, string | true | readonly [low: number, high: number]>>',
   scenario: 'readonly Readonly<Record<string, unknown>>[]',
-  include: 'string | readonly string[]',
-  exclude: 'string | readonly string[]',
-  hosts: 'string | readonly string[]',
-  listen: 'string | readonly string[]',
-  announce: 'string | readonly string[]',
   http: 'string | number | false',
   delay: 'string | number',
 }
-/** Where a program does otherwise than a person. */
+/** Where the library differs from the command line. */
 const HELP: Readonly<Record<string, string>> = {
   env: 'environment: one of `listEnvironments()`, or what `registerEnv` registered',
   search: 'tune hyperparameters in place of averaging: true, or ranges such as { learningRate: [1e-5, 1e-2] }',
@@ -39,26 +38,35 @@ const OPEN = ['algo', 'strategy', 'partner', 'codec', 'until', 'metrics', 'share
 /** One of them suits every flag that takes a number. */
 const NUMBERS = [1, 0.1, 100]
 
-export async function choices(): Promise<string> {
+async function choices(): Promise<string> {
   const program = new Command()
   const peer = program.command('start')
   addPeerOptions(peer, true)
   addSimulate(program, { io: { out: process.stdout, err: process.stderr } as never, version: '' }, () => undefined)
   const simulation = program.commands.find((command) => command.name() === 'simulate')!
   const words = await knownValues(program)
-  const fields: Fields = settingsSchema.shape
-  const { http: _, ...ofSimulation }: Fields = { ...fields, ...simulationSchema.shape }
+  const shared = simulation.options.filter(({ long }) => long !== '--http' && long!.slice(2) in settingsSchema.shape)
+  const names = shared.map((option) => `'${option.attributeName()}'`)
   return [
     '/**',
     ' * What `createPeer` and `simulate` take, under the names of the flags in camel case.',
-    ' * Made by `node scripts/choices.ts > src/library/choices.ts` from the flags and their schema; a test compares.',
+    ' * Made by `node scripts/flags.ts` from the flags and their schema; a test compares.',
     ' */',
     '',
     '/** The flags of `grapevine start` and `join`. */',
-    ...declared('PeerFlags', peer, fields, words),
+    ...declared('PeerFlags', peer, settingsSchema.shape, words),
+    '',
+    '// biome-ignore format: generated',
+    `type SharedFlag = ${names.join(' | ')}`,
     '',
     '/** The flags of `grapevine simulate`. */',
-    ...declared('SimulationFlags', simulation, ofSimulation, words),
+    // The seed is declared again for its different default.
+    ...declared(
+      'SimulationFlags extends Pick<PeerFlags, SharedFlag>',
+      simulation,
+      { ...simulationSchema.shape, seed: settingsSchema.shape.seed! },
+      words,
+    ),
     '',
   ].join('\n')
 }
@@ -78,6 +86,9 @@ function declared(name: string, command: Command, fields: Fields, words: Readonl
 function typeOf(flag: string, field: Fields[string], words: readonly string[]): string {
   const shape = SHAPES[flag]
   if (shape !== undefined) return shape
+  const type = FLAGS[flag]?.type ?? ''
+  if (typeof type === 'object' && 'min' in type) return type.or ? `number | '${type.or}'` : 'number'
+  if (REPEATABLE.includes(type) && words.length === 0) return 'string | readonly string[]'
   const takes = (value: unknown) => field.safeParse(value).success
   const literals = words.filter((word) => takes(word)).map((word) => `'${word}'`)
   const isText = literals.length === 0 && !takes(true) && !NUMBERS.some(takes)
@@ -91,4 +102,54 @@ function typeOf(flag: string, field: Fields[string], words: readonly string[]): 
   return [...new Set(kinds)].join(' | ')
 }
 
-if (import.meta.main) process.stdout.write(await choices())
+function table(flags: Readonly<Record<string, Flag>>, columns: number): string {
+  const rows = Object.entries(flags)
+    .filter(([, { hidden }]) => !hidden)
+    .map(([name, row]) => [
+      `\`${`--${name} ${row.value ?? ''}`.trim()}\``,
+      row.startOnly ? `${row.help} (\`start\` only)` : row.help,
+      row.default === undefined ? (row.otherwise ?? '') : `\`${row.default}\``,
+      row.inherited === true ? 'yes' : (row.inherited ?? 'no'),
+    ])
+  const line = (cells: readonly string[]) => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`
+  return [['flag', 'meaning', 'default', 'hosts'], Array(columns).fill('---'), ...rows]
+    .map((cells) => line(cells.slice(0, columns)))
+    .join('\n')
+}
+
+function reference(): string {
+  const notInTrain = NOT_IN_TRAIN.filter((name) => !FLAGS[name]?.hidden).map((name) => `\`--${name}\``)
+  return `# Flags of start and join
+
+Made by \`node scripts/flags.ts\` from \`src/settings/flag-table.ts\`; a test compares.
+
+\`--eval-every\` is \`eval-every\` in a settings file, \`evalEvery\` in [the library](library.md) and \`eval_every\` in [\`grapevine.train\`](python.md), which has no keywords for ${notInTrain.join(', ')}.
+
+## Flags of the run
+
+The run's creator decides these, and the [hyperparameters](hyperparameters.md) of \`--set\`. With \`join\` and \`--resume\`, only \`--env\` is accepted, to name a custom environment.
+
+${table(RUN_FLAGS, 3)}
+
+## Local flags
+
+Each peer has its own. The last column says whether the peers of [\`--hosts\`](machines.md) inherit the flag; "adapted" means that paths, addresses and automatic counts are worked out for each host.
+
+${table(LOCAL_FLAGS, 4)}
+
+## Command line only
+
+${table(COMMAND_FLAGS, 2)}
+`
+}
+
+/** The text of each file, by its path. */
+export async function generatedFiles(): Promise<ReadonlyMap<string, string>> {
+  const at = (path: string) => join(import.meta.dirname, '..', path)
+  return new Map([
+    [at('src/library/choices.ts'), await choices()],
+    [at('docs/flags.md'), reference()],
+  ])
+}
+
+if (import.meta.main) for (const [path, text] of await generatedFiles()) writeFileSync(path, text)

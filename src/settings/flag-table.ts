@@ -1,0 +1,204 @@
+/**
+ * Every flag of `start` and `join`, in the order of the help. A row gives a flag its help, completion, settings-file key, Python keyword and
+ * default; a local one also gets its field in `PeerSettings` and `--dry-run`. `node scripts/flags.ts` then updates the library's types and
+ * docs/flags.md. This file is data only, because `--help` and the browser tab load it.
+ */
+import { DEFAULT_ENGINE, ENGINE_NAMES, usefulThreads } from '../engines/capabilities.ts'
+import { MAX_ACTORS } from '../learn/limits.ts'
+import { flag } from '../util/advice.ts'
+import { MAX_CORES, MAX_EXPECTED_PEERS, MAX_NICENESS, MAX_PERIOD_UPDATES, MAX_SEED, MAX_WAIT_FOR_PEERS } from './limits.ts'
+
+export interface Flag {
+  /** The value's placeholder in the help; a switch has none. */
+  readonly value?: string
+  /** The name of a reader in flags.ts, a range of whole numbers, or a list of words with their name in messages. */
+  readonly type:
+    | string
+    | { readonly min: number; readonly max: number; readonly or?: 'auto' }
+    | { readonly noun: string; readonly words: readonly string[] }
+  readonly help: string
+  /** As the reader returns it. Without one, a setting is false for a switch, empty for a list, and otherwise null. */
+  readonly default?: string | number
+  /** Describes a default that depends on the machine or on other settings. */
+  readonly otherwise?: string
+  /** Whether the peers of `--hosts` get it: unchanged, or as `launch` adapts it to each host. */
+  readonly inherited?: true | 'adapted'
+  /** Its field in `PeerSettings`, if that is not its name in camel case. */
+  readonly setting?: string
+  /** `resolveSettings` combines it with other flags instead of copying its value. */
+  readonly combined?: true
+  readonly startOnly?: true
+  /** For tests and for programs that start a daemon: never shown or suggested. */
+  readonly hidden?: true
+}
+
+/** The kernels split no batch into more parts. */
+export const MAX_THREADS = usefulThreads(Number.MAX_SAFE_INTEGER)
+
+type Flags = Readonly<Record<string, Flag>>
+
+/** The run's creator decides these; `join` and `--resume` refuse them. */
+export const RUN_FLAGS = {
+  env: { value: '<id>', type: 'environment', help: 'one of `grapevine envs`, or ./my-env.ts', default: 'CartPole-v1' },
+  algo: { value: '<id>', type: 'algorithm', help: 'algorithm', otherwise: 'a2c; ppo where there is no preset' },
+  preset: { value: '<name>', type: 'preset', help: 'preset of tuned hyperparameters', default: 'default' },
+  seed: { value: '<n>', type: { min: 0, max: MAX_SEED }, help: 'seed of the weights and of the run', otherwise: 'random' },
+  strategy: { value: '<name>', type: 'strategy', help: 'averaging: auto, broadcast, pairwise, push-sum, server, none', default: 'auto' },
+  expect: { value: '<peers>', type: { min: 1, max: MAX_EXPECTED_PEERS }, help: 'expected number of peers; averaging is tuned for it' },
+  partner: { value: '<rule>', type: 'partner', help: 'partners: all, random, matching, exponential, ring, groups, graph:FILE' },
+  server: { value: '<peer>', type: 'peer', help: `with ${flag('strategy', 'server')}: which peer it is`, otherwise: 'this one' },
+  codec: { value: '<name>', type: 'codec', help: 'parameter encoding: f32, f16, int8, subset:0.1', default: 'f32' },
+  period: { value: '<updates>', type: { min: 1, max: MAX_PERIOD_UPDATES, or: 'auto' }, help: 'updates between averaging rounds, or auto' },
+  moments: {
+    value: '<policy>',
+    type: { noun: 'policy of moments', words: ['local', 'averaged', 'reset'] },
+    help: 'optimiser moments after averaging: local, averaged, reset',
+    default: 'local',
+  },
+  outer: {
+    value: '<step>',
+    type: { noun: 'outer step', words: ['auto', 'none', 'nesterov'] },
+    help: 'step after averaging: auto, nesterov, none',
+    default: 'auto',
+  },
+  robust: { value: '<rule>', type: 'robust', help: 'robust aggregation: clip, median, trimmed, none', default: 'clip' },
+  'share-experience': { value: '<x>', type: 'share', help: "use other peers' experience: up to 0.2, all, auto, none" },
+  search: { value: '[ranges]', type: 'search', help: 'tune hyperparameters: default ranges, or NAME=LOW..HIGH,...' },
+  'init-from': { value: '<file>', type: 'file', help: 'initial weights from an export or checkpoint' },
+  name: { value: '<text>', type: 'name', help: 'name of the run' },
+} as const satisfies Flags
+
+/** Each peer has its own. */
+export const LOCAL_FLAGS = {
+  rendezvous: {
+    value: '<addr>',
+    type: 'rendezvous',
+    help: 'same command on all machines: meet at HOST:PORT, or auto',
+    startOnly: true,
+    combined: true,
+  },
+  resume: {
+    value: '[folder|run]',
+    type: 'resume',
+    help: 'resume the last run of a data folder, or a named run',
+    startOnly: true,
+    combined: true,
+  },
+  hosts: { value: '<list|file>', type: 'hosts', help: 'also start peers over ssh: a,b:4,localhost:2', startOnly: true, combined: true },
+  set: { value: '<key=value>', type: 'set', help: 'a hyperparameter, or env.OPTION; repeatable', inherited: 'adapted', combined: true },
+  include: { value: '<path>', type: 'paths', help: "also compare this file or folder with other peers'; repeatable", inherited: 'adapted' },
+  exclude: { value: '<path>', type: 'paths', help: 'do not compare this file or folder; repeatable', inherited: 'adapted' },
+  'data-dir': { value: '<folder>', type: 'folder', help: 'where to keep key and state', otherwise: '~/.grapevine/default' },
+  'peer-name': { value: '<text>', type: 'name', help: 'what trusted peers call this one', otherwise: "the host's name", combined: true },
+  listen: { value: '<addr>', type: 'listen', help: 'address to listen on; repeatable', otherwise: '127.0.0.1:0' },
+  announce: { value: '<addr>', type: 'announce', help: 'address to advertise instead; repeatable' },
+  lan: { type: 'switch', help: 'listen on all interfaces and find peers by mDNS', inherited: 'adapted', setting: 'mdns' },
+  browsers: { type: 'switch', help: 'let browsers take part: prints a link to open' },
+  'no-mdns': { type: 'switch', help: `with ${flag('lan', true)}: do not look for peers`, combined: true },
+  metrics: { value: '<files>', type: 'metrics', help: 'write metrics/ into the data folder: tensorboard,csv', inherited: true },
+  nice: { value: '<n>', type: { min: 0, max: MAX_NICENESS }, help: 'lower the CPU priority (niceness 0 to 19)', inherited: true },
+  http: { value: '<addr:port>', type: 'http', help: 'where the dashboard listens', otherwise: '127.0.0.1, a free port' },
+  'no-http': { type: 'switch', help: 'no dashboard', combined: true },
+  engine: {
+    value: '<name>',
+    type: { noun: 'engine', words: ENGINE_NAMES },
+    help: 'compute engine: wasm, tfjs',
+    default: DEFAULT_ENGINE,
+    inherited: true,
+  },
+  network: {
+    value: '<module>',
+    type: 'module',
+    help: 'a custom tf.LayersModel: ./my-model.ts (tfjs)',
+    inherited: 'adapted',
+    combined: true,
+  },
+  cores: {
+    value: '<n>',
+    type: { min: 1, max: MAX_CORES },
+    help: 'cores for environment workers and kernels',
+    otherwise: 'all but one',
+    inherited: 'adapted',
+    combined: true,
+  },
+  actors: {
+    value: '<n>',
+    type: { min: 0, max: MAX_ACTORS, or: 'auto' },
+    help: 'actor threads beside the learner: a number or auto',
+    default: 0,
+    inherited: 'adapted',
+    combined: true,
+  },
+  threads: {
+    value: '<n>',
+    type: { min: 1, max: MAX_THREADS, or: 'auto' },
+    help: 'threads for batches of 1024 or more: 1 to 16',
+    default: 'auto',
+    inherited: 'adapted',
+    combined: true,
+  },
+  deterministic: { type: 'switch', help: 'make a single peer reproducible from its seed' },
+  'allow-python': { type: 'switch', help: 'allow joining runs with a Python environment (gym:...)' },
+  'swarm-key': {
+    value: '<file>',
+    type: 'file',
+    help: 'take part in a private swarm, with its key (keygen)',
+    inherited: 'adapted',
+    combined: true,
+  },
+  allow: { value: '<file>', type: 'file', help: 'allow only these peers: their ids, one per line' },
+  relay: { type: 'switch', help: 'let peers behind NAT meet through this one (control only)' },
+  upnp: { type: 'switch', help: 'ask the router to open the port' },
+  trust: { type: 'switch', help: 'trust all peers, also those without the invite token', inherited: true },
+  'strict-quotas': { type: 'switch', help: 'apply per-address peer quotas to private addresses too', inherited: true },
+  continue: { type: 'switch', help: 'resume the run in the data folder, if there is one', setting: 'continues' },
+  observe: { type: 'switch', help: 'follow the run without learning or averaging' },
+  'checkpoint-replay': { type: 'switch', help: 'include the replay buffer in checkpoints', inherited: true },
+  'max-memory': {
+    value: '<size>',
+    type: 'size',
+    help: 'exit if this peer uses more memory: 512MiB, 2GiB',
+    inherited: true,
+    setting: 'memoryLimitBytes',
+  },
+  until: {
+    value: '<goal>',
+    type: 'until',
+    help: 'stop at: solved, success=R, steps=N, total=N, minutes=M',
+    inherited: true,
+    combined: true,
+  },
+  threshold: { value: '<return>', type: 'number', help: 'mean return that counts as solved', inherited: true },
+  'eval-every': { value: '<steps>', type: 'count', help: 'evaluate during training, every so many steps', inherited: true },
+  'wait-for-peers': { value: '<n>', type: { min: 0, max: MAX_WAIT_FOR_PEERS }, help: 'peers to wait for', default: 0, hidden: true },
+  program: { value: '<folder>', type: 'file', help: "where the user's training loop describes itself", hidden: true, combined: true },
+} as const satisfies Flags
+
+/** For the command line only: neither a settings file nor a library takes them. */
+export const COMMAND_FLAGS: Flags = {
+  config: { value: '<file>', type: 'file', help: 'YAML file of these settings; flags override it' },
+  quiet: { type: 'switch', help: 'print only solved, warnings and errors' },
+  verbose: { type: 'switch', help: 'log more detail (stderr)' },
+  json: { type: 'switch', help: 'events as JSON lines on stdout' },
+  'dry-run': { type: 'switch', help: 'print the resolved settings and exit' },
+}
+
+export const FLAGS: Flags = { ...RUN_FLAGS, ...LOCAL_FLAGS, ...COMMAND_FLAGS }
+
+/** Types whose value is a list. */
+const LISTS: readonly Flag['type'][] = ['paths', 'listen', 'announce', 'metrics']
+
+/** Types whose flags may be given more than once. */
+export const REPEATABLE: readonly Flag['type'][] = ['paths', 'listen', 'announce', 'set', 'search', 'hosts', 'until']
+
+/** A local flag's field in `PeerSettings`. */
+export function settingOf(name: string): string {
+  return FLAGS[name]?.setting ?? name.replace(/-./g, (letters) => letters[1]!.toUpperCase())
+}
+
+/** The local flags that are not `combined`, as fields of `PeerSettings`: the given value, or the default. `CopiedSettings` is its exact type. */
+export function copiedSettings(given: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
+  const unset = ({ type }: Flag) => (type === 'switch' ? false : LISTS.includes(type) ? [] : null)
+  const rows = Object.entries<Flag>(LOCAL_FLAGS).filter(([, row]) => !row.combined)
+  return Object.fromEntries(rows.map(([name, row]) => [settingOf(name), given[name] ?? row.default ?? unset(row)]))
+}
