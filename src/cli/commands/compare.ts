@@ -14,7 +14,7 @@ const FLAGS: readonly [string, string][] = [
   ['--preset <a,b>', 'preset of tuned hyperparameters (default)'],
   ['--strategy <a,b>', 'averaging strategy, as for `start` (auto)'],
   ['--partner <a,b>', 'partners: all, random, matching, ring, graph:FILE'],
-  ['--share-experience <a,b>', "share of other peers' experience: none, up to 0.2, all"],
+  ['--share-experience <a,b>', "use other peers' experience: none, up to 0.2, all"],
   ['--codec <a,b>', 'parameter encoding, as for `start` (f32)'],
   ['--period <a,b>', 'updates between averaging rounds'],
   ['--robust <a,b>', 'robust aggregation: clip, median, trimmed, none (clip)'],
