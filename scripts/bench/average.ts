@@ -10,6 +10,7 @@
 
 import { type AveragingProcess, type Look, meet, type Report, startAveraging } from '../../test/support/averaging.ts'
 import { Hivemind, type Round } from './average/hivemind.ts'
+import { median } from './runner/statistics.ts'
 
 const PEERS = 8
 /** Of what the squared distance from the mean was: 1 % of the distance. */
@@ -148,10 +149,6 @@ function perPeer(before: readonly Report[], after: readonly Report[], runs: numb
 
 function summary(values: readonly number[]): object {
   return { median: round(median(values)), least: round(Math.min(...values)), most: round(Math.max(...values)), runs: values.length }
-}
-
-function median(values: readonly number[]): number {
-  return [...values].sort((a, b) => a - b)[values.length >>> 1] ?? Number.NaN
 }
 
 function round(value: number): number {

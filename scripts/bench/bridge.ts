@@ -18,8 +18,8 @@ import { resolveHyperparameters } from '../../src/learn/hyperparameters.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { presetSettings } from '../../test/support/preset-settings.ts'
 import { numberOf } from '../usage.ts'
-import { median } from './learn/statistics.ts'
 import { startPython } from './python/program.ts'
+import { median } from './runner/statistics.ts'
 
 const ENVIRONMENTS = 8
 const FOLDER = join(import.meta.dirname, 'bridge')

@@ -15,10 +15,12 @@ import { createTfjsEngine } from '../../src/engines/tfjs/tfjs.ts'
 import { loadKernels } from '../../src/engines/wasm/kernels/load.ts'
 import { createMemory } from '../../src/engines/wasm/kernels/memory.ts'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
+import { quantile } from '../../src/sim/compare/groups.ts'
 import { numberOf } from '../usage.ts'
 import { prepare, stretch } from './engine/ours.ts'
 import { operations, requiredRatios, type Task, tasks, titleOf } from './engine/tasks.ts'
 import { ask, type PythonProgram, startPython } from './python/program.ts'
+import { median } from './runner/statistics.ts'
 
 /** A run of a task longer than this is not worth repeating: the contestant sits the task out. */
 const LONGEST_RUN_MS = 1500
@@ -83,10 +85,9 @@ async function compare(task: Task, contestants: readonly Contestant[], rounds: n
 }
 
 function summary(times: readonly number[], flops: number): Timing {
-  const sorted = [...times].sort((a, b) => a - b)
-  const at = (part: number) => sorted[Math.min(sorted.length - 1, Math.floor(part * sorted.length))]!
-  const median = at(0.5)
-  return { microseconds: round(median), spread: round((at(0.75) - at(0.25)) / 2 / median), gflops: round(flops / median / 1e3) }
+  const middle = median(times)
+  const spread = (quantile(times, 0.75) - quantile(times, 0.25)) / 2 / middle
+  return { microseconds: round(middle), spread: round(spread), gflops: round(flops / middle / 1e3) }
 }
 
 function row({ task, timings, torchOverWasm, required }: Awaited<ReturnType<typeof compare>>): string {

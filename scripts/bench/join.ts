@@ -12,6 +12,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { createPeer } from '../../src/index.ts'
+import { quantile } from '../../src/sim/compare/groups.ts'
 import { messageOf } from '../../src/util/errors.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { TestDaemon } from '../../test/support/daemon.ts'
@@ -53,9 +54,7 @@ export async function main(args: string[]): Promise<void> {
   await Promise.all(Array.from({ length: atOnce }, worker))
   const { user, system } = process.cpuUsage(before)
   for (const ending of endings.reverse()) await ending()
-  durations.sort((a, b) => a - b)
-  const percentile = (share: number) =>
-    Math.round(durations[Math.min(durations.length - 1, Math.floor(share * durations.length))] ?? Number.NaN)
+  const percentile = (share: number) => Math.round(quantile(durations, share))
   const causes: Record<string, number> = {}
   for (const failure of failures) causes[failure] = (causes[failure] ?? 0) + 1
   console.log(

@@ -9,6 +9,7 @@ import { execFileSync } from 'node:child_process'
 import { parseArgs } from 'node:util'
 import { rankKernels } from '../../src/engines/wasm/builds.ts'
 import { numberOf } from '../usage.ts'
+import { median } from './runner/statistics.ts'
 
 interface Start {
   readonly build: string
@@ -25,7 +26,7 @@ export async function main(args: readonly string[]): Promise<void> {
   }
   const chosen: Record<string, number> = {}
   for (const { build } of starts) chosen[build] = (chosen[build] ?? 0) + 1
-  const milliseconds = starts.map((start) => start.milliseconds).sort((a, b) => a - b)[starts.length >> 1]
+  const milliseconds = median(starts.map((start) => start.milliseconds))
   console.log(JSON.stringify({ chosen, milliseconds }))
 }
 

@@ -1,15 +1,10 @@
 /**
- * A program in Python as a peer. PYTHON has PyTorch, for the study Stable-Baselines3 as well.
+ * A program in Python as a peer. PYTHON has PyTorch.
  *
  *   npm run bench -- python [--python python3] [--rounds 10] [--seconds 4]
  *
  * What a loop with 100 thousand parameters loses to its daemon: steps of its optimiser a second, alone and in a swarm of two in turn; medians. The
  * machine must have nothing else to do, and a core for the daemon.
- *
- *   npm run bench -- python --study lander|pendulum [--steps 200000] [--seeds 3] [--seed 1] [--peers 4] [--rates 0.5,1,2] [--file study.jsonl]
- *
- * What others gain a loop: mean returns over steps per process, of one alone with each of these times the zoo's learning rate, and of a swarm with the
- * zoo's. LunarLander-v3 is learned by PPO, Pendulum-v1 by SAC. Each line of JSON is one run; those that --file holds are not made again.
  *
  *   npm run bench -- python --large 50000000
  *
@@ -19,10 +14,9 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { chosen, Misuse, numberOf, numbersOf } from '../usage.ts'
-import { median } from './learn/statistics.ts'
-import { type PythonProgram, startPython } from './python/program.ts'
-import { runStudy } from './python/study.ts'
+import { Misuse, numberOf } from '../usage.ts'
+import { requirePython } from './python/program.ts'
+import { median } from './runner/statistics.ts'
 
 const FOLDER = join(import.meta.dirname, 'python')
 
@@ -33,29 +27,17 @@ export async function main(args: readonly string[]): Promise<void> {
       python: { type: 'string', default: 'python3' },
       rounds: { type: 'string', default: '10' },
       seconds: { type: 'string', default: '4' },
-      study: { type: 'string' },
       large: { type: 'string' },
-      steps: { type: 'string', default: '200000' },
-      seeds: { type: 'string', default: '3' },
-      seed: { type: 'string', default: '1' },
-      peers: { type: 'string', default: '4' },
-      rates: { type: 'string', default: '0.5,1,2' },
-      file: { type: 'string' },
     },
   })
   const { python } = values
   if (values.large !== undefined) return large(python, numberOf(values, 'large'))
-  if (values.study === undefined) return speed(python, numberOf(values, 'rounds'), numberOf(values, 'seconds'))
-  const task = chosen('study', 'task', values.study, ['lander', 'pendulum'])
-  const [steps, peers, rates] = [numberOf(values, 'steps'), numberOf(values, 'peers'), numbersOf(values, 'rates')]
-  const first = numberOf(values, 'seed')
-  const seeds = Array.from({ length: numberOf(values, 'seeds') }, (_, i) => first + i)
-  console.log(await runStudy({ task, steps, seeds, peers, rates, file: values.file }, (words) => started(python, 'study.py', words)))
+  return speed(python, numberOf(values, 'rounds'), numberOf(values, 'seconds'))
 }
 
 async function speed(python: string, rounds: number, seconds: number): Promise<void> {
-  const other = await started(python, 'loop.py', [])
-  const loop = await started(python, 'loop.py', [other.first, rounds, seconds])
+  const other = await requirePython(python, 'python/loop.py', [])
+  const loop = await requirePython(python, 'python/loop.py', [other.first, rounds, seconds])
   const { alone, together, mixes } = JSON.parse((await loop.lines.next()).value) as Record<'alone' | 'together', number[]> & {
     mixes: number
   }
@@ -70,10 +52,4 @@ function large(python: string, parameters: number): void {
   const { status } = spawnSync(python, [join(FOLDER, 'large.py'), String(parameters)], { stdio: 'inherit', env })
   if (status === null) throw new Misuse(`${python} did not run to its end; name a Python that has NumPy with --python`)
   if (status !== 0) throw new Error('The two loops did not join and mix.')
-}
-
-async function started(python: string, script: string, args: readonly unknown[]): Promise<PythonProgram> {
-  const program = await startPython(python, join(FOLDER, script), args.map(String))
-  if (program !== null) return program
-  throw new Misuse(`${script} ended before it learned; name a Python that has PyTorch and Stable-Baselines3 with --python`)
 }

@@ -10,6 +10,7 @@ import { parseArgs } from 'node:util'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
 import { numberOf } from '../usage.ts'
 import { prepare } from './engine/ours.ts'
+import { median } from './runner/statistics.ts'
 
 const BATCH = 2048
 /** Updates in a row, as an epoch makes them: a single one would measure how the helpers wake up. */
@@ -32,10 +33,8 @@ export async function main(args: readonly string[]): Promise<void> {
         times.push((performance.now() - start) / BLOCK)
       }
     }
-    const [one, several] = contestants.map(({ times }) => {
-      times.sort((a, b) => a - b)
-      return { fastest: times[0]!, median: times[times.length >> 1]! }
-    }) as [{ fastest: number; median: number }, { fastest: number; median: number }]
+    const summary = ({ times }: { times: number[] }) => ({ fastest: Math.min(...times), median: median(times) })
+    const [one, several] = [summary(contestants[0]!), summary(contestants[1]!)]
     const ratios = { fastest: one.fastest / several.fastest, median: one.median / several.median }
     console.log(JSON.stringify({ network, batch: BATCH, one, several, ratios }))
   }

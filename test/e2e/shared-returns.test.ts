@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { meanWithError } from '../../scripts/bench/learn/statistics.ts'
+import { meanWithError } from '../../scripts/bench/runner/statistics.ts'
 import { runHere } from '../../src/cli/compare/task.ts'
 
-const env = join(import.meta.dirname, '../../scripts/bench/gain/table.ts')
+const env = join(import.meta.dirname, '../../scripts/bench/tasks/lookup.ts')
 const STEPS = 48_000
 const SEEDS = [1, 2, 3]
 

@@ -1,7 +1,9 @@
 /** Python programs beside a bench, which are asked and answer in lines, on one thread. */
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
+import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Readable, Writable } from 'node:stream'
+import { Misuse } from '../../usage.ts'
 
 export interface PythonProgram {
   readonly child: ChildProcessByStdio<Writable, Readable, null>
@@ -30,11 +32,23 @@ export async function startPython(
   return first.done === true ? null : { child, lines, first: first.value }
 }
 
-/** One line of JSON there, and one back. */
-export async function ask({ child, lines }: PythonProgram, question: object): Promise<unknown> {
-  child.stdin.write(`${JSON.stringify(question)}\n`)
+/** As `startPython`, with `script` relative to scripts/bench. Throws where it does not start. */
+export async function requirePython(python: string, script: string, args: readonly unknown[] = []): Promise<PythonProgram> {
+  const path = join(import.meta.dirname, '..', script)
+  const program = await startPython(python, path, args.map(String))
+  if (program !== null) return program
+  throw new Misuse(`"${[python, path, ...args].join(' ')}" did not start; run it to see what it lacks, or give another --python`)
+}
+
+/** Its next line, of JSON. `hint` ends the message if there is none. */
+export async function nextLine<Answer>({ child, lines }: PythonProgram, hint = ''): Promise<Answer> {
   const { value, done } = await lines.next()
-  if (done === true)
-    throw new Error(`Python exited without an answer; to see why, run ${child.spawnargs.join(' ')} and enter ${JSON.stringify(question)}`)
+  if (done === true) throw new Error(`Python exited without an answer; to see why, run ${child.spawnargs.join(' ')}${hint}`)
   return JSON.parse(value)
+}
+
+/** One line of JSON there, and one back. */
+export function ask(program: PythonProgram, question: object): Promise<unknown> {
+  program.child.stdin.write(`${JSON.stringify(question)}\n`)
+  return nextLine(program, ` and enter ${JSON.stringify(question)}`)
 }

@@ -7,7 +7,7 @@ import type { MemoryPeer } from '../../../src/sim/network/memory-peer.ts'
 import type { SimulatedNode } from '../../../src/sim/node.ts'
 import { resolveSimulation } from '../../../src/sim/options.ts'
 import { runSimulation } from '../../../src/sim/simulate.ts'
-import { median } from '../learn/statistics.ts'
+import { median } from '../runner/statistics.ts'
 
 type Cost = {
   /** Others that a peer knew at the end: fewest of all peers. */
@@ -18,9 +18,9 @@ type Cost = {
   readonly exchangesPerRound: number
   /** Of this process, over the peers. */
   readonly cpuSeconds: number
-  /** Until half of the others, and all, had noticed that a peer was gone; null: not within NOTICE_SECONDS. */
-  readonly noticedSeconds: number | null
-  readonly allNoticedSeconds: number | null
+  /** Until half of the others, and all, had noticed that a peer was gone; infinite: not within NOTICE_SECONDS. */
+  readonly noticedSeconds: number
+  readonly allNoticedSeconds: number
 }
 
 /** Virtual seconds in which peers that begin together greet each other. */
@@ -84,7 +84,7 @@ export async function costOf(peers: number, seed: number): Promise<Cost> {
     messages: Math.round(share * (after.messages - before.messages)),
     exchangesPerRound: Number(((after.exchanges - before.exchanges) / (after.rounds - before.rounds)).toFixed(3)),
     cpuSeconds: Number((share * (after.cpuSeconds - before.cpuSeconds)).toFixed(3)),
-    noticedSeconds: left > noticed.size ? null : Number(median([...noticed.values(), ...Array(left).fill(NOTICE_SECONDS)]).toFixed(1)),
-    allNoticedSeconds: left > 0 ? null : Number(Math.max(...noticed.values()).toFixed(1)),
+    noticedSeconds: left > noticed.size ? Infinity : Number(median([...noticed.values(), ...Array(left).fill(NOTICE_SECONDS)]).toFixed(1)),
+    allNoticedSeconds: left > 0 ? Infinity : Number(Math.max(...noticed.values()).toFixed(1)),
   }
 }

@@ -1,7 +1,7 @@
 /** Real daemons on this machine, whose learners are held to a trickle, join one run by its founder's address. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { TestDaemon } from '../../../test/support/daemon.ts'
-import { median } from '../learn/statistics.ts'
+import { median } from '../runner/statistics.ts'
 
 /** A round every ten seconds. */
 const STEPS_PER_SECOND = 40

@@ -1,7 +1,6 @@
 /**
  * Walk to the side that a sign shows: 4 steps of -0.01, then 1 at the right door and -1 at the wrong one. Best: 0.97; random: -0.14. Rewards are `scale`
- * times as large. `kind`: how the observation comes, as people first return it: float (Float32Array), plain (an array), int (Int32Array), f64
- * (Float64Array).
+ * times as large.
  */
 import type { Environment } from '../../../src/envs/types.ts'
 import { chance } from './chance.ts'
@@ -9,18 +8,11 @@ import { chance } from './chance.ts'
 export const id = 'Sign-v0'
 export const maxEpisodeSteps = 50
 
-const FORMS: Readonly<Record<string, (seen: readonly number[]) => unknown>> = {
-  float: (seen) => Float32Array.from(seen),
-  plain: (seen) => seen,
-  int: (seen) => Int32Array.from(seen),
-  f64: (seen) => Float64Array.from(seen),
-}
-
-export function make({ scale = 1, kind = 'float' }: { readonly scale?: number; readonly kind?: string } = {}): Environment {
+export function make({ scale = 1 }: { readonly scale?: number } = {}): Environment {
   let random = chance(0)
   let cell = 4
   let door = 0
-  const look = () => FORMS[kind]!([cell, door]) as Float32Array
+  const look = () => Float32Array.of(cell, door)
   return {
     observationSpace: { kind: 'box', shape: [2], low: Float32Array.of(0, 0), high: Float32Array.of(8, 8) },
     actionSpace: { kind: 'discrete', n: 2 },

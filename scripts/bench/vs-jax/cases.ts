@@ -3,7 +3,6 @@ import type { NetworkPlan } from '../../../src/learn/networks/networks.ts'
 import { presetNetwork } from '../../../src/learn/presets.ts'
 import type { HyperValue, LearnerSettings } from '../../../src/ports/learner-settings.ts'
 import type { LayerSpec } from '../../../src/ports/model.ts'
-import type { SpeedPlan } from '../vs-sb3/ours.ts'
 
 export interface Case {
   readonly title: string
@@ -82,14 +81,14 @@ export const CASES: Readonly<Record<string, Case>> = {
   },
 }
 
-/** With `scale` times its steps, in whole rollouts. */
-export function scaled(work: Case, scale: number): Case {
+/** With `steps`, rounded up to whole rollouts. */
+export function withSteps(work: Case, steps: number): Case {
   const rollout = Number(work.hyperparameters.environments) * Number(work.hyperparameters.rolloutLength)
-  return { ...work, steps: rollout * Math.ceil((scale * work.steps) / rollout) }
+  return { ...work, steps: rollout * Math.ceil(steps / rollout) }
 }
 
 /** Our side of a case. Its policy is evaluated as it was after the steps that JAX takes, which has no warm-up. */
-export function planOf(work: Case, seed: number): SpeedPlan {
+export function planOf(work: Case, seed: number) {
   const { algorithm, environment, options = {}, hyperparameters, network, steps } = work
   const before = Number(hyperparameters.learningStarts ?? 0)
   const settings: LearnerSettings = {
@@ -107,5 +106,5 @@ export function planOf(work: Case, seed: number): SpeedPlan {
     threshold: null,
     untilSteps: null,
   }
-  return { kind: 'speed', settings, from: before + scaled(work, WARM_UP_SHARE).steps, steps, evaluateAt: before + steps }
+  return { settings, from: before + withSteps(work, WARM_UP_SHARE * steps).steps, evaluateAt: before + steps }
 }

@@ -1,9 +1,8 @@
-"""Stable-Baselines3 with the zoo's settings on CartPole-v1 (SAC: its own settings), one thread. Reads one JSON object per line and answers with one.
+"""Stable-Baselines3 with the zoo's settings on CartPole-v1, one thread. Reads one JSON object per line and answers with one.
 
 {algorithm: "ppo" | "a2c", seed, steps, every} trains. After every `every` steps it answers {steps, cpuSeconds, seconds, layers, probe} and waits
 for {go}: true to go on, false to stop. `layers` are the policy's, input first, each {weights: [inputs][units], bias: [units]}; `probe`
 holds an observation and the logits for it. It ends with {done: true, steps, cpuSeconds, seconds}.
-{algorithm: "dqn" | "sac", environment, seed, from, steps} trains and answers {steps, cpuSeconds, seconds} of the steps after the first `from`.
 Both kinds of seconds leave out what happens between an answer and the next line read."""
 import json
 import sys
@@ -13,7 +12,7 @@ import gymnasium
 import numpy
 import stable_baselines3
 import torch
-from stable_baselines3 import A2C, DQN, PPO, SAC
+from stable_baselines3 import A2C, PPO
 from stable_baselines3.common.callbacks import BaseCallback
 from stable_baselines3.common.env_util import make_vec_env
 
@@ -27,13 +26,10 @@ def linear(initial):
     return lambda left: left * initial
 
 
-# rl-zoo3: hyperparams/{ppo,a2c,dqn}.yml
+# rl-zoo3: hyperparams/{ppo,a2c}.yml
 PPO_SETTINGS = dict(
     n_steps=32, batch_size=256, gae_lambda=0.8, gamma=0.98, n_epochs=20, ent_coef=0.0, learning_rate=linear(0.001), clip_range=linear(0.2))
 A2C_SETTINGS = dict(ent_coef=0.0)
-DQN_SETTINGS = dict(
-    learning_rate=2.3e-3, batch_size=64, buffer_size=100000, learning_starts=1000, gamma=0.99, target_update_interval=10, train_freq=256,
-    gradient_steps=128, exploration_fraction=0.16, exploration_final_eps=0.04, policy_kwargs=dict(net_arch=[256, 256]))
 ENVIRONMENTS = 8
 
 
@@ -100,21 +96,6 @@ class Exports(BaseCallback):
         self.watch.resume()
 
 
-class Marks(BaseCallback):
-    """Starts the watch once `first` steps are done."""
-
-    def __init__(self, first):
-        super().__init__()
-        self.first, self.watch = first, None
-
-    def _on_rollout_start(self):
-        if self.watch is None and self.num_timesteps >= self.first:
-            self.watch, self.begun = Watch(), self.num_timesteps
-
-    def _on_step(self):
-        return True
-
-
 def train(task):
     environment = make_vec_env(ENVIRONMENT, ENVIRONMENTS, seed=task['seed'])
     make, settings = (PPO, PPO_SETTINGS) if task['algorithm'] == 'ppo' else (A2C, A2C_SETTINGS)
@@ -124,22 +105,10 @@ def train(task):
     answer(dict(done=True, steps=model.num_timesteps, **exports.watch.seconds()))
 
 
-def speed(task):
-    make, settings = (SAC, {}) if task['algorithm'] == 'sac' else (DQN, DQN_SETTINGS)
-    model = make('MlpPolicy', make_vec_env(task['environment'], 1, seed=task['seed']), seed=task['seed'], device='cpu', **settings)
-    marks = Marks(task['from'])
-    model.learn(task['from'] + task['steps'], callback=marks)
-    answer(dict(steps=model.num_timesteps - marks.begun, **marks.watch.seconds()))
-
-
 def versions():
     return dict(sb3=stable_baselines3.__version__, torch=torch.__version__, gymnasium=gymnasium.__version__, python=sys.version.split()[0])
 
 
 answer(versions())
 for line in sys.stdin:
-    task = json.loads(line)
-    if task['algorithm'] in ('dqn', 'sac'):
-        speed(task)
-    else:
-        train(task)
+    train(json.loads(line))

@@ -49,7 +49,7 @@ export function panelsOf(results: readonly CellResult[]): readonly Panel[] {
 }
 
 /** At equal distances up to the last evaluation; a run that ended before the others keeps its last return. */
-function curveOf({ results }: Group): readonly CurvePoint[] {
+export function curveOf({ results }: { readonly results: readonly Pick<CellResult, 'curve'>[] }): readonly CurvePoint[] {
   const curves = results.map(({ curve }) => curve).filter(({ length }) => length > 0)
   const end = Math.max(0, ...curves.map((curve) => curve.at(-1)![0]))
   const first = Math.max(0, ...curves.map((curve) => curve[0]![0]))

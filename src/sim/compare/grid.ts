@@ -75,7 +75,7 @@ export function gridOf(given: Given, task: { readonly env: string; readonly dige
 }
 
 /** Every choice of one value for each name. */
-function combinations(choices: readonly (readonly [string, readonly string[]])[]): readonly Flags[] {
+export function combinations(choices: readonly (readonly [string, readonly string[]])[]): readonly Flags[] {
   return choices.reduce<readonly Flags[]>(
     (all, [name, values]) => all.flatMap((flags) => values.map((value) => ({ ...flags, [name]: value }))),
     [{}],

@@ -4,14 +4,14 @@ import { csvLine } from '../../util/csv.ts'
 import { type CellResult, measureOf } from './cell.ts'
 import { type Group, groupsOf, quantile, timesFewer } from './groups.ts'
 
-export interface Column {
+interface Column {
   readonly name: string
   /** `alone`: one peer of the same study; undefined where there is none, and for itself. */
   readonly of: (group: Group, alone: Group | undefined) => string
 }
 
 /** Seeds on each side that an interval needs: resampling two values gives no more than their range. */
-const MIN_INTERVAL_SEEDS = 3
+export const MIN_INTERVAL_SEEDS = 3
 
 const INTERVAL = ' [95 %]'
 
@@ -55,9 +55,9 @@ const columnsOf = (measure: string): readonly Column[] => [
 ]
 
 /** A row for each group: medians over its seeds, and how many times fewer steps it needed than one peer alone. */
-export function comparisonTable(results: readonly CellResult[], more: readonly Column[] = []): string {
+export function comparisonTable(results: readonly CellResult[]): string {
   const groups = groupsOf(results)
-  const columns = [...columnsOf(measureOf(results)), ...more]
+  const columns = columnsOf(measureOf(results))
   const rows = groups.map((group) => {
     const alone = group.nodes === 1 ? undefined : groups.find(({ study, nodes }) => study === group.study && nodes === 1)
     return columns.map(({ of }) => of(group, alone))

@@ -44,8 +44,8 @@ describe('scripts that are given what they do not take', () => {
     [
       'none of its tasks',
       'bench/main.ts',
-      ['exploration', '--envs', 'Foo'],
-      /^--envs names no task known here: "Foo"; choose one of DeepSea-v0, MountainCar-v0\. /,
+      ['exploration', '--tasks', 'Foo'],
+      /^--tasks names no task known here: "Foo"; choose one of DeepSea-v0, MountainCar-v0\. /,
     ],
     ['an unknown benchmark', 'bench/main.ts', ['poisson'], /^There is no benchmark poisson\. Choose one of: .*poison/],
   ] as const) {
@@ -62,7 +62,7 @@ describe('scripts that are given what they do not take', () => {
       const [script, ...rest] = args
       const { status, stdout } = run(script, ...rest, '--help')
       assert.equal(status, 0)
-      assert.match(stdout, script === 'chaos/main.ts' ? /--soak 10m/ : /--kinds nan,alie/)
+      assert.match(stdout, script === 'chaos/main.ts' ? /--soak 10m/ : /sides: clean,nan.*--results FILE/s)
       assert.ok(!stdout.includes('*'))
     }
   })

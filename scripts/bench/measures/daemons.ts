@@ -1,0 +1,87 @@
+/** Real daemons on loopback, started as a user starts them: joiners paste the command that the creator prints. */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import type { PeerStatus } from '../../../src/observe/events.ts'
+import { askDaemon } from '../../../src/platform/node/control.ts'
+import { residentBytes } from '../../../test/support/process-tree.ts'
+import type { Run } from '../runner/study.ts'
+import { LAUNCHER, wordsOf } from './command.ts'
+
+/** A daemon whose benchmark was killed ends by itself after this time. */
+const ORPHAN_MINUTES = 15
+
+/** Settings of a machine, which joiners need too. */
+const LOCAL = /^--set=(maxStepsPerSecond|minPeriodMs|env\.python|env\.processes)=/
+
+export interface DaemonRun extends Run<'env' | 'peers' | 'flags'> {
+  /** Those that all daemons share, as taskset takes them. */
+  readonly cores?: string
+  /** A script that the creator runs in the place of `grapevine`. */
+  readonly launcher?: string
+}
+
+/** Calls `use` once all run, the creator first, and stops them afterwards. They begin to train together. */
+export async function withDaemons<T>(run: DaemonRun, use: (all: readonly [Daemon, ...Daemon[]]) => Promise<T>): Promise<T> {
+  const { env, peers, seed, flags, cores, launcher = LAUNCHER } = run
+  const pinned = cores === undefined ? [] : ['taskset', '-c', cores]
+  const start = (...command: string[]) => new Daemon([...pinned, ...command, `--wait-for-peers=${peers - 1}`])
+  const words = wordsOf({ env, seed: String(seed), ...flags })
+  const all: [Daemon, ...Daemon[]] = [start(process.execPath, launcher, 'start', ...words)]
+  try {
+    const command = await all[0].joinCommand()
+    while (all.length < peers) all.push(start('sh', '-c', `exec ${command} "$@"`, 'sh', ...words.filter((word) => LOCAL.test(word))))
+    await Promise.all(all.map((daemon) => daemon.joinCommand()))
+    return await use(all)
+  } finally {
+    await Promise.all(all.map((daemon) => daemon.stop()))
+  }
+}
+
+class Daemon {
+  /** When it reached the threshold: from its first step, and from its start. */
+  solved = { seconds: Infinity, commandSeconds: Infinity }
+  readonly dataDir = mkdtempSync(join(tmpdir(), 'grapevine-bench-'))
+  readonly #child: ChildProcess
+  readonly #ended: Promise<unknown>
+  readonly #command = Promise.withResolvers<string>()
+
+  constructor([program, ...words]: readonly string[]) {
+    const beganMs = performance.now()
+    const own = ['--data-dir', this.dataDir, '--no-http', '--until', `minutes=${ORPHAN_MINUTES}`]
+    const child = spawn(program!, [...words, ...own], { stdio: ['ignore', 'pipe', 'inherit'] })
+    this.#child = child
+    this.#ended = once(child, 'close').finally(() => this.#command.reject(new Error(`${words.join(' ')} ended before it trained.`)))
+    let before = ''
+    createInterface(child.stdout).on('line', (line) => {
+      if (before === 'Paste this to join:') this.#command.resolve(line.trim())
+      before = line
+      const [, minutes = 0, seconds] = /^solved .* in (?:(\d+) min )?([\d.]+) s/.exec(line) ?? []
+      if (seconds === undefined) return
+      this.solved = { seconds: 60 * Number(minutes) + Number(seconds), commandSeconds: (performance.now() - beganMs) / 1_000 }
+    })
+  }
+
+  /** Resolves once it runs. */
+  joinCommand(): Promise<string> {
+    return this.#command.promise
+  }
+
+  async status(): Promise<PeerStatus> {
+    return (await askDaemon(this.dataDir, 'status')) as PeerStatus
+  }
+
+  residentBytes(): number {
+    return residentBytes(this.#child.pid!)
+  }
+
+  async stop(): Promise<void> {
+    // A pasted command may begin with npm, which passes no signal on.
+    await askDaemon(this.dataDir, 'stop').catch(() => this.#child.kill('SIGTERM'))
+    await this.#ended
+    rmSync(this.dataDir, { recursive: true, force: true })
+  }
+}

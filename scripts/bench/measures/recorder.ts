@@ -1,0 +1,39 @@
+/**
+ * `grapevine` for wall-time.ts: a daemon that keeps each replica it is to evaluate in its data folder instead. Evaluations take longer
+ * than the few steps between them where peers are fast and share a processor; the measurement would then lag by thousands of steps.
+ */
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { deserialize, serialize } from 'node:v8'
+import type { ActingReplica } from '../../../src/learn/evaluate/episode-runner.ts'
+
+export interface RecordedReplica extends ActingReplica {
+  /** Milliseconds since 1970. */
+  readonly atMs: number
+}
+
+/** That of `evaluation` event number `index`, from 0. */
+export async function recordedReplica(dataDir: string, index: number): Promise<RecordedReplica> {
+  return deserialize(await readFile(fileOf(dataDir, index)))
+}
+
+const fileOf = (dataDir: string, index: number) => join(dataDir, `replica-${index}.bin`)
+
+if (import.meta.main) {
+  // Whoever only reads what was kept needs no daemon.
+  const { main } = await import('../../../src/cli/main.ts')
+  const { ThreadEvaluator } = await import('../../../src/platform/node/threads/evaluator-thread.ts')
+  const words = process.argv.slice(2)
+  const dataDir = words[words.indexOf('--data-dir') + 1]!
+  let made = 0
+  const kept = new WeakSet<object>()
+  ThreadEvaluator.prototype.evaluate = async (replica) => {
+    const { parameters, normalisers } = replica
+    // The best replica so far is evaluated once more, without an event.
+    if (!kept.has(replica))
+      await writeFile(fileOf(dataDir, made++), serialize({ parameters, normalisers, atMs: Date.now() } satisfies RecordedReplica))
+    kept.add(replica)
+    return { deterministic: 0, stochastic: 0, episodes: 0 }
+  }
+  process.exitCode = await main(words, () => {})
+}
