@@ -1,7 +1,7 @@
 /** What a person should hear of a custom environment when a run starts: what would otherwise spoil the run without any error. */
 
 import { isFar } from '../envs/module/bounds.ts'
-import { farOutsideText, seedingHint, sharedStateText, unsavedTexts } from '../envs/module/findings.ts'
+import { farOutsideText, identicalEpisodesText, seedingHint, sharedStateText, unsavedTexts } from '../envs/module/findings.ts'
 import { oneAgentTexts } from '../envs/module/one-agent.ts'
 import { noMoverTexts } from '../envs/module/turns.ts'
 import { variantKeeping } from '../envs/registry.ts'
@@ -23,7 +23,7 @@ export function warnOfEnvironment(
   if (uncompared !== null) warn('files_not_compared', uncompared)
   const survey = 'newRun' in settings.run ? settings.run.newRun.survey : null
   if (survey === null || survey === undefined) return
-  const { outside, differs } = survey
+  const { outside, differs, identical } = survey
   const { id } = environment
   if ('newRun' in settings.run && variantKeeping(id, settings.run.newRun.environmentOptions) === 'frozen')
     warn(
@@ -35,6 +35,9 @@ export function warnOfEnvironment(
     warn('outside_bounds', farOutsideText(outside, normalised))
   }
   if (differs === 'state' && manifest.algorithm.hyperparameters.environments !== 1) warn('shared_state', sharedStateText(id))
+  // Running statistics make the episodes of a deterministic environment differ.
+  if (identical && differs !== 'state' && !environment.unsaved?.length && manifest.algorithm.hyperparameters.environments !== 1)
+    warn('identical_episodes', identicalEpisodesText(id))
   if (differs === 'unseeded' && settings.deterministic)
     warn(
       'not_reproducible',

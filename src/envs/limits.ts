@@ -62,6 +62,13 @@ export const SURVEY_STEPS_MIN = 3
 /** Milliseconds of a first look at an environment above which a start does not play it again beside a second instance: `envs --check` always does. */
 export const SURVEY_REPEAT_MS = 4_000
 
+/** Milliseconds for which two instances that begin alike are compared, and of each episode in them: a deterministic environment's start waits so long. */
+export const TWINS_MS = 30
+export const TWIN_EPISODE_MS = 10
+
+/** Milliseconds of a reset and the fewest steps of both above which they are not compared, since it takes two such episodes to tell anything. */
+export const TWIN_EPISODE_MAX_MS = 150
+
 /** Distance from a bound, in widths of the bounds, from which an observation is far outside: rounding, noise and overshoot stay below. */
 export const FAR_OUTSIDE_WIDTHS = 1
 

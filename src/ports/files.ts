@@ -15,6 +15,10 @@ export interface StatedEnvironment {
   readonly options: Readonly<Record<string, unknown>>
   /** Of a game in turns. */
   readonly players?: 2 | undefined
+  /** Of a game that version 0.2.0 would misplay: it declares that its players move at once, or only `last()` gives its rewards. */
+  readonly unconventional?: true | undefined
+  /** Of a pickled environment since version 0.3.0: whether its digest covers more than that of version 0.2.0, or is the same. */
+  readonly coversData?: 'same' | 'more' | undefined
   /** Of a game: the name of the opponent that its returns are against; absent: random. */
   readonly opponent?: string | undefined
   /** Absent where the environment has one file or none, and in the runs of earlier releases. */

@@ -7,6 +7,7 @@
  *
  * A new run names the lowest one that can describe it.
  */
+import type { StatedEnvironment } from '../ports/files.ts'
 import type { NetworkSpec } from '../ports/model.ts'
 import { PROTOCOL_VERSION } from './protocol.ts'
 
@@ -19,7 +20,7 @@ const GROWING_MINOR = 2
 /** What is looked at of a manifest; that of a program has no environment and no algorithm. */
 interface Plan {
   readonly protocol: readonly [number, number]
-  readonly environment?: { readonly id: string; readonly files?: unknown; readonly players?: unknown; readonly options?: object }
+  readonly environment?: Partial<StatedEnvironment>
   readonly algorithm?: { readonly id: string; readonly hyperparameters?: Readonly<Record<string, unknown>> }
   readonly wrappers?: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
   readonly network?: NetworkSpec
@@ -32,6 +33,8 @@ const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'atari-lives': ({ environment: { options = {} } = {} }) => 'episodicLife' in options || 'fireReset' in options,
   'environment-files': ({ environment }) => environment?.files !== undefined,
   games: ({ environment }) => environment?.players !== undefined,
+  'unconventional-games': ({ environment }) => environment?.unconventional === true,
+  'environment-data': ({ environment }) => environment?.coversData === 'more',
   'delayed-actor': ({ algorithm }) => algorithm?.hyperparameters?.actorPeriod !== undefined,
   'entropy-per-action': ({ algorithm }) => algorithm?.hyperparameters?.entropyPerAction !== undefined,
   'deferred-rewards': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'normaliseRewards' && 'deferred' in options),
@@ -45,6 +48,8 @@ export function withProtocol<Planned extends Plan>(plan: Planned): Planned {
   const [major] = PROTOCOL_VERSION
   const needs = Object.keys(ABILITIES).filter((name) => ABILITIES[name]!(plan))
   if (needs.length > 0) return { ...plan, protocol: [major, GROWING_MINOR], needs: needs.sort() }
+  // Version 0.2.0 may skip this field.
+  if (plan.environment?.coversData !== undefined) return { ...plan, protocol: [major, GROWING_MINOR] }
   return { ...plan, protocol: isPpo(plan) && sharesWhilePaying(plan) ? [major, SHARING_MINOR] : PROTOCOL_VERSION }
 }
 

@@ -220,6 +220,8 @@ const ownSchema: z.ZodMiniType<Manifest> = z.strictObject({
     ...configured,
     version: id,
     players: z.exactOptional(z.literal(2)),
+    unconventional: z.exactOptional(z.literal(true)),
+    coversData: z.exactOptional(z.enum(['same', 'more'])),
     opponent: z.exactOptional(id),
     files: z.exactOptional(files),
   }),

@@ -107,6 +107,33 @@ test('instances that share a world are found, and chance without a seed is not t
   assert.deepEqual(checked('Test/World-v0', 1).problems, [])
 })
 
+test('copies that play the same sequence of episodes are found, and deterministic or seeded ones are not', () => {
+  type See = (step: number, episode: number, seed: number) => number
+  const cases: readonly [string, boolean, number, See][] = [
+    ['List', true, 10, (_, episode) => episode % 2],
+    ['Late', true, 10, (step, episode) => (step === 9 ? (episode % 5) / 5 : 0)],
+    ['Long', true, 5_000, (_, episode) => (episode % 3) / 3],
+    ['Same', false, 10, (step) => step / 10],
+    ['First', false, 10, (_, episode) => (episode === 1 ? 1 : 0)],
+    ['Seeded', false, 10, (step, episode, seed) => (step === 0 ? 0 : (episode + seed) % 2)],
+  ]
+  for (const [name, expected, length, see] of cases) {
+    registerEnv(`Twins/${name}-v0`, () => {
+      let [episode, seed] = [0, 0]
+      const inner = walk((step) => see(step, episode, seed), length)
+      return {
+        ...inner,
+        reset(given) {
+          if (episode++ === 0) seed = given?.seed ?? 0
+          return inner.reset()
+        },
+      }
+    })
+    const { identical, differs } = survey(`Twins/${name}-v0`)
+    assert.deepEqual([identical, differs], [expected, null], name)
+  }
+})
+
 test('observations far outside bounds of 0 and 1 are normalised; slightly outside is one note', () => {
   registerEnv('Test/Price-v0', () => walk((step) => 5_000 + step))
   registerEnv('Test/Overshoot-v0', () => walk((step) => step * 0.105))

@@ -119,14 +119,15 @@ class Reported(InHome):
 
         with self.assertLogs("grapevine") as logs:
             grapevine.train(Fixed, **SHORT)
-        self.assertRegex(logs.output[0], "Copies of Fixed play identical episodes")
+        (warning,) = logs.output
+        self.assertRegex(warning, "Copies of Fixed play identical episodes")
 
     def test_no_second_simulator_is_started_or_waited_for(self):
         rehearse, marker = bridge("life.rehearsal").rehearse, self.folder / "started"
-        self.assertEqual(rehearse(lambda: subprocess.call(["touch", marker]), 0, None, True)[0], "it uses a socket or another process")
-        self.assertEqual(rehearse(marker.touch, 0, None, True)[0], "it writes files")
+        self.assertEqual(rehearse(lambda: subprocess.call(["touch", marker]), 0, None, True), "it uses a socket or another process")
+        self.assertEqual(rehearse(marker.touch, 0, None, True), "it writes files")
         self.assertFalse(marker.exists())
-        self.assertEqual(rehearse(lambda: shop.time.sleep(60), 0, None, True, 0.05)[0], "another instance takes too long")
+        self.assertEqual(rehearse(lambda: shop.time.sleep(60), 0, None, True, 0.05), "another instance takes too long")
 
 
 class Same(InHome):
@@ -187,5 +188,8 @@ class Same(InHome):
         path.parent.mkdir(parents=True)
         path.write_text(f"# grapevine-digest: {released}\n")
         for stock, is_same in [([1, 0], True), ([1, 0], True), ([2, 0], False)]:
-            self.assertEqual(environment_of(shop.Shop(stock), None).stored_in(self.folder).env_flag(self.folder) == str(path), is_same)
+            environment = environment_of(shop.Shop(stock), None)
+            self.assertIn(f"# released: {released}", environment.source.text)
+            stored = environment.stored_in(self.folder)
+            self.assertEqual((stored.env_flag(self.folder) == str(path), released in stored.source.text), (is_same, is_same))
         self.assertIn(released, path.read_text().splitlines()[0])

@@ -1,13 +1,31 @@
 /** Digests of files that are the same on every system: text is digested without byte-order mark and with LF, binary data as it is. */
+
 import { createHash } from 'node:crypto'
 import { closeSync, existsSync, openSync, readFileSync, readSync } from 'node:fs'
-import { DIGEST_CHUNK_BYTES } from './limits.ts'
+import { DIGEST_CHUNK_BYTES, DIGEST_DIGITS } from './limits.ts'
+import type { PickleDigests } from './used.ts'
 
 /** UTF-8's byte-order mark, read as Latin-1: in that encoding every byte is one character, whatever the text's own encoding is. */
 const BOM = '\xef\xbb\xbf'
 
 /** The first line of a file that `grapevine.train` wrote. A pickle's bytes differ from process to process, so it states the digest of what it holds. */
 const STATED = /^# grapevine-digest: ([0-9a-f]{64})\r?\n/
+
+/** Its first three lines since version 0.3.0, and bytes that hold them. */
+const HEADER = /^# grapevine-digest: ([0-9a-f]{64})\s+# contents: \w+\s+# released: ([0-9a-f]{64})/
+const HEADER_BYTES = 256
+
+/** Of such a file; null for any other. Throws what reading the file throws. */
+export function pickleDigests(path: string): PickleDigests | null {
+  const buffer = Buffer.alloc(HEADER_BYTES)
+  const file = openSync(path, 'r')
+  try {
+    const [, current, released] = HEADER.exec(buffer.toString('latin1', 0, readSync(file, buffer))) ?? []
+    return current && released ? { current: current.slice(0, DIGEST_DIGITS), released: released.slice(0, DIGEST_DIGITS) } : null
+  } finally {
+    closeSync(file)
+  }
+}
 
 /** SHA-256 in hex. Throws what reading the file throws. */
 export function fileDigest(path: string): string {

@@ -21,6 +21,14 @@ export interface FileSource {
   used(options: Readonly<Record<string, unknown>>): UsedFiles | null
   /** The versions that manifests without a list of files have for these sources, whichever line endings the run's creator had. */
   earlierVersions(): readonly string[]
+  /** null: `grapevine.train` did not pickle it. */
+  pickle?(): PickleDigests | null
+}
+
+/** As manifests have them. `released`: as version 0.2.0 computed it. */
+export interface PickleDigests {
+  readonly current: string
+  readonly released: string
 }
 
 /** `--include` and `--exclude`, as they were typed. */

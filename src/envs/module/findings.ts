@@ -13,6 +13,11 @@ export function sharedStateText(id: string): string {
   return `Instances of ${id} share state: with the same seed and actions, one gives other steps while a second one runs, so training learns from mixed-up episodes. Use one instance with ${assignment('environments', 1)}${apart}, or keep all state in the instance.`
 }
 
+export function identicalEpisodesText(id: string): string {
+  const source = sourceOf(id).inPython ? 'self.np_random, which super().reset(seed=seed) seeds' : 'a generator that reset({ seed }) seeds'
+  return `Copies of ${id} play identical episodes although their seeds differ, so training sees each episode several times. It may have a generator with a fixed seed, or go through a list in order. Draw from ${source}, or use one copy with ${assignment('environments', 1)}.`
+}
+
 export const GLOBAL_RANDOM_TEXT =
   'It draws from the global random or numpy.random. Every seeded reset seeds them, so a run repeats, but its instances share one stream; draw from self.np_random to give each its own.'
 

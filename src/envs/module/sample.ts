@@ -104,3 +104,20 @@ export function sampleVector(vector: VectorEnvironment, { seed, random, steps, n
     stepMs: tookMs.sort((a, b) => a - b)[Math.floor(tookMs.length / 2)]!,
   }
 }
+
+/** True until `ms` after it was first asked. */
+export function forMs(ms: number, nowMs: () => number): () => boolean {
+  let endMs = Number.POSITIVE_INFINITY
+  return () => {
+    endMs = Math.min(endMs, nowMs() + ms)
+    return nowMs() < endMs
+  }
+}
+
+/** FNV-1a over the words of the numbers. */
+export function digestOf(...arrays: readonly Float32Array[]): number {
+  let digest = 0x811c9dc5
+  for (const { buffer, byteOffset, length } of arrays)
+    for (const word of new Int32Array(buffer, byteOffset, length)) digest = Math.imul(digest ^ word, 0x01000193) ^ (digest >>> 15)
+  return digest
+}

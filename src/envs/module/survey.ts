@@ -4,14 +4,15 @@
  * are open at once than the run has.
  */
 import { seededRandom } from '../../util/random.ts'
-import { PREFLIGHT_STEPS, PREFLIGHT_STEPS_MS, SURVEY_REPEAT_MS, SURVEY_STEPS, SURVEY_STEPS_MIN } from '../limits.ts'
+import { PREFLIGHT_STEPS, PREFLIGHT_STEPS_MS, SURVEY_REPEAT_MS, SURVEY_STEPS, SURVEY_STEPS_MIN, TWIN_EPISODE_MAX_MS } from '../limits.ts'
 import { SEPARATE_RANDOM } from '../python/tasks/options.ts'
 import { findEnvironment, makeVectorEnv } from '../registry.ts'
 import { sourceOf } from '../source.ts'
 import type { VectorBuffers, VectorEnvironment } from '../types.ts'
 import { openVectors, spansOf } from '../wrappers/spans.ts'
 import { BoundsWatch, type Outside } from './bounds.ts'
-import { sampleVector } from './sample.ts'
+import { digestOf, forMs, sampleVector } from './sample.ts'
+import { areTwins, halvesAgree } from './twins.ts'
 
 type Options = Readonly<Record<string, unknown>>
 type Actions = Int32Array | Float32Array
@@ -24,6 +25,8 @@ export interface Survey {
    * generators; `unseeded`: an instance differs from itself. null: they did not, or it was not tried.
    */
   readonly differs: 'state' | 'global random' | 'unseeded' | null
+  /** Whether instances with different seeds play the same sequence of different episodes. */
+  readonly identical?: boolean
   /** Milliseconds of one step. */
   readonly stepMs: number
 }
@@ -42,9 +45,9 @@ const SEED = 7
 export function surveyEnvironment(id: string, options: Options, { instances, depth, nowMs }: Surveying): Survey {
   const beganMs = nowMs()
   const alone = play(makeVectorEnv(id, 1, options, QUIET), nowMs, null)
-  const found = { outside: alone.outside, stepMs: alone.stepMs }
-  const repeats = (count: number, more: Options = {}) => {
-    const { digests } = play(makeVectorEnv(id, count, { ...options, ...more }, QUIET), nowMs, alone)
+  const found = { outside: alone.outside, stepMs: alone.stepMs, identical: false }
+  const repeats = (count: number, more: Options = {}, begun?: Begun) => {
+    const { digests } = play(makeVectorEnv(id, count, { ...options, ...more }, QUIET), nowMs, alone, begun)
     return digests.every((digest, step) => digest === alone.digests[step])
   }
   // The rows of a module's own vector form may well draw from one stream.
@@ -53,7 +56,15 @@ export function surveyEnvironment(id: string, options: Options, { instances, dep
   if (!hasCompany) return { ...found, differs: repeats(1) ? null : 'unseeded' }
   // The two share a process if any two of the run do.
   const placed = sourceOf(id).inPython ? { processes: Number(options.processes ?? 1) >= instances ? 2 : 1 } : {}
-  if (repeats(2, placed)) return { ...found, differs: null }
+  let wereCompared = false
+  const compare: Begun = (pair, observations, resetMs) => {
+    wereCompared = halvesAgree(observations) && resetMs + SURVEY_STEPS_MIN * pair.count * alone.stepMs < TWIN_EPISODE_MAX_MS
+    if (!wereCompared) return
+    found.identical = areTwins(pair, observations, alone.stepMs, nowMs)
+    pair.reset(SEED, observations)
+  }
+  // What an instance keeps from the compared episodes is not shared state, so new instances decide.
+  if (repeats(2, placed, compare) || (wereCompared && repeats(2, placed))) return { ...found, differs: null }
   if (!repeats(1)) return { ...found, differs: 'unseeded' }
   return { ...found, differs: sourceOf(id).inPython && repeats(2, { ...placed, [SEPARATE_RANDOM]: true }) ? 'global random' : 'state' }
 }
@@ -71,8 +82,11 @@ interface Played {
   readonly stepMs: number
 }
 
+/** Called after a vector's first reset. */
+type Begun = (vector: VectorEnvironment, observations: Float32Array, resetMs: number) => void
+
 /** Closes `vector`. Its first instance takes the actions of `before`, where that is given. */
-function play(vector: VectorEnvironment, nowMs: () => number, before: Played | null): Played {
+function play(vector: VectorEnvironment, nowMs: () => number, before: Played | null, begun?: Begun): Played {
   try {
     const { observationSpace: space } = vector
     const rows = before?.rows ?? vector.count
@@ -83,7 +97,9 @@ function play(vector: VectorEnvironment, nowMs: () => number, before: Played | n
       if (before !== null) chosen.set(before.actions[actions.length]!)
       actions.push(chosen.slice())
     }
+    const beganMs = nowMs()
     const hear = (out: VectorBuffers) => {
+      if (digests.length === 0) begun?.(vector, out.observations, nowMs() - beganMs)
       bounds.hear(out)
       const ends = [out.rewards, out.terminated, out.truncated].map((values) => Float32Array.from(values.subarray(0, rows)))
       digests.push(digestOf(out.observations.subarray(0, rows * space.low.length), ...ends))
@@ -99,21 +115,4 @@ function play(vector: VectorEnvironment, nowMs: () => number, before: Played | n
   } finally {
     vector.close()
   }
-}
-
-/** True until `ms` after it was first asked. */
-export function forMs(ms: number, nowMs: () => number): () => boolean {
-  let endMs = Number.POSITIVE_INFINITY
-  return () => {
-    endMs = Math.min(endMs, nowMs() + ms)
-    return nowMs() < endMs
-  }
-}
-
-/** FNV-1a over the words of the numbers. */
-function digestOf(...arrays: readonly Float32Array[]): number {
-  let digest = 0x811c9dc5
-  for (const { buffer, byteOffset, length } of arrays)
-    for (const word of new Int32Array(buffer, byteOffset, length)) digest = Math.imul(digest ^ word, 0x01000193) ^ (digest >>> 15)
-  return digest
 }

@@ -64,6 +64,9 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
       // Gymnasium registers no games, so Python need not be started to ask.
       return known.version === GYMNASIUM_VERSION && !isPettingZooId(id) ? 1 : (facts().players ?? 1)
     },
+    get unconventional() {
+      return facts().unconventional
+    },
     get hidesTurns() {
       return facts().hidesTurns
     },

@@ -15,6 +15,7 @@ import type { Arena, Engine, EngineNetwork } from '../../engines/engine.ts'
 import { actingPart } from '../../engines/layout/layout.ts'
 import { type EpisodeEnd, type FinalInfo, RunningEpisodes } from '../../envs/agents/running-episodes.ts'
 import { readInfo } from '../../envs/infos/read.ts'
+import { hashed } from '../../envs/module/repeats.ts'
 import type { VectorBuffers } from '../../envs/types.ts'
 import type { Moments } from '../../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
@@ -27,7 +28,6 @@ import { Remembered } from '../networks/memory.ts'
 import { requireDiscrete } from '../networks/networks.ts'
 import { createActingHead, forbidChoices, requireOutput } from '../networks/policy-head.ts'
 import type { PlayedVector } from './match.ts'
-import { hashed } from './repeats.ts'
 
 /** The part of a replica that acts. */
 export interface ActingReplica {

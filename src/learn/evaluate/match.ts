@@ -3,6 +3,7 @@
  * policy changes seats after every game. The opponent sees observations before any wrapper, and has a random stream for each row.
  */
 import { allocateActions } from '../../envs/buffers.ts'
+import { hashed } from '../../envs/module/repeats.ts'
 import { findEnvironment } from '../../envs/registry.ts'
 import { choicesOf, sizeOf } from '../../envs/spaces.ts'
 import type { Space, VectorBuffers, VectorEnvironment } from '../../envs/types.ts'
@@ -15,7 +16,6 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import type { Actions } from '../networks/heads/head.ts'
 import { type NamedOpponent, type OpponentChoice, opponentOf } from './opponents.ts'
-import { hashed } from './repeats.ts'
 
 /** What a policy is, and where it acts. */
 export type Played = Pick<LearnerSettings, 'environment' | 'wrappers' | 'network'>

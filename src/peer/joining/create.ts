@@ -8,6 +8,7 @@ import { isPlainAveraging } from '../../average/outer.ts'
 import { layout } from '../../engines/layout/layout.ts'
 import { trainingDifferences } from '../../envs/files/difference.ts'
 import { listFiles } from '../../envs/files/listing.ts'
+import { dataCovered } from '../../envs/files/pickled.ts'
 import type { FileChoice } from '../../envs/files/used.ts'
 import { manifestOptions } from '../../envs/python/tasks/arguments.ts'
 import { findEnvironment, takesTurns } from '../../envs/registry.ts'
@@ -54,7 +55,10 @@ export function planRun(newRun: NewRun, random: Random, self: PeerId, files: Fil
       id: environment.id,
       version: listing?.version ?? environment.version,
       options: manifestOptions(environment.id, newRun.environmentOptions),
-      ...(takesTurns(environment.id, newRun.environmentOptions) ? { players: 2 } : {}),
+      ...(takesTurns(environment.id, newRun.environmentOptions)
+        ? { players: 2, ...(environment.unconventional && { unconventional: true }) }
+        : {}),
+      ...dataCovered(environment),
       ...(newRun.opponent === undefined ? {} : { opponent: newRun.opponent }),
       ...(listing === null || listing.isSingle ? {} : { files: listing.files }),
     },

@@ -2,6 +2,7 @@
 
 import { type FileDifference, fileClauses, fileDifference, shownNames } from '../../envs/files/difference.ts'
 import { listFiles } from '../../envs/files/listing.ts'
+import { withCurrentDigest } from '../../envs/files/pickled.ts'
 import { hasVersion } from '../../envs/module/version.ts'
 import { optionsHere } from '../../envs/python/tasks/arguments.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
@@ -12,7 +13,7 @@ import type { Manifest } from '../../wire/manifest.ts'
 
 /** Why it is not, with the way out; null: it is. `stored`: the manifest lies in this machine's own data folder. Throws what `listFiles` throws. */
 export function environmentFault(manifest: Manifest, here: EnvironmentSpec, settings: CommandSettings, stored: boolean): string | null {
-  const { id, version, files } = manifest.environment
+  const { id, version, files } = withCurrentDigest(manifest.environment, here)
   const module = settings.modules.find((own) => own.version === here.version)
   const restart =
     module === undefined || !stored || settings.dataDir === null

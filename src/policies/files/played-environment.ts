@@ -5,6 +5,7 @@
 
 import { trainingDifferences } from '../../envs/files/difference.ts'
 import { listFiles } from '../../envs/files/listing.ts'
+import { withCurrentDigest } from '../../envs/files/pickled.ts'
 import { asTrained } from '../../envs/module/one-agent.ts'
 import { ONE_AGENT } from '../../envs/module/turns.ts'
 import { hasVersion } from '../../envs/module/version.ts'
@@ -63,7 +64,8 @@ export function playedHere<Policy extends PolicyFile>(
 ): { readonly played: Policy & PlayedPolicy; readonly differences: readonly string[] } {
   const { environment } = policy.facts
   const played = playedEnvironment(policy.facts, choice, stored)
-  const differences = trainingDifferences(environment, statedHere(environment, played))
+  const trained = withCurrentDigest(environment, findEnvironment(played.id, played.options))
+  const differences = trainingDifferences(trained, statedHere(trained, played))
   const { maxEpisodeSteps: keptLimit } = played.options
   const isKept = differences.length > 0 && typeof keptLimit === 'number' && choice.options?.maxEpisodeSteps === undefined
   return {

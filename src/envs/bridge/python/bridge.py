@@ -188,6 +188,7 @@ def describe_once(pipes):
             from grapevine_bridge.agents.random_play import try_game
 
             try_game(world, found)
+            description["unconventional"] = world.is_unconventional
     except Refusal as refusal:
         answer = {"refusal": refusal.json}
     pipes.write(json.dumps(answer).encode())

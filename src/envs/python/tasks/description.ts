@@ -62,6 +62,8 @@ export interface Description extends Form {
   readonly times?: CallTimes | null
   /** The names of those that a game brings; absent: none. */
   readonly opponents?: readonly string[]
+  /** A game that declares that its players move at once, or whose rewards only `last()` gives. */
+  readonly unconventional?: boolean
   /** Its agents take turns, but it declares that they act at once, and is no game for self-play. */
   readonly hidesTurns?: true
   /** Whether it gives pictures. */

@@ -1,5 +1,5 @@
 /** The files of a custom environment in Python, which the process that describes it reports (python/grapevine_bridge/files.py). */
-import { earlierDigests } from '../../files/digest.ts'
+import { earlierDigests, pickleDigests } from '../../files/digest.ts'
 import { DIGEST_DIGITS } from '../../files/limits.ts'
 import type { FileSource } from '../../files/used.ts'
 import type { Description } from './description.ts'
@@ -8,6 +8,7 @@ import { type PythonTask, versionOf } from './names.ts'
 export function pythonSources(task: PythonTask, described: (options: Readonly<Record<string, unknown>>) => Description): FileSource {
   return {
     used: ({ maxEpisodeSteps: _, ...options }) => ('file' in task || 'module' in task ? (described(options).files ?? null) : null),
+    pickle: () => ('file' in task ? pickleDigests(task.file) : null),
     earlierVersions: () =>
       'file' in task ? earlierDigests(task.file).map((digest) => versionOf(task, digest.slice(0, DIGEST_DIGITS))) : [],
   }

@@ -1,4 +1,5 @@
 /** What is tried of an environment in a thread of its own: before a run, whether it can be learned in at all; for `envs --check`, everything. */
+
 import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join, resolve } from 'node:path'
 import { CHECK_STEPS, LONG_EPISODE_MS, LONG_EPISODE_STEPS, PREFLIGHT_STEPS, PREFLIGHT_STEPS_MS } from '../../../envs/limits.ts'
@@ -7,8 +8,8 @@ import { BoundsWatch, isFar, outsideText } from '../../../envs/module/bounds.ts'
 import { checkEnvironment, maskHint } from '../../../envs/module/check.ts'
 import { GLOBAL_RANDOM_TEXT, seedingHint, sharedStateText, unsavedTexts } from '../../../envs/module/findings.ts'
 import { whyFormsDiffer } from '../../../envs/module/forms.ts'
-import { type Sample, sampleVector } from '../../../envs/module/sample.ts'
-import { forMs, type Survey, surveyEnvironment } from '../../../envs/module/survey.ts'
+import { forMs, type Sample, sampleVector } from '../../../envs/module/sample.ts'
+import { type Survey, surveyEnvironment } from '../../../envs/module/survey.ts'
 import { noMoverTexts } from '../../../envs/module/turns.ts'
 import { findEnvironment, makeEnv, makeVectorEnv, takesTurns } from '../../../envs/registry.ts'
 import { sourceOf } from '../../../envs/source.ts'

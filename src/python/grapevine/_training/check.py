@@ -1,9 +1,8 @@
-"""Whether the workers' copies play as the user's environment does, and differently from each other. The bridge's life/rehearsal.py plays them."""
+"""Whether the workers' copies play as the user's environment does. The bridge's life/rehearsal.py plays them."""
 
 from __future__ import annotations
 
 import pickle
-from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
@@ -17,9 +16,6 @@ from .values import bridge
 # Workers compute with one thread, so sums may be rounded differently.
 TOLERANCE = 1e-5
 
-# Two copies agree by more than chance in so many different episodes, or in so many that are not the most common one.
-DIFFERENT_EPISODES, UNUSUAL_EPISODES = 4, 10
-
 
 class CopyCheck:
     """`begin` before the daemon hears of the environment, and `report` once it is ready. `notes`: the folder that its workers write to."""
@@ -30,23 +26,21 @@ class CopyCheck:
         self._own: Any = None
 
     def begin(self) -> None:
-        source = self._environment.source
-        if isinstance(source, str) and not source.endswith(".py"):
+        if self._original is None:
             return
         if any("{index" in str(value) for value in self._environment.options.values()):
             self._own = "each instance has its own arguments"
-        elif self._original is not None:
+        else:
             self._own = self._play(None)
         if not isinstance(self._own, str):
-            closes = self._original is None or not self._original.has_instance
-            (self._notes / bridge("caller").ASKED).write_bytes(pickle.dumps((self._lengths(), closes)))
+            (self._notes / bridge("caller").ASKED).write_bytes(pickle.dumps((self._lengths(), not self._original.has_instance)))
 
-    def report(self, display: Display, has_copies: bool) -> None:
+    def report(self, display: Display) -> None:
         name, own = self._environment.name.removesuffix("-env"), self._own
         path = self._notes / bridge("caller").ANSWERED
-        first, second = pickle.loads(path.read_bytes()) if path.exists() else (None, None)
-        skipped = next((one for one in (own, first) if isinstance(one, str)), None)
-        if not skipped and own and first and (difference := _difference(own, first)):
+        copy = pickle.loads(path.read_bytes()) if path.exists() else None
+        skipped = next((one for one in (own, copy) if isinstance(one, str)), None)
+        if not skipped and own and copy and (difference := _difference(own, copy)):
             again = self._play(self._lengths())
             if isinstance(again, str) or _difference(own, again):
                 skipped = again if isinstance(again, str) else "it does not repeat itself with the same seed"
@@ -58,14 +52,9 @@ class CopyCheck:
                 )
         if skipped and own:
             display.line(f"The workers' copy of {name} was not compared with yours: {skipped}.")
-        if has_copies and isinstance(second, tuple) and _are_identical(first, second):
-            display.warn(
-                f"Copies of {name} play identical episodes although their seeds differ, so training sees each episode several times. It may have a "
-                "generator with a fixed seed, or go through a list in order. Call super().reset(seed=seed) and draw from self.np_random, or give n_envs=1."
-            )
 
-    def _lengths(self) -> tuple[int, int] | None:
-        return None if self._own is None else (len(self._own.steps), len(self._own.episodes))
+    def _lengths(self) -> tuple[int, int]:
+        return len(self._own.steps), len(self._own.episodes)
 
     def _play(self, lengths: tuple[int, int] | None) -> Any:
         original = self._original
@@ -79,7 +68,7 @@ class CopyCheck:
             chance.seed_copied()
             return original.create(**arguments)
 
-        played, _ = bridge("life.rehearsal").rehearse(create, 0, lengths, not original.has_instance)
+        played = bridge("life.rehearsal").rehearse(create, 0, lengths, not original.has_instance)
         return played if isinstance(played, str) or played.steps else f"another instance {played.failure}"
 
 
@@ -101,10 +90,3 @@ def _difference(own: Any, copy: Any) -> str | None:
                 for at in np.flatnonzero(~np.isclose(here, there, TOLERANCE, TOLERANCE, equal_nan=True)):
                     return f"{name}{f'[{at}]' if here.size > 1 else ''} {where} is {here[at]} here and {there[at]} there"
     return f"only the copy {copy.failure}" if copy.failure else None
-
-
-def _are_identical(first: Any, second: Any) -> bool:
-    """Whether two copies played the same, although the episodes of each differ from each other."""
-    ours, theirs = ([b"".join(one.tobytes() for step in episode for one in step.values()) for episode in copy.episodes] for copy in (first, second))
-    counts = sorted(Counter(ours).values())
-    return ours == theirs and (len(counts) >= DIFFERENT_EPISODES or sum(counts[:-1]) >= UNUSUAL_EPISODES) and _difference(first, second) is None

@@ -2,6 +2,7 @@
 Writes an environment that no file or id names as a file for `--env`, with cloudpickle. The bridge's pickled.py loads it.
 
 The file's first line states its digest, which stands for the file wherever peers and checkpoints compare environments (envs/files/digest.ts).
+The third has the digest of version 0.2.0, for the runs which that created.
 """
 
 from __future__ import annotations
@@ -29,9 +30,13 @@ DIGEST_DIGITS = 16
 # Characters of a text in the code that may name a file.
 PATH_CHARACTERS_MAX = 200
 
+# In place of the digest of version 0.2.0 where that must match no run.
+NO_DIGEST = "0" * 64
+
 TEMPLATE = '''\
 # grapevine-digest: {digest}
 # contents: {digest}
+# released: {released}
 """An environment that grapevine.train pickled. Commands take this file as --env; do not edit it."""
 
 from grapevine_bridge.pickled import load
@@ -51,7 +56,6 @@ class Original(NamedTuple):
     """What was pickled, in this process."""
 
     create: Callable[..., Any]
-    folder: str
     generators: list[Any]
     has_instance: bool
 
@@ -72,17 +76,16 @@ class Pickled:
     def stored_in(self, folder: pathlib.Path, stem: str) -> Pickled:
         """With the digest of version 0.2.0, if that stored it in `folder`. From then on the file's second line says which data it had."""
         others = [path for path in folder.glob(f"environments/*/{stem}.py") if path.parent.name != self.digest]
+        released = self.text.split("\n", 3)[2].removeprefix("# released: ")
+        had_other_data = False
         for path in others:
             with path.open(encoding="utf-8") as file:
-                stated, contents = file.readline(), file.readline()
-            if contents.startswith("# contents: "):
-                is_same = self.digest in contents
-            else:
-                is_same = self.original is not None and _digest(Fingerprint(self.original.create, self.original.folder)) in stated
-            if is_same:
+                stated, contents, earlier = file.readline(), file.readline(), file.readline()
+            if self.digest in contents if contents.startswith("# contents: ") else released in stated:
                 rest = self.text.partition("\n")[2].replace(repr(self.digest), repr(path.parent.name), 1)
                 return replace(self, digest=path.parent.name, text=stated + rest)
-        return self
+            had_other_data = had_other_data or released in earlier
+        return replace(self, text=self.text.replace(f"# released: {released}", f"# released: {NO_DIGEST}", 1)) if had_other_data else self
 
     def write(self, folder: pathlib.Path, stem: str) -> pathlib.Path:
         """Below `folder`, whole or not at all, and for this user only."""
@@ -105,6 +108,7 @@ def pickled(create: Callable[..., Any], folder: str | None = None, options: obje
     pickler.dumps(options)
     data = pickler.dumps(create)
     has_instance = pickler.has_instance
+    released = _digest(Fingerprint(create, root))
     values, specs, counted, changes = _surroundings(pickler)
     surroundings = pickler.dumps((values, specs))
     shared = pickler.drawn
@@ -118,6 +122,7 @@ def pickled(create: Callable[..., Any], folder: str | None = None, options: obje
     modules = sorted(name for name in names_in(found.code, "IMPORT_NAME") if name)
     text = TEMPLATE.format(
         digest=digest,
+        released=released,
         short=digest[:DIGEST_DIGITS],
         python="{}.{}".format(*sys.version_info[:2]) if found.code else None,
         folder=root,
@@ -128,7 +133,7 @@ def pickled(create: Callable[..., Any], folder: str | None = None, options: obje
         texts=sorted(texts),
     )
     name = found.environments[0].__name__ if found.environments else None
-    return Pickled(digest[:DIGEST_DIGITS], text, name, Original(create, root, pickler.generators, has_instance))
+    return Pickled(digest[:DIGEST_DIGITS], text, name, Original(create, pickler.generators, has_instance))
 
 
 def _surroundings(pickler: Any) -> tuple[list[Any], list[Any], list[Any], Changes]:

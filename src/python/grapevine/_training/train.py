@@ -201,7 +201,7 @@ class _Call:
         if event == "ready":
             self._ready, self._began, self._told_steps = message, time.monotonic(), message["steps"]
             name = self._environment.name.removesuffix("-env") if not isinstance(self._environment.source, str) else message["environment"]
-            self.check.report(self._display, all(self._keywords.get(key) != 1 for key in ("n_envs", "num_envs", "environments")))
+            self.check.report(self._display)
             self._display.begin({**message, "name": name})
         elif event == "progress":
             self._latest = message

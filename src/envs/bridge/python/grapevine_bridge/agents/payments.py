@@ -22,7 +22,7 @@ class Payments:
         self._raw = getattr(env, "unwrapped", env)
         self._names = list(env.possible_agents)
         self._has_own_last = not type(self._raw).last.__module__.startswith("pettingzoo.") if hasattr(type(self._raw), "last") else False
-        self._uses_rewards = False
+        self.uses_rewards = False
         self._totals = [0.0] * len(self._names)
 
     def step(self, action: Any) -> list[float]:
@@ -34,8 +34,8 @@ class Payments:
         if standing is not None:
             # One that stands as it stood was not cleared.
             rewards = [0.0 if now == before else now for now, before in zip(rewards, standing)]
-        self._uses_rewards = self._uses_rewards or any(rewards)
-        return rewards if self._uses_rewards else self._gains(mover)
+        self.uses_rewards = self.uses_rewards or any(rewards)
+        return rewards if self.uses_rewards else self._gains(mover)
 
     def _rewards(self) -> list[float]:
         given = getattr(self._env, "rewards", {})

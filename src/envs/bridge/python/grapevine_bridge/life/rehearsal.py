@@ -32,7 +32,7 @@ from .chance import seed_globals
 # Random steps; then short episodes that all have the same actions, and their steps.
 LENGTHS = (200, 32)
 EPISODE_STEPS = 3
-# Seconds after which each of the two parts ends early, and that one process spends on its forks: training waits for them.
+# Seconds after which each of the two parts ends early, and that a fork may take: training waits for it.
 PART_S = 0.03
 PATIENCE_S = 0.35
 POLL_S = 0.003
@@ -50,22 +50,20 @@ class Played(NamedTuple):
 
 
 def answer_caller(create: Callable[[], Any]) -> None:
-    """Plays two copies with different seeds, if the caller has asked for it."""
+    """Plays a copy, if the caller has asked for it."""
     if VARIABLE not in os.environ:
         return
     with contextlib.suppress(OSError):
         asked = Path(os.environ[VARIABLE], ASKED)
         lengths, closes = pickle.loads(asked.read_bytes())
         asked.unlink()
-        first, left_s = rehearse(create, 0, lengths, closes)
-        second = first if isinstance(first, str) else rehearse(create, 1, (len(first.steps), len(first.episodes)), closes, left_s)[0]
-        asked.with_name(ANSWERED).write_bytes(pickle.dumps((first, second)))
+        asked.with_name(ANSWERED).write_bytes(pickle.dumps(rehearse(create, 0, lengths, closes)))
 
 
-def rehearse(create: Callable[[], Any], seed: int, lengths: tuple[int, int] | None, closes: bool, seconds: float = PATIENCE_S) -> tuple[Played | str, float]:
-    """What was played, or why nothing was; and how many of `seconds` are left. Time spent waiting for a core does not count."""
+def rehearse(create: Callable[[], Any], seed: int, lengths: tuple[int, int] | None, closes: bool, seconds: float = PATIENCE_S) -> Played | str:
+    """What was played, or why nothing was. Time spent waiting for a core does not count."""
     if sys.platform == "win32":
-        return "Windows cannot fork a process", 0
+        return "Windows cannot fork a process"
     with tempfile.TemporaryFile() as file, warnings.catch_warnings():
         # Python warns that a fork of threads may hang. It is killed then.
         warnings.simplefilter("ignore")
@@ -78,7 +76,7 @@ def rehearse(create: Callable[[], Any], seed: int, lengths: tuple[int, int] | No
         try:
             pid = os.fork()
         except OSError as error:
-            return f"no process could be forked ({error.strerror})", 0
+            return f"no process could be forked ({error.strerror})"
         if pid == 0:
             try:
                 _isolate(file.fileno(), seed)
@@ -89,9 +87,9 @@ def rehearse(create: Callable[[], Any], seed: int, lengths: tuple[int, int] | No
         left_s = _wait(pid, seconds)
         file.seek(0)
         try:
-            return pickle.load(file), left_s
+            return pickle.load(file)
         except (EOFError, pickle.UnpicklingError):
-            return "it does not run in a fork" if left_s > 0 else "another instance takes too long", 0
+            return "it does not run in a fork" if left_s > 0 else "another instance takes too long"
 
 
 def _forbidden(event: str, arguments: tuple[Any, ...]) -> str | None:

@@ -8,7 +8,7 @@
 const CHANCE_MAX = 1e-3
 
 /** Episodes of each copy that are compared: enough for two copies that alternate between two episodes. */
-const COMPARED_EPISODES = 32
+export const COMPARED_EPISODES = 32
 
 /** Of the hash that tells observations apart. [Fowler, Noll and Vo] */
 const FNV_PRIME = 0x01000193

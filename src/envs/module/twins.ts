@@ -1,0 +1,55 @@
+/**
+ * Whether two instances with different seeds play identical episodes, although the episodes of each differ from each other. Both take the same
+ * actions, and the same in every episode, so a deterministic environment shows one episode only. It ends at the first difference between them.
+ */
+import { seededRandom } from '../../util/random.ts'
+import { allocateActions, allocateBuffers } from '../buffers.ts'
+import { SURVEY_REPEAT_MS, SURVEY_STEPS, SURVEY_STEPS_MIN, TWIN_EPISODE_MS, TWINS_MS } from '../limits.ts'
+import { choicesOf, sampleAction } from '../spaces.ts'
+import type { VectorEnvironment } from '../types.ts'
+import { COMPARED_EPISODES, Repeats } from './repeats.ts'
+import { digestOf, forMs } from './sample.ts'
+
+/** Whether the two instances of a vector gave the same. */
+export function halvesAgree(values: Float32Array | Uint8Array): boolean {
+  const half = values.length / 2
+  return values.subarray(0, half).every((value, i) => value === values[half + i])
+}
+
+/** `pair`: two new instances, whose first reset gave `observations`. `stepMs`: of one row. */
+export function areTwins(pair: VectorEnvironment, observations: Float32Array, stepMs: number, nowMs: () => number): boolean {
+  const { actionSpace, actionMasks, team, count } = pair
+  const [out, actions, choices] = [allocateBuffers(pair), allocateActions(actionSpace, count), choicesOf(actionSpace)]
+  out.observations.set(observations)
+  const steps = Math.max(SURVEY_STEPS_MIN, Math.min(SURVEY_STEPS, TWIN_EPISODE_MS / (count * stepMs)))
+
+  /** A mark of its first steps; null: the instances differ. The next episode has begun afterwards. */
+  const playEpisode = (): string | null => {
+    const random = seededRandom(0, 'twins')
+    const digests: number[] = []
+    for (let step = 0; step < steps; step++) {
+      if (!halvesAgree(out.observations) || (actionMasks && !halvesAgree(actionMasks.observations))) return null
+      digests.push(digestOf(out.observations))
+      for (let row = 0; row < count / 2; row++) {
+        const action = sampleAction(actionSpace, random, actionMasks?.observations.subarray(row * choices, (row + 1) * choices))
+        actions.set(typeof action === 'number' ? [action] : action, (row * actions.length) / count)
+      }
+      actions.copyWithin(actions.length / 2, 0)
+      pair.step(actions, out)
+      if (![out.rewards, out.terminated, out.truncated].every(halvesAgree)) return null
+      digests.push(digestOf(out.rewards))
+      if (team?.over[0] ?? out.terminated[0]! | out.truncated[0]!) return digests.join()
+    }
+    pair.reset(null, out.observations)
+    return digests.join()
+  }
+
+  const repeats = new Repeats(2)
+  const [inTime, inLongerTime] = [forMs(TWINS_MS, nowMs), forMs(SURVEY_REPEAT_MS, nowMs)]
+  for (let played = 0; played < COMPARED_EPISODES && (inTime() || (repeats.needsMore(0) && inLongerTime())); played++) {
+    const mark = playEpisode()
+    if (mark === null) return false
+    for (const copy of [0, 1]) repeats.add(copy, mark)
+  }
+  return repeats.copies > 0
+}
