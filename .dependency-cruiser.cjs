@@ -1,6 +1,6 @@
 /** The one-way street of src: which folder may import which. `util` and `ports` are open to everyone; everything not listed is forbidden. */
 const everyone = ['util', 'ports']
-const core = ['average', 'learn', 'engines', 'envs', 'wire']
+const core = ['average', 'cooperation', 'learn', 'engines', 'envs', 'wire']
 const allowed = {
   util: [],
   ports: [],
@@ -10,10 +10,11 @@ const allowed = {
   average: ['engines/wasm/kernels', 'wire', 'learn/algorithms/registry.ts'],
   engines: [],
   learn: ['engines', 'envs'],
+  cooperation: ['average', 'learn', 'wire', 'observe/events.ts'],
   policies: ['learn', 'engines', 'envs', 'wire', 'store', 'platform/node'],
   store: ['wire'],
   swarm: ['wire', 'store/formats'],
-  settings: [...core, 'observe', 'peer/sharing/mode.ts'],
+  settings: [...core, 'observe'],
   peer: [...core, 'settings', 'store', 'observe'],
   'platform/inline': [...core, 'store'],
   'platform/node': [...core, 'peer/joining', 'policies', 'store', 'platform/inline'],
@@ -25,13 +26,13 @@ const allowed = {
 /** The rooms of a folder, each with the rooms below it that it may import, and the files beside the rooms that all may import. */
 const rooms = {
   peer: {
-    beside: ['sharing/mode'],
+    beside: ['way'],
     run: [],
     membership: ['run'],
     sharing: ['membership', 'run'],
     averaging: ['membership', 'run'],
-    rounds: ['sharing', 'averaging', 'membership', 'run'],
-    joining: ['sharing', 'averaging', 'membership', 'run'],
+    rounds: ['averaging', 'membership', 'run'],
+    joining: ['averaging', 'membership', 'run'],
     search: ['joining', 'membership', 'run'],
   },
   learn: {

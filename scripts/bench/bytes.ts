@@ -9,7 +9,9 @@ const PERIODS = ['1', '10', '30', '50']
 
 export const study: Study<SwarmRun> = {
   setup: { algo: 'a2c', env: 'CartPole-v1', steps: 20_000, evalEvery: 500, whole: true, flags: { strategy: 'broadcast' } },
-  sides: Object.fromEntries(CODECS.flatMap((codec) => PERIODS.map((period) => [`${codec}/${period}`, { flags: { codec, period } }]))),
+  sides: Object.fromEntries(
+    CODECS.flatMap((codec) => PERIODS.map((period) => [`${codec}/${period}`, { flags: { codec, period, outer: 'none' } }])),
+  ),
   peers: [8],
   seeds: { first: 1, count: 3 },
   figure: { name: 'megabytesSent', better: 'lower' },

@@ -14,7 +14,7 @@ export const study: Study<RaceRun> = {
     env: 'gym:HalfCheetah-v5',
     steps: 200_000,
     episodes: 1,
-    flags: { mode: 'free', outer: 'auto', period: '1', 'update-time': '100ms' },
+    flags: { mode: 'free', outer: 'rounds', period: '1', 'update-time': '100ms' },
   },
   sides: {
     alone: { peers: 1 },

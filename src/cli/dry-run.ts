@@ -1,11 +1,17 @@
-/** What `--dry-run` prints: the manifest as far as it is known before the weights are drawn, the settings of this peer, and which of them are derived. */
+/**
+ * What `--dry-run` prints: how the peers would cooperate and why, the manifest as far as it is known before the weights are drawn, the settings of
+ * this peer, and which of them are derived.
+ */
+
 import { stringify } from 'yaml'
+import { cooperationText } from '../cooperation/texts.ts'
 import { requireFits } from '../learn/footprint.ts'
-import { planRun } from '../peer/joining/create.ts'
-import { planProgramRun } from '../peer/joining/program-run.ts'
+import { explainRun } from '../peer/joining/create.ts'
+import { explainProgramRun } from '../peer/joining/program-run.ts'
 import { defaultMemoryLimit } from '../platform/node/memory-watchdog.ts'
 import { systemRandom } from '../platform/node/random.ts'
 import { derivedOf, type Sources } from '../settings/derived.ts'
+import type { ProposedRun } from '../settings/run-choice.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 
 /** The creator of a run has no id before its data folder is open. */
@@ -16,16 +22,21 @@ export function dryRun(settings: PeerSettings, sources: Sources, json: boolean):
   const { run, typed: _, ...rest } = settings
   // A key that came with an invitation is secret, and not printed.
   const local = rest.swarmKey !== null && 'hex' in rest.swarmKey ? { ...rest, swarmKey: 'from the invitation' } : rest
-  const printed = { ...runOf(settings), settings: local, derived: derivedOf(settings, sources) }
-  return json ? `${JSON.stringify(printed)}\n` : stringify(printed, { aliasDuplicateObjects: false })
+  const { manifest, cooperation } = 'newRun' in run || 'program' in run ? planned(run, settings) : {}
+  const which = 'join' in run ? { join: run.join } : 'resume' in run ? run : { manifest }
+  const printed = { ...which, settings: local, derived: derivedOf(settings, sources) }
+  if (json) return `${JSON.stringify({ cooperation, ...printed })}\n`
+  // A comment, because editing it would change nothing.
+  const comment = cooperation ? `# cooperation: ${cooperation.way} (${cooperation.reason})\n# ${cooperation.text}\n` : ''
+  return stringify(printed, { aliasDuplicateObjects: false }) + comment
 }
 
-function runOf(settings: PeerSettings): object {
-  const { run } = settings
-  if ('join' in run) return { join: run.join }
-  if ('resume' in run) return run
-  if ('program' in run) return { manifest: { ...planProgramRun(run.program, systemRandom, NO_PEER_YET), nonce: undefined } }
-  const plan = planRun(run.newRun, systemRandom, NO_PEER_YET, settings)
-  requireFits(plan, settings, defaultMemoryLimit())
-  return { manifest: { ...plan, nonce: undefined } }
+function planned(run: ProposedRun, settings: PeerSettings) {
+  const { plan, cooperation } =
+    'program' in run
+      ? explainProgramRun(run.program, systemRandom, NO_PEER_YET)
+      : explainRun(run.newRun, systemRandom, NO_PEER_YET, settings)
+  if (!plan.program) requireFits(plan, settings, defaultMemoryLimit())
+  const text = cooperationText(cooperation, { algorithm: plan.algorithm?.id ?? '', steps: 0 })
+  return { manifest: { ...plan, nonce: undefined }, cooperation: { way: cooperation.way, reason: cooperation.reason, text } }
 }

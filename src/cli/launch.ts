@@ -8,7 +8,7 @@ import { timeDescribedTasks } from '../envs/python/tasks/description.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
 import { withHostsFiles } from '../launch/hosts-file.ts'
 import { withOwnNetwork } from '../peer/joining/create.ts'
-import { withSharingChosen } from '../peer/sharing/choice.ts'
+import { withTimes } from '../peer/joining/timed.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { availableCores } from '../platform/node/cores.ts'
 import { raiseAhead } from '../platform/node/learner/watched-thread.ts'
@@ -89,7 +89,7 @@ async function resolveAndRun(
   const [surveyed] = await Promise.all([withSurvey(resolved), loadsMeanwhile && prepare(creates && resolved.modules.length > 0)])
   const planned = await withOwnNetwork(surveyed, tryNetwork)
   // At a rendezvous only the creator's machine is timed.
-  const settings = planned.rendezvous === undefined || flags.dryRun ? await withSharingChosen(planned, timeTask) : planned
+  const settings = planned.rendezvous === undefined || flags.dryRun ? await withTimes(planned, timeTask) : planned
   if (flags.dryRun) {
     const { dryRun } = await import('./dry-run.ts')
     io.out.write(dryRun(settings, { flags: onLine, file }, flags.json))

@@ -10,7 +10,6 @@ import { HOSTS_STOP_MS } from '../launch/limits.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { harmless } from '../observe/format.ts'
 import { greeting } from '../observe/terminal/terminal.ts'
-import { choiceText } from '../peer/sharing/texts.ts'
 import { systemLog } from '../platform/node/log.ts'
 import type { Clock } from '../ports/clock.ts'
 import { exportCommand, joinFlags } from '../settings/machines/commands.ts'
@@ -58,11 +57,7 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
             ...status,
             version: options.version,
             dataDir: daemon.dataDir ?? '',
-            // With --continue the run may be an older one, for which it was decided otherwise.
-            sharing:
-              ('newRun' in settings.run && status.steps === 0 && status.rounds === undefined
-                ? choiceText(settings.run.newRun.sharing)
-                : undefined) ?? status.cooperation,
+            sharing: status.cooperation,
             idleCores: idleCoresText(status, settings),
             trialEpisodes: (daemon.settings ?? settings).environmentOptions.trialEpisodes,
             invitation: tokenToPaste(daemon),

@@ -15,7 +15,6 @@ import { storeOnceConfirmed } from '../peer/joining/secret.ts'
 import { Keeper } from '../peer/keeper.ts'
 import { Peer } from '../peer/peer.ts'
 import { learnerSettings, type Run } from '../peer/run/run.ts'
-import type { SharingMode } from '../peer/sharing/mode.ts'
 import { peerStatus } from '../peer/status.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { systemLog } from '../platform/node/log.ts'
@@ -71,7 +70,6 @@ class Daemon implements PeerDaemon {
   #dashboard: Dashboard | null = null
   #tabLink: string | null = null
   #invite: (() => string) | null = null
-  #chosen: SharingMode | undefined
   #peer: Peer | null = null
   #ports: Opened['ports'] | null = null
 
@@ -137,7 +135,7 @@ class Daemon implements PeerDaemon {
     if (this.#peer === null || this.#ports === null) {
       throw new GrapevineError('not_running', 'local', 'This peer is not running: await start() first.')
     }
-    const status = peerStatus(this.#peer, this.#ports, systemClock.now() - this.#startedAtMs, this.#chosen)
+    const status = peerStatus(this.#peer, this.#ports, systemClock.now() - this.#startedAtMs)
     const { stalledMs, lagMs } = this.#ports.clock
     const memoryBytes = process.memoryUsage.rss()
     return { ...status, counters: { ...status.counters, memoryBytes, eventLoopLagMs: lagMs(), stalledMs: stalledMs() } }
@@ -166,7 +164,7 @@ class Daemon implements PeerDaemon {
     const { ports, tabs, link } = await openPorts(opener, storage, bans, swarmKey)
     this.#ports = ports
     const { network } = ports
-    const { run, joined, secret, trust, chosen } = await obtainRun({
+    const { run, joined, secret, trust } = await obtainRun({
       settings,
       ports,
       folder,
@@ -176,7 +174,6 @@ class Daemon implements PeerDaemon {
       warn: this.#warn,
     }).catch((error: unknown) => Promise.reject(withSystemAdvice(error)))
     signal.throwIfAborted()
-    this.#chosen = chosen
     const common = { settings, closers: this.#life.closers, on: opener.on, emit: this.#emit, warn: this.#warn, end: this.#end }
     watchLearner(run, common)
     run.learner.failed.catch((error: unknown) => this.#fail(error, 'failed'))

@@ -27,11 +27,11 @@ export interface PeerFlags {
   readonly period?: number | 'auto'
   /** Optimiser moments after averaging: local, averaged, reset (local). */
   readonly moments?: 'local' | 'averaged' | 'reset'
-  /** Step after averaging: auto, nesterov, none (auto). */
-  readonly outer?: 'auto' | 'none' | 'nesterov'
+  /** Step after averaging: auto, rounds, nesterov, none (auto). */
+  readonly outer?: 'auto' | 'rounds' | 'none' | 'nesterov'
   /** Robust aggregation: clip, median, trimmed, none (clip). */
   readonly robust?: 'clip' | 'none' | 'median' | 'trimmed'
-  /** Use other peers' experience: up to 0.2, all, auto, none. */
+  /** Auto, adaptive, all, none, or a share up to 0.2 (auto). */
   readonly shareExperience?: string | number | 'auto'
   /** Tune hyperparameters in place of averaging: true, or ranges such as { learningRate: [1e-5, 1e-2] }. */
   readonly search?: boolean | string | readonly string[] | Readonly<Record<string, string | true | readonly [low: number, high: number]>>

@@ -119,8 +119,10 @@ export interface PeerStatus extends InfoMetrics {
   readonly swarm?: SwarmTotals
   readonly trusts?: TrustScope
   readonly cooperation?: string
-  /** The same as a code, also absent there: shared rollouts, averaging with a sample of all experience, rounds with a common start, or averaging alone. */
-  readonly way?: 'rollouts' | 'samples' | 'rounds' | 'averaging'
+  /** The same as a code, also absent there: shared rollouts, averaging with a sample of all experience, rounds with a common start, a search, or averaging alone. */
+  readonly way?: 'rollouts' | 'samples' | 'rounds' | 'search' | 'averaging'
+  /** Why, as a code such as `slow_steps`. */
+  readonly reason?: string
   /**
    * Of its rounds with a common start: their peers, r, the common step over the mean change, and the share of its time that it waits. Null: it takes
    * none at present; absent: its run has none.

@@ -1,10 +1,12 @@
 /**
- * One peer: a replica that learns, hears others, and averages with them. All it needs of the world comes through ports, so the same code
+ * One peer: a replica that learns and cooperates with others. It reaches the world only through ports, so the same code
  * runs in the daemon and, on virtual time, in the simulator.
  *
- * Life: `start` announces the peer and begins to learn; `stop` says goodbye and ends every loop. Nothing here waits for another peer
- * before learning goes on.
+ * `start` announces the peer and begins to learn; `stop` announces its departure and ends every loop.
  */
+
+import { chooseCooperation } from '../cooperation/choose.ts'
+import type { Cooperation } from '../cooperation/types.ts'
 import type { PeerEvent, SwarmTotals } from '../observe/events.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { PeerId } from '../ports/network.ts'
@@ -28,28 +30,28 @@ import type { PeerContext } from './membership/context.ts'
 import type { OwnCredential } from './membership/credentials.ts'
 import { Membership, muted } from './membership/membership.ts'
 import { SwarmSteps } from './membership/steps.ts'
-import { type Granted, TrustedPeers } from './membership/trusted.ts'
+import { type Granted, TrustedPeers, trustScope } from './membership/trusted.ts'
 import { Observer } from './observer.ts'
-import { type CommonRounds, commonRoundsOf } from './rounds/rounds.ts'
+import { roundsOf } from './rounds/rounds.ts'
 import type { PeerPorts, Run } from './run/run.ts'
 import { Snapshots } from './run/snapshots.ts'
-import { type Search, searchOf } from './search/search.ts'
-import type { Lane } from './sharing/lane.ts'
-import { type PeerReason, participation, sharingOf, trustScope } from './sharing/mode.ts'
-import { PooledLane } from './sharing/pooled.ts'
-import { SampledLane } from './sharing/sampled.ts'
-import { aloneWarning } from './sharing/texts.ts'
+import { searchOf } from './search/search.ts'
+import { sharingOf } from './sharing/sharing.ts'
 import { Stats } from './stats.ts'
 import { Training } from './training.ts'
+import type { Way, WayContext } from './way.ts'
+
+/** The ways of cooperating beside averaging. Each returns null in a run that does not use it. */
+const WAYS: readonly ((context: WayContext) => Way | null)[] = [sharingOf, roundsOf, searchOf]
 
 export interface PeerOptions {
   readonly incarnation: number
   readonly minPeriodMs: number
-  /** Peers from which on rounds of `broadcast` get longer in proportion, where the run says nothing of it; absent: they never do. */
+  /** Number of peers beyond which `broadcast` rounds get proportionally longer, unless the manifest has one; absent: they never do. */
   readonly stretch?: number
   /** Addresses to keep trying: those of the join line and those stored earlier. */
   readonly knownAddresses: readonly string[]
-  /** Of other peers, as stored earlier. */
+  /** Other peers' steps, as stored earlier. */
   readonly knownSteps?: StepsByPeer
   /** Its learner stops at a total of all peers' steps. */
   readonly endsAtTotal?: boolean
@@ -81,25 +83,20 @@ export interface PeerOptions {
 
 export class Peer {
   readonly run: Run
-  /** Its rounds with a common start; null where it makes none. */
-  readonly commonRounds: CommonRounds | null
-  /** Null where the run is no search. */
-  readonly search: Search | null
+  /** Averaging, and the other ways that its run uses. */
+  readonly ways: readonly Way[]
   readonly swarmSteps: SwarmSteps
   readonly #context: PeerContext
   readonly #options: PeerOptions
   readonly #membership: Membership
   readonly #averaging: Averaging
-  readonly #experience: Lane | null
-  /** The run would pool rollouts, but this peer can trust no other. */
-  readonly #staysAlone: boolean
   readonly #observer: Observer | null
   readonly #stateServer: StateServer
   readonly #evaluations: Evaluations | null
   readonly #training: Training
   readonly #stats: Stats
   readonly #stopping = new AbortController()
-  readonly #told = new Gcra(TOLD_REFUSALS)
+  readonly #refusalEvents = new Gcra(TOLD_REFUSALS)
   #loops: Promise<unknown>[] = []
   #releases: (() => void)[] = []
   /** The learner is lost, and with it the run. */
@@ -110,7 +107,7 @@ export class Peer {
     this.#options = options
     const { learner } = run
     const { incarnation, minPeriodMs, evaluation, emit, observing = false } = options
-    const sharing = sharingOf(run.manifest)
+    const driven = options.pace === 'driven'
     const authors = new Authors((author) => emit(muted(author)))
     const context: PeerContext = {
       ...ports,
@@ -121,7 +118,7 @@ export class Peer {
       authors,
       trusted: new TrustedPeers(
         authors,
-        trustScope(sharing, options.trust !== false, options.credential?.secret != null),
+        trustScope(run.manifest, options.trust !== false, options.credential?.secret != null),
         options.trust === 'loopback' ? ports.network : null,
       ),
       incarnation,
@@ -136,16 +133,15 @@ export class Peer {
       this.#learnerFailed = true
     })
     this.swarmSteps = new SwarmSteps(context, options.knownSteps)
-    this.search = searchOf(context)
     this.#membership = new Membership({
       ...context,
       knownAddresses: options.knownAddresses,
       credential: options.credential,
       epoch: () => this.#averaging.epoch,
       ownRounds: () => this.#averaging.count,
-      // A learner that is over has said so itself.
+      // A learner that has failed reports that itself.
       onAlive: () => {
-        this.search?.look()
+        for (const way of this.ways) way.onAlive?.()
         this.#training.begin().catch(() => undefined)
       },
       onDisconnected: (peer) => this.#stateServer.forget(peer),
@@ -157,31 +153,25 @@ export class Peer {
       stretch: options.stretch,
       strictQuotas: options.strictQuotas === true,
       keepDeltas: options.keepDeltas === true,
-      driven: options.pace === 'driven',
+      driven,
       view: options.view,
-      collectsAlone: () => this.collectsAlone !== null,
-      beside: () => this.commonRounds,
+      collectsAlone: () => run.cooperation.way === 'rollouts' && this.cooperation().way !== 'rollouts',
+      beside: () => this.ways.find((way) => way.beside)?.beside ?? null,
       onHeard: (author) => this.#membership.met(author),
       onUnreached: (id) => this.#membership.unreached(id),
     })
-    const { scaler } = this.#averaging
-    const driven = options.pace === 'driven'
-    this.commonRounds = commonRoundsOf({ ...context, scaler, view: () => this.#averaging.view(), minPeriodMs, driven })
+    const shared: WayContext = {
+      ...context,
+      minPeriodMs,
+      driven,
+      membership: this.#membership,
+      scaler: this.#averaging.scaler,
+      view: () => this.#averaging.view(),
+      admits: (id) => this.#averaging.admits(id),
+    }
+    this.ways = [this.#averaging, ...WAYS.flatMap((create) => create(shared) ?? [])]
     this.#training = new Training({ ...context, isReady: () => this.alive >= options.waitForPeers, onLearning: options.onLearning })
     this.#observer = observing ? new Observer(context) : null
-    this.#staysAlone = participation(sharing, context.trusted.scope !== 'none') === 'alone'
-    const format = learner.describe().experience
-    if (format === undefined || observing || this.#staysAlone) this.#experience = null
-    else {
-      const lane = {
-        ...context,
-        format,
-        minPeriodMs,
-        view: () => this.#averaging.view(),
-        admits: (id: PeerId) => this.#averaging.admits(id),
-      }
-      this.#experience = sharing.kind === 'pooled' ? new PooledLane(lane, sharing.when) : new SampledLane(lane)
-    }
     this.#stateServer = new StateServer({ ...context, order: () => ({ epoch: this.#averaging.epoch, sequence: this.#averaging.sequence }) })
     this.#evaluations =
       evaluation == null
@@ -197,18 +187,12 @@ export class Peer {
 
   async start(): Promise<void> {
     const driven = this.#options.pace === 'driven'
-    if (this.#observer === null) this.#averaging.start()
-    this.commonRounds?.start()
+    for (const way of this.ways) way.start?.()
     this.#stateServer.serve()
-    this.#experience?.serve()
-    if (this.#staysAlone && !this.observing) this.#options.emit(aloneWarning('untrusted'))
     this.#releases = [this.#membership.watch(), this.#training.watch()]
     if (this.#evaluations !== null) this.#releases.push(this.#evaluations.watch())
     this.#loops = [...this.#membership.run(), this.#stats.run()]
-    if (this.search !== null) this.#loops.push(this.search.run())
-    if (!driven) this.#loops.push(this.#averaging.run())
-    if (!driven && this.#experience !== null) this.#loops.push(this.#experience.run())
-    if (!driven && this.commonRounds !== null) this.#loops.push(this.commonRounds.run())
+    if (!driven) this.#loops.push(...this.ways.flatMap((way) => way.run?.() ?? []))
     if (!driven && this.#observer !== null) this.#loops.push(this.#observer.run())
     for (const loop of this.#loops) loop.catch((error: unknown) => this.#loopFailed(error))
     this.#averaging.begin((await this.#context.snapshots.take()).parameters)
@@ -216,40 +200,40 @@ export class Peer {
     const { manifest } = this.run
     if (this.#options.endsAtTotal || manifest.algorithm?.horizonCounts !== undefined)
       this.#loops.push(this.swarmSteps.run().catch(this.#context.onFailure))
-    await this.search?.arrive(this.#options.adopted?.standing.from, this.#membership)
+    await Promise.all(this.ways.flatMap((way) => way.arrive?.(this.#options.adopted?.standing.from) ?? []))
     await this.#training.begin()
   }
 
-  /** Goes on from what was heard while joining; weights taken over before anybody else was heard are compared with the swarm's a little later. */
+  /** Handles the heartbeats received while joining. Weights that were copied before any arrived are compared with the swarm's later. */
   #arrive(): void {
     const { adopted, emit } = this.#options
     if (adopted == null) return
     for (const [author, bytes] of adopted.heard) this.#membership.hear(author, bytes)
-    if (adopted.standing.judged || this.search !== null) return
+    if (adopted.standing.judged || this.run.manifest.search !== undefined) return
     this.#releases.push(compareLater(adopted.standing, this.run.initial, this.authors, this.#context.clock, emit))
   }
 
-  /** Idempotent; what it leaves behind is the learner and the network, which their owner stops. */
+  /** Idempotent; the learner and the network are stopped by their owner. */
   async stop(): Promise<void> {
     if (this.#stopping.signal.aborted) return
     await this.#membership.leave().catch(() => undefined)
     this.#stopping.abort()
     for (const release of this.#releases) release()
-    // One that waits for a learner in the middle of a long update ends with that learner.
+    // A loop that waits for a learner in the middle of a long update ends with that learner.
     await within(this.#context.clock, LOOPS_END_MS, Promise.allSettled(this.#loops))
   }
 
-  /** Tells how learning goes (`stats`), besides the times at which it is told anyway. */
+  /** Emits an extra `stats` event now. */
   tellStats(): void {
     this.#stats.tell()
   }
 
-  /** It is kept out from now on: what it sent is dropped. */
+  /** Bans a peer and drops what it sent. */
   shutOut(id: PeerId): void {
     this.#membership.shutOut(id)
   }
 
-  /** Hears of every evaluation, with the replica that it was made of; the returned function unsubscribes. */
+  /** Subscribes to evaluations and the replicas that they used; the returned function unsubscribes. */
   onEvaluated(listener: EvaluationListener): () => void {
     return this.#evaluations?.onEvaluated(listener) ?? (() => undefined)
   }
@@ -274,15 +258,17 @@ export class Peer {
     await this.#averaging.once(options)
   }
 
-  /** The lane of a run with a sampled share, whose exchanges the caller makes with `pace: 'driven'`; null in other runs. */
-  get sampledLane(): SampledLane | null {
-    return this.#experience instanceof SampledLane ? this.#experience : null
+  /** Its way of this class, for a caller that drives or inspects it. */
+  way<Kind extends Way>(kind: new (...parameters: never[]) => Kind): Kind | undefined {
+    return this.ways.find((way): way is Kind => way instanceof kind)
   }
 
-  /** Why this peer uses only its own rollouts at present, in a run that pools them while that pays; else null. */
-  get collectsAlone(): PeerReason | null {
-    if (this.#staysAlone) return 'untrusted'
-    return this.#experience instanceof PooledLane ? this.#experience.against : null
+  /** How it cooperates at present, and why. */
+  cooperation(): Cooperation {
+    return chooseCooperation(
+      this.run.cooperation,
+      Object.assign({ observing: this.#context.observing }, ...this.ways.map((way) => way.facts?.())),
+    )
   }
 
   /** Exchanges that are not settled, or never were; empty with strategies that have none. */
@@ -312,7 +298,7 @@ export class Peer {
     return this.#observer !== null
   }
 
-  /** Are all peers of the run that are reached at all reached through relays? */
+  /** Whether every connected peer is reached through a relay. */
   get relayedOnly(): boolean {
     return this.#membership.relayedOnly
   }
@@ -330,7 +316,7 @@ export class Peer {
     return this.#training.resume()
   }
 
-  /** How the policy stands, at most `maxAgeMs` old; the arrays are read only. */
+  /** A snapshot that is at most `maxAgeMs` old; the arrays are read only. */
   recentSnapshot(maxAgeMs: number): Promise<Snapshot> {
     return this.#context.snapshots.recent(maxAgeMs)
   }
@@ -350,7 +336,7 @@ export class Peer {
 
   consensusDistance(): number | null {
     // The members of a search are apart on purpose.
-    return this.search === null ? this.#membership.consensusDistance() : null
+    return this.run.manifest.search === undefined ? this.#membership.consensusDistance() : null
   }
 
   /** Addresses worth dialling: those that authors announce, then those we were given. */
@@ -360,30 +346,27 @@ export class Peer {
 
   counters(): Readonly<Record<string, number>> {
     return {
-      ...this.#averaging.counters(),
-      ...this.commonRounds?.counters(),
+      ...Object.assign({}, ...this.ways.map((way) => way.counters?.())),
       ...this.#observer?.counters(),
-      ...this.search?.counters(),
       framesDropped: this.authors.dropped,
       messagesLate: this.authors.late,
       snapshotsServed: this.#stateServer.served,
-      ...this.#experience?.counters(),
       ...this.#context.network.counters(),
       ...prefixed('refused_', this.authors.refused()),
       ...prefixed('refused_network_', this.#context.network.refusals?.() ?? {}),
     }
   }
 
-  /** All refusals are counted; of a flood a few are told. */
+  /** All refusals are counted; their events are rate-limited. */
   #refuse(peer: PeerId, code: string): void {
     const { authors, clock, emit } = this.#context
     const nowMs = clock.now()
     authors.refuse(authors.hear(peer, nowMs), code, nowMs)
-    if (this.#told.take(nowMs) === 0) emit({ event: 'refused', peer, code })
+    if (this.#refusalEvents.take(nowMs) === 0) emit({ event: 'refused', peer, code })
   }
 
   #loopFailed(error: unknown): void {
-    // What fails with the learner is told by its owner, who ends the run.
+    // A failure of the learner is reported by its owner, who ends the run.
     if (this.#stopping.signal.aborted || this.#learnerFailed) return
     const message = messageOf(error)
     this.#context.log.error('part of the averaging failed; learning continues', { message })

@@ -1,25 +1,19 @@
-/** What a peer says of itself when asked: one plain, cloneable value. */
+/** A peer's status: one plain, cloneable value. */
 
 import { graphNamed } from '../average/partners/graph.ts'
 import { sizeOfGraph } from '../average/partners/graph-text.ts'
+import { aloneForecastText, cooperationText, forecastText } from '../cooperation/texts.ts'
 import { infoMetrics } from '../envs/infos/metrics.ts'
-import { findAlgorithm } from '../learn/algorithms/registry.ts'
 import { DEFAULT_OPPONENT } from '../learn/evaluate/opponents.ts'
 import type { PeerStatus } from '../observe/events.ts'
-import type { Progress } from '../ports/learner.ts'
 import { algorithmOf, taskOf } from '../wire/manifest.ts'
 import { AGENT_VERSION } from '../wire/protocol.ts'
 import type { Author } from './membership/authors.ts'
 import { trustAt } from './membership/trust.ts'
 import type { Peer } from './peer.ts'
 import type { PeerPorts } from './run/run.ts'
-import { hasRounds, type PeerReason, type SharingMode, sharingOf } from './sharing/mode.ts'
-import { agreeingText, aloneForecastText, cooperationText, forecastText, OUTSIDE_ROUNDS_TEXT, roundsText } from './sharing/texts.ts'
 
-const WAYS = { none: 'averaging', sampled: 'samples', pooled: 'rollouts' } as const
-
-/** `chosen`: the run's mode with its reason, where this peer has just created it. */
-export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock'>, uptimeMs: number, chosen?: SharingMode): PeerStatus {
+export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock'>, uptimeMs: number): PeerStatus {
   const { manifest, learner, id } = peer.run
   const { engine, machine } = learner.describe()
   const progress = learner.progress()
@@ -68,12 +62,7 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
     swarm: peer.swarm(),
     ...(progress.totalSteps === undefined ? {} : { totalSteps: progress.totalSteps }),
     trusts: peer.trusted.scope,
-    ...(peer.search === null
-      ? {
-          ...cooperationOf(peer, chosen ?? sharingOf(manifest)),
-          ...forecastOf(progress, 1 + peer.trusted.alive().length, peer.collectsAlone),
-        }
-      : { search: peer.search.status() }),
+    ...cooperationStatus(peer),
     paused: peer.paused,
     observing: peer.observing,
     consensusDistance: peer.consensusDistance(),
@@ -84,26 +73,15 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
   }
 }
 
-function cooperationOf({ commonRounds, collectsAlone, run }: Peer, mode: SharingMode): Pick<PeerStatus, 'cooperation' | 'way' | 'rounds'> {
-  if (commonRounds === null && hasRounds(run.manifest)) return { cooperation: OUTSIDE_ROUNDS_TEXT, way: 'averaging', rounds: null }
-  const algorithm = findAlgorithm(algorithmOf(run.manifest))
-  const canSearch = algorithm?.search !== undefined
-  if (commonRounds === null) {
-    const agree = mode.kind === 'none' && algorithm?.changes === 'agree'
-    const way = collectsAlone === null ? WAYS[mode.kind] : 'averaging'
-    return { cooperation: agree ? agreeingText(algorithm.id, canSearch) : cooperationText(mode, collectsAlone), way }
-  }
-  const standing = commonRounds.standing()
-  if (standing.kind !== 'rounds') return { cooperation: roundsText(standing, canSearch), way: 'averaging', rounds: null }
-  // r is a mean over past rounds, which may have had more peers.
-  const shown = { ...standing, r: Math.min(standing.r, standing.peers) }
-  const { kind: _, ...rounds } = shown
-  return { cooperation: roundsText(shown, canSearch), way: 'rounds', rounds }
-}
-
-function forecastOf({ collecting }: Progress, pooling: number, against: PeerReason | null): Pick<PeerStatus, 'collecting' | 'forecast'> {
-  if (against !== null) return { forecast: aloneForecastText(against) }
-  return collecting === undefined ? {} : { collecting, forecast: forecastText(collecting, pooling) }
+function cooperationStatus(peer: Peer): Partial<PeerStatus> {
+  const { manifest, learner, cooperation: ofRun } = peer.run
+  const { steps, collecting } = learner.progress()
+  const now = peer.cooperation()
+  const fields: Partial<PeerStatus> = Object.assign({}, ...peer.ways.map((way) => way.status?.()))
+  const cooperation = cooperationText(ofRun, { ...fields, algorithm: algorithmOf(manifest), steps }, now)
+  const status = { cooperation, way: now.way, reason: now.reason, ...fields }
+  if (ofRun.way === 'rollouts' && now.way !== ofRun.way) return { ...status, forecast: aloneForecastText(now.reason) }
+  return collecting === undefined ? status : { ...status, collecting, forecast: forecastText(collecting, 1 + peer.trusted.alive().length) }
 }
 
 function trustOf({ trust, refusals }: Author, nowMs: number) {

@@ -1,13 +1,14 @@
 /** What `start` proposes for a new run: what was given and set, over the preset of algorithm and environment. The manifest is made of it. */
 
-import { BROADCAST_PEERS, OTHER_CONSENSUS_LEVELS } from '../average/limits.ts'
-import { NO_OUTER_STEP, type OuterSettings } from '../average/outer.ts'
+import { OTHER_CONSENSUS_LEVELS } from '../average/limits.ts'
 import { consensusLevels } from '../average/period.ts'
+import type { TaskTimes } from '../cooperation/types.ts'
 import { DEFAULT_ENGINE, ENGINES } from '../engines/capabilities.ts'
 import { newRunOptions } from '../envs/python/tasks/atari.ts'
 import { findEnvironment, makeVectorEnv, takesTurns } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
 import { hasTrials, TRIAL_EPISODES } from '../envs/trials/option.ts'
+import type { Preset } from '../learn/algorithms/definition.ts'
 import { algorithmNamed, algorithmsWith, DEFAULT_ALGORITHM, FIRST_DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
 import { DEFAULT_OPPONENT, requireOpponent } from '../learn/evaluate/opponents.ts'
 import { requireRolloutFits } from '../learn/footprint.ts'
@@ -15,95 +16,49 @@ import { gameFaults } from '../learn/games-support.ts'
 import { hyperparameterFaults, hyperparameterRules } from '../learn/hyperparameters.ts'
 import { hyperparameterMeant } from '../learn/other-names.ts'
 import { defaultAlgorithm, hasPreset, preset } from '../learn/presets.ts'
+import { sharesAll } from '../learn/sharing/sharing.ts'
 import { sharingFault } from '../learn/sharing-support.ts'
 import { hasMemory, planTask, type Task, type TaskChoices } from '../learn/task-plan.ts'
 import { presetSubject, TRIAL_MEMORY_UNITS, trialPreset } from '../learn/trial-plan.ts'
-import { type SharingMode, shareOf } from '../peer/sharing/mode.ts'
 import type { Horizon, HyperValue } from '../ports/learner-settings.ts'
 import type { ProgramSpec } from '../ports/program.ts'
-import type { MomentsPolicy } from '../ports/replica.ts'
 import type { SearchSpace } from '../ports/search-space.ts'
 import { assignedName, assignment, byCaller, flag, spelled } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
-import type { RateRule } from '../wire/manifest.ts'
-import { type Assigned, assignedBetween, ENVIRONMENT_PREFIX, environmentOptions, OWN_ASSIGNMENTS, wholeAssignment } from './assignments.ts'
+import { type Assigned, ENVIRONMENT_PREFIX, environmentOptions, OWN_ASSIGNMENTS } from './assignments.ts'
+import { type AveragingChoice, averagingChoice, DEFAULT_RATE_CAP, withoutDefaults } from './averaging.ts'
 import { type Faults, hint } from './faults.ts'
+import { RUN_FLAGS } from './flag-table.ts'
 import type { GivenSettings } from './flags.ts'
 import { chosenHorizon, horizonAtEnd } from './horizon.ts'
 import { overPreset, startingInTime } from './hyperparameters.ts'
 import { SHARING_PERIOD_TIMES } from './limits.ts'
 import { memoryFaults } from './memory-choice.ts'
 import { TASK_ASSIGNMENTS } from './readers.ts'
-import { chosenSpace, withoutAveraging } from './search/choice.ts'
-import { givenSharing, isAutoByDefault, type RoundsRequest, roundsRequest } from './sharing-request.ts'
+import { chosenSpace } from './search/choice.ts'
 import { taskChoices } from './task-choices.ts'
-
-/** How the peers of a new run average, and what it is called. */
-interface AveragingChoice {
-  readonly strategy: string
-  /** Peers that it is created for; absent: nobody said. */
-  readonly expect?: number
-  readonly codec: string
-  readonly robust: string
-  /** null: the strategy's own. */
-  readonly partner: string | null
-  /** Of the strategy `server`: the peer that all others exchange with; null: the creator. */
-  readonly server: string | null
-  readonly period: number
-  /** Relative consensus distance that peers keep by changing their periods; null: the period stays. */
-  readonly periodTarget: number | null
-  /** How the learning rate rises with the number of peers; null: not at all. */
-  readonly rate: RateRule | null
-  /** How many times smaller rollouts and batches get at most as the swarm grows; absent: they stay. */
-  readonly shrink?: number | undefined
-  readonly outer: OuterSettings
-  /** Whether rounds with a common start were `asked` for, or come by `default` where they suit the run; absent: it has none. */
-  readonly rounds?: RoundsRequest
-  /** What a mix does to the optimiser's moments: nothing when absent. */
-  readonly moments?: MomentsPolicy
-  readonly seed: number
-  readonly name: string
-}
 
 /** What `start` chooses for a new run; everything else comes from the preset of the algorithm and environment. */
 export interface NewRun extends Task, AveragingChoice, Horizon {
-  readonly sharing: SharingMode
   /** Of a game: whom its returns are against; absent: the default. */
   readonly opponent?: string
   /** What its peers vary in place of averaging; absent: nothing. */
   readonly search?: SearchSpace
-  /** Present until `auto` has chosen `sharing`. `asked`: by the flag, not by default. `ifPooled`: what else changes if rollouts are pooled. */
-  readonly undecided?: { readonly asked: boolean; readonly ifPooled: Pick<AveragingChoice, 'shrink'> }
+  /** Null: timing failed; absent: not timed. */
+  readonly times?: TaskTimes | null
 }
 
-/** The same for a run that programs of the users' train. */
+/** The same for a run that the user's training loop trains. */
 export interface NewProgramRun extends AveragingChoice {
   readonly program: ProgramSpec
 }
 
-/** Twice the rate is what eight peers bear with most algorithms. */
-const DEFAULT_RATE_CAP = 2
-
-/** Beyond these no swarm has been measured: a larger number is a mistyped one. */
-const MAX_RATE_PEERS = 1_000
-const MAX_RATE_CAP = 64
-/** Smaller ones than that leave nothing of a rollout. */
-const MAX_SHRINK = 64
 /** How many times shorter the rollouts of a program get at most: as those of our own PPO. */
 const PROGRAM_SHRINK = 8
 
-/** What helped a little in measurements at a period of 20 updates; 0.9 often broke them. */
-const DEFAULT_OUTER_MOMENTUM = 0.5
+export const DEFAULT_ENVIRONMENT = RUN_FLAGS.env.default
 
-export const DEFAULT_ENVIRONMENT = 'CartPole-v1'
-
-/** With `--deterministic` the same command gives the same run, so the seed cannot be drawn. */
-const DETERMINISTIC_SEED = 1
-
-/** Partner rules that `broadcast` does not have. */
-const RULES_OF_PAIRS: readonly string[] = ['random', 'matching', 'exponential', 'groups']
-
-/** What `--set` takes beside hyper-parameters: `horizonSteps` of the run, and what is this peer's own. */
+/** What `--set` takes beside hyperparameters: other settings of the run, and local ones. */
 const RATE_ASSIGNMENTS = ['rateRule', 'rateFrom', 'rateCap']
 const AVERAGING_ASSIGNMENTS = ['outerLearningRate', 'outerMomentum', 'consensusTarget', ...RATE_ASSIGNMENTS]
 export const EXTRA_ASSIGNMENTS = [
@@ -117,8 +72,7 @@ export const EXTRA_ASSIGNMENTS = [
   ...OWN_ASSIGNMENTS,
 ]
 
-export function proposeRun(asked: GivenSettings, set: Assigned, randomSeed: number, faults: Faults): { readonly newRun: NewRun } {
-  const { given, assigned } = asked.search ? withoutAveraging(asked, set, faults) : { given: asked, assigned: set }
+export function proposeRun(given: GivenSettings, assigned: Assigned, randomSeed: number, faults: Faults): { readonly newRun: NewRun } {
   const environment = given.env ?? DEFAULT_ENVIRONMENT
   const own = Object.fromEntries(
     Object.entries(assigned).filter(([name]) => !EXTRA_ASSIGNMENTS.includes(name) && !name.startsWith(ENVIRONMENT_PREFIX)),
@@ -130,7 +84,7 @@ export function proposeRun(asked: GivenSettings, set: Assigned, randomSeed: numb
   const subject = presetSubject(environment, options)
   const game = isMade && faults.try(() => takesTurns(environment, options)) === true
   const algorithm = given.algo ?? (game ? DEFAULT_ALGORITHM : algorithmFor(subject, own))
-  // Without knowing the algorithm nothing can be said of its hyper-parameters.
+  // Hyperparameters can only be checked against a known algorithm.
   const isValid = !faults.has('algo') && checkHyperparameters(algorithm, own, faults)
   if (
     given.until?.kind === 'solved' &&
@@ -156,7 +110,7 @@ export function proposeRun(asked: GivenSettings, set: Assigned, randomSeed: numb
         `, and a policy file goes with ${byCaller({ shell: 'grapevine eval --opponent', python: 'policy.evaluate(opponent=)' })}`,
       ),
     )
-  const sharing = givenSharing(given)
+  const share = typeof given['share-experience'] === 'number' && !given.search ? given['share-experience'] : 0
   const usual = faults.has('env') || faults.has('algo') ? undefined : faults.try(() => preset(algorithm, subject, given.preset, game))
   const trials = hasTrials(options)
   const base = usual === undefined || !trials ? usual : isMade ? faults.try(() => trialPreset(usual, environment, options)) : undefined
@@ -164,8 +118,8 @@ export function proposeRun(asked: GivenSettings, set: Assigned, randomSeed: numb
   const isUntuned = base !== undefined && !hasPreset(algorithm, subject, given.preset)
   const end = horizonAtEnd(given)
   const hyperparameters = overPreset(algorithm, startingInTime(base?.hyperparameters ?? {}, isUntuned ? end?.horizonSteps : undefined), own)
-  if (sharing.kind !== 'none' && base !== undefined) {
-    const fault = sharingFault(algorithm, hyperparameters, shareOf(sharing))
+  if (share > 0 && base !== undefined) {
+    const fault = sharingFault(algorithm, hyperparameters, share)
     if (fault !== null) faults.add('usage', fault)
   }
   const choices = { ...(trials ? { memory: TRIAL_MEMORY_UNITS } : {}), ...taskChoices(assigned, faults) }
@@ -185,45 +139,51 @@ export function proposeRun(asked: GivenSettings, set: Assigned, randomSeed: numb
       `${algorithm} needs ${flag('engine', 'wasm')} and built-in layers; leave ${flag('engine')} and ${flag('network')} out, or use ${DEFAULT_ALGORITHM}.`,
     )
   }
-  // Whether choices, and the algorithm, suit the task shows when it is made, which is tried here where that starts nothing.
+  // Creating the environment shows whether the choices and the algorithm suit it. Skipped where that would start Python.
   const canTry = base !== undefined && !sourceOf(environment).inPython && !((game || trials) && unsupported.length > 0)
   if ((Object.keys(choices).length > 0 || definition.actions !== 'any') && canTry) faults.try(() => planTask(task))
-  const search = given.search && isValid ? chosenSpace(algorithm, hyperparameters, given.search, EXTRA_ASSIGNMENTS, faults) : undefined
+  const search =
+    given.search && isValid
+      ? chosenSpace(algorithm, searchCentre(task, isUntuned ? base : undefined, faults), given.search, EXTRA_ASSIGNMENTS, faults)
+      : undefined
   // A task that nobody tuned has no horizon of its own, and a search spreads its selections over the steps that it has.
   const implied = isUntuned || search !== undefined ? end : undefined
   const horizon = chosenHorizon(implied ?? { horizonSteps: base?.horizonSteps ?? 1 }, assigned, search !== undefined, faults)
-  const averaging = averagingChoice(given, assigned, randomSeed, faults, {
+  const averaging = averagingChoice(given, assigned, task, randomSeed, faults, {
     strategy: base?.swarm?.strategy ?? 'auto',
-    period: (base?.period ?? 1) * (sharing.kind === 'none' ? 1 : SHARING_PERIOD_TIMES),
+    period: (base?.period ?? 1) * (share === 0 ? 1 : SHARING_PERIOD_TIMES),
     target: consensusLevels(algorithm).target,
     // Peers that pool rollouts all make the updates of one.
-    rate: sharing.kind === 'pooled' ? null : (base?.swarm?.rate ?? null),
+    rate: sharesAll(share) ? null : (base?.swarm?.rate ?? null),
+    shrink: 1,
     name: environment,
   })
-  const rounds = roundsRequest(given, assigned, definition, faults)
-  // Released peers can join a run whose creator asked for nothing that they do not know. In rounds with a common start, r sizes the rollouts.
-  const shrink = (given.expect ?? 1) > 1 && sharing.kind !== 'pooled' && rounds.rounds === undefined ? base?.swarm?.shrink : undefined
+  if (averaging.shrink !== undefined && !definition.shrinks)
+    faults.add(
+      'usage',
+      `${assignedName('shrink')} is for ${listed(algorithmsWith(({ shrinks }) => shrinks))}; ${algorithm} learns from short rollouts anyway`,
+    )
   return {
     newRun: {
       ...task,
       ...averaging,
-      ...rounds,
-      ...shrinkOf(algorithm, assigned, shrink ?? 1, faults),
+      ...('shrink' in assigned ? {} : { presetShrink: base?.swarm?.shrink }),
       ...horizon,
-      sharing,
       ...(opponent === DEFAULT_OPPONENT ? {} : { opponent }),
       ...(search === undefined ? {} : { search }),
-      ...(given['share-experience'] === 'auto'
-        ? {
-            undecided: {
-              asked: true,
-              ifPooled: 'shrink' in assigned ? {} : shrinkOf(algorithm, assigned, base?.swarm?.shrink ?? 1, faults),
-            },
-          }
-        : {}),
-      ...(base !== undefined && isAutoByDefault(task, given) ? { undecided: { asked: false, ifPooled: {} } } : {}),
     },
   }
+}
+
+/** The values that default search ranges lie around. Without a preset, continuous actions get no entropy bonus, so typing that 0 widens no range. */
+function searchCentre(task: Task, untuned: Preset | undefined, faults: Faults): Assigned {
+  if (untuned === undefined || task.hyperparameters.entropyCoefficient !== 0 || faults.count > 0) return task.hyperparameters
+  const hyperparameters = {
+    ...task.hyperparameters,
+    entropyCoefficient: overPreset(task.algorithm, untuned.hyperparameters, {}).entropyCoefficient!,
+  }
+  const planned = faults.try(() => planTask({ ...task, hyperparameters, given: [] }))
+  return planned?.hyperparameters.entropyCoefficient === 0 ? hyperparameters : task.hyperparameters
 }
 
 /**
@@ -250,7 +210,7 @@ function gameChoiceFaults(algorithm: string, choices: TaskChoices, { actors }: G
   ]
 }
 
-/** A run of the user's program: nothing of a learner of ours can be chosen. */
+/** A run of the user's training loop, which takes no settings of the built-in learners. */
 export function proposeProgramRun(
   program: ProgramSpec,
   given: GivenSettings,
@@ -259,7 +219,7 @@ export function proposeProgramRun(
   faults: Faults,
 ): { readonly program: NewProgramRun } {
   for (const name of ['env', 'algo', 'preset', 'moments', 'share-experience', 'init-from'] as const)
-    if (name in given)
+    if (name in withoutDefaults(given))
       faults.add('usage', `${flag(name)} is for the built-in learners, and your training loop trains this run; leave it out.`)
   if (given.search)
     faults.add('usage', `${flag('search')} is for the built-in learners, and your training loop trains this run; leave it out.`)
@@ -270,83 +230,13 @@ export function proposeProgramRun(
     period: 1,
     target: OTHER_CONSENSUS_LEVELS.target,
     rate: { rule: 'sqrt', from: 1, cap: DEFAULT_RATE_CAP },
+    shrink: PROGRAM_SHRINK,
     name: program.task,
   } as const
-  const shrink = wholeAssignment('shrink', assigned, 1, MAX_SHRINK, faults) ?? PROGRAM_SHRINK
-  // Whether a loop can take part in them shows when it runs.
-  const rounds = roundsRequest(given, assigned, { id: program.task, changes: 'differ' }, faults)
-  return {
-    program: { ...averagingChoice(given, assigned, randomSeed, faults, defaults), ...rounds, ...(shrink > 1 ? { shrink } : {}), program },
-  }
+  return { program: { ...averagingChoice(given, assigned, null, randomSeed, faults, defaults), program } }
 }
 
-/** What the run has where nothing else is given. `target`: of --period auto. */
-interface AveragingDefaults extends Pick<AveragingChoice, 'strategy' | 'period' | 'rate' | 'name'> {
-  readonly target: number
-}
-
-function averagingChoice(
-  given: GivenSettings,
-  assigned: Assigned,
-  randomSeed: number,
-  faults: Faults,
-  defaults: AveragingDefaults,
-): AveragingChoice {
-  const outerRate = assignedBetween('outerLearningRate', assigned, 0.01, 2, faults)
-  const outerMomentum = assignedBetween('outerMomentum', assigned, 0, 0.99, faults)
-  const target = assignedBetween('consensusTarget', assigned, 0.001, 1, faults)
-  for (const name of ['outerLearningRate', 'outerMomentum'])
-    if (name in assigned && given.outer !== 'nesterov') faults.add('usage', `${assignedName(name)} needs ${flag('outer', 'nesterov')}`)
-  if ('consensusTarget' in assigned && given.period !== 'auto')
-    faults.add('usage', `${assignedName('consensusTarget')} needs ${flag('period', 'auto')}`)
-  return {
-    // What suits few peers may not suit as many.
-    strategy: given.strategy ?? ((given.expect ?? 0) > BROADCAST_PEERS ? 'auto' : (strategyNeeded(given) ?? defaults.strategy)),
-    ...(given.expect === undefined ? {} : { expect: given.expect }),
-    codec: given.codec ?? 'f32',
-    robust: given.robust ?? 'clip',
-    partner: given.partner ?? null,
-    server: given.server ?? null,
-    period: typeof given.period === 'number' ? given.period : defaults.period,
-    periodTarget: given.period === 'auto' ? (target ?? defaults.target) : null,
-    rate: rateRule(assigned, defaults.rate, faults),
-    outer: given.outer === 'nesterov' ? { learningRate: outerRate ?? 1, momentum: outerMomentum ?? DEFAULT_OUTER_MOMENTUM } : NO_OUTER_STEP,
-    ...(given.moments === undefined || given.moments === 'local' ? {} : { moments: given.moments }),
-    seed: given.seed ?? (given.deterministic === true ? DETERMINISTIC_SEED : randomSeed),
-    name: given.name ?? defaults.name,
-  }
-}
-
-/** The strategy that a given partner or robust rule needs, whatever the size of the model; null: none in particular. */
-function strategyNeeded({ partner, robust }: GivenSettings): string | null {
-  if (partner === 'all' || robust === 'median' || robust === 'trimmed') return 'broadcast'
-  return partner !== undefined && RULES_OF_PAIRS.includes(partner) ? 'pairwise' : null
-}
-
-/** The preset's, changed by --set; `rateRule=none` takes it away, and the numbers alone begin one. */
-function rateRule(assigned: Assigned, preset: RateRule | null, faults: Faults): RateRule | null {
-  const from = assignedBetween('rateFrom', assigned, 1, MAX_RATE_PEERS, faults)
-  const cap = assignedBetween('rateCap', assigned, 1, MAX_RATE_CAP, faults)
-  const rule = assigned.rateRule ?? (preset === null && from === undefined && cap === undefined ? 'none' : 'sqrt')
-  if (rule !== 'sqrt' && rule !== 'none')
-    faults.add('usage', `${assignedName('rateRule')} must be sqrt or none, not ${JSON.stringify(rule)}`)
-  if (rule === 'none' && (from ?? cap) !== undefined)
-    faults.add('usage', `${assignedName('rateFrom and rateCap')} make no sense with rateRule=none`)
-  if (rule !== 'sqrt') return null
-  return { rule, from: from ?? preset?.from ?? 1, cap: cap ?? preset?.cap ?? DEFAULT_RATE_CAP }
-}
-
-function shrinkOf(algorithm: string, assigned: Assigned, preset: number, faults: Faults): Pick<AveragingChoice, 'shrink'> {
-  const shrink = wholeAssignment('shrink', assigned, 1, MAX_SHRINK, faults) ?? preset
-  if (shrink > 1 && !algorithmNamed(algorithm).shrinks)
-    faults.add(
-      'usage',
-      `${assignedName('shrink')} is for ${listed(algorithmsWith(({ shrinks }) => shrinks))}; ${algorithm} learns from short rollouts anyway`,
-    )
-  return shrink > 1 ? { shrink } : {}
-}
-
-/** By making one, where that starts nothing or trials have to play it anyway. */
+/** Checks them by creating the environment, unless that would start Python only for this. */
 function checkOptions(environment: string, options: Readonly<Record<string, unknown>>, faults: Faults): void {
   const { inPython, kind } = sourceOf(environment)
   if (hasTrials(options) && kind === 'program') {

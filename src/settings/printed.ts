@@ -95,8 +95,8 @@ function hasOtherLayers(assigned: Assigned): boolean {
 function newRunOf(manifest: Map, settings: Map) {
   const { name, seed, wrappers, network, averaging, environment, algorithm, experience } = manifest
   const { strategy, codec, robust, partner, period, periodTarget, moments, outer, rate, shrink = 1, stretch } = mapOf(averaging)
-  const isAuto = outer !== undefined && isPlainAveraging(mapOf(outer) as unknown as OuterSettings)
-  const { learningRate, momentum } = mapOf(isAuto ? {} : outer)
+  const hasRounds = outer !== undefined && isPlainAveraging(mapOf(outer) as unknown as OuterSettings)
+  const { learningRate, momentum } = mapOf(hasRounds ? {} : outer)
   const { rule = 'none', from, cap } = mapOf(rate)
   const { id: algo, hyperparameters, horizonSteps, horizonCounts } = mapOf(algorithm)
   const [module] = listOf(settings.modules)
@@ -107,8 +107,8 @@ function newRunOf(manifest: Map, settings: Map) {
   return {
     ...{ env: mapOf(module).file ?? mapOf(environment).id, algo, name, seed, strategy, codec, robust, moments, ...served, expect: stretch },
     period: periodTarget === undefined ? period : 'auto',
-    outer: outer === undefined ? undefined : isAuto ? 'auto' : 'nesterov',
-    'share-experience': mapOf(experience).auto === true ? 'auto' : (mapOf(experience).share ?? unshared),
+    outer: outer === undefined ? undefined : hasRounds ? 'rounds' : 'nesterov',
+    'share-experience': mapOf(experience).auto === true ? 'adaptive' : (mapOf(experience).share ?? unshared),
     set: {
       ...addedDefaults(algo),
       ...mapOf(hyperparameters),

@@ -39,11 +39,11 @@ export function readMemory(value: unknown): Read<number> {
 }
 
 /** `all` is 1. */
-export function readShare(value: unknown): Read<number | 'auto' | 'none'> {
-  if (value === 'auto' || value === 'none') return { value }
+export function readShare(value: unknown): Read<number | 'auto' | 'adaptive' | 'none'> {
+  if (value === 'auto' || value === 'adaptive' || value === 'none') return { value }
   const share = value === 'all' ? 1 : asNumber(value)
   if ((share > 0 && share <= MAX_FOREIGN_SHARE) || sharesAll(share)) return { value: share }
-  return { fault: `must be a number above 0 and at most ${MAX_FOREIGN_SHARE}, all, auto or none, not ${shown(value)}` }
+  return { fault: `must be a number above 0 and at most ${MAX_FOREIGN_SHARE}, all, adaptive, auto or none, not ${shown(value)}` }
 }
 
 /** Files of graphs are read by the command line, which puts their edges in their place. */

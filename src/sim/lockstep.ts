@@ -5,7 +5,10 @@
  * is one exchange of each pair that the rule brings together. With every other strategy all peers make their round at once. Experience is shared
  * whenever its own number of updates is over, also within rounds. Peers that take rounds with a common start make one after each iteration.
  */
+
 import { matching, pairRuleNamed, partnerBy } from '../average/partners.ts'
+import { CommonRounds } from '../peer/rounds/rounds.ts'
+import { SampledSharing } from '../peer/sharing/sampled.ts'
 import type { PeerId } from '../ports/network.ts'
 import { type SeededRandom, seededRandom } from '../util/random.ts'
 import type { VirtualClock } from './clock.ts'
@@ -65,7 +68,7 @@ async function learn(
   from: number,
   to: number,
 ): Promise<void> {
-  const period = nodes[0]!.peer!.sampledLane?.period ?? Number.POSITIVE_INFINITY
+  const period = nodes[0]!.peer!.way(SampledSharing)?.period ?? Number.POSITIVE_INFINITY
   for (let at = from; at < to; ) {
     const look = between === null ? to : at + Math.max(1, between.updates())
     const share = (Math.floor(at / period) + 1) * period
@@ -81,19 +84,19 @@ async function learn(
 /** Every peer offers what it experienced, then every peer takes what some others offer. */
 async function experience(clock: VirtualClock, hub: LockstepHub, nodes: readonly SimulatedNode[]): Promise<void> {
   hub.step()
-  for (const { peer } of nodes) await clock.during(peer!.sampledLane!.offer(), STEP_LIMIT_MS)
-  for (const { peer } of nodes) await clock.during(peer!.sampledLane!.pull(), STEP_LIMIT_MS)
+  for (const { peer } of nodes) await clock.during(peer!.way(SampledSharing)!.offer(), STEP_LIMIT_MS)
+  for (const { peer } of nodes) await clock.during(peer!.way(SampledSharing)!.pull(), STEP_LIMIT_MS)
 }
 
 /** Until all peers that take part in them have made the update with this number. */
 async function commonRounds(clock: VirtualClock, hub: LockstepHub, nodes: readonly SimulatedNode[], number: number): Promise<void> {
   const round = async ({ learner, peer }: SimulatedNode) => {
     await learner!.run()
-    const made = await peer!.commonRounds!.once()
+    const made = await peer!.way(CommonRounds)!.once()
     await learner!.hold()
     return made
   }
-  for (let taking = nodes.filter(({ peer }) => peer!.commonRounds !== null); taking.some(({ core }) => core!.updates < number); ) {
+  for (let taking = nodes.filter(({ peer }) => peer!.way(CommonRounds)); taking.some(({ core }) => core!.updates < number); ) {
     hub.step()
     const made = await clock.during(Promise.all(taking.map(round)), Number.MAX_VALUE)
     taking = taking.filter((_, i) => made[i])

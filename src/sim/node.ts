@@ -1,6 +1,8 @@
 /**
  * One simulated machine: its clock, its pace, its place on the network, and the real peer that runs on it, which may crash and come back.
  */
+
+import { hasRounds } from '../cooperation/manifest.ts'
 import type { PacedCore } from '../learn/calls.ts'
 import { StepPace } from '../learn/step-pace.ts'
 import type { PeerEvent } from '../observe/events.ts'
@@ -8,7 +10,6 @@ import type { LedgerEntry } from '../peer/averaging/exchange/ledger.ts'
 import { joinRun } from '../peer/joining/join.ts'
 import { Peer, type PeerOptions } from '../peer/peer.ts'
 import { learnerSettings, type PeerPorts, type Run } from '../peer/run/run.ts'
-import { hasRounds } from '../peer/sharing/mode.ts'
 import type { Pace } from '../platform/inline/learner.ts'
 import { MemoryStorage } from '../platform/inline/storage.ts'
 import { inlineWorkers } from '../platform/inline/workers.ts'

@@ -9,7 +9,8 @@
 import { stringify } from 'yaml'
 import { z } from 'zod'
 import { graphNamed } from '../average/partners/graph.ts'
-import { type TaskTimes, withSharingBy } from '../peer/sharing/choice.ts'
+import { chooseCooperation } from '../cooperation/choose.ts'
+import type { TaskTimes } from '../cooperation/types.ts'
 import { earlyAssignments } from '../settings/assignments.ts'
 import { settingMeant } from '../settings/elsewhere.ts'
 import type { Fault } from '../settings/faults.ts'
@@ -127,9 +128,9 @@ export function resolveSimulation(flags: SimulateFlags, newRun: readonly Fault[]
   const asked = resolveSettings({
     command: 'start',
     addresses: [],
-    // Replicas that do not learn never move by themselves, so there is no radius to clip by.
+    // Replicas that do not learn never move by themselves, so there is no radius to clip by and no common step.
     flags: {
-      ...(given.learning === 'off' && !asksForSearch(ofStart.search) ? { robust: 'none' } : {}),
+      ...(given.learning === 'off' && !asksForSearch(ofStart.search) ? { robust: 'none', outer: 'none' } : {}),
       ...ofStart,
       set: withoutPace(ofStart.set),
     },
@@ -140,19 +141,20 @@ export function resolveSimulation(flags: SimulateFlags, newRun: readonly Fault[]
     randomSeed: DEFAULT_SEED,
   })
   const learning = given.learning !== 'off'
-  if (ofStart['share-experience'] === 'auto') {
+  if (ofStart['share-experience'] === 'adaptive') {
     const message =
-      '--share-experience auto measures how long steps take on a machine, and simulated ones take none; choose all, or leave it out.'
+      '--share-experience adaptive measures how long steps take on a machine, and simulated ones take none; choose all, or leave it out.'
     throw new GrapevineError('usage', 'local', message)
   }
   const searched = 'newRun' in asked.run && asked.run.newRun.search !== undefined ? asked.run.newRun : null
   const isFree = given.mode === 'free' || TIMED.some((name) => name in own) || searched !== null
   const rounds = given.rounds ?? (given['until-return'] === undefined ? DEFAULT_ROUNDS : PATIENT_ROUNDS)
   const hasHorizon = 'horizonSteps' in earlyAssignments([ofStart.set]) || given['until-return'] !== undefined
-  const timed = searched === null || hasHorizon ? asked : { ...asked, run: { newRun: endingAfter(rounds, searched) } }
-  const peer = withSharingBy(isFree && learning ? timesAt(asked.maxStepsPerSecond) : null, timed)
+  const times = isFree && learning ? timesAt(asked.maxStepsPerSecond) : null
+  const proposed = searched === null || hasHorizon ? asked.run : { newRun: endingAfter(rounds, searched) }
+  const peer: PeerSettings = 'newRun' in proposed ? { ...asked, run: { newRun: { ...proposed.newRun, times } } } : asked
   const isPaced = searched === null || peer.maxStepsPerSecond !== null
-  const together = 'newRun' in peer.run && peer.run.newRun.sharing.kind === 'pooled'
+  const together = 'newRun' in peer.run && chooseCooperation(peer.run.newRun.cooperation, { times }).way === 'rollouts'
   if (given.mode === 'lockstep' && together) {
     const message = '--share-experience all needs time, in which parts of rollouts travel, and in lock step none passes; add --mode free.'
     throw new GrapevineError('usage', 'local', message)

@@ -61,8 +61,8 @@ const CASES = [
   '--algo a2c --env gym:CartPole-v1',
 ]
 
-/** What follows from the machine. */
-const LOCAL = ['cores', 'chosen', 'threads', 'actors', 'memoryLimitBytes']
+/** What follows from the machine, as the reason for the cooperation may. */
+const LOCAL = ['cores', 'chosen', 'threads', 'actors', 'memoryLimitBytes', 'cooperation']
 
 async function lastLine(words: string) {
   const { code, out, err } = await said(words.split(' ').map((word) => FILES[word] ?? word))

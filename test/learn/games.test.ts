@@ -165,6 +165,8 @@ test('a game without a preset gets many environments, more entropy, raw rewards,
   }
   assert.deepEqual(await sizes({ 'env.port': '{index+5000}' }), [8, 256])
   assert.deepEqual(await sizes({ 'env.port': '{index+5000}', environments: 64 }), [64, 32])
+  assert.deepEqual(await sizes({ 'env.port': '{index+5000}', environments: 8 }), [8, 256])
+  assert.deepEqual(await sizes({ 'env.port': '{index+5000}', rolloutLength: 256 }), [8, 256])
 })
 
 test('what cannot play a game is refused, with what can', () => {

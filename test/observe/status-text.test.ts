@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { forecastText } from '../../src/cooperation/texts.ts'
 import type { PeerStatus } from '../../src/observe/events.ts'
 import { statusText, table } from '../../src/observe/terminal/status-text.ts'
-import { forecastText } from '../../src/peer/sharing/texts.ts'
 
 const status: PeerStatus = {
   peer: '12D3KooWself',

@@ -2,13 +2,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parameterGroups } from '../../src/average/rounds/step.ts'
+import { hasRounds } from '../../src/cooperation/manifest.ts'
+import type { RoundOutcome } from '../../src/cooperation/types.ts'
 import { mostBeside } from '../../src/peer/averaging/beside.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
+import { withTimes } from '../../src/peer/joining/timed.ts'
+import { RoundsBackoff } from '../../src/peer/rounds/backoff.ts'
+import { POOR_ROUNDS } from '../../src/peer/rounds/limits.ts'
 import { type Contributed, digestOf, nextRound } from '../../src/peer/rounds/start.ts'
-import { withSharingChosen } from '../../src/peer/sharing/choice.ts'
-import { POOR_ROUNDS } from '../../src/peer/sharing/limits.ts'
-import { hasRounds } from '../../src/peer/sharing/mode.ts'
-import { type JudgedRound, RoundsWorth } from '../../src/peer/sharing/worth.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
 
@@ -52,7 +53,7 @@ test('beside mates an outsider has one vote of all, within twice the own move, a
 })
 
 test('a peer gives rounds up where most of them do not pay, and tries again after a rest that doubles', () => {
-  const good: JudgedRound = { step: { r: 3, peers: 4 }, heard: 3, waiting: 0.1, isAtLeast: false }
+  const good: RoundOutcome = { step: { r: 3, peers: 4 }, heard: 3, waiting: 0.1, isAtLeast: false }
   for (const [round, reason] of [
     [{}, null],
     [{ step: { r: 1.2, peers: 4 } }, 'changes_agree'],
@@ -60,30 +61,30 @@ test('a peer gives rounds up where most of them do not pay, and tries again afte
     [{ step: null, isAtLeast: true }, 'slow_peer'],
     [{ step: null, heard: 0 }, 'unheard'],
   ] as const) {
-    const worth = new RoundsWorth()
+    const backoff = new RoundsBackoff()
     for (const [nowMs, restMs] of [
       [0, 120_000],
       [120_000, 240_000],
     ] as const) {
       for (let i = 0; i < POOR_ROUNDS; i++) {
-        assert.equal(worth.against(nowMs), null)
-        worth.judge({ ...good, ...round }, nowMs)
+        assert.equal(backoff.against(nowMs), null)
+        backoff.judge({ ...good, ...round }, nowMs)
       }
-      assert.deepEqual([worth.against(nowMs + restMs - 1), worth.against(nowMs + restMs)], [reason, null])
+      assert.deepEqual([backoff.against(nowMs + restMs - 1), backoff.against(nowMs + restMs)], [reason, null])
     }
   }
 })
 
 async function planned(flags: Readonly<Record<string, unknown>>, collecting = 0.1) {
   const asked = resolveSettings({ command: 'start', addresses: [], file: null, randomSeed: 1, flags: { algo: 'ppo', ...flags } })
-  const { run } = await withSharingChosen(asked, async () => ({ stepMs: 1, collecting, bytesPerSecond: 1, partBytes: 1 }))
+  const { run } = await withTimes(asked, async () => ({ stepMs: 1, collecting, bytesPerSecond: 1, partBytes: 1 }))
   assert.ok('newRun' in run)
   return planRun(run.newRun, seededRandom(1), 'this peer')
 }
 
 test('a new run has rounds unless its creator chose how peers average, its iterations are tiny, or pooling gains more', async () => {
   const lander = { env: 'LunarLander-v3' }
-  for (const flags of [lander, { ...lander, 'share-experience': 'none', expect: 8 }, { outer: 'auto', strategy: 'pairwise' }])
+  for (const flags of [lander, { ...lander, 'share-experience': 'none', expect: 8 }, { outer: 'rounds', strategy: 'pairwise' }])
     assert.ok(hasRounds(await planned(flags)), JSON.stringify(flags))
   const chosen = [{ outer: 'none' }, { outer: 'nesterov' }, { strategy: 'broadcast' }, { period: 5 }, { partner: 'ring' }]
   for (const flags of [...chosen, { preset: 'swarm' }, { set: ['shrink=4'] }, { expect: 50 }, { env: 'CartPole-v1' }])
@@ -99,12 +100,12 @@ test('its manifest differs only by an outer step that does nothing, so released 
   assert.deepEqual(rounds, { ...plain, protocol: [1, 0], averaging: { ...plain.averaging, outer: { learningRate: 1, momentum: 0 } } })
 })
 
-test('--outer auto says what it does not go with', async () => {
+test('--outer rounds says what it does not go with', async () => {
   for (const [flags, message] of [
     [{ algo: 'sac', env: 'Pendulum-v1' }, /with sac, choose --outer none/],
     [{ strategy: 'push-sum' }, /--strategy broadcast or pairwise/],
     [{ 'share-experience': 'all' }, /leave --share-experience out/],
     [{ moments: 'reset' }, /leave --moments out/],
   ] as const)
-    await assert.rejects(planned({ outer: 'auto', ...flags }), { code: 'usage', message })
+    await assert.rejects(planned({ outer: 'rounds', ...flags }), { code: 'usage', message })
 })

@@ -143,7 +143,7 @@ test('programs that do not mark iterations average in a run with rounds, and say
     one.program.update(() => 0.01)
     two.program.update(() => -0.01)
   }
-  assert.deepEqual(one.peer.commonRounds!.standing(), { kind: 'averages', reason: 'no_iterations', r: null })
+  assert.deepEqual(one.peer.cooperation(), { way: 'averaging', reason: 'no_iterations', rejected: { rounds: 'no_iterations' } })
   assert.ok(one.events.some((event) => event.event === 'mix' && event.strategy === 'broadcast'))
   await swarm.during(Promise.all([one.peer.stop(), two.peer.stop()]))
 })

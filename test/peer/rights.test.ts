@@ -1,4 +1,5 @@
 /** Every kind of message, between a run's creator and a guest or a trusted peer, before and after both resume: whole peers, on virtual time. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { maxBodyBytes } from '../../src/peer/joining/adopt.ts'
@@ -6,6 +7,7 @@ import { askForOffer } from '../../src/peer/joining/download.ts'
 import type { MessageKind } from '../../src/peer/membership/trusted.ts'
 import { SwarmPolicies } from '../../src/peer/policies/policies.ts'
 import { BEST, POLICY_PROTOCOL } from '../../src/peer/policies/protocol.ts'
+import { Search } from '../../src/peer/search/search.ts'
 import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import { saveAddresses } from '../../src/store/addresses.ts'
 import { STATE_PROTOCOL } from '../../src/wire/protocol.ts'
@@ -18,8 +20,8 @@ const SMALL = ['layers=4', 'environments=2', 'rolloutLength=16']
 const PPO = { algo: 'ppo', period: 2, set: [...SMALL, 'batchSize=16', 'epochs=1', 'horizonSteps=5120'] }
 const RUNS = {
   sampled: { algo: 'impala', 'share-experience': 0.2, period: 2, set: SMALL },
-  pooled: { ...PPO, 'share-experience': 'auto' },
-  rounds: { ...PPO, env: 'Pendulum-v1', outer: 'auto' },
+  pooled: { ...PPO, 'share-experience': 'adaptive' },
+  rounds: { ...PPO, env: 'Pendulum-v1', outer: 'rounds' },
   search: { algo: 'ppo', set: PPO.set, search: true },
 }
 
@@ -44,7 +46,11 @@ const offers =
       () => true,
       (error) => (error.code === 'refused' ? false : Promise.reject(error)),
     )
-const membersOf = (owner: Member, of: Member) => owner.peer.search!.status().members.filter(({ peer }) => peer === of.network.id)
+const membersOf = (owner: Member, of: Member) =>
+  owner.peer
+    .way(Search)!
+    .status()
+    .search.members.filter(({ peer }) => peer === of.network.id)
 
 /** What the other peer does, in which run. Guests can do only what is `open`. Replicas are given at a start: see the tests. */
 const TABLE: Record<Exclude<MessageKind, `${string}replica`> | 'open', readonly [string, keyof typeof RUNS, Probe][]> = {

@@ -27,7 +27,7 @@ async function three(until: string, { flags, set, ...more }: VirtualPeerOptions,
 }
 
 const WAYS = {
-  rounds: { outer: 'auto' },
+  rounds: { outer: 'rounds' },
   rollouts: { 'share-experience': 'all' },
   averaging: { 'share-experience': 'none', outer: 'none' },
 }

@@ -1,6 +1,8 @@
 /** Searches between peers, on virtual time. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { Search } from '../../src/peer/search/search.ts'
 import { MemberServer } from '../../src/peer/search/transfer.ts'
 import { peerStatus } from '../../src/peer/status.ts'
 import { MemoryStorage } from '../../src/platform/inline/storage.ts'
@@ -17,7 +19,11 @@ const FLAGS = { algo: 'ppo', search: 'learningRate=1e-9..0.01', seed: 1, set: SE
 const PACE = { updateMs: 1_000, sliceUpdates: 1 }
 
 const stepsOf = ({ peer }: VirtualPeer) => peer.run.learner.progress().steps
-const membersOf = ({ peer, network }: VirtualPeer) => peer.search!.status().members.filter((member) => member.peer === network.id)
+const membersOf = ({ peer, network }: VirtualPeer) =>
+  peer
+    .way(Search)!
+    .status()
+    .search.members.filter((member) => member.peer === network.id)
 
 /** The creator, whose values are good, and joiners; they begin together. */
 async function together(swarm: VirtualSwarm, joiners: readonly VirtualPeerOptions[]): Promise<VirtualPeer[]> {
@@ -77,7 +83,7 @@ test('a peer that dies loses only its own trial, and resumes with its own member
   assert.deepEqual([before.length, kept.length], [2, 2])
   await joiner.crash()
   await swarm.until(() => membersOf(creator).length === 4, 60_000, 'the creator takes over the two places')
-  assert.equal(creator.peer.search!.status().members.length, 4)
+  assert.equal(creator.peer.way(Search)!.status().search.members.length, 4)
   assert.ok(kept.every((number) => membersOf(creator).find(({ member }) => member === number)!.scores.length > 1))
 
   const resumed = await swarm.add({ ...PACE, storage, resume: { as: 2 }, flags: { resume: true } })

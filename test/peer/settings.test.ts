@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { registerEnv } from '../../src/envs/registry.ts'
 import { resolveAveraging } from '../../src/peer/averaging/strategies/registry.ts'
+import { planRun } from '../../src/peer/joining/create.ts'
 import type { MomentKind } from '../../src/ports/replica.ts'
 import { MAX_ADDRESSES_GIVEN } from '../../src/settings/limits.ts'
 import type { NewRun } from '../../src/settings/new-run.ts'
@@ -9,6 +10,7 @@ import { localOf } from '../../src/settings/printed.ts'
 import { type PeerSettings, resolveSettings, type SettingsSources } from '../../src/settings/settings.ts'
 import { resolveSimulation } from '../../src/sim/options.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
+import { seededRandom } from '../../src/util/random.ts'
 import { make as makeScored } from '../support/scored-env.ts'
 
 const ADDRESS = '/ip4/127.0.0.1/tcp/4001'
@@ -370,7 +372,7 @@ test('all peers are trusted with a key, an allow-list, --trust, or on loopback',
     ({ command: 'start', addresses: [], flags: { algo: 'ppo', 'share-experience': 'all', ...flags }, file: null, randomSeed: 1 }) as const
   for (const flags of [{}, { lan: true, trust: true }, { lan: true, allow: 'peers.txt' }, { lan: true, 'swarm-key': 'swarm.key' }]) {
     const { run, trust } = resolveSettings(given(flags))
-    assert.ok('newRun' in run && run.newRun.sharing.kind === 'pooled' && trust)
+    assert.ok('newRun' in run && run.newRun.cooperation.share === 1 && trust)
     // All make the updates of one peer: the learning rate stays, and rounds come seldom.
     const { run: alone } = resolveSettings(given({ 'share-experience': undefined }))
     assert.ok('newRun' in alone && alone.newRun.rate !== null && run.newRun.rate === null && run.newRun.period === 10 * alone.newRun.period)
@@ -389,12 +391,12 @@ test('how far rollouts shrink is a choice of the founder, for PPO', () => {
   const given = (flags: Record<string, unknown>) => ({ command: 'start', addresses: [], flags, file: null, randomSeed: 1 }) as const
   const shrink = (...set: string[]) => {
     const { run } = resolveSettings(given({ algo: 'ppo', set }))
-    return 'newRun' in run ? run.newRun.shrink : null
+    return 'newRun' in run ? planRun(run.newRun, seededRandom(1), 'this peer').averaging.shrink : null
   }
   assert.deepEqual([shrink(), shrink('shrink=1'), shrink('shrink=4')], [undefined, undefined, 4])
   const untuned = (flags: Record<string, unknown>) => {
     const { run } = resolveSettings(given({ algo: 'ppo', env: 'MountainCar-v0', ...flags }))
-    return 'newRun' in run ? run.newRun.shrink : null
+    return 'newRun' in run ? planRun(run.newRun, seededRandom(1), 'this peer').averaging.shrink : null
   }
   // Released peers know no such field, so a founder who says nothing of peers gets none.
   assert.deepEqual([untuned({}), untuned({ expect: 1 }), untuned({ expect: 4, outer: 'none' })], [undefined, undefined, 8])
@@ -412,10 +414,10 @@ test('sharing experience is a choice of the founder, for algorithms that can, wi
     ['impala', 0.05, 0.05],
   ] as const) {
     const { run } = resolveSettings(given({ algo, 'share-experience': value }))
-    assert.ok('newRun' in run && run.newRun.sharing.kind === 'sampled' && run.newRun.sharing.share === share)
+    assert.ok('newRun' in run && run.newRun.cooperation.share === share)
   }
   const { run } = resolveSettings(given({ algo: 'apex' }))
-  assert.ok('newRun' in run && run.newRun.sharing.kind === 'none')
+  assert.ok('newRun' in run && run.newRun.cooperation.share === 'auto')
   // Averaging comes ten times as seldom as the preset says, unless somebody wants it otherwise.
   for (const [flags, period] of [
     [{}, 10 * run.newRun.period],
@@ -434,7 +436,7 @@ test('sharing experience is a choice of the founder, for algorithms that can, wi
   }
   for (const share of ['0', '0.21', 'half', 'NaN']) {
     assert.deepEqual(faults(given({ algo: 'apex', 'share-experience': share })).lines, [
-      `--share-experience must be a number above 0 and at most 0.2, all, auto or none, not "${share}".`,
+      `--share-experience must be a number above 0 and at most 0.2, all, adaptive, auto or none, not "${share}".`,
     ])
   }
   assert.match(

@@ -18,7 +18,7 @@ import { examplePeerId } from '../support/peer-ids.ts'
 import { type VirtualPeer, VirtualSwarm } from '../support/virtual-swarm.ts'
 
 const secret = new Uint8Array(16).fill(7)
-const RUN = { flags: { env: 'MountainCar-v0', algo: 'ppo', lan: true, 'share-experience': 'auto', period: 1 } }
+const RUN = { flags: { env: 'MountainCar-v0', algo: 'ppo', lan: true, 'share-experience': 'adaptive', period: 1 } }
 const SMALL = { environments: 4, rolloutLength: 128, batchSize: 512, epochs: 1, layers: 8 }
 /** A part of 16 steps every 160 ms. */
 const PACE = { updateMs: 160, sliceUpdates: 1 }
@@ -35,17 +35,17 @@ test('peers with the secret share rollouts; a bare address, a wrong secret and -
     swarm.add({ join: a.network.addresses(), ...PACE, flags, credential: { secret: own, name } })
   const guests = [await join(null, 'bare'), await join(new Uint8Array(16), 'wrong'), await join(null, 'eager', { trust: true })]
   await swarm.clock.run(2_000)
-  assert.equal(a.peer.collectsAlone, 'untrusted')
+  assert.equal(a.peer.cooperation().reason, 'untrusted')
 
   const b = await join(secret, 'lab')
   await swarm.until(() => a.peer.trusted.has(b.network.id) && b.peer.trusted.has(a.network.id), 1_000, 'they trust each other')
   await swarm.clock.run(30_000)
-  assert.deepEqual([a.peer.trusted.alive(), b.peer.trusted.alive(), a.peer.collectsAlone], [idsOf(b), idsOf(a), null])
+  assert.deepEqual([a.peer.trusted.alive(), b.peer.trusted.alive(), a.peer.cooperation().way], [idsOf(b), idsOf(a), 'rollouts'])
   assert.ok(Math.abs(a.peer.run.learner.progress().statistics['train/foreign_share']! - 0.5) <= 0.25)
   assert.ok(a.peer.counters().experienceIn! <= b.peer.counters().experienceOut!)
   for (const guest of guests) {
     const { experienceIn = 0, experienceOut = 0 } = guest.peer.counters()
-    assert.deepEqual([experienceIn, experienceOut, guest.peer.trusted.alive(), guest.peer.collectsAlone], [0, 0, [], 'untrusted'])
+    assert.deepEqual([experienceIn, experienceOut, guest.peer.trusted.alive(), guest.peer.cooperation().reason], [0, 0, [], 'untrusted'])
     assert.ok(guest.of('mix').length > 0 && a.peer.authors.get(guest.network.id)!.mixes > 0)
     assert.deepEqual([statusOf(guest).peers.flatMap(({ name }) => name ?? []), guest.of('refused')], [[], []])
   }
@@ -74,7 +74,7 @@ test('peers with the secret share rollouts; a bare address, a wrong secret and -
 
   await b.leave()
   await swarm.clock.run(100)
-  assert.deepEqual([a.peer.collectsAlone, a.peer.swarm().steps >= status.swarm!.steps], ['untrusted', true])
+  assert.deepEqual([a.peer.cooperation().reason, a.peer.swarm().steps >= status.swarm!.steps], ['untrusted', true])
   for (const peer of [a, ...guests]) await peer.leave()
 })
 

@@ -59,7 +59,7 @@ test('ent_coef=0.01 is kept for continuous actions, whose default is 0', () => {
 for (const algo of ALGORITHMS) {
   test(`${algo} uses every given value, and its defaults change nothing when they are given`, () => {
     const { hyperparameters: rules, presets } = algorithmNamed(algo)
-    const environments = [...CUSTOM, 'CartPole-v1', 'Pendulum-v1', 'TicTacToe-v0', 'Spread-v0'].filter((env) => canTrain(env, algo))
+    const environments = [...CUSTOM, 'CartPole-v1', 'Pendulum-v1', 'ConnectFour-v0', 'Spread-v0'].filter((env) => canTrain(env, algo))
     assert.ok(environments.length >= 2)
     for (const env of environments) {
       const usual = planned(env, algo, {})

@@ -48,6 +48,13 @@ test('a joiner names the settings that differ, and a seed only where it was give
   }
   for (const same of [{}, { algo: 'ppo', env: 'Pendulum-v1', seed: 5 }, { algo: 'sac', env: 'Pendulum-v1' }, { strategy: 'server' }])
     assert.equal(refusal(same, same), null)
+  // Release 0.2.0 gave these commands other manifests, and its stored runs are continued.
+  const ppo = { algo: 'ppo', env: 'MountainCar-v0', expect: 4 }
+  assert.equal(refusal({ ...ppo, outer: 'none' }, { ...ppo, codec: 'f32' }), null)
+  assert.equal(refusal({ outer: 'rounds' }, { outer: 'auto' }), null)
+  assert.match(refusal({ outer: 'rounds' }, { outer: 'none' })!, /^averaging.outer is/)
+  assert.match(refusal({ outer: 'nesterov' }, {})!, /^averaging.outer is/)
+  assert.match(refusal({ 'share-experience': 'all' }, {})!, /--share-experience is/)
   assert.equal(refusal({ seed: 5 }, { seed: 6 }), '--seed is 5 there and 6 here')
   assert.equal(refusal({ set: ['gamma=0.9'] }, { set: ['gamma=0.8'] }), 'gamma is 0.9 there and 0.8 here')
   assert.equal(refusal({ set: ['env.length=1'] }, {}), 'env.length is 1 there and not set here')

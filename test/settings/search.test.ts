@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { parse, stringify } from 'yaml'
-import { agreeingText, roundsText } from '../../src/peer/sharing/texts.ts'
+import { cooperationText } from '../../src/cooperation/texts.ts'
+import type { Reason } from '../../src/cooperation/types.ts'
 import { foundSettings } from '../../src/settings/search/result.ts'
 import { gridOf } from '../../src/sim/compare/grid.ts'
 import { resolveSimulation } from '../../src/sim/options.ts'
@@ -113,12 +114,13 @@ test('compare keeps ranges together, and takes off,on as two values', () => {
 })
 
 test('a search is suggested where changes agree and the algorithm can search', () => {
-  const agreeing = { kind: 'averages', reason: 'changes_agree', r: 1.1 } as const
+  const stopped = (algorithm: string, reason: Reason) =>
+    cooperationText({ way: 'rounds', reason: 'asked' }, { algorithm, steps: 1 }, { way: 'averaging', reason })
   const texts = [
-    agreeingText('sac', true),
-    roundsText(agreeing, true),
-    roundsText(agreeing, false),
-    roundsText({ ...agreeing, reason: 'slow_link' }, true),
+    cooperationText({ way: 'averaging', reason: 'changes_agree' }, { algorithm: 'sac', steps: 1 }),
+    stopped('ppo', 'changes_agree'),
+    stopped('impala', 'changes_agree'),
+    stopped('ppo', 'slow_link'),
   ]
   assert.deepEqual(
     texts.map((text) => text.endsWith('; --search would use the machines better')),

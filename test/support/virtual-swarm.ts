@@ -9,10 +9,10 @@ import { createRun } from '../../src/peer/joining/create.ts'
 import { joinRun } from '../../src/peer/joining/join.ts'
 import { grantedTrust, rememberAccess } from '../../src/peer/joining/own-trust.ts'
 import { resumeRun } from '../../src/peer/joining/resume.ts'
+import { withTimes } from '../../src/peer/joining/timed.ts'
 import { Keeper } from '../../src/peer/keeper.ts'
 import { Peer, type PeerOptions } from '../../src/peer/peer.ts'
 import { learnerSettings, type PeerPorts, type Run } from '../../src/peer/run/run.ts'
-import { withSharingChosen } from '../../src/peer/sharing/choice.ts'
 import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import { inlineWorkers } from '../../src/platform/inline/workers.ts'
 import type { Network } from '../../src/ports/network.ts'
@@ -98,7 +98,7 @@ export class VirtualSwarm {
       storage: options.storage ?? new MemoryStorage(),
       workers,
     }
-    const settings = await withSharingChosen(this.#settings(options), async () => SLOW_TASK)
+    const settings = await withTimes(this.#settings(options), async () => SLOW_TASK)
     await network.start(new AbortController().signal)
     const signal = new AbortController().signal
     const warn = (code: string, message: string) => emit({ event: 'warning', code, message })

@@ -19,7 +19,7 @@ const FLAGS: readonly [string, string][] = [
   ['--period <a,b>', 'updates between averaging rounds'],
   ['--robust <a,b>', 'robust aggregation: clip, median, trimmed, none (clip)'],
   ['--moments <a,b>', 'optimiser moments after averaging: local, averaged, reset'],
-  ['--outer <a,b>', 'step after averaging: auto, nesterov, none (auto)'],
+  ['--outer <a,b>', 'step after averaging: auto, rounds, nesterov, none (auto)'],
   ['--set <key=value>', 'a hyperparameter of all runs; repeatable'],
   ['--vary <key=a,b>', 'a hyperparameter with several values; repeatable'],
   ['--search [ranges]', 'tune hyperparameters, as for `start`; off,on: without and with'],

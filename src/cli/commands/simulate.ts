@@ -9,7 +9,7 @@ const { server: _, 'init-from': __, ...OF_RUN } = RUN_FLAGS
 const SHARED: Readonly<Record<string, Flag>> = {
   ...OF_RUN,
   seed: { ...RUN_FLAGS.seed, help: 'seed of all random draws', default: 1 },
-  'share-experience': { ...RUN_FLAGS['share-experience'], help: "use other peers' experience: up to 0.2, all, none" },
+  'share-experience': { ...RUN_FLAGS['share-experience'], help: 'auto, all, none, or a share up to 0.2' },
   set: { ...LOCAL_FLAGS.set, help: 'a hyperparameter, or minPeriodMs; repeatable' },
 }
 

@@ -40,7 +40,7 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
     /** A run on an environment without a preset measures whether pooling pays, unless its creator chose. */
     readonly automatic?: true
   }
-  /** What its peers learn from the same start. Where that differs, they take rounds with a common start (`--outer auto`); absent: not measured. */
+  /** What its peers learn from the same start. Where that differs, they take rounds with a common start; absent: not measured. */
   readonly changes?: 'differ' | 'agree'
   /** It plays both sides of games in turns, as `Rollout` lets it; absent: they are refused. */
   readonly games?: true

@@ -9,11 +9,11 @@ import { isPlainAveraging, NO_OUTER_STEP } from '../../average/outer.ts'
 import { isMutual, pairRuleNamed, partnerBy } from '../../average/partners.ts'
 import { consensusLevels } from '../../average/period.ts'
 import { Sketcher } from '../../average/sketch.ts'
+import { pooling } from '../../cooperation/manifest.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { encodedFrameBytes } from '../../wire/frame.ts'
 import type { PeerContext } from '../membership/context.ts'
 import { relayedPeers } from '../membership/relayed.ts'
-import { pools, sharingOf } from '../sharing/mode.ts'
 import type { Beside } from './beside.ts'
 import { NO_CLIP, SelfCentredClip } from './clip.ts'
 import { Consensus, farApart } from './consensus.ts'
@@ -93,9 +93,10 @@ export class Averaging {
 
   /** Subscribes and serves as the strategy needs. */
   start(): void {
+    if (this.#options.observing) return
     const { run, network, authors, keepDeltas, driven, refuse, onFailure, beside, collectsAlone } = this.#options
     const { averaging } = run.manifest
-    const isPooled = pools(sharingOf(run.manifest), 'auto') && run.learner.describe().experience?.kind === 'rollout'
+    const isPooled = pooling(run.manifest) === 'adaptive' && run.learner.describe().experience?.kind === 'rollout'
     const [frames, consensus, gate, scaler] = [this.#frames, this.#consensus, this.#gate, this.scaler]
     const mixing = new Mixing({ ...this.#context, consensus, scaler, peers: () => this.view().length, beside })
     const mates = () => beside()?.mates() ?? []

@@ -3,9 +3,9 @@
  * still there, and tells the learner when its rate factor or rollout size changes, which holds from the next update on.
  */
 import type { CommonStep } from '../../average/rounds/step.ts'
+import { hasRounds } from '../../cooperation/manifest.ts'
 import type { Learner } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
-import { hasRounds } from '../sharing/mode.ts'
 import { RATE_MEMORY_ROUNDS, SPLIT_ROUNDS } from './limits.ts'
 import { type Measurements, type ScaledManifest, type Scaling, scaling } from './scaling.ts'
 

@@ -18,10 +18,10 @@
 import { RATE_RISE } from '../../average/limits.ts'
 import { NO_OUTER_STEP } from '../../average/outer.ts'
 import type { CommonStep } from '../../average/rounds/step.ts'
+import { pooling } from '../../cooperation/manifest.ts'
 import { hasTrials } from '../../envs/trials/option.ts'
 import { SHARING_PERIOD_TIMES } from '../../settings/limits.ts'
 import type { Manifest, ProgramManifest } from '../../wire/manifest.ts'
-import { pools, sharingOf } from '../sharing/mode.ts'
 import { AGREEMENT, LEAST_PAIRS, LEAST_SPLIT_BATCH, MAX_SPLIT, SPLIT_ROUNDS } from './limits.ts'
 
 /** Both include this peer, and neither is what another peer claims. */
@@ -79,14 +79,13 @@ export type ScaledManifest =
 
 export function scaling(manifest: ScaledManifest, { present, mixed }: PeerCounts, measured: Measurements): Scaling {
   const { rate, shrink = 1, stretch, outer = NO_OUTER_STEP } = manifest.averaging
-  const sharing = sharingOf(manifest)
-  // With `auto` the manifest says how peers average that do not pool. While they do, all make the same updates, and rounds only correct drift.
-  const poolsForNow = pools(sharing, 'auto') && !measured.collectsAlone
+  // In an adaptive run the manifest says how peers average that do not pool. While they do, all make the same updates, and rounds only correct drift.
+  const poolsForNow = pooling(manifest) === 'adaptive' && !measured.collectsAlone
   const peers = measured.common?.peers ?? (measured.replicasAgree && !poolsForNow ? mixed : 1)
   const borne = (ratio: number) => (measured.common === undefined || manifest.program ? Math.sqrt(ratio) : ratio)
   const wanted = rate === undefined ? 1 : Math.min(rate.cap, Math.max(1, borne(peers / rate.from)))
   // Peers that always pool learn from whole rollouts.
-  const times = pools(sharing, 'always') ? 1 : powerOfTwoWithin(Math.min(peers, shrink))
+  const times = pooling(manifest) === 'always' ? 1 : powerOfTwoWithin(Math.min(peers, shrink))
   return {
     rateFactor: Math.min(wanted, measured.rateFactor * RATE_RISE),
     ...(measured.common === undefined ? { shrink: times, batchShrink: times, split: 1, iterations: 1 } : sizes(manifest, measured.common)),

@@ -4,6 +4,7 @@
  */
 
 import { ROBUST_RULES } from '../../average/combine.ts'
+import { pooling } from '../../cooperation/manifest.ts'
 import { ENGINES, engineWith } from '../../engines/capabilities.ts'
 import { layout } from '../../engines/layout/layout.ts'
 import { isFileOf } from '../../envs/files/listing.ts'
@@ -32,7 +33,6 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { CODEC_FORMS, readCodecName } from '../../wire/codec-names.ts'
 import type { Manifest, RunManifest } from '../../wire/manifest.ts'
 import { partnerFault, strategyNamed } from '../averaging/strategies/registry.ts'
-import { participation, shareOf, sharingOf } from '../sharing/mode.ts'
 import { memoryFault } from './memory-need.ts'
 import { checkProgram } from './program-run.ts'
 import { environmentFault } from './same-environment.ts'
@@ -114,13 +114,12 @@ function checkEnvironment(manifest: Manifest, settings: Own, stored: boolean): E
 }
 
 function checkExperience(manifest: Manifest, trust: boolean): void {
-  const sharing = sharingOf(manifest)
-  if (sharing.kind === 'none') return
-  const share = shareOf(sharing)
-  if (sharing.kind === 'sampled' && share > MAX_FOREIGN_SHARE)
+  if (manifest.experience === undefined) return
+  const { share } = manifest.experience
+  if (pooling(manifest) === 'never' && share > MAX_FOREIGN_SHARE)
     throw cannotJoin('experience', `a share of ${share} of others' experience is over ${MAX_FOREIGN_SHARE}`)
   const fault = sharingFault(manifest.algorithm.id, manifest.algorithm.hyperparameters, share)
-  if (participation(sharing, trust) === 'refuses')
+  if (pooling(manifest) === 'always' && !trust)
     throw cannotJoin(
       'experience',
       `every peer of it decides what the others learn from (${flag('share-experience', 'all')}); join with the invite token that grapevine invite prints, or if you know them all, add ${flag('trust', true)}`,

@@ -4,7 +4,7 @@
  */
 
 import { toString as encodeText } from 'uint8arrays/to-string'
-import { isPlainAveraging } from '../../average/outer.ts'
+import type { Cooperation } from '../../cooperation/types.ts'
 import { layout } from '../../engines/layout/layout.ts'
 import { trainingDifferences } from '../../envs/files/difference.ts'
 import { listFiles } from '../../envs/files/listing.ts'
@@ -12,6 +12,7 @@ import { dataCovered } from '../../envs/files/pickled.ts'
 import type { FileChoice } from '../../envs/files/used.ts'
 import { manifestOptions } from '../../envs/python/tasks/arguments.ts'
 import { findEnvironment, takesTurns } from '../../envs/registry.ts'
+import { algorithmNamed } from '../../learn/algorithms/registry.ts'
 import { requireFits } from '../../learn/footprint.ts'
 import { momentsOf } from '../../learn/hyperparameters.ts'
 import { takeOver } from '../../learn/networks/initial-slices.ts'
@@ -22,7 +23,7 @@ import type { NetworkSpec } from '../../ports/model.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
 import type { InitialWeights } from '../../ports/tensors.ts'
-import type { NewProgramRun, NewRun } from '../../settings/new-run.ts'
+import type { NewRun } from '../../settings/new-run.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { assignedName, flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -31,26 +32,30 @@ import { withProtocol } from '../../wire/abilities.ts'
 import { experienceBytes } from '../../wire/experience.ts'
 import { MAX_EXPERIENCE_BYTES } from '../../wire/limits.ts'
 import { decodeManifest, encodeManifest, type Manifest } from '../../wire/manifest.ts'
-import { PROTOCOL_VERSION } from '../../wire/protocol.ts'
-import { type AgreedPartners, resolveAveraging } from '../averaging/strategies/registry.ts'
 import { learnerSettings, type PeerPorts, type Run, runOf } from '../run/run.ts'
-import { takesRounds } from '../sharing/choice.ts'
-import { sharingField } from '../sharing/mode.ts'
+import { agreedBy } from './agreed.ts'
 
 /** What the creator decides; the digest of the initial weights follows from it. */
 export type RunPlan = Omit<Manifest, 'initialDigest'>
 
 /** Everything of the manifest but the digest. `self`: the creator, which is the server where no other peer is named. */
 export function planRun(newRun: NewRun, random: Random, self: PeerId, files: FileChoice = { include: [], exclude: [] }): RunPlan {
+  return explainRun(newRun, random, self, files).plan
+}
+
+/** The plan, and why its peers cooperate as it says. */
+export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: FileChoice): { plan: RunPlan; cooperation: Cooperation } {
   const environment = findEnvironment(newRun.environment, newRun.environmentOptions)
   const { algorithm } = newRun
   const { wrappers, network, hyperparameters } = planTask(newRun)
   const { parameterCount, slices } = layout(network)
   const moments = newRun.moments === 'averaged' ? momentsOf(algorithm, hyperparameters) : []
-  const partners = resolveAveraging(newRun, { parameterCount, slices: slices.map(({ length }) => length), moments }, self)
+  const model = { parameterCount, slices: slices.map(({ length }) => length), moments }
+  const facts = { times: newRun.times, roundWork: samplesPerRound(newRun, hyperparameters) * parameterCount }
+  const { agreed, cooperation } = agreedBy(newRun, model, facts, random, self)
   const listing = listFiles(environment, newRun.environmentOptions, files)
   const plan: RunPlan = {
-    ...agreedBy(newRun, partners, random, takesRounds(newRun, hyperparameters, parameterCount)),
+    ...agreed,
     environment: {
       id: environment.id,
       version: listing?.version ?? environment.version,
@@ -70,39 +75,25 @@ export function planRun(newRun: NewRun, random: Random, self: PeerId, files: Fil
       ...(newRun.horizonCounts && { horizonCounts: newRun.horizonCounts }),
     },
     network,
-    ...sharingField(newRun.sharing),
+    ...(cooperation.experience && { experience: cooperation.experience }),
     ...(newRun.search === undefined ? {} : { search: newRun.search }),
   }
-  return withProtocol(plan)
+  return { plan: withProtocol(plan), cooperation }
 }
 
-/** What the manifests of all runs have. `rounds`: see `hasRounds`. */
-export function agreedBy(newRun: NewRun | NewProgramRun, { strategy, partner, stretch }: AgreedPartners, random: Random, rounds = false) {
-  return {
-    protocol: PROTOCOL_VERSION,
-    name: newRun.name,
-    averaging: {
-      strategy,
-      period: newRun.period,
-      codec: newRun.codec,
-      partner,
-      robust: newRun.robust,
-      ...(newRun.periodTarget === null ? {} : { periodTarget: newRun.periodTarget }),
-      ...(newRun.rate === null ? {} : { rate: newRun.rate }),
-      ...(newRun.shrink === undefined ? {} : { shrink: newRun.shrink }),
-      ...(stretch === undefined ? {} : { stretch }),
-      ...(newRun.moments === undefined ? {} : { moments: newRun.moments }),
-      ...(isPlainAveraging(newRun.outer) && !rounds ? {} : { outer: newRun.outer }),
-    },
-    seed: newRun.seed,
-    nonce: nonce(random),
-  }
+/**
+ * Samples times epochs of a round with a common start. With one update per rollout, a longer step does what a higher learning rate does, so none
+ * count where the learning rate rises with the peers already.
+ */
+function samplesPerRound({ algorithm, period, rate }: NewRun, { environments, rolloutLength, epochs }: NewRun['hyperparameters']): number {
+  const passes = algorithmNamed(algorithm).shrinks ? Number(epochs) : rate === null ? period : 0
+  return Number(environments) * Number(rolloutLength) * passes
 }
 
 /** Builds the learner, whose weights complete the manifest. */
 export async function createRun(settings: PeerSettings, newRun: NewRun, ports: PeerPorts): Promise<Run> {
   const random = settings.deterministic ? seededRandom(newRun.seed, 'founding') : ports.random
-  const plan = planRun(newRun, random, ports.network.id, settings)
+  const { plan, cooperation } = explainRun(newRun, random, ports.network.id, settings)
   requireFits(plan, settings, ports.workers.memoryBytes)
   const learner = await ports.workers.learner(learnerSettings(plan, settings, ports.network.id, false))
   checkExperienceFits(learner)
@@ -111,7 +102,10 @@ export async function createRun(settings: PeerSettings, newRun: NewRun, ports: P
   const manifestBytes = encodeManifest({ ...plan, initialDigest })
   // What we take part in is what others will read.
   const manifest = decodeManifest(manifestBytes) as Manifest
-  return runOf(manifestBytes, manifest, findEnvironment(newRun.environment, newRun.environmentOptions), learner, false, first)
+  return {
+    ...runOf(manifestBytes, manifest, findEnvironment(newRun.environment, newRun.environmentOptions), learner, false, first),
+    cooperation,
+  }
 }
 
 /** Throws `usage` where not even the least that is shared at a time fits into one message. */
@@ -129,11 +123,6 @@ function checkExperienceFits(learner: Learner): void {
     'local',
     `One ${what} of this run takes ${bytes} bytes, and peers share ${MAX_EXPERIENCE_BYTES} at a time; ${advice}.`,
   )
-}
-
-/** 16 random bytes in hex. */
-function nonce(random: Random): string {
-  return Array.from({ length: 4 }, () => random.uint32().toString(16).padStart(8, '0')).join('')
 }
 
 /**

@@ -16,8 +16,6 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest, runId, taskOf } from '../../wire/manifest.ts'
 import type { Granted } from '../membership/trusted.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
-import { type TimeTask, withSharingChosen } from '../sharing/choice.ts'
-import { NO_SHARING, type SharingMode } from '../sharing/mode.ts'
 import type { Adopted } from './adopt.ts'
 import { checkCompatible } from './compatible.ts'
 import { createRun, initialiseFrom } from './create.ts'
@@ -28,6 +26,7 @@ import { createProgramRun } from './program-run.ts'
 import { requireProposed } from './proposed.ts'
 import { resumeRun } from './resume.ts'
 import { createSecret, knownSecret, storeInvitedSecret } from './secret.ts'
+import { type TimeTask, withTimes } from './timed.ts'
 
 interface Obtaining {
   readonly settings: PeerSettings
@@ -45,8 +44,7 @@ interface Obtained {
   readonly run: Run
   /** Whose weights were taken over. */
   readonly joined: Adopted | null
-  /** The run's sharing mode with its reason; only where this peer has just created it. */
-  readonly chosen?: SharingMode
+  readonly isNew?: true
 }
 
 /** `secret`: the run's; null: this peer has none. */
@@ -58,7 +56,7 @@ export async function obtainRun(obtaining: Obtaining): Promise<Obtained & { read
   const secret = await knownSecret(settings.run, id, ports.storage)
   await rememberAccess(settings, id, ports.storage, obtained.joined?.from)
   const trust = await grantedTrust(settings, id, ports.storage)
-  return { ...obtained, trust, secret: secret ?? (obtained.chosen === undefined ? null : await createSecret(id, ports)) }
+  return { ...obtained, trust, secret: secret ?? (obtained.isNew ? await createSecret(id, ports) : null) }
 }
 
 async function obtain({ settings, ports, folder, readWeights, timeTask, signal, warn }: Obtaining): Promise<Obtained> {
@@ -68,24 +66,24 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
     return { run, joined: caughtUp }
   }
   const choice = settings.run
-  const created = (run: Run, chosen: SharingMode) => {
+  const created = (run: Run): Obtained => {
     const tooLarge = memoryWarning(run.manifest, settings.memoryLimitBytes)
     if (tooLarge !== null) warn('needs_memory', tooLarge)
     if (stored !== null) warn('run_left', leftBehind(stored, folder, settings))
-    return { run, joined: null, chosen }
+    return { run, joined: null, isNew: true }
   }
   if ('program' in choice) {
     const run = await createProgramRun(choice.program, ports)
-    return created(run, NO_SHARING)
+    return created(run)
   }
   if ('newRun' in choice) {
     // Read first: what is wrong with it is told before anything is built.
     const weights = settings.initFrom === null ? null : await readWeights(settings.initFrom)
-    const { run: chosen } = await withSharingChosen(settings, timeTask)
+    const { run: chosen } = await withTimes(settings, timeTask)
     const newRun = 'newRun' in chosen ? chosen.newRun : choice.newRun
     const run = await createRun(settings, newRun, ports)
     if (weights !== null) await initialiseFrom(run, weights, settings.initFrom ?? '', warn)
-    return created(run, newRun.sharing)
+    return created(run)
   }
   const context = { settings, ports, folder, signal, warn }
   const { run, joined } = await (choice.proposed === undefined

@@ -11,9 +11,8 @@ import { isLoopback } from '../../util/addresses/address.ts'
 import { decodeCredential } from '../../wire/credential.ts'
 import { Authors } from '../membership/authors.ts'
 import { requestCredential } from '../membership/credentials.ts'
-import { type Granted, TrustedPeers } from '../membership/trusted.ts'
+import { type Granted, TrustedPeers, trustScope } from '../membership/trusted.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
-import { sharingOf, trustScope } from '../sharing/mode.ts'
 
 export async function grantedTrust(settings: PeerSettings, run: string, storage: Storage): Promise<Granted> {
   if (!settings.trust) return false
@@ -36,7 +35,7 @@ export type MayGiveReplica = (peer: PeerId, isNamed: boolean, signal: AbortSigna
 
 /** No credentials have come by gossip yet, so each peer is asked for its own. */
 export function replicaRule(run: Run, { network }: PeerPorts, granted: Granted, secret: Uint8Array | null): MayGiveReplica {
-  const scope = trustScope(sharingOf(run.manifest), granted !== false, secret !== null)
+  const scope = trustScope(run.manifest, granted !== false, secret !== null)
   const trusted = new TrustedPeers(new Authors(), scope, granted === 'loopback' ? network : null)
   return async (author, isNamed, signal) => {
     if (secret !== null && !trusted.has(author)) {

@@ -3,6 +3,7 @@
  * digest of them; who joins takes over the weights of a peer, as everywhere.
  */
 
+import type { Cooperation } from '../../cooperation/types.ts'
 import { programSlices } from '../../engines/layout/slices.ts'
 import { describeDifference } from '../../learn/networks/difference.ts'
 import { counterparts } from '../../learn/networks/program-tensors.ts'
@@ -12,22 +13,30 @@ import type { Random } from '../../ports/random.ts'
 import type { NewProgramRun } from '../../settings/new-run.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { encodeManifest, type ProgramManifest } from '../../wire/manifest.ts'
-import { resolveAveraging } from '../averaging/strategies/registry.ts'
 import { type PeerPorts, type Run, runOf } from '../run/run.ts'
-import { agreedBy } from './create.ts'
+import { agreedBy } from './agreed.ts'
 
 /** `self`: the creator, which is the server where no other peer is named. */
 export function planProgramRun(newRun: NewProgramRun, random: Random, self: PeerId): ProgramManifest {
+  return explainProgramRun(newRun, random, self).plan
+}
+
+/** The plan, and why its peers cooperate as it says. */
+export function explainProgramRun(
+  newRun: NewProgramRun,
+  random: Random,
+  self: PeerId,
+): { plan: ProgramManifest; cooperation: Cooperation } {
   const { program } = newRun
   const slices = programSlices(program).map(({ length }) => length)
   const parameterCount = slices.reduce((sum, length) => sum + length, 0)
-  const averaging = resolveAveraging(newRun, { parameterCount, slices, moments: [] }, self)
-  return { ...agreedBy(newRun, averaging, random, newRun.rounds !== undefined), program }
+  const { agreed, cooperation } = agreedBy(newRun, { parameterCount, slices, moments: [] }, {}, random, self)
+  return { plan: { ...agreed, program }, cooperation }
 }
 
-export function createProgramRun(newRun: NewProgramRun, ports: PeerPorts): Promise<Run> {
-  const manifest = planProgramRun(newRun, ports.random, ports.network.id)
-  return programRun(encodeManifest(manifest), manifest, ports, false)
+export async function createProgramRun(newRun: NewProgramRun, ports: PeerPorts): Promise<Run> {
+  const { plan, cooperation } = explainProgramRun(newRun, ports.random, ports.network.id)
+  return { ...(await programRun(encodeManifest(plan), plan, ports, false)), cooperation }
 }
 
 /** The run of a manifest that fits the program which started this peer. `joined`: as of Run. */

@@ -1,5 +1,6 @@
 /** Peers that meet at a rendezvous are all started with the settings of a new run. Is a run that exists the one that they describe? */
 
+import { hasRounds, pooling } from '../../cooperation/manifest.ts'
 import type { ProposedRun } from '../../settings/run-choice.ts'
 import { spaceText } from '../../settings/search/read.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
@@ -32,11 +33,9 @@ export function requireProposed(manifest: RunManifest, proposed: ProposedRun, se
 /** As "learningRate is 0.001 there and 0.01 here". Files and a training loop's model are compared where any run is joined. */
 function differences(manifest: RunManifest, proposed: ProposedRun, settings: Own): string[] {
   const theirs = settingsOf(manifest)
-  const [ours, ...alternatives] = plansOf(proposed, manifest, settings).map(settingsOf) as [Settings, ...Settings[]]
-  const names = [...new Set([...Object.keys(ours), ...Object.keys(theirs)])].filter(
-    (name) =>
-      (name !== flag('seed') || settings.rendezvous?.seeded === true) && [ours, ...alternatives].every((own) => own[name] !== theirs[name]),
-  )
+  const ours = settingsOf(planOf(proposed, manifest, settings))
+  const open = leftOpen(proposed, manifest, settings)
+  const names = [...new Set([...Object.keys(ours), ...Object.keys(theirs)])].filter((name) => !open[name] && ours[name] !== theirs[name])
   // All else follows from these.
   const causes = names.filter((name) => name === flag('env') || name === flag('algo'))
   return (causes.length > 0 ? causes : names).map((name) => {
@@ -45,18 +44,26 @@ function differences(manifest: RunManifest, proposed: ProposedRun, settings: Own
   })
 }
 
-/** What this peer would have created. Where that depends on the speed of the creator's machine, each outcome. */
-function plansOf(proposed: ProposedRun, { averaging }: RunManifest, settings: Own): Plan[] {
+/** What this peer would have created. */
+function planOf(proposed: ProposedRun, { averaging }: RunManifest, settings: Own): Plan {
   const random = seededRandom(0, 'nonce')
   // The creator is the server unless another is named.
   const creator = averaging.partner
-  if ('program' in proposed) return [planProgramRun(proposed.program, random, creator)]
-  const { newRun } = proposed
-  const pooled = newRun.undecided === undefined ? [] : [{ ...newRun, ...newRun.undecided.ifPooled, sharing: POOLED }]
-  return [newRun, ...pooled].map((choice) => planRun(choice, random, creator, settings))
+  return 'program' in proposed ? planProgramRun(proposed.program, random, creator) : planRun(proposed.newRun, random, creator, settings)
 }
 
-const POOLED = { kind: 'pooled', when: 'auto' } as const
+/** The settings whose value in `manifest` this command allows: what `auto` comes to depends on the creator's machine and release. */
+function leftOpen(proposed: ProposedRun, manifest: RunManifest, { rendezvous }: Own): Readonly<Record<string, boolean>> {
+  const { cooperation, presetShrink } = 'program' in proposed ? proposed.program : proposed.newRun
+  const { outer, shrink = presetShrink } = manifest.averaging
+  const isTimed = cooperation.share === 'auto' || cooperation.share === 'adaptive'
+  return {
+    [flag('seed')]: rendezvous?.seeded !== true,
+    [flag('share-experience')]: isTimed && (manifest.experience === undefined || pooling(manifest) === 'adaptive'),
+    'averaging.outer': cooperation.outer === 'auto' && (outer === undefined || hasRounds(manifest)),
+    'averaging.shrink': presetShrink !== undefined && shrink === presetShrink,
+  }
+}
 
 type Plan = ReturnType<typeof planRun> | ReturnType<typeof planProgramRun>
 

@@ -3,15 +3,24 @@
  * (credentials.ts), or without a proof where joining/own-trust.ts grants that. The scores of trust.ts are another matter: they count refused messages.
  */
 
+import { pooling } from '../../cooperation/manifest.ts'
 import type { TrustScope } from '../../observe/events.ts'
 import type { Network, PeerId } from '../../ports/network.ts'
 import { isLoopback } from '../../util/addresses/address.ts'
 import type { Credential } from '../../wire/credential.ts'
+import type { RunManifest } from '../../wire/manifest.ts'
 import type { Authors } from './authors.ts'
 import { MAX_AUTHORS } from './limits.ts'
 
 /** Who is trusted without a proof: all peers, none, or all but those that are connected from another machine. */
 export type Granted = boolean | 'loopback'
+
+/** A peer without the secret can only have joined a run that always shares rollouts by trusting all, so it still does when it resumes. */
+export function trustScope(manifest: RunManifest, trustsAll: boolean, hasSecret: boolean): TrustScope {
+  if (trustsAll) return 'all'
+  if (hasSecret) return 'invited'
+  return pooling(manifest) === 'always' ? 'all' : 'none'
+}
 
 /** `mutual`: trusted peers that trust this one too. `trusted if any`: anybody, where this peer can trust nobody. */
 type Circle = 'trusted' | 'mutual' | 'trusted if any'

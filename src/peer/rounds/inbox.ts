@@ -1,6 +1,6 @@
 /**
- * What a peer has heard in rounds with a common start: who takes part (its mates), their last contributions, and whom it is worth waiting for. A mate
- * that misses a deadline is not waited for until it is heard again, so one that is gone costs one deadline.
+ * What a peer has received in rounds with a common start: which other peers take part (its mates), and their last contributions. A mate
+ * that misses a deadline is not waited for until its next message, so one that is gone costs one deadline.
  */
 import type { Clock } from '../../ports/clock.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -15,12 +15,12 @@ export interface Arrived extends Contributed {
 }
 
 interface Mate {
-  /** Its newest. */
+  /** The header of its newest message. */
   note: RoundNote
-  /** The last round of which nothing more will come. */
+  /** The last round for which it has sent everything. */
   doneRound: number
   contributions: readonly Arrived[]
-  /** Own rounds that have ended since it was heard. */
+  /** Rounds that this peer has ended since that message. */
   silentRounds: number
   isMissed: boolean
 }
@@ -38,7 +38,7 @@ export class Inbox {
     return [...this.#mates.keys()]
   }
 
-  /** The newest of each mate. */
+  /** The header of each mate's newest message. */
   notes(): readonly RoundNote[] {
     return [...this.#mates.values()].map(({ note }) => note)
   }
@@ -52,7 +52,7 @@ export class Inbox {
     return [...this.#mates.values()].flatMap(({ contributions }) => contributions.filter((one) => one.round === round))
   }
 
-  /** Since when half of all peers of the round have contributed to it, not counting this one's change; null: fewer have. */
+  /** When the changes of half of all peers had arrived, not counting this peer's own; null: not yet. */
   halfInAtMs(round: number): number | null {
     const times = this.contributions(round).map(({ atMs }) => atMs)
     return times.sort((a, b) => a - b)[this.#mates.size >> 1] ?? null
@@ -86,7 +86,7 @@ export class Inbox {
     return missed.length
   }
 
-  /** An own round is over. */
+  /** Drops the contributions up to `round`, and mates that have been silent too long. */
   ended(round: number): void {
     for (const [id, mate] of this.#mates) {
       mate.contributions = mate.contributions.filter((one) => one.round > round)
@@ -94,7 +94,7 @@ export class Inbox {
     }
   }
 
-  /** Forgets all others. */
+  /** Forgets all mates except `peers`. */
   keep(peers: readonly PeerId[]): void {
     for (const id of this.#mates.keys()) if (!peers.includes(id)) this.#mates.delete(id)
     this.#onNews()

@@ -1,6 +1,6 @@
 /**
  * How long a round with a common start lasts, and how much a peer does in it so that all finish together. Work is counted in iterations of the size
- * that scaling.ts gives. A round lasts one iteration of the fastest peer, or longer where waiting would take too much of it. Knows no clock.
+ * that scaling.ts gives. A round lasts one iteration of the fastest peer, or longer where waiting would take too much of it. The caller keeps the time.
  */
 import type { RoundNote } from '../../wire/rounds/contribution.ts'
 import {
@@ -17,11 +17,11 @@ import {
 type Times = Pick<RoundNote, 'iterationMs' | 'waitMs'>
 
 export class RoundPace {
-  /** Of the round under way. */
+  /** Iterations in the current round. */
   work = 1
-  /** What other peers were told of that round. */
+  /** The times that this peer published for that round. */
   times: Times = { iterationMs: 0, waitMs: 0 }
-  /** What it does in a round that it begins in time. */
+  /** Iterations in a round that it begins on time. */
   #usualWork = 1
   #iterationMs: number | null = null
   #waitMs = 0
@@ -35,12 +35,12 @@ export class RoundPace {
     return DEADLINE_SHARE * this.roundMs
   }
 
-  /** Share of its time that this peer has waited lately. */
+  /** Share of its time that this peer has waited recently. */
   get waiting(): number {
     return this.#waitMs === 0 ? 0 : this.#waitMs / (this.#waitMs + this.roundMs)
   }
 
-  /** It cannot do less. */
+  /** Its work is at the minimum. */
   get isAtLeast(): boolean {
     return this.#usualWork === LEAST_WORK
   }
@@ -57,7 +57,7 @@ export class RoundPace {
     this.#waitMs = this.#waitMs === 0 ? counted : followed(this.#waitMs, counted)
   }
 
-  /** Sets the length of the next round: by what all peers were told and nothing else, so that it is the same for all. */
+  /** Sets the length of the next round from published times only, so that all peers compute the same. */
   agree(others: readonly Times[]): void {
     const all = [this.times, ...others]
     const fastestMs = Math.min(...all.map(({ iterationMs }) => iterationMs))

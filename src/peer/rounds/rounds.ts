@@ -1,28 +1,28 @@
 /**
  * Rounds with a common start, among trusted peers that are ready for them. In each round a peer
  *
- *   1. has its learner work for as long as the others do (pace.ts),
- *   2. publishes its change (transport.ts); if the others have gone on without it, it passes instead, and its change is dropped,
+ *   1. trains for as long as the others do (pace.ts),
+ *   2. publishes its change (transport.ts); if the others have finished the round already, it skips the round and drops its change,
  *   3. waits for theirs, up to a deadline (inbox.ts),
  *   4. and sets its replica to what all of them compute (start.ts).
  *
- * Nobody leads: a peer follows the highest round that it hears of. While anything is amiss, contributions carry their starts, from which
- * differences heal and late peers catch up. With no such peer there, or where rounds do not pay (sharing/worth.ts), the learner goes at its own pace.
+ * There is no leader: a peer follows the highest round number that it receives. While starts may differ, contributions include them, so that
+ * replicas agree again and late peers catch up. Without another ready peer, or where rounds do not pay (backoff.ts), the learner trains without waiting.
  */
 
 import { squaredDistance, sumOfSquares } from '../../average/distance.ts'
 import { Contributor } from '../../average/rounds/contributor.ts'
 import { type CommonStep, type ParameterGroup, parameterGroups } from '../../average/rounds/step.ts'
+import { chooseCooperation } from '../../cooperation/choose.ts'
+import type { Facts } from '../../cooperation/types.ts'
 import { algorithmNamed } from '../../learn/algorithms/registry.ts'
+import type { PeerStatus } from '../../observe/events.ts'
 import type { RoundWork } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
-import { MAX_ROUND_PEERS } from '../../wire/rounds/limits.ts'
 import type { Beside } from '../averaging/beside.ts'
 import { tellMixed } from '../averaging/mixing.ts'
-import type { Scaler } from '../averaging/scaler.ts'
-import type { PeerContext } from '../membership/context.ts'
-import { hasRounds, type RoundsStanding } from '../sharing/mode.ts'
-import { RoundsWorth } from '../sharing/worth.ts'
+import type { Way, WayContext } from '../way.ts'
+import { RoundsBackoff } from './backoff.ts'
 import { type Arrived, Inbox } from './inbox.ts'
 import { LOOK_PERIOD_MS } from './limits.ts'
 import { RoundPace } from './pace.ts'
@@ -32,47 +32,39 @@ import { RoundTransport } from './transport.ts'
 /** What `mix` events name as strategy. */
 const STRATEGY = 'rounds'
 
-interface CommonRoundsOptions extends PeerContext {
-  readonly scaler: Scaler
-  /** All peers that take part in the run and are reached directly, this one included. */
-  readonly view: () => readonly PeerId[]
-  readonly minPeriodMs: number
-  /** Rounds come only when `once` is called, on all peers at the same time. */
-  readonly driven: boolean
+export function roundsOf(context: WayContext): Way | null {
+  if (context.run.cooperation.way !== 'rounds') return null
+  return context.observing ? { status: () => ({ rounds: null }) } : new CommonRounds(context)
 }
 
-/** Null in a run without such rounds, and for a peer that only observes. */
-export function commonRoundsOf(options: CommonRoundsOptions): CommonRounds | null {
-  return hasRounds(options.run.manifest) && !options.observing ? new CommonRounds(options) : null
-}
-
-export class CommonRounds implements Beside {
-  readonly #options: CommonRoundsOptions
+export class CommonRounds implements Way, Beside {
+  readonly beside: Beside = this
+  readonly #options: WayContext
   readonly #groups: readonly ParameterGroup[]
   readonly #contributor: Contributor
   readonly #inbox: Inbox
   readonly #transport: RoundTransport
-  /** Where an iteration is one update on a rollout that cannot be shortened, so many count as one; else null. */
+  /** Updates in a round, for algorithms that make one update per fixed-size rollout; else null. */
   readonly #period: number | null
-  readonly #worth = new RoundsWorth()
+  readonly #backoff = new RoundsBackoff()
   readonly #counts = { commonRounds: 0, commonLate: 0, commonMissed: 0, commonWaitMs: 0 }
-  /** Null while the learner goes at its own pace. */
+  /** Null while the learner trains without waiting. */
   #pace: RoundPace | null = null
   #turn: Promise<unknown> = Promise.resolve()
-  /** The learner would not begin a round when it was last asked. */
+  /** The learner declined the last request to begin a round. */
   #declines = false
   #round = 0
-  /** Of the next round; null: those of a first one. */
+  /** Iterations in the next round; null before the first. */
   #iterations: number | null = null
-  /** Digest of the start that, for all this peer knows, all its mates have; null: some may have another. */
+  /** Digest of the start that all peers in the round are known to have; null: their starts may differ. */
   #agreed: number | null = null
   #step: CommonStep | null = null
-  /** How long after the others this peer began the round under way; below 0: before them. */
+  /** How long after the others this peer began the current round; below 0: before them. */
   #lateMs = 0
   #ownSquares = 0
-  #toldAtMs = Number.NEGATIVE_INFINITY
+  #reportedAtMs = Number.NEGATIVE_INFINITY
 
-  constructor(options: CommonRoundsOptions) {
+  constructor(options: WayContext) {
     this.#options = options
     this.#groups = parameterGroups(options.learner.describe().slices)
     this.#contributor = new Contributor(this.#groups)
@@ -87,7 +79,7 @@ export class CommonRounds implements Beside {
     if (this.#options.driven) this.#transport.listen(this.#isWilling())
   }
 
-  /** Resolves as soon as the peer stops: the iteration under way may take minutes. */
+  /** Resolves as soon as the peer stops: the current iteration may take minutes. */
   async run(): Promise<void> {
     const { signal } = this.#options
     await Promise.race([this.#loop(), new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }))])
@@ -97,16 +89,16 @@ export class CommonRounds implements Beside {
   async #loop(): Promise<void> {
     const { clock, signal, onFailure } = this.#options
     while (!signal.aborted) {
-      const goesOn = await this.once().catch(async (error: unknown) => {
+      const tookPart = await this.once().catch(async (error: unknown) => {
         onFailure(error)
         await this.#leave()
         return false
       })
-      if (!goesOn) await clock.sleep(LOOK_PERIOD_MS, signal)
+      if (!tookPart) await clock.sleep(LOOK_PERIOD_MS, signal)
     }
   }
 
-  /** One round. False: there is none to take part in, and the learner goes at its own pace. */
+  /** One round. False: there is none to take part in, and the learner trains without waiting. */
   once(): Promise<boolean> {
     return this.between(async () => {
       const isReady = !this.#options.learner.progress().holding && this.#isWilling()
@@ -133,30 +125,35 @@ export class CommonRounds implements Beside {
     return move
   }
 
-  standing(): RoundsStanding {
+  facts(): Facts {
+    const iterates = !(this.#declines && this.#options.run.manifest.program)
+    return { ...this.#preconditions(), inRounds: this.#step !== null && this.#pace !== null, iterates }
+  }
+
+  status(): Pick<PeerStatus, 'rounds'> {
     const [step, pace] = [this.#step, this.#pace]
+    if (step === null || pace === null) return { rounds: null }
     const peers = 1 + this.#inbox.notes().length
-    if (step !== null && pace !== null)
-      return { kind: 'rounds', peers, r: this.#worth.r ?? step.r, factor: step.factor, waiting: pace.waiting }
-    const reason = this.#transport.trusted().length >= MAX_ROUND_PEERS ? 'many_peers' : this.#worth.against(this.#options.clock.now())
-    if (reason === null && this.#declines && this.#options.run.manifest.program)
-      return { kind: 'averages', reason: 'no_iterations', r: null }
-    return reason === null ? { kind: 'ready' } : { kind: 'averages', reason, r: this.#worth.r }
+    // r is a mean over past rounds, which may have had more peers.
+    return { rounds: { peers, r: Math.min(this.#backoff.r ?? step.r, peers), factor: step.factor, waiting: pace.waiting } }
   }
 
   counters(): Readonly<Record<string, number>> {
     return { ...this.#counts, commonWaitMs: Math.round(this.#counts.commonWaitMs) }
   }
 
-  #isWilling(): boolean {
-    const trusted = this.#transport.trusted().length
-    return trusted > 0 && trusted < MAX_ROUND_PEERS && this.#worth.against(this.#options.clock.now()) === null
+  #preconditions(): Facts {
+    return { trustedPeers: this.#transport.trusted().length, backoff: this.#backoff.against(this.#options.clock.now()) }
   }
 
-  /** False: the learner holds, or makes no iterations. */
+  #isWilling(): boolean {
+    return chooseCooperation(this.#options.run.cooperation, this.#preconditions()).way === 'rounds'
+  }
+
+  /** False: the learner is paused, or makes no iterations. */
   async #make(): Promise<boolean> {
     const { learner, clock, driven, signal } = this.#options
-    // The iteration under way belongs to no round.
+    // The current iteration belongs to no round.
     this.#declines = this.#pace === null && (await learner.iterate(0)) === null
     if (this.#declines) return false
     this.#pace ??= new RoundPace()
@@ -171,7 +168,7 @@ export class CommonRounds implements Beside {
     const { own, isLate } = await this.#contribute(work, pace)
     // Peers in lock step end at the same instant, one after the other.
     if (driven) await clock.sleep(0)
-    // One that is early waits for the planned end as well, or it would leave all others behind.
+    // An early peer also waits for the planned end of the round, or it would leave the others behind.
     const earlyMs = Math.max(0, beganAtMs - this.#lateMs + pace.roundMs - endedAtMs)
     const missed = await this.#inbox.gather(own.round, Math.min(earlyMs, pace.deadlineMs / 2) + pace.deadlineMs)
     const waitedMs = clock.now() - endedAtMs
@@ -188,20 +185,20 @@ export class CommonRounds implements Beside {
     const isTogether = next !== null && next.counted.length > 1 && next.counted.includes(own)
     const isPerfect = isTogether && theirs.length === this.#inbox.notes().length && theirs.every(({ digest }) => digest === own.digest)
     this.#contributor.took(next?.counted.includes(own) ? next.step : null)
-    await this.#goOn(next, isTogether ? next.step : null, pace)
+    await this.#prepareNext(next, isTogether ? next.step : null, pace)
     this.#agreed = isPerfect ? digestOf(next.start.parameters) : null
-    if (next !== null) this.#tell(theirs, own, work)
+    if (next !== null) this.#report(theirs, own, work)
     this.#inbox.ended(own.round)
     return true
   }
 
-  /** How long ago most mates ended `round`, where this peer is out of step with them; below 0: they have yet to. */
+  /** How long ago most other peers ended `round`, if this peer is out of step with them; negative: they have not ended it yet. */
   #behindMs(round: number, isLate: boolean, pace: RoundPace): number {
     const nowMs = this.#options.clock.now()
     const theirsAtMs = this.#inbox.halfInAtMs(round)
-    // They went on at once, or after waiting a deadline for this peer.
+    // They continued immediately, or after waiting for this peer until their deadline.
     if (theirsAtMs !== null) return isLate ? Math.max(0, nowMs - theirsAtMs - pace.deadlineMs / 2) : 0
-    // Their changes of the round before are still there if they came after this peer had ended that one, too.
+    // Changes of the previous round are still in the inbox if they arrived after this peer had ended it.
     const beganAtMs = this.#inbox.halfInAtMs(round - 1)
     return beganAtMs === null ? 0 : Math.min(0, nowMs - beganAtMs - pace.roundMs - pace.times.waitMs)
   }
@@ -214,7 +211,7 @@ export class CommonRounds implements Beside {
     return furthest >= scheduleSteps && nowMs - (this.#inbox.halfInAtMs(round) ?? nowMs) > pace.deadlineMs
   }
 
-  /** Publishes the change of `work`, or that this peer passes. */
+  /** Publishes the change of `work`, or that this peer skips the round. */
   async #contribute(work: RoundWork, pace: RoundPace): Promise<{ readonly own: Contributed; readonly isLate: boolean }> {
     const { network, incarnation } = this.#options
     this.#inbox.keep(this.#transport.ready())
@@ -231,15 +228,15 @@ export class CommonRounds implements Beside {
     return { own: { ...note, body, author: network.id, incarnation }, isLate }
   }
 
-  /** Tells the learner what the next round begins with and how much to do in it. `next` null: it goes on from where it is. `step` null: it took none with others. */
-  async #goOn(next: NextRound | null, step: CommonStep | null, pace: RoundPace): Promise<void> {
+  /** Sets the start and size of the next round. `next` null: the learner keeps its parameters. `step` null: this peer was in no common step. */
+  async #prepareNext(next: NextRound | null, step: CommonStep | null, pace: RoundPace): Promise<void> {
     const { learner, scaler, clock, onFailure } = this.#options
     if (step !== null) {
       this.#step = step
       this.#counts.commonRounds++
     }
-    this.#worth.judge({ step, heard: this.mates().length, waiting: pace.waiting, isAtLeast: pace.isAtLeast }, clock.now())
-    // Calls are served in their order, and waiting for the answer would keep the learner standing for longer.
+    this.#backoff.judge({ step, heard: this.mates().length, waiting: pace.waiting, isAtLeast: pace.isAtLeast }, clock.now())
+    // Not awaited: the learner handles calls in order, and would be idle during the round trip.
     if (next !== null) learner.takeStart(next.start).catch(onFailure)
     // First r sets the size of an iteration, then the pace says how many of those fit.
     const resize = (by: CommonStep | null) => scaler.stepped(by, this.#period === null ? pace.work : 1)
@@ -250,7 +247,7 @@ export class CommonRounds implements Beside {
     this.#iterations = this.#period === null ? iterations : Math.max(1, Math.round(pace.work * this.#period))
   }
 
-  /** The learner goes on at its own pace. */
+  /** Lets the learner train without waiting again. */
   async #leave(): Promise<void> {
     const { learner, scaler } = this.#options
     if (this.#pace === null) return
@@ -265,11 +262,11 @@ export class CommonRounds implements Beside {
     await learner.release()
   }
 
-  /** One `mix` event for each mate, no more often than ordinary averaging tells of its own. */
-  #tell(theirs: readonly Arrived[], own: Contributed, { end }: RoundWork): void {
+  /** One `mix` event per contributing peer, at most as often as averaging emits them. */
+  #report(theirs: readonly Arrived[], own: Contributed, { end }: RoundWork): void {
     const { clock, authors, minPeriodMs } = this.#options
-    if (clock.now() - this.#toldAtMs < minPeriodMs) return
-    this.#toldAtMs = clock.now()
+    if (clock.now() - this.#reportedAtMs < minPeriodMs) return
+    this.#reportedAtMs = clock.now()
     const norm = Math.sqrt(sumOfSquares(end))
     for (const { author: id, body, bytes, atMs } of theirs) {
       const author = authors.hear(id, atMs)

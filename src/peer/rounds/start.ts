@@ -1,5 +1,5 @@
 /**
- * From the contributions to a round, what the next one begins with. Pure: peers with the same contributions in the same order get the same bits.
+ * Computes the next round's start from the contributions to this one. Pure: peers with the same contributions in the same order get the same bits.
  *
  * Starts differ where a message reached only some peers, or a replica was averaged with an untrusted one. They are averaged then, and the step is
  * added to their mean, so a difference is never multiplied by the step factor. A start that lags by rounds is replaced instead, with its change.
@@ -22,11 +22,11 @@ export interface Contributed extends RoundNote {
 export interface NextRound {
   readonly start: RoundStart
   readonly step: CommonStep
-  /** Those that are in it. */
+  /** The contributions that went into the step. */
   readonly counted: readonly Contributed[]
 }
 
-/** `contributions` are sorted by author; `own` is this peer's start. Null: none of those that count began at a start that is known here. */
+/** `contributions` are sorted by author; `own` is this peer's start. Null: this peer knows the start of no counted contribution. */
 export function nextRound(
   groups: readonly ParameterGroup[],
   contributions: readonly Contributed[],
@@ -48,7 +48,7 @@ export function nextRound(
   return { start: { parameters, normalisers, scheduleSteps: furthest + step.steps }, step, counted }
 }
 
-/** Tells starts apart; nobody who is heard in a round gains from a collision. [FNV-1a over words] */
+/** Identifies a start. Not cryptographic, since only trusted peers take part. [FNV-1a over words] */
 export function digestOf(parameters: Float32Array): number {
   const words = new Int32Array(parameters.buffer, parameters.byteOffset, parameters.length)
   let digest = 0x811c9dc5 | 0

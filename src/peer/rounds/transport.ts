@@ -31,7 +31,7 @@ export class RoundTransport {
   /** Own contributions that others pull, by round. */
   readonly #offered = new Map<number, Uint8Array>()
   readonly #pulls = new Set<{ readonly author: PeerId; readonly round: number; readonly ending: AbortController }>()
-  /** What a pull has taken at most, lately; null before the first. */
+  /** Duration of the longest recent pull; null before the first. */
   #longestMs: number | null = null
   #listens = false
 
@@ -60,13 +60,13 @@ export class RoundTransport {
     }
   }
 
-  /** The trusted others that are there. */
+  /** The other trusted peers that are present. */
   trusted(): readonly PeerId[] {
     const { view, network, trusted } = this.#options
     return view().filter((id) => id !== network.id && trusted.may(id, 'give', 'contribution'))
   }
 
-  /** Those of them that are ready. */
+  /** The trusted peers that are ready for rounds. */
   ready(): readonly PeerId[] {
     const subscribers = this.#options.network.subscribers(this.#topic)
     return this.trusted().filter((id) => subscribers.includes(id))
@@ -87,14 +87,14 @@ export class RoundTransport {
     if (!this.trusted().includes(author)) return 'ignore'
     const message = this.#decoded(author, bytes)
     if (message === null) return 'reject'
-    // Anybody can send again what was signed in an earlier life.
+    // Anybody can replay a message that was signed before its author restarted.
     if (message.incarnation < (authors.get(author)?.beacon?.incarnation ?? 0)) return 'ignore'
     onMessage(author, message, bytes.length)
     if (message.body === null && message.steps > 0) void this.#pull(author, message.round)
     return 'accept'
   }
 
-  /** Gives up earlier ones that the author no longer keeps. One that does not come is missed at the round's deadline, and counted there. */
+  /** Cancels pulls of rounds that the author no longer keeps. A failed pull is counted as missed at the round's deadline. */
   async #pull(author: PeerId, round: number): Promise<void> {
     const { network, clock, run, signal, onMessage } = this.#options
     const earlier = [...this.#pulls].filter((pull) => pull.author === author)

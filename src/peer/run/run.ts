@@ -2,6 +2,8 @@
  * A run as one peer holds it: the manifest that all agree on, and the learner built from it.
  */
 import { fromString as decodeText } from 'uint8arrays/from-string'
+import { cooperationOf } from '../../cooperation/manifest.ts'
+import type { Cooperation } from '../../cooperation/types.ts'
 import { asTrained } from '../../envs/module/one-agent.ts'
 import { optionsHere } from '../../envs/python/tasks/arguments.ts'
 import { thresholdOf } from '../../envs/registry.ts'
@@ -19,7 +21,6 @@ import type { PeerSettings } from '../../settings/settings.ts'
 import { seededRandom } from '../../util/random.ts'
 import { RUN_PREFIX_BYTES } from '../../wire/frame.ts'
 import { type Manifest, type ProgramManifest, type RunManifest, requireOwn, runId } from '../../wire/manifest.ts'
-import { shareOf, sharingOf } from '../sharing/mode.ts'
 
 /** Everything of the world that a peer touches. */
 export interface PeerPorts {
@@ -38,6 +39,8 @@ export interface Run {
   readonly prefix: Uint8Array
   readonly manifest: RunManifest
   readonly manifestBytes: Uint8Array
+  /** Only the process that created the run knows all the reasons. */
+  readonly cooperation: Cooperation
   /** null: a program of the user's learns, and has its own. */
   readonly environment: EnvironmentSpec | null
   readonly learner: Learner
@@ -65,6 +68,7 @@ export function runOf(
     prefix: decodeText(id, 'base16').subarray(0, RUN_PREFIX_BYTES),
     manifest,
     manifestBytes,
+    cooperation: cooperationOf(manifest),
     environment,
     learner,
     joined,
@@ -84,7 +88,6 @@ export function learnerSettings(
   const manifest = requireOwn(run)
   const { id, opponent } = manifest.environment
   const options = asTrained(manifest.environment, optionsHere(manifest.environment, settings.environmentOptions))
-  const experienceShare = shareOf(sharingOf(manifest))
   return {
     modules: settings.modules,
     environment: { id, options, ...(opponent && { opponent }) },
@@ -107,7 +110,7 @@ export function learnerSettings(
     maxStepsPerSecond: settings.maxStepsPerSecond,
     threshold: settings.threshold ?? thresholdOf(id, options),
     ...(manifest.averaging.moments === undefined ? {} : { moments: manifest.averaging.moments }),
-    ...(experienceShare === 0 ? {} : { experienceShare }),
+    ...(manifest.experience && { experienceShare: manifest.experience.share }),
     untilSteps: ('steps' in settings.until ? settings.until.steps : null) ?? null,
     ...('total' in settings.until ? { untilTotal: settings.until.total } : {}),
   }

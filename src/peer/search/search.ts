@@ -1,63 +1,61 @@
 /**
- * A peer's part in a search, whose members live in its learner (learn/search/population.ts). It tells the learner how many trusted peers there are, reports
+ * A peer's part in a search, whose members live in its learner (learn/search/population.ts). It gives the learner the number of trusted peers, reports
  * what the members do, offers them to the others, and has them check those that are ahead. The learner never waits for any of it.
  */
 
 import type { PeerId } from '../../ports/network.ts'
 import type { Copy, MemberState, SearchProgress, SearchStatus } from '../../ports/search.ts'
 import type { SearchSpace } from '../../ports/search-space.ts'
-import type { PeerContext } from '../membership/context.ts'
-import type { Membership } from '../membership/membership.ts'
+import type { Way, WayContext } from '../way.ts'
 import { Claims } from './claims.ts'
 import { CLAIM_GAP_MS, CLAIM_REPEATS, LOOK_MS, LOOKS_PER_CLAIM } from './limits.ts'
 import { Selection } from './selection.ts'
 import { MemberServer } from './transfer.ts'
 
 /** Null where the run is no search. */
-export function searchOf(context: PeerContext): Search | null {
+export function searchOf(context: WayContext): Search | null {
   const { manifest } = context.run
   return manifest.search === undefined ? null : new Search(context, manifest.search, manifest.algorithm.horizonSteps)
 }
 
-export class Search {
-  readonly #context: PeerContext
+export class Search implements Way {
+  readonly #context: WayContext
   readonly #space: SearchSpace
   readonly #claims: Claims
   readonly #server: MemberServer
   readonly #selection: Selection
   readonly #share: () => void
   readonly #select: () => void
-  /** By member: the steps and values with which it was last laid out. */
-  readonly #laidOut = new Map<number, string>()
-  /** As the learner was told last; 0: not yet. */
+  /** By member: the steps and values with which it was last offered. */
+  readonly #offered = new Map<number, string>()
+  /** The number of peers that the learner last got; 0: none yet. */
   #peers = 0
   #repeats = 0
-  /** Events of the learner that were passed on. */
-  #told: number
+  /** Events of the learner that were emitted. */
+  #emitted: number
 
-  constructor(context: PeerContext, space: SearchSpace, horizonSteps: number) {
+  constructor(context: WayContext, space: SearchSpace, horizonSteps: number) {
     this.#context = context
     this.#space = space
     this.#claims = new Claims(context, space)
     this.#server = new MemberServer(context)
     this.#selection = new Selection(context, this.#claims, horizonSteps)
-    this.#share = oneAtATime(() => this.#layOutAndClaim(), context.onFailure)
+    this.#share = oneAtATime(() => this.#offerAndClaim(), context.onFailure)
     this.#select = oneAtATime(() => this.#selection.run(), context.onFailure)
-    // What a checkpoint holds was told in an earlier life.
-    this.#told = this.#own?.eventCount ?? 0
+    // Events in a checkpoint were emitted before the restart.
+    this.#emitted = this.#own?.eventCount ?? 0
     for (const { event, ...copy } of this.#own?.events ?? []) if (event === 'copy') this.#claims.copied(copy as Copy)
   }
 
-  /** Until the peer stops. */
   async run(): Promise<void> {
     const { learner, clock, signal } = this.#context
     this.#claims.subscribe(this.#select)
     this.#server.serve()
-    const release = learner.onProgress(() => this.look())
+    const release = learner.onProgress(() => this.#poll())
     try {
       for (let looks = 1; ; looks++) {
         await clock.sleep(LOOK_MS, signal)
-        this.look()
+        this.#poll()
         if (this.#repeats-- > 0 || looks % LOOKS_PER_CLAIM === 0) this.#share()
       }
     } finally {
@@ -65,17 +63,21 @@ export class Search {
     }
   }
 
-  /** Before the peer learns. A joiner asks `source`, whose weights it took, for its place; without an answer it keeps the values that it drew. */
-  async arrive(source: PeerId | undefined, membership: Membership): Promise<void> {
-    const { learner, observing, trusted } = this.#context
+  /** A joiner asks `source`, whose weights it took, for its place; without an answer it keeps the values that it drew. */
+  async arrive(source: PeerId | undefined): Promise<void> {
+    const { learner, observing, trusted, membership } = this.#context
     if (source !== undefined) await membership.exchangeCredentials(source)
-    this.look()
+    this.#poll()
     const place = source === undefined || observing || !trusted.may(source, 'give', 'member') ? null : await this.#server.takePlace(source)
     if (place !== null) await learner.search({ kind: 'place', place })
   }
 
-  /** At who is there, and at what the members have done. */
-  look(): void {
+  onAlive(): void {
+    this.#poll()
+  }
+
+  /** Passes the number of peers to the learner, and the learner's new events to this peer and the others. */
+  #poll(): void {
     const { learner, emit, onFailure } = this.#context
     const own = this.#own
     if (own === undefined) return
@@ -85,12 +87,12 @@ export class Search {
     const isNews = peers !== this.#peers
     this.#peers = peers
     // A learner whose thread was replaced counts from its last state on.
-    const events = own.events.slice(Math.max(0, own.events.length - (own.eventCount - this.#told)))
-    this.#told = own.eventCount
-    for (const told of events) {
-      const { event, ...copy } = told
+    const events = own.events.slice(Math.max(0, own.events.length - (own.eventCount - this.#emitted)))
+    this.#emitted = own.eventCount
+    for (const reported of events) {
+      const { event, ...copy } = reported
       if (event === 'copy') this.#claims.copied(copy as Copy)
-      emit(told)
+      emit(reported)
     }
     if (isNews || events.length > 0) learner.search({ kind: 'peers', peers }).catch(onFailure)
     if (!hasGrown && events.length === 0) return
@@ -98,9 +100,9 @@ export class Search {
     this.#select()
   }
 
-  status(): SearchStatus {
+  status(): { readonly search: SearchStatus } {
     const own = this.#own?.members.map(({ isDue: _, ...member }) => ({ ...member, peer: this.#context.network.id })) ?? []
-    return { space: this.#space, members: [...own, ...this.#claims.members()], copies: this.#claims.copies() }
+    return { search: { space: this.#space, members: [...own, ...this.#claims.members()], copies: this.#claims.copies() } }
   }
 
   counters(): Readonly<Record<string, number>> {
@@ -112,23 +114,23 @@ export class Search {
     return this.#context.observing ? undefined : this.#context.learner.progress().search
   }
 
-  async #layOutAndClaim(): Promise<void> {
+  async #offerAndClaim(): Promise<void> {
     const { learner, authors, clock, signal } = this.#context
     const members = this.#own?.members
     if (members === undefined || authors.aliveCount === 0) return
-    for (const number of new Set([...this.#laidOut.keys(), ...members.map(({ member }) => member)])) {
+    for (const number of new Set([...this.#offered.keys(), ...members.map(({ member }) => member)])) {
       const member = members.find((own) => own.member === number)
       const version = JSON.stringify([member?.scores.at(-1), member?.values])
-      if (version === this.#laidOut.get(number)) continue
+      if (version === this.#offered.get(number)) continue
       await this.#server.hold(number, (await learner.search({ kind: 'give', member: number })) as MemberState | null)
-      this.#laidOut.set(number, version)
+      this.#offered.set(number, version)
     }
     await this.#claims.publish(members)
     await clock.sleep(CLAIM_GAP_MS, signal)
   }
 }
 
-/** Starts `work`; where it is under way, it is done once more afterwards. */
+/** Starts `work`; if it is running already, it runs once more afterwards. */
 function oneAtATime(work: () => Promise<void>, onFailure: (error: unknown) => void): () => void {
   let isWaiting = false
   let turn = Promise.resolve()

@@ -1,4 +1,4 @@
-/** The giving side of a lane: keeps the learner's last offers, encoded beforehand, so that a request costs its answer and nothing else. */
+/** The sending side of shared experience: keeps the learner's last offers, encoded beforehand, so that a request costs its answer and nothing else. */
 import type { SharedExperience } from '../../ports/experience.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { within } from '../../util/deadline.ts'
@@ -16,7 +16,7 @@ import {
 import { MAX_REQUEST_BYTES } from '../../wire/limits.ts'
 import { isNewer } from '../membership/authors.ts'
 import { MAX_AUTHORS } from '../membership/limits.ts'
-import { type LaneOptions, protocolOf } from './lane.ts'
+import { protocolOf, type SharingOptions } from './options.ts'
 
 interface OfferLimits {
   /** Offers that are kept. */
@@ -38,7 +38,7 @@ interface Offer {
 
 export class Offers {
   readonly counts = { experienceOut: 0, experienceWithheld: 0 }
-  readonly #options: LaneOptions
+  readonly #options: SharingOptions
   readonly #limits: OfferLimits
   readonly #asked: KeyedGcra
   /** The newest last. */
@@ -47,7 +47,7 @@ export class Offers {
   /** Wakes the requests that wait for the next offer. */
   #next = Promise.withResolvers<void>()
 
-  constructor(options: LaneOptions, limits: OfferLimits) {
+  constructor(options: SharingOptions, limits: OfferLimits) {
     this.#options = options
     this.#limits = limits
     this.#asked = new KeyedGcra(limits.rate, MAX_AUTHORS)

@@ -1,14 +1,20 @@
 /**
- * The lane of pooled rollouts: every part reaches every trusted peer as soon as it is made, because a request for the next ones waits until there is one.
+ * Shared rollouts: every part reaches every trusted peer as soon as it is made, because a request for the next ones waits until there is one.
  * An answer brings all that were made meanwhile, so a slow link or a busy machine delays parts by one round trip and builds up no queue. A
- * request's deadline is learned from the last answers, so that a lost one costs a few parts' time. With `auto`, other peers are followed only while
- * that pays (worth.ts). Untrusted peers are neither asked nor answered.
+ * request's deadline is learned from the last answers, so that a lost one costs a few parts' time. In an adaptive run, other peers are followed only while
+ * that pays (backoff.ts). Untrusted peers are neither asked nor answered.
  */
+
+import { chooseCooperation } from '../../cooperation/choose.ts'
+import { pooling } from '../../cooperation/manifest.ts'
+import { aloneWarning } from '../../cooperation/texts.ts'
+import type { Facts } from '../../cooperation/types.ts'
 import type { SharedExperience } from '../../ports/experience.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { follow } from '../../util/abort.ts'
 import { REQUEST_TIMEOUT_MS } from '../membership/limits.ts'
-import type { Lane, LaneOptions } from './lane.ts'
+import type { Way } from '../way.ts'
+import { SharingBackoff } from './backoff.ts'
 import {
   COLLECTORS_PERIOD_MS,
   KEPT_PARTS,
@@ -22,42 +28,44 @@ import {
   QUICK_RETRIES,
   SHARING_WINDOW_MS,
 } from './limits.ts'
-import type { PeerReason } from './mode.ts'
 import { Offers } from './offers.ts'
+import type { SharingOptions } from './options.ts'
 import { Pulls } from './pulls.ts'
-import { aloneWarning } from './texts.ts'
-import { SharingWorth } from './worth.ts'
 
 /** Counts at the beginning or end of a window. `taken`: steps of others that came in time; `given`: steps given to others. */
 type Counts = Readonly<Record<'atMs' | 'updates' | 'steps' | 'taken' | 'given', number>>
 
-export class PooledLane implements Lane {
-  readonly #options: LaneOptions
+export class PooledSharing implements Way {
+  readonly #options: SharingOptions
   readonly #offers: Offers
   readonly #pulls: Pulls
   readonly #followed = new Set<PeerId>()
   /** null: the run always pools. */
-  readonly #worth: SharingWorth | null
+  readonly #backoff: SharingBackoff | null
   #before: Counts | null = null
   /** Parts on their way to the learner. */
   #unseen = 0
 
-  constructor(options: LaneOptions, when: 'always' | 'auto') {
+  constructor(options: SharingOptions) {
     this.#options = options
     this.#offers = new Offers(options, { kept: KEPT_PARTS, rate: PART_REQUEST_RATE, waitMs: PART_WAIT_MS })
     this.#pulls = new Pulls(options, KEPT_PARTS)
-    this.#worth = when === 'auto' ? new SharingWorth() : null
+    this.#backoff = pooling(options.run.manifest) === 'adaptive' ? new SharingBackoff() : null
   }
 
-  /** Why this peer uses only its own rollouts at present; null: it follows the others. */
-  get against(): PeerReason | null {
+  facts(): Facts {
     const { network, trusted, view } = this.#options
-    const present = view()
-    if (present.length > 1 && !present.some((id) => id !== network.id && trusted.may(id, 'give', 'experience'))) return 'untrusted'
-    return this.#worth?.against ?? null
+    const others = view().filter((id) => id !== network.id)
+    // A peer that is still alone lacks nobody's trust.
+    const trustedPeers = others.length === 0 ? undefined : others.filter((id) => trusted.may(id, 'give', 'experience')).length
+    return { trustedPeers, backoff: this.#backoff?.against }
   }
 
-  serve(): void {
+  #isSharing(): boolean {
+    return chooseCooperation(this.#options.run.cooperation, this.facts()).way === 'rollouts'
+  }
+
+  start(): void {
     this.#offers.serve()
   }
 
@@ -85,8 +93,8 @@ export class PooledLane implements Lane {
   async #followAll(): Promise<void> {
     const { trusted, signal, onFailure } = this.#options
     while (!signal.aborted) {
-      if (this.#worth !== null) this.#judge(this.#worth)
-      for (const id of this.against === null ? this.#pulls.others() : []) {
+      if (this.#backoff !== null) this.#judge(this.#backoff)
+      for (const id of this.#isSharing() ? this.#pulls.others() : []) {
         if (this.#followed.size >= MAX_COLLECTORS || this.#followed.has(id)) continue
         this.#followed.add(id)
         this.#follow(id)
@@ -112,7 +120,7 @@ export class PooledLane implements Lane {
     const { times, leastMs, fading } = PART_DEADLINE
     let longestMs = REQUEST_TIMEOUT_MS / times
     let failures = 0
-    while (!signal.aborted && this.against === null && this.#pulls.others().includes(id)) {
+    while (!signal.aborted && this.#isSharing() && this.#pulls.others().includes(id)) {
       const askedAtMs = clock.now()
       const deadlineMs = Math.min(REQUEST_TIMEOUT_MS, Math.ceil(Math.max(leastMs, times * longestMs) * (1 + failures)))
       if (this.#unseen < MAX_PARTS_UNSEEN && (await this.#pulls.from(id, deadlineMs, (part) => this.#handOver(id, part)))) {
@@ -132,7 +140,7 @@ export class PooledLane implements Lane {
   }
 
   /** A window lasts until updates were made in it, and begins again while this peer or all others do not learn. */
-  #judge(worth: SharingWorth): void {
+  #judge(backoff: SharingBackoff): void {
     const { learner, clock, authors, emit } = this.#options
     // Simulated updates take no time of their own.
     const { steps, updates, holding, collecting = 1, lateSteps = 0 } = learner.progress()
@@ -143,8 +151,13 @@ export class PooledLane implements Lane {
     const before = this.#before
     if (now.atMs - before.atMs < SHARING_WINDOW_MS || updates === before.updates) return
     this.#before = now
-    const wasPooling = worth.against === null
-    worth.judge({ ownSteps: steps - before.steps, othersSteps: Math.max(0, taken - before.taken), collecting, asked: given > before.given })
-    if (wasPooling && worth.against !== null) emit(aloneWarning(worth.against))
+    const wasPooling = backoff.against === null
+    backoff.judge({
+      ownSteps: steps - before.steps,
+      othersSteps: Math.max(0, taken - before.taken),
+      collecting,
+      asked: given > before.given,
+    })
+    if (wasPooling && backoff.against !== null) emit(aloneWarning(backoff.against))
   }
 }

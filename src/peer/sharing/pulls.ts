@@ -1,5 +1,5 @@
 /**
- * The taking side of a lane: requests a peer's next offers, checks them, and hands them to the learner. An answer that breaks the protocol is refused with
+ * The receiving side of shared experience: requests a peer's next offers, checks them, and hands them to the learner. An answer that breaks the protocol is refused with
  * `bad_experience`, one of impossible rewards with `implausible_experience`; both cost trust, and a muted peer is not asked.
  */
 import type { SharedExperience } from '../../ports/experience.ts'
@@ -15,7 +15,7 @@ import {
 } from '../../wire/experience.ts'
 import { MAX_EXPERIENCE_BYTES } from '../../wire/limits.ts'
 import { type Author, isNewer } from '../membership/authors.ts'
-import { type LaneOptions, protocolOf } from './lane.ts'
+import { protocolOf, type SharingOptions } from './options.ts'
 
 const NONE: OfferNumber = { incarnation: 0, sequence: 0 }
 
@@ -24,13 +24,13 @@ type Use = (experience: SharedExperience) => Promise<void> | void
 
 export class Pulls {
   readonly counts = { experienceIn: 0, experienceRefused: 0, experienceUnanswered: 0 }
-  readonly #options: LaneOptions
+  readonly #options: SharingOptions
   readonly #most: number
   /** Peers that give one offer at a time: released ones. */
   readonly #singly = new WeakSet<Author>()
 
   /** `most`: offers in one answer. */
-  constructor(options: LaneOptions, most = 1) {
+  constructor(options: SharingOptions, most = 1) {
     this.#options = options
     this.#most = most
   }

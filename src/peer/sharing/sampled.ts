@@ -1,24 +1,25 @@
-/** The lane of a sampled share: every so many updates it offers what its learner found most worth showing, and pulls the offers of a few random trusted peers. */
+/** A shared sample of experience: periodically a peer offers what its learner selects, and pulls the offers of a few random trusted peers. */
 import { HOLDING_PERIOD_MS, REQUEST_TIMEOUT_MS } from '../membership/limits.ts'
-import type { Lane, LaneOptions } from './lane.ts'
+import type { Way } from '../way.ts'
 import { EXPERIENCE_PACE, EXPERIENCE_PERIOD_UPDATES, EXPERIENCE_PULLS, EXPERIENCE_REQUEST_RATE } from './limits.ts'
 import { Offers } from './offers.ts'
+import type { SharingOptions } from './options.ts'
 import { Pulls } from './pulls.ts'
 
-export class SampledLane implements Lane {
-  readonly #options: LaneOptions
+export class SampledSharing implements Way {
+  readonly #options: SharingOptions
   readonly #offers: Offers
   readonly #pulls: Pulls
   /** Updates made when experience was last exchanged. */
   #at = 0
 
-  constructor(options: LaneOptions) {
+  constructor(options: SharingOptions) {
     this.#options = options
     this.#offers = new Offers(options, { kept: 1, rate: EXPERIENCE_REQUEST_RATE, waitMs: 0 })
     this.#pulls = new Pulls(options)
   }
 
-  serve(): void {
+  start(): void {
     this.#offers.serve()
   }
 

@@ -13,14 +13,14 @@ import type { NamedRanges } from './read.ts'
 
 /** What says how peers average or share, with the values that mean that they do not. */
 const OF_AVERAGING: Readonly<Record<string, readonly unknown[]>> = {
-  strategy: ['none', 'auto'],
+  strategy: ['none'],
   expect: [],
-  partner: [],
+  partner: ['all'],
   server: [],
   codec: [],
   period: [],
   outer: ['none'],
-  moments: ['local'],
+  moments: [],
   robust: [],
   'share-experience': ['none'],
 }
@@ -31,7 +31,7 @@ export function isOfAveraging(name: string): boolean {
   return Object.hasOwn(OF_AVERAGING, name) || Object.hasOwn(ASSIGNED_OF_AVERAGING, name)
 }
 
-/** The settings of a search as those of a run whose peers neither average nor share. */
+/** The settings of a search as those of a run whose peers neither average nor share. `given` holds no default values. */
 export function withoutAveraging(given: GivenSettings, assigned: Assigned, faults: Faults): { given: GivenSettings; assigned: Assigned } {
   const excluded = (values: Readonly<Record<string, unknown>>, harmless: typeof OF_AVERAGING) =>
     Object.keys(harmless).filter((name) => values[name] !== undefined && !harmless[name]!.includes(values[name]))

@@ -115,7 +115,7 @@ test('where parts are made faster than a request travels, an answer brings sever
 
 test('snapshots from before training began undo none of the updates that all peers have made', { timeout: 60_000 }, async () => {
   const swarm = new VirtualSwarm()
-  const a = await swarm.add({ flags: { ...FLAGS, 'share-experience': 'auto', period: 4 }, set: SET, waitForPeers: 2, ...paced(20) })
+  const a = await swarm.add({ flags: { ...FLAGS, 'share-experience': 'adaptive', period: 4 }, set: SET, waitForPeers: 2, ...paced(20) })
   const join = () => swarm.add({ join: a.network.addresses(), waitForPeers: 2, ...paced(20) })
   const all = [a, await join()]
   await swarm.until(() => a.of('mix').length > 2, 10_000, 'the two that wait average')
@@ -145,9 +145,11 @@ test('a released peer, which knows no request for several parts, is asked for on
   for (const peer of [a, b]) await peer.leave()
 })
 
-test('with auto, peers average while their line is too slow for parts, and collect together again after', { timeout: 60_000 }, async () => {
+test('in an adaptive run, peers average while their line is too slow for parts, and collect together again after', {
+  timeout: 60_000,
+}, async () => {
   const { swarm, wires } = faultySwarm()
-  const flags = { ...FLAGS, 'share-experience': 'auto', period: 8 }
+  const flags = { ...FLAGS, 'share-experience': 'adaptive', period: 8 }
   const a = await swarm.add({ flags, set: { ...SET, shrink: 8 }, ...paced(100) })
   const b = await swarm.add({ join: a.network.addresses(), ...paced(100) })
   const both = [a, b]
@@ -156,7 +158,7 @@ test('with auto, peers average while their line is too slow for parts, and colle
   assert.deepEqual([periods(), a.of('warning')], [[80, 80], []])
 
   wires.peers[0]!.latencyMs = [2_000, 2_000]
-  await swarm.until(() => both.every(({ peer }) => peer.collectsAlone !== null), 60_000, 'both give it up')
+  await swarm.until(() => both.every(({ peer }) => peer.cooperation().way === 'averaging'), 60_000, 'both give it up')
   assert.match(a.of('warning')[0]!.message, /only its own rollouts and averages, because too few of the other peers' rollouts arrive/)
   await swarm.clock.run(45_000)
   const [taken, mixes] = [a.peer.counters().experienceIn, a.of('mix').length]

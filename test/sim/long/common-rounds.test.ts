@@ -1,10 +1,12 @@
 /** Rounds with a common start between whole peers, on virtual time. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { serialize } from 'node:v8'
 import { squaredDistance, sumOfSquares } from '../../../src/average/distance.ts'
 import { CLIP_FACTOR } from '../../../src/average/limits.ts'
 import { MAX_GOSSIP_CONTRIBUTION_BYTES } from '../../../src/peer/rounds/limits.ts'
+import { CommonRounds } from '../../../src/peer/rounds/rounds.ts'
 import { peerStatus } from '../../../src/peer/status.ts'
 import type { RoundStart, RoundWork } from '../../../src/ports/learner.ts'
 import { perfectWires, type Wires } from '../../../src/sim/network/wires.ts'
@@ -19,7 +21,7 @@ import { type VirtualPeer, type VirtualPeerOptions, VirtualSwarm } from '../../s
 
 const ITERATION_MS = 100
 const SMALL = ['layers=4', 'environments=2', 'rolloutLength=16', 'batchSize=16', 'epochs=1']
-const RUN = { env: 'Pendulum-v1', algo: 'ppo', outer: 'auto', period: 2, set: SMALL }
+const RUN = { env: 'Pendulum-v1', algo: 'ppo', outer: 'rounds', period: 2, set: SMALL }
 const PACE = { updateMs: ITERATION_MS, sliceUpdates: 1 }
 const INVITED = { credential: { secret: new Uint8Array(16).fill(7), name: null } }
 
@@ -106,7 +108,7 @@ test('with perfect rounds all peers hold the same parameters, normalisers and sc
 for (const algo of ['a2c', 'impala'])
   test(`with ${algo} a round has a period of updates, and a slow peer makes fewer`, async () => {
     const swarm = new VirtualSwarm()
-    const flags = { algo, outer: 'auto', period: 10, set: ['layers=4', 'environments=1'] }
+    const flags = { algo, outer: 'rounds', period: 10, set: ['layers=4', 'environments=1'] }
     const members = await group(swarm, [{ updateMs: 20 }], { flags, updateMs: 10 })
     await swarm.clock.run(1_000)
     const [fast, slow] = members.map(({ calls }) => calls.findLast((call) => 'work' in call)!.work.steps)
@@ -120,7 +122,7 @@ test('a lone peer learns exactly as in a run without rounds', async () => {
     await swarm.clock.run(20 * ITERATION_MS)
     return peer.run.learner.saveState({ replay: false })
   }
-  assert.deepEqual(await learned('auto'), await learned('none'))
+  assert.deepEqual(await learned('rounds'), await learned('none'))
 })
 
 test('joiners fall into step, a slow one does less, nobody waits long, and the status says so', async () => {
@@ -182,7 +184,7 @@ test('a peer that pauses, leaves or crashes costs one deadline at most, and the 
   const { steps } = learner.progress()
   await swarm.clock.run(10 * ITERATION_MS)
   assert.equal(learner.progress().steps - steps, 10 * 32)
-  assert.deepEqual(first!.peer.commonRounds!.mates(), [])
+  assert.deepEqual(first!.peer.way(CommonRounds)!.mates(), [])
 })
 
 test('a peer that is cut off in silence costs one deadline, and catches up without pulling the others back', async () => {
@@ -268,7 +270,7 @@ test('on a link that is too slow for their iterations peers soon average, at ful
   const first = await member(swarm, { flags: RUN, updateMs: 10, set: { rolloutLength: 2, batchSize: 4 } })
   const members = [first, await member(swarm, { join: first.network.addresses(), updateMs: 10 })]
   const texts = () => members.map(({ peer, network }) => peerStatus(peer, { network, clock: swarm.clock }, 0).cooperation).join()
-  await swarm.until(() => members.some(({ peer }) => peer.commonRounds!.standing().kind === 'averages'), 20_000, 'one gives up')
+  await swarm.until(() => members.some(({ peer }) => peer.cooperation().reason === 'slow_link'), 20_000, 'one gives up')
   assert.match(texts(), /this peer averages for now: the other peers' changes take too long to arrive/)
   await swarm.clock.run(1_000)
   const { learner } = first.peer.run

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { registerEnv } from '../../../src/envs/registry.ts'
 import { EXPERIENCE_REQUEST_RATE } from '../../../src/peer/sharing/limits.ts'
+import { SampledSharing } from '../../../src/peer/sharing/sampled.ts'
 import type { SharedTransitions } from '../../../src/ports/experience.ts'
 import { resolveSimulation } from '../../../src/sim/options.ts'
 import { type NodeEvent, runSimulation } from '../../../src/sim/simulate.ts'
@@ -49,7 +50,7 @@ async function besieged(
   stranger.serve(EXPERIENCE_PROTOCOL, 256, async () => left.shift() ?? encodeExperienceResponse({ kind: 'nothing' }, format))
   for (let i = 0; i < 12; i++) {
     await swarm.clock.run(100)
-    await swarm.during(victim.peer.sampledLane!.pull())
+    await swarm.during(victim.peer.way(SampledSharing)!.pull())
   }
   assert.equal(left.length, 0)
   const { parameters } = await run.learner.snapshot()
@@ -112,7 +113,7 @@ describe('shared experience', () => {
     const ask = (incarnation: number, sequence: number) => send(encodeExperienceRequest({ after: { incarnation, sequence } }))
     assert.deepEqual(await ask(0, 0), { kind: 'nothing' })
     await swarm.clock.run(200)
-    await swarm.during(donor.peer.sampledLane!.offer())
+    await swarm.during(donor.peer.way(SampledSharing)!.offer())
     const first = await ask(0, 0)
     assert.ok(first.kind === 'experience' && first.experience.kind === 'transitions')
     assert.equal(first.experience.actions.length, 64)
@@ -142,7 +143,7 @@ describe('shared experience', () => {
     const swarm = new VirtualSwarm()
     const { peer, leave } = await swarm.add({ flags: { ...FLAGS, env: 'Test/Large-v0' }, set: SMALL, pace: 'driven', view: () => [] })
     await swarm.clock.run(200)
-    await swarm.during(peer.sampledLane!.offer())
+    await swarm.during(peer.way(SampledSharing)!.offer())
     assert.equal(peer.counters().experienceWithheld, 1)
     await leave()
   })

@@ -7,20 +7,17 @@ const WAYS = {
   rollouts: 'Shared rollouts',
   samples: 'Averaging, with shared experience',
   rounds: 'Rounds with a common start',
+  search: 'Hyperparameter search',
   averaging: 'Parameter averaging',
 }
-
-const SEARCHING = 'each member learns with its own values, and one that falls behind copies a better one'
 
 /** @param {LinkedStatus} standing */
 export function showCooperation({ peers, way = 'averaging', cooperation, rounds, collecting, forecast, search }) {
   const alone = !peers.some(({ state }) => state === 'alive')
   const together = !alone ? WAYS[way] : peers.length === 0 ? 'No other peers yet' : 'No other peer is alive'
-  write(byId('swarm-way'), search === undefined ? together : 'Hyperparameter search')
+  write(byId('swarm-way'), search === undefined ? together : WAYS.search)
   // Where this peer shares no rollouts, the forecast would repeat the reason.
-  const reasons = [search === undefined ? cooperation : SEARCHING, collecting === undefined ? undefined : forecast].filter(
-    (text) => text !== undefined,
-  )
+  const reasons = [cooperation, collecting === undefined ? undefined : forecast].filter((text) => text !== undefined)
   write(byId('swarm-line'), reasons.map((text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`).join(' '))
   byId('swarm-r').hidden = !rounds
   if (!rounds) return

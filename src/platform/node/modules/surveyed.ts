@@ -7,7 +7,6 @@ import { sourceOf } from '../../../envs/source.ts'
 import { hasPreset, preset } from '../../../learn/presets.ts'
 import type { Task } from '../../../learn/task-plan.ts'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
-import type { Chosen } from '../../../ports/machine.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { surveyModule } from '../threads/preflight.ts'
 
@@ -16,7 +15,6 @@ interface Settings {
   readonly modules: readonly OwnModule[]
   readonly deterministic: boolean
   readonly continues: boolean
-  readonly chosen: readonly Chosen[]
 }
 
 /** Milliseconds of a step from which on a game's instances count as costly: PettingZoo's take a tenth, and one that asks a chess engine far more. */
@@ -46,14 +44,17 @@ export async function withSurvey<S extends Settings>(settings: S): Promise<S> {
   }
   // The same command must give the same deterministic run, however busy the machine is.
   const isCostly = hasIndex(options) || (!settings.deterministic && (survey?.stepMs ?? 0) > COSTLY_STEP_MS)
-  const isFree = isCostly && !settings.chosen.includes('environments') && !hasPreset(algorithm, id) && takesTurns(id, options)
+  const isFree = isCostly && !hasPreset(algorithm, id) && takesTurns(id, options)
   return { ...settings, run: { newRun: { ...(isFree ? withFewerInstances(newRun) : newRun), survey } } }
 }
 
-/** A game has many instances by default; costly ones are as many as those of any other environment, with rollouts as large as before. */
+/** A game has many instances by default; costly ones are as many as those of any other environment, with rollouts as large as before. Given values stay. */
 function withFewerInstances(newRun: Task): Task {
-  const { algorithm, environment, hyperparameters } = newRun
+  const { algorithm, environment, hyperparameters, given = [] } = newRun
   const environments = Number(preset(algorithm, environment).hyperparameters.environments)
-  const rolloutLength = Math.ceil((Number(hyperparameters.environments) * Number(hyperparameters.rolloutLength)) / environments)
+  if (given.includes('environments') && hyperparameters.environments !== environments) return newRun
+  const many = Number(preset(algorithm, environment, newRun.preset, true).hyperparameters.environments)
+  const length = Number(hyperparameters.rolloutLength)
+  const rolloutLength = given.includes('rolloutLength') ? length : Math.ceil((many * length) / environments)
   return { ...newRun, hyperparameters: { ...hyperparameters, environments, rolloutLength } }
 }

@@ -1,0 +1,120 @@
+/**
+ * How peers cooperate, as one pure function. A new run gets what its settings ask for, or else the first of shared rollouts, rounds with a common
+ * start and averaging that nothing speaks against. A running peer keeps its run's way, or falls back to averaging, which every peer can do.
+ */
+import { BROADCAST_PEERS } from '../average/limits.ts'
+import { algorithmNamed } from '../learn/algorithms/registry.ts'
+import { sharesAll } from '../learn/sharing/sharing.ts'
+import { MAX_EXPERIENCE_BYTES } from '../wire/limits.ts'
+import { MAX_ROUND_PEERS } from '../wire/rounds/limits.ts'
+import {
+  AGREEING_SHARE,
+  LEAST_GAIN,
+  LEAST_ROUND_WORK,
+  LEAST_TIMES_SOONER,
+  LEAST_UNASKED_STEP_MS,
+  MAX_SHARED_BYTES_PER_SECOND,
+  MOST_WAITING,
+  ROUNDS_TIMES_SOONER,
+} from './limits.ts'
+import type { Cooperation, CooperationRequest, Facts, Reason, RoundOutcome, WayName } from './types.ts'
+
+/** `run`: the settings of a new run, or what was chosen for an existing one. */
+export function chooseCooperation(run: CooperationRequest | Cooperation, facts: Facts): Cooperation {
+  if (!('way' in run)) return { ...forNewRun(run, facts), times: facts.times, changed: run.changed }
+  const reason = AGAINST_NOW[run.way]?.(facts) ?? null
+  return reason === null ? run : { way: 'averaging', reason, rejected: { [run.way]: reason } }
+}
+
+function forNewRun(request: CooperationRequest, { times, roundWork }: Facts): Cooperation {
+  const { search, share, outer, averages, environment } = request
+  if (search) return { way: 'search', reason: 'asked' }
+  if (typeof share === 'number') return { way: sharesAll(share) ? 'rollouts' : 'samples', reason: 'asked', experience: { share } }
+  if (outer === 'rounds') return { way: 'rounds', reason: 'asked' }
+  // Agents cannot be timed beforehand, so they begin with shared rollouts.
+  const isDriven = environment === 'driven'
+  const rollouts = settingsAgainstRollouts(request) ?? (isDriven ? null : timesAgainstRollouts(request, times))
+  if (rollouts === null) return { way: 'rollouts', reason: isDriven ? 'driven' : 'slow_steps', experience: { share: 1, auto: true } }
+  const rounds = settingsAgainstRounds(request, roundWork)
+  if (rounds === null) return { way: 'rounds', reason: rollouts, rejected: { rollouts } }
+  return { way: 'averaging', reason: averages ? rounds : 'no_averaging', rejected: { rollouts, rounds } }
+}
+
+function settingsAgainstRollouts(request: CooperationRequest): Reason | null {
+  const { share, algorithm, network, changed } = request
+  if (algorithm === null) return 'training_loop'
+  if (share === 'none') return 'turned_off'
+  if (network !== undefined) return network
+  const { pooled, automatic } = algorithmNamed(algorithm).sharing ?? {}
+  if (share === 'adaptive') return pooled ? null : 'algorithm'
+  if (!automatic) return 'algorithm'
+  if (request.environment === 'fast') return 'fast_steps'
+  if (changed.includes('strategy') || changed.includes('period')) return 'custom_averaging'
+  if (request.expectedPeers > BROADCAST_PEERS) return 'many_peers'
+  return request.deterministic ? 'deterministic' : null
+}
+
+function timesAgainstRollouts(request: CooperationRequest, times: Facts['times']): Reason | null {
+  if (times == null) return 'not_timed'
+  const isAuto = request.share === 'auto'
+  const toBeat = isAuto && settingsAgainstRounds(request) === null ? ROUNDS_TIMES_SOONER : LEAST_TIMES_SOONER
+  if (timesSooner(times.collecting, 1) < toBeat) return 'slow_updates'
+  if (isAuto && times.stepMs < LEAST_UNASKED_STEP_MS) return 'fast_steps'
+  if (times.partBytes > MAX_EXPERIENCE_BYTES) return 'large_observations'
+  return times.link !== undefined && times.bytesPerSecond > MAX_SHARED_BYTES_PER_SECOND[times.link] ? 'bandwidth' : null
+}
+
+function settingsAgainstRounds(
+  { outer, algorithm, changed, expectedPeers }: CooperationRequest,
+  roundWork = LEAST_ROUND_WORK,
+): Reason | null {
+  if (outer === 'rounds') return null
+  const changes = algorithm === null ? 'differ' : algorithmNamed(algorithm).changes
+  if (changes !== 'differ') return changes === 'agree' ? 'changes_agree' : 'algorithm'
+  if (roundWork < LEAST_ROUND_WORK) return roundWork === 0 ? 'rising_rate' : 'short_iterations'
+  if (changed.length > 0) return 'custom_averaging'
+  return expectedPeers > MAX_ROUND_PEERS ? 'many_peers' : null
+}
+
+/** What keeps one peer from its run's way at present. */
+const AGAINST_NOW: Readonly<Partial<Record<WayName, (facts: Facts) => Reason | null>>> = {
+  rollouts({ trustedPeers, backoff = null, window }) {
+    if (trustedPeers === 0) return 'untrusted'
+    if (window === undefined) return backoff
+    const { ownSteps, othersSteps, collecting } = window
+    // What collecting all steps alone would have taken, in lengths of this window.
+    const alone = (collecting * (ownSteps + othersSteps)) / Math.max(1, ownSteps)
+    const gain = alone + 1 - collecting
+    if (gain >= LEAST_GAIN) return null
+    return timesSooner(alone / gain, 1) >= LEAST_TIMES_SOONER ? 'late_rollouts' : 'slow_updates'
+  },
+  rounds({ observing, round, inRounds, trustedPeers = 1, backoff = null, iterates }) {
+    if (observing) return 'observing'
+    if (round !== undefined) return againstRound(round)
+    if (inRounds) return null
+    if (trustedPeers >= MAX_ROUND_PEERS) return 'many_peers'
+    if (backoff !== null) return backoff
+    if (iterates === false) return 'no_iterations'
+    return trustedPeers === 0 || inRounds === false ? 'none_ready' : null
+  },
+}
+
+function againstRound({ step, heard, waiting, isAtLeast }: RoundOutcome): Reason | null {
+  if (step === null) return isAtLeast ? 'slow_peer' : heard === 0 ? 'unheard' : 'slow_link'
+  if (waiting > MOST_WAITING) return 'slow_link'
+  return step.r - 1 < AGREEING_SHARE * (step.peers - 1) ? 'changes_agree' : null
+}
+
+/** Whether a new run takes its preset's `shrink`. Only on request, since the first release cannot join then; rounds size their rollouts themselves. */
+export function takesPresetShrink(request: CooperationRequest, { way }: Cooperation): boolean {
+  if (request.share === 'adaptive' && way === 'rollouts') return true
+  return request.expectedPeers > 1 && request.share !== 1 && settingsAgainstRounds(request) !== null
+}
+
+/**
+ * How many times sooner one more equally fast peer would learn the same with shared rollouts. Each of `peers` spends the share `collecting` of its
+ * time on an equal part of the steps, and the rest on updates, which every peer makes.
+ */
+export function timesSooner(collecting: number, peers: number): number {
+  return 1 / ((collecting * peers) / (peers + 1) + 1 - collecting)
+}

@@ -1,0 +1,102 @@
+/** The answers of `chooseCooperation` in words. Nothing is decided here. */
+
+import { findAlgorithm } from '../learn/algorithms/registry.ts'
+import type { PeerEvent, PeerStatus } from '../observe/events.ts'
+import { flag } from '../util/advice.ts'
+import { listed } from '../util/listed.ts'
+import { timesSooner } from './choose.ts'
+import { LEAST_GAIN } from './limits.ts'
+import type { Cooperation, Reason } from './types.ts'
+
+const ORDINALS = ['a second', 'a third', 'a fourth', 'a fifth', 'a sixth', 'a seventh', 'an eighth']
+
+const STEPPING = 'take one common step after each iteration'
+
+function reasonText(reason: Reason, { times, changed = [] }: Partial<Cooperation> = {}, algorithm = ''): string {
+  const step = times && `a step takes ${Number(times.stepMs.toPrecision(2))} ms`
+  const texts: Record<Reason, string> = {
+    asked: 'the settings ask for it',
+    manifest: 'the run was created that way',
+    slow_steps: 'environments take most of the time',
+    driven: "agents' steps may take most of the time",
+    no_averaging: `every peer learns alone (${flag('strategy', 'none')})`,
+    turned_off: `that is turned off (${flag('share-experience', 'none')})`,
+    custom_averaging: `the run has its own averaging settings (${listed(changed)})`,
+    algorithm: `that is the default for ${algorithm}`,
+    training_loop: 'your training loop collects them',
+    custom_model: 'the update time of a custom model is not known',
+    recurrent: 'the network is recurrent',
+    deterministic: 'a deterministic run is not timed',
+    many_peers: 'there are too many peers for closer cooperation',
+    not_timed: 'the time of a step is not known',
+    fast_steps: step ? `${step} only (${flag('share-experience', 'adaptive')} tries it anyway)` : 'steps take only microseconds',
+    slow_updates: `${step ? `${step}, and ` : ''}updates take most of the time`,
+    large_observations: 'observations are too large to send',
+    bandwidth: `observations would take ${Math.ceil((8 * (times?.bytesPerSecond ?? 0)) / 1e6)} Mbit/s to each other peer`,
+    short_iterations: 'iterations are too short for rounds with a common start',
+    rising_rate: 'the learning rate rises with their number, so a longer common step would gain nothing',
+    changes_agree: "the peers' changes are nearly the same, so a longer common step would gain nothing",
+    untrusted: 'only trusted peers share rollouts, and no other peer has mutual trust with this one',
+    late_rollouts: "too few of the other peers' rollouts arrive in time",
+    observing: 'this peer only observes',
+    none_ready: 'no other is ready for that yet',
+    no_iterations: 'a common step needs a training loop that calls updated() once after each rollout, with its steps',
+    slow_link: "the other peers' changes take too long to arrive for iterations this short",
+    slow_peer: 'it is too slow to finish an iteration with the other peers',
+    unheard: "no other peer's changes arrive",
+  }
+  const suggestsSearch = reason === 'changes_agree' && findAlgorithm(algorithm)?.search !== undefined
+  return `${texts[reason]}${suggestsSearch ? `; ${flag('search')} would use the machines better` : ''}`
+}
+
+/** What the peers of a run do, and why. `now`: what one of them does at present. */
+export function cooperationText(run: Cooperation, status: Pick<PeerStatus, 'algorithm' | 'steps' | 'rounds'>, now = run): string {
+  const { algorithm, steps, rounds } = status
+  const why = reasonText(now.reason, now, algorithm)
+  const unshared = run.rejected?.rollouts && `; they share no rollouts, because ${reasonText(run.rejected.rollouts, run, algorithm)}`
+  switch (run.way) {
+    case 'search':
+      return `each member learns with its own values, and one that falls behind copies a better one (${flag('search')})`
+    case 'samples':
+      return `trusted peers share a sample of their experience (${flag('share-experience', run.experience?.share)})`
+    case 'rollouts':
+      if (now.way !== run.way) return `this peer uses its own rollouts and averages: ${why}`
+      if (run.reason === 'asked') return `trusted peers share rollouts (${flag('share-experience', 'all')})`
+      // A peer that has begun has a forecast of its own.
+      return `trusted peers share rollouts, because ${why}${run.times && steps === 0 ? `; ${forecastText(run.times.collecting, 1)}` : ''}`
+    case 'rounds':
+      if (rounds) return roundsText(rounds)
+      if (now.way === run.way) return `trusted peers ${STEPPING}${unshared ?? `, because ${why}`}`
+      if (now.reason === 'none_ready' || now.reason === 'observing') return `trusted peers ${STEPPING} (${why})${unshared ?? ''}`
+      return `this peer averages for now: ${why}`
+    case 'averaging':
+      return run.reason === 'no_averaging' ? why : `peers average: ${why}${run.times ? unshared : ''}`
+  }
+}
+
+function roundsText({ peers, r, factor, waiting }: NonNullable<PeerStatus['rounds']>): string {
+  const changes = r - 1 > (peers - 1) / 2 ? 'mostly differ' : 'mostly agree'
+  return `${peers} trusted peers ${STEPPING}, ${factor.toFixed(1)} times their mean change; their changes ${changes} (r = ${r.toFixed(1)} of ${peers}), and this peer waits ${Math.round(100 * waiting)} % of its time`
+}
+
+/** What one more peer would gain, where `peers` share their rollouts and spend the share `collecting` of their time in environments. */
+export function forecastText(collecting: number, peers: number): string {
+  const times = timesSooner(collecting, peers)
+  const machine = `${ORDINALS[peers - 1] ?? 'another'} machine`
+  if (times >= LEAST_GAIN) return `${machine}: about ${times.toFixed(1)} times sooner`
+  return `${machine} would help little: ${collecting < 0.5 ? reasonText('slow_updates') : 'there are many already'}`
+}
+
+/** The same for a peer that uses only its own rollouts. */
+export function aloneForecastText(reason: Reason): string {
+  if (reason === 'untrusted') return 'another machine would only be averaged with, unless it and this peer trust each other'
+  return `another machine would only be averaged with: ${reasonText(reason)}`
+}
+
+export function aloneWarning(reason: Reason): PeerEvent {
+  const why =
+    reason === 'untrusted'
+      ? `only trusted peers share rollouts, and it has no invite token with the run's secret; join with the token that grapevine invite prints on a trusted peer. In a run that has no secret, if you trust its peers, add ${flag('trust', true)}`
+      : `${reasonText(reason)}; it shares rollouts again when that pays`
+  return { event: 'warning', code: 'collects_alone', message: `This peer uses only its own rollouts and averages, because ${why}.` }
+}

@@ -1,0 +1,51 @@
+/** The fields that the manifests of all new runs have, and the way of cooperating that they follow from. */
+import { isPlainAveraging } from '../../average/outer.ts'
+import { chooseCooperation, takesPresetShrink } from '../../cooperation/choose.ts'
+import type { Facts } from '../../cooperation/types.ts'
+import type { PeerId } from '../../ports/network.ts'
+import type { Random } from '../../ports/random.ts'
+import type { NewProgramRun, NewRun } from '../../settings/new-run.ts'
+import { PROTOCOL_VERSION } from '../../wire/protocol.ts'
+import { resolveAveraging } from '../averaging/strategies/registry.ts'
+
+export function agreedBy(
+  newRun: NewRun | NewProgramRun,
+  model: Parameters<typeof resolveAveraging>[1],
+  facts: Facts,
+  random: Random,
+  self: PeerId,
+) {
+  const { strategy, partner, stretch } = resolveAveraging(newRun, model, self)
+  // The default of `--partner` depends on the size of the model, which the settings do not know.
+  const isUnchanged =
+    String(newRun.cooperation.changed) === 'partner' &&
+    partner === resolveAveraging({ ...newRun, strategy: 'auto', partner: null }, model, self).partner
+  const request = isUnchanged ? { ...newRun.cooperation, changed: [] } : newRun.cooperation
+  const cooperation = chooseCooperation(request, facts)
+  const shrink = newRun.shrink ?? (takesPresetShrink(request, cooperation) ? newRun.presetShrink : undefined) ?? 1
+  const agreed = {
+    protocol: PROTOCOL_VERSION,
+    name: newRun.name,
+    averaging: {
+      strategy,
+      period: newRun.period,
+      codec: newRun.codec,
+      partner,
+      robust: newRun.robust,
+      ...(newRun.periodTarget === null ? {} : { periodTarget: newRun.periodTarget }),
+      ...(newRun.rate === null ? {} : { rate: newRun.rate }),
+      ...(shrink === 1 ? {} : { shrink }),
+      ...(stretch === undefined ? {} : { stretch }),
+      ...(newRun.moments === undefined ? {} : { moments: newRun.moments }),
+      ...(isPlainAveraging(newRun.outer) && cooperation.way !== 'rounds' ? {} : { outer: newRun.outer }),
+    },
+    seed: newRun.seed,
+    nonce: nonce(random),
+  }
+  return { agreed, cooperation }
+}
+
+/** 16 random bytes in hex. */
+function nonce(random: Random): string {
+  return Array.from({ length: 4 }, () => random.uint32().toString(16).padStart(8, '0')).join('')
+}

@@ -1,0 +1,19 @@
+/** Times the environment of a new run where its way of cooperating depends on that. */
+import { chooseCooperation } from '../../cooperation/choose.ts'
+import type { TaskTimes } from '../../cooperation/types.ts'
+import type { NewRun } from '../../settings/new-run.ts'
+import type { PeerSettings } from '../../settings/settings.ts'
+import { isLoopback } from '../../util/addresses/address.ts'
+
+/** Null: the environment failed, which its learner will report. */
+export type TimeTask = (newRun: NewRun, settings: PeerSettings) => Promise<TaskTimes | null>
+
+/** The same settings where no times are needed, or the run has them. */
+export async function withTimes(settings: PeerSettings, timeTask: TimeTask): Promise<PeerSettings> {
+  const { run, listen, mdns, hosts, rendezvous } = settings
+  if (!('newRun' in run) || run.newRun.times !== undefined) return settings
+  if (!Object.values(chooseCooperation(run.newRun.cooperation, {}).rejected ?? {}).includes('not_timed')) return settings
+  const times = await timeTask(run.newRun, settings)
+  const link = mdns || hosts !== undefined || rendezvous !== undefined ? 'lan' : 'internet'
+  return { ...settings, run: { newRun: { ...run.newRun, times: times === null || listen.every(isLoopback) ? times : { ...times, link } } } }
+}

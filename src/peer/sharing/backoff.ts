@@ -1,0 +1,33 @@
+/** Stops shared rollouts once `chooseCooperation` has rejected them for several windows in a row, and retries later. The caller keeps the time. */
+import { chooseCooperation } from '../../cooperation/choose.ts'
+import { BACKOFF_MS } from '../../cooperation/limits.ts'
+import type { Reason, SharingWindow } from '../../cooperation/types.ts'
+import { POOR_WINDOWS, SHARING_WINDOW_MS } from './limits.ts'
+
+export class SharingBackoff {
+  /** Why this peer uses only its own rollouts; null: it uses the others' too. */
+  against: Reason | null = null
+  /** Poor windows in a row, or windows since it stopped. */
+  #windows = 0
+  #backoffMs: number = BACKOFF_MS.first
+  #wasAsked = false
+
+  /** `asked`: another peer fetched parts from this one. */
+  judge({ asked, ...window }: SharingWindow & { readonly asked: boolean }): void {
+    const isSharing = this.against === null
+    const facts = { window: isSharing ? window : { ownSteps: 1, othersSteps: 0, collecting: window.collecting } }
+    const { way, reason } = chooseCooperation({ way: 'rollouts', reason: 'manifest' }, facts)
+    // The parts of a peer that does not share are soon too old to use, so all peers retry together.
+    const isDue = ++this.#windows * SHARING_WINDOW_MS >= this.#backoffMs || (asked && !this.#wasAsked)
+    this.#wasAsked = asked
+    if (way === 'rollouts') this.#reset(null, BACKOFF_MS.first)
+    else if (isSharing && this.#windows >= POOR_WINDOWS) this.#reset(reason, this.#backoffMs)
+    else if (!isSharing && isDue && reason !== 'slow_updates') this.#reset(null, Math.min(BACKOFF_MS.last, 2 * this.#backoffMs))
+  }
+
+  #reset(against: Reason | null, backoffMs: number): void {
+    this.against = against
+    this.#windows = 0
+    this.#backoffMs = backoffMs
+  }
+}

@@ -1,0 +1,16 @@
+/** Shared experience as a way of cooperating: a sample (sampled.ts) or whole rollouts (pooled.ts). Learning never waits for it. */
+import { aloneWarning } from '../../cooperation/texts.ts'
+import type { Way, WayContext } from '../way.ts'
+import { PooledSharing } from './pooled.ts'
+import { SampledSharing } from './sampled.ts'
+
+export function sharingOf(context: WayContext): Way | null {
+  const { run, learner, trusted, observing, emit } = context
+  const isPooled = run.cooperation.way === 'rollouts'
+  // A peer that can never trust another neither serves nor asks.
+  if (isPooled && trusted.scope === 'none')
+    return { facts: () => ({ trustedPeers: 0 }), start: () => (observing ? undefined : emit(aloneWarning('untrusted'))) }
+  const format = learner.describe().experience
+  if (format === undefined || observing) return null
+  return isPooled ? new PooledSharing({ ...context, format }) : new SampledSharing({ ...context, format })
+}

@@ -1,0 +1,49 @@
+/** Turns the settings of a new run into the request that `chooseCooperation` answers, and refuses what `--outer rounds` cannot go with. */
+
+import type { CooperationRequest } from '../cooperation/types.ts'
+import { sourceOf } from '../envs/source.ts'
+import { algorithmNamed, algorithmsWith } from '../learn/algorithms/registry.ts'
+import { hasPreset } from '../learn/presets.ts'
+import { hasMemory, type Task } from '../learn/task-plan.ts'
+import { flag } from '../util/advice.ts'
+import { listed } from '../util/listed.ts'
+import type { Faults } from './faults.ts'
+import type { GivenSettings } from './flags.ts'
+
+const AVERAGING_FLAGS = ['preset', 'strategy', 'partner', 'server', 'period', 'codec', 'robust', 'moments', 'outer'] as const
+
+/** `given` holds no default values. `changed`: other averaging settings that differ from theirs. `task` null: the user's training loop. */
+export function cooperationRequest(
+  given: GivenSettings,
+  changed: readonly string[],
+  task: Task | null,
+  faults: Faults,
+): CooperationRequest {
+  if (given.outer === 'rounds') checkRounds(given, task?.algorithm, faults)
+  const request = {
+    search: Boolean(given.search),
+    share: given['share-experience'] ?? 'auto',
+    outer: given.outer ?? 'auto',
+    averages: given.strategy !== 'none',
+    changed: [...AVERAGING_FLAGS.filter((name) => given[name] !== undefined), ...changed],
+    expectedPeers: given.expect ?? 1,
+    deterministic: given.deterministic === true,
+    algorithm: task?.algorithm ?? null,
+  }
+  if (task === null) return request
+  const { kind } = sourceOf(task.environment)
+  return {
+    ...request,
+    environment: kind === 'program' ? 'driven' : kind === 'builtin' && hasPreset(task.algorithm, task.environment) ? 'fast' : undefined,
+    network: given.network !== undefined ? 'custom_model' : hasMemory(task) ? 'recurrent' : undefined,
+  }
+}
+
+function checkRounds(given: GivenSettings, algorithm: string | undefined, faults: Faults): void {
+  const needs = (what: string) => faults.add('usage', `Rounds with a common start (${flag('outer', 'rounds')}) need ${what}.`)
+  if (algorithm !== undefined && algorithmNamed(algorithm).changes !== 'differ')
+    needs(`${listed(algorithmsWith(({ changes }) => changes === 'differ'))}; with ${algorithm}, choose ${flag('outer', 'none')}`)
+  if (![undefined, 'broadcast', 'pairwise'].includes(given.strategy)) needs(`${flag('strategy', 'broadcast')} or pairwise beside them`)
+  if ((given['share-experience'] ?? 'none') !== 'none') needs(`each peer's own rollouts; leave ${flag('share-experience')} out`)
+  if (given.moments !== undefined) needs(`each peer's own optimiser moments; leave ${flag('moments')} out`)
+}

@@ -1,0 +1,139 @@
+/** Which cooperation a run gets and why, by its settings and times. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { decode, encode } from 'cborg'
+import { chooseCooperation } from '../../src/cooperation/choose.ts'
+import { cooperationOf, pooling } from '../../src/cooperation/manifest.ts'
+import { cooperationText } from '../../src/cooperation/texts.ts'
+import type { TaskTimes } from '../../src/cooperation/types.ts'
+import { explainRun } from '../../src/peer/joining/create.ts'
+import { withTimes } from '../../src/peer/joining/timed.ts'
+import { declareAgent } from '../../src/platform/node/agents/task.ts'
+import { settingsIn } from '../../src/settings/printed.ts'
+import { resolveSettings } from '../../src/settings/settings.ts'
+import { resolveSimulation } from '../../src/sim/options.ts'
+import { seededRandom } from '../../src/util/random.ts'
+import { decodeManifest, encodeManifest } from '../../src/wire/manifest.ts'
+import { said } from '../cli/fake.ts'
+
+const SLOW: TaskTimes = { stepMs: 5, collecting: 0.9, bytesPerSecond: 4_000, partBytes: 2_000 }
+const ADAPTIVE = { 'share-experience': 'adaptive' }
+
+/** PPO without a preset, unless `flags` say otherwise. Without `times`, timing fails the test. */
+async function chosen(flags: object, times?: TaskTimes | null) {
+  const settings = resolveSettings({
+    command: 'start',
+    addresses: [],
+    file: null,
+    randomSeed: 1,
+    flags: { env: 'MountainCar-v0', algo: 'ppo', ...flags },
+  })
+  const { run } = await withTimes(settings, async () => (times === undefined ? assert.fail('timed') : times))
+  assert.ok('newRun' in run)
+  const { plan, cooperation } = explainRun(run.newRun, seededRandom(1), 'this peer', settings)
+  const manifest = { ...plan, initialDigest: '0'.repeat(64) }
+  assert.equal(cooperationOf(manifest).way, cooperation.way)
+  const text = cooperationText(cooperation, { algorithm: plan.algorithm.id, steps: 0 })
+  return { manifest, settings, text, answer: `${cooperation.way} ${cooperation.reason}` }
+}
+
+test('these settings decide without timing the environment', async () => {
+  const { id } = declareAgent({ observationSpace: { kind: 'box', shape: [2], low: -1, high: 1 }, actionSpace: { kind: 'discrete', n: 2 } })
+  for (const [flags, answer] of [
+    [{ search: true }, 'search asked'],
+    [{ 'share-experience': 'all' }, 'rollouts asked'],
+    [{ env: id, lan: true }, 'rollouts driven'],
+    [{ algo: 'apex', 'share-experience': 0.2 }, 'samples asked'],
+    [{ outer: 'rounds', period: 8 }, 'rounds asked'],
+    [{ 'share-experience': 'none' }, 'rounds turned_off'],
+    [{ env: 'LunarLander-v3' }, 'rounds fast_steps'],
+    [{ deterministic: true }, 'rounds deterministic'],
+    [{ set: ['memory=8'] }, 'rounds recurrent'],
+    [{ expect: 16 }, 'rounds many_peers'],
+    [{ expect: 17 }, 'averaging many_peers'],
+    [{ period: 8 }, 'averaging custom_averaging'],
+    [{ strategy: 'none' }, 'averaging no_averaging'],
+    [{ env: 'CartPole-v1' }, 'averaging short_iterations'],
+    [{ env: 'CartPole-v1', algo: 'a2c' }, 'averaging rising_rate'],
+    [{ env: 'Pendulum-v1', algo: 'sac' }, 'averaging changes_agree'],
+    [{ algo: 'a3c', ...ADAPTIVE }, 'averaging algorithm'],
+  ] as const)
+    assert.equal((await chosen(flags)).answer, answer, JSON.stringify(flags))
+})
+
+test('rollouts are shared where steps are slow and the link carries them, also from a printed file', async () => {
+  for (const [flags, times, shrink] of [
+    [{}, SLOW],
+    [{ lan: true }, { ...SLOW, bytesPerSecond: 1e6 }],
+    [{ env: 'CartPole-v1', ...ADAPTIVE }, SLOW],
+    [ADAPTIVE, { ...SLOW, stepMs: 0.1 }, 8],
+  ] as const) {
+    const { manifest, settings, text } = await chosen(flags, times)
+    assert.deepEqual([manifest.experience, manifest.averaging.shrink], [{ share: 1, auto: true }, shrink])
+    assert.equal(text, 'trusted peers share rollouts, because environments take most of the time; a second machine: about 1.8 times sooner')
+    assert.deepEqual((await chosen(Object(settingsIn({ manifest, settings })), times)).manifest, manifest)
+  }
+})
+
+test('otherwise the run is as without sharing, and says why', async () => {
+  const without = await chosen({ 'share-experience': 'none' })
+  for (const [times, flags, code, why] of [
+    [{ ...SLOW, stepMs: 0.0123, collecting: 0.4 }, ADAPTIVE, 'slow_updates', 'a step takes 0.012 ms, and updates take most of the time'],
+    [{ ...SLOW, stepMs: 0.1 }, {}, 'fast_steps', 'a step takes 0.1 ms only (--share-experience adaptive tries it anyway)'],
+    [{ ...SLOW, bytesPerSecond: 3e5 }, { listen: '0.0.0.0:0' }, 'bandwidth', 'observations would take 3 Mbit/s to each other peer'],
+    [{ ...SLOW, bytesPerSecond: 3e6 }, { lan: true }, 'bandwidth', 'observations would take 24 Mbit/s to each other peer'],
+    [{ ...SLOW, partBytes: 300_000 }, {}, 'large_observations', 'observations are too large to send'],
+    [null, {}, 'not_timed', 'the time of a step is not known'],
+  ] as const) {
+    const { answer, text, manifest } = await chosen(flags, times)
+    assert.deepEqual([answer, manifest], [`rounds ${code}`, without.manifest])
+    assert.equal(text, `trusted peers take one common step after each iteration; they share no rollouts, because ${why}`)
+  }
+})
+
+test("a running peer keeps its run's way, or averages for a reason", () => {
+  for (const [way, facts, answer] of [
+    ['rollouts', { trustedPeers: 1 }, 'rollouts asked'],
+    ['rollouts', { trustedPeers: 0 }, 'averaging untrusted'],
+    ['rollouts', { backoff: 'late_rollouts' }, 'averaging late_rollouts'],
+    ['rounds', { trustedPeers: 15 }, 'rounds asked'],
+    ['rounds', { trustedPeers: 16 }, 'averaging many_peers'],
+    ['rounds', { trustedPeers: 1, inRounds: false }, 'averaging none_ready'],
+    ['rounds', { observing: true }, 'averaging observing'],
+    ['search', { trustedPeers: 0 }, 'search asked'],
+  ] as const) {
+    const now = chooseCooperation({ way, reason: 'asked' }, facts)
+    assert.equal(`${now.way} ${now.reason}`, answer)
+  }
+})
+
+test('--dry-run prints the answer and its reason', async () => {
+  const line = ['start', '--env', 'LunarLander-v3', '--codec', 'f16', '--dry-run']
+  const text = 'peers average: the run has its own averaging settings (codec)'
+  assert.deepEqual((await said(line)).out.split('\n').slice(-3), ['# cooperation: averaging (custom_averaging)', `# ${text}`, ''])
+  assert.deepEqual(JSON.parse((await said([...line, '--json'])).out).cooperation, { way: 'averaging', reason: 'custom_averaging', text })
+})
+
+test('the manifest of a run with shared rollouts has no field that released peers refuse, and is read as it was created', async () => {
+  const { manifest } = await chosen({}, SLOW)
+  const bytes = encodeManifest(manifest)
+  const written = decode(bytes)
+  assert.deepEqual([written.protocol, 'experience' in written], [[1, 1], false])
+  assert.deepEqual(decodeManifest(bytes), manifest)
+  // A run of 1.0 keeps what its manifest says, and a run has one id.
+  assert.equal('experience' in decodeManifest(encode({ ...written, protocol: [1, 0] })), false)
+  assert.deepEqual(pooling(decodeManifest(encode({ ...manifest, protocol: [1, 0] }))), 'adaptive')
+  assert.throws(() => decodeManifest(encode(manifest)), /not in canonical form/)
+})
+
+test('a simulation decides alike, by the time that it gives a step', () => {
+  const share = (flags: Readonly<Record<string, unknown>>) => {
+    const { run } = resolveSimulation({ env: 'MountainCar-v0', algo: 'ppo', ...flags }).peer
+    return 'newRun' in run ? chooseCooperation(run.newRun.cooperation, run.newRun).way : null
+  }
+  const slow = { set: ['maxStepsPerSecond=200'] }
+  assert.equal(share({ ...slow, latency: '20ms' }), 'rollouts')
+  assert.equal(share({ ...slow, latency: '20ms', 'share-experience': 'auto' }), 'rollouts')
+  for (const flags of [slow, { latency: '20ms' }, { ...slow, mode: 'free', 'share-experience': 'none' }])
+    assert.equal(share(flags), 'rounds')
+})

@@ -1,0 +1,130 @@
+/** Giving any flag its default value changes no manifest of a new run: for every algorithm and kind of environment, alone and beside other flags. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { registerEnv } from '../../src/envs/registry.ts'
+import { boxSpace } from '../../src/envs/spaces.ts'
+import type { Space } from '../../src/envs/types.ts'
+import { ALGORITHMS } from '../../src/learn/algorithms/registry.ts'
+import { resolveHyperparameters } from '../../src/learn/hyperparameters.ts'
+import { planRun } from '../../src/peer/joining/create.ts'
+import { planProgramRun } from '../../src/peer/joining/program-run.ts'
+import { withTimes } from '../../src/peer/joining/timed.ts'
+import { declareAgent } from '../../src/platform/node/agents/task.ts'
+import type { ProgramOffer } from '../../src/ports/program.ts'
+import { FLAGS } from '../../src/settings/flag-table.ts'
+import { SETTING_NAMES } from '../../src/settings/flags.ts'
+import { EXTRA_ASSIGNMENTS } from '../../src/settings/new-run.ts'
+import { resolveSettings } from '../../src/settings/settings.ts'
+import { seededRandom } from '../../src/util/random.ts'
+import { examplePeerId } from '../support/peer-ids.ts'
+import { SPEC } from '../support/program.ts'
+
+type Values = Readonly<Record<string, unknown>>
+
+const SELF = examplePeerId(1)
+const SLOW = { stepMs: 5, collecting: 0.9, bytesPerSecond: 4_000, partBytes: 2_000 }
+
+/** Flags and names of `--set` whose absence no value stands for. The `network` of `--set` covers `layers` and `convolutions`. */
+const WITHOUT_DEFAULT =
+  `expect init-from rendezvous hosts include exclude announce metrics nice network swarm-key allow max-memory until threshold
+  eval-every program trialEpisodes layers convolutions maxStepsPerSecond`.split(/\s+/)
+
+async function planned(flags: Values, program: ProgramOffer | null) {
+  const asked = resolveSettings({ command: 'start', addresses: [], flags, file: null, randomSeed: 7, program })
+  const settings = await withTimes(asked, async () => SLOW)
+  const { run } = settings
+  assert.ok('newRun' in run || 'program' in run)
+  return {
+    settings,
+    manifest: 'newRun' in run ? planRun(run.newRun, seededRandom(1), SELF) : planProgramRun(run.program, seededRandom(1), SELF),
+  }
+}
+
+/** The defaults that the table cannot hold, because they depend on the run or the machine. Undefined: this run has no such setting. */
+function defaultsOf({ settings, manifest }: Awaited<ReturnType<typeof planned>>): { flags: Values; set: Values } {
+  const { averaging, algorithm, environment, name, seed, network, wrappers } = manifest
+  const { period, partner, rate, shrink = 1, periodTarget, outer } = averaging
+  const isServed = averaging.strategy === 'server'
+  const nesterov = outer?.momentum ? outer : undefined
+  const flags = {
+    ...{ algo: algorithm?.id, name, seed, period, partner: isServed ? undefined : partner, server: isServed ? SELF : undefined },
+    ...{ search: false, resume: false, set: {}, listen: settings.listen, cores: settings.cores, http: '127.0.0.1:0' },
+    ...{ 'data-dir': '~/.grapevine/default', 'peer-name': 'host' },
+  }
+  const set = {
+    ...(algorithm && resolveHyperparameters(algorithm.id, algorithm.hyperparameters)),
+    ...{ horizonSteps: algorithm?.horizonSteps, horizonCounts: algorithm?.horizonCounts, opponent: environment?.players && 'random' },
+    ...{ rateRule: rate?.rule ?? 'none', rateFrom: rate?.from, rateCap: rate?.cap, shrink, consensusTarget: periodTarget },
+    ...{ outerLearningRate: nesterov?.learningRate, outerMomentum: nesterov?.momentum, network, wrappers, memory: network?.memory },
+    frameStack: wrappers && (wrappers.find(({ id }) => id === 'frameStack')?.options.frames ?? 1),
+    ...{ minPeriodMs: settings.minPeriodMs, checkpointSeconds: settings.checkpointMs / 1_000 },
+  }
+  return { flags, set }
+}
+
+/** Gives all defaults together, and with `singly` each by itself too. */
+async function check(base: Values, singly: boolean, program: ProgramOffer | null = null): Promise<void> {
+  const usual = await planned(base, program)
+  const ofRun = defaultsOf(usual)
+  const known = (name: string, values: Values) => {
+    assert.ok(name in values || WITHOUT_DEFAULT.includes(name), `This test does not know the default of ${name}.`)
+    return values[name]
+  }
+  // A training loop refuses these with any value.
+  const refused = program === null ? [] : ['env', 'engine', 'cores', 'actors', 'threads']
+  const flags = SETTING_NAMES.filter((name) => !(name in base) && !refused.includes(name))
+    .map((name) => [name, FLAGS[name]!.default ?? (FLAGS[name]!.type === 'switch' ? false : known(name, ofRun.flags))] as const)
+    .filter(([, value]) => value !== undefined)
+  for (const name of EXTRA_ASSIGNMENTS) known(name, ofRun.set)
+  const set = Object.entries(ofRun.set).filter(([, value]) => value !== undefined)
+  const each = [...flags.map(([name, value]) => ({ [name]: value })), ...set.map(([name, value]) => ({ set: { [name]: value } }))]
+  for (const given of [...(singly ? each : []), { ...Object.fromEntries(flags), set: Object.fromEntries(set) }])
+    assert.deepEqual((await planned({ ...base, ...given }, program)).manifest, usual.manifest, JSON.stringify([base, given]))
+}
+
+function custom(id: string, shape: number[], actionSpace: Space): string {
+  const observationSpace = boxSpace(shape, 0, 255)
+  const seen = { observation: new Float32Array(observationSpace.low.length), info: {} }
+  registerEnv(id, () => ({
+    observationSpace,
+    actionSpace,
+    reset: () => seen,
+    step: () => ({ ...seen, reward: 1, terminated: true, truncated: false }),
+  }))
+  return id
+}
+
+const TWO = { kind: 'discrete', n: 2 } as const
+const AGENT = declareAgent({ observationSpace: { kind: 'box', shape: [2], low: -1, high: 1 }, actionSpace: TWO }).id
+const DISCRETE = ['CartPole-v1', 'LunarLander-v3', 'MinAtar/Breakout-v0', 'Spread-v0', custom('Camera-v0', [32, 32, 3], TWO), AGENT]
+const CONTINUOUS = ['Pendulum-v1', custom('Dial-v0', [2], boxSpace([1], -1, 1))]
+
+for (const algo of ALGORITHMS)
+  test(`with ${algo}`, async () => {
+    for (const env of [...(algo === 'sac' ? [] : DISCRETE), ...(algo === 'apex' ? [] : CONTINUOUS)])
+      await check({ algo, env }, algo === 'ppo')
+  })
+
+test('with no flags, a game and a training loop', async () => {
+  await check({}, true)
+  await check({ env: 'ConnectFour-v0' }, true)
+  await check({}, true, { spec: SPEC, engine: 'a test', goesOn: false, folder: '/' })
+})
+
+test('beside other flags', async () => {
+  const others = {
+    expect: [4, 12, 50],
+    outer: ['rounds', 'none', 'nesterov'],
+    'share-experience': ['none', 'adaptive', 'all'],
+    strategy: ['pairwise', 'server'],
+    partner: ['matching'],
+    period: ['auto'],
+    codec: ['int8'],
+    search: [true],
+    deterministic: [true],
+    until: ['steps=5k'],
+  }
+  for (const env of ['LunarLander-v3', 'Dial-v0'])
+    for (const [name, values] of Object.entries(others)) for (const value of values) await check({ env, [name]: value }, false)
+  await check({ env: 'MinAtar/Breakout-v0', algo: 'ppo', preset: 'swarm' }, true)
+})
