@@ -264,6 +264,8 @@ export interface EnvironmentSpec {
   readonly agents?: number
   /** 2: a game in turns. Absent: 1, except for a module, whose instances tell; ask `takesTurns` of the registry. */
   readonly players?: 1 | 2
+  /** In Python, where a vector's first reset also waits for its processes: milliseconds of a reset alone, or 0 if none was timed. */
+  readonly resetMs?: number
   /** A game that declares that its players move at once, or whose rewards only `last()` gives. */
   readonly unconventional?: boolean | undefined
   /** Its agents take turns, but it declares that they act at once, and is no game for self-play. */

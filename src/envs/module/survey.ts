@@ -57,8 +57,9 @@ export function surveyEnvironment(id: string, options: Options, { instances, dep
   // The two share a process if any two of the run do.
   const placed = sourceOf(id).inPython ? { processes: Number(options.processes ?? 1) >= instances ? 2 : 1 } : {}
   let wereCompared = false
-  const compare: Begun = (pair, observations, resetMs) => {
-    wereCompared = halvesAgree(observations) && resetMs + SURVEY_STEPS_MIN * pair.count * alone.stepMs < TWIN_EPISODE_MAX_MS
+  const compare: Begun = (pair, observations, firstResetMs) => {
+    const { resetMs = firstResetMs / 2 } = findEnvironment(id, options)
+    wereCompared = halvesAgree(observations) && 2 * resetMs + SURVEY_STEPS_MIN * pair.count * alone.stepMs < TWIN_EPISODE_MAX_MS
     if (!wereCompared) return
     found.identical = areTwins(pair, observations, alone.stepMs, nowMs)
     pair.reset(SEED, observations)

@@ -82,6 +82,10 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
     get unsaved() {
       return facts().unsaved
     },
+    get resetMs() {
+      const timed = facts().times?.resets.map(([wallMs]) => wallMs) ?? []
+      return timed.length === 0 ? 0 : Math.min(...timed)
+    },
     get stepCost() {
       return measuredCost(facts())
     },

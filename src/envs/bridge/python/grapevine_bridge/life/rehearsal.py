@@ -17,7 +17,7 @@ import time
 import warnings
 from collections.abc import Callable, Mapping
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, cast
 
 import numpy
 
@@ -87,7 +87,7 @@ def rehearse(create: Callable[[], Any], seed: int, lengths: tuple[int, int] | No
         left_s = _wait(pid, seconds)
         file.seek(0)
         try:
-            return pickle.load(file)
+            return cast("Played | str", pickle.load(file))
         except (EOFError, pickle.UnpicklingError):
             return "it does not run in a fork" if left_s > 0 else "another instance takes too long"
 
