@@ -1,11 +1,14 @@
 """The workers' environment is the user's: what is carried, what is reported, and which environments are the same."""
 
+import array
+import collections
 import importlib.util
 import os
 import pickle
 import subprocess
 import sys
 import unittest
+import warnings
 from random import uniform
 from unittest import mock
 
@@ -57,6 +60,10 @@ class Carried(InHome):
 
     @needs("Box2D")
     def test_changes_to_box2d_and_to_plain_attributes(self):
+        with warnings.catch_warnings():
+            # Box2D's import crashes where its own warnings are errors.
+            warnings.simplefilter("ignore")
+            importlib.import_module("gymnasium.envs.box2d")
         self.assert_carried("LunarLander-v3", lambda env: setattr(env, "gravity", -3.0))
         self.assert_carried("BipedalWalker-v3", lambda env: setattr(env.world, "gravity", (0, -2)))
         self.assert_carried("Pendulum-v1", lambda env: setattr(env, "m", 3))
@@ -143,6 +150,35 @@ class Same(InHome):
         for holder, name in [(shop, "FEE"), (shop.Shop, "tax"), (env.till, "rate")]:
             with mock.patch.object(holder, name, 7.0):
                 self.assertNotEqual(digest(env), first, name)
+
+    def test_data_counts_beside_what_playing_changes_in_it(self):
+        class Busy(shop.Shop):
+            def __init__(self, prices):
+                self.books, self.deck = {"price": prices[0], "cash": 0}, [prices[1], *range(5, 15)]
+                self.cars, self.menu = [{"price": prices[2], "km": 0}], [prices[3]]
+                self.rare = collections.UserDict(prices=array.array("d", prices[4:]))
+
+            def step(self, action):
+                self.books["cash"] += 1
+                self.np_random.shuffle(self.deck)
+                for car in self.cars:
+                    car["km"] += 1
+                menu = self.menu[:]
+                menu.pop()
+
+        envs = [Busy(prices) for prices in np.eye(6, 5).tolist()]
+        digests = list(map(digest, envs))
+        self.assertEqual(len(set(digests)), 6)
+        envs[0].step(0)
+        self.assertEqual(digest(envs[0]), digests[0])
+
+    def test_a_setting_of_a_librarys_wrapper_counts(self):
+        env = gym.wrappers.NormalizeObservation(gym.wrappers.RecordEpisodeStatistics(gym.make("Pendulum-v1")))
+        first = digest(env)
+        played(env)
+        self.assertEqual(digest(env), first)
+        env.update_running_mean = False
+        self.assertNotEqual(digest(env), first)
 
     def test_importing_a_registered_module_changes_nothing(self):
         with mock.patch.dict(gym.registry):

@@ -7,6 +7,7 @@ This is read from the code that `reset`, `step` and the like can reach by name, 
 from __future__ import annotations
 
 import ast
+import contextlib
 import functools
 import inspect
 import types
@@ -14,18 +15,28 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from typing import Any
 
+import numpy as np
+
 from .fingerprint import is_environment, names_in
-from .values import is_own
+from .values import is_own, package_of
 
 PLAYING = ("reset", "step", "render", "close", "seed", "observe", "state", "action_masks", "__call__", "__next__", "__getitem__", "__setitem__")
 
 # Methods that change their object, and functions that change their first argument.
 ADDING = ("append", "appendleft", "extend", "insert", "add", "update", "setdefault", "put")
-MUTATING = (*ADDING, "pop", "popleft", "popitem", "remove", "discard", "clear", "fill", "sort", "reverse", "rotate")
+OF_GRAPHS = ("add_node", "add_edge", "remove_node", "remove_edge")
+MUTATING = (*ADDING, "pop", "popleft", "popitem", "remove", "discard", "clear", "fill", "sort", "reverse", "rotate", *OF_GRAPHS)
 MUTATING_FIRST = ("shuffle", "heappush", "heappop", "copyto", "next", "insort")
 
 # Owners of a name, beside the class whose method assigns it on `self`.
 GLOBAL, OF_HELPER, OF_ENVIRONMENT = "global", "helper", "environment"
+
+# How a value changes, beside the key or column that is assigned in it.
+WHOLLY, SHUFFLED = 0, 1
+
+
+class Unordered(list[Any]):
+    """Items whose order does not count."""
 
 
 class Changes:
@@ -34,6 +45,7 @@ class Changes:
     def __init__(self, classes: Iterable[type], modules: Iterable[types.ModuleType] = ()) -> None:
         self.ordered: set[str] = set()
         self._names: dict[object, set[str]] = defaultdict(set)
+        self._ways: dict[str, set[str | int]] = defaultdict(set)
         self._unread: dict[str, list[tuple[object, Any]]] = defaultdict(list)
         self._read: set[object] = set()
         bases = {base for kind in classes if is_environment(kind) or is_own(kind.__module__) for base in kind.__mro__}
@@ -41,7 +53,7 @@ class Changes:
             for name, member in vars(owner).items():
                 self._unread[name].extend((owner, one) for one in functions_of(member) if owner in bases or is_own(one.__module__))
                 if isinstance(member, functools.cached_property):
-                    self._names[owner].add(name)
+                    self._add(owner, [name], WHOLLY)
         constructors = self._unread.pop("__init__", [])
         getters = [name for base in bases for name, member in vars(base).items() if isinstance(member, property)]
         self._follow([one for name in (*PLAYING, *getters) for one in self._unread.pop(name, [])], False)
@@ -64,6 +76,21 @@ class Changes:
         """Whether any attribute changes, even one that it does not have yet."""
         return any(self._names[base] for base in type(helper).__mro__) or not self._names[OF_HELPER].isdisjoint(dir(helper))
 
+    def lasting(self, name: str, value: Any) -> Any:
+        """What stays of a value that is only shuffled, or changes only under keys or columns that the code names. None for any other."""
+        ways = self._ways[name]
+        if ways == {SHUFFLED} and isinstance(value, (list, np.ndarray)):
+            return np.sort(value, axis=0) if isinstance(value, np.ndarray) and not value.dtype.hasobject else Unordered(value)
+        is_keyed = isinstance(value, (dict, list, tuple)) or package_of(value) == "pandas"
+        with contextlib.suppress(RecursionError):
+            return _without(value, ways) if is_keyed and not ways & {WHOLLY, SHUFFLED} else None
+        return None
+
+    def _add(self, owner: object, names: Iterable[str], way: str | int) -> None:
+        for name in names:
+            self._names[owner].add(name)
+            self._ways[name].add(way)
+
     def _follow(self, pending: list[tuple[object, Any]], constructs: bool) -> None:
         while pending:
             owner, function = pending.pop()
@@ -83,22 +110,19 @@ class Changes:
             nodes = list(_usual_nodes(ast.parse(f"if 1:\n{source}" if source[:1].isspace() else source)))
         except (OSError, SyntaxError):
             nodes = []
-            self._names[owner] |= set() if constructs else names_in([code], "STORE_ATTR")
-        self._names[GLOBAL] |= names_in([code], "STORE_GLOBAL")
+            self._add(owner, [] if constructs else names_in([code], "STORE_ATTR"), WHOLLY)
+        self._add(GLOBAL, names_in([code], "STORE_GLOBAL"), WHOLLY)
         self.ordered.update(ast.unparse(one).rpartition(".")[2] for node in nodes for one in _iterated(node))
-        aliases = {target.id: node.value for node in nodes if isinstance(node, ast.Assign) for target in node.targets if isinstance(target, ast.Name)}
-        for target in (one for node in nodes for one in _changed(node)):
-            place = _container(target)
-            place = _container(aliases.get(place.id, place)) if isinstance(place, ast.Name) else place
+        for place, way in _places(nodes):
             if isinstance(place, ast.Name) and place.id not in code.co_varnames:
-                self._names[GLOBAL].add(place.id)
+                self._add(GLOBAL, [place.id], way)
             if not isinstance(place, ast.Attribute):
                 continue
             base = ast.unparse(place.value)
             if base in ("cls", "type(self)", "self.__class__") or isinstance(function.__globals__.get(base), (type, types.ModuleType)):
-                self._names[GLOBAL].add(place.attr)
+                self._add(GLOBAL, [place.attr], way)
             elif not constructs:
-                self._names[owner if base == "self" else OF_ENVIRONMENT if base.endswith(("env", "unwrapped")) else OF_HELPER].add(place.attr)
+                self._add(owner if base == "self" else OF_ENVIRONMENT if base.endswith(("env", "unwrapped")) else OF_HELPER, [place.attr], way)
                 if base == "self":
                     self._names[owner, "in place" if isinstance(place.ctx, ast.Load) else "assigned"].add(place.attr)
 
@@ -120,6 +144,44 @@ def _usual_nodes(node: ast.AST) -> Iterator[ast.AST]:
     if not (test == "options" or test.startswith(("options and", "options is not None"))):
         for child in ast.iter_child_nodes(node):
             yield from _usual_nodes(child)
+
+
+def _places(nodes: list[ast.AST]) -> Iterator[tuple[ast.expr, str | int]]:
+    """The variables and attributes that a function changes, also through a local name, and how."""
+    assignments = [node for node in nodes if isinstance(node, ast.Assign) and not ast.unparse(node.value).endswith("[:]")]
+    aliases = {target.id: node.value for node in assignments for target in node.targets if isinstance(target, ast.Name)}
+    loops = [node for node in nodes if isinstance(node, ast.For)]
+    items = {one.id: next((inner for part in ast.walk(loop.iter) for inner in _iterated(part)), loop.iter) for loop in loops for one in _last_name(loop.target)}
+    for node in nodes:
+        for target in _changed(node):
+            place, key = _container(target), _key(target)
+            source = aliases.get(place.id, items.get(place.id, place) if key else place) if isinstance(place, ast.Name) else place
+            is_shuffled = isinstance(node, ast.Call) and ast.unparse(node.func).endswith("shuffle") and target is _container(source)
+            yield _container(source), SHUFFLED if is_shuffled else key or _key(source) or WHOLLY
+
+
+def _last_name(target: ast.expr) -> list[ast.Name]:
+    """`car` of `for number, car in ...`."""
+    return [one for one in ast.walk(target) if isinstance(one, ast.Name)][-1:]
+
+
+def _key(node: ast.expr) -> str | None:
+    """`cash` of `self.state["cash"][0]` and `self.table.loc[0, "cash"]`."""
+    if not isinstance(node, ast.Subscript):
+        return None
+    index = node.slice.elts[-1] if isinstance(node.slice, ast.Tuple) and node.slice.elts else node.slice
+    return index.value if isinstance(index, ast.Constant) and isinstance(index.value, str) else _key(node.value)
+
+
+def _without(value: Any, keys: set[str | int]) -> Any:
+    """At any depth."""
+    if isinstance(value, dict):
+        return {key: _without(one, keys) for key, one in value.items() if key not in keys}
+    if isinstance(value, (list, tuple)):
+        return [_without(one, keys) for one in value]
+    if type(value).__name__ in ("DataFrame", "Series") and package_of(value) == "pandas":
+        return value.drop(list(keys), axis=value.ndim - 1, errors="ignore")
+    return value
 
 
 def _changed(node: ast.AST) -> Iterator[ast.expr]:

@@ -163,9 +163,10 @@ def _surroundings(pickler: Any) -> tuple[list[Any], list[Any], list[Any], Change
     changes = Changes([*pickler.classes, *own.classes()], own.trees)
     values = list(filter(can_pickle, own.values(changes)))
     counted: list[Any] = [
-        (holder.__name__, name, value)
+        (holder.__name__, name, changes.lasting(name, value) if changes.has(holder, name) else value)
         for holder, name, value in values
-        if (name in words or isinstance(holder, type)) and own.counts(holder, name) and not (changes.has(holder, name) or is_generator(value))
+        if (name in words or isinstance(holder, type)) and own.counts(holder, name) and not is_generator(value)
+        if not changes.has(holder, name) or changes.lasting(name, value) is not None
     ]
     carried = list(filter(None, specs.values()))
     # Whether an installed package has registered its own yet makes no difference.

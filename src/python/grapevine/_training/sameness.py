@@ -6,6 +6,7 @@ This adds the data of instances to Fingerprint, whose own digests must stay as t
 
 from __future__ import annotations
 
+import re
 import sys
 import types
 from collections.abc import Iterable, Iterator
@@ -13,12 +14,15 @@ from typing import Any
 
 import numpy as np
 
-from .changes import Changes
+from .changes import Changes, Unordered
 from .fingerprint import Fingerprint, is_environment, is_space, settings_of
 from .values import COLLECTIONS, bridge, is_data, is_generator, is_own, package_of
 
 # What Gymnasium and Python note in an instance or class by themselves.
 BOOKKEEPING = ("render_mode", "_np_random", "_np_random_seed", "_cached_spec", "_saved_kwargs", "__orig_class__")
+
+# Attributes in which a library's wrapper keeps a reading of the clock.
+CLOCK = re.compile(r"time|start|began|created|t0|last")
 
 
 class Sameness(Fingerprint):
@@ -33,13 +37,24 @@ class Sameness(Fingerprint):
             is_helper = is_own(type(value).__module__) and not isinstance(value, (dict, *COLLECTIONS)) and not self._changes.assigns(holder, name)
             return not self._changes.has(holder, name) or is_code or is_helper or is_space(value)
 
+        def counted() -> Iterator[tuple[str, Any]]:
+            for name, value in members:
+                if counts(name, value):
+                    yield name, value
+                elif (rest := self._changes.lasting(name, value)) is not None and len(rest):
+                    yield name, rest
+
         ordered = self._changes.ordered
-        return self._items((name, [*one.items()] if type(one) is dict and name in ordered else one) for name, one in members if counts(name, one))
+        return self._items((name, [*one.items()] if type(one) is dict and name in ordered else one) for name, one in counted())
 
     def _object(self, value: Any) -> object:
         kind = type(value)
         if is_generator(value):
             return "random"
+        if kind is Unordered:
+            return sorted(map(self._of, value))
+        if package_of(value) == "networkx" and hasattr(value, "adjacency"):
+            return self._of([kind, value.graph, list(value.nodes(data=True)), list(value.edges(data=True))])
         if package_of(value) == "pandas" and hasattr(value, "to_numpy") and hasattr(value, "__len__"):
             return self._table(value)
         if (fields := bridge("life.rebuilt").native_settings(value)) is not None:
@@ -69,7 +84,8 @@ def _attributes(holder: Any) -> Iterator[tuple[str, Any]]:
     is_wrapper = not is_own(kind.__module__) and is_environment(type(members.get("env", members.get("aec_env"))))
     for name, value in members.items():
         is_place = isinstance(value, str) and not is_own(kind.__module__) and (name == "fullpath" or value.startswith(sys.prefix))
-        if name in given or is_environment(type(value)) or not (is_wrapper or is_place or name in BOOKKEEPING or _is_opaque(value)):
+        is_setting = isinstance(value, int) or (isinstance(value, float) and not CLOCK.search(name))
+        if name in given or is_environment(type(value)) or not ((is_wrapper and not is_setting) or is_place or name in BOOKKEEPING or _is_opaque(value)):
             yield name, value
 
 

@@ -113,8 +113,16 @@ def _values(holder: Any, tree: Any, changes: Changes, assigned: set[str], local:
         elif not name.startswith("__") and not isinstance(last, ast.stmt) and not (len(nodes) == 1 and _is_literal(last, value)):
             is_large = isinstance(last, ast.Call) and max(sys.getsizeof(value), value.nbytes if hasattr(type(value), "nbytes") else 0) > LOADED_BYTES_MAX
             is_local = name in local and name not in (*OF_MACHINE, *OF_PROCESS)
-            if (name in assigned or not (is_local or is_large or changes.has(holder, name))) and is_data(value):
+            if (name in assigned or not (is_local or is_large or (changes.has(holder, name) and not _was_set(name, last, value, changes)))) and is_data(value):
                 yield holder, name, value
+
+
+def _was_set(name: str, node: Any, value: object, changes: Changes) -> bool:
+    """Whether a dictionary differs from its literal under keys that the environment leaves alone."""
+    try:
+        return isinstance(value, dict) and repr(changes.lasting(name, value)) != repr(changes.lasting(name, ast.literal_eval(node)))
+    except (ValueError, TypeError):
+        return False
 
 
 def _imported_values(module: Any, tree: Any, carried: set[int]) -> Iterator[tuple[Any, str, Any]]:

@@ -20,8 +20,11 @@ from .fingerprint import PLAIN, is_environment, is_space
 
 COLLECTIONS = (list, tuple, set, frozenset, collections.deque)
 
+# Classes of libraries that only hold what they were given.
+HOLDERS = ("SimpleNamespace", "Namespace", "UserDict", "UserList", "ChainMap", "TensorDataset", "Subset")
+
 # All objects of these packages are data.
-DATA_PACKAGES = ("datetime", "decimal", "fractions", "pandas", "polars", "scipy", "omegaconf")
+DATA_PACKAGES = ("datetime", "decimal", "fractions", "pandas", "polars", "scipy", "omegaconf", "array", "networkx")
 
 
 @functools.cache
@@ -51,7 +54,7 @@ def _is_own_file(package: str, file: str) -> bool:
 
 def is_data(value: Any, seen: set[int] | None = None) -> bool:
     """Numbers, texts, arrays, tables, spaces, generators and code, and collections and the user's objects that hold nothing else."""
-    if isinstance(value, (*PLAIN, range, slice, enum.Enum, pathlib.PurePath, np.generic, np.dtype, np.ufunc, type)):
+    if isinstance(value, (*PLAIN, bytearray, range, slice, enum.Enum, pathlib.PurePath, np.generic, np.dtype, np.ufunc, type)):
         return True
     seen = set() if seen is None else seen
     if id(value) in seen:
@@ -59,11 +62,13 @@ def is_data(value: Any, seen: set[int] | None = None) -> bool:
     seen.add(id(value))
     if isinstance(value, (dict, *COLLECTIONS)):
         parts = [*value, *value.values()] if isinstance(value, dict) else value
+    elif isinstance(value, types.MappingProxyType):
+        parts = [dict(value)]
     elif isinstance(value, types.FunctionType):
         parts = [cell.cell_contents for cell in value.__closure__ or () if cell != types.CellType()]
     elif isinstance(value, functools.partial):
         parts = [value.func, value.args, value.keywords]
-    elif type(value).__name__ in ("SimpleNamespace", "Namespace") or (is_own(type(value).__module__) and not is_environment(type(value))):
+    elif type(value).__name__ in HOLDERS or (is_own(type(value).__module__) and not is_environment(type(value))):
         parts = [*getattr(value, "__dict__", {}).values(), *(getattr(value, name, None) for name in getattr(type(value), "__slots__", ()))]
     else:
         is_array = type(value) is np.ndarray or (package_of(value) == "torch" and getattr(value, "is_cpu", False))
