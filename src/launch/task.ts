@@ -11,6 +11,7 @@ import { optionsHere, withFileArguments } from '../envs/python/tasks/arguments.t
 import { isOwnTask } from '../envs/python/tasks/names.ts'
 import { findEnvironment } from '../envs/registry.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
+import { changedByWidening } from '../learn/machine/widening.ts'
 import { modulesOf } from '../platform/node/modules/sources.ts'
 import { folderStorage } from '../platform/node/storage.ts'
 import { FLAGS } from '../settings/flag-table.ts'
@@ -72,6 +73,9 @@ export async function taskOf(settings: PeerSettings, folder: string): Promise<Ta
   }
   const nameOf = (path: string) => slashed(relative(root, path))
   const local = localOf({ ...settings, environmentOptions: {} }, false)
+  // The manifest does not show that a number was given where it equals the preset's.
+  const sizes = 'newRun' in settings.run ? changedByWidening(settings.run.newRun.algorithm) : (['environments'] as const)
+  const kept = sizes.some((name) => settings.chosen.includes(name)) ? { addEnvironments: false } : {}
   const shared = {
     ...Object.fromEntries(Object.entries(local).filter(([name]) => FLAGS[name]?.inherited === true)),
     ...(byId ? (inPython ? { env: module?.file ?? id } : {}) : { env: fromCwd(resolve(listing!.folder, listing!.named!)) }),
@@ -94,7 +98,7 @@ export async function taskOf(settings: PeerSettings, folder: string): Promise<Ta
       const own = inPython ? { ...moved, ...(python === undefined ? {} : { python }) } : differing(moved, passed)
       // The file of a pickled environment is in the environment's folder only in a copy.
       const original = byId || isCopy ? {} : { env: fromCwd(listing!.paths.get(listing!.named!)!) }
-      return { ...shared, ...original, set: { ...local.set, ...environmentSet(own, inPython) } }
+      return { ...shared, ...original, set: { ...local.set, ...kept, ...environmentSet(own, inPython) } }
     },
   }
 }

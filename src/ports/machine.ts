@@ -29,7 +29,7 @@ export type MachineReason =
   | 'shared_state'
 
 /** Numbers that the user chose, and that a plan leaves as they are. */
-export type Chosen = 'actors' | 'threads' | 'environments'
+export type Chosen = 'actors' | 'threads' | 'environments' | 'rolloutLength'
 
 export interface MachinePlan {
   /** `--cores` */

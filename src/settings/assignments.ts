@@ -5,6 +5,7 @@ import { LOCAL_OPTIONS, readArguments } from '../envs/python/tasks/arguments.ts'
 import { type Range, readRange } from '../envs/singles/varying.ts'
 import { withoutTrials } from '../envs/trials/option.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
+import type { Chosen } from '../ports/machine.ts'
 import { assignedName } from '../util/advice.ts'
 import type { Faults } from './faults.ts'
 import { readAssignments } from './readers.ts'
@@ -32,13 +33,20 @@ export function readSet(set: unknown): Read<Assigned> {
 }
 
 /** Names that are this peer's own choice, also in a run that others created. */
-export const OWN_ASSIGNMENTS = ['minPeriodMs', 'checkpointSeconds', 'maxStepsPerSecond']
+export const OWN_ASSIGNMENTS = ['addEnvironments', 'minPeriodMs', 'checkpointSeconds', 'maxStepsPerSecond']
 
 export function wholeAssignment(name: string, assigned: Assigned, min: number, max: number, faults: Faults): number | undefined {
   const value = assigned[name]
   if (value === undefined || (typeof value === 'number' && Number.isSafeInteger(value) && value >= min && value <= max)) return value
   faults.add('usage', `${assignedName(name)} must be a whole number from ${min} to ${max}, not ${JSON.stringify(value)}`)
   return undefined
+}
+
+/** The sizes of a rollout that this peer must not adapt to its machine. */
+export function keptSizes({ addEnvironments = true, ...assigned }: Assigned, faults: Faults): Chosen[] {
+  if (typeof addEnvironments !== 'boolean')
+    faults.add('usage', `${assignedName('addEnvironments')} must be true or false, not ${JSON.stringify(addEnvironments)}`)
+  return (['environments', 'rolloutLength'] as const).filter((name) => name in assigned || addEnvironments === false)
 }
 
 export function assignedBetween(name: string, assigned: Assigned, min: number, max: number, faults: Faults): number | undefined {

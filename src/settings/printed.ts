@@ -8,7 +8,7 @@ import { isRange } from '../envs/singles/varying.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
 import { scaledFinals, schedulesOf } from '../learn/algorithms/finals.ts'
 import { ALGORITHMS } from '../learn/algorithms/registry.ts'
-import { hyperparameterRules } from '../learn/hyperparameters.ts'
+import { hyperparameterRules, resolveHyperparameters } from '../learn/hyperparameters.ts'
 import { preset } from '../learn/presets.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { type Assigned, earlyOptions } from './assignments.ts'
@@ -25,7 +25,9 @@ type Map = Readonly<Record<string, unknown>>
 export function settingsIn(values: unknown, assigned: Assigned = {}, search?: unknown): unknown {
   if (!isMap(values) || !isMap(values.settings)) return values
   const { manifest, settings, runDigits, resume } = values
-  const newRun = isMap(manifest) ? withSearch(newRunOf(withShapeOf(manifest, assigned), settings), values, search) : { set: {} }
+  const newRun = isMap(manifest)
+    ? withSearch(newRunOf(withShapeOf(manifest, assigned), settings), values, search)
+    : { set: { addEnvironments: listOf(settings.chosen).includes('environments') ? false : undefined } }
   const local = localOf(asGiven(settings, values), !isMap(manifest) || isInPython(manifest))
   // The printed way of counting belongs to the printed horizon.
   const counting = 'horizonSteps' in assigned ? { horizonCounts: undefined } : {}
@@ -112,7 +114,8 @@ function newRunOf(manifest: Map, settings: Map) {
     set: {
       ...addedDefaults(algo),
       ...mapOf(hyperparameters),
-      ...(isDefaultCount(manifest, settings) ? { environments: undefined } : {}),
+      ...(isDefaultSize('environments', manifest, settings) ? { environments: undefined } : {}),
+      ...(isDefaultSize('rolloutLength', manifest, settings) ? { rolloutLength: undefined } : {}),
       ...{ horizonSteps, horizonCounts, wrappers, consensusTarget: periodTarget, outerLearningRate: learningRate, outerMomentum: momentum },
       opponent: mapOf(environment).opponent,
       ...{ rateRule: rule, rateFrom: from, rateCap: cap, shrink },
@@ -142,13 +145,16 @@ function addedDefaults(id: unknown): Map {
   return Object.fromEntries(rules.filter(([, { added }]) => added).map(([name, { initial }]) => [name, initial]))
 }
 
-/** Whether nobody chose the printed number of environments: a peer may then run more. */
-function isDefaultCount({ algorithm, environment }: Map, { chosen }: Map): boolean {
+/** Whether nobody chose this printed size of a rollout: a peer may then run more environments. */
+function isDefaultSize(name: string, { algorithm, environment }: Map, { chosen }: Map): boolean {
   const { id, hyperparameters } = mapOf(algorithm)
-  const known = ALGORITHMS.find((name) => name === id)
-  if (known === undefined || listOf(chosen).includes('environments')) return false
+  const known = ALGORITHMS.find((one) => one === id)
+  if (known === undefined || listOf(chosen).includes(name)) return false
   const { id: task, players } = mapOf(environment)
-  return mapOf(hyperparameters).environments === preset(known, String(task), undefined, players === 2).hyperparameters.environments
+  return (
+    mapOf(hyperparameters)[name] ===
+    resolveHyperparameters(known, preset(known, String(task), undefined, players === 2).hyperparameters)[name]
+  )
 }
 
 /** The inverse of a type's reader. Null or undefined: not given. */

@@ -14,7 +14,7 @@ import type { ProgramOffer } from '../ports/program.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { flag } from '../util/advice.ts'
 import { type Flags, typedFlags } from '../util/shell/command.ts'
-import { type Assigned, environmentOptions, wholeAssignment } from './assignments.ts'
+import { type Assigned, environmentOptions, keptSizes, wholeAssignment } from './assignments.ts'
 import { type Fault, Faults } from './faults.ts'
 import { copiedSettings, MAX_THREADS } from './flag-table.ts'
 import type { CopiedSettings, GivenSettings } from './flags.ts'
@@ -158,6 +158,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const run = chooseRun(sources, given, assigned, target, faults)
   const minPeriodMs = wholeAssignment('minPeriodMs', assigned, 0, MAX_MIN_PERIOD_MS, faults) ?? DEFAULT_MIN_PERIOD_MS
   const checkpointSeconds = wholeAssignment('checkpointSeconds', assigned, 1, MAX_CHECKPOINT_SECONDS, faults) ?? DEFAULT_CHECKPOINT_SECONDS
+  const sizes = keptSizes(assigned, faults)
   const maxStepsPerSecond = wholeAssignment('maxStepsPerSecond', assigned, 1, MAX_STEPS_PER_SECOND, faults) ?? null
   // Actor threads are of no use to an observer, and cannot run a custom model.
   const isAgents = (sources.modules ?? []).some(({ file: module }) => namedSource(module)?.kind === 'program')
@@ -227,10 +228,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
       mdns: lan && given['no-mdns'] !== true,
       engine,
       cores,
-      chosen: [
-        ...(['actors', 'threads'] as const).filter((name) => typeof given[name] === 'number'),
-        ...('environments' in assigned ? (['environments'] as const) : []),
-      ],
+      chosen: [...(['actors', 'threads'] as const).filter((name) => typeof given[name] === 'number'), ...sizes],
       threads: engineThreads(given, actors === 'not deterministic' ? 0 : actors, ENGINES[engine].threads ? threadCores : 1),
       actors: actors === 'not deterministic' ? 0 : actors,
       // Naming a Python environment allows Python.

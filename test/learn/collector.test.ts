@@ -197,12 +197,13 @@ test("the manifest's number of environments stays where it matters", () => {
     algorithm: { ...usual.algorithm, hyperparameters: { ...usual.algorithm.hyperparameters, ...values } },
   })
   assert.deepEqual(wideningsOf(usual), [1, 2, 4])
-  assert.deepEqual(wideningsOf({ ...usual, ...given({ rolloutLength: 130 }) }), [1, 2])
-  assert.deepEqual(wideningsOf(settingsOf('apex', world)), [1, 2, 4, 8])
+  assert.deepEqual(wideningsOf({ ...settingsOf('apex', world), chosen: ['rolloutLength'] }), [1, 2, 4, 8])
   assert.deepEqual(wideningsOf(settingsOf('impala', world)), [1])
   for (const changes of [
     { deterministic: true },
     { chosen: ['environments'] as const },
+    { chosen: ['rolloutLength'] as const },
+    given({ rolloutLength: 2_048 }),
     given({ environments: 1 }),
     { network: { ...usual.network, memory: 8 } },
     { environment: { id: world.id, options: { port: '{index+5000}' } } },

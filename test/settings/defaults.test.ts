@@ -57,7 +57,7 @@ function defaultsOf({ settings, manifest }: Awaited<ReturnType<typeof planned>>)
     ...{ rateRule: rate?.rule ?? 'none', rateFrom: rate?.from, rateCap: rate?.cap, shrink, consensusTarget: periodTarget },
     ...{ outerLearningRate: nesterov?.learningRate, outerMomentum: nesterov?.momentum, network, wrappers, memory: network?.memory },
     frameStack: wrappers && (wrappers.find(({ id }) => id === 'frameStack')?.options.frames ?? 1),
-    ...{ minPeriodMs: settings.minPeriodMs, checkpointSeconds: settings.checkpointMs / 1_000 },
+    ...{ addEnvironments: true, minPeriodMs: settings.minPeriodMs, checkpointSeconds: settings.checkpointMs / 1_000 },
   }
   return { flags, set }
 }

@@ -87,6 +87,18 @@ test('hosts get the inherited flags and no others', async () => {
   }
 })
 
+test('hosts keep the sizes of a rollout that were given', async () => {
+  for (const [algo, set, isKept] of [
+    ['ppo', 'n_steps=128', true],
+    ['ppo', 'n_envs=8', true],
+    ['ppo', 'gamma=0.9', false],
+    ['apex', 'rolloutLength=4', false],
+  ] as const) {
+    const task = await taskOf(resolved({ algo, set: [set], hosts: 'localhost', 'data-dir': folder }), folder)
+    assert.equal(resolved(task.flags(0, undefined, false)).chosen.includes('environments'), isKept, set)
+  }
+})
+
 test('local flags are keywords of train', () => {
   const names = LOCAL.map(([name]) => name).filter((name) => name !== 'data-dir' && !NOT_IN_TRAIN.includes(name))
   const keywords = Object.fromEntries(names.map((name) => [snakeCase(name), name]))

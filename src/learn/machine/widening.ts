@@ -1,7 +1,10 @@
 /** How many times the manifest's environments a peer may run, and what its algorithm is given then. */
+
 import { hasIndex } from '../../envs/indexed.ts'
 import type { HyperValue, LearnerSettings } from '../../ports/learner-settings.ts'
+import type { Chosen } from '../../ports/machine.ts'
 import { algorithmNamed } from '../algorithms/registry.ts'
+import { resolveHyperparameters } from '../hyperparameters.ts'
 import { preset, presetNames } from '../presets.ts'
 import { MIN_SHRUNK_STRETCH_STEPS, MIN_STRETCH_STEPS, WIDENINGS } from './limits.ts'
 
@@ -9,19 +12,23 @@ type Hyperparameters = Readonly<Record<string, HyperValue>>
 
 /**
  * Ascending from 1. The manifest's number stays where it decides what is learned (`--deterministic`, or a recurrent layer, which is
- * trained over a stretch), and where the user has counted the instances: by `{index}`, or with another number than a preset's.
+ * trained over a stretch), and where the user counts the instances by `{index}` or gave a number that would change, as any but a preset's is taken to be.
  */
 export function wideningsOf({ algorithm, environment, network, deterministic, chosen }: LearnerSettings): readonly number[] {
   const { widens } = algorithmNamed(algorithm.id)
-  const { environments, rolloutLength } = algorithm.hyperparameters
+  const { rolloutLength } = algorithm.hyperparameters
   const presets = presetNames(algorithm.id, environment.id).map((name) => preset(algorithm.id, environment.id, name))
-  const isCounted =
-    chosen?.includes('environments') ||
-    hasIndex(environment.options) ||
-    !presets.some(({ hyperparameters }) => hyperparameters.environments === environments)
+  const isGiven = (name: Chosen) =>
+    chosen?.includes(name) ||
+    !presets.some(({ hyperparameters }) => resolveHyperparameters(algorithm.id, hyperparameters)[name] === algorithm.hyperparameters[name])
+  const isCounted = hasIndex(environment.options) || changedByWidening(algorithm.id).some(isGiven)
   if (widens === undefined || deterministic || network.memory !== undefined || isCounted) return [1]
   const divides = (times: number) => Number(rolloutLength) % times === 0 && Number(rolloutLength) / times >= MIN_STRETCH_STEPS
   return WIDENINGS.filter((times) => times === 1 || widens === 'replay' || divides(times))
+}
+
+export function changedByWidening(id: string): readonly Chosen[] {
+  return algorithmNamed(id).widens === 'rollouts' ? ['environments', 'rolloutLength'] : ['environments']
 }
 
 /** Those with which the algorithm `id` runs `times` as many environments. */
