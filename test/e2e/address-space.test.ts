@@ -17,6 +17,7 @@ for (const [kib, flags, code, says] of [
     const said = [...daemon.log, ...daemon.all('error').map(({ message }) => message)].join('\n')
     assert.equal(ended.code, code, said)
     assert.doesNotMatch(said, /RangeError|a bug|Warning/)
+    if (code === 1) assert.equal(daemon.all('error')[0]!.code, 'address_space')
     if (says === null) assert.ok(daemon.all('stopped')[0]!.steps >= 400)
     else assert.match(said, says)
   })

@@ -23,11 +23,11 @@ async function finalReturn(algo: string, nodes: number, conditions: Record<strin
 const NEAR = { latency: '1ms' }
 const LOSSY = { latency: '20ms', loss: '0.05' }
 
-for (const [algo, networks] of [
-  ['ppo', [NEAR, LOSSY]],
+for (const [algo, networks, share] of [
+  ['ppo', [NEAR, LOSSY], 1],
   // With loss A2C ends a twentieth lower (scripts/bench/swarm/README.md); training/together.test.ts counts its late parts.
-  ['a2c', [{ latency: '20ms' }]],
-  ['impala', [LOSSY]],
+  ['a2c', [LOSSY], 0.95],
+  ['impala', [LOSSY], 1],
 ] as const)
   test(`four peers that share rollouts end where one peer does: ${algo}`, async (context) => {
     const alone = await finalReturn(algo, 1)
@@ -36,6 +36,6 @@ for (const [algo, networks] of [
       const four = await finalReturn(algo, 4, { 'share-experience': 'all', ...network })
       const told = `${JSON.stringify({ network, four, alone })}`
       context.diagnostic(told)
-      assert.ok(four.mean >= alone.mean - 2 * Math.hypot(alone.error, four.error), told)
+      assert.ok(four.mean >= share * alone.mean - 2 * Math.hypot(alone.error, four.error), told)
     }
   })

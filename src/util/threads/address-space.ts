@@ -5,7 +5,7 @@ import { GrapevineError } from '../errors.ts'
 /** Kept free for heaps and for threads that are still starting: V8 aborts the process where those find no room. */
 const HEADROOM_BYTES = 512 * 1_048_576
 
-const limitBytes = process.platform === 'linux' ? numberIn('limits', /^Max address space +(\d+)/m) : null
+const limitBytes = globalThis.process?.platform === 'linux' ? numberIn('limits', /^Max address space +(\d+)/m) : null
 
 /** Bytes that may still be reserved; infinite without a limit. */
 export function spareAddresses(): number {
