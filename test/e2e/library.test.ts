@@ -101,7 +101,7 @@ test('events come by name, once, and no longer after off', async (context) => {
 
 test('what the command line does with a run a program does: pause, checkpoint, evaluate, export, load', async (context) => {
   const dataDir = scratchFolder()
-  const peer = createPeer({ env: 'CartPole-v1', dataDir, seed: 3, until: 'steps=20000' })
+  const peer = createPeer({ env: 'CartPole-v1', dataDir, seed: 3, deterministic: true, until: 'steps=20000' })
   context.after(() => peer.stop())
   await assert.rejects(peer.policy(), { code: 'not_running' })
   await assert.rejects(peer.pause(), { code: 'not_running' })
