@@ -8,7 +8,7 @@ import type { MomentsPolicy } from '../ports/replica.ts'
 import { assignedName, flag } from '../util/advice.ts'
 import type { RateRule } from '../wire/manifest.ts'
 import { type Assigned, assignedBetween, wholeAssignment } from './assignments.ts'
-import { cooperationRequest } from './cooperation.ts'
+import { cooperationRequest, defaultShare } from './cooperation.ts'
 import type { Faults } from './faults.ts'
 import { FLAGS, RUN_FLAGS } from './flag-table.ts'
 import type { GivenSettings } from './flags.ts'
@@ -80,7 +80,7 @@ export function averagingChoice(
   faults: Faults,
   defaults: AveragingDefaults,
 ): AveragingChoice {
-  const chosen = withoutDefaults(typed, { period: defaults.period })
+  const chosen = withoutDefaults(typed, { period: defaults.period, 'share-experience': defaultShare(task) })
   const { given, assigned } = chosen.search && task !== null ? withoutAveraging(chosen, set, faults) : { given: chosen, assigned: set }
   const outerRate = assignedBetween('outerLearningRate', assigned, 0.01, 2, faults)
   const outerMomentum = assignedBetween('outerMomentum', assigned, 0, 0.99, faults)

@@ -22,14 +22,15 @@ export function cooperationRequest(
   if (given.outer === 'rounds') checkRounds(given, task?.algorithm, faults)
   const request = {
     search: Boolean(given.search),
-    share: given['share-experience'] ?? 'auto',
+    // Where it is not the default, `auto` asks for what it always has.
+    share: given['share-experience'] === 'auto' ? 'adaptive' : (given['share-experience'] ?? 'auto'),
     outer: given.outer ?? 'auto',
     averages: given.strategy !== 'none',
     changed: [...AVERAGING_FLAGS.filter((name) => given[name] !== undefined), ...changed],
     expectedPeers: given.expect ?? 1,
     deterministic: given.deterministic === true,
     algorithm: task?.algorithm ?? null,
-  }
+  } as const
   if (task === null) return request
   const { kind } = sourceOf(task.environment)
   return {
@@ -37,6 +38,11 @@ export function cooperationRequest(
     environment: kind === 'program' ? 'driven' : kind === 'builtin' && hasPreset(task.algorithm, task.environment) ? 'fast' : undefined,
     network: given.network !== undefined ? 'custom_model' : hasMemory(task) ? 'recurrent' : undefined,
   }
+}
+
+/** The default of `--share-experience`. */
+export function defaultShare(task: Task | null): 'auto' | 'none' {
+  return task === null || algorithmNamed(task.algorithm).sharing?.automatic ? 'auto' : 'none'
 }
 
 function checkRounds(given: GivenSettings, algorithm: string | undefined, faults: Faults): void {

@@ -219,7 +219,7 @@ export function proposeProgramRun(
   faults: Faults,
 ): { readonly program: NewProgramRun } {
   for (const name of ['env', 'algo', 'preset', 'moments', 'share-experience', 'init-from'] as const)
-    if (name in withoutDefaults(given))
+    if (name in withoutDefaults(given, { 'share-experience': 'auto' }))
       faults.add('usage', `${flag(name)} is for the built-in learners, and your training loop trains this run; leave it out.`)
   if (given.search)
     faults.add('usage', `${flag('search')} is for the built-in learners, and your training loop trains this run; leave it out.`)

@@ -49,6 +49,7 @@ function defaultsOf({ settings, manifest }: Awaited<ReturnType<typeof planned>>)
   const flags = {
     ...{ algo: algorithm?.id, name, seed, period, partner: isServed ? undefined : partner, server: isServed ? SELF : undefined },
     ...{ search: false, resume: false, set: {}, listen: settings.listen, cores: settings.cores, http: '127.0.0.1:0' },
+    'share-experience': algorithm === undefined || algorithm.id === 'ppo' ? 'auto' : 'none',
     ...{ 'data-dir': '~/.grapevine/default', 'peer-name': 'host' },
   }
   const set = {
@@ -109,6 +110,13 @@ test('with no flags, a game and a training loop', async () => {
   await check({}, true)
   await check({ env: 'ConnectFour-v0' }, true)
   await check({}, true, { spec: SPEC, engine: 'a test', goesOn: false, folder: '/' })
+})
+
+test('--share-experience auto still shares with the algorithms whose default it is not', async () => {
+  for (const algo of ['a2c', 'impala', 'sac']) {
+    const { manifest } = await planned({ env: 'Dial-v0', algo, 'share-experience': 'auto' }, null)
+    assert.deepEqual(manifest.experience, { share: 1, auto: true })
+  }
 })
 
 test('beside other flags', async () => {
