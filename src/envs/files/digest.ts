@@ -15,8 +15,9 @@ const STATED = /^# grapevine-digest: ([0-9a-f]{64})\r?\n/
 const HEADER = /^# grapevine-digest: ([0-9a-f]{64})\s+# contents: \w+\s+# released: ([0-9a-f]{64})/
 const HEADER_BYTES = 256
 
-/** Of such a file; null for any other. Throws what reading the file throws. */
+/** Of such a file; null for any other, and for one that is gone. Throws what reading the file throws. */
 export function pickleDigests(path: string): PickleDigests | null {
+  if (!existsSync(path)) return null
   const buffer = Buffer.alloc(HEADER_BYTES)
   const file = openSync(path, 'r')
   try {
