@@ -30,7 +30,7 @@ export function setFlag(flag: string): void {
   if (triedV8 !== null) setFlagsFromString(flag)
 }
 
-/** Does `work` with boolean `flags` up, and takes them down in reverse order. */
+/** Does `work` with `flags` up, and takes them down in reverse order; a number goes back to 0. */
 export function withFlags<Result>(flags: readonly string[], work: () => Result): Result {
   if (triedV8 === null) return work()
   while (Atomics.compareExchange(turn, 0, 0, 1) !== 0) if (Atomics.wait(turn, 0, 1, TURN_TIMEOUT_MS) === 'timed-out') break
@@ -45,5 +45,6 @@ export function withFlags<Result>(flags: readonly string[], work: () => Result):
 }
 
 function opposite(flag: string): string {
+  if (flag.includes('=')) return flag.replace(/=.*/, '=0')
   return flag.startsWith('--no-') ? `--${flag.slice('--no-'.length)}` : `--no-${flag.slice('--'.length)}`
 }

@@ -10,10 +10,13 @@
  */
 import { triedV8, withFlags } from '../../../util/threads/v8-flags.ts'
 
-/** From this version on V8 aborts where it inlines without what its baseline compiler records. */
-const V8_THAT_NEEDS_FEEDBACK = 14
+/**
+ * From this version on V8 aborts if --liftoff or --wasm-inlining changes while it optimises any other module in the background. The mask is read once
+ * for each function. It reaches the first 32, which must be all of the wide build; further ones are optimised once they have run.
+ */
+const V8_THAT_NEEDS_LIFTOFF = 14
 
-const EAGER = [...((triedV8 ?? 0) >= V8_THAT_NEEDS_FEEDBACK ? ['--no-wasm-inlining'] : []), '--no-liftoff', '--no-wasm-lazy-compilation']
+const EAGER = [(triedV8 ?? 0) >= V8_THAT_NEEDS_LIFTOFF ? '--wasm-tier-mask-for-testing=-1' : '--no-liftoff', '--no-wasm-lazy-compilation']
 /** V8 for other processors has no such flag, and prints an error when it is set. */
 const WIDE = process.arch === 'x64' ? ['--experimental-wasm-revectorize'] : []
 
