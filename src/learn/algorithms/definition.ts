@@ -99,6 +99,8 @@ export interface Preset {
   readonly network: NetworkPlan
   /** Wrappers of the environment, innermost first; none when absent. Those of a task without a preset are chosen in task-plan.ts. */
   readonly wrappers?: readonly WrapperUse[]
+  /** Of `*`: learn/defaults fits its sizes and its network to the environment and the budget. */
+  readonly adapts?: true
   /** Of `*`, with deferred normalisation: rewards are normalised too. */
   readonly scalesRewards?: true
   /** Steps per peer over which the schedules run. */

@@ -1,0 +1,64 @@
+/** The tasks of the suite. The defaults are designed on DEVELOPMENT alone; TEST is for judging them. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { scratchFolder } from '../../../test/support/scratch.ts'
+
+export interface SuiteTask {
+  /** An id, or a file of ../tasks. */
+  readonly env: string
+  readonly steps: number
+  /** Of the final evaluation. */
+  readonly episodes: number
+  /** Of evaluations, where the environment has no time limit. */
+  readonly maxEpisodeSteps?: number
+}
+
+const task = (env: string, thousands: number, episodes: number): SuiteTask => ({ env, steps: 1_000 * thousands, episodes })
+
+export const DEVELOPMENT = {
+  HalfCheetah: task('gym:HalfCheetah-v5', 100, 8),
+  InvertedDoublePendulum: task('gym:InvertedDoublePendulum-v5', 80, 16),
+  Reacher: task('gym:Reacher-v5', 80, 96),
+  LunarLanderContinuous: task('gym:LunarLanderContinuous-v3', 200, 32),
+  Pendulum: task('Pendulum-v1', 100, 96),
+  Asterix: task('MinAtar/Asterix-v0', 500, 96),
+  Breakout: task('MinAtar/Breakout-v0', 300, 96),
+  Taxi: task('gym:Taxi-v4', 200, 200),
+  CliffWalking: { ...task('gym:CliffWalking-v1', 100, 8), maxEpisodeSteps: 200 },
+  FrozenLake: task('gym:FrozenLake-v1', 60, 400),
+  Dial: task('./dial.py', 12, 200),
+  Spot: task('./spot.ts', 12, 24),
+}
+
+export const TEST = {
+  Hopper: task('gym:Hopper-v5', 300, 16),
+  Walker2d: task('gym:Walker2d-v5', 400, 16),
+  Ant: task('gym:Ant-v5', 300, 16),
+  BipedalWalker: task('gym:BipedalWalker-v3', 500, 16),
+  LunarLander: task('LunarLander-v3', 400, 48),
+  Acrobot: task('Acrobot-v1', 100, 96),
+  MountainCarContinuous: task('MountainCarContinuous-v0', 150, 48),
+  Freeway: task('MinAtar/Freeway-v0', 500, 16),
+  Seaquest: task('MinAtar/Seaquest-v0', 2_000, 96),
+  DoorKey: task('gym:minigrid:MiniGrid-DoorKey-6x6-v0', 120, 48),
+  Jobs: task('./jobs.ts', 200, 4_000),
+  Trading: task('./trading.ts', 200, 400),
+}
+
+/** The path of a module with this environment, under a name that no preset has. */
+export function unnamed(env: string): string {
+  if (env.startsWith('./')) return join(import.meta.dirname, '../tasks', env)
+  const inPython = env.startsWith('gym:')
+  const id = JSON.stringify(env.replace(/^gym:/, ''))
+  const path = join(scratchFolder(), inPython ? 'task.py' : 'task.mjs')
+  const registry = JSON.stringify(import.meta.resolve('../../../src/envs/registry.ts'))
+  const lines = inPython
+    ? ['import gymnasium', `def make(): return gymnasium.make(${id})`]
+    : [
+        `import { findEnvironment, makeEnv } from ${registry}`,
+        `export const { maxEpisodeSteps } = findEnvironment(${id})`,
+        `export const make = () => makeEnv(${id})`,
+      ]
+  writeFileSync(path, `${lines.join('\n')}\n`)
+  return path
+}
