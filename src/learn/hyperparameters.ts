@@ -7,8 +7,11 @@ import { momentKinds } from '../engines/optimisers.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
 import type { MomentKind } from '../ports/replica.ts'
 import { GrapevineError } from '../util/errors.ts'
+import { scaledFinals } from './algorithms/finals.ts'
 import { algorithmNamed } from './algorithms/registry.ts'
 import { type HyperparameterRule, type HyperparameterRules, withDefaults } from './algorithms/rules.ts'
+
+type Values = Readonly<Record<string, HyperValue>>
 
 /** All hyperparameters of one algorithm, each with a valid value. */
 type Resolved = Readonly<Record<string, HyperValue>> & { readonly environments: number; readonly rolloutLength: number }
@@ -38,6 +41,13 @@ export function resolveHyperparameters(algorithm: string, given: Readonly<Record
   const faults = hyperparameterFaults(algorithm, given)
   if (faults.length > 0) throw new GrapevineError('hyperparameter', 'local', faults.join(' '), { faults })
   return withDefaults(hyperparameterRules(algorithm), given) as Resolved
+}
+
+/** All hyperparameters of the algorithm, but for `added` ones that have their default. */
+export function overPreset(algorithm: string, preset: Values, given: Values): Values {
+  const rules = algorithmNamed(algorithm).hyperparameters
+  const all = withDefaults(rules, { ...preset, ...given, ...scaledFinals(algorithm, preset, given) })
+  return Object.fromEntries(Object.entries(all).filter(([name, value]) => !rules[name]?.added || value !== rules[name].initial))
 }
 
 /** Moments that the optimiser of an algorithm with these hyperparameters keeps. */

@@ -34,7 +34,7 @@ function entryOf(environment: string, name: string): string {
 /** The presets for any environment, by name. A run of a built-in one stays open to released peers unless its creator chooses otherwise. */
 function generalPresets(algorithm: string, environment: string, game = false): Readonly<Record<string, Preset>> {
   const { '*': modern, '* classic': classic, '* game': ofGames } = algorithmNamed(algorithm).presets
-  if (game && ofGames !== undefined) return { [DEFAULT_PRESET]: ofGames }
+  if (game && ofGames !== undefined) return { [DEFAULT_PRESET]: ofGames, classic: ofGames }
   if (classic === undefined) return { [DEFAULT_PRESET]: modern }
   return { [DEFAULT_PRESET]: sourceOf(environment).kind === 'builtin' ? classic : modern, classic, modern }
 }

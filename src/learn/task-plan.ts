@@ -15,11 +15,14 @@ import { normalisedSpans, openVectors, spansOf } from '../envs/wrappers/spans.ts
 import { type WrapperUse, wrapVector } from '../envs/wrappers/wrap.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
 import type { LayerSpec, NetworkSpec } from '../ports/model.ts'
+import type { SearchSpace } from '../ports/search-space.ts'
 import { assignedName, assignment } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { AlgorithmDefinition, Preset } from './algorithms/definition.ts'
 import { algorithmNamed } from './algorithms/registry.ts'
+import { fittedPreset } from './defaults/recipe.ts'
 import { suitsGames } from './games-support.ts'
+import { overPreset, resolveHyperparameters } from './hyperparameters.ts'
 import { DEFAULT_REPLAY_BYTES, MAX_ROLLOUT_BYTES } from './limits.ts'
 import { boardPlan } from './networks/boards.ts'
 import type { NetworkPlan } from './networks/networks.ts'
@@ -52,6 +55,10 @@ export interface Task extends TaskChoices {
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
   /** Names of the hyperparameters that the user gave, which no plan changes; absent: none. */
   readonly given?: readonly string[]
+  /** Absent: the preset's. */
+  readonly horizonSteps?: number
+  /** What its peers vary in place of averaging; absent: nothing. */
+  readonly search?: SearchSpace
   /** What a few steps showed; null: they failed; absent: none were made. */
   readonly survey?: Survey | null
 }
@@ -97,15 +104,25 @@ export function planTask(task: Task): TaskPlan {
         `${assignedName('convolutions')} are for image observations, and the observations of this environment have none.`,
       )
     const board = game && !tuned ? boardPlan(wrapped.observationSpace) : null
-    const plan = networkPlan(board ?? chosen.network, task)
+    const fitted = chosen.adapts ? fittedTo(task, chosen, wrapped) : null
+    const plan = networkPlan(board ?? (fitted ?? chosen).network, task)
     return {
       wrappers,
       network: task.network ?? networkFor(algorithm, plan, wrapped),
-      hyperparameters: tuned ? hyperparameters : suited(task, wrapped),
+      hyperparameters: fitted?.hyperparameters ?? (tuned ? hyperparameters : suited(task, wrapped)),
     }
   } finally {
     inner.close()
   }
+}
+
+/** With complete hyperparameters. */
+function fittedTo(task: Task, general: Preset, { observationSpace, actionSpace, count: agents }: VectorEnvironment): Preset {
+  const { algorithm, horizonSteps: budget = general.horizonSteps, search = {} } = task
+  const all = resolveHyperparameters(algorithm, task.hyperparameters)
+  const given = Object.fromEntries((task.given ?? []).map((name) => [name, all[name] ?? null]))
+  const fitted = fittedPreset(general, { observationSpace, actionSpace, agents, budget, given, searched: Object.keys(search) })
+  return { ...fitted, hyperparameters: overPreset(algorithm, fitted.hyperparameters, given) }
 }
 
 /** Whether a run of this task has a network with a memory. */

@@ -3,9 +3,8 @@
  * defaults. Their ranges are checked by learn/hyperparameters.ts.
  */
 
-import { scaledFinals } from '../learn/algorithms/finals.ts'
 import { algorithmNamed } from '../learn/algorithms/registry.ts'
-import { OFF_POLICY, withDefaults } from '../learn/algorithms/rules.ts'
+import { OFF_POLICY } from '../learn/algorithms/rules.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
 import { assignedName, snakeCase } from '../util/advice.ts'
 import type { Assigned } from './assignments.ts'
@@ -52,11 +51,4 @@ const MOST_SHARE_BEFORE_UPDATES = 0.1
 export function startingInTime(preset: Assigned, steps: number | undefined): Assigned {
   const most = Math.max(OFF_POLICY.learningStarts.initial, Math.floor((steps ?? Number.POSITIVE_INFINITY) * MOST_SHARE_BEFORE_UPDATES))
   return Number(preset.learningStarts) > most ? { ...preset, learningStarts: most } : preset
-}
-
-/** All hyperparameters of the algorithm, but for `added` ones that have their default. */
-export function overPreset(algorithm: string, preset: Assigned, given: Assigned): Assigned {
-  const rules = algorithmNamed(algorithm).hyperparameters
-  const all = withDefaults(rules, { ...preset, ...given, ...scaledFinals(algorithm, preset, given) })
-  return Object.fromEntries(Object.entries(all).filter(([name, value]) => !rules[name]?.added || value !== rules[name].initial))
 }

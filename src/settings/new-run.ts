@@ -13,7 +13,7 @@ import { algorithmNamed, algorithmsWith, DEFAULT_ALGORITHM, FIRST_DEFAULT_ALGORI
 import { DEFAULT_OPPONENT, requireOpponent } from '../learn/evaluate/opponents.ts'
 import { requireRolloutFits } from '../learn/footprint.ts'
 import { gameFaults } from '../learn/games-support.ts'
-import { hyperparameterFaults, hyperparameterRules } from '../learn/hyperparameters.ts'
+import { hyperparameterFaults, hyperparameterRules, overPreset } from '../learn/hyperparameters.ts'
 import { hyperparameterMeant } from '../learn/other-names.ts'
 import { defaultAlgorithm, hasPreset, preset } from '../learn/presets.ts'
 import { sharesAll } from '../learn/sharing/sharing.ts'
@@ -22,7 +22,6 @@ import { hasMemory, planTask, type Task, type TaskChoices } from '../learn/task-
 import { presetSubject, TRIAL_MEMORY_UNITS, trialPreset } from '../learn/trial-plan.ts'
 import type { Horizon, HyperValue } from '../ports/learner-settings.ts'
 import type { ProgramSpec } from '../ports/program.ts'
-import type { SearchSpace } from '../ports/search-space.ts'
 import { assignedName, assignment, byCaller, flag, spelled } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
 import { type Assigned, ENVIRONMENT_PREFIX, environmentOptions, OWN_ASSIGNMENTS } from './assignments.ts'
@@ -31,7 +30,7 @@ import { type Faults, hint } from './faults.ts'
 import { RUN_FLAGS } from './flag-table.ts'
 import type { GivenSettings } from './flags.ts'
 import { chosenHorizon, horizonAtEnd } from './horizon.ts'
-import { overPreset, startingInTime } from './hyperparameters.ts'
+import { startingInTime } from './hyperparameters.ts'
 import { SHARING_PERIOD_TIMES } from './limits.ts'
 import { memoryFaults } from './memory-choice.ts'
 import { TASK_ASSIGNMENTS } from './readers.ts'
@@ -39,11 +38,9 @@ import { chosenSpace } from './search/choice.ts'
 import { taskChoices } from './task-choices.ts'
 
 /** What `start` chooses for a new run; everything else comes from the preset of the algorithm and environment. */
-export interface NewRun extends Task, AveragingChoice, Horizon {
+export interface NewRun extends Omit<Task, 'horizonSteps'>, AveragingChoice, Horizon {
   /** Of a game: whom its returns are against; absent: the default. */
   readonly opponent?: string
-  /** What its peers vary in place of averaging; absent: nothing. */
-  readonly search?: SearchSpace
   /** Null: timing failed; absent: not timed. */
   readonly times?: TaskTimes | null
 }

@@ -37,6 +37,8 @@ const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'environment-data': ({ environment }) => environment?.coversData === 'more',
   'delayed-actor': ({ algorithm }) => algorithm?.hyperparameters?.actorPeriod !== undefined,
   'entropy-per-action': ({ algorithm }) => algorithm?.hyperparameters?.entropyPerAction !== undefined,
+  'adaptive-ppo': ({ algorithm }) =>
+    ['adaptiveKl', 'explorationSteps', 'endlessLambda', 'optimiserMomentum'].some((name) => name in (algorithm?.hyperparameters ?? {})),
   'deferred-rewards': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'normaliseRewards' && 'deferred' in options),
   trials: ({ environment: { options = {} } = {} }) => 'trialEpisodes' in options,
   search: ({ search }) => search !== undefined,

@@ -96,6 +96,7 @@ function drawsOf(streams: readonly SeededRandom[], rows: number): SeededRandom {
 
 /** A rollout of the one peer, in the order in which all peers learn: one collector's after the other's. */
 class InOrder implements RolloutSource {
+  readonly terminates = false
   readonly absent = null
   readonly rows: number
   readonly observations: Float32Array

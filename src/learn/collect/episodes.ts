@@ -50,6 +50,12 @@ export class Episodes {
     return this.#mean(this.#lastLengths)
   }
 
+  /** Whether there are such episodes, and all have the same return. */
+  get haveOneReturn(): boolean {
+    const returns = this.#lastReturns.subarray(0, this.#recorded)
+    return returns.length > 0 && returns.every((each) => each === returns[0])
+  }
+
   /** Metrics from `info` over the same episodes. */
   get infos(): TrainingInfo {
     if (this.#lastInfos === null) return {}

@@ -45,6 +45,8 @@ export interface RolloutSource {
   collect(parameters: Arena, steps: number): boolean
   /** By how many steps more than it made itself the schedules go on with the last call of `collect`; less than 0: fewer. */
   readonly othersSteps: number
+  /** Whether an episode of the complete rollout ended otherwise than by a time limit. */
+  readonly terminates: boolean
   /** Generalised advantages and value targets of the complete rollout [rows]. */
   estimate(lambda: number, advantages: Float32Array, returns: Float32Array): void
   state(fields: StateFields): boolean
@@ -158,6 +160,10 @@ export class Rollout implements RolloutSource {
       if (truncated[i] !== 1) nextValues[i] = i < beforeLast ? values[i + count]! : last[i - beforeLast]!
     }
     return true
+  }
+
+  get terminates(): boolean {
+    return this.#experience.terminated.includes(1)
   }
 
   estimate(lambda: number, advantages: Float32Array, returns: Float32Array): void {

@@ -159,6 +159,10 @@ export class SharedRollouts implements RolloutSource, Sharing {
     return true
   }
 
+  get terminates(): boolean {
+    return this.#chosen.some(({ terminated }) => terminated.includes(1))
+  }
+
   estimate(lambda: number, advantages: Float32Array, returns: Float32Array): void {
     const size = this.#partRows
     for (let i = this.#chosen.length - 1; i >= 0; i--) {

@@ -23,9 +23,11 @@ import type { Algorithm, AlgorithmContext } from '../algorithm.ts'
 import type { Samples } from '../minibatches.ts'
 import { withDefaults } from '../rules.ts'
 import type { Iteration, UpdateStep } from '../update.ts'
+import { Adaptation } from './adaptation.ts'
 import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 import { type PpoCoefficients, PpoLoss, type PpoTerms } from './loss.ts'
 import { MoveMeter } from './moves.ts'
+import { PolicyRate } from './policy-rate.ts'
 import { type PpoSamples, samplesOf } from './samples.ts'
 
 /** Where the updates on a rollout end early, over `targetKl`: the policy may overshoot a little. [Stable-Baselines3] */
@@ -60,6 +62,9 @@ export class PPO implements Algorithm {
   readonly #loss: PpoLoss
   readonly #moves: MoveMeter
   readonly #coefficients: PpoCoefficients
+  readonly #adaptation: Adaptation
+  /** Null: the learning rate is not adapted. */
+  readonly #policyRate: PolicyRate | null
   readonly #sums = new Sums()
   /** Approximate KL of a minibatch at which the updates on this rollout end. */
   #mostKl = Number.POSITIVE_INFINITY
@@ -105,35 +110,40 @@ export class PPO implements Algorithm {
     this.#at = this.#make(WHOLE, null)
     this.#loss = new PpoLoss(this.network, this.#policy, batchRows)
     this.#moves = new MoveMeter(this.network, this.parameters, this.#policy, batchRows)
+    this.#adaptation = new Adaptation(own, actionSpace.kind === 'discrete' ? 0 : actionSpace.low.length)
+    this.#policyRate = own.adaptiveKl === null ? null : new PolicyRate(this.network, this.parameters)
     const { clipRange, valueClipRange, valueCoefficient, entropyCoefficient } = own
     this.#coefficients = { clipRange, valueClipRange, valueCoefficient, entropyCoefficient }
   }
 
   iterate(steps: number, rateFactor: number): Iteration {
-    const { clipRange, finalClipRange, lambda, epochs, targetKl } = this.#settings
+    const { clipRange, finalClipRange, learningRate, entropyCoefficient, targetKl } = this.#settings
     this.#moves.beforeIteration(this.#at.minibatches)
     this.#resize(this.#shrink.next)
     const { rollout, samples, minibatches } = this.#at
     const { advantages, returns } = samples
     const iteration = this.update.begin(steps, rateFactor)
     this.#coefficients.clipRange = linearSchedule(clipRange, finalClipRange, this.#horizonSteps, this.update.scheduleSteps)
+    this.#coefficients.entropyCoefficient = entropyCoefficient + this.#adaptation.entropyBonus
 
     const complete = rollout.collect(this.parameters, steps)
     iteration.othersSteps = rollout.othersSteps
     if (!complete) return iteration
-    rollout.estimate(lambda, advantages, returns)
+    rollout.estimate(this.#adaptation.lambda, advantages, returns)
     if (rollout.logProbs === null) this.#recordLogProbs()
     if (targetKl !== null) this.#mostKl = KL_TOLERANCE * targetKl + (this.sharing === null ? 0 : this.#klOfActors())
     // Peers that learn from the same rollout make the same updates of it.
     if (this.sharing !== null) minibatches.begin(seededRandom(this.#commonSeed, 'minibatches', steps))
-    this.#sums.clear()
-    for (let epoch = 0; epoch < epochs; epoch++) {
-      this.#sums.beginEpoch()
-      minibatches.shuffle()
-      for (let i = 0; i < minibatches.count; i++) {
-        if (!this.#descend(minibatches.take(i))) return iteration
-      }
+    this.#learn()
+    const { approximateKl, klSamples, firstKl, entropy, updates } = this.#sums
+    const observed = {
+      kl: ((approximateKl / klSamples - (firstKl ?? 0)) * learningRate) / this.update.learningRate,
+      entropy: entropy / updates,
+      steps: rollout.rows,
+      terminated: rollout.terminates,
+      isUnrewarded: this.episodes.haveOneReturn,
     }
+    this.#adaptation.observe(observed, steps)
     return iteration
   }
 
@@ -153,14 +163,20 @@ export class PPO implements Algorithm {
       'train/learning_rate': this.update.learningRate,
       'train/epochs': epochs,
     }
+    const { isOn, policyRate, lambda, entropyBonus } = this.#adaptation
+    if (isOn) {
+      statistics['train/policy_learning_rate'] = policyRate * this.update.learningRate
+      statistics['train/gae_lambda'] = lambda
+      statistics['train/entropy_bonus'] = entropyBonus
+    }
     this.#policy.describe(statistics)
     this.sharing?.describe(statistics)
     return statistics
   }
 
   tune(hyperparameters: object): void {
-    const { gamma, valueClipRange, valueCoefficient, entropyCoefficient } = Object.assign(this.#settings, hyperparameters)
-    Object.assign(this.#coefficients, { valueClipRange, valueCoefficient, entropyCoefficient })
+    const { gamma, valueClipRange, valueCoefficient } = Object.assign(this.#settings, hyperparameters)
+    Object.assign(this.#coefficients, { valueClipRange, valueCoefficient })
     this.#at.rollout.gamma = gamma
   }
 
@@ -186,6 +202,7 @@ export class PPO implements Algorithm {
         },
       )
     }
+    this.#adaptation.state(fields)
     this.#at.minibatches.state(fields.under('minibatches'))
     if (this.#at.rollout.state(fields)) this.episodes.runningState(fields)
   }
@@ -228,6 +245,16 @@ export class PPO implements Algorithm {
     return sum / Math.max(1, count)
   }
 
+  #learn(): void {
+    const { minibatches } = this.#at
+    this.#sums.clear()
+    for (let epoch = 0; epoch < this.#settings.epochs; epoch++) {
+      this.#sums.beginEpoch()
+      minibatches.shuffle()
+      for (let i = 0; i < minibatches.count; i++) if (!this.#descend(minibatches.take(i))) return
+    }
+  }
+
   /** One optimiser step, or none where the loss is not finite or no agent was present; false where the iteration ends: the policy has moved far enough. */
   #descend(batch: Samples): boolean {
     const { network, parameters } = this
@@ -246,7 +273,8 @@ export class PPO implements Algorithm {
     this.#sums.addKl(terms.surrogate.approximateKl)
     if (terms.surrogate.approximateKl > this.#mostKl) return false
     network.backward(parameters, observations, rows, this.#gradient)
-    if (this.update.apply(this.#gradient)) this.#sums.addUpdate(terms, this.update.gradientNorm)
+    const step = () => this.update.apply(this.#gradient)
+    if (this.#policyRate?.scaled(this.#adaptation.policyRate, step) ?? step()) this.#sums.addUpdate(terms, this.update.gradientNorm)
     return true
   }
 }
@@ -263,8 +291,11 @@ class Sums {
   gradientNorm = 0
   approximateKl = 0
   klSamples = 0
+  /** Before any update: above 0 where other policies acted. */
+  firstKl: number | null = null
 
   clear(): void {
+    this.firstKl = null
     this.epochs = 0
     this.updates = 0
     this.loss = 0
@@ -282,6 +313,7 @@ class Sums {
   }
 
   addKl(approximateKl: number): void {
+    this.firstKl ??= approximateKl
     this.approximateKl += approximateKl
     this.klSamples++
   }

@@ -68,6 +68,32 @@ export const HYPERPARAMETERS = {
     sb3: 'target_kl',
     about: 'the updates on a rollout stop at 1.5 times this approximate KL divergence; null: never',
   },
+  adaptiveKl: {
+    kind: 'optional',
+    initial: null,
+    min: 1e-9,
+    max: 1e3,
+    added: true,
+    about:
+      "the policy's learning rate is lowered to keep an iteration's approximate KL divergence at this, which falls with the schedule; null: never",
+  },
+  explorationSteps: {
+    kind: 'integer',
+    initial: 0,
+    min: 0,
+    max: 1e12,
+    added: true,
+    about: 'steps over which a floor under the entropy falls away; those in which all episodes have the same return do not count',
+  },
+  endlessLambda: {
+    kind: 'optional',
+    initial: null,
+    min: 0,
+    max: 1,
+    added: true,
+    about: 'replaces lambda while episodes have ended only by their time limit; null: never',
+  },
+  optimiserMomentum: { kind: 'number', initial: 0.9, min: 0, max: 0.999999, added: true, about: 'beta1 of Adam' },
   optimiserDecay: COMMON.optimiserDecay,
   optimiserEpsilon: COMMON.optimiserEpsilon,
 } as const satisfies HyperparameterRules

@@ -15,7 +15,7 @@ export interface PpoCoefficients {
   /** How far a value may move from the old one before its loss stops pulling; null: no clipping. */
   readonly valueClipRange: number | null
   readonly valueCoefficient: number
-  readonly entropyCoefficient: number
+  entropyCoefficient: number
 }
 
 /** What `PpoLoss.evaluate` found: means over the minibatch; one object, reused. */

@@ -1,0 +1,106 @@
+/**
+ * Fits the general preset of PPO to an environment's spaces and a run's budget. Pure, and blind to the environment's name. The numbers were chosen
+ * on the development tasks of `npm run bench -- suite`.
+ */
+import type { BoxSpace, Space } from '../../envs/types.ts'
+import type { HyperValue } from '../../ports/learner-settings.ts'
+import { log, pow } from '../../util/maths.ts'
+import type { Preset } from '../algorithms/definition.ts'
+import { MAX_ROLLOUT_BYTES } from '../limits.ts'
+import type { NetworkPlan } from '../networks/networks.ts'
+import { hasPicture } from '../networks/pictures.ts'
+
+type Values = Readonly<Record<string, HyperValue>>
+
+export interface Situation {
+  /** As the network sees them. */
+  readonly observationSpace: BoxSpace
+  readonly actionSpace: Space
+  /** Rows of one environment. */
+  readonly agents: number
+  /** Steps over which the schedules run. */
+  readonly budget: number
+  /** The hyperparameters that the user gave. */
+  readonly given: Values
+  /** Names of those that a search varies. */
+  readonly searched: readonly string[]
+}
+
+/** Steps of a rollout over the root of the budget: a longer run gets both more iterations and less noise in each. Convolutions need more updates. */
+const ROLLOUT_PER_ROOT = { dense: 1.6, convolutional: 0.8 }
+const ROLLOUT_STEPS = { least: 128, most: 16_384 }
+/** Steps of one environment in a rollout, below which advantages are mostly the critic's guess. */
+const LEAST_STRETCH = 16
+const MINIBATCHES = 2
+const LEAST_BATCH = 64
+
+/** The entropy floor lasts for this share of the budget, up to so many steps. */
+const EXPLORATION = { share: 0.5, mostSteps: 100_000 }
+
+/** Budget from which dense layers are twice as wide, for observations of so many values. */
+const WIDE_FROM = { budget: 2_000_000, values: 16 }
+
+/** Values up to which an observation is a grid, whose one convolution bears a higher learning rate than the several of an image. */
+const GRID_VALUES = 2_500
+const GRID = { learningRate: 0.0064, finalLearningRate: 0.000064, lambda: 0.8, adaptiveKl: null, optimiserMomentum: 0.9 }
+const IMAGE = { learningRate: 0.001, finalLearningRate: 0.0001, adaptiveKl: null, optimiserMomentum: 0.9 }
+
+/** The hyperparameter that turns on the adaptation of another. */
+const ADAPTED_BY = { learningRate: { adaptiveKl: null }, entropyCoefficient: { explorationSteps: 0 }, lambda: { endlessLambda: null } }
+
+/** Its hyperparameters go with the given ones, but do not include them. */
+export function fittedPreset(preset: Preset, situation: Situation): Preset {
+  const { observationSpace, actionSpace, budget, given, searched } = situation
+  const actions = actionSpace.kind === 'discrete' ? 0 : actionSpace.low.length
+  const usual: Values = {
+    ...preset.hyperparameters,
+    explorationSteps: Math.min(EXPLORATION.mostSteps, Math.ceil(EXPLORATION.share * budget)),
+    // The divergences of independent actions add up.
+    adaptiveKl: rounded(Number(preset.hyperparameters.adaptiveKl) * pow(Math.max(1, actions), 0.6)),
+    // A bonus would widen continuous actions for ever.
+    ...(actionSpace.kind === 'box' && { entropyCoefficient: 0, endlessLambda: 0.8, lambda: 0.95 }),
+    ...(hasPicture(observationSpace) && (observationSpace.low.length <= GRID_VALUES ? GRID : IMAGE)),
+  }
+  const isChosen = (name: string) => searched.includes(name) || (name in given && given[name] !== usual[name])
+  const unadapted = Object.entries(ADAPTED_BY).flatMap(([name, off]) => (isChosen(name) ? Object.entries(off) : []))
+  return {
+    ...preset,
+    hyperparameters: { ...usual, ...sizes(usual, situation), ...Object.fromEntries(unadapted) },
+    // The noise of many actions adds up, so each starts with less.
+    network: { ...layers(preset.network, situation), ...(actions > 1 && { logStd: rounded(-0.75 * log(actions)) }) },
+  }
+}
+
+/** Of all environments together: a power of two. */
+export function rolloutSteps(budget: number, isConvolutional: boolean): number {
+  const wanted = ROLLOUT_PER_ROOT[isConvolutional ? 'convolutional' : 'dense'] * Math.sqrt(budget)
+  return Math.min(ROLLOUT_STEPS.most, Math.max(ROLLOUT_STEPS.least, nearestPowerOfTwo(wanted)))
+}
+
+function sizes(usual: Values, { observationSpace, agents, budget, given }: Situation): Values {
+  const rows = agents * Number(given.environments ?? usual.environments)
+  const wanted = Math.max(LEAST_STRETCH, Math.round(rolloutSteps(budget, hasPicture(observationSpace)) / rows))
+  const rolloutLength = Math.max(1, Math.min(wanted, Math.floor(MAX_ROLLOUT_BYTES / observationSpace.low.byteLength / rows)))
+  // A lower learning rate than the usual one needs as many more updates.
+  const slower = nearestPowerOfTwo(Number(usual.learningRate) / Number(given.learningRate ?? usual.learningRate))
+  const steps = Math.min(ROLLOUT_STEPS.most, rows * Math.min(rolloutLength, Number(given.rolloutLength ?? rolloutLength)))
+  return { rolloutLength, batchSize: Math.max(LEAST_BATCH, Math.ceil(steps / MINIBATCHES / slower)) }
+}
+
+function layers(plan: NetworkPlan, { observationSpace, budget }: Situation): NetworkPlan {
+  // The dense layer behind the convolutions serves both heads, unless other parts of the observation join it there.
+  if (hasPicture(observationSpace)) return (observationSpace.parts?.length ?? 1) > 1 ? plan : { ...plan, head: [] }
+  if (budget < WIDE_FROM.budget || observationSpace.low.length < WIDE_FROM.values) return plan
+  return { ...plan, head: plan.head.map((layer) => (layer.kind === 'dense' ? { ...layer, units: 2 * layer.units } : layer)) }
+}
+
+/** At least 1. */
+function nearestPowerOfTwo(value: number): number {
+  let power = 1
+  while (power * Math.SQRT2 < value) power *= 2
+  return power
+}
+
+function rounded(value: number): number {
+  return Number(value.toPrecision(2))
+}
