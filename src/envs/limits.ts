@@ -37,6 +37,9 @@ export const ONE_HOT_MAX = 65_536
 /** Pixels of the shorter side, below which a table of bytes is no picture unless it is called one: the smallest that convolutions gain from. */
 export const PICTURE_SIDE_MIN = 8
 
+/** Cells along a side up to which each cell of a grid counts; a larger one is read as an image is, with strides. */
+export const GRID_SIDE_MAX = 32
+
 /** Largest reward or element of an observation: the square of one twice as large is no float32 any more, and nothing can be learned from it. */
 export const NUMBER_MAX = 9e18
 

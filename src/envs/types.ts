@@ -17,6 +17,8 @@ export interface BoxSpace {
   readonly high: Float32Array
   /** Of an observation that has several parts, or one that is a picture: what stands where in its flat row, in order. Absent: one vector. */
   readonly parts?: readonly ObservationPart[]
+  /** Of an observation without parts: as in ObservationPart. */
+  readonly axes?: readonly number[]
   /** Of the observations of agents whose own spaces differ: what each uses of this space and of the action space (agents/padding.ts). */
   readonly roles?: readonly Role[]
 }
@@ -27,6 +29,10 @@ export interface ObservationPart {
   readonly kind: 'vector' | 'picture'
   /** [n] of a vector, [height, width, channels] of a picture, whichever way round the environment has it. */
   readonly shape: readonly number[]
+  /** Of a vector: the shape that the environment gives it, where that is not `shape`. */
+  readonly axes?: readonly number[]
+  /** Of a picture that the wrapper `grid` made. */
+  readonly isGrid?: true
 }
 
 /**

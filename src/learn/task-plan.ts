@@ -8,10 +8,11 @@ import { isFar } from '../envs/module/bounds.ts'
 import type { Survey } from '../envs/module/survey.ts'
 import { isAtari } from '../envs/python/tasks/atari.ts'
 import { makeVectorEnv, takesTurns } from '../envs/registry.ts'
+import { sourceOf } from '../envs/source.ts'
 import type { BoxSpace, VectorEnvironment } from '../envs/types.ts'
 import { actionBounds } from '../envs/wrappers/actions.ts'
 import { brightnesses } from '../envs/wrappers/pictures.ts'
-import { normalisedSpans, openVectors, spansOf } from '../envs/wrappers/spans.ts'
+import { normalisedSpans, openVectors } from '../envs/wrappers/spans.ts'
 import { type WrapperUse, wrapVector } from '../envs/wrappers/wrap.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
 import type { LayerSpec, NetworkSpec } from '../ports/model.ts'
@@ -21,6 +22,7 @@ import { GrapevineError } from '../util/errors.ts'
 import type { AlgorithmDefinition, Preset } from './algorithms/definition.ts'
 import { algorithmNamed } from './algorithms/registry.ts'
 import { fittedPreset } from './defaults/recipe.ts'
+import { gridsIn, needsFrames } from './defaults/shapes.ts'
 import { suitsGames } from './games-support.ts'
 import { overPreset, resolveHyperparameters } from './hyperparameters.ts'
 import { DEFAULT_REPLAY_BYTES, MAX_ROLLOUT_BYTES } from './limits.ts'
@@ -61,6 +63,8 @@ export interface Task extends TaskChoices {
   readonly search?: SearchSpace
   /** What a few steps showed; null: they failed; absent: none were made. */
   readonly survey?: Survey | null
+  /** Whether a model of the user's own will replace the planned network. */
+  readonly hasOwnModel?: true
 }
 
 export interface TaskPlan {
@@ -84,7 +88,7 @@ export function planTask(task: Task): TaskPlan {
     const tuned = hasPreset(algorithm, subject, task.preset)
     const { normalisation } = algorithmNamed(algorithm)
     const suiting = [
-      ...taskWrappers(normalisation, inner, isFar(task.survey?.outside)),
+      ...((chosen.adapts && shapedWrappers(task, inner)) || taskWrappers(normalisation, inner, isFar(task.survey?.outside))),
       ...(chosen.scalesRewards ? [DEFERRED_REWARDS] : []),
     ]
     const untuned = isAtari(environment, task.environmentOptions) ? withClippedRewards(suiting) : suiting
@@ -117,8 +121,11 @@ export function planTask(task: Task): TaskPlan {
 }
 
 /** With complete hyperparameters. */
-function fittedTo(task: Task, general: Preset, { observationSpace, actionSpace, count: agents }: VectorEnvironment): Preset {
+function fittedTo(task: Task, general: Preset, { observationSpace: space, actionSpace, count: agents }: VectorEnvironment): Preset {
   const { algorithm, horizonSteps: budget = general.horizonSteps, search = {} } = task
+  // Three dimensions that no convolution reads are a vector.
+  const isRead = task.network === undefined ? task.convolutions !== undefined : isConvolutional(task.network)
+  const observationSpace = isRead ? space : { ...space, shape: [space.low.length] }
   const all = resolveHyperparameters(algorithm, task.hyperparameters)
   const given = Object.fromEntries((task.given ?? []).map((name) => [name, all[name] ?? null]))
   const fitted = fittedPreset(general, { observationSpace, actionSpace, agents, budget, given, searched: Object.keys(search) })
@@ -151,6 +158,25 @@ function taskWrappers(
   return WRAPPERS.filter(({ id }) => (normalises(id) || !id.startsWith('normalise')) && suits(id, spaces, unbounded))
 }
 
+/** With grids, and without frames that tell nothing. null: the environment is built in, or the user's network expects other inputs. */
+function shapedWrappers(task: Task, inner: VectorEnvironment): readonly WrapperUse[] | null {
+  const { algorithm, environment, network, survey } = task
+  if (sourceOf(environment).kind === 'builtin' || task.hasOwnModel) return null
+  const seen = survey?.contents ?? []
+  const grids = gridsIn(inner.observationSpace, seen)
+  const scaled = wrapVector(inner, grids.scaled)
+  const usual = taskWrappers(algorithmNamed(algorithm).normalisation, scaled, isFar(survey?.outside))
+  const needed = usual.filter(({ id }) => id !== 'frameStack' || needsFrames(scaled.observationSpace, seen))
+  const wrappers = [...grids.scaled, ...needed, ...grids.normalised]
+  if (network === undefined) return wrappers
+  const { shape } = wrapVector(inner, withFrames(wrappers, task.frameStack)).observationSpace
+  return isConvolutional(network) && String(shape) === String(network.input) ? wrappers : null
+}
+
+function isConvolutional({ parts = [], torso }: NetworkSpec): boolean {
+  return [...parts.flatMap(({ layers }) => layers), ...torso].some(({ kind }) => kind === 'conv')
+}
+
 /** Normalisers of observations last of all, so that what is kept can be scaled later. */
 function scaledLate(wrappers: readonly WrapperUse[]): readonly WrapperUse[] {
   const isNormaliser = ({ id }: WrapperUse) => id === 'normaliseObservations'
@@ -175,16 +201,13 @@ function suits(id: string, { observationSpace, actionSpace, movers }: VectorEnvi
       return isOpen && normalised(observationSpace) <= NORMALISER_VALUES_MAX
     }
     case 'frameStack':
-      // More channels than a camera has are several frames already.
-      return spansOf(observationSpace).some(({ kind, shape }) => kind === 'picture' && shape[2]! <= CAMERA_CHANNELS)
+      return needsFrames(observationSpace, [])
     case 'rescaleAction':
       return actionBounds(actionSpace).some((bounds) => bounds !== null)
     default:
       return true
   }
 }
-
-const CAMERA_CHANNELS = 3
 
 /** Values that normaliseObservations keeps statistics of. */
 function normalised(space: BoxSpace): number {

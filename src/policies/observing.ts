@@ -2,6 +2,7 @@
 
 import { product } from '../engines/layout/slices.ts'
 import { OUTCOME_SIZE } from '../envs/trials/feedback.ts'
+import { interleave } from '../envs/wrappers/grid.ts'
 import type { ObservationStage, PolicyFacts } from '../ports/policy.ts'
 import { requireLength } from '../util/shapes.ts'
 
@@ -28,6 +29,7 @@ export function observedWidth({ observationShape, trialEpisodes, action }: Polic
 export function stagesOf(observe: readonly ObservationStage[], width: number): readonly Stage[] {
   let wide = width
   return observe.map((stage) => {
+    if (stage.kind === 'transpose') return copying(wide, (values, source) => interleave(stage, source, values))
     const made = stage.kind === 'stack' ? stack(stage, wide) : stage.kind === 'scale' ? scaling(stage, wide) : normalisation(stage, wide)
     wide = made.width
     return made
@@ -35,13 +37,13 @@ export function stagesOf(observe: readonly ObservationStage[], width: number): r
 }
 
 /** A stage that makes a copy, and lets `change` work on it. */
-function copying(width: number, change: (values: Float32Array) => void): Stage {
+function copying(width: number, change: (values: Float32Array, source: Float32Array) => void): Stage {
   const out = new Float32Array(width)
   return {
     width,
     apply(x) {
       out.set(x)
-      change(out)
+      change(out, x)
       return out
     },
   }

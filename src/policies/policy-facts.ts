@@ -6,6 +6,7 @@ import { hasTrials, TRIAL_EPISODES, withoutTrials } from '../envs/trials/option.
 import type { BoxSpace, Space } from '../envs/types.ts'
 import { actionBounds } from '../envs/wrappers/actions.ts'
 import { wrapFor } from '../envs/wrappers/channels-first.ts'
+import { gridOf } from '../envs/wrappers/grid.ts'
 import type { Moments } from '../envs/wrappers/moments.ts'
 import { brightnesses } from '../envs/wrappers/pictures.ts'
 import { normalisedSpans } from '../envs/wrappers/spans.ts'
@@ -45,6 +46,8 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
     const inner = spaces[i]!
     if (wrapper.id === 'normaliseObservations') observe.push(normalisation(wrapper, inner.observationSpace, normalisers[moments]))
     if (wrapper.id === 'scalePictures') observe.push({ kind: 'scale', pictures: brightnesses(inner.observationSpace) })
+    const planes = wrapper.id === 'grid' ? gridOf(inner.observationSpace, wrapper.options).planes : null
+    if (planes !== null) observe.push({ kind: 'transpose', ...planes })
     if (wrapper.id === 'frameStack') observe.push(stacking(wrapper, inner.observationSpace))
     if (wrapper.id.startsWith('normalise')) moments++
     if (wrapper.id === 'clipAction') act.unshift(clipping(inner.actionSpace))

@@ -18,6 +18,8 @@ export type ObservationStage =
       readonly kind: 'scale'
       readonly pictures: readonly { readonly from: number; readonly size: number; readonly low: number; readonly high: number }[]
     }
+  /** A grid of `size` values with its channels first gets them last. */
+  | { readonly kind: 'transpose'; readonly from: number; readonly size: number; readonly channels: number }
   /** The last `frames` observations of an episode at once, oldest first along the last axis, which has `depth` values per observation. */
   | { readonly kind: 'stack'; readonly frames: number; readonly depth: number }
   /** The same of an observation with several parts, each with `cells` times `depth` values. */

@@ -40,6 +40,7 @@ const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'adaptive-ppo': ({ algorithm }) =>
     ['adaptiveKl', 'explorationSteps', 'endlessLambda', 'optimiserMomentum'].some((name) => name in (algorithm?.hyperparameters ?? {})),
   'deferred-rewards': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'normaliseRewards' && 'deferred' in options),
+  grids: ({ wrappers = [] }) => wrappers.some(({ id }) => id === 'grid'),
   trials: ({ environment: { options = {} } = {} }) => 'trialEpisodes' in options,
   search: ({ search }) => search !== undefined,
   'batch-norm': ({ network }) => network?.critics?.heads.some(({ layers }) => layers.some((layer) => 'batchNorm' in layer)) === true,

@@ -13,7 +13,7 @@ import type { OwnEnvironment } from '../module/declared.ts'
 import { type ObservationForm, observationForm } from '../module/observing.ts'
 import { joined } from '../module/values.ts'
 import type { BoxSpace, ObservationPart, Space } from '../types.ts'
-import { spansOf } from '../wrappers/spans.ts'
+import { axesOf, spansOf } from '../wrappers/spans.ts'
 import { ownAction, paddedMask, paddedObservation } from './roles.ts'
 
 /** How one agent's observations become rows, and rows its actions. The spaces are the same for all. */
@@ -34,7 +34,9 @@ export function agentForms({ observationSpace, actionSpace }: OwnEnvironment, ag
   const acted = formOfEach('actionSpace', actionSpace, agents, actionForm)
   const own = seen.map((form, i) => ({ seen: form, acted: acted[i]! }))
   if (!Array.isArray(observationSpace) && !Array.isArray(actionSpace)) return { each: own, needsMasks: false }
-  const keys = own.map((form) => JSON.stringify([form.seen.space, form.acted.space], (_, value) => textOf(value)))
+  const keys = own.map((form) =>
+    JSON.stringify([form.seen.space, form.acted.space], (key, value) => (key === 'axes' ? undefined : textOf(value))),
+  )
   const kinds = [...new Set(keys)]
   if (kinds.length === 1) return { each: own, needsMasks: false }
 
@@ -103,7 +105,7 @@ function paddedObservations(spaces: readonly BoxSpace[]): { readonly space: BoxS
     shape: [low.length],
     low,
     high,
-    parts: parts.map(({ name, kind, shape }) => ({ name, kind, shape })),
+    parts: parts.map(({ low: _, high: __, ...part }) => part),
   }
   const spans = spansOf(space)
   const keys = [...slots.keys()]
@@ -115,6 +117,7 @@ function boundedParts(space: BoxSpace): readonly BoundedPart[] {
     name: space.parts?.[i]?.name ?? 'observation',
     kind,
     shape: kind === 'picture' ? shape : [size],
+    ...(kind === 'vector' && axesOf(space, i).length > 1 && { axes: axesOf(space, i) }),
     low: space.low.subarray(from, from + size),
     high: space.high.subarray(from, from + size),
   }))

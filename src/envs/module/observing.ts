@@ -53,7 +53,7 @@ export function observationForm(declared: unknown): ObservationForm {
     shape: alone ? shapeAlone(leaves[0]!, only) : [size],
     low: joined(pieces.map(({ low }) => low)),
     high: joined(pieces.map(({ high }) => high)),
-    ...(alone && only.part.kind === 'vector' ? {} : { parts: pieces.map(({ part }) => part) }),
+    ...(alone && only.part.kind === 'vector' ? axesAlone(leaves[0]!, only) : { parts: pieces.map(({ part }) => part) }),
   }
   const simple = alone && only.asItIs && leaves[0]!.path.length === 0
   return {
@@ -77,6 +77,12 @@ export function observationForm(declared: unknown): ObservationForm {
 function shapeAlone(leaf: Leaf, { part, size }: Piece): readonly number[] {
   if (part.kind === 'picture') return part.shape
   return leaf.kind === 'numbers' && leaf.shape.length === 3 ? leaf.shape : [size]
+}
+
+/** Three dimensions are in the shape already, unless they are declared to be no image. */
+function axesAlone(leaf: Leaf, piece: Piece): Pick<BoxSpace, 'axes'> {
+  const { axes = [piece.size] } = piece.part
+  return axes.length === shapeAlone(leaf, piece).length ? {} : { axes }
 }
 
 function pieceOf(leaf: Leaf): Piece {
@@ -115,7 +121,8 @@ function numbersPiece(name: string, leaf: NumbersLeaf): Piece {
   const size = low.length
   const write: Write = (value, out, at) => writeNumbers(value, out, at, size, name)
   const picture = pictureOf(leaf)
-  if (picture === null) return { part: { name, kind: 'vector', shape: [size] }, size, low, high, write, asItIs: true }
+  const axes = leaf.shape.length > 1 && leaf.picture !== false && { axes: leaf.shape }
+  if (picture === null) return { part: { name, kind: 'vector', shape: [size], ...axes }, size, low, high, write, asItIs: true }
   const { shape, turned } = picture
   const part: ObservationPart = { name, kind: 'picture', shape }
   if (!turned) return { part, size, low, high, write, asItIs: true }
@@ -144,20 +151,26 @@ function numbersPiece(name: string, leaf: NumbersLeaf): Piece {
   }
 }
 
-/** As [height, width, channels], and whether the environment has its channels first; null: no picture. */
-function pictureOf({ shape, low, high, picture }: NumbersLeaf): { shape: readonly [number, number, number]; turned: boolean } | null {
+/** Two or three dimensions as [height, width, channels], and whether they have their channels first. */
+export function imageShape(axes: readonly number[]): { shape: readonly [number, number, number]; turned: boolean } {
+  const [a, b, c = 1] = axes as [number, number, number?]
+  // Two equal sides are height and width; else there are fewer channels than pixels.
+  const turned = axes.length === 3 && a !== b && (b === c || a < c)
+  return { shape: turned ? [b, c, a] : [a, b, c], turned }
+}
+
+/** null: no picture. */
+function pictureOf({ shape, low, high, picture }: NumbersLeaf): ReturnType<typeof imageShape> | null {
   if (picture === true && (shape.length < 2 || shape.length > 3)) {
     const message = `An image observation has two or three dimensions, and the one in observationSpace has ${shape.length}; leave out "picture", or give it a height and a width.`
     throw new GrapevineError('space', 'local', message)
   }
   if (picture === false || shape.length < 2 || shape.length > 3) return null
-  const [a, b, c = 1] = shape as [number, number, number?]
-  // Two equal sides are height and width; else there are fewer channels than pixels.
-  const turned = shape.length === 3 && a !== b && (b === c || a < c)
-  const [height, width, channels] = turned ? [b, c, a] : [a, b, c]
+  const image = imageShape(shape)
+  const [height, width] = image.shape
   const looksLikeOne =
     Math.min(height, width) >= PICTURE_SIDE_MIN && low.every((bound) => bound === 0) && high.every((bound) => bound === BYTE_MAX)
-  return picture === true || looksLikeOne ? { shape: [height, width, channels], turned } : null
+  return picture === true || looksLikeOne ? image : null
 }
 
 /** Throws `observation` where `value` is not made of `size` numbers. */

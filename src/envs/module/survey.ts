@@ -11,6 +11,7 @@ import { sourceOf } from '../source.ts'
 import type { VectorBuffers, VectorEnvironment } from '../types.ts'
 import { openVectors, spansOf } from '../wrappers/spans.ts'
 import { BoundsWatch, type Outside } from './bounds.ts'
+import { type Contents, ContentsWatch, WATCHED_OBSERVATIONS } from './contents.ts'
 import { digestOf, forMs, sampleVector } from './sample.ts'
 import { areTwins, halvesAgree } from './twins.ts'
 
@@ -27,6 +28,8 @@ export interface Survey {
   readonly differs: 'state' | 'global random' | 'unseeded' | null
   /** Whether instances with different seeds play the same sequence of different episodes. */
   readonly identical?: boolean
+  /** By part of the observation; null for a vector. */
+  readonly contents?: readonly (Contents | null)[]
   /** Milliseconds of one step. */
   readonly stepMs: number
 }
@@ -44,10 +47,10 @@ const SEED = 7
 /** Throws what the environment throws; with `besideOthers` in its data where only a second instance fails. */
 export function surveyEnvironment(id: string, options: Options, { instances, depth, nowMs }: Surveying): Survey {
   const beganMs = nowMs()
-  const alone = play(makeVectorEnv(id, 1, options, QUIET), nowMs, null)
-  const found = { outside: alone.outside, stepMs: alone.stepMs, identical: false }
+  const alone = play(makeVectorEnv(id, 1, options, QUIET), { nowMs, depth }, null)
+  const found = { outside: alone.outside, contents: alone.contents, stepMs: alone.stepMs, identical: false }
   const repeats = (count: number, more: Options = {}, begun?: Begun) => {
-    const { digests } = play(makeVectorEnv(id, count, { ...options, ...more }, QUIET), nowMs, alone, begun)
+    const { digests } = play(makeVectorEnv(id, count, { ...options, ...more }, QUIET), { nowMs, depth }, alone, begun)
     return digests.every((digest, step) => digest === alone.digests[step])
   }
   // The rows of a module's own vector form may well draw from one stream.
@@ -79,6 +82,7 @@ interface Played {
   readonly rows: number
   /** Of what the reset and each step gave. */
   readonly digests: readonly number[]
+  readonly contents: readonly (Contents | null)[]
   readonly outside: Outside | null
   readonly stepMs: number
 }
@@ -87,13 +91,14 @@ interface Played {
 type Begun = (vector: VectorEnvironment, observations: Float32Array, resetMs: number) => void
 
 /** Closes `vector`. Its first instance takes the actions of `before`, where that is given. */
-function play(vector: VectorEnvironment, nowMs: () => number, before: Played | null, begun?: Begun): Played {
+function play(vector: VectorEnvironment, { nowMs, depth }: Omit<Surveying, 'instances'>, before: Played | null, begun?: Begun): Played {
   try {
     const { observationSpace: space } = vector
     const rows = before?.rows ?? vector.count
     const actions: Actions[] = []
     const digests: number[] = []
     const bounds = new BoundsWatch(vector)
+    const watch = new ContentsWatch(space)
     const choose = (chosen: Actions) => {
       if (before !== null) chosen.set(before.actions[actions.length]!)
       actions.push(chosen.slice())
@@ -102,17 +107,19 @@ function play(vector: VectorEnvironment, nowMs: () => number, before: Played | n
     const hear = (out: VectorBuffers) => {
       if (digests.length === 0) begun?.(vector, out.observations, nowMs() - beganMs)
       bounds.hear(out)
+      if (before === null) watch.hear(out)
       const ends = [out.rewards, out.terminated, out.truncated].map((values) => Float32Array.from(values.subarray(0, rows)))
       digests.push(digestOf(out.observations.subarray(0, rows * space.low.length), ...ends))
     }
     // Bounds of 0 and 1 decide against normalising, so they get a longer look.
     const trusted = openVectors(space).length < spansOf(space).filter(({ kind }) => kind === 'vector').length
-    const steps = before?.actions.length ?? (trusted ? SURVEY_STEPS : PREFLIGHT_STEPS)
+    const steps = before?.actions.length ?? (trusted ? SURVEY_STEPS : watch.wantsMore ? WATCHED_OBSERVATIONS : PREFLIGHT_STEPS)
     const [inTime, inLongerTime] = [forMs(PREFLIGHT_STEPS_MS, nowMs), forMs(SURVEY_REPEAT_MS, nowMs)]
-    const goOn = () => [before !== null, inTime(), inLongerTime() && actions.length < SURVEY_STEPS_MIN].includes(true)
+    const isWatching = () => watch.wantsMore && (depth === 'repeat' || inLongerTime())
+    const goOn = () => [before !== null, isWatching(), inTime(), inLongerTime() && actions.length < SURVEY_STEPS_MIN].includes(true)
     const random = seededRandom(SEED, 'survey', vector.count)
     const { stepMs } = sampleVector(vector, { seed: SEED, random, steps, nowMs, goOn, choose, hear })
-    return { actions, rows, digests, outside: bounds.outside, stepMs: stepMs / vector.count }
+    return { actions, rows, digests, contents: watch.contents, outside: bounds.outside, stepMs: stepMs / vector.count }
   } finally {
     vector.close()
   }

@@ -20,6 +20,12 @@ export function spansOf({ shape, low, parts }: BoxSpace): readonly Span[] {
   })
 }
 
+/** The shape of a part before it was flattened. */
+export function axesOf(space: BoxSpace, part: number): readonly number[] {
+  const { axes, shape } = space.parts?.[part] ?? space
+  return axes ?? shape
+}
+
 /** Vectors that are not between 0 and 1 by their bounds, as choices and flags are, which networks read as they stand. */
 export function openVectors(space: BoxSpace): readonly Span[] {
   const isOpen = ({ kind, from, size }: Span): boolean => {

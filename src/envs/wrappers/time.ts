@@ -67,7 +67,7 @@ export function limitSteps(inner: VectorEnvironment, options: Options): Layer {
 
 /**
  * Shows the last `frames` (4) observations at once, oldest first along the last axis; an episode begins with its first observation
- * repeated, as in Gymnasium. Where pictures stand beside vectors, the pictures alone are stacked.
+ * repeated, as in Gymnasium. Where images stand beside vectors or grids, the images alone are stacked.
  */
 export function stackFrames(inner: VectorEnvironment, options: Options): Layer {
   const { frames } = readOptions('frameStack', options, { frames: 4 })
@@ -155,10 +155,10 @@ export interface StackedRun {
 /** One for each part of an observation. */
 export function stackedRuns(space: BoxSpace, frames: number): readonly StackedRun[] {
   const spans = spansOf(space)
-  const picturesAlone = spans.some(({ kind }) => kind === 'picture')
-  return spans.map(({ kind, size, shape }) => {
+  const isImage = spans.map(({ kind }, i) => kind === 'picture' && !space.parts![i]!.isGrid)
+  return spans.map(({ size, shape }, i) => {
     const depth = shape.at(-1) ?? 1
-    return { cells: size / depth, depth, frames: kind === 'picture' || !picturesAlone ? frames : 1 }
+    return { cells: size / depth, depth, frames: isImage[i] || !isImage.includes(true) ? frames : 1 }
   })
 }
 

@@ -9,6 +9,7 @@ import type { BoxSpace, VectorEnvironment } from '../types.ts'
 import { clipActions, rescaleActions, stickActions } from './actions.ts'
 import { clipRewards } from './clip-rewards.ts'
 import { type EpisodeStatistics, keepEpisodes } from './episode-statistics.ts'
+import { asGrid } from './grid.ts'
 import type { Layer, Scaling } from './layer.ts'
 import type { RunningMoments } from './moments.ts'
 import { normaliseObservations, normaliseRewards } from './normalise.ts'
@@ -33,6 +34,7 @@ const wrappers: Readonly<Record<string, Wrap>> = {
   clipRewards,
   frameStack: stackFrames,
   scalePictures,
+  grid: asGrid,
   clipAction: clipActions,
   rescaleAction: rescaleActions,
   stickyActions: stickActions,

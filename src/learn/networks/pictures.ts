@@ -1,4 +1,5 @@
 /** From an observation to a network's input: pictures pass through convolutions that suit their size, vectors go as they are beside them. */
+import { GRID_SIDE_MAX } from '../../envs/limits.ts'
 import type { BoxSpace, ObservationPart } from '../../envs/types.ts'
 import type { LayerSpec, NetworkSpec, PartSpec } from '../../ports/model.ts'
 
@@ -7,6 +8,7 @@ const MOST_PLACES = 100
 
 /** Units of the dense layer that sums up a picture. */
 const PICTURE_UNITS = 128
+const SUMMARY: readonly LayerSpec[] = [{ kind: 'dense', units: PICTURE_UNITS, activation: 'relu' }, { kind: 'layerNorm' }]
 
 type Conv = Extract<LayerSpec, { kind: 'conv' }>
 
@@ -36,7 +38,15 @@ export function pictureLayers([height = 1, width = 1]: readonly number[]): reado
     layers.push(FURTHER)
     pass(FURTHER)
   }
-  return [...layers, { kind: 'dense', units: PICTURE_UNITS, activation: 'relu' }, { kind: 'layerNorm' }]
+  return [...layers, ...SUMMARY]
+}
+
+/** MinAtar's network. A larger grid gets a second convolution, if there is one whose stride leaves out no row or column. */
+function gridLayers(shape: readonly number[]): readonly LayerSpec[] {
+  const [height = 1, width = 1] = shape
+  if (Math.max(height, width) > GRID_SIDE_MAX) return pictureLayers(shape)
+  const halves = (height - 2) * (width - 2) > 2 * MOST_PLACES && height % 2 === width % 2
+  return [conv(16, 3, 1), ...(halves ? [conv(16, 4 - (height % 2), 2)] : []), ...SUMMARY]
 }
 
 /** Whether there is something for convolutions: a picture, or a board that somebody wants to be seen as one. */
@@ -52,7 +62,7 @@ export function networkInput(
 ): Pick<NetworkSpec, 'input' | 'parts' | 'torso'> {
   const { shape, parts = [] } = space
   const isPicture = ({ kind }: ObservationPart) => kind === 'picture'
-  const layersOf = (part: ObservationPart) => pictures ?? pictureLayers(part.shape)
+  const layersOf = (part: ObservationPart) => pictures ?? (part.isGrid ? gridLayers : pictureLayers)(part.shape)
   if (parts.length === 0 && pictures !== undefined && hasPicture(space)) return { input: shape, torso: [...pictures, ...torso] }
   if (!parts.some(isPicture) || torso[0]?.kind === 'conv') return { input: shape, torso }
   if (parts.length === 1) return { input: shape, torso: [...layersOf(parts[0]!), ...torso] }

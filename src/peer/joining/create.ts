@@ -175,7 +175,7 @@ export type NetworkPreflight = (
 export async function withOwnNetwork(settings: PeerSettings, attempt: NetworkPreflight): Promise<PeerSettings> {
   const { networkModule, run } = settings
   if (networkModule === null || ('newRun' in run && run.newRun.network !== undefined)) return settings
-  const job = 'newRun' in run ? { like: planTask(run.newRun).network, seed: run.newRun.seed } : null
+  const job = 'newRun' in run ? { like: planTask({ ...run.newRun, hasOwnModel: true }).network, seed: run.newRun.seed } : null
   const network = await attempt(networkModule, job)
   return 'newRun' in run && network !== null ? { ...settings, run: { newRun: { ...run.newRun, network } } } : settings
 }

@@ -1,4 +1,5 @@
 /** What moves and scales the input of a policy's network, in the network's own shape: for formats whose files hold nothing but a graph. */
+import { interleave } from '../../envs/wrappers/grid.ts'
 import type { ObservationStage, PolicyFacts } from '../../ports/policy.ts'
 import { observedWidth } from '../observing.ts'
 
@@ -14,8 +15,8 @@ export function inputNormalisations(facts: PolicyFacts): InputNormalisation[] {
   let width = observedWidth(facts)
   let found: InputNormalisation[] = []
   for (const stage of facts.observe) {
-    if (stage.kind === 'stack') {
-      const each = (values: readonly number[]) => repeated(values, stage)
+    if (stage.kind === 'stack' || stage.kind === 'transpose') {
+      const each = (values: readonly number[]) => (stage.kind === 'stack' ? repeated(values, stage) : transposed(values, stage))
       found = found.map(({ mean, scale, clip }) => ({ mean: each(mean), scale: each(scale), clip: each(clip) }))
       width = each(new Array<number>(width).fill(0)).length
     } else found.push(stage.kind === 'scale' ? scaling(stage, width) : normalisation(stage, width))
@@ -51,6 +52,12 @@ function scaling({ pictures }: StageOf<'scale'>, width: number): InputNormalisat
     made.scale.fill(1 / (high - low), from, from + size)
   }
   return made
+}
+
+function transposed(values: readonly number[], stage: StageOf<'transpose'>): number[] {
+  const moved = [...values]
+  interleave(stage, values, moved)
+  return moved
 }
 
 /** Each run of `depth` values `frames` times. */

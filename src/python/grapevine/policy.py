@@ -337,6 +337,19 @@ class _Scale:
         return out
 
 
+class _Transpose:
+    """A grid with its channels first gets them last."""
+
+    def __init__(self, stage: Mapping[str, Any]) -> None:
+        self._places = slice(stage["from"], stage["from"] + stage["size"])
+        self._order = np.arange(stage["size"]).reshape(stage["channels"], -1).T.reshape(-1)
+
+    def __call__(self, x: np.ndarray) -> np.ndarray:
+        out = x.copy()
+        out[:, self._places] = x[:, self._places][:, self._order]
+        return out
+
+
 class _Stack:
     """The last frames of an episode, oldest first along the last axis; an episode begins with its first observation repeated."""
 
@@ -360,7 +373,7 @@ class _Stack:
         return np.concatenate(stacked, axis=1)
 
 
-_STAGES: Mapping[str, Any] = {"normalise": _Normalise, "scale": _Scale, "stack": _Stack}
+_STAGES: Mapping[str, Any] = {"normalise": _Normalise, "scale": _Scale, "stack": _Stack, "transpose": _Transpose}
 
 
 def _bad(problem: str) -> BadPolicy:

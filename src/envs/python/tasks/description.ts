@@ -142,9 +142,10 @@ export function measuredCost({ times, maxEpisodeSteps }: Description): StepCost 
 export function observationSpaceOf({ observation: { shape: native, parts }, roles }: Form): BoxSpace {
   const [first, ...others] = parts
   const bounds = { low: joined(parts, 'low'), high: joined(parts, 'high') }
-  if (others.length === 0 && first!.kind === 'vector') return { kind: 'box', shape: native ?? first!.shape, ...bounds }
+  if (others.length === 0 && first!.kind === 'vector')
+    return { kind: 'box', shape: native ?? first!.shape, ...bounds, ...(native === null && first!.axes && { axes: first!.axes }) }
   const shape = others.length === 0 ? first!.shape : [bounds.low.length]
-  return { kind: 'box', shape, ...bounds, parts: parts.map(({ name, kind, shape }) => ({ name, kind, shape })), ...(roles && { roles }) }
+  return { kind: 'box', shape, ...bounds, parts: parts.map(({ low: _, high: __, ...part }) => part), ...(roles && { roles }) }
 }
 
 export function actionSpaceOf({ action }: Form): Space {

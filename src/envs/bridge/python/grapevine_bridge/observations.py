@@ -95,7 +95,8 @@ class BoxPart:
     def described(self):
         low, high = self.space.low, self.space.high
         if self.axes is None:
-            return {"kind": "vector", "shape": [self.size], **bounds(low, high)}
+            axes = {"axes": [int(length) for length in self.shape]} if len(self.shape) > 1 else {}
+            return {"kind": "vector", "shape": [self.size], **axes, **bounds(low, high)}
         shape = [self.shape[axis] for axis in self.axes]
         return {"kind": "picture", "shape": shape if len(shape) == 3 else [*shape, 1], **bounds(low, high)}
 
@@ -134,7 +135,9 @@ class OneHotPart:
             raise refuse("observation", space, "long", size=self.size, limit=ONE_HOT_MAX)
 
     def described(self):
-        return {"kind": "vector", "shape": [self.size], "low": 0, "high": 1}
+        is_board = len(self.space.shape) == 2 and (self.counts == self.counts[0]).all()
+        axes = {"axes": [*self.space.shape, int(self.counts[0])]} if is_board else {}
+        return {"kind": "vector", "shape": [self.size], **axes, "low": 0, "high": 1}
 
     def writer(self, array):
         space, counts, start, shape = self.space, self.counts, self.start, self.space.shape

@@ -1,0 +1,115 @@
+/** What the first observations of a survey show of the parts that have two or three dimensions, which shapes and bounds do not tell. */
+import type { BoxSpace, VectorBuffers } from '../types.ts'
+import { axesOf, spansOf } from '../wrappers/spans.ts'
+
+export interface Contents {
+  /** Whether it has as few different values as the cells of a board. */
+  readonly hasFewValues: boolean
+  /** The largest magnitude. */
+  readonly largest: number
+  /** Of an image: whether the frames of an episode are no more alike than any two. */
+  readonly hasUnrelatedFrames: boolean
+}
+
+/** Observations that are looked at: a fixed number, so that a machine's speed decides nothing. */
+export const WATCHED_OBSERVATIONS = 64
+const FEW_VALUES = 16
+
+/** Independent frames have a correlation of 0, with a standard error of 1/8 in that many observations. */
+const RELATED_FROM = 0.35
+/** Pairs of consecutive frames below which a correlation says nothing. */
+const LEAST_PAIRS = 16
+
+/** Watches the first row of a vector environment. */
+export class ContentsWatch {
+  readonly #parts
+  #seen = 0
+
+  constructor(space: BoxSpace) {
+    this.#parts = spansOf(space).map((span, i) =>
+      axesOf(space, i).length < 2 ? null : { ...span, values: new Set<number>(), largest: 0, series: [] as Series[] },
+    )
+  }
+
+  get wantsMore(): boolean {
+    return this.#seen < WATCHED_OBSERVATIONS && this.#parts.some((part) => part !== null)
+  }
+
+  /** By part; null for a vector. */
+  get contents(): readonly (Contents | null)[] {
+    return this.#parts.map((part) => {
+      if (part === null) return null
+      const varying = part.series.filter((series) => series.varies)
+      const hasUnrelatedFrames = !this.wantsMore && varying.length > 0 && varying.every((series) => series.isUnrelated)
+      return { hasFewValues: part.values.size <= FEW_VALUES, largest: part.largest, hasUnrelatedFrames }
+    })
+  }
+
+  hear({ observations, terminated, truncated }: Pick<VectorBuffers, 'observations' | 'terminated' | 'truncated'>): void {
+    if (!this.wantsMore) return
+    const continues = this.#seen++ > 0 && (terminated[0]! | truncated[0]!) === 0
+    for (const part of this.#parts.filter((each) => each !== null)) {
+      const frame = observations.subarray(part.from, part.from + part.size)
+      for (const value of frame) {
+        if (part.values.size <= FEW_VALUES) part.values.add(value)
+        part.largest = Math.max(part.largest, Math.abs(value))
+      }
+      if (part.kind !== 'picture') continue
+      // A small, fast object shares no pixel with itself a step later, but it is still nearby.
+      for (const [i, values] of [frame, ...firstMoments(frame, part.shape)].entries()) {
+        part.series[i] ??= new Series(values.length)
+        part.series[i].add(values, continues)
+      }
+    }
+  }
+}
+
+/** How far the brightness lies below the centre, and how far to its right. */
+function firstMoments(frame: Float32Array, [height = 1, width = 1, channels = 1]: readonly number[]): readonly [number][] {
+  let [down, right] = [0, 0]
+  for (let i = 0; i < frame.length; i++) {
+    const pixel = Math.floor(i / channels)
+    down += frame[i]! * (Math.floor(pixel / width) - (height - 1) / 2)
+    right += frame[i]! * ((pixel % width) - (width - 1) / 2)
+  }
+  return [[down], [right]]
+}
+
+/** The autocorrelation of vectors, from their successive differences and their variance [von Neumann 1941]. */
+class Series {
+  readonly #mean: Float64Array
+  readonly #last: Float64Array
+  #count = 0
+  #pairs = 0
+  #squaredDeviations = 0
+  #squaredSteps = 0
+
+  constructor(size: number) {
+    this.#mean = new Float64Array(size)
+    this.#last = new Float64Array(size)
+  }
+
+  get varies(): boolean {
+    return this.#squaredDeviations > 0
+  }
+
+  get isUnrelated(): boolean {
+    // Episodes of one step have no earlier frame.
+    if (this.#pairs < LEAST_PAIRS) return this.#pairs === 0
+    const variance = this.#squaredDeviations / (this.#count - 1)
+    return 1 - this.#squaredSteps / this.#pairs / (2 * variance) < RELATED_FROM
+  }
+
+  add(values: ArrayLike<number>, continues: boolean): void {
+    this.#count++
+    if (continues) this.#pairs++
+    for (let i = 0; i < values.length; i++) {
+      const deviation = values[i]! - this.#mean[i]!
+      const step = values[i]! - this.#last[i]!
+      this.#mean[i]! += deviation / this.#count
+      this.#squaredDeviations += deviation * (values[i]! - this.#mean[i]!)
+      if (continues) this.#squaredSteps += step * step
+    }
+    this.#last.set(values)
+  }
+}

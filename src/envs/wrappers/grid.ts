@@ -1,0 +1,68 @@
+/** The wrapper `grid`: one part of an observation becomes [height, width, channels], which convolutions read. */
+import { GrapevineError } from '../../util/errors.ts'
+import { readOptions } from '../options.ts'
+import type { BoxSpace, VectorEnvironment } from '../types.ts'
+import { changingObservations, type Layer, overlay } from './layer.ts'
+import { spansOf } from './spans.ts'
+
+type Options = Readonly<Record<string, unknown>>
+
+/** `size` values of a row, from `from` on, that hold one channel after the other. */
+export interface Planes {
+  readonly from: number
+  readonly size: number
+  readonly channels: number
+}
+
+/** Writes the planes of `source` to the same place in `target`, with channels last. */
+export function interleave({ from, size, channels }: Planes, source: ArrayLike<number>, target: Float32Array | number[]): void {
+  const cells = size / channels
+  for (let c = 0; c < channels; c++) for (let i = 0; i < cells; i++) target[from + i * channels + c] = source[from + c * cells + i]!
+}
+
+/**
+ * `part` counts from 0; `channelsFirst` is 0 or 1; `scale` is the value that scalePictures makes 1, and 0 leaves that to the bounds. `planes` is null
+ * where no value moves. Throws `option`.
+ */
+export function gridOf(inner: BoxSpace, options: Options): { readonly space: BoxSpace; readonly planes: Planes | null } {
+  const { part, height, width, channelsFirst, scale } = readOptions('grid', options, {
+    part: 0,
+    height: 0,
+    width: 0,
+    channelsFirst: 0,
+    scale: 0,
+  })
+  const refuse = (need: string) => new GrapevineError('option', 'local', `The wrapper grid needs ${need}.`, { id: 'grid' })
+  const spans = spansOf(inner)
+  if (spans[part] === undefined) throw refuse(`a part from 0 to ${spans.length - 1}, not ${part}`)
+  const { from, size } = spans[part]
+  const channels = size / (height * width)
+  const shape = [height, width, channels]
+  if (!shape.every((length) => Number.isInteger(length) && length >= 1))
+    throw refuse(`a height and a width that divide the ${size} values of part ${part}, not ${height} and ${width}`)
+  if (scale < 0 || ![0, 1].includes(channelsFirst)) throw refuse('a scale of at least 0, and 0 or 1 for channelsFirst')
+  const planes = channelsFirst === 1 && channels > 1 ? { from, size, channels } : null
+  const bounds = (own: Float32Array, scaled: number) => {
+    const moved = own.slice()
+    if (planes !== null) interleave(planes, own, moved)
+    return scale > 0 ? moved.fill(scaled, from, from + size) : moved
+  }
+  const grid = { name: inner.parts?.[part]?.name ?? 'observation', kind: 'picture', shape, isGrid: true } as const
+  const parts = inner.parts?.with(part, grid) ?? [grid]
+  return {
+    planes,
+    space: { ...inner, shape: parts.length === 1 ? shape : inner.shape, low: bounds(inner.low, 0), high: bounds(inner.high, scale), parts },
+  }
+}
+
+export function asGrid(inner: VectorEnvironment, options: Options): Layer {
+  const { space: observationSpace, planes } = gridOf(inner.observationSpace, options)
+  if (planes === null) return { environment: overlay(inner, { observationSpace }) }
+  const source = new Float32Array(observationSpace.low.length)
+  const transpose = (values: Float32Array, row: number): void => {
+    const target = values.subarray(row * source.length, (row + 1) * source.length)
+    source.set(target)
+    interleave(planes, source, target)
+  }
+  return { environment: overlay(inner, { observationSpace, ...changingObservations(inner, transpose) }) }
+}

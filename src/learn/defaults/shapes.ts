@@ -1,0 +1,94 @@
+/** Which parts of an observation are grids, and whether stacked frames tell anything. Pure, and blind to the environment's name. */
+import { GRID_SIDE_MAX, PICTURE_SIDE_MIN } from '../../envs/limits.ts'
+import type { Contents } from '../../envs/module/contents.ts'
+import { imageShape } from '../../envs/module/observing.ts'
+import type { BoxSpace } from '../../envs/types.ts'
+import { axesOf, spansOf } from '../../envs/wrappers/spans.ts'
+import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
+
+/** By part; empty without a survey. */
+type Seen = readonly (Contents | null)[]
+
+/** Cells along a side, below which a 3 x 3 kernel has nowhere to move. */
+const LEAST_SIDE = 4
+
+/** Long side over short side: Tetris is a board, and ten entities with five features are a table. */
+const MOST_ASPECT = { narrow: 1.5, wide: 2.5 }
+const WIDE_FROM_SIDE = 6
+
+/** Magnitude up to which values are codes for what is in a cell, and what the larger of them are divided by. */
+const LARGEST_CODE = 32
+const CODE_SCALE = 4
+
+const BYTE_MAX = 255
+
+/** More channels than a camera has are several frames already. */
+const CAMERA_CHANNELS = 3
+
+export interface Grids {
+  /** Those of a known scale, which come before all other wrappers. */
+  readonly scaled: readonly WrapperUse[]
+  /** The others, which are normalised as vectors first. */
+  readonly normalised: readonly WrapperUse[]
+}
+
+export function gridsIn(space: BoxSpace, seen: Seen): Grids {
+  const grids = spansOf(space).flatMap(({ kind, from, size }, part) => {
+    const axes = axesOf(space, part)
+    if (axes.length !== 2 && axes.length !== 3) return []
+    const { shape, turned } = kind === 'picture' ? { shape: axes, turned: false } : imageShape(axes)
+    const [height = 0, width = 0] = shape
+    const [low, high] = [space.low, space.high].map((bounds) => commonValue(bounds.subarray(from, from + size))) as [number, number]
+    const { hasFewValues = false, largest = 0 } = seen[part] ?? {}
+    const array = { height, width, hasChannels: axes.length === 3, low, high, hasFewValues, largest }
+    if (!isSpatial(array) || (kind === 'picture' && !hasCodes(array))) return []
+    const scale = scaleOf(array)
+    return [{ id: 'grid', options: { part, height, width, ...(turned && { channelsFirst: 1 }), ...(scale !== null && { scale }) } }]
+  })
+  return { scaled: grids.filter(({ options }) => 'scale' in options), normalised: grids.filter(({ options }) => !('scale' in options)) }
+}
+
+/** Whether there is a camera image whose earlier frames may show motion. */
+export function needsFrames(space: BoxSpace, seen: Seen): boolean {
+  const { parts = [] } = space
+  return parts.some(
+    ({ kind, shape, isGrid }, i) => kind === 'picture' && !isGrid && shape[2]! <= CAMERA_CHANNELS && !seen[i]?.hasUnrelatedFrames,
+  )
+}
+
+interface Candidate extends Pick<Contents, 'hasFewValues' | 'largest'> {
+  readonly height: number
+  readonly width: number
+  readonly hasChannels: boolean
+  /** NaN where the bounds differ between elements. */
+  readonly low: number
+  readonly high: number
+}
+
+/** Whether both axes look like directions in space. A window of a time series and a table are long, or have columns with units of their own. */
+function isSpatial({ height, width, hasChannels, low, high, hasFewValues }: Candidate): boolean {
+  const side = Math.min(height, width)
+  if (side < LEAST_SIDE || Math.max(height, width) > side * MOST_ASPECT[side < WIDE_FROM_SIDE ? 'narrow' : 'wide']) return false
+  const isBounded = Number.isFinite(high - low)
+  if (hasChannels) return hasFewValues || height === width || (isBounded && side >= PICTURE_SIDE_MIN)
+  if (hasFewValues) return !Number.isNaN(high - low)
+  return isBounded && side >= (height === width ? PICTURE_SIDE_MIN : GRID_SIDE_MAX)
+}
+
+/** Bytes may be codes although their bounds are those of an image, as MiniGrid's are. */
+function hasCodes({ height, width, hasFewValues, largest }: Candidate): boolean {
+  return hasFewValues && largest > 0 && largest <= LARGEST_CODE && Math.max(height, width) <= GRID_SIDE_MAX
+}
+
+/** What the values are divided by, so that an empty cell stays 0; null: the bounds do not tell. */
+function scaleOf(array: Candidate): number | null {
+  const { low, high, largest, hasFewValues } = array
+  const bound = Math.max(-low, high)
+  if (low === 0 && high === BYTE_MAX) return hasCodes(array) ? CODE_SCALE : BYTE_MAX
+  if (!(bound > 0 && bound <= LARGEST_CODE && largest <= LARGEST_CODE)) return null
+  return hasFewValues || bound <= 1 ? Math.min(bound, CODE_SCALE) : null
+}
+
+function commonValue(values: Float32Array): number {
+  return values.every((value) => value === values[0]) ? values[0]! : Number.NaN
+}
