@@ -10,6 +10,7 @@ import { explainRun } from '../peer/joining/create.ts'
 import { explainProgramRun } from '../peer/joining/program-run.ts'
 import { defaultMemoryLimit } from '../platform/node/memory-watchdog.ts'
 import { systemRandom } from '../platform/node/random.ts'
+import { choiceText } from '../settings/choice-text.ts'
 import { derivedOf, type Sources } from '../settings/derived.ts'
 import type { ProposedRun } from '../settings/run-choice.ts'
 import type { PeerSettings } from '../settings/settings.ts'
@@ -22,13 +23,14 @@ export function dryRun(settings: PeerSettings, sources: Sources, json: boolean):
   const { run, typed: _, ...rest } = settings
   // A key that came with an invitation is secret, and not printed.
   const local = rest.swarmKey !== null && 'hex' in rest.swarmKey ? { ...rest, swarmKey: 'from the invitation' } : rest
-  const { manifest, cooperation } = 'newRun' in run || 'program' in run ? planned(run, settings) : {}
+  const { manifest, cooperation, choice } = 'newRun' in run || 'program' in run ? planned(run, settings) : {}
   const which = 'join' in run ? { join: run.join } : 'resume' in run ? run : { manifest }
   const printed = { ...which, settings: local, derived: derivedOf(settings, sources) }
-  if (json) return `${JSON.stringify({ cooperation, ...printed })}\n`
+  if (json) return `${JSON.stringify({ choice, cooperation, ...printed })}\n`
   // A comment, because editing it would change nothing.
   const comment = cooperation ? `# cooperation: ${cooperation.way} (${cooperation.reason})\n# ${cooperation.text}\n` : ''
-  return stringify(printed, { aliasDuplicateObjects: false }) + comment
+  const chosen = choice ? `# algorithm: ${choice.algorithm}\n# ${choice.settings}\n` : ''
+  return stringify(printed, { aliasDuplicateObjects: false }) + chosen + comment
 }
 
 function planned(run: ProposedRun, settings: PeerSettings) {
@@ -38,5 +40,6 @@ function planned(run: ProposedRun, settings: PeerSettings) {
       : explainRun(run.newRun, systemRandom, NO_PEER_YET, settings)
   if (!plan.program) requireFits(plan, settings, defaultMemoryLimit())
   const text = cooperationText(cooperation, { algorithm: plan.algorithm?.id ?? '', steps: 0 })
-  return { manifest: { ...plan, nonce: undefined }, cooperation: { way: cooperation.way, reason: cooperation.reason, text } }
+  const choice = 'newRun' in run && !plan.program ? choiceText(run.newRun, plan.network) : undefined
+  return { choice, manifest: { ...plan, nonce: undefined }, cooperation: { way: cooperation.way, reason: cooperation.reason, text } }
 }

@@ -5,37 +5,47 @@
 import { isGame } from '../envs/python/tasks/atari.ts'
 import { makeVectorEnv } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
-import type { VectorEnvironment } from '../envs/types.ts'
+import type { Space, VectorEnvironment } from '../envs/types.ts'
 import { actionBounds } from '../envs/wrappers/actions.ts'
 import { type WrapperUse, wrapVector } from '../envs/wrappers/wrap.ts'
 import type { NetworkSpec } from '../ports/model.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { Preset } from './algorithms/definition.ts'
-import { algorithmNamed, DEFAULT_ALGORITHM, PREFERRED_ALGORITHMS } from './algorithms/registry.ts'
+import { algorithmNamed, DEFAULT_ALGORITHM } from './algorithms/registry.ts'
 import type { NetworkPlan } from './networks/networks.ts'
 
 /** What the first preset of a pair is called. */
 export const DEFAULT_PRESET = 'default'
 
-/** What learns where nobody said how: an algorithm that is tuned for the environment, or PPO, which learns most tasks as they are. */
-export function defaultAlgorithm(environment: string): string {
-  return PREFERRED_ALGORITHMS.find((algorithm) => hasPreset(algorithm, environment)) ?? DEFAULT_ALGORITHM
-}
+/** The defaults of version 0.2.0, tuned presets included. With SAC that version had the name already, for the general settings before it. */
+export const CLASSIC_PRESET = 'classic'
+
+/** The general preset, also where the default is another. */
+export const MODERN_PRESET = 'modern'
+
+/** Stands for the environment where a run has trials, which no tuned preset suits. */
+export const TRIALS = 'trials'
 
 /** Whether `algorithm` was tuned for `environment`, under that name. Throws `algorithm`. */
 export function hasPreset(algorithm: string, environment: string, name = DEFAULT_PRESET): boolean {
-  return Object.hasOwn(algorithmNamed(algorithm).presets, entryOf(environment, name))
+  return Object.hasOwn(algorithmNamed(algorithm).presets, entryOf(algorithm, environment, name))
 }
 
-function entryOf(environment: string, name: string): string {
-  return name === DEFAULT_PRESET ? nativeId(environment) : `${nativeId(environment)} ${name}`
+function entryOf(algorithm: string, environment: string, name: string): string {
+  const { presets } = algorithmNamed(algorithm)
+  const named = `${nativeId(environment)} ${name}`
+  const isOlder = '* classic' in presets && !presets['*'].adapts
+  const isDefault = name === DEFAULT_PRESET || (name === CLASSIC_PRESET && !isOlder && !Object.hasOwn(presets, named))
+  return isDefault ? nativeId(environment) : named
 }
 
 /** The presets for any environment, by name. A run of a built-in one stays open to released peers unless its creator chooses otherwise. */
 function generalPresets(algorithm: string, environment: string, game = false): Readonly<Record<string, Preset>> {
   const { '*': modern, '* classic': classic, '* game': ofGames } = algorithmNamed(algorithm).presets
   if (game && ofGames !== undefined) return { [DEFAULT_PRESET]: ofGames, classic: ofGames }
-  if (classic === undefined) return { [DEFAULT_PRESET]: modern }
+  if (classic === undefined) return { [DEFAULT_PRESET]: modern, classic: modern }
+  // Trials size their rollouts themselves.
+  if (environment === TRIALS) return { [DEFAULT_PRESET]: classic, classic }
   return { [DEFAULT_PRESET]: sourceOf(environment).kind === 'builtin' ? classic : modern, classic, modern }
 }
 
@@ -49,10 +59,10 @@ function nativeId(environment: string): string {
  * Throws `algorithm`, and `unknown_preset` whose message names the choices.
  */
 export function preset(algorithm: string, environment: string, name = DEFAULT_PRESET, game = false): Preset {
-  if (hasPreset(algorithm, environment, name)) return algorithmNamed(algorithm).presets[entryOf(environment, name)]!
+  if (hasPreset(algorithm, environment, name)) return algorithmNamed(algorithm).presets[entryOf(algorithm, environment, name)]!
   const general = generalPresets(algorithm, environment, game)
   if (Object.hasOwn(general, name)) return sourceOf(environment).kind === 'program' ? inOneRow(general[name]!) : general[name]!
-  const choices = presetNames(algorithm, environment)
+  const choices = presetNames(algorithm, environment, game)
   throw new GrapevineError(
     'unknown_preset',
     'local',
@@ -73,11 +83,11 @@ function inOneRow({ hyperparameters, ...rest }: Preset): Preset {
 }
 
 /** Names of the presets of `algorithm` for `environment`, the default one first. Throws `algorithm`. */
-export function presetNames(algorithm: string, environment: string): readonly string[] {
+export function presetNames(algorithm: string, environment: string, game = false): readonly string[] {
   const prefix = `${nativeId(environment)} `
   const entries = Object.keys(algorithmNamed(algorithm).presets)
   const own = entries.filter((entry) => entry.startsWith(prefix)).map((entry) => entry.slice(prefix.length))
-  return [...Object.keys(generalPresets(algorithm, environment)), ...own]
+  return [...new Set([...Object.keys(generalPresets(algorithm, environment, game)), ...own])]
 }
 
 /**
@@ -100,7 +110,11 @@ export function presetNetwork(
   }
 }
 
-/** The same for spaces that are known. */
+export function hasBoundedActions(space: Space): boolean {
+  return space.kind === 'box' && actionBounds(space).every((bounds) => bounds !== null)
+}
+
+/** `presetNetwork` for spaces that are known. */
 export function networkFor(
   algorithm: string,
   plan: NetworkPlan,
@@ -109,8 +123,7 @@ export function networkFor(
   const { network, actions } = algorithmNamed(algorithm)
   // First, since an algorithm may have a more helpful message than the one below.
   const spec = network(plan, observationSpace, actionSpace)
-  const isBounded = actionSpace.kind === 'box' && actionBounds(actionSpace).every((bounds) => bounds !== null)
-  if (actions === 'any' || (actions === 'discrete' ? actionSpace.kind === 'discrete' : isBounded)) return spec
+  if (actions === 'any' || (actions === 'discrete' ? actionSpace.kind === 'discrete' : hasBoundedActions(actionSpace))) return spec
   const supported = actions === 'discrete' ? 'discrete actions' : 'continuous actions with finite bounds'
   const message = `${algorithm} supports only ${supported}, and this environment has others; use ${DEFAULT_ALGORITHM}.`
   throw new GrapevineError('action_space', 'local', message)

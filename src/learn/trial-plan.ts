@@ -7,6 +7,7 @@ import type { VectorBuffers } from '../envs/types.ts'
 import { seededRandom } from '../util/random.ts'
 import type { Preset } from './algorithms/definition.ts'
 import { MAX_ROLLOUT_BYTES } from './limits.ts'
+import { TRIALS } from './presets.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
@@ -26,7 +27,7 @@ const MINIBATCHES = 4
 
 /** The environment whose presets a run takes: those that were tuned for one do not suit its trials. */
 export function presetSubject(environment: string, options: Options): string {
-  return hasTrials(options) ? 'trials' : environment
+  return hasTrials(options) ? TRIALS : environment
 }
 
 /** The general `preset` as it suits these trials. Plays a few episodes; throws what the environment throws. */

@@ -70,6 +70,7 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
     reachable: ports.network.reachable?.() ?? null,
     peers,
     counters: peer.counters(),
+    ...(peer.run.choice && { choice: peer.run.choice }),
   }
 }
 

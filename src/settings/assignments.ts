@@ -42,11 +42,11 @@ export function wholeAssignment(name: string, assigned: Assigned, min: number, m
   return undefined
 }
 
-/** The sizes of a rollout that this peer must not adapt to its machine. */
-export function keptSizes({ addEnvironments = true, ...assigned }: Assigned, faults: Faults): Chosen[] {
+/** The sizes of a rollout that this peer must not adapt to its machine. `given`: names of hyperparameters. */
+export function keptSizes({ addEnvironments = true }: Assigned, given: readonly string[], faults: Faults): Chosen[] {
   if (typeof addEnvironments !== 'boolean')
     faults.add('usage', `${assignedName('addEnvironments')} must be true or false, not ${JSON.stringify(addEnvironments)}`)
-  return (['environments', 'rolloutLength'] as const).filter((name) => name in assigned || addEnvironments === false)
+  return (['environments', 'rolloutLength'] as const).filter((name) => given.includes(name) || addEnvironments === false)
 }
 
 export function assignedBetween(name: string, assigned: Assigned, min: number, max: number, faults: Faults): number | undefined {

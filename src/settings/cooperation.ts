@@ -3,14 +3,14 @@
 import type { CooperationRequest } from '../cooperation/types.ts'
 import { sourceOf } from '../envs/source.ts'
 import { algorithmNamed, algorithmsWith } from '../learn/algorithms/registry.ts'
-import { hasPreset } from '../learn/presets.ts'
+import { CLASSIC_PRESET, hasPreset, MODERN_PRESET } from '../learn/presets.ts'
 import { hasMemory, type Task } from '../learn/task-plan.ts'
 import { flag } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
 import type { Faults } from './faults.ts'
 import type { GivenSettings } from './flags.ts'
 
-const AVERAGING_FLAGS = ['preset', 'strategy', 'partner', 'server', 'period', 'codec', 'robust', 'moments', 'outer'] as const
+const AVERAGING_FLAGS = ['strategy', 'partner', 'server', 'period', 'codec', 'robust', 'moments', 'outer'] as const
 
 /** `given` holds no default values. `changed`: other averaging settings that differ from theirs. `task` null: the user's training loop. */
 export function cooperationRequest(
@@ -20,13 +20,15 @@ export function cooperationRequest(
   faults: Faults,
 ): CooperationRequest {
   if (given.outer === 'rounds') checkRounds(given, task?.algorithm, faults)
+  // A preset such as `swarm` is tuned for its own averaging; the general ones are not.
+  const preset = [undefined, CLASSIC_PRESET, MODERN_PRESET].includes(given.preset) ? [] : ['preset']
   const request = {
     search: Boolean(given.search),
     // Where it is not the default, `auto` asks for what it always has.
     share: given['share-experience'] === 'auto' ? 'adaptive' : (given['share-experience'] ?? 'auto'),
     outer: given.outer ?? 'auto',
     averages: given.strategy !== 'none',
-    changed: [...AVERAGING_FLAGS.filter((name) => given[name] !== undefined), ...changed],
+    changed: [...preset, ...AVERAGING_FLAGS.filter((name) => given[name] !== undefined), ...changed],
     expectedPeers: given.expect ?? 1,
     deterministic: given.deterministic === true,
     algorithm: task?.algorithm ?? null,

@@ -4,6 +4,8 @@
  */
 
 import { schedulesOf } from '../learn/algorithms/finals.ts'
+import { hyperparameterRules, resolveHyperparameters } from '../learn/hyperparameters.ts'
+import { planTask } from '../learn/task-plan.ts'
 import { type Assigned, earlyAssignments } from './assignments.ts'
 import { flagsOf } from './given.ts'
 import { yesOrNo } from './readers.ts'
@@ -20,6 +22,8 @@ export interface Derived {
   readonly threads?: number
   /** First and final values of the schedules whose final value follows the first. */
   readonly schedules?: Assigned
+  /** Of a preset that adapts: what follows the budget and the other hyperparameters. */
+  readonly fitted?: Assigned
   /** The algorithm's default space, around the run's values. */
   readonly search?: string
 }
@@ -42,7 +46,10 @@ export function derivedOf({ run, trust, cores, actors, threads }: PeerSettings, 
     ...((given.threads ?? 'auto') === 'auto' ? { threads } : {}),
   }
   if (!('newRun' in run)) return local
-  const { algorithm, hyperparameters: values, search } = run.newRun
+  const { algorithm, adapts, given: typed = [], search } = run.newRun
+  const values = adapts ? resolveHyperparameters(algorithm, planTask(run.newRun).hyperparameters) : run.newRun.hyperparameters
+  const rules = hyperparameterRules(algorithm)
+  const isFitted = (name: string) => !typed.includes(name) && (name === 'rolloutLength' || name === 'batchSize' || rules[name]?.added)
   const isGiven = (name: string) =>
     name in earlyAssignments([flags.set]) || (name in earlyAssignments([inFile.set]) && !file?.scaled.includes(name))
   const names = schedulesOf(algorithm).flatMap((pair) => (isGiven(pair[1]) ? [] : pair))
@@ -50,6 +57,7 @@ export function derivedOf({ run, trust, cores, actors, threads }: PeerSettings, 
   return {
     ...local,
     ...(names.length === 0 ? {} : { schedules: Object.fromEntries(names.map((name) => [name, values[name]!])) }),
+    ...(adapts && { fitted: Object.fromEntries(Object.entries(values).filter(([name]) => isFitted(name))) }),
     ...(search !== undefined && 'value' in asked && asked.value === true ? { search: spaceText(search) } : {}),
   }
 }

@@ -40,8 +40,8 @@ type Flags = Readonly<Record<string, Flag>>
 /** The run's creator decides these; `join` and `--resume` refuse them. */
 export const RUN_FLAGS = {
   env: { value: '<id>', type: 'environment', help: 'one of `grapevine envs`, or ./my-env.ts', default: 'CartPole-v1' },
-  algo: { value: '<id>', type: 'algorithm', help: 'algorithm', otherwise: 'a2c; ppo where there is no preset' },
-  preset: { value: '<name>', type: 'preset', help: 'preset of tuned hyperparameters', default: 'default' },
+  algo: { value: '<id>', type: 'algorithm', help: 'algorithm', otherwise: 'chosen for the environment' },
+  preset: { value: '<name>', type: 'preset', help: 'tuned hyperparameters; classic: the earlier defaults', default: 'default' },
   seed: { value: '<n>', type: { min: 0, max: MAX_SEED }, help: 'seed of the weights and of the run', otherwise: 'random' },
   strategy: { value: '<name>', type: 'strategy', help: 'averaging: auto, broadcast, pairwise, push-sum, server, none', default: 'auto' },
   expect: { value: '<peers>', type: { min: 1, max: MAX_EXPECTED_PEERS }, help: 'expected number of peers; averaging is tuned for it' },

@@ -9,13 +9,14 @@ import { findEnvironment, makeVectorEnv, takesTurns } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
 import { hasTrials, TRIAL_EPISODES } from '../envs/trials/option.ts'
 import type { Preset } from '../learn/algorithms/definition.ts'
-import { algorithmNamed, algorithmsWith, DEFAULT_ALGORITHM, FIRST_DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
+import { algorithmNamed, algorithmsWith, DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
+import type { AlgorithmReason } from '../learn/defaults/algorithm.ts'
 import { DEFAULT_OPPONENT, requireOpponent } from '../learn/evaluate/opponents.ts'
 import { requireRolloutFits } from '../learn/footprint.ts'
 import { gameFaults } from '../learn/games-support.ts'
 import { hyperparameterFaults, hyperparameterRules, overPreset } from '../learn/hyperparameters.ts'
 import { hyperparameterMeant } from '../learn/other-names.ts'
-import { defaultAlgorithm, hasPreset, preset } from '../learn/presets.ts'
+import { hasPreset, preset } from '../learn/presets.ts'
 import { sharesAll } from '../learn/sharing/sharing.ts'
 import { sharingFault } from '../learn/sharing-support.ts'
 import { hasMemory, planTask, type Task, type TaskChoices } from '../learn/task-plan.ts'
@@ -24,21 +25,33 @@ import type { Horizon, HyperValue } from '../ports/learner-settings.ts'
 import type { ProgramSpec } from '../ports/program.ts'
 import { assignedName, assignment, byCaller, flag, spelled } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
+import { chooseAlgorithm } from './algorithm-choice.ts'
 import { type Assigned, ENVIRONMENT_PREFIX, environmentOptions, OWN_ASSIGNMENTS } from './assignments.ts'
 import { type AveragingChoice, averagingChoice, DEFAULT_RATE_CAP, withoutDefaults } from './averaging.ts'
 import { type Faults, hint } from './faults.ts'
 import { RUN_FLAGS } from './flag-table.ts'
 import type { GivenSettings } from './flags.ts'
 import { chosenHorizon, horizonAtEnd } from './horizon.ts'
-import { startingInTime } from './hyperparameters.ts'
+import { startingInTime, underOurNames } from './hyperparameters.ts'
 import { SHARING_PERIOD_TIMES } from './limits.ts'
 import { memoryFaults } from './memory-choice.ts'
 import { TASK_ASSIGNMENTS } from './readers.ts'
 import { chosenSpace } from './search/choice.ts'
 import { taskChoices } from './task-choices.ts'
 
+/** What the user gave. `sets`: the `set` of each source, under the names that were typed; later ones win. */
+export interface Asked {
+  readonly given: GivenSettings
+  readonly sets: readonly Assigned[]
+}
+
 /** What `start` chooses for a new run; everything else comes from the preset of the algorithm and environment. */
 export interface NewRun extends Omit<Task, 'horizonSteps'>, AveragingChoice, Horizon {
+  /** For alternatives.ts. */
+  readonly asked: Asked
+  readonly reason: AlgorithmReason
+  /** Its preset does: the hyperparameters that nobody gave are final only after `planTask`. */
+  readonly adapts?: true
   /** Of a game: whom its returns are against; absent: the default. */
   readonly opponent?: string
   /** Null: timing failed; absent: not timed. */
@@ -69,18 +82,19 @@ export const EXTRA_ASSIGNMENTS = [
   ...OWN_ASSIGNMENTS,
 ]
 
-export function proposeRun(given: GivenSettings, assigned: Assigned, randomSeed: number, faults: Faults): { readonly newRun: NewRun } {
+export function proposeRun(asked: Asked, randomSeed: number, faults: Faults): { readonly newRun: NewRun } {
+  const { given, sets } = asked
+  const assigned: Assigned = Object.assign({}, ...sets)
   const environment = given.env ?? DEFAULT_ENVIRONMENT
-  const own = Object.fromEntries(
-    Object.entries(assigned).filter(([name]) => !EXTRA_ASSIGNMENTS.includes(name) && !name.startsWith(ENVIRONMENT_PREFIX)),
-  )
   const options = newRunOptions(environment, environmentOptions(assigned, sourceOf(environment).inPython))
   const faultsBefore = faults.count
   if (!faults.has('env')) checkOptions(environment, options, faults)
   const isMade = !faults.has('env') && faults.count === faultsBefore
   const subject = presetSubject(environment, options)
   const game = isMade && faults.try(() => takesTurns(environment, options)) === true
-  const algorithm = given.algo ?? (game ? DEFAULT_ALGORITHM : algorithmFor(subject, own))
+  const typed = sets.map(hyperparametersIn)
+  const { algorithm, reason } = chooseAlgorithm(subject, given, typed, game)
+  const own: Assigned = faults.has('algo') ? {} : Object.assign({}, ...typed.map((set) => underOurNames(algorithm, set, faults)))
   // Hyperparameters can only be checked against a known algorithm.
   const isValid = !faults.has('algo') && checkHyperparameters(algorithm, own, faults)
   if (
@@ -129,7 +143,8 @@ export function proposeRun(given: GivenSettings, assigned: Assigned, randomSeed:
     hyperparameters,
     given: Object.keys(own),
   }
-  if (base !== undefined && isValid) faults.try(() => requireRolloutFits({ id: algorithm, hyperparameters }))
+  const shortest = base?.adapts ? { ...hyperparameters, rolloutLength: 1, ...own } : hyperparameters
+  if (base !== undefined && isValid) faults.try(() => requireRolloutFits({ id: algorithm, hyperparameters: shortest }))
   if (definition.needsWasm && (!ENGINES[given.engine ?? DEFAULT_ENGINE].critics || given.network !== undefined)) {
     faults.add(
       'usage',
@@ -139,13 +154,12 @@ export function proposeRun(given: GivenSettings, assigned: Assigned, randomSeed:
   // Creating the environment shows whether the choices and the algorithm suit it. Skipped where that would start Python.
   const canTry = base !== undefined && !sourceOf(environment).inPython && !((game || trials) && unsupported.length > 0)
   if ((Object.keys(choices).length > 0 || definition.actions !== 'any') && canTry) faults.try(() => planTask(task))
-  const search =
-    given.search && isValid
-      ? chosenSpace(algorithm, searchCentre(task, isUntuned ? base : undefined, faults), given.search, EXTRA_ASSIGNMENTS, faults)
-      : undefined
+  const searched = isValid && given.search
   // A task that nobody tuned has no horizon of its own, and a search spreads its selections over the steps that it has.
-  const implied = isUntuned || search !== undefined ? end : undefined
-  const horizon = chosenHorizon(implied ?? { horizonSteps: base?.horizonSteps ?? 1 }, assigned, search !== undefined, faults)
+  const implied = isUntuned || searched ? end : undefined
+  const horizon = chosenHorizon(implied ?? { horizonSteps: base?.horizonSteps ?? 1 }, assigned, Boolean(searched), faults)
+  const centre = searched && isUntuned ? searchCentre({ ...task, ...horizon }, base, faults) : hyperparameters
+  const search = searched ? chosenSpace(algorithm, centre, searched, EXTRA_ASSIGNMENTS, faults) : undefined
   const averaging = averagingChoice(given, assigned, task, randomSeed, faults, {
     strategy: base?.swarm?.strategy ?? 'auto',
     period: (base?.period ?? 1) * (share === 0 ? 1 : SHARING_PERIOD_TIMES),
@@ -163,6 +177,7 @@ export function proposeRun(given: GivenSettings, assigned: Assigned, randomSeed:
   return {
     newRun: {
       ...task,
+      ...{ asked, reason, ...(base?.adapts && { adapts: true }) },
       ...averaging,
       ...('shrink' in assigned ? {} : { presetShrink: base?.swarm?.shrink }),
       ...horizon,
@@ -173,24 +188,18 @@ export function proposeRun(given: GivenSettings, assigned: Assigned, randomSeed:
 }
 
 /** The values that default search ranges lie around. Without a preset, continuous actions get no entropy bonus, so typing that 0 widens no range. */
-function searchCentre(task: Task, untuned: Preset | undefined, faults: Faults): Assigned {
-  if (untuned === undefined || task.hyperparameters.entropyCoefficient !== 0 || faults.count > 0) return task.hyperparameters
-  const hyperparameters = {
-    ...task.hyperparameters,
-    entropyCoefficient: overPreset(task.algorithm, untuned.hyperparameters, {}).entropyCoefficient!,
-  }
-  const planned = faults.try(() => planTask({ ...task, hyperparameters, given: [] }))
-  return planned?.hyperparameters.entropyCoefficient === 0 ? hyperparameters : task.hyperparameters
+function searchCentre(task: Task, general: Preset, faults: Faults): Assigned {
+  const planned = (one: Task) => (faults.count > 0 ? undefined : faults.try(() => planTask(one).hyperparameters))
+  const values = (general.adapts && planned(task)) || task.hyperparameters
+  if (values.entropyCoefficient !== 0) return values
+  const hyperparameters = { ...values, entropyCoefficient: overPreset(task.algorithm, general.hyperparameters, {}).entropyCoefficient! }
+  return planned({ ...task, hyperparameters, given: [] })?.entropyCoefficient === 0 ? hyperparameters : values
 }
 
-/**
- * The algorithm where none is named. Release 3afa0c7 took A2C for every environment, so hyperparameters that A2C takes and the default algorithm does
- * not, such as `optimiser`, still mean A2C.
- */
-function algorithmFor(environment: string, hyperparameters: Assigned): string {
-  const usual = defaultAlgorithm(environment)
-  const takesAll = (algorithm: string) => hyperparameterFaults(algorithm, hyperparameters).length === 0
-  return !takesAll(usual) && takesAll(FIRST_DEFAULT_ALGORITHM) ? FIRST_DEFAULT_ALGORITHM : usual
+export function hyperparametersIn(set: Assigned): Assigned {
+  return Object.fromEntries(
+    Object.entries(set).filter(([name]) => !EXTRA_ASSIGNMENTS.includes(name) && !name.startsWith(ENVIRONMENT_PREFIX)),
+  )
 }
 
 /** What was chosen for a game in turns and cannot play one, a sentence each. */

@@ -3,13 +3,15 @@
  * edited, and are validated like any other setting. What the user did not give (defaults that follow other settings, and the
  * section `derived`) is left out and derived again, so that the file grants nothing and flags beside it have their whole effect.
  */
+
 import { isPlainAveraging, type OuterSettings } from '../average/outer.ts'
 import { isRange } from '../envs/singles/varying.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
+import type { Preset } from '../learn/algorithms/definition.ts'
 import { scaledFinals, schedulesOf } from '../learn/algorithms/finals.ts'
 import { ALGORITHMS } from '../learn/algorithms/registry.ts'
 import { hyperparameterRules, resolveHyperparameters } from '../learn/hyperparameters.ts'
-import { preset } from '../learn/presets.ts'
+import { CLASSIC_PRESET, DEFAULT_PRESET, MODERN_PRESET, preset, presetNames } from '../learn/presets.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { type Assigned, earlyOptions } from './assignments.ts'
 import { type Flag, LOCAL_FLAGS, settingOf } from './flag-table.ts'
@@ -26,7 +28,7 @@ export function settingsIn(values: unknown, assigned: Assigned = {}, search?: un
   if (!isMap(values) || !isMap(values.settings)) return values
   const { manifest, settings, runDigits, resume } = values
   const newRun = isMap(manifest)
-    ? withSearch(newRunOf(withShapeOf(manifest, assigned), settings), values, search)
+    ? withSearch(newRunOf(withShapeOf(manifest, assigned), settings, mapOf(values.derived)), values, search)
     : { set: { addEnvironments: listOf(settings.chosen).includes('environments') ? false : undefined } }
   const local = localOf(asGiven(settings, values), !isMap(manifest) || isInPython(manifest))
   // The printed way of counting belongs to the printed horizon.
@@ -94,7 +96,7 @@ function hasOtherLayers(assigned: Assigned): boolean {
   return 'layers' in assigned || 'convolutions' in assigned
 }
 
-function newRunOf(manifest: Map, settings: Map) {
+function newRunOf(manifest: Map, settings: Map, { fitted }: Map) {
   const { name, seed, wrappers, network, averaging, environment, algorithm, experience } = manifest
   const { strategy, codec, robust, partner, period, periodTarget, moments, outer, rate, shrink = 1, stretch } = mapOf(averaging)
   const hasRounds = outer !== undefined && isPlainAveraging(mapOf(outer) as unknown as OuterSettings)
@@ -106,16 +108,20 @@ function newRunOf(manifest: Map, settings: Map) {
   const served = strategy === 'server' ? { server: partner === 'this peer' ? undefined : partner } : { partner }
   // A run of the user's training loop refuses --share-experience.
   const unshared = algo === undefined ? undefined : 'none'
+  const base = fitted !== undefined ? MODERN_PRESET : presetOf(manifest)?.adapts ? CLASSIC_PRESET : undefined
+  const { environments, rolloutLength } = presetOf(manifest, base)?.hyperparameters ?? {}
+  // A peer may run more environments where nobody chose the sizes of a rollout.
+  const defaults: Map = { environments, ...(fitted === undefined ? { rolloutLength } : mapOf(fitted)) }
+  const printed = Object.entries({ ...addedDefaults(algo), ...mapOf(hyperparameters) })
+  const given = printed.filter(([key, value]) => value !== defaults[key] || listOf(settings.chosen).includes(key))
   return {
+    preset: base,
     ...{ env: mapOf(module).file ?? mapOf(environment).id, algo, name, seed, strategy, codec, robust, moments, ...served, expect: stretch },
     period: periodTarget === undefined ? period : 'auto',
     outer: outer === undefined ? undefined : hasRounds ? 'rounds' : 'nesterov',
     'share-experience': mapOf(experience).auto === true ? 'adaptive' : (mapOf(experience).share ?? unshared),
     set: {
-      ...addedDefaults(algo),
-      ...mapOf(hyperparameters),
-      ...(isDefaultSize('environments', manifest, settings) ? { environments: undefined } : {}),
-      ...(isDefaultSize('rolloutLength', manifest, settings) ? { rolloutLength: undefined } : {}),
+      ...Object.fromEntries(given),
       ...{ horizonSteps, horizonCounts, wrappers, consensusTarget: periodTarget, outerLearningRate: learningRate, outerMomentum: momentum },
       opponent: mapOf(environment).opponent,
       ...{ rateRule: rule, rateFrom: from, rateCap: cap, shrink },
@@ -145,16 +151,13 @@ function addedDefaults(id: unknown): Map {
   return Object.fromEntries(rules.filter(([, { added }]) => added).map(([name, { initial }]) => [name, initial]))
 }
 
-/** Whether nobody chose this printed size of a rollout: a peer may then run more environments. */
-function isDefaultSize(name: string, { algorithm, environment }: Map, { chosen }: Map): boolean {
-  const { id, hyperparameters } = mapOf(algorithm)
-  const known = ALGORITHMS.find((one) => one === id)
-  if (known === undefined || listOf(chosen).includes(name)) return false
-  const { id: task, players } = mapOf(environment)
-  return (
-    mapOf(hyperparameters)[name] ===
-    resolveHyperparameters(known, preset(known, String(task), undefined, players === 2).hyperparameters)[name]
-  )
+/** With all its hyperparameters; undefined: an edit named an algorithm that does not have it. */
+function presetOf({ algorithm, environment }: Map, name = DEFAULT_PRESET): Preset | undefined {
+  const known = ALGORITHMS.find((one) => one === mapOf(algorithm).id)
+  const { id, players } = mapOf(environment)
+  if (known === undefined || !presetNames(known, String(id), players === 2).includes(name)) return undefined
+  const found = preset(known, String(id), name, players === 2)
+  return { ...found, hyperparameters: resolveHyperparameters(known, found.hyperparameters) }
 }
 
 /** The inverse of a type's reader. Null or undefined: not given. */

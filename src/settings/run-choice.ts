@@ -8,7 +8,7 @@ import { type Assigned, isOwnAssignment, OWN_ASSIGNMENTS } from './assignments.t
 import type { Faults } from './faults.ts'
 import { type GivenSettings, NEW_RUN_NAMES } from './flags.ts'
 import type { JoinTarget } from './join-words.ts'
-import { type NewProgramRun, type NewRun, proposeProgramRun, proposeRun } from './new-run.ts'
+import { type Asked, type NewProgramRun, type NewRun, proposeProgramRun, proposeRun } from './new-run.ts'
 
 /**
  * A new run to create, one in a data folder to go on with (the last, or the one whose id begins with `runDigits`), or addresses of a run to join; an
@@ -29,11 +29,12 @@ export function chooseRun(
     readonly modules?: readonly OwnModule[]
     readonly program?: ProgramOffer | null
   },
-  given: GivenSettings,
-  assigned: Assigned,
+  asked: Asked,
   target: JoinTarget,
   faults: Faults,
 ): RunChoice {
+  const { given, sets } = asked
+  const assigned: Assigned = Object.assign({}, ...sets)
   const resumes = given.resume !== undefined && given.resume !== false
   if (resumes && given.continue === true) {
     faults.add('usage', '--continue resumes the run of the data folder by itself; leave --resume out.')
@@ -47,9 +48,7 @@ export function chooseRun(
   }
   if (resumes) return resume(given, assigned, namesTask, faults)
   const { program, randomSeed } = sources
-  return program == null
-    ? proposeRun(given, assigned, randomSeed, faults)
-    : proposeProgramRun(program.spec, given, assigned, randomSeed, faults)
+  return program == null ? proposeRun(asked, randomSeed, faults) : proposeProgramRun(program.spec, given, assigned, randomSeed, faults)
 }
 
 /** Whether this is the beginning of a run's id, as messages and the names of its checkpoints have it; a folder of such a name is written ./NAME. */

@@ -7,7 +7,6 @@
 
 import { DEFAULT_ENGINE, ENGINES, engineWith } from '../engines/capabilities.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
-import { defaultAlgorithm } from '../learn/presets.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
 import type { Chosen } from '../ports/machine.ts'
 import type { ProgramOffer } from '../ports/program.ts'
@@ -19,7 +18,6 @@ import { type Fault, Faults } from './faults.ts'
 import { copiedSettings, MAX_THREADS } from './flag-table.ts'
 import type { CopiedSettings, GivenSettings } from './flags.ts'
 import { readGiven } from './given.ts'
-import { underOurNames } from './hyperparameters.ts'
 import { readJoinWords } from './join-words.ts'
 import {
   DEFAULT_CHECKPOINT_SECONDS,
@@ -31,10 +29,8 @@ import {
 } from './limits.ts'
 import { coresOfEach, type Host, hasRemote, isLocal, refuseWithHosts } from './machines/hosts.ts'
 import { type Rendezvous, rendezvousOf, type Variables } from './machines/rendezvous.ts'
-import { DEFAULT_ENVIRONMENT } from './new-run.ts'
 import type { UntilGiven } from './readers.ts'
 import { chooseRun, isRunDigits, type RunChoice } from './run-choice.ts'
-import { algorithmToSearch } from './search/choice.ts'
 import { withSearchText } from './search/read.ts'
 
 export type Until = UntilGiven | { readonly kind: 'forever' }
@@ -147,18 +143,14 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const onLine = readGiven(sources.flags, sources.command, null, faults)
   // An address on the command line also wins over a file that turns the dashboard off.
   const given = { ...inFile, ...(onLine.http === undefined ? {} : { 'no-http': false }), ...onLine }
-  // Only a new run of a built-in learner takes hyperparameters; elsewhere they are refused under the name that was typed.
-  const takesNames = sources.command === 'start' && !given.resume && sources.program == null && !faults.has('algo')
-  const usual = defaultAlgorithm(given.env ?? DEFAULT_ENVIRONMENT)
-  if (takesNames && given.search) given.algo ??= algorithmToSearch(usual, given.search)
-  const named = (set: Assigned = {}) => (takesNames ? underOurNames(given.algo ?? usual, set, faults) : set)
-  const assigned = { ...named(inFile.set), ...named(onLine.set) }
+  const sets = [inFile.set ?? {}, onLine.set ?? {}]
+  const assigned = { ...inFile.set, ...onLine.set }
   const target = readJoinWords(sources.addresses)
   for (const { code, message } of target.faults) faults.add(code, message)
-  const run = chooseRun(sources, given, assigned, target, faults)
+  const run = chooseRun(sources, { given, sets }, target, faults)
   const minPeriodMs = wholeAssignment('minPeriodMs', assigned, 0, MAX_MIN_PERIOD_MS, faults) ?? DEFAULT_MIN_PERIOD_MS
   const checkpointSeconds = wholeAssignment('checkpointSeconds', assigned, 1, MAX_CHECKPOINT_SECONDS, faults) ?? DEFAULT_CHECKPOINT_SECONDS
-  const sizes = keptSizes(assigned, faults)
+  const sizes = keptSizes(assigned, ('newRun' in run && run.newRun.given) || [], faults)
   const maxStepsPerSecond = wholeAssignment('maxStepsPerSecond', assigned, 1, MAX_STEPS_PER_SECOND, faults) ?? null
   // Actor threads are of no use to an observer, and cannot run a custom model.
   const isAgents = (sources.modules ?? []).some(({ file: module }) => namedSource(module)?.kind === 'program')

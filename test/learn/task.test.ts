@@ -1,4 +1,5 @@
 /** What a task gets that nobody tuned anything for. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { layout } from '../../src/engines/layout/layout.ts'
@@ -7,9 +8,10 @@ import type { DeclaredSpace } from '../../src/envs/module/declared.ts'
 import { registerEnv } from '../../src/envs/registry.ts'
 import { boxSpace } from '../../src/envs/spaces.ts'
 import type { Environment, Space } from '../../src/envs/types.ts'
+import { bestAlgorithm } from '../../src/learn/defaults/algorithm.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { pictureLayers } from '../../src/learn/networks/pictures.ts'
-import { defaultAlgorithm, preset } from '../../src/learn/presets.ts'
+import { preset } from '../../src/learn/presets.ts'
 import type { Task } from '../../src/learn/task-plan.ts'
 import type { LayerSpec } from '../../src/ports/model.ts'
 import { MAX_NORMALISER_VALUES } from '../../src/wire/limits.ts'
@@ -202,7 +204,7 @@ test('rollouts of large pictures are as short as memory asks, unless somebody ch
 
 test('an environment is learned by the algorithm that was tuned for it, in Python as well, and any other task by PPO', () => {
   const ids = ['CartPole-v1', 'gym:CartPole-v1', 'LunarLander-v3', 'gym:LunarLander-v3', 'MountainCar-v0', 'gym:Taxi-v4', 'Mine-v0']
-  assert.deepEqual(ids.map(defaultAlgorithm), ['a2c', 'a2c', 'ppo', 'ppo', 'apex', 'ppo', 'ppo'])
+  assert.deepEqual(ids.map(bestAlgorithm), ['a2c', 'a2c', 'ppo', 'ppo', 'apex', 'ppo', 'ppo'])
   assert.equal(preset('ppo', 'gym:LunarLander-v3'), preset('ppo', 'LunarLander-v3'))
   assert.notEqual(preset('ppo', 'LunarLander-v3'), preset('ppo', 'None-v9'))
 })

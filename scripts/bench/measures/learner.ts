@@ -99,6 +99,7 @@ function settingsOf({ algo, env, seed, flags = {}, horizon, fastest, threshold, 
     ...(name === undefined ? {} : { preset: name }),
     hyperparameters: { ...tuned.hyperparameters, ...given },
     given: Object.keys(given),
+    horizonSteps: horizon ?? tuned.horizonSteps,
   })
   return {
     modules: [],

@@ -141,7 +141,7 @@ class Reporter {
 
   #ready(): void {
     const { dataDir, dashboard, invitation = null, tabLink = null } = this.#daemon
-    const { environment, algorithm, steps, search } = this.#daemon.status()
+    const { environment, algorithm, steps, search, choice } = this.#daemon.status()
     const plain = (id: string) => id.replace(/^gym:/, '').toLowerCase()
     if (this.#named !== null && plain(this.#named) !== plain(environment)) {
       const message = `Cannot take part in this run: it trains ${environment}, and the environment here is ${this.#named}; give the run's.`
@@ -153,6 +153,7 @@ class Reporter {
     this.searches = search !== undefined
     const joining = invitation && flagsText({ join: invitation, ...admissionFlags(this.#daemon.settings ?? this.#settings) })
     this.#say({ event: 'ready', environment, algorithm, steps, dataDir, dashboard: dashboard?.url ?? null, invitation, joining, tabLink })
+    if (choice !== undefined) this.#say({ event: 'line', text: `Using ${choice.algorithm}: ${choice.settings}.` })
     const tick = () => {
       this.#progress()
       this.#cancel = systemClock.after(LIVE_PERIOD_MS, tick)

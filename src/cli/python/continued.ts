@@ -1,4 +1,5 @@
 /** The run in the data folder that a call of `grapevine.train` continues, and whether the call means that run. */
+
 import { isDeepStrictEqual } from 'node:util'
 import { DEFAULT_OPPONENT } from '../../learn/evaluate/opponents.ts'
 import { resolveHyperparameters } from '../../learn/hyperparameters.ts'
@@ -7,6 +8,7 @@ import { count } from '../../observe/format.ts'
 import { planRun } from '../../peer/joining/create.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { SearchSpace } from '../../ports/search-space.ts'
+import { fewestDifferences } from '../../settings/alternatives.ts'
 import { earlyAssignments } from '../../settings/assignments.ts'
 import { underOurNames } from '../../settings/hyperparameters.ts'
 import { readJoinWords } from '../../settings/join-words.ts'
@@ -50,7 +52,7 @@ export function endedSchedule({ manifest: { algorithm }, steps, totalSteps }: Co
 
 /** `--continue` takes the run as it is, whatever the flags say. A call that says otherwise is refused instead: throws `usage`. */
 export function requireSameRun({ manifest }: Continued, newRun: NewRun, flags: PeerFlags, settings: PeerSettings): void {
-  const differences = differencesOf(manifest, newRun, flags, settings)
+  const differences = fewestDifferences(newRun, manifest.algorithm.id, (described) => differencesOf(manifest, described, flags, settings))
   if (differences.length === 0) return
   const folder = JSON.stringify(settings.dataDir)
   const message = `The run in ${settings.dataDir} cannot be continued with other settings: ${differences.join(', and ')}. Give another data_dir; with init_from=${folder} the new run begins with what this one learned.`

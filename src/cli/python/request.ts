@@ -4,14 +4,12 @@
  */
 
 import { namedSource } from '../../envs/source.ts'
-import { ALGORITHMS, algorithmNamed, DEFAULT_ALGORITHM } from '../../learn/algorithms/registry.ts'
+import { ALGORITHMS, algorithmNamed } from '../../learn/algorithms/registry.ts'
 import { hyperparameterMeant } from '../../learn/other-names.ts'
-import { defaultAlgorithm } from '../../learn/presets.ts'
 import { earlyAssignments, OWN_ASSIGNMENTS } from '../../settings/assignments.ts'
 import type { Fault } from '../../settings/faults.ts'
 import { NEW_RUN_NAMES, SETTING_NAMES } from '../../settings/flags.ts'
 import { flagsOf } from '../../settings/given.ts'
-import { underOurNames } from '../../settings/hyperparameters.ts'
 import { EXTRA_ASSIGNMENTS } from '../../settings/new-run.ts'
 import { NOT_IN_TRAIN, snakeCase } from '../../util/advice.ts'
 import { nearest } from '../../util/nearest.ts'
@@ -80,7 +78,7 @@ export function callOf(request: TrainRequest, continued: Continued | null): Call
   const horizon = continued === null ? implied : [`horizonSteps=${continued.manifest.algorithm.horizonSteps}`]
   const set = [...(join === null ? horizon : []), ...assigned, ...request.set]
   const all = {
-    ...(join === null ? { algo: continued?.manifest.algorithm.id ?? algorithmFor(env, assigned) } : {}),
+    ...(join === null ? { algo: continued?.manifest.algorithm.id } : {}),
     threshold: threshold ?? undefined,
     // The next call learns on from this one's replay buffer.
     'checkpoint-replay': true,
@@ -129,13 +127,4 @@ function unknown(keyword: string, known: readonly string[]): Fault {
   const [close] = nearest(snakeCase(hyperparameterMeant(keyword) ?? keyword), [...new Set(names)], 1)
   const nearby = close === undefined ? 'help(grapevine.train) lists what it takes' : `did you mean ${close}?`
   return { code: 'keyword', message: `train() has no keyword "${keyword}"; ${Object.hasOwn(INSTEAD, keyword) ? INSTEAD[keyword] : nearby}` }
-}
-
-/** Where an environment's tuned algorithm lacks a hyperparameter that was given, the default one is meant; undefined: the usual choice. */
-function algorithmFor(env: string, assigned: readonly string[]): string | undefined {
-  const takesAll = (algorithm: string) =>
-    Object.keys(underOurNames(algorithm, earlyAssignments([assigned]))).every(
-      (name) => Object.hasOwn(algorithmNamed(algorithm).hyperparameters, name) || EXTRA_ASSIGNMENTS.includes(name),
-    )
-  return !takesAll(defaultAlgorithm(env)) && takesAll(DEFAULT_ALGORITHM) ? DEFAULT_ALGORITHM : undefined
 }

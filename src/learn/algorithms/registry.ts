@@ -19,11 +19,14 @@ const BUILT_IN_COUNT = ids.length
 /** Ids of all known algorithms; it grows with each registration. */
 export const ALGORITHMS: readonly string[] = ids
 
-/** Where none is named: the first of these that has a preset for the environment, else DEFAULT_ALGORITHM. */
+/** Where none is named, the presets of these compete; the earlier one wins a tie. */
 export const PREFERRED_ALGORITHMS: readonly string[] = [a2c.id, ppo.id, apex.id]
 
 /** It learns most environments without tuning. */
 export const DEFAULT_ALGORITHM = ppo.id
+
+/** For slow environments with continuous actions. */
+export const FEWEST_STEPS_ALGORITHM = sac.id
 
 /** The default of release 3afa0c7 for every environment; its command lines still mean it. */
 export const FIRST_DEFAULT_ALGORITHM = a2c.id

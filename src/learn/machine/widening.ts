@@ -1,9 +1,11 @@
 /** How many times the manifest's environments a peer may run, and what its algorithm is given then. */
 
 import { hasIndex } from '../../envs/indexed.ts'
+import { findEnvironment } from '../../envs/registry.ts'
 import type { HyperValue, LearnerSettings } from '../../ports/learner-settings.ts'
 import type { Chosen } from '../../ports/machine.ts'
 import { algorithmNamed } from '../algorithms/registry.ts'
+import { rolloutSteps } from '../defaults/recipe.ts'
 import { resolveHyperparameters } from '../hyperparameters.ts'
 import { preset, presetNames } from '../presets.ts'
 import { MIN_SHRUNK_STRETCH_STEPS, MIN_STRETCH_STEPS, WIDENINGS } from './limits.ts'
@@ -12,19 +14,37 @@ type Hyperparameters = Readonly<Record<string, HyperValue>>
 
 /**
  * Ascending from 1. The manifest's number stays where it decides what is learned (`--deterministic`, or a recurrent layer, which is
- * trained over a stretch), and where the user counts the instances by `{index}` or gave a number that would change, as any but a preset's is taken to be.
+ * trained over a stretch), and where the user counts the instances by `{index}` or gave a number that would change, as any but a default is taken to be.
  */
 export function wideningsOf({ algorithm, environment, network, deterministic, chosen }: LearnerSettings): readonly number[] {
   const { widens } = algorithmNamed(algorithm.id)
   const { rolloutLength } = algorithm.hyperparameters
-  const presets = presetNames(algorithm.id, environment.id).map((name) => preset(algorithm.id, environment.id, name))
   const isGiven = (name: Chosen) =>
-    chosen?.includes(name) ||
-    !presets.some(({ hyperparameters }) => resolveHyperparameters(algorithm.id, hyperparameters)[name] === algorithm.hyperparameters[name])
+    chosen?.includes(name) || !defaultsOf(name, { algorithm, environment, network }).includes(Number(algorithm.hyperparameters[name]))
   const isCounted = hasIndex(environment.options) || changedByWidening(algorithm.id).some(isGiven)
   if (widens === undefined || deterministic || network.memory !== undefined || isCounted) return [1]
   const divides = (times: number) => Number(rolloutLength) % times === 0 && Number(rolloutLength) / times >= MIN_STRETCH_STEPS
   return WIDENINGS.filter((times) => times === 1 || widens === 'replay' || divides(times))
+}
+
+/** What each preset would have made of this size. */
+function defaultsOf(
+  name: Chosen,
+  { algorithm, environment, network }: Pick<LearnerSettings, 'algorithm' | 'environment' | 'network'>,
+): number[] {
+  const { id, hyperparameters, horizonSteps } = algorithm
+  const rules = algorithmNamed(id).hyperparameters
+  return presetNames(id, environment.id).flatMap((each) => {
+    const { adapts, hyperparameters: values } = preset(id, environment.id, each)
+    if (!adapts) return Number(resolveHyperparameters(id, values)[name])
+    // Runs of other presets name none of the hyperparameters that came with this one.
+    if (!Object.keys(values).some((key) => rules[key]?.added && key in hyperparameters)) return []
+    if (name !== 'rolloutLength') return Number(values[name])
+    const layers = [...network.torso, ...(network.parts ?? []).flatMap((part) => part.layers)]
+    const isConvolutional = network.input.length > 1 || layers.some(({ kind }) => kind === 'conv')
+    const { agents = 1 } = findEnvironment(environment.id, environment.options)
+    return Math.round(rolloutSteps(horizonSteps, isConvolutional) / agents / Number(hyperparameters.environments))
+  })
 }
 
 export function changedByWidening(id: string): readonly Chosen[] {

@@ -44,6 +44,7 @@ export interface Greeting {
   readonly tabLink?: string | null
   /** The command that was given: for the advice how to reach other machines. */
   readonly command: 'start' | 'join'
+  readonly choice?: PeerStatus['choice']
   /** How its peers collect experience, and what another machine would bring; absent: not known. */
   readonly sharing?: string | undefined
   /** What it uses of this machine, and what limits its speed; absent: not known. */
@@ -80,6 +81,7 @@ export function greeting(facts: Greeting): string[] {
     ...(facts.trialEpisodes === undefined
       ? []
       : [`  trials       of ${facts.trialEpisodes} episodes each; a trial counts as one episode, and its return is their sum`]),
+    ...(facts.choice === undefined ? [] : [`  algorithm    ${facts.choice.algorithm}`, `  settings     ${facts.choice.settings}`]),
     ...cooperationLines(facts),
     ...(facts.graph === undefined ? [] : [`  graph        ${facts.graph}`]),
     ...dashboardLines(facts),

@@ -23,6 +23,7 @@ import type { NetworkSpec } from '../../ports/model.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
 import type { InitialWeights } from '../../ports/tensors.ts'
+import { choiceText } from '../../settings/choice-text.ts'
 import type { NewRun } from '../../settings/new-run.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { assignedName, flag } from '../../util/advice.ts'
@@ -105,6 +106,7 @@ export async function createRun(settings: PeerSettings, newRun: NewRun, ports: P
   return {
     ...runOf(manifestBytes, manifest, findEnvironment(newRun.environment, newRun.environmentOptions), learner, false, first),
     cooperation,
+    choice: choiceText(newRun, plan.network),
   }
 }
 

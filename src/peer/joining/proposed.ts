@@ -1,6 +1,7 @@
 /** Peers that meet at a rendezvous are all started with the settings of a new run. Is a run that exists the one that they describe? */
 
 import { hasRounds, pooling } from '../../cooperation/manifest.ts'
+import { fewestDifferences } from '../../settings/alternatives.ts'
 import type { ProposedRun } from '../../settings/run-choice.ts'
 import { spaceText } from '../../settings/search/read.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
@@ -22,7 +23,10 @@ type Own = Pick<PeerSettings, 'include' | 'exclude' | 'rendezvous'>
 
 /** Throws `cannot_join`, naming the settings that differ. */
 export function requireProposed(manifest: RunManifest, proposed: ProposedRun, settings: Own): void {
-  const found = differences(manifest, proposed, settings)
+  const found =
+    'newRun' in proposed && !manifest.program
+      ? fewestDifferences(proposed.newRun, manifest.algorithm.id, (newRun) => differences(manifest, { newRun }, settings))
+      : differences(manifest, proposed, settings)
   if (found.length === 0) return
   const more = found.length > SHOWN_DIFFERENCES ? [`${found.length - SHOWN_DIFFERENCES} more differ`] : []
   const listed = [...found.slice(0, SHOWN_DIFFERENCES), ...more].join(', ')

@@ -1,6 +1,7 @@
 /**
  * A run as one peer holds it: the manifest that all agree on, and the learner built from it.
  */
+
 import { fromString as decodeText } from 'uint8arrays/from-string'
 import { cooperationOf } from '../../cooperation/manifest.ts'
 import type { Cooperation } from '../../cooperation/types.ts'
@@ -17,6 +18,7 @@ import type { Random } from '../../ports/random.ts'
 import type { Snapshot } from '../../ports/replica.ts'
 import type { Storage } from '../../ports/storage.ts'
 import type { Workers } from '../../ports/workers.ts'
+import type { ChoiceText } from '../../settings/choice-text.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { seededRandom } from '../../util/random.ts'
 import { RUN_PREFIX_BYTES } from '../../wire/frame.ts'
@@ -41,6 +43,7 @@ export interface Run {
   readonly manifestBytes: Uint8Array
   /** Only the process that created the run knows all the reasons. */
   readonly cooperation: Cooperation
+  readonly choice?: ChoiceText
   /** null: a program of the user's learns, and has its own. */
   readonly environment: EnvironmentSpec | null
   readonly learner: Learner

@@ -1,6 +1,6 @@
 /** What `--search` makes of a new run: its space, and no averaging. What it excludes is a fault. */
 
-import { algorithmNamed, DEFAULT_ALGORITHM } from '../../learn/algorithms/registry.ts'
+import { algorithmNamed } from '../../learn/algorithms/registry.ts'
 import { hyperparameterMeant } from '../../learn/other-names.ts'
 import { defaultSpace, namedRange, searchable, spaceFaults } from '../../learn/search/ranges.ts'
 import type { SearchRange, SearchSpace } from '../../ports/search-space.ts'
@@ -58,13 +58,11 @@ export function withoutAveraging(given: GivenSettings, assigned: Assigned, fault
   }
 }
 
-/** The environment's `usual` algorithm, unless that cannot search what was named, as A2C with `epochs`, and the default one can. */
-export function algorithmToSearch(usual: string, asked: GivenSettings['search']): string {
-  if (!asked) return usual
-  const names = typeof asked === 'object' ? asked.map(({ name }) => name) : []
-  const suits = (algorithm: string) =>
-    algorithmNamed(algorithm).search !== undefined && names.every((name) => searchable(algorithm).includes(ourName(algorithm, name)))
-  return !suits(usual) && suits(DEFAULT_ALGORITHM) ? DEFAULT_ALGORITHM : usual
+/** Whether it can vary all that was asked for, which may be nothing. */
+export function canSearch(algorithm: string, asked: GivenSettings['search']): boolean {
+  if (!asked) return true
+  const names = asked === true ? [] : asked.map(({ name }) => ourName(algorithm, name))
+  return algorithmNamed(algorithm).search !== undefined && names.every((name) => searchable(algorithm).includes(name))
 }
 
 /** `fixed`: names of `--set` that are no hyperparameters. */

@@ -2,9 +2,12 @@
  * The runs of a comparison: every combination of the values that its flags list, for each number of peers and each seed. One peer alone averages with
  * nobody, so it runs once for each way to learn. The seeds come one after the other, so that a comparison that is broken off has whole rows.
  */
-import { defaultAlgorithm, hasPreset } from '../../learn/presets.ts'
+
+import { hasPreset } from '../../learn/presets.ts'
+import { chooseAlgorithm } from '../../settings/algorithm-choice.ts'
+import { earlyAssignments } from '../../settings/assignments.ts'
+import { hyperparametersIn } from '../../settings/new-run.ts'
 import { readUntil, yesOrNo } from '../../settings/readers.ts'
-import { algorithmToSearch } from '../../settings/search/choice.ts'
 import { asksForSearch, readSearch } from '../../settings/search/read.ts'
 import { asNumber, type Read, wholeNumber } from '../../settings/values.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -48,7 +51,7 @@ export function gridOf(given: Given, task: { readonly env: string; readonly dige
   const stepsOf = (nodes: number) => (isTotal ? Math.ceil(steps / nodes) : steps)
   const cells: Cell[] = []
   for (let seed = first; seed < first + seeds; seed++) {
-    for (const algo of given.algo === undefined ? [usualAlgorithm(task.env, given.search)] : list(given.algo)) {
+    for (const algo of given.algo === undefined ? [usualAlgorithm(task.env, given, [...sets, ...varied])] : list(given.algo)) {
       for (const study of combinations([...listed(given, OF_LEARNING), ...searches, ...sets, ...varied])) {
         // A task that nobody tuned has no horizon of its own, and a search spreads its selections over the steps that it has.
         const isSearch = asksForSearch(study.search)
@@ -93,9 +96,13 @@ function searchesOf(value: unknown): readonly (readonly [string, readonly string
   return [['search', said.every((one) => 'value' in one) ? [...new Set(said.map((one) => (one.value ? 'on' : 'off')))] : [String(value)]]]
 }
 
-function usualAlgorithm(environment: string, search: unknown): string {
-  const read = readSearch(search ?? false)
-  return algorithmToSearch(defaultAlgorithm(environment), 'value' in read && read.value)
+/** One for all runs, so that they differ only in what is compared. */
+function usualAlgorithm(environment: string, given: Given, choices: readonly (readonly [string, readonly string[]])[]): string {
+  const read = readSearch(given.search ?? false)
+  const presets = given.preset === undefined ? [] : list(given.preset)
+  const assigned = choices.flatMap(([name, values]) => (name.startsWith('set.') ? `${name.slice('set.'.length)}=${values[0]}` : []))
+  const asked = { search: 'value' in read && read.value, preset: presets.length === 1 ? presets[0] : undefined }
+  return chooseAlgorithm(environment, asked, [hyperparametersIn(earlyAssignments([assigned]))]).algorithm
 }
 
 function conditions(given: Given): readonly (readonly [string, readonly string[]])[] {

@@ -1,16 +1,21 @@
-/** A custom environment is surveyed before a run is created, so that the run's wrappers suit it and its creator hears what is wrong. */
+/** A custom environment is surveyed before a run is created, so that the run's algorithm and wrappers suit it and its creator hears what is wrong. */
 
 import { hasIndex } from '../../../envs/indexed.ts'
 import { type Survey, surveyEnvironment } from '../../../envs/module/survey.ts'
-import { takesTurns } from '../../../envs/registry.ts'
+import { makeVectorEnv, takesTurns } from '../../../envs/registry.ts'
 import { sourceOf } from '../../../envs/source.ts'
+import { replayPays, SLOW_STEP_MS } from '../../../learn/defaults/algorithm.ts'
+import { type Holder, whyTooLarge } from '../../../learn/footprint.ts'
 import { hasPreset, preset } from '../../../learn/presets.ts'
-import type { Task } from '../../../learn/task-plan.ts'
+import { planTask } from '../../../learn/task-plan.ts'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
+import { forSlowSteps } from '../../../settings/alternatives.ts'
+import type { NewRun } from '../../../settings/new-run.ts'
 import { GrapevineError } from '../../../util/errors.ts'
+import { defaultMemoryLimit } from '../memory-watchdog.ts'
 import { surveyModule } from '../threads/preflight.ts'
 
-interface Settings {
+interface Settings extends Holder {
   readonly run: object
   readonly modules: readonly OwnModule[]
   readonly deterministic: boolean
@@ -25,12 +30,13 @@ const COSTLY_STEP_MS = 5
  * other failure is left to the learner, which survives more.
  */
 export async function withSurvey<S extends Settings>(settings: S): Promise<S> {
-  const { newRun } = settings.run as { readonly newRun?: Task }
+  const { newRun } = settings.run as { readonly newRun?: NewRun }
   if (newRun === undefined || newRun.survey !== undefined) return settings
   const { environment: id, environmentOptions: options, algorithm } = newRun
   const [module] = settings.modules
   const { kind, bundled } = sourceOf(id)
-  if (kind === 'builtin' || kind === 'program' || (module === undefined && bundled && hasPreset(algorithm, id))) return settings
+  if (kind === 'builtin' || kind === 'program' || (module === undefined && bundled && hasPreset(algorithm, id, newRun.preset)))
+    return settings
   const instances = Number(newRun.hyperparameters.environments)
   const how = { instances, depth: settings.deterministic ? 'repeat' : 'brief' } as const
   let survey: Survey | null = null
@@ -45,11 +51,24 @@ export async function withSurvey<S extends Settings>(settings: S): Promise<S> {
   // The same command must give the same deterministic run, however busy the machine is.
   const isCostly = hasIndex(options) || (!settings.deterministic && (survey?.stepMs ?? 0) > COSTLY_STEP_MS)
   const isFree = isCostly && !hasPreset(algorithm, id) && takesTurns(id, options)
-  return { ...settings, run: { newRun: { ...(isFree ? withFewerInstances(newRun) : newRun), survey } } }
+  const surveyed = { ...(isFree ? withFewerInstances(newRun) : newRun), survey }
+  return { ...settings, run: { newRun: withFewerSteps(surveyed, settings) ?? surveyed } }
+}
+
+/** The run with SAC, where that pays and fits into memory. */
+function withFewerSteps(newRun: NewRun, holder: Holder): NewRun | null {
+  const stepMs = newRun.survey?.stepMs ?? 0
+  if (stepMs < SLOW_STEP_MS || newRun.reason !== 'general') return null
+  const one = makeVectorEnv(newRun.environment, 1, newRun.environmentOptions)
+  one.close()
+  const other = replayPays(stepMs, one) ? forSlowSteps(newRun) : null
+  if (other === null) return null
+  const { hyperparameters, network } = planTask(other)
+  return whyTooLarge({ algorithm: { id: other.algorithm, hyperparameters }, network }, holder, defaultMemoryLimit()) === null ? other : null
 }
 
 /** A game has many instances by default; costly ones are as many as those of any other environment, with rollouts as large as before. Given values stay. */
-function withFewerInstances(newRun: Task): Task {
+function withFewerInstances(newRun: NewRun): NewRun {
   const { algorithm, environment, hyperparameters, given = [] } = newRun
   const environments = Number(preset(algorithm, environment).hyperparameters.environments)
   if (given.includes('environments') && hyperparameters.environments !== environments) return newRun

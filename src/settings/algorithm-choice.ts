@@ -1,0 +1,41 @@
+/** The algorithm of a new run, as far as settings decide it: the best one for the environment that accepts all that was given. */
+import { algorithmNamed, DEFAULT_ALGORITHM, FIRST_DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
+import { type AlgorithmReason, bestAlgorithm, classicAlgorithm } from '../learn/defaults/algorithm.ts'
+import { hyperparameterFaults } from '../learn/hyperparameters.ts'
+import { CLASSIC_PRESET, DEFAULT_PRESET, hasPreset, presetNames } from '../learn/presets.ts'
+import type { Assigned } from './assignments.ts'
+import { Faults } from './faults.ts'
+import type { GivenSettings } from './flags.ts'
+import { underOurNames } from './hyperparameters.ts'
+import { canSearch } from './search/choice.ts'
+
+/** `sets`: the hyperparameters of each source, under the names that were typed. */
+export function chooseAlgorithm(
+  environment: string,
+  { algo, preset = DEFAULT_PRESET, search }: Pick<GivenSettings, 'algo' | 'preset' | 'search'>,
+  sets: readonly Assigned[] = [],
+  game = false,
+): { readonly algorithm: string; readonly reason: AlgorithmReason } {
+  const isClassic = preset === CLASSIC_PRESET
+  const usual = isClassic ? classicAlgorithm(environment) : bestAlgorithm(environment)
+  // A2C comes first where released command lines meant it.
+  const others = isClassic && !search ? [FIRST_DEFAULT_ALGORITHM, DEFAULT_ALGORITHM] : [DEFAULT_ALGORITHM, FIRST_DEFAULT_ALGORITHM]
+  const able = [usual, ...others].filter(
+    (id) => (!game || algorithmNamed(id).games) && presetNames(id, environment).includes(preset) && canSearch(id, search),
+  )
+  // Where none accepts the values, one that knows the names gives the more useful error.
+  const algorithm = algo ?? able.find((id) => accepts(id, sets)) ?? able.find((id) => knows(id, sets)) ?? able[0] ?? usual
+  if (algorithm !== usual) return { algorithm, reason: algo === undefined ? 'settings' : 'given' }
+  return { algorithm, reason: isClassic ? 'classic' : hasPreset(usual, environment) ? 'best_result' : 'general' }
+}
+
+function accepts(algorithm: string, sets: readonly Assigned[]): boolean {
+  const faults = new Faults([])
+  const values = Object.assign({}, ...sets.map((set) => underOurNames(algorithm, set, faults)))
+  return faults.count === 0 && hyperparameterFaults(algorithm, values).length === 0
+}
+
+function knows(algorithm: string, sets: readonly Assigned[]): boolean {
+  const { hyperparameters } = algorithmNamed(algorithm)
+  return sets.every((set) => Object.keys(underOurNames(algorithm, set)).every((name) => Object.hasOwn(hyperparameters, name)))
+}

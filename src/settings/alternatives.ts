@@ -1,0 +1,49 @@
+/** Other runs that the same command creates: where the environment is slow, and in earlier releases. */
+import { chooseCooperation } from '../cooperation/choose.ts'
+import { algorithmNamed, FEWEST_STEPS_ALGORITHM } from '../learn/algorithms/registry.ts'
+import { CLASSIC_PRESET } from '../learn/presets.ts'
+import { planTask } from '../learn/task-plan.ts'
+import { withoutDefaults } from './averaging.ts'
+import { Faults } from './faults.ts'
+import type { GivenSettings } from './flags.ts'
+import { type NewRun, proposeRun } from './new-run.ts'
+
+/** The run with SAC in place of the general default; null: something that was given rules that out. */
+export function forSlowSteps(newRun: NewRun): NewRun | null {
+  const given = withoutDefaults(newRun.asked.given)
+  if (newRun.reason !== 'general' || given.deterministic || (given.algo ?? given.preset) !== undefined) return null
+  // SAC would accept these, but they were written for PPO's network and rollouts.
+  if (given['init-from'] !== undefined || newRun.network !== undefined || newRun.wrappers !== undefined) return null
+  const { rolloutLength } = algorithmNamed(FEWEST_STEPS_ALGORITHM).hyperparameters
+  if (newRun.given?.includes('rolloutLength') && newRun.hyperparameters.rolloutLength !== rolloutLength?.initial) return null
+  // More peers speed up a slow environment by sharing its steps, which PPO would have done unasked.
+  const share = given['share-experience'] ?? 'auto'
+  const wouldShare = chooseCooperation(newRun.cooperation, {}).rejected?.rollouts === 'not_timed'
+  const other = proposedWith(newRun, { algo: FEWEST_STEPS_ALGORITHM, 'share-experience': share === 'auto' && !wouldShare ? 'none' : share })
+  return other && { ...other, reason: 'slow_steps' }
+}
+
+/**
+ * How an existing run differs from what a command describes. Empty if the command creates that run here, on a faster or slower machine, or with
+ * the defaults of earlier releases; else the differences from the closest of these that has the run's `algorithm`.
+ */
+export function fewestDifferences(newRun: NewRun, algorithm: string, differences: (described: NewRun) => string[]): string[] {
+  const found = differences(newRun)
+  if (found.length === 0) return found
+  const untimed = newRun.reason === 'slow_steps' ? proposedWith(newRun, {}) : forSlowSteps(newRun)
+  const classic = withoutDefaults(newRun.asked.given).preset === undefined ? proposedWith(newRun, { preset: CLASSIC_PRESET }) : null
+  const alike = [newRun, untimed, classic].flatMap((other) => (other?.algorithm === algorithm ? [differences(other)] : []))
+  return alike.sort((one, other) => one.length - other.length)[0] ?? found
+}
+
+/** As if `flags` had been given too; null: that would be refused. */
+function proposedWith({ asked, seed, survey, network }: NewRun, flags: GivenSettings): NewRun | null {
+  const faults = new Faults([])
+  const { newRun } = proposeRun({ ...asked, given: { ...asked.given, ...flags } }, seed, faults)
+  const other = { ...newRun, asked, ...(survey === undefined ? {} : { survey }) }
+  const like = faults.count === 0 ? faults.try(() => planTask(other).network) : undefined
+  if (like === undefined) return null
+  if (network?.own === undefined) return other
+  // A custom model takes its initial standard deviation from the preset.
+  return { ...other, network: { ...network, vectors: network.vectors.length === 0 ? [] : like.vectors } }
+}
