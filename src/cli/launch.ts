@@ -1,5 +1,6 @@
 /** What `start` and `join` share: from flags and file to settings, and from settings to a running daemon, or with --dry-run to their print. */
 import { setPriority } from 'node:os'
+import { withInitialPolicy } from '../daemon/initial-policy.ts'
 import { rankKernels } from '../engines/wasm/builds.ts'
 import { endTemplate, startTemplate } from '../envs/python/life/template.ts'
 import { needsTyping } from '../envs/python/tasks/arguments.ts'
@@ -87,7 +88,7 @@ async function resolveAndRun(
   // This thread is idle while Python is surveyed, whose steps are timed already.
   const loadsMeanwhile = !flags.dryRun && own !== null && sourceOf(own.id).inPython
   const [surveyed] = await Promise.all([withSurvey(resolved), loadsMeanwhile && prepare(creates && resolved.modules.length > 0)])
-  const planned = await withOwnNetwork(surveyed, tryNetwork)
+  const planned = await withOwnNetwork(await withInitialPolicy(surveyed), tryNetwork)
   // At a rendezvous only the creator's machine is timed.
   const settings = planned.rendezvous === undefined || flags.dryRun ? await withTimes(planned, timeTask) : planned
   if (flags.dryRun) {

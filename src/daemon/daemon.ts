@@ -41,6 +41,7 @@ import type { Doorkeeper } from './control/keeping-out.ts'
 import { keepPolicies } from './control/policies.ts'
 import type { Dashboard } from './dashboard.ts'
 import { watchFolder } from './emptied-folder.ts'
+import { withInitialPolicy } from './initial-policy.ts'
 import { openControl, serveDashboard, writeMetrics } from './interfaces.ts'
 import { Listeners } from './listeners.ts'
 import { shownSettings } from './observed.ts'
@@ -143,7 +144,7 @@ class Daemon implements PeerDaemon {
 
   async #start(signal: AbortSignal): Promise<void> {
     const given = this.#settings
-    const planned = 'newRun' in given.run ? await withOwnNetwork(await withSurvey(given), tryNetwork) : given
+    const planned = 'newRun' in given.run ? await withOwnNetwork(await withInitialPolicy(await withSurvey(given)), tryNetwork) : given
     const settings = await meetAtRendezvous(planned, { clock: systemClock, closers: this.#life.closers, warn: this.#warn, signal })
     this.#settings = settings
     const opener: Opener = {

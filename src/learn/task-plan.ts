@@ -11,24 +11,28 @@ import { makeVectorEnv, takesTurns } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
 import type { BoxSpace, VectorEnvironment } from '../envs/types.ts'
 import { actionBounds } from '../envs/wrappers/actions.ts'
+import { wrapFor } from '../envs/wrappers/channels-first.ts'
 import { brightnesses } from '../envs/wrappers/pictures.ts'
 import { normalisedSpans, openVectors } from '../envs/wrappers/spans.ts'
 import { type WrapperUse, wrapVector } from '../envs/wrappers/wrap.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
-import type { LayerSpec, NetworkSpec } from '../ports/model.ts'
+import type { Activation, LayerSpec, NetworkSpec } from '../ports/model.ts'
 import type { SearchSpace } from '../ports/search-space.ts'
+import type { Architecture } from '../ports/tensors.ts'
 import { assignedName, assignment } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { AlgorithmDefinition, Preset } from './algorithms/definition.ts'
 import { algorithmNamed } from './algorithms/registry.ts'
+import { inheritedNetwork, inheritedWrappers } from './defaults/inherited.ts'
 import { fittedPreset } from './defaults/recipe.ts'
 import { gridsIn, needsFrames } from './defaults/shapes.ts'
 import { suitsGames } from './games-support.ts'
 import { overPreset, resolveHyperparameters } from './hyperparameters.ts'
 import { DEFAULT_REPLAY_BYTES, MAX_ROLLOUT_BYTES } from './limits.ts'
 import { boardPlan } from './networks/boards.ts'
+import { withActivation, withLogStd } from './networks/chosen.ts'
 import type { NetworkPlan } from './networks/networks.ts'
-import { hasPicture } from './networks/pictures.ts'
+import { hasPicture, isConvolutional } from './networks/pictures.ts'
 import { hasPreset, networkFor, preset } from './presets.ts'
 import { presetSubject } from './trial-plan.ts'
 
@@ -45,6 +49,10 @@ export interface TaskChoices {
   /** Units of a memory behind them. */
   readonly memory?: number
   readonly network?: NetworkSpec
+  /** Of the dense layers. */
+  readonly activation?: Activation
+  /** Log standard deviation of continuous actions at the start. */
+  readonly logStdInit?: number
 }
 
 export interface Task extends TaskChoices {
@@ -65,6 +73,8 @@ export interface Task extends TaskChoices {
   readonly survey?: Survey | null
   /** Whether a model of the user's own will replace the planned network. */
   readonly hasOwnModel?: true
+  /** Of the policy that the run starts from, which replaces the defaults. */
+  readonly source?: Architecture
 }
 
 export interface TaskPlan {
@@ -92,7 +102,10 @@ export function planTask(task: Task): TaskPlan {
       ...(chosen.scalesRewards ? [DEFERRED_REWARDS] : []),
     ]
     const untuned = isAtari(environment, task.environmentOptions) ? withClippedRewards(suiting) : suiting
-    const given = tuned ? (chosen.wrappers ?? []) : untuned
+    const usual = tuned ? (chosen.wrappers ?? []) : untuned
+    // A network of the user's that has other inputs needs other wrappers.
+    const source = task.network === undefined || String(task.network.input) === String(task.source?.network.input) ? task.source : undefined
+    const given = source === undefined ? usual : inheritedWrappers(source, usual, inner)
     const framed = withFrames(task.wrappers ?? given, task.frameStack)
     const wrappers = withGamma(
       normalisation === 'deferred' ? scaledLate(framed) : framed,
@@ -100,7 +113,7 @@ export function planTask(task: Task): TaskPlan {
       hyperparameters,
     )
     requireJoinable(wrappers, inner.observationSpace)
-    const wrapped = wrapVector(inner, wrappers)
+    const wrapped = wrapFor(source?.network.input ?? [], inner, wrappers)
     if (task.convolutions !== undefined && !hasPicture(wrapped.observationSpace))
       throw new GrapevineError(
         'unsupported_space',
@@ -110,9 +123,11 @@ export function planTask(task: Task): TaskPlan {
     const board = game && !tuned ? boardPlan(wrapped.observationSpace) : null
     const fitted = chosen.adapts ? fittedTo(task, chosen, wrapped) : null
     const plan = networkPlan(board ?? (fitted ?? chosen).network, task)
+    const planned = task.network ?? networkFor(algorithm, plan, wrapped)
+    const network = task.network ?? (source === undefined ? planned : inheritedNetwork(source.network, planned, task))
     return {
       wrappers,
-      network: task.network ?? networkFor(algorithm, plan, wrapped),
+      network: withLogStd(withActivation(network, task.activation), task.logStdInit),
       hyperparameters: fitted?.hyperparameters ?? (tuned ? hyperparameters : suited(task, wrapped)),
     }
   } finally {
@@ -171,10 +186,6 @@ function shapedWrappers(task: Task, inner: VectorEnvironment): readonly WrapperU
   if (network === undefined) return wrappers
   const { shape } = wrapVector(inner, withFrames(wrappers, task.frameStack)).observationSpace
   return isConvolutional(network) && String(shape) === String(network.input) ? wrappers : null
-}
-
-function isConvolutional({ parts = [], torso }: NetworkSpec): boolean {
-  return [...parts.flatMap(({ layers }) => layers), ...torso].some(({ kind }) => kind === 'conv')
 }
 
 /** Normalisers of observations last of all, so that what is kept can be scaled later. */

@@ -10,6 +10,12 @@ import { assignedName, snakeCase } from '../util/advice.ts'
 import type { Assigned } from './assignments.ts'
 import type { Faults } from './faults.ts'
 
+/** Settings of the network, by their names in Stable-Baselines3's `policy_kwargs`. */
+export const POLICY_KWARGS: ReadonlyMap<string | null, string> = new Map([
+  ['activation_fn', 'activation'],
+  ['log_std_init', 'logStdInit'],
+])
+
 /**
  * Translates Stable-Baselines3's and CleanRL's names, and ours in snake_case, so that a manifest holds ours only. A name whose meaning differs is a fault that says what to
  * set instead; so are two names of one hyperparameter with different values. Without `faults`, these are left out silently. `assigned` comes from one
@@ -31,7 +37,7 @@ export function underOurNames(algorithm: string, assigned: Assigned, faults?: Fa
     }
     const all = Object.entries(rules)
     const [name, rule] = all.find(([, { sb3, cleanRl }]) => sb3 === theirs || cleanRl === theirs) ??
-      all.find(([ours]) => snakeCase(ours) === theirs) ?? [typed]
+      all.find(([ours]) => snakeCase(ours) === theirs) ?? [POLICY_KWARGS.get(theirs) ?? typed]
     const values = rule?.theirValues ?? {}
     const value = Object.hasOwn(values, String(given)) ? values[String(given)]! : given
     const before = translated.get(name)

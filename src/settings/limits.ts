@@ -53,6 +53,9 @@ export const MAX_MAX_MEMORY_BYTES = 1_099_511_627_776
  */
 export const SHARING_PERIOD_TIMES = 10
 
+/** Of `--set logStdInit`: standard deviations from 0.00005 to 150, beyond which actions are constant or always at their bounds. */
+export const LOG_STD_INIT_RANGE = [-10, 5] as const
+
 /** Observations shown at once (`--set frameStack`): Atari has 4, and beyond a few dozen a network sees little more. */
 export const MAX_FRAME_STACK = 64
 

@@ -158,7 +158,7 @@ function readGoal(value: unknown): Read<UntilGiven> {
 }
 
 /** What `--set` says of a task's wrappers and network (task-choices.ts): in a file lists and maps, which travel as their JSON. */
-export const TASK_ASSIGNMENTS = ['wrappers', 'frameStack', 'layers', 'convolutions', 'memory', 'network']
+export const TASK_ASSIGNMENTS = ['wrappers', 'frameStack', 'layers', 'convolutions', 'memory', 'network', 'activation', 'logStdInit']
 
 /** KEY=VALUE texts (flags) or a map (a file). Numbers, true, false and null are taken as such, in quotes as well; everything else is text. */
 export function readAssignments(value: unknown): Read<Readonly<Record<string, HyperValue>>> {

@@ -6,6 +6,8 @@
  *   layers=128,128                                        units of the dense layers; none
  *   convolutions=16x8/4,32x4/2,256                        filters x kernel / stride, then dense layers
  *   memory=64                                             units of a gated recurrent unit behind them
+ *   activation=relu                                       of the dense layers
+ *   logStdInit=-1                                         log standard deviation of continuous actions at the start
  *
  * In a settings file they may be lists as well, also those that grapevine start --dry-run prints: of wrappers as { id, options }, of layers as { kind, ... }; and
  * `network` may be the whole network that it prints.
@@ -15,12 +17,12 @@ import { z } from 'zod'
 import { wrapperIds } from '../envs/wrappers/wrap.ts'
 import type { TaskChoices } from '../learn/task-plan.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
-import type { LayerSpec, NetworkSpec } from '../ports/model.ts'
+import type { Activation, LayerSpec, NetworkSpec } from '../ports/model.ts'
 import { assignedName } from '../util/advice.ts'
 import { networkSchema } from '../wire/manifest.ts'
-import { type Assigned, wholeAssignment } from './assignments.ts'
+import { type Assigned, assignedBetween, wholeAssignment } from './assignments.ts'
 import { type Faults, hint } from './faults.ts'
-import { MAX_FRAME_STACK, MAX_MEMORY_UNITS } from './limits.ts'
+import { LOG_STD_INIT_RANGE, MAX_FRAME_STACK, MAX_MEMORY_UNITS } from './limits.ts'
 import { asNumber, shown } from './values.ts'
 
 const NONE = 'none'
@@ -41,6 +43,8 @@ export function taskChoices(assigned: Assigned, faults: Faults): TaskChoices {
   const layers = read('layers', readLayers, '"128,128", or none')
   const convolutions = read('convolutions', readConvolutions, '"16x8/4,32x4/2,256" (filters x kernel / stride, then dense layers)')
   const network = read('network', readNetwork, 'the network that grapevine start --dry-run prints, in a settings file')
+  const activation = read('activation', readActivation, 'tanh, relu or silu')
+  const logStdInit = assignedBetween('logStdInit', assigned, ...LOG_STD_INIT_RANGE, faults)
   const unknown = wrappers?.filter(({ id }) => !wrapperIds().includes(id)) ?? []
   for (const { id } of unknown)
     faults.add('usage', `${assignedName('wrappers')} names no wrapper known here: "${id}"; ${hint(id, wrapperIds())}`)
@@ -51,6 +55,8 @@ export function taskChoices(assigned: Assigned, faults: Faults): TaskChoices {
     ...(convolutions === undefined ? {} : { convolutions }),
     ...(memory === undefined ? {} : { memory }),
     ...(network === undefined ? {} : { network }),
+    ...(activation === undefined ? {} : { activation }),
+    ...(logStdInit === undefined ? {} : { logStdInit }),
   }
 }
 
@@ -106,6 +112,12 @@ function readConvolution(word: string): LayerSpec | null {
   if (filters !== undefined)
     return { kind: 'conv', filters: Number(filters), kernel: Number(kernel), stride: Number(stride), activation: 'relu' }
   return /^\d+$/.test(word) ? { kind: 'dense', units: Number(word), activation: 'relu' } : null
+}
+
+/** Also as PyTorch names it: `nn.ReLU`. */
+function readActivation(value: HyperValue): Activation | null {
+  const name = String(value).split('.').at(-1)!.toLowerCase()
+  return (['tanh', 'relu', 'silu'] as const).find((known) => known === name) ?? null
 }
 
 function readNetwork(value: HyperValue): NetworkSpec | null {

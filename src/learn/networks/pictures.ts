@@ -54,6 +54,10 @@ export function hasPicture({ shape, parts }: BoxSpace): boolean {
   return parts?.some(({ kind }) => kind === 'picture') ?? shape.length === 3
 }
 
+export function isConvolutional({ parts = [], torso }: NetworkSpec): boolean {
+  return [...parts.flatMap(({ layers }) => layers), ...torso].some(({ kind }) => kind === 'conv')
+}
+
 /** `pictures`: layers of each picture instead of those that suit its size. A torso that begins with convolutions reads a picture itself. */
 export function networkInput(
   space: BoxSpace,

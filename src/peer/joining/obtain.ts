@@ -1,5 +1,6 @@
 /** How a daemon comes to its run: it creates, joins or resumes one, as its settings say. Fails as `createRun`, `joinRun` and `resumeRun` do. */
 
+import { inheritedWeights } from '../../learn/defaults/inherited.ts'
 import type { Network, PeerId } from '../../ports/network.ts'
 import type { Storage } from '../../ports/storage.ts'
 import type { InitialWeights } from '../../ports/tensors.ts'
@@ -82,7 +83,8 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
     const { run: chosen } = await withTimes(settings, timeTask)
     const newRun = 'newRun' in chosen ? chosen.newRun : choice.newRun
     const run = await createRun(settings, newRun, ports)
-    if (weights !== null) await initialiseFrom(run, weights, settings.initFrom ?? '', warn)
+    if (weights !== null)
+      await initialiseFrom(run, inheritedWeights(weights, run.manifest.wrappers ?? [], newRun.logStdInit), settings.initFrom ?? '', warn)
     return created(run)
   }
   const context = { settings, ports, folder, signal, warn }

@@ -30,7 +30,13 @@ export async function readInitialWeights(path: string): Promise<InitialWeights> 
     if (file.metadata.format?.startsWith('grapevine policy')) requireWhole(bytes)
     if (!isPolicy(file)) return { tensors: file.tensors, normalisers: [] }
     const { facts } = decodePolicy(bytes, (network) => layout(network).slices)
-    return { tensors: file.tensors, normalisers: exportedNormalisers(facts), environment: facts.environment }
+    const { environment, network, wrappers } = facts
+    return {
+      tensors: file.tensors,
+      normalisers: exportedNormalisers(facts),
+      environment,
+      ...(Array.isArray(wrappers) && { architecture: { network, wrappers } }),
+    }
   } catch (error) {
     const reason = messageOf(error).replace(/\.$/, '')
     throw new GrapevineError('init_from', 'local', `Cannot begin with the weights in ${path} (${flag('init-from')}): ${reason}.`, { path })
@@ -38,11 +44,11 @@ export async function readInitialWeights(path: string): Promise<InitialWeights> 
 }
 
 function ofCheckpoint({ manifestBytes, state }: Checkpoint): InitialWeights {
-  const { network, environment } = requireOwn(decodeManifest(manifestBytes))
+  const { network, wrappers, environment } = requireOwn(decodeManifest(manifestBytes))
   const parameters = state.parameters as Float32Array
   const { slices } = layout(network)
   const tensors = slices.map(({ name, shape, offset, length }) => [name, { shape, data: parameters.slice(offset, offset + length) }])
-  return { tensors: Object.fromEntries(tensors), normalisers: normalisersOf(state), environment }
+  return { tensors: Object.fromEntries(tensors), normalisers: normalisersOf(state), environment, architecture: { network, wrappers } }
 }
 
 /** An export has the statistics of observations, which count for its steps; those of rewards begin again. */

@@ -276,6 +276,8 @@ def _plain(name: str, value: Any) -> Any:
             return os.fspath(one)
         raise TypeError
 
+    if name in ("activation", "activation_fn") and callable(value):
+        return getattr(value, "__name__", type(value).__name__)
     if name == "policy_kwargs":
         # Refused by its name, with what to write instead.
         return None

@@ -1,0 +1,25 @@
+/** Before a run is planned, it learns the network and the wrappers of the policy that `--init-from` names. */
+import { ENGINES } from '../engines/capabilities.ts'
+import { takesTurns } from '../envs/registry.ts'
+import { algorithmNamed } from '../learn/algorithms/registry.ts'
+import type { PeerSettings } from '../settings/settings.ts'
+
+export async function withInitialPolicy(settings: PeerSettings): Promise<PeerSettings> {
+  const { run, initFrom, engine, networkModule } = settings
+  if (initFrom === null || !('newRun' in run) || run.newRun.source !== undefined) return settings
+  const { readInitialWeights } = await import('../policies/files/initial-weights.ts')
+  // A file that cannot be read is reported when the run is created; a run that continues does not need it.
+  const source = (await readInitialWeights(initFrom).catch(() => null))?.architecture
+  if (source === undefined) return settings
+  const { newRun } = run
+  const { memory = source.network.memory, cooperation } = newRun
+  const canRecur =
+    newRun.network === undefined &&
+    networkModule === null &&
+    ENGINES[engine].recurrent &&
+    algorithmNamed(newRun.algorithm).recurrent &&
+    typeof cooperation.share !== 'number' &&
+    !takesTurns(newRun.environment, newRun.environmentOptions)
+  const recurrent = memory !== undefined && canRecur && { memory, cooperation: { ...cooperation, network: 'recurrent' as const } }
+  return { ...settings, run: { newRun: { ...newRun, source, ...recurrent } } }
+}

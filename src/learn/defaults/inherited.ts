@@ -1,0 +1,109 @@
+/** What a new run takes from the policy that it starts from, so that the weights compute what they did. What the user chose wins. */
+import type { VectorEnvironment } from '../../envs/types.ts'
+import { wrapFor } from '../../envs/wrappers/channels-first.ts'
+import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
+import type { LayerSpec, NetworkSpec } from '../../ports/model.ts'
+import type { Architecture, InitialWeights } from '../../ports/tensors.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { spacesFault } from '../networks/fit.ts'
+import { isConvolutional } from '../networks/pictures.ts'
+
+const OF_OBSERVATIONS = ['grid', 'scalePictures', 'normaliseObservations', 'frameStack']
+const OF_ACTIONS = ['rescaleAction', 'clipAction']
+
+/** `usual`, with the source's wrappers of observations and of actions where these have the shapes that it was trained with. */
+export function inheritedWrappers(
+  { network, wrappers }: Architecture,
+  usual: readonly WrapperUse[],
+  inner: VectorEnvironment,
+): readonly WrapperUse[] {
+  const wrappedIn = (ids: readonly string[]) => {
+    try {
+      return wrapFor(
+        network.input,
+        inner,
+        wrappers.filter(({ id }) => ids.includes(id)),
+      )
+    } catch (error) {
+      // They were made for other spaces.
+      if (error instanceof GrapevineError) return null
+      throw error
+    }
+  }
+  if (String(wrappedIn(OF_OBSERVATIONS)?.observationSpace.shape) !== String(network.input)) return usual
+  const both = [...OF_OBSERVATIONS, ...OF_ACTIONS]
+  const acting = wrappedIn(both)
+  const taken = acting !== null && spacesFault(network, acting) === null ? both : OF_OBSERVATIONS
+  const others = usual.filter(({ id }) => !taken.includes(id))
+  return [
+    ...wrappers.flatMap((wrapper) => (taken.includes(wrapper.id) ? [wrapper] : others.filter(({ id }) => id === wrapper.id))),
+    ...others.filter(({ id }) => !wrappers.some((wrapper) => wrapper.id === id)),
+  ]
+}
+
+interface ChosenLayers {
+  readonly layers?: readonly number[]
+  readonly convolutions?: readonly LayerSpec[]
+}
+
+/** `planned` with the layers of `source`, unless the user chose others or they cannot read these observations or serve this algorithm. */
+export function inheritedNetwork(source: NetworkSpec, planned: NetworkSpec, chosen: ChosenLayers): NetworkSpec {
+  const isSameInput = String(source.input) === String(planned.input)
+  const isDense = (network: NetworkSpec) => network.parts === undefined && !isConvolutional(network)
+  const reads = isSameInput || (isDense(source) && isDense(planned))
+  if (source.own !== undefined || !reads || familyOf(source) !== familyOf(planned) || !hasLayers(source, chosen)) return planned
+  const heads = planned.heads.map((head) => {
+    const same = source.heads.find(({ name }) => name === head.name)
+    return { ...head, layers: (same ?? source.heads[0]!).layers, gain: (same ?? head).gain }
+  })
+  const vectors = planned.vectors.map(
+    (vector) => source.vectors.find(({ name, size }) => name === vector.name && size === vector.size) ?? vector,
+  )
+  // An exported policy has no critics, so they stay as planned.
+  const hasCritics = isSameInput && source.critics !== undefined && String(source.critics.input) === String(planned.critics?.input)
+  const { parts: _, ...rest } = planned
+  return {
+    ...rest,
+    ...(source.parts && { parts: source.parts }),
+    torso: source.torso,
+    heads,
+    vectors,
+    ...(hasCritics && { critics: source.critics }),
+  }
+}
+
+/** Algorithms of one family have the same outputs. */
+function familyOf({ heads }: NetworkSpec): string | undefined {
+  return heads.find(({ name }) => name === 'advantage' || name === 'logStd')?.name
+}
+
+/** Whether the choices describe this network, as they do where its command is repeated. */
+function hasLayers({ parts = [], torso, heads }: NetworkSpec, { layers, convolutions }: ChosenLayers): boolean {
+  const unitsOf = (chain: readonly LayerSpec[]) => chain.flatMap((layer) => (layer.kind === 'dense' ? [layer.units] : []))
+  const seeing = [...parts.map((part) => part.layers), torso].find(([first]) => first?.kind === 'conv') ?? []
+  if (convolutions !== undefined) {
+    const begins = convolutions.every((layer, i) => textOf(layer) === textOf(seeing[i]))
+    if (!begins || seeing[convolutions.length]?.kind === 'conv') return false
+  }
+  const own = unitsOf(heads[0]!.layers)
+  // Dense layers that sum up an image are not among those that `layers` sets.
+  const summary = seeing !== torso ? 0 : convolutions === undefined ? 1 : unitsOf(convolutions).length
+  return layers === undefined || String(layers) === String(own.length > 0 ? own : unitsOf(torso).slice(summary))
+}
+
+function textOf(layer: LayerSpec | undefined): string {
+  return String(Object.entries(layer ?? {}).sort())
+}
+
+/** The weights for a run with these wrappers: only one of the two runs may normalise rewards, and a given `logStdInit` replaces what was learned. */
+export function inheritedWeights(weights: InitialWeights, wrappers: readonly WrapperUse[], logStdInit: number | undefined): InitialWeights {
+  const { tensors, normalisers, architecture } = weights
+  const normalising = (all: readonly WrapperUse[]) => all.map(({ id }) => id).filter((id) => id.startsWith('normalise'))
+  const [there, here] = [normalising(architecture?.wrappers ?? []), normalising(wrappers)]
+  const observing = (ids: readonly string[]) => ids.filter((id) => id === 'normaliseObservations').length
+  const areMatched = normalisers.length > 0 && observing(there) === observing(here) && String(there) !== String(here)
+  const matched = here.map((id) => normalisers[there.indexOf(id)] ?? { count: 0, mean: new Float64Array(1), m2: new Float64Array(1) })
+  const { logStd } = tensors
+  const given = logStd && logStdInit !== undefined && { logStd: { ...logStd, data: new Float32Array(logStd.data.length).fill(logStdInit) } }
+  return { ...weights, tensors: { ...tensors, ...given }, normalisers: areMatched ? matched : normalisers }
+}
