@@ -89,7 +89,8 @@ function differencesOf(manifest: Manifest, newRun: NewRun, flags: PeerFlags, set
     ...given.filter(([name]) => Object.hasOwn(theirs, name)).map(([name, value]) => [snakeCase(name), theirs[name], value] as const),
   ])
   if (!given.some(([name]) => TASK_ASSIGNMENTS.includes(name))) return values
-  const planned = planRun(newRun, seededRandom(0, 'nonce'), manifest.averaging.partner, settings)
+  // What the call leaves open is as stored, whatever the defaults are now.
+  const planned = planRun({ ...newRun, source: manifest }, seededRandom(0, 'nonce'), manifest.averaging.partner, settings)
   const [here, there] = [planned, manifest].map(({ network, wrappers }) => JSON.parse(JSON.stringify([network, wrappers])))
   return isDeepStrictEqual(here, there) ? values : [...values, 'the network or its wrappers differ']
 }

@@ -10,6 +10,7 @@ import { earlyAssignments, OWN_ASSIGNMENTS } from '../../settings/assignments.ts
 import type { Fault } from '../../settings/faults.ts'
 import { NEW_RUN_NAMES, SETTING_NAMES } from '../../settings/flags.ts'
 import { flagsOf } from '../../settings/given.ts'
+import { POLICY_KWARGS } from '../../settings/hyperparameters.ts'
 import { EXTRA_ASSIGNMENTS } from '../../settings/new-run.ts'
 import { NOT_IN_TRAIN, snakeCase } from '../../util/advice.ts'
 import { nearest } from '../../util/nearest.ts'
@@ -52,7 +53,7 @@ const INSTEAD: Readonly<Record<string, string>> = {
   timesteps: 'write steps=',
   algorithm: 'write algo=',
   policy: 'the network follows from the observation space',
-  policy_kwargs: 'for its net_arch write layers=[64, 64]',
+  policy_kwargs: 'for its net_arch write layers=[64, 64]; activation_fn= and log_std_init= are keywords of train() itself',
   net_arch: 'write layers=[64, 64]',
   tensorboard_log: 'metrics="tensorboard" writes its files into the data folder',
   progress_bar: 'verbose=False hides the bar',
@@ -100,7 +101,7 @@ function sorted({ keywords, join }: TrainRequest) {
   const faults: Fault[] = []
   const ignored: string[] = []
   const flags = SETTING_NAMES.filter((name) => !NO_KEYWORDS.includes(name))
-  const hyperparameters = ALGORITHMS.flatMap(namesOf)
+  const hyperparameters = [...ALGORITHMS.flatMap(namesOf), ...POLICY_KWARGS.keys()].map(String)
   for (const [typed, value] of Object.entries(keywords)) {
     // As in `lambda_`.
     const keyword = snakeCase(typed).replace(/_$/, '')
