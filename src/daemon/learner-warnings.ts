@@ -7,9 +7,9 @@ import { mean, peerLabel } from '../observe/format.ts'
 import type { Run } from '../peer/run/run.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Learner, Progress } from '../ports/learner.ts'
-import { assignment, byCaller, flag } from '../util/advice.ts'
+import { byCaller, flag } from '../util/advice.ts'
 import { algorithmOf } from '../wire/manifest.ts'
-import { COMPARABLE_EPSILONS, ENDLESS_STEPS } from './limits.ts'
+import { COMPARABLE_EPSILONS } from './limits.ts'
 import { oddReturns, type ReturnHistory, withReadings } from './odd-returns.ts'
 
 /** Causes that are told; an environment whose messages all differ has one cause in truth. */
@@ -45,21 +45,6 @@ export function watchActors(
     nextCount = 10 * known
     emit({ event: 'warning', code: 'actor_restarted', message: `${threads.lastFault} Restarts so far: ${known}.` })
   })
-}
-
-/** Tells once that no episode ends where nothing limits them: whoever waits for a return waits in vain. The returned function ends the watch. */
-export function watchEpisodes({ learner, manifest, environment }: Run, emit: (event: PeerEvent) => void): () => void {
-  if (environment === null || manifest.program) return () => undefined
-  const { maxEpisodeSteps = environment.maxEpisodeSteps } = manifest.environment.options
-  if (maxEpisodeSteps !== null) return () => undefined
-  const stop = learner.onProgress(({ steps, episodes }) => {
-    if (episodes === 0 && steps < ENDLESS_STEPS) return
-    stop()
-    if (episodes > 0) return
-    const message = `No episode has ended in ${steps.toLocaleString('en-US')} steps over all environments, so no return is known yet. If episodes are long, nothing is wrong; if they never end, create a run with ${assignment('env.maxEpisodeSteps', 'N')}.`
-    emit({ event: 'warning', code: 'no_episodes', message })
-  })
-  return stop
 }
 
 interface Compared {

@@ -30,6 +30,27 @@ export const MAX_UNREAD_EVENTS = 10_000
 /** Steps without the end of an episode after which a run whose episodes nothing limits is told of: long games take a thousand in each of eight environments. */
 export const ENDLESS_STEPS = 10_000
 
+/** When a run counts as not learning, and what is suggested then. */
+export const NOT_LEARNING = {
+  /** A run of fewer steps only tries whether things work. */
+  leastSteps: 2_000,
+  /** Fewer equal returns may be chance. */
+  leastEpisodes: 8,
+  /** A run is judged from this share of its budget on, or from `mostSteps` if that is sooner. */
+  budgetShare: 0.5,
+  mostSteps: 200_000,
+  /** Share of continuous actions; an untrained policy has a third at the bounds of [-1, 1]. */
+  atBounds: 0.9,
+  /** Nats: one of two actions is taken 99 times in 100. */
+  entropy: 0.05,
+  /** Of a continuous policy: a hundredth of the range [-1, 1]. */
+  std: 0.02,
+  /** Stable-Baselines3's default for PPO and SAC. */
+  safeLearningRate: 0.0003,
+  /** Steps: few enough for episodes to end in a short run. */
+  timeLimit: 200,
+} as const
+
 /** Milliseconds between two looks at what the line carries, and the share of what there is to send below which it is too slow for the run. */
 export const LINE_CHECK_MS = 10_000
 export const LINE_SHARE_BORNE = 0.75

@@ -3,14 +3,14 @@ import type { Run } from '../peer/run/run.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { watchCompany } from './company.ts'
 import { warnOfEnvironment } from './environment-warnings.ts'
-import { warnOfEngine, warnOfReplay, watchActors, watchEpisodes, watchReturns } from './learner-warnings.ts'
+import { warnOfEngine, warnOfReplay, watchActors, watchReturns } from './learner-warnings.ts'
 import { watchLine } from './line-warning.ts'
+import { watchLearning } from './not-learning.ts'
 import { watchSize } from './outgrown.ts'
 import type { Running } from './running.ts'
 
 /** As soon as the learner exists. */
 export function watchLearner(run: Run, { settings, closers, emit, warn }: Pick<Running, 'settings' | 'closers' | 'emit' | 'warn'>): void {
-  closers.push(watchEpisodes(run, emit))
   closers.push(watchActors(run, settings.actors, emit))
   warnOfEngine(run, settings.deterministic, emit)
   warnOfReplay(run, emit)
@@ -24,5 +24,6 @@ export function watchSwarm(running: Running, known: number): void {
   closers.push(watchLine(ports.network, systemClock, emit))
   closers.push(watchCompany(watched))
   closers.push(watchSize(watched))
+  closers.push(watchLearning(peer.run, watched))
   closers.push(watchReturns(peer.run, watched))
 }

@@ -198,6 +198,7 @@ export class LearnerCore {
       returnMean,
       lengthMean,
       ...infos,
+      signs: episodes.signs.read(),
       solved: this.solved,
       holding,
       ...(Number.isFinite(this.#untilTotal) ? { totalSteps: this.#settledTotal } : {}),

@@ -45,6 +45,19 @@ export interface Progress extends TrainingInfo {
   readonly lateSteps?: number
   /** Absent: the run is no search. */
   readonly search?: SearchProgress
+  /** Absent: a training loop learns. */
+  readonly signs?: LearningSigns
+}
+
+/** What shows whether a learner learns, since it started or resumed. */
+export interface LearningSigns {
+  readonly episodes: number
+  /** The return of every episode, where none was better than another; else null. */
+  readonly onlyReturn: number | null
+  /** Returns vary, and the later ones are no better than the first. */
+  readonly isFlat: boolean
+  /** Share of the latest continuous actions that are at their bounds. */
+  readonly atBounds: number
 }
 
 /** How far the policy moved in the round before the last iteration: KL divergences on that round's rollout, in nats. */

@@ -258,8 +258,8 @@ test('in the middle of a rollout that takes minutes a peer lets others join, and
     [2],
   )
   while (joiner.daemon.status().updates < 2) await sleep(5)
-  for (const { daemon, dataDir } of [founder, joiner]) {
-    await daemon.stop()
+  await Promise.all([founder.daemon.stop(), joiner.daemon.stop()])
+  for (const { dataDir } of [founder, joiner]) {
     const { facts } = await loadCheckpoint(folderStorage(dataDir), dataDir)
     assert.deepEqual([facts.steps, facts.updates], [240, 2])
   }

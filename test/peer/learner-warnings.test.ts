@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { warnOfReplay, watchActors, watchEpisodes } from '../../src/daemon/learner-warnings.ts'
+import { warnOfReplay, watchActors } from '../../src/daemon/learner-warnings.ts'
 import type { PeerEvent } from '../../src/observe/events.ts'
 import type { Run } from '../../src/peer/run/run.ts'
 import type { Progress } from '../../src/ports/learner.ts'
 
 /** A run of `algorithm` whose learner reports what it is told to. */
-function runOf(algorithm: string, maxEpisodeSteps: number | null = null) {
+function runOf(algorithm: string) {
   let tell: (progress: Progress) => void = () => undefined
   const learner = {
     onProgress(listener: (progress: Progress) => void) {
@@ -16,10 +16,9 @@ function runOf(algorithm: string, maxEpisodeSteps: number | null = null) {
       }
     },
   }
-  const manifest = { algorithm: { id: algorithm }, environment: { options: {} } }
-  const run = { learner, manifest, environment: { maxEpisodeSteps } } as unknown as Run
-  const step = (steps: number, episodes: number) => tell({ steps, episodes } as Progress)
-  return { run, step, report: (actors: Progress['actors']) => tell({ actors } as Progress) }
+  const manifest = { algorithm: { id: algorithm } }
+  const run = { learner, manifest } as unknown as Run
+  return { run, report: (actors: Progress['actors']) => tell({ actors } as Progress) }
 }
 
 test('threads that an algorithm has no use for are mentioned once, in one sentence', () => {
@@ -54,25 +53,6 @@ test('a cause of restarts is told once, and their number whenever it is ten time
       ['actor_restarted', 'Actor 0 was started again: no key. Restarts so far: 13.'],
     ],
   )
-})
-
-test('episodes that do not end are told of once, where nothing limits them', () => {
-  const events: PeerEvent[] = []
-  const endless = runOf('ppo')
-  watchEpisodes(endless.run, (event) => events.push(event))
-  for (const steps of [5_000, 12_000, 13_000]) endless.step(steps, 0)
-  for (const [limit, episodes] of [
-    [null, 1],
-    [500, 0],
-  ] as const) {
-    const other = runOf('ppo', limit)
-    watchEpisodes(other.run, (event) => events.push(event))
-    other.step(5_000, episodes)
-    other.step(50_000, 0)
-  }
-  const message =
-    'No episode has ended in 12,000 steps over all environments, so no return is known yet. If episodes are long, nothing is wrong; if they never end, create a run with --set env.maxEpisodeSteps=N.'
-  assert.deepEqual(events, [{ event: 'warning', code: 'no_episodes', message }])
 })
 
 test('a learner that goes on without its replay memory says when it learns again', () => {

@@ -1,9 +1,7 @@
 /** Giving any flag its default value changes no manifest of a new run: for every algorithm and kind of environment, alone and beside other flags. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { registerEnv } from '../../src/envs/registry.ts'
 import { boxSpace } from '../../src/envs/spaces.ts'
-import type { Space } from '../../src/envs/types.ts'
 import { ALGORITHMS } from '../../src/learn/algorithms/registry.ts'
 import { resolveHyperparameters } from '../../src/learn/hyperparameters.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
@@ -16,6 +14,7 @@ import { SETTING_NAMES } from '../../src/settings/flags.ts'
 import { EXTRA_ASSIGNMENTS } from '../../src/settings/new-run.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
+import { custom } from '../support/one-step.ts'
 import { examplePeerId } from '../support/peer-ids.ts'
 import { SPEC } from '../support/program.ts'
 
@@ -81,18 +80,6 @@ async function check(base: Values, singly: boolean, program: ProgramOffer | null
   const each = [...flags.map(([name, value]) => ({ [name]: value })), ...set.map(([name, value]) => ({ set: { [name]: value } }))]
   for (const given of [...(singly ? each : []), { ...Object.fromEntries(flags), set: Object.fromEntries(set) }])
     assert.deepEqual((await planned({ ...base, ...given }, program)).manifest, usual.manifest, JSON.stringify([base, given]))
-}
-
-function custom(id: string, shape: number[], actionSpace: Space): string {
-  const observationSpace = boxSpace(shape, 0, 255)
-  const seen = { observation: new Float32Array(observationSpace.low.length), info: {} }
-  registerEnv(id, () => ({
-    observationSpace,
-    actionSpace,
-    reset: () => seen,
-    step: () => ({ ...seen, reward: 1, terminated: true, truncated: false }),
-  }))
-  return id
 }
 
 const TWO = { kind: 'discrete', n: 2 } as const

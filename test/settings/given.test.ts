@@ -1,9 +1,7 @@
 /** A given hyperparameter reaches the manifest, also where it equals a default: for every algorithm, name and kind of environment. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { registerEnv } from '../../src/envs/registry.ts'
 import { boxSpace } from '../../src/envs/spaces.ts'
-import type { Space } from '../../src/envs/types.ts'
 import { ALGORITHMS, algorithmNamed } from '../../src/learn/algorithms/registry.ts'
 import { isValid, resolveHyperparameters } from '../../src/learn/hyperparameters.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
@@ -11,18 +9,7 @@ import type { HyperValue } from '../../src/ports/learner-settings.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
 import { seededRandom } from '../../src/util/random.ts'
-
-function custom(id: string, shape: number[], actionSpace: Space): string {
-  const observationSpace = boxSpace(shape, 0, 255)
-  const seen = { observation: new Float32Array(observationSpace.low.length), info: {} }
-  registerEnv(id, () => ({
-    observationSpace,
-    actionSpace,
-    reset: () => seen,
-    step: () => ({ ...seen, reward: 1, terminated: true, truncated: false }),
-  }))
-  return id
-}
+import { custom } from '../support/one-step.ts'
 
 const DIAL = custom('Dial-v0', [2], boxSpace([1], -1, 1))
 const CUSTOM = [DIAL, custom('Switch-v0', [2], { kind: 'discrete', n: 2 }), custom('Camera-v0', [32, 32, 3], { kind: 'discrete', n: 2 })]

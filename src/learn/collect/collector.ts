@@ -22,9 +22,11 @@ import { Remembered } from '../networks/memory.ts'
 import { environmentFields, randomField, type StateFields } from '../state.ts'
 import { Experience, type ExperienceShape, type ExperienceStep } from './experience.ts'
 import type { TrainingVector } from './lanes.ts'
+import type { Signs } from './signs.ts'
 
 /** Counts steps and episodes: one call per step of all environments. */
 export interface EpisodeRecord {
+  readonly signs?: Signs
   record(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array, team?: TeamStep, finalInfo?: FinalInfo): void
 }
 
@@ -135,6 +137,7 @@ export class Collector {
     if (split !== undefined) into.sortFinals()
     for (const part of parts) part.at -= length
     this.#open.shift()
+    this.#options.episodes?.signs?.noteActions(into.actions, this.#options.environment.actionSpace)
   }
 
   /** Where the next rollout begins; false where the environments were reset instead, as lanes always are. */

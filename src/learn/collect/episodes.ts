@@ -11,6 +11,7 @@ import type { LearnerState } from '../../ports/replica.ts'
 import { requireLength } from '../../util/shapes.ts'
 import { ABSURD_RETURN_RATIO, ABSURD_THRESHOLD_RATIO, EPISODE_WINDOW, MAX_ABSURD_RETURNS } from '../limits.ts'
 import type { StateFields } from '../state.ts'
+import { Signs } from './signs.ts'
 
 export class Episodes {
   /** Environment steps recorded. */
@@ -21,6 +22,7 @@ export class Episodes {
   solved: { readonly steps: number; readonly returnMean: number } | null = null
   /** Whether the rows are games of a policy against itself, whose returns say nothing: only `recordFinished` fills the window then. */
   isSelfPlay = false
+  readonly signs = new Signs()
   readonly #threshold: number | null
   readonly #running: RunningEpisodes
   readonly #lastReturns = new Float64Array(EPISODE_WINDOW)
@@ -35,7 +37,7 @@ export class Episodes {
   constructor(environments: number, threshold: number | null, counted: Uint8Array | null = null) {
     this.#threshold = threshold
     this.#running = new RunningEpisodes(environments, (row, episodeReturn, length, info) => {
-      if (this.isSelfPlay || (counted !== null && counted[row] !== 1)) this.finished++
+      if (this.isSelfPlay || (counted !== null && counted[row] !== 1)) this.#count(episodeReturn, length)
       else this.recordFinished(episodeReturn, length, info)
     })
   }
@@ -126,7 +128,7 @@ export class Episodes {
 
   /** An episode that was counted elsewhere. */
   recordFinished(episodeReturn: number, length: number, info?: EpisodeInfo): void {
-    this.finished++
+    this.#count(episodeReturn, length)
     const slot = this.#recorded++ % EPISODE_WINDOW
     this.#lastReturns[slot] = episodeReturn
     this.#lastLengths[slot] = length
@@ -136,6 +138,11 @@ export class Episodes {
     if ((this.returnMean ?? Number.NEGATIVE_INFINITY) < this.#threshold) return
     const returnMean = soundMean(this.#lastReturns, this.#threshold)
     if (returnMean >= this.#threshold) this.solved = { steps: this.steps, returnMean }
+  }
+
+  #count(episodeReturn: number, length: number): void {
+    this.finished++
+    this.signs.noteEpisode(episodeReturn, length)
   }
 
   #mean(values: Float64Array): number | null {

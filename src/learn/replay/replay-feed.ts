@@ -2,11 +2,15 @@
  * From rollouts of actors to the replay memory: their n-step transitions with the first priorities that the actors' own Q values give, or, where they
  * have none and priorities are all equal, with any. Steps of absent agents are left out. Counts steps and episodes on the way. Nothing is allocated.
  */
+import { boxSpace } from '../../envs/spaces.ts'
 import type { Episodes } from '../collect/episodes.ts'
 import type { Experience } from '../collect/experience.ts'
 import type { StateFields } from '../state.ts'
 import { NStepTransitions } from './n-step.ts'
 import type { PrioritisedReplay } from './replay.ts'
+
+/** Continuous actions are stored before they are scaled to the environment's bounds. */
+const SQUASHED = boxSpace([1], -1, 1)
 
 export interface ReplayFeedOptions {
   /** Environments of all actors. */
@@ -30,13 +34,14 @@ export class ReplayFeed {
     this.#transitions = new NStepTransitions(rows, nStep, gamma, replay)
   }
 
-  take({ firstRow, fresh, shape, steps, finalObservations, finalMasks, finalQ }: Experience): void {
+  take({ firstRow, fresh, shape, steps, actions: taken, finalObservations, finalMasks, finalQ }: Experience): void {
     const transitions = this.#transitions
     const count = shape.environments
     if (fresh) {
       this.#episodes.forget(firstRow, count)
       for (let i = 0; i < count; i++) transitions.forget(firstRow + i)
     }
+    if (!shape.discrete) this.#episodes.signs.noteActions(taken, SQUASHED)
     let final = 0
     for (const { observations, actions, masks, rawRewards, bestQ, actionQ, out, team, finalInfo } of steps) {
       const { rewards, terminated, truncated } = out

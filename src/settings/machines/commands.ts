@@ -5,6 +5,8 @@
 
 import { setsOfOptions } from '../../envs/python/tasks/arguments.ts'
 import { sourceOf } from '../../envs/source.ts'
+import { algorithmNamed } from '../../learn/algorithms/registry.ts'
+import { hyperparameterMeant } from '../../learn/other-names.ts'
 import { isLoopback } from '../../util/addresses/address.ts'
 import { caller, flag, flagsText } from '../../util/advice.ts'
 import { commandLine, type Flags, flagWords } from '../../util/shell/command.ts'
@@ -61,16 +63,38 @@ export function exportCommand(
 
 /** Creates a run like this one that begins with the weights in `folder`. A launcher keeps its folder, and so replaces the run on its hosts. */
 export function successorCommand(settings: CommandSettings, manifest: Manifest, folder: string, more: Flags = {}): string {
-  const { environment, algorithm } = manifest
-  const folders = { 'init-from': folder, 'data-dir': settings.hosts === undefined ? `${folder.replace(/(?<=.)[/\\]+$/, '')}-2` : folder }
-  if (caller() === 'train') return flagsText({ ...more, ...folders })
+  const folders = { 'init-from': folder, 'data-dir': nextFolder(settings, folder) }
+  return caller() === 'train' ? flagsText({ ...more, ...folders }) : similarRun(settings, manifest, { ...more, ...folders })
+}
+
+/** Advice to create a run like the one in `folder`, without its weights, and with `values` in place of what was given for them. */
+export function startOverWith(
+  settings: CommandSettings,
+  manifest: Manifest,
+  folder: string,
+  values: Readonly<Record<string, number>>,
+): string {
+  const rules = algorithmNamed(manifest.algorithm.id).hyperparameters
+  const written = (name: string) => (caller() === 'train' ? (rules[name]?.sb3 ?? name) : name)
+  const set = Object.entries(values).map(([name, value]) => `${written(name)}=${value}`)
+  if (caller() === 'train') return `call train with \`${flagsText({ set })}\`, and a new ${flag('data-dir')} if you gave one.`
+  const nameIn = (text: string) => hyperparameterMeant(text.split('=')[0]!) ?? text.split('=')[0]
+  const kept = withSets(settings, []).filter((given) => !set.some((own) => nameIn(own) === nameIn(given)))
+  const typed = { ...settings.typed, set: [...kept, ...set] }
+  return `\`${similarRun({ ...settings, typed }, manifest, { 'data-dir': nextFolder(settings, folder) })}\``
+}
+
+function nextFolder({ hosts }: CommandSettings, folder: string): string {
+  return hosts === undefined ? `${folder.replace(/(?<=.)[/\\]+$/, '')}-2` : folder
+}
+
+function similarRun(settings: CommandSettings, { environment, algorithm }: Manifest, more: Flags): string {
   const { resume: _, continue: __, ...typed } = settings.typed ?? {}
   const { env = environment.id, ...files } = environmentFlags(settings, environment.id)
   return commandLine(['start'], {
     ...{ env, algo: algorithm.id, ...files, ...ownAccessFlags(settings), ...typed },
     // A peer that joined or resumed was not told the run's arguments.
     ...{ set: withSets(settings, setsOfOptions(environment.options, !('newRun' in settings.run))), ...more },
-    ...folders,
   })
 }
 

@@ -119,7 +119,7 @@ class InlineWorkers implements A3CWorkers {
         settings: own,
         environment,
         network,
-        episodes: { record },
+        episodes: { record, signs: episodes.signs },
         random,
         seed: settings.actorSeed + first,
       })

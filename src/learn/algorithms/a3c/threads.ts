@@ -96,6 +96,7 @@ export class ThreadedWorkers implements A3CWorkers {
     this.#updates = updates
     this.#bad = bad
     this.#episodes.steps = this.#stepsBefore + this.#sum('steps')
+    this.#episodes.signs.atBounds = this.#sum('atBounds') / this.#reports.length
     for (const report of this.#reports) report.drain((...episode) => this.#episodes.recordFinished(...episode))
   }
 
@@ -167,6 +168,7 @@ export function workFreely({ settings, addresses, buffers }: ActorJob, engine: W
         finite = worker.differentiate(copy)
         if (!finite) skip(worker.loss.badMask)
         describe(worker)
+        report.set('atBounds', episodes.signs.atBounds)
       }
     } finally {
       environment.close()

@@ -6,6 +6,7 @@
  */
 
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
+import type { Space } from '../../../envs/types.ts'
 import type { WrappedVector } from '../../../envs/wrappers/wrap.ts'
 import type { Progress } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
@@ -44,6 +45,7 @@ export class Impala implements Algorithm {
   /** Whether each update counts for the schedules, whoever collected its rollout. */
   readonly #together: boolean
   readonly #settings: Hyperparameters
+  readonly #actionSpace: Space
   readonly #gradient: Arena
   readonly #source: ExperienceSource
   /** The rollout at hand as V-trace reads it: its rewards and ends copied, its values under the parameters of now. */
@@ -67,6 +69,7 @@ export class Impala implements Algorithm {
     const shape = experienceShape(environment, own.rolloutLength, settings.network)
     const rows = shape.steps * shape.environments
     this.#settings = own
+    this.#actionSpace = environment.actionSpace
     this.sharing = othersRollouts(settings, own, environment, shape)
     this.#together = sharesAll(settings.experienceShare)
     if (threads === null) {
@@ -174,7 +177,8 @@ export class Impala implements Algorithm {
     this.network.dispose()
   }
 
-  #record({ firstRow, fresh, shape, steps }: Experience): void {
+  #record({ firstRow, fresh, shape, steps, actions }: Experience): void {
+    this.episodes.signs.noteActions(actions, this.#actionSpace)
     if (fresh) this.episodes.forget(firstRow, shape.environments)
     for (const { rawRewards, out, team, finalInfo } of steps)
       this.episodes.recordFrom(firstRow, rawRewards, out.terminated, out.truncated, team, finalInfo)

@@ -12,6 +12,7 @@ import type { TeamStep } from '../../../envs/types.ts'
 import type { EpisodeInfo } from '../../../ports/info.ts'
 import { EPISODES_AHEAD } from '../../limits.ts'
 import type { EpisodeRecord } from '../collector.ts'
+import { Signs } from '../signs.ts'
 import { waitWhile } from './waiting.ts'
 
 /** Environment steps, updates, and bad updates of the thread; which terms the last bad one had; the statistics of its last update. */
@@ -27,6 +28,7 @@ const COUNTERS = [
   'explainedVariance',
   'policyLag',
   'policyLagMax',
+  'atBounds',
 ] as const
 const DOUBLES = COUNTERS.length + 2 * EPISODES_AHEAD
 const WRITTEN = 0
@@ -94,6 +96,7 @@ export class WorkerReport {
 
 /** Counts the episodes of one worker and reports them as they finish. */
 export class ReportedEpisodes implements EpisodeRecord {
+  readonly signs = new Signs()
   readonly #report: WorkerReport
   readonly #running: RunningEpisodes
 

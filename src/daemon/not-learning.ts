@@ -1,0 +1,106 @@
+/** Warns once that a run does not learn, with the likely cause and a command. `diagnose` decides, and is pure. */
+
+import { resolveHyperparameters } from '../learn/hyperparameters.ts'
+import { mean } from '../observe/format.ts'
+import type { Run } from '../peer/run/run.ts'
+import type { Clock } from '../ports/clock.ts'
+import type { Progress } from '../ports/learner.ts'
+import type { HyperValue } from '../ports/learner-settings.ts'
+import { startOverWith } from '../settings/machines/commands.ts'
+import type { Until } from '../settings/settings.ts'
+import { ENDLESS_STEPS, NOT_LEARNING } from './limits.ts'
+import type { Running } from './running.ts'
+
+export interface Situation {
+  readonly until: Until
+  readonly elapsedMs: number
+  /** Whether returns can be judged: one policy that began untrained, in no game. A trained one is flat and certain with good reason. */
+  readonly fromScratch: boolean
+  readonly hasTimeLimit: boolean
+  readonly hyperparameters: Readonly<Record<string, HyperValue>>
+}
+
+interface Diagnosis {
+  readonly code: 'no_episodes' | 'no_reward' | 'actions_at_bounds' | 'entropy_collapsed'
+  /** Continues with the command, if there is something to set. */
+  readonly text: string
+  readonly set?: Readonly<Record<string, number>>
+}
+
+/** null: the run is healthy, or it is too early to say. */
+export function diagnose(progress: Progress, situation: Situation): Diagnosis | null {
+  const { steps, episodes, signs, statistics, returnMean } = progress
+  if (steps < NOT_LEARNING.leastSteps || progress.solved !== null) return null
+  const spent = budgetSpent(progress, situation)
+  if (episodes === 0) return withoutEpisodes(steps, spent, situation)
+  // After a resume the signs lack the first episodes.
+  if (!situation.fromScratch || signs?.episodes !== episodes || episodes < NOT_LEARNING.leastEpisodes) return null
+  if (progress.updates === 0 || (spent < NOT_LEARNING.budgetShare && steps < NOT_LEARNING.mostSteps)) return null
+  const { hyperparameters } = situation
+  if (signs.onlyReturn !== null) {
+    const what = signs.onlyReturn === 0 ? 'No reward has been seen' : 'The reward never varies'
+    const text = `${what}: all ${counted(episodes)} episodes in ${counted(steps)} steps had a return of ${mean(signs.onlyReturn)}, so there is nothing to learn from. Check that the reward depends on the actions. If the goal is hard to reach, reward progress towards it, or explore more`
+    return { code: 'no_reward', text, set: moreExploration(hyperparameters) }
+  }
+  if (!signs.isFlat || returnMean === null) return null
+  const flat = `After ${counted(steps)} steps the mean return (${mean(returnMean)}) is no better than at the start`
+  const learningRate = Number(Math.min(Number(hyperparameters.learningRate) / 3, NOT_LEARNING.safeLearningRate).toPrecision(1))
+  if (signs.atBounds > NOT_LEARNING.atBounds) {
+    const text = `${flat}, and ${Math.round(100 * signs.atBounds)}% of the actions are at their bounds. Scale the action space to [-1, 1] and observations to about that range. If they are, the learning rate is probably too high`
+    return { code: 'actions_at_bounds', text, set: { learningRate } }
+  }
+  const { 'train/std': std, 'train/entropy_loss': loss = Number.NEGATIVE_INFINITY } = statistics
+  const isCertain = std === undefined ? -loss < NOT_LEARNING.entropy : std < NOT_LEARNING.std
+  // The other algorithms hold their exploration at a set level.
+  if (!isCertain || !('entropyCoefficient' in hyperparameters)) return null
+  const text = `${flat}, and the policy's entropy is gone, so it no longer explores. The learning rate is probably too high, or the entropy bonus too low`
+  return { code: 'entropy_collapsed', text, set: { learningRate, ...moreExploration(hyperparameters) } }
+}
+
+function withoutEpisodes(steps: number, spent: number, { hasTimeLimit }: Situation): Diagnosis | null {
+  if (spent < 1 && (hasTimeLimit || steps < ENDLESS_STEPS)) return null
+  const what = `No episode has ended in ${counted(steps)} steps over all environments, so no return is known yet.`
+  if (hasTimeLimit) return { code: 'no_episodes', text: `${what} The run is too short to reach their time limit: train for longer.` }
+  const text = `${what} If episodes are long, nothing is wrong; if they never end, give them a time limit`
+  return { code: 'no_episodes', text, set: { 'env.maxEpisodeSteps': NOT_LEARNING.timeLimit } }
+}
+
+/** Share of the limit that is nearest; 0 without one. */
+function budgetSpent({ steps, totalSteps = steps }: Progress, { until, elapsedMs }: Situation): number {
+  const limits = { steps: Infinity, total: Infinity, minutes: Infinity, ...until }
+  return Math.max(steps / limits.steps, totalSteps / limits.total, elapsedMs / 60_000 / limits.minutes)
+}
+
+function moreExploration({ entropyCoefficient, epsilonExponent, targetEntropy }: Situation['hyperparameters']): Record<string, number> {
+  if (typeof entropyCoefficient === 'number') return { entropyCoefficient: Math.min(10, Math.max(0.02, 2 * entropyCoefficient)) }
+  if (typeof epsilonExponent === 'number') return { epsilonBase: 0.9, epsilonExponent: epsilonExponent / 2 }
+  return targetEntropy === undefined ? {} : { targetEntropy: 0 }
+}
+
+function counted(count: number): string {
+  return count.toLocaleString('en-US')
+}
+
+/** The returned function ends the watch. */
+export function watchLearning(
+  { learner, manifest, environment, joined }: Run,
+  { settings, dataDir, warn, clock }: Pick<Running, 'settings' | 'dataDir' | 'warn'> & { readonly clock: Pick<Clock, 'now'> },
+): () => void {
+  if (environment === null || manifest.program) return () => undefined
+  const { maxEpisodeSteps = environment.maxEpisodeSteps } = manifest.environment.options
+  const startMs = clock.now()
+  const situation = {
+    until: settings.until,
+    fromScratch: !joined && settings.initFrom === null && manifest.search === undefined && manifest.environment.players === undefined,
+    hasTimeLimit: maxEpisodeSteps !== null,
+    hyperparameters: resolveHyperparameters(manifest.algorithm.id, manifest.algorithm.hyperparameters),
+  }
+  const stop = learner.onProgress((progress) => {
+    const found = diagnose(progress, { ...situation, elapsedMs: clock.now() - startMs })
+    if (found === null) return
+    stop()
+    const { code, text, set } = found
+    warn(code, set === undefined ? text : `${text}: ${startOverWith(settings, manifest, dataDir, set)}`)
+  })
+  return stop
+}
