@@ -20,7 +20,7 @@ export interface Situation {
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
 }
 
-interface Diagnosis {
+interface LearningWarning {
   readonly code: 'no_episodes' | 'no_reward' | 'actions_at_bounds' | 'entropy_collapsed'
   /** Continues with the command, if there is something to set. */
   readonly text: string
@@ -28,7 +28,7 @@ interface Diagnosis {
 }
 
 /** null: the run is healthy, or it is too early to say. */
-export function diagnose(progress: Progress, situation: Situation): Diagnosis | null {
+export function diagnose(progress: Progress, situation: Situation): LearningWarning | null {
   const { steps, episodes, signs, statistics, returnMean } = progress
   if (steps < NOT_LEARNING.leastSteps || progress.solved !== null) return null
   const spent = budgetSpent(progress, situation)
@@ -57,7 +57,7 @@ export function diagnose(progress: Progress, situation: Situation): Diagnosis | 
   return { code: 'entropy_collapsed', text, set: { learningRate, ...moreExploration(hyperparameters) } }
 }
 
-function withoutEpisodes(steps: number, spent: number, { hasTimeLimit }: Situation): Diagnosis | null {
+function withoutEpisodes(steps: number, spent: number, { hasTimeLimit }: Situation): LearningWarning | null {
   if (spent < 1 && (hasTimeLimit || steps < ENDLESS_STEPS)) return null
   const what = `No episode has ended in ${counted(steps)} steps over all environments, so no return is known yet.`
   if (hasTimeLimit) return { code: 'no_episodes', text: `${what} The run is too short to reach their time limit: train for longer.` }

@@ -25,7 +25,15 @@ function after(returnOf: (episode: number) => number, action = 0, lengthOf = (_:
     signs.noteActions([action, -action, action], boxSpace([1], -2, 2))
   }
   const counters = { steps: 4_000, updates: 9, episodes: 200, returnMean: returnOf(199), lengthMean: 20 }
-  return { ...counters, solved: null, holding: false, actors: null, cpuMs: null, signs: signs.read(), statistics: { 'train/entropy_loss': -0.001 } }
+  return {
+    ...counters,
+    solved: null,
+    holding: false,
+    actors: null,
+    cpuMs: null,
+    signs: signs.read(),
+    statistics: { 'train/entropy_loss': -0.001 },
+  }
 }
 
 const flat = (episode: number) => 9 + (episode % 2)
@@ -37,7 +45,15 @@ const FOREVER = { until: { kind: 'forever' } } as const
 const CASES: readonly (readonly [name: string, code: string | null, Progress, Partial<Situation>?])[] = [
   ['no reward', 'no_reward', ZERO],
   ['a constant reward', 'no_reward', after(() => -200)],
-  ['the same reward ever sooner', null, after(() => 1, 0, (i) => 300 - i)],
+  [
+    'the same reward ever sooner',
+    null,
+    after(
+      () => 1,
+      0,
+      (i) => 300 - i,
+    ),
+  ],
   ['before half of the budget', null, { ...ZERO, steps: 3_999 }],
   ['half of the minutes', 'no_reward', ZERO, { until: { kind: 'solved', minutes: 2 } }],
   ['early without a budget', null, ZERO, FOREVER],

@@ -16,6 +16,8 @@ import type { PeerSettings } from '../settings.ts'
 /** Of a run's id in the name of a file: as many as `--resume` takes at least. */
 const NAMING_DIGITS = 8
 
+type Task = Pick<Manifest, 'environment' | 'algorithm'>
+
 export type CommandSettings = Pick<PeerSettings, 'run' | 'modules' | 'environmentOptions' | 'include' | 'exclude' | 'networkModule'> &
   Pick<PeerSettings, 'dataDir' | 'listen' | 'mdns' | 'swarmKey' | 'allow' | 'trust' | 'trustGiven' | 'typed' | 'hosts'>
 
@@ -68,12 +70,7 @@ export function successorCommand(settings: CommandSettings, manifest: Manifest, 
 }
 
 /** Advice to create a run like the one in `folder`, without its weights, and with `values` in place of what was given for them. */
-export function startOverWith(
-  settings: CommandSettings,
-  manifest: Manifest,
-  folder: string,
-  values: Readonly<Record<string, number>>,
-): string {
+export function startOverWith(settings: CommandSettings, manifest: Task, folder: string, values: Readonly<Record<string, number>>): string {
   const rules = algorithmNamed(manifest.algorithm.id).hyperparameters
   const written = (name: string) => (caller() === 'train' ? (rules[name]?.sb3 ?? name) : name)
   const set = Object.entries(values).map(([name, value]) => `${written(name)}=${value}`)
@@ -88,7 +85,7 @@ function nextFolder({ hosts }: CommandSettings, folder: string): string {
   return hosts === undefined ? `${folder.replace(/(?<=.)[/\\]+$/, '')}-2` : folder
 }
 
-function similarRun(settings: CommandSettings, { environment, algorithm }: Manifest, more: Flags): string {
+function similarRun(settings: CommandSettings, { environment, algorithm }: Task, more: Flags): string {
   const { resume: _, continue: __, ...typed } = settings.typed ?? {}
   const { env = environment.id, ...files } = environmentFlags(settings, environment.id)
   return commandLine(['start'], {
