@@ -1,8 +1,10 @@
-/** Other runs that the same command creates: where the environment is slow, and in earlier releases. */
+/** Other runs that the same command creates: where the environment is slow, from a policy of SAC, and in earlier releases. */
+
 import { chooseCooperation } from '../cooperation/choose.ts'
 import { algorithmNamed, FEWEST_STEPS_ALGORITHM } from '../learn/algorithms/registry.ts'
 import { CLASSIC_PRESET } from '../learn/presets.ts'
 import { planTask } from '../learn/task-plan.ts'
+import type { NetworkSpec } from '../ports/model.ts'
 import { withoutDefaults } from './averaging.ts'
 import { Faults } from './faults.ts'
 import type { GivenSettings } from './flags.ts'
@@ -10,17 +12,28 @@ import { type NewRun, proposeRun } from './new-run.ts'
 
 /** The run with SAC in place of the general default; null: something that was given rules that out. */
 export function forSlowSteps(newRun: NewRun): NewRun | null {
+  const { deterministic, 'init-from': initFrom } = newRun.asked.given
+  return deterministic || initFrom !== undefined ? null : withSac(newRun, 'slow_steps')
+}
+
+/** A policy of SAC, which its user may never have asked for, continues with SAC where the settings allow it. */
+export function forPolicy(newRun: NewRun, { own, heads }: NetworkSpec): NewRun {
+  const isOfSac = own === undefined && heads.some(({ name }) => name === 'logStd')
+  return (isOfSac && withSac(newRun, 'policy')) || newRun
+}
+
+function withSac(newRun: NewRun, reason: NewRun['reason']): NewRun | null {
   const given = withoutDefaults(newRun.asked.given)
-  if (newRun.reason !== 'general' || given.deterministic || (given.algo ?? given.preset) !== undefined) return null
+  if (newRun.reason !== 'general' || (given.algo ?? given.preset) !== undefined) return null
   // SAC would accept these, but they were written for PPO's network and rollouts.
-  if (given['init-from'] !== undefined || newRun.network !== undefined || newRun.wrappers !== undefined) return null
+  if (newRun.network !== undefined || newRun.wrappers !== undefined) return null
   const { rolloutLength } = algorithmNamed(FEWEST_STEPS_ALGORITHM).hyperparameters
   if (newRun.given?.includes('rolloutLength') && newRun.hyperparameters.rolloutLength !== rolloutLength?.initial) return null
   // More peers speed up a slow environment by sharing its steps, which PPO would have done unasked.
   const share = given['share-experience'] ?? 'auto'
   const wouldShare = chooseCooperation(newRun.cooperation, {}).rejected?.rollouts === 'not_timed'
   const other = proposedWith(newRun, { algo: FEWEST_STEPS_ALGORITHM, 'share-experience': share === 'auto' && !wouldShare ? 'none' : share })
-  return other && { ...other, reason: 'slow_steps' }
+  return other && { ...other, reason }
 }
 
 /**

@@ -32,7 +32,7 @@ import { type Faults, hint } from './faults.ts'
 import { RUN_FLAGS } from './flag-table.ts'
 import type { GivenSettings } from './flags.ts'
 import { chosenHorizon, horizonAtEnd } from './horizon.ts'
-import { startingInTime, underOurNames } from './hyperparameters.ts'
+import { POLICY_KWARGS, startingInTime, underOurNames } from './hyperparameters.ts'
 import { SHARING_PERIOD_TIMES } from './limits.ts'
 import { memoryFaults } from './memory-choice.ts'
 import { TASK_ASSIGNMENTS } from './readers.ts'
@@ -84,17 +84,16 @@ export const EXTRA_ASSIGNMENTS = [
 
 export function proposeRun(asked: Asked, randomSeed: number, faults: Faults): { readonly newRun: NewRun } {
   const { given, sets } = asked
-  const assigned: Assigned = Object.assign({}, ...sets)
   const environment = given.env ?? DEFAULT_ENVIRONMENT
-  const options = newRunOptions(environment, environmentOptions(assigned, sourceOf(environment).inPython))
+  const options = newRunOptions(environment, environmentOptions(Object.assign({}, ...sets), sourceOf(environment).inPython))
   const faultsBefore = faults.count
   if (!faults.has('env')) checkOptions(environment, options, faults)
   const isMade = !faults.has('env') && faults.count === faultsBefore
   const subject = presetSubject(environment, options)
   const game = isMade && faults.try(() => takesTurns(environment, options)) === true
-  const typed = sets.map(hyperparametersIn)
-  const { algorithm, reason } = chooseAlgorithm(subject, given, typed, game)
-  const own: Assigned = faults.has('algo') ? {} : Object.assign({}, ...typed.map((set) => underOurNames(algorithm, set, faults)))
+  const { algorithm, reason } = chooseAlgorithm(subject, given, sets.map(hyperparametersIn), game)
+  const assigned: Assigned = Object.assign({}, ...sets.map((set) => (faults.has('algo') ? set : underOurNames(algorithm, set, faults))))
+  const own = hyperparametersIn(assigned)
   // Hyperparameters can only be checked against a known algorithm.
   const isValid = !faults.has('algo') && checkHyperparameters(algorithm, own, faults)
   if (
@@ -197,9 +196,8 @@ function searchCentre(task: Task, general: Preset, faults: Faults): Assigned {
 }
 
 export function hyperparametersIn(set: Assigned): Assigned {
-  return Object.fromEntries(
-    Object.entries(set).filter(([name]) => !EXTRA_ASSIGNMENTS.includes(name) && !name.startsWith(ENVIRONMENT_PREFIX)),
-  )
+  const isExtra = (name: string) => EXTRA_ASSIGNMENTS.includes(name) || POLICY_KWARGS.has(name.replaceAll('-', '_'))
+  return Object.fromEntries(Object.entries(set).filter(([name]) => !isExtra(name) && !name.startsWith(ENVIRONMENT_PREFIX)))
 }
 
 /** What was chosen for a game in turns and cannot play one, a sentence each. */

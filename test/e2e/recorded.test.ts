@@ -61,11 +61,13 @@ const CASES = [
   '--algo a2c --env gym:CartPole-v1',
 ]
 
-/** What follows from the machine, as the reason for the cooperation may. */
-const LOCAL = ['cores', 'chosen', 'threads', 'actors', 'memoryLimitBytes', 'cooperation']
+/** What follows from the machine, as the reasons for the algorithm and the cooperation may. */
+const LOCAL = ['cores', 'chosen', 'threads', 'actors', 'memoryLimitBytes', 'cooperation', 'choice']
 
 async function lastLine(words: string) {
-  const { code, out, err } = await said(words.split(' ').map((word) => FILES[word] ?? word))
+  // These were recorded before PPO's defaults adapted, so they show that the preset has kept them.
+  const preset = words.includes('--algo ppo') ? ['--preset', 'classic'] : []
+  const { code, out, err } = await said([...words.split(' ').map((word) => FILES[word] ?? word), ...preset])
   assert.equal(code, 0, err)
   const line = out.trimEnd().split('\n').at(-1)!.replaceAll(root, '').replaceAll(folder, '')
   return JSON.parse(line, (key, value) => (LOCAL.includes(key) ? undefined : value))

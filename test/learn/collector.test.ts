@@ -100,7 +100,10 @@ const BOX = { kind: 'box', shape: [1], low: Float32Array.of(-1), high: Float32Ar
 const QUICK = { ppo: { epochs: 1, batchSize: 1_024 }, apex: { learningStarts: 1e6 }, sac: { learningStarts: 1e6 }, impala: {} }
 
 function settingsOf(id: keyof typeof QUICK, world: LaneWorld, changes: Partial<LearnerSettings> = {}, widening = 1): LearnerSettings {
-  const hyperparameters: Record<string, HyperValue> = { ...preset(id, world.id).hyperparameters, ...QUICK[id] }
+  const hyperparameters: Record<string, HyperValue> = {
+    ...preset(id, world.id, id === 'ppo' ? 'classic' : 'default').hyperparameters,
+    ...QUICK[id],
+  }
   const machine = {
     cores: 2,
     workers: 8,

@@ -2,6 +2,7 @@
  * Action masks from end to end. The environments here throw when they are given what they do not allow, so that every forbidden action, in evaluation and
  * play, fails a test. Learners make an environment that threw anew, and count it.
  */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createEngine } from '../../src/engines/create.ts'
@@ -30,6 +31,7 @@ import { seededRandom } from '../../src/util/random.ts'
 import { decodeExperienceResponse } from '../../src/wire/experience.ts'
 import { exampleOffer } from '../support/experience.ts'
 import { someParameters } from '../support/networks.ts'
+import { planOverPreset } from '../support/task-plan.ts'
 import * as ticTacToe from '../support/tic-tac-toe.ts'
 import { assertClose } from './helpers.ts'
 import { parametersOf, toySettings } from './toy.ts'
@@ -46,8 +48,8 @@ for (const [algorithm, steps] of [
   ['apex', 8_000],
 ] as const) {
   test(`${algorithm} learns tic-tac-toe with its defaults; its exported policy wins, and plays no forbidden move`, async () => {
-    const { hyperparameters, network: plan } = preset(algorithm, ticTacToe.id)
-    const network = presetNetwork(algorithm, plan, ticTacToe.id, {})
+    const task = { algorithm, environment: ticTacToe.id, environmentOptions: {}, hyperparameters: {}, wrappers: [], horizonSteps: steps }
+    const { hyperparameters, network } = planOverPreset(task)
     const learner = await createLearner({
       ...toySettings(ticTacToe.id),
       algorithm: { id: algorithm, hyperparameters, horizonSteps: steps },

@@ -30,6 +30,8 @@ async function reported(settings: LearnerSettings): Promise<readonly string[]> {
   return names
 }
 
+const ADAPTIVE_PPO = { rolloutLength: 16, adaptiveKl: 0.01, explorationSteps: 500, endlessLambda: 0.8 }
+
 function settings(algorithm: string, environment: string, actors: number): LearnerSettings {
   if (environment === 'Test/Faulty-v0') return faultySettings(algorithm, {}, actors)
   const base = toySettings(environment)
@@ -37,7 +39,7 @@ function settings(algorithm: string, environment: string, actors: number): Learn
     const hyperparameters = { learningStarts: 40, batchSize: 20 }
     return { ...base, network: SOFT, algorithm: { id: algorithm, hyperparameters, horizonSteps: 1_000 } }
   }
-  const hyperparameters = algorithm === 'apex' ? { learningStarts: 40, batchSize: 16 } : algorithm === 'ppo' ? { rolloutLength: 16 } : {}
+  const hyperparameters = algorithm === 'apex' ? { learningStarts: 40, batchSize: 16 } : algorithm === 'ppo' ? ADAPTIVE_PPO : {}
   const network = algorithm === 'apex' ? { network: DUELING } : {}
   return { ...base, ...network, algorithm: { id: algorithm, hyperparameters, horizonSteps: 1_000 } }
 }

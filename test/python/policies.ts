@@ -66,6 +66,7 @@ const OWN: Case = {
 
 const CASES: Readonly<Record<string, Case>> = {
   'a choice': { network: NETWORKS.MLP!, observe: [normalise(4)], action: discrete(2) },
+  'the default network': { network: NETWORKS["PPO's default"]!, action: discrete(2) },
   'the best of three': { network: NETWORKS.dueling!, action: discrete(3) },
   'a picture': { network: NETWORKS.conv!, action: discrete(6) },
   'a picture beside vectors': {

@@ -32,13 +32,23 @@ for (const release of RELEASES) {
     copyFileSync(join(import.meta.dirname, 'slow-env.ts'), task)
     const flags = ['--env', task, '--no-http']
     const sizes = ['env.ms=1', 'rolloutLength=16', 'epochs=32'].flatMap((each) => ['--set', each])
-    const founder = TestDaemon.spawn(context, ['start', ...flags, ...sizes, '--set', 'layers=8'])
+    const founder = TestDaemon.spawn(context, ['start', ...flags, ...sizes, '--preset', 'classic', '--set', 'layers=8'])
     const { addresses } = await founder.event('listening', DEADLINE_MS)
     const [ours, theirs] = [{}, { launcher }].map((how) => TestDaemon.spawn(context, ['join', addresses[0]!, ...flags], how))
     await founder.status(DEADLINE_MS, ({ counters }) => (counters.experienceIn ?? 0) > 0)
     await Promise.all([founder, ours!, theirs!].map((daemon) => daemon.event('mix', DEADLINE_MS)))
     assert.deepEqual([founder.all('refused'), theirs!.all('refused')], [[], []])
     await Promise.all([founder, ours!, theirs!].map((daemon) => daemon.terminate()))
+  })
+
+  test(`a peer of ${release} is told that PPO's adaptive defaults need a newer version`, async (context) => {
+    const founder = TestDaemon.spawn(context, ['start', '--preset', 'modern', '--no-http', '--set', 'maxStepsPerSecond=100'])
+    const { addresses } = await founder.event('listening', DEADLINE_MS)
+    const joiner = TestDaemon.spawn(context, ['join', addresses[0]!, '--no-http'], { launcher: installed(release).launcher })
+    const { message } = await joiner.event('error', DEADLINE_MS)
+    context.diagnostic(message)
+    assert.match(message, release === '95b1df5' ? /needs adaptive-ppo.*install/ : /protocol.* 1\.2/)
+    await founder.terminate()
   })
 
   test(`a run of ${release} resumes whose manifest has options of one machine`, {

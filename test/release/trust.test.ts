@@ -22,7 +22,7 @@ test('a peer with the token shares rollouts, also after --resume; a released pee
   copyFileSync(join(import.meta.dirname, 'slow-env.ts'), task)
   const flags = ['--env', task, '--no-http', '--listen', `${host}:0`]
   const sizes = ['env.ms=2', 'rolloutLength=16', 'epochs=32', 'layers=8'].flatMap((each) => ['--set', each])
-  const creator = TestDaemon.spawn(context, ['start', ...flags, ...sizes, '--peer-name', 'first'], { before })
+  const creator = TestDaemon.spawn(context, ['start', ...flags, ...sizes, '--preset', 'classic', '--peer-name', 'first'], { before })
   const { addresses } = await creator.event('listening', DEADLINE_MS)
 
   // With --trust it offers its rollouts and asks for the others'.

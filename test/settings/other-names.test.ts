@@ -12,7 +12,8 @@ function run(flags: Values, values?: Values) {
   const file = values === undefined ? null : { path: 'run.yaml', values }
   const { run: chosen } = resolveSettings({ command: 'start', addresses: [], flags, file, randomSeed: 1 })
   assert.ok('newRun' in chosen)
-  return chosen.newRun
+  const { asked: _, ...proposed } = chosen.newRun
+  return proposed
 }
 
 test('each library’s names give the same run as ours', () => {

@@ -2,6 +2,9 @@
 
 import { createEngine } from '../../src/engines/create.ts'
 import type { EngineNetwork } from '../../src/engines/engine.ts'
+import { boxSpace } from '../../src/envs/spaces.ts'
+import { actorCriticNetwork } from '../../src/learn/networks/networks.ts'
+import { preset } from '../../src/learn/presets.ts'
 import type { NetworkSpec } from '../../src/ports/model.ts'
 import type { ObservationStage, PolicyFacts } from '../../src/ports/policy.ts'
 import { someParameters, someValues } from './networks.ts'
@@ -36,6 +39,7 @@ export const NETWORKS: Readonly<Record<string, NetworkSpec>> = {
     heads: [head('mean', 6, dense(63, 'tanh')), head('value', 1, dense(64, 'tanh'))],
     vectors: [{ name: 'logStd', size: 6, initial: -0.5 }],
   },
+  "PPO's default": actorCriticNetwork(preset('ppo', 'Test-v0').network, boxSpace([5], -1, 1), { kind: 'discrete', n: 2 }),
   'a picture beside vectors': {
     input: [2 + 8 * 8 * 3 + 4],
     parts: [

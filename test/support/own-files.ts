@@ -36,7 +36,7 @@ export async function createdWith(file: string, flags: Flags = {}): Promise<Mani
   const settings = resolveSettings({
     command: 'start',
     addresses: [],
-    flags: { ...flags, env: id },
+    flags: { preset: 'classic', ...flags, env: id },
     file: null,
     modules: [module],
     randomSeed: 1,

@@ -32,11 +32,11 @@ test('a V8 that was not tried gets no flag, and the kernels and garbage collecti
   assert.deepEqual(onV8('14.7.1.1-node.1'), { flags: [], collected: true })
 })
 
-test('from V8 14 on inlining is off for as long as the baseline compiler is', () => {
+test('from V8 14 on a mask chooses the optimising compiler, and neither inlining nor the baseline compiler is turned off', () => {
   const { flags } = onV8('14.1.146.11-node.25')
   assert.ok(flags.includes('--experimental-wasm-revectorize'))
-  const first = flags.filter((flag: string) => /inlining|liftoff/.test(flag))
-  assert.deepEqual(first.slice(0, 4), ['--no-wasm-inlining', '--no-liftoff', '--liftoff', '--wasm-inlining'])
+  const first = flags.filter((flag: string) => /inlining|liftoff|tier-mask/.test(flag))
+  assert.deepEqual([...new Set(first)], ['--wasm-tier-mask-for-testing=-1', '--wasm-tier-mask-for-testing=0'])
 })
 
 test('V8 for Arm does not get the flag that only V8 for x86 knows', () => {

@@ -9,16 +9,17 @@ const START_MS = 60_000
 /** Several iterations. */
 const STEPS = 10_000
 
-test('a tab trains Connect Four and Kuhn poker', { skip: skipWithoutBrowser }, async (t) => {
+test("a tab trains Connect Four, Kuhn poker, and several agents with PPO's adaptive defaults", { skip: skipWithoutBrowser }, async (t) => {
   const browser = await launchBrowser()
   t.after(() => browser.close())
-  const train = async (env: string, opponent: string) => {
-    const daemon = TestDaemon.spawn(t, ['start', '--browsers', '--env', env, '--set', `opponent=${opponent}`], { stepsPerSecond: 2_000 })
+  const train = async (env: string, opponent?: string) => {
+    const more = opponent === undefined ? ['--preset', 'modern'] : ['--set', `opponent=${opponent}`]
+    const daemon = TestDaemon.spawn(t, ['start', '--browsers', '--env', env, ...more], { stepsPerSecond: 2_000 })
     const [{ browsers }, page] = await Promise.all([daemon.event('listening', START_MS), browser.context.newPage()])
     await page.goto(browsers!)
     const status = await statusWhere(page, ({ steps, returnMean }) => steps >= STEPS && returnMean !== null)
     assert.equal(status.opponent, opponent)
     await page.close()
   }
-  await Promise.all([train('ConnectFour-v0', 'search-2'), train('KuhnPoker-v0', 'random')])
+  await Promise.all([train('ConnectFour-v0', 'search-2'), train('KuhnPoker-v0', 'random'), train('Spread-v0')])
 })

@@ -1,19 +1,19 @@
 /** A custom environment is surveyed before a run is created, so that the run's algorithm and wrappers suit it and its creator hears what is wrong. */
 
-import { hasIndex } from '../../../envs/indexed.ts'
-import { type Survey, surveyEnvironment } from '../../../envs/module/survey.ts'
-import { makeVectorEnv, takesTurns } from '../../../envs/registry.ts'
-import { sourceOf } from '../../../envs/source.ts'
-import { replayPays, SLOW_STEP_MS } from '../../../learn/defaults/algorithm.ts'
-import { type Holder, whyTooLarge } from '../../../learn/footprint.ts'
-import { hasPreset, preset } from '../../../learn/presets.ts'
-import { planTask } from '../../../learn/task-plan.ts'
-import type { OwnModule } from '../../../ports/learner-settings.ts'
-import { forSlowSteps } from '../../../settings/alternatives.ts'
-import type { NewRun } from '../../../settings/new-run.ts'
-import { GrapevineError } from '../../../util/errors.ts'
-import { defaultMemoryLimit } from '../memory-watchdog.ts'
-import { surveyModule } from '../threads/preflight.ts'
+import { hasIndex } from '../envs/indexed.ts'
+import { type Survey, surveyEnvironment } from '../envs/module/survey.ts'
+import { makeVectorEnv, takesTurns } from '../envs/registry.ts'
+import { sourceOf } from '../envs/source.ts'
+import { replayPays, SLOW_STEP_MS } from '../learn/defaults/algorithm.ts'
+import { type Holder, whyTooLarge } from '../learn/footprint.ts'
+import { hasPreset, preset } from '../learn/presets.ts'
+import { planTask } from '../learn/task-plan.ts'
+import { defaultMemoryLimit } from '../platform/node/memory-watchdog.ts'
+import { surveyModule } from '../platform/node/threads/preflight.ts'
+import type { OwnModule } from '../ports/learner-settings.ts'
+import { forSlowSteps } from '../settings/alternatives.ts'
+import type { NewRun } from '../settings/new-run.ts'
+import { GrapevineError } from '../util/errors.ts'
 
 interface Settings extends Holder {
   readonly run: object

@@ -1,0 +1,176 @@
+/** Which algorithm and preset a new run gets, and which existing runs its command still describes. */
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { dryRun } from '../../src/cli/dry-run.ts'
+import { requireSameRun } from '../../src/cli/python/continued.ts'
+import { callOf } from '../../src/cli/python/request.ts'
+import { withSurvey } from '../../src/daemon/surveyed.ts'
+import { registerEnv } from '../../src/envs/registry.ts'
+import { boxSpace } from '../../src/envs/spaces.ts'
+import type { Space } from '../../src/envs/types.ts'
+import { SLOW_STEP_MS } from '../../src/learn/defaults/algorithm.ts'
+import { wideningsOf } from '../../src/learn/machine/widening.ts'
+import { planRun } from '../../src/peer/joining/create.ts'
+import { requireProposed } from '../../src/peer/joining/proposed.ts'
+import { learnerSettings } from '../../src/peer/run/run.ts'
+import { declareAgent } from '../../src/platform/node/agents/task.ts'
+import { forPolicy } from '../../src/settings/alternatives.ts'
+import type { Assigned } from '../../src/settings/assignments.ts'
+import { settingsIn } from '../../src/settings/printed.ts'
+import { type PeerSettings, resolveSettings } from '../../src/settings/settings.ts'
+import { seededRandom } from '../../src/util/random.ts'
+
+type Flags = Readonly<Record<string, unknown>>
+
+const clock = { nowMs: 0, stepMs: 0 }
+
+function custom(id: string, shape: number[], actionSpace: Space): string {
+  const observationSpace = boxSpace(shape, 0, 255)
+  const seen = { observation: new Float32Array(observationSpace.low.length), info: {} }
+  const step = () => {
+    clock.nowMs += clock.stepMs
+    return { ...seen, reward: 1, terminated: true, truncated: false }
+  }
+  registerEnv(id, () => ({ observationSpace, actionSpace, reset: () => seen, step }))
+  return id
+}
+
+const TWO = { kind: 'discrete', n: 2 } as const
+const ARM = custom('Arm-v0', [3], boxSpace([2], -1, 1))
+const CAMERA = custom('Camera-v0', [32, 32, 3], boxSpace([2], -1, 1))
+const SWITCH = custom('Switch-v0', [3], TWO)
+const UNBOUNDED = custom('Unbounded-v0', [3], boxSpace([1], -Infinity, Infinity))
+const AGENT = declareAgent({ observationSpace: { kind: 'box', shape: [3], low: 0, high: 255 }, actionSpace: TWO }).id
+
+function resolved(flags: Flags, values?: unknown): PeerSettings {
+  return resolveSettings({ command: 'start', addresses: [], flags, file: values ? { path: 'run.yaml', values } : null, randomSeed: 1 })
+}
+
+function runOf({ run }: PeerSettings) {
+  assert.ok('newRun' in run)
+  return run.newRun
+}
+
+const manifestOf = (settings: PeerSettings) => ({ ...planRun(runOf(settings), seededRandom(1), 'self'), initialDigest: '' })
+const planned = (flags: Flags) => manifestOf(resolved(flags))
+const printOf = (settings: PeerSettings) => JSON.parse(dryRun(settings, { flags: {}, file: null }, true))
+const reread = (settings: PeerSettings, set: Assigned = {}) => resolved({ set }, settingsIn(printOf(settings), set))
+
+async function surveyed(flags: Flags, stepMs = SLOW_STEP_MS): Promise<PeerSettings> {
+  clock.stepMs = stepMs
+  const now = test.mock.method(performance, 'now', () => clock.nowMs)
+  return await withSurvey(resolved({ env: ARM, ...flags })).finally(() => now.mock.restore())
+}
+
+test('a built-in environment gets the algorithm with the best result that accepts the settings', () => {
+  for (const [flags, algorithm] of [
+    [{ env: 'CartPole-v1' }, 'a2c'],
+    [{ env: 'Acrobot-v1' }, 'a2c'],
+    [{ env: 'MountainCar-v0' }, 'apex'],
+    [{ env: 'Pendulum-v1' }, 'ppo'],
+    [{ env: 'MinAtar/Asterix-v0' }, 'ppo'],
+    [{ env: 'MinAtar/Asterix-v0', set: ['optimiser=adam'] }, 'a2c'],
+    [{ env: 'Pendulum-v1', set: ['normaliseAdvantages=true'] }, 'a2c'],
+    [{ env: 'Pendulum-v1', preset: 'classic' }, 'a2c'],
+    [{ set: ['n_epochs=2'] }, 'ppo'],
+    [{ search: 'epochs' }, 'ppo'],
+    [{ preset: 'modern' }, 'ppo'],
+  ] as const)
+    assert.equal(planned(flags).algorithm.id, algorithm, JSON.stringify(flags))
+  assert.throws(() => resolved({ set: ['epochs=0'] }), /epochs.* must be/)
+})
+
+test('--preset classic changes nothing where the defaults stayed, and needs no ability elsewhere', () => {
+  const others = ['a2c', 'a3c', 'impala', 'apex'].map((algo) => ({ env: SWITCH, algo }))
+  const builtIn = ['CartPole-v1', 'LunarLander-v3', 'ConnectFour-v0'].map((env) => ({ env }))
+  for (const flags of [...others, ...builtIn, { env: SWITCH, set: ['trialEpisodes=2'] }])
+    assert.deepEqual(planned({ ...flags, preset: 'classic' }), planned(flags))
+  assert.deepEqual(planned({ env: ARM, preset: 'modern' }), planned({ env: ARM }))
+  const { needs, averaging } = planned({ env: ARM, preset: 'classic' })
+  assert.deepEqual([needs, averaging.outer], [undefined, { learningRate: 1, momentum: 0 }])
+})
+
+test('a slow environment with bounded continuous actions gets SAC, unless a setting speaks for PPO', async () => {
+  const slow = await surveyed({ set: ['gamma=0.9'] })
+  assert.deepEqual(manifestOf(slow), planned({ env: ARM, algo: 'sac', set: ['gamma=0.9'] }))
+  assert.equal(runOf(slow).cooperation.share, 'adaptive')
+  assert.match(printOf(slow).choice.algorithm, new RegExp(`^sac, .* ${SLOW_STEP_MS} ms .*--algo ppo`))
+  assert.equal(runOf(await surveyed({}, SLOW_STEP_MS - 1)).algorithm, 'ppo')
+  for (const flags of [
+    ...[CAMERA, SWITCH, UNBOUNDED].map((env) => ({ env })),
+    ...['n_epochs=2', 'n_steps=16', 'rolloutLength=16', 'memory=8', 'shrink=2', 'log_std_init=-1'].map((set) => ({ set: [set] })),
+    ...[{ algo: 'ppo' }, { preset: 'classic' }, { deterministic: true }, { engine: 'tfjs' }, { outer: 'rounds' }, { search: 'epochs' }],
+  ])
+    assert.equal(runOf(await surveyed(flags)).algorithm, 'ppo', JSON.stringify(flags))
+})
+
+test('an initial policy decides between PPO and SAC, whatever a step takes', async () => {
+  const newRun = runOf(await surveyed({ 'init-from': 'earlier' }))
+  for (const algo of ['ppo', 'sac']) assert.equal(forPolicy(newRun, planned({ env: ARM, algo }).network).algorithm, algo)
+})
+
+test('a rendezvous accepts the run of the same command from a faster or slower machine, or an earlier release', async () => {
+  const [fast, slow] = [await surveyed({}, 0), await surveyed({})]
+  for (const here of [fast, slow]) {
+    const meet = (there: PeerSettings) => requireProposed(manifestOf(there), { newRun: runOf(here) }, here)
+    for (const there of [fast, slow, resolved({ env: ARM, preset: 'classic' })]) meet(there)
+    assert.throws(() => meet(resolved({ env: ARM, algo: 'sac', set: ['tau=0.5'] })), /settings: targetShare is 0.5 there/)
+    assert.throws(() => meet(resolved({ env: ARM, algo: 'a2c' })), /--algo is a2c there/)
+  }
+})
+
+test('train continues a run of either defaults with the keywords that created it', () => {
+  for (const preset of ['classic', 'default']) {
+    const manifest = planned({ env: ARM, preset, search: 'learningRate', set: ['layers=8', 'horizonSteps=5000'] })
+    const continued = { manifest, steps: 5_000, totalSteps: 5_000 }
+    const call = (layers: number[]) => {
+      const keywords = { layers, search: 'learningRate' }
+      const { flags } = callOf({ env: ARM, set: [], threshold: null, dataDir: 'run', steps: 100, join: null, keywords }, continued)
+      const settings = resolved(flags.settings)
+      requireSameRun(continued, runOf(settings), flags, settings)
+    }
+    call([8])
+    assert.throws(() => call([9]), /settings: the network or its wrappers differ/)
+  }
+})
+
+test('a saved dry run gives the same manifest, and its derived values stay derived', () => {
+  for (const env of [ARM, CAMERA, SWITCH, 'Spread-v0'])
+    for (const more of [{}, { preset: 'classic' }, { preset: 'modern' }, { search: true }, { set: ['learningRate=0.0002'] }]) {
+      const settings = resolved({ env, until: 'steps=30k', ...more })
+      const again = reread(settings)
+      assert.deepEqual([manifestOf(again), again.chosen], [manifestOf(settings), []], JSON.stringify([env, more]))
+    }
+  const set = { learningRate: 0.0002 }
+  for (const env of [ARM, CAMERA]) {
+    const { algorithm } = manifestOf(reread(resolved({ env }), set))
+    assert.deepEqual(algorithm, planned({ env, set }).algorithm)
+    assert.equal(algorithm.hyperparameters.adaptiveKl, undefined)
+  }
+})
+
+test('a joiner may add environments where the rollout length was derived, and not where it was given', () => {
+  const widens = (flags: Flags) => wideningsOf(learnerSettings(planned(flags), resolved({}), 'self', true)).length > 1
+  assert.ok(widens({ env: ARM, until: 'steps=20M' }))
+  assert.ok(widens({ env: ARM, preset: 'classic' }))
+  assert.ok(!widens({ env: ARM, set: ['rolloutLength=192'] }))
+  assert.ok(!widens({ env: ARM, preset: 'classic', set: ['rolloutLength=256'] }))
+})
+
+test('a search lies around the fitted learning rate, and agents get a whole rollout in one row', () => {
+  for (const env of [ARM, CAMERA]) {
+    const { search, algorithm } = planned({ env, search: true })
+    const { low, high } = search!.learningRate!
+    assert.ok(Math.abs(Math.sqrt(low * high) / Number(algorithm.hyperparameters.learningRate) - 1) < 0.1)
+  }
+  const [driven, stepped] = [AGENT, SWITCH].map((env) => planned({ env }).algorithm.hyperparameters)
+  assert.deepEqual(driven, { ...stepped, environments: 1, rolloutLength: Number(stepped!.environments) * Number(stepped!.rolloutLength) })
+})
+
+test('a new run says what was chosen', () => {
+  assert.deepEqual(printOf(resolved({ env: SWITCH, until: 'steps=5k', set: ['layers=8,4', 'memory=16'] })).choice, {
+    algorithm: 'ppo, the default for an environment without a preset',
+    settings: 'adaptive defaults for 5,000 steps; MLP 8-4, GRU 16',
+  })
+})
