@@ -40,7 +40,7 @@ export const NOT_LEARNING = {
   budgetShare: 0.5,
   mostSteps: 200_000,
   /** Share of continuous actions; an untrained policy has a third at the bounds of [-1, 1]. */
-  atBounds: 0.9,
+  atBounds: 0.75,
   /** Nats: one of two actions is taken 99 times in 100. */
   entropy: 0.05,
   /** Of a continuous policy: a hundredth of the range [-1, 1]. */
