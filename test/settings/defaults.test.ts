@@ -56,6 +56,8 @@ function defaultsOf({ settings, manifest }: Awaited<ReturnType<typeof planned>>)
     ...{ horizonSteps: algorithm?.horizonSteps, horizonCounts: algorithm?.horizonCounts, opponent: environment?.players && 'random' },
     ...{ rateRule: rate?.rule ?? 'none', rateFrom: rate?.from, rateCap: rate?.cap, shrink, consensusTarget: periodTarget },
     ...{ outerLearningRate: nesterov?.learningRate, outerMomentum: nesterov?.momentum, network, wrappers, memory: network?.memory },
+    activation: network && [...network.torso, ...network.heads[0]!.layers].findLast((layer) => layer.kind === 'dense')?.activation,
+    logStdInit: network?.vectors[0]?.initial,
     frameStack: wrappers && (wrappers.find(({ id }) => id === 'frameStack')?.options.frames ?? 1),
     ...{ addEnvironments: true, minPeriodMs: settings.minPeriodMs, checkpointSeconds: settings.checkpointMs / 1_000 },
   }
