@@ -25,7 +25,7 @@ import type { AlgorithmDefinition, Preset } from './algorithms/definition.ts'
 import { algorithmNamed } from './algorithms/registry.ts'
 import { inheritedNetwork, inheritedWrappers } from './defaults/inherited.ts'
 import { fittedPreset } from './defaults/recipe.ts'
-import { gridsIn, needsFrames } from './defaults/shapes.ts'
+import { besideGrids, gridsIn, needsFrames } from './defaults/shapes.ts'
 import { suitsGames } from './games-support.ts'
 import { overPreset, resolveHyperparameters } from './hyperparameters.ts'
 import { DEFAULT_REPLAY_BYTES, MAX_ROLLOUT_BYTES } from './limits.ts'
@@ -144,7 +144,7 @@ function fittedTo(task: Task, general: Preset, { observationSpace: space, action
   const all = resolveHyperparameters(algorithm, task.hyperparameters)
   const given = Object.fromEntries((task.given ?? []).map((name) => [name, all[name] ?? null]))
   const fitted = fittedPreset(general, { observationSpace, actionSpace, agents, budget, given, searched: Object.keys(search) })
-  return { ...fitted, hyperparameters: overPreset(algorithm, fitted.hyperparameters, given) }
+  return { ...fitted, network: besideGrids(fitted.network, space), hyperparameters: overPreset(algorithm, fitted.hyperparameters, given) }
 }
 
 /** Whether a run of this task has a network with a memory. */

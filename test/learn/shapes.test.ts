@@ -64,7 +64,8 @@ test("grids and boards get MinAtar's network, unless the preset is classic", () 
   }
   const { wrappers, network } = plan(custom([7, 7, 3], 0, 255, codes(11), { inDict: true }))
   assert.deepEqual(wrappers[0], { id: 'grid', options: { part: 1, height: 7, width: 7, scale: 4 } })
-  assert.deepEqual(network.parts![1], { name: 'board', shape: [7, 7, 3], layers: torso })
+  assert.deepEqual(network.parts![1], { name: 'board', shape: [7, 7, 3], layers: torso.slice(0, 1) })
+  assert.deepEqual([network.torso, network.heads[0]!.layers], [torso.slice(1), []])
 })
 
 test('windows, tables and what is declared to be no image get dense layers', () => {

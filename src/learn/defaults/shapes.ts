@@ -5,6 +5,8 @@ import { imageShape } from '../../envs/module/observing.ts'
 import type { BoxSpace } from '../../envs/types.ts'
 import { axesOf, spansOf } from '../../envs/wrappers/spans.ts'
 import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
+import type { NetworkPlan } from '../networks/networks.ts'
+import { SUMMARY } from '../networks/pictures.ts'
 
 /** By part; empty without a survey. */
 type Seen = readonly (Contents | null)[]
@@ -46,6 +48,12 @@ export function gridsIn(space: BoxSpace, seen: Seen): Grids {
     return [{ id: 'grid', options: { part, height, width, ...(turned && { channelsFirst: 1 }), ...(scale !== null && { scale }) } }]
   })
   return { scaled: grids.filter(({ options }) => 'scale' in options), normalised: grids.filter(({ options }) => !('scale' in options)) }
+}
+
+/** Grids and the parts beside them meet in one dense layer that the heads share: with more layers behind it, sparse rewards were learned far later. */
+export function besideGrids(plan: NetworkPlan, { parts = [] }: BoxSpace): NetworkPlan {
+  const pictures = parts.filter(({ kind }) => kind === 'picture')
+  return parts.length > 1 && pictures.length > 0 && pictures.every(({ isGrid }) => isGrid) ? { ...plan, torso: SUMMARY, head: [] } : plan
 }
 
 /** Whether there is a camera image whose earlier frames may show motion. */

@@ -8,7 +8,7 @@ const MOST_PLACES = 100
 
 /** Units of the dense layer that sums up a picture. */
 const PICTURE_UNITS = 128
-const SUMMARY: readonly LayerSpec[] = [{ kind: 'dense', units: PICTURE_UNITS, activation: 'relu' }, { kind: 'layerNorm' }]
+export const SUMMARY: readonly LayerSpec[] = [{ kind: 'dense', units: PICTURE_UNITS, activation: 'relu' }, { kind: 'layerNorm' }]
 
 type Conv = Extract<LayerSpec, { kind: 'conv' }>
 
@@ -42,11 +42,11 @@ export function pictureLayers([height = 1, width = 1]: readonly number[]): reado
 }
 
 /** MinAtar's network. A larger grid gets a second convolution, if there is one whose stride leaves out no row or column. */
-function gridLayers(shape: readonly number[]): readonly LayerSpec[] {
+function gridLayers(shape: readonly number[], summary: readonly LayerSpec[]): readonly LayerSpec[] {
   const [height = 1, width = 1] = shape
   if (Math.max(height, width) > GRID_SIDE_MAX) return pictureLayers(shape)
   const halves = (height - 2) * (width - 2) > 2 * MOST_PLACES && height % 2 === width % 2
-  return [conv(16, 3, 1), ...(halves ? [conv(16, 4 - (height % 2), 2)] : []), ...SUMMARY]
+  return [conv(16, 3, 1), ...(halves ? [conv(16, 4 - (height % 2), 2)] : []), ...summary]
 }
 
 /** Whether there is something for convolutions: a picture, or a board that somebody wants to be seen as one. */
@@ -66,7 +66,9 @@ export function networkInput(
 ): Pick<NetworkSpec, 'input' | 'parts' | 'torso'> {
   const { shape, parts = [] } = space
   const isPicture = ({ kind }: ObservationPart) => kind === 'picture'
-  const layersOf = (part: ObservationPart) => pictures ?? (part.isGrid ? gridLayers : pictureLayers)(part.shape)
+  // The torso sums up a grid together with the other parts.
+  const summary = parts.length > 1 && torso.length > 0 ? [] : SUMMARY
+  const layersOf = (part: ObservationPart) => pictures ?? (part.isGrid ? gridLayers(part.shape, summary) : pictureLayers(part.shape))
   if (parts.length === 0 && pictures !== undefined && hasPicture(space)) return { input: shape, torso: [...pictures, ...torso] }
   if (!parts.some(isPicture) || torso[0]?.kind === 'conv') return { input: shape, torso }
   if (parts.length === 1) return { input: shape, torso: [...layersOf(parts[0]!), ...torso] }
