@@ -7,9 +7,9 @@
 export interface PeerFlags {
   /** Environment: one of `listEnvironments()`, or what `registerEnv` registered. */
   readonly env?: string
-  /** Algorithm (a2c; ppo where there is no preset). */
+  /** Algorithm (chosen for the environment). */
   readonly algo?: 'a2c' | 'a3c' | 'apex' | 'impala' | 'ppo' | 'sac' | (string & {})
-  /** Preset of tuned hyperparameters (default). */
+  /** Tuned hyperparameters; classic: the earlier defaults (default). */
   readonly preset?: string
   /** Seed of the weights and of the run (random). */
   readonly seed?: number

@@ -70,7 +70,7 @@ test('wrappers follow from the spaces: vectors normalised, pictures scaled and s
 })
 
 test('networks follow from the spaces: two layers of 64, convolutions before them, and beside vectors', () => {
-  const plain = planOverPreset(task(vector, two)).network
+  const plain = planOverPreset(task(vector, two, { preset: 'classic' })).network
   assert.deepEqual(
     [plain.input, plain.torso, plain.heads.map(({ layers }) => words(layers))],
     [
@@ -154,7 +154,7 @@ test('a learner of such a task runs, with parts and with numbers between 100 and
 
 test('what the founder chose goes over it', () => {
   const choose = (choices: Partial<Task>, space: Box = vector) => planOverPreset(task(space, two, choices))
-  assert.deepEqual(words(choose({ layers: [32] }).network.heads[0]!.layers), [32])
+  assert.deepEqual(words(choose({ layers: [32], preset: 'classic' }).network.heads[0]!.layers), [32])
   assert.deepEqual(words(choose({ layers: [32], algorithm: 'apex' }).network.torso), [32, 'norm'])
   const pictures = camera(20, 20, 1)
   const convolutions: readonly LayerSpec[] = [{ kind: 'conv', filters: 4, kernel: 5, stride: 3, activation: 'relu' }]

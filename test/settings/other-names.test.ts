@@ -41,7 +41,8 @@ test('each library’s names give the same run as ours', () => {
     assert.deepEqual(run({ ...flags, set: theirs.split(' ') }), expected)
     assert.deepEqual(run(flags, { set: theirs.split(' ') }), expected)
   }
-  assert.deepEqual(resolveSimulation({ set: { n_steps: 7 } }), resolveSimulation({ set: { rolloutLength: 7 } }))
+  const simulated = (set: Values) => JSON.stringify(resolveSimulation({ set }), (key, value) => (key === 'asked' ? undefined : value))
+  assert.equal(simulated({ n_steps: 7 }), simulated({ rolloutLength: 7 }))
 })
 
 test('dqn means apex', () => {

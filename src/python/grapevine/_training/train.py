@@ -65,7 +65,7 @@ def train(
         which is copied. It runs in worker processes of this Python
     steps: environment steps of this peer, and of each host's; where a run is continued, so many more. A new run's schedules end there
     total_steps: in place of `steps`, the steps of all trusted peers together, so that more machines finish sooner
-    algo: "ppo", "a2c", "sac", "dqn", "impala" or "a3c"; by default the one that is tuned for the environment, or PPO
+    algo: "ppo", "a2c", "sac", "dqn", "impala" or "a3c"; by default chosen for the environment, and printed
     seed: of a new run; with `deterministic=True` a single peer repeats it exactly
     env_kwargs: keyword arguments of the environment
     data_dir: where checkpoints are kept; a run that is there is continued. By default a new folder in ~/.grapevine
