@@ -67,7 +67,7 @@ describe('spaces of Gymnasium', { skip: withoutGymnasium() }, () => {
     context.after(() => env.close())
     assert.deepEqual(env.observationSpace.parts, [
       { name: 'eye', kind: 'picture', shape: [9, 8, 2] },
-      { name: 'robot.arm', kind: 'vector', shape: [4] },
+      { name: 'robot.arm', kind: 'vector', shape: [4], axes: [2, 2] },
       { name: 'robot.grip', kind: 'vector', shape: [3] },
       { name: 'switches.0', kind: 'vector', shape: [2] },
       { name: 'switches.1', kind: 'vector', shape: [5] },
