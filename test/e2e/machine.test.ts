@@ -11,6 +11,8 @@ const PATIENCE_MS = 180_000
 const COURIER = ['--env', join(import.meta.dirname, '../support/courier/courier.py')]
 const DRAWING = ['--env', join(import.meta.dirname, '../envs/bridge/workers.py')]
 const COMPUTING = ['--env', join(import.meta.dirname, '../../scripts/bench/machines/computing.ts')]
+/** Its batches are too small for engine threads, which a summary would mention. */
+const CLASSIC = ['--preset', 'classic']
 
 async function started(context: TestContext, words: readonly string[], dataDir = scratchFolder()) {
   const daemon = TestDaemon.spawn(context, [...words, '--no-http'], { stepsPerSecond: null, dataDir })
@@ -19,7 +21,7 @@ async function started(context: TestContext, words: readonly string[], dataDir =
 }
 
 test('a module that computes gets a thread for each core, on a joiner too, unless --actors says otherwise', async (context) => {
-  const creator = await started(context, ['start', ...COMPUTING, '--actors', '0', '--wait-for-peers', '2'])
+  const creator = await started(context, ['start', ...COMPUTING, ...CLASSIC, '--actors', '0', '--wait-for-peers', '2'])
   assert.match(creator.machine.summary, /^8 environments \([\d.]+ ms a step\) in the learner's thread; /)
   const { daemon, machine } = await started(context, ['join', creator.address, ...COMPUTING, '--cores', '2'])
   assert.match(machine.summary, /^8 environments \([\d.]+ ms a step\) in 2 worker threads; the speed is limited by 2 cores \(--cores\)$/)
@@ -59,7 +61,7 @@ describe('in Python', { skip: withoutGymnasium() }, () => {
 
   test('an environment that cannot be in two processes trains in one, and says so', async (context) => {
     const own = ['--set', 'env.step_s=0.001', '--set', `env.lock=${join(scratchFolder(), 'lock')}`, '--set', 'environments=2']
-    const { daemon, machine } = await started(context, ['start', ...DRAWING, ...own])
+    const { daemon, machine } = await started(context, ['start', ...DRAWING, ...CLASSIC, ...own])
     assert.match(machine.summary, /^2 environments .* in 1 Python process; the speed is limited by the environment, which failed/)
     await daemon.status(PATIENCE_MS, ({ episodes }) => episodes > 0)
   })

@@ -46,8 +46,7 @@ for (const release of RELEASES) {
     const { addresses } = await founder.event('listening', DEADLINE_MS)
     const joiner = TestDaemon.spawn(context, ['join', addresses[0]!, '--no-http'], { launcher: installed(release).launcher })
     const { message } = await joiner.event('error', DEADLINE_MS)
-    context.diagnostic(message)
-    assert.match(message, release === '95b1df5' ? /needs adaptive-ppo.*install/ : /protocol.* 1\.2/)
+    assert.match(message, release === '95b1df5' ? /needs adaptive-ppo.*install/ : /which version of Grapevine the run needs/)
     await founder.terminate()
   })
 
