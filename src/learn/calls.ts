@@ -25,7 +25,8 @@ export type PacedCore = Pick<
   | 'optimiserSteps'
   | 'normalisers'
   | 'dispose'
->
+> &
+  Partial<Pick<LearnerCore, 'member'>>
 
 export type CallName = keyof LearnerCalls
 export type CallArguments<Name extends CallName> = Parameters<LearnerCalls[Name]>

@@ -18,10 +18,11 @@ import type { SearchAnswer, SearchCall } from '../ports/search.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { Algorithm } from './algorithms/algorithm.ts'
 import { algorithmNamed } from './algorithms/registry.ts'
-import { UpdateStep } from './algorithms/update.ts'
+import { type Iteration, UpdateStep } from './algorithms/update.ts'
 import { type ActorThreads, NO_FAULTS } from './collect/actors.ts'
 import { makeEnvironments, type StepWatch, watchedEnvironments } from './collect/environments.ts'
 import type { SelfPlay } from './games/self-play.ts'
+import { GroupMember } from './group/member.ts'
 import { resolveHyperparameters } from './hyperparameters.ts'
 import { MAX_BAD_UPDATES } from './limits.ts'
 import { mostShrink, widened } from './machine/widening.ts'
@@ -47,6 +48,8 @@ export class LearnerCore {
   population: Population | null = null
   /** null: the environment is no game. */
   selfPlay: SelfPlay | null = null
+  /** null: it cannot average gradients. */
+  readonly member: GroupMember | null
   readonly #algorithm: Algorithm
   readonly #normalisers: readonly RunningMoments[]
   readonly #untilSteps: number | null
@@ -100,7 +103,9 @@ export class LearnerCore {
       ...(settings.machine && { machine: settings.machine }),
       ...(moments.length === 0 ? {} : { moments }),
       ...(experience === undefined ? {} : { experience }),
+      ...(algorithm.group && { group: algorithm.group.description }),
     }
+    this.member = algorithm.group ? new GroupMember(algorithm, algorithm.group, normalisers, this) : null
     const initial = network.initial ?? initialParameters(settings.network, settings.weightsSeed)
     network.write(parameters, initial)
     if (target !== null) network.write(target, initial)
@@ -118,6 +123,7 @@ export class LearnerCore {
 
   /** Whether the step limit is reached, so that the learner holds. */
   get exhausted(): boolean {
+    if (this.member?.isIterating) return false
     return this.#settledTotal >= this.#untilTotal || (this.#untilSteps !== null && this.steps >= this.#untilSteps)
   }
 
@@ -157,7 +163,12 @@ export class LearnerCore {
   /** The algorithm's part of that, with so many steps behind its schedules. */
   learn(scheduleSteps: number): void {
     this.#stepsBefore = this.steps
-    const { updates, bad, othersSteps = 0 } = this.#algorithm.iterate(scheduleSteps, this.#rateFactor)
+    this.count(this.#algorithm.iterate(scheduleSteps, this.#rateFactor))
+  }
+
+  /** After an iteration. Throws as `update`. */
+  count({ updates, bad, othersSteps = 0 }: Iteration): void {
+    this.#stepsBefore = this.steps
     this.#updates += updates
     this.#adoptedSteps += othersSteps
     this.#totalAtUpdate = this.#totalSteps
@@ -179,7 +190,7 @@ export class LearnerCore {
   progress(holding: boolean, cpuMs: number | null, within: number | null = null): Progress {
     const { episodes } = this.#algorithm
     const { returnMean, lengthMean, infos } = episodes
-    if (within === null) {
+    if (within === null && !this.member?.isIterating) {
       this.#statistics = this.#algorithm.statistics()
       for (const [name, value] of Object.entries(this.#statistics)) if (!Number.isFinite(value)) delete this.#statistics[name]
     }
@@ -299,11 +310,17 @@ export class LearnerCore {
     const { network, parameters, target } = this.#algorithm
     network.write(parameters, replica.parameters)
     if (target !== null) network.write(target, replica.target ?? replica.parameters)
-    this.#adoptedVersion = replica.version - this.#updates
-    this.#adoptedSteps = replica.steps - this.steps
+    this.place(replica.version, replica.steps)
     this.#adoptedNormalisers = replica.normalisers
     this.mergeNormalisers([])
     this.population?.adopted()
+  }
+
+  /** The replica is now one with so many updates and steps behind it. */
+  place(version: number, scheduleSteps: number): void {
+    this.#adoptedVersion = version - this.#updates
+    this.#adoptedSteps = scheduleSteps - this.steps
+    this.#adoptedNormalisers = []
   }
 
   #state(fields: StateFields, replay: boolean): void {
@@ -371,11 +388,12 @@ export async function createLearner(
     faults.lastFault = message
   }
   const game = takesTurns(settings.environment.id, settings.environment.options) ? (await import('./games/self-play.ts')).selfPlay() : null
-  const make = (count: number) => {
-    const own = makeEnvironments(settings, count, { first, tell, stepped: () => watch?.stepped() })
+  const make = (count: number, again = false) => {
+    if (again) first = environments.length = 0
+    const own = makeEnvironments(settings, count, { first, tell, stepped: () => watch?.stepped() }, again ? moments : undefined)
     const made = game === null ? own : { ...own, rival: game.rival }
     first += count
-    moments.push(...made.moments)
+    if (!again) moments.push(...made.moments)
     environments.push(made, ...(made.split?.vectors ?? []))
     return watch === undefined ? made : watchedEnvironments(made, watch)
   }
@@ -390,6 +408,10 @@ export async function createLearner(
     engine: used,
     threads: settings.actors > 0 ? (threads ?? null) : null,
     makeEnvironments: make,
+    remaking: {
+      least: Math.max(settings.machine?.workers ?? 1, Number(settings.environment.options.processes) || 1),
+      make: (count) => make(count, true),
+    },
     makeUpdateStep: (network, parameters) => new UpdateStep(network, parameters, optimiser(hyperparameters), complete.algorithm),
   })
   const core = new LearnerCore(algorithm, used.name, settings, moments, faults)

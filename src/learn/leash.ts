@@ -1,13 +1,15 @@
 /**
  * Holds a learner to its peer's rounds (`Learner.iterate`): it makes the iterations that were asked for, hands in its work, and stands until it is
- * asked again or released. Whoever paces the learner asks `stands` before each iteration and calls `iterated` after it.
+ * asked again or released. Whoever paces the learner asks `stands` before each iteration and calls `iterated` after it. Where there is a `stage` of
+ * a group's iteration (`Learner.inGroup`), `makeStage` takes the iteration's place.
  */
+import type { GroupAnswer, GroupOrder } from '../ports/group.ts'
 import type { RoundWork } from '../ports/learner.ts'
 import type { PacedCore } from './calls.ts'
 
 export type LeashedCore = Pick<
   PacedCore,
-  'description' | 'steps' | 'scheduleSteps' | 'exhausted' | 'snapshot' | 'normalisers' | 'policyMoves'
+  'description' | 'steps' | 'scheduleSteps' | 'exhausted' | 'snapshot' | 'normalisers' | 'policyMoves' | 'member'
 >
 
 interface Order extends Pick<RoundWork, 'start' | 'scheduleSteps'> {
@@ -20,6 +22,7 @@ export class Leash {
   /** Iterations left of this round; null: the learner goes at its own pace. */
   #left: number | null = null
   #order: Order | null = null
+  #stage: { readonly order: GroupOrder; readonly settle: (answer: GroupAnswer | null) => void } | null = null
 
   constructor(core: LeashedCore) {
     this.#core = core
@@ -30,7 +33,25 @@ export class Leash {
   }
 
   get stands(): boolean {
-    return this.#left === 0
+    return this.#left === 0 && this.#stage === null
+  }
+
+  get stage(): GroupOrder | null {
+    return this.#stage?.order ?? null
+  }
+
+  /** `settle` as of `order`. */
+  orderStage(order: GroupOrder, settle: (answer: GroupAnswer | null) => void): void {
+    if (!this.stands) this.release()
+    this.#left = 0
+    this.#stage = { order, settle }
+  }
+
+  makeStage(): void {
+    const { order, settle } = this.#stage!
+    const answer = this.#core.member!.answer(order)
+    this.#stage = null
+    settle(answer)
   }
 
   /** `settle` is called once: with the work, or with null where the learner is released first. */
@@ -47,6 +68,9 @@ export class Leash {
   }
 
   release(): void {
+    this.#core.member?.finishAlone()
+    this.#stage?.settle(null)
+    this.#stage = null
     this.#order?.settle(null)
     this.#order = null
     this.#left = null

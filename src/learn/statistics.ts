@@ -94,6 +94,7 @@ export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
   },
   'train/clip_range': { meaning: 'epsilon of the clipped surrogate, where its schedule stands', unit: '1' },
   'train/policy_learning_rate': { meaning: "the policy's learning rate, where adaptiveKl lowers it", unit: '1' },
+  'train/gamma': { meaning: 'discount factor, where PPO adapts', unit: '1' },
   'train/gae_lambda': { meaning: 'lambda of the advantages, where PPO adapts', unit: '1' },
   'train/entropy_bonus': { meaning: 'what the floor under the entropy adds to entropyCoefficient', unit: '1' },
   'train/epochs': {

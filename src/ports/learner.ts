@@ -3,7 +3,9 @@
  * (daemon) or inline on virtual time (simulator). All parameter vectors that pass here are canonical: slices in the order of
  * `LearnerDescription.slices`, row-major, no padding.
  */
+
 import type { ExperienceFormat, SharedExperience } from './experience.ts'
+import type { GroupAnswer, GroupDescription, GroupOrder } from './group.ts'
 import type { TrainingInfo } from './info.ts'
 import type { MachineUse } from './machine.ts'
 import type { Slice } from './model.ts'
@@ -19,6 +21,8 @@ export interface LearnerDescription {
   readonly moments?: readonly MomentKind[]
   /** How what it experienced is laid out for others; absent where it shares nothing. */
   readonly experience?: ExperienceFormat
+  /** Absent: it cannot average gradients. */
+  readonly group?: GroupDescription
 }
 
 /** Counters of this peer, also from the middle of an update that takes long; `returnMean` is over the last 100 finished training episodes (fewer at the start), null before the first. */
@@ -156,6 +160,8 @@ export interface Learner extends LearnerCalls {
    * Null: it holds, or came to hold first, which releases it.
    */
   iterate(iterations: number): Promise<RoundWork | null>
+  /** The same for one stage of a group's iteration; a learner that is released in the middle of one ends it alone. Needs `group` in its description. */
+  inGroup?(order: GroupOrder): Promise<GroupAnswer | null>
   progress(): Progress
   /** The returned function unsubscribes. Called at most every 100 ms, and at once when `solved` is first set, a hold begins, or the learner fails. */
   onProgress(listener: (progress: Progress) => void): () => void

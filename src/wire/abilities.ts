@@ -37,8 +37,9 @@ const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'environment-data': ({ environment }) => environment?.coversData === 'more',
   'delayed-actor': ({ algorithm }) => algorithm?.hyperparameters?.actorPeriod !== undefined,
   'entropy-per-action': ({ algorithm }) => algorithm?.hyperparameters?.entropyPerAction !== undefined,
-  'adaptive-ppo': ({ algorithm }) =>
-    ['adaptiveKl', 'explorationSteps', 'endlessLambda', 'optimiserMomentum'].some((name) => name in (algorithm?.hyperparameters ?? {})),
+  'adaptive-ppo': ({ algorithm: { hyperparameters = {} } = {} }) =>
+    hyperparameters.normaliseAdvantages === 'running' ||
+    ['adaptiveKl', 'explorationSteps', 'endlessGamma', 'endlessLambda', 'optimiserMomentum'].some((name) => name in hyperparameters),
   'deferred-rewards': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'normaliseRewards' && 'deferred' in options),
   grids: ({ wrappers = [] }) => wrappers.some(({ id }) => id === 'grid'),
   trials: ({ environment: { options = {} } = {} }) => 'trialEpisodes' in options,

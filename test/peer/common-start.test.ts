@@ -1,4 +1,5 @@
 /** The pure parts of rounds with a common start, and which new runs have them. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parameterGroups } from '../../src/average/rounds/step.ts'
@@ -9,8 +10,9 @@ import { planRun } from '../../src/peer/joining/create.ts'
 import { withTimes } from '../../src/peer/joining/timed.ts'
 import { RoundsBackoff } from '../../src/peer/rounds/backoff.ts'
 import { POOR_ROUNDS } from '../../src/peer/rounds/limits.ts'
-import { type Contributed, digestOf, nextRound } from '../../src/peer/rounds/start.ts'
+import { type Contributed, nextRound } from '../../src/peer/rounds/start.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
+import { digestOf } from '../../src/util/digest.ts'
 import { seededRandom } from '../../src/util/random.ts'
 
 const GROUPS = parameterGroups([{ name: 'logits/kernel', shape: [2], offset: 0, length: 2 }])

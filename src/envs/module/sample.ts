@@ -113,11 +113,3 @@ export function forMs(ms: number, nowMs: () => number): () => boolean {
     return nowMs() < endMs
   }
 }
-
-/** FNV-1a over the words of the numbers. */
-export function digestOf(...arrays: readonly Float32Array[]): number {
-  let digest = 0x811c9dc5
-  for (const { buffer, byteOffset, length } of arrays)
-    for (const word of new Int32Array(buffer, byteOffset, length)) digest = Math.imul(digest ^ word, 0x01000193) ^ (digest >>> 15)
-  return digest
-}

@@ -3,6 +3,7 @@
  * other, chance that no seed reaches. An instance plays a few random steps alone, and the same steps again beside a second one. No more instances
  * are open at once than the run has.
  */
+import { digestOf } from '../../util/digest.ts'
 import { seededRandom } from '../../util/random.ts'
 import { PREFLIGHT_STEPS, PREFLIGHT_STEPS_MS, SURVEY_REPEAT_MS, SURVEY_STEPS, SURVEY_STEPS_MIN, TWIN_EPISODE_MAX_MS } from '../limits.ts'
 import { SEPARATE_RANDOM } from '../python/tasks/options.ts'
@@ -12,7 +13,7 @@ import type { VectorBuffers, VectorEnvironment } from '../types.ts'
 import { openVectors, spansOf } from '../wrappers/spans.ts'
 import { BoundsWatch, type Outside } from './bounds.ts'
 import { type Contents, ContentsWatch, WATCHED_OBSERVATIONS } from './contents.ts'
-import { digestOf, forMs, sampleVector } from './sample.ts'
+import { forMs, sampleVector } from './sample.ts'
 import { areTwins, halvesAgree } from './twins.ts'
 
 type Options = Readonly<Record<string, unknown>>

@@ -2,13 +2,14 @@
  * Whether two instances with different seeds play identical episodes, although the episodes of each differ from each other. Both take the same
  * actions, and the same in every episode, so a deterministic environment shows one episode only. It ends at the first difference between them.
  */
+import { digestOf } from '../../util/digest.ts'
 import { seededRandom } from '../../util/random.ts'
 import { allocateActions, allocateBuffers } from '../buffers.ts'
 import { SURVEY_REPEAT_MS, SURVEY_STEPS, SURVEY_STEPS_MIN, TWIN_EPISODE_MS, TWINS_MS } from '../limits.ts'
 import { choicesOf, sampleAction } from '../spaces.ts'
 import type { VectorEnvironment } from '../types.ts'
 import { COMPARED_EPISODES, Repeats } from './repeats.ts'
-import { digestOf, forMs } from './sample.ts'
+import { forMs } from './sample.ts'
 
 /** Whether the two instances of a vector gave the same. */
 export function halvesAgree(values: Float32Array | Uint8Array): boolean {

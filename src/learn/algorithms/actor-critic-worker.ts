@@ -8,9 +8,11 @@ import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { SeededRandom } from '../../util/random.ts'
 import type { EpisodeRecord } from '../collect/collector.ts'
 import { Rollout, type RolloutSource } from '../collect/rollout.ts'
+import { powerSums, standardiseBy, summed, type Together } from '../group/parts.ts'
 import { ofPresent, standardisePresent } from '../maths/absent.ts'
 import { explainedVariance } from '../maths/returns.ts'
 import { weighByImportance } from '../maths/vtrace.ts'
+import type { PolicyHead } from '../networks/heads/head.ts'
 import { createPolicyHead, forbidChoices, requireOutput } from '../networks/policy-head.ts'
 import type { StateFields } from '../state.ts'
 import type { Hyperparameters } from './a2c/hyperparameters.ts'
@@ -36,14 +38,15 @@ export interface ActorCriticWorkerOptions {
 }
 
 export class ActorCriticWorker {
-  readonly rollout: RolloutSource
+  rollout!: RolloutSource
   /** Of the last `differentiate`. */
   readonly gradient: Arena
-  readonly loss: ActorCriticLoss
+  loss!: ActorCriticLoss
   readonly #settings: GradientSettings
   readonly #network: EngineNetwork
-  readonly #advantages: Float32Array
-  readonly #returns: Float32Array
+  readonly #policy: PolicyHead
+  #advantages!: Float32Array
+  #returns!: Float32Array
 
   constructor({ settings, environment, network, episodes, random, seed, rollout }: ActorCriticWorkerOptions) {
     const rows = actorCriticRows(environment, settings)
@@ -53,23 +56,47 @@ export class ActorCriticWorker {
     this.#settings = settings
     this.#network = network
     this.gradient = network.allocate()
-    this.loss = new ActorCriticLoss(network, policy, rows, settings)
-    this.rollout = rollout ?? new Rollout({ environment, network, policy, episodes, random, length, gamma, seed })
+    this.#policy = policy
+    this.use(rollout ?? new Rollout({ environment, network, policy, episodes, random, length, gamma, seed }))
+  }
+
+  /** From now on; no larger than the first. */
+  use(rollout: RolloutSource): void {
+    if (rollout === this.rollout) return
+    const { rows } = rollout
+    this.rollout = rollout
+    this.loss = new ActorCriticLoss(this.#network, this.#policy, rows, this.#settings)
     this.#advantages = new Float32Array(rows)
     this.#returns = new Float32Array(rows)
   }
 
   /** The gradient of the loss of the rollout that was completed last, by `parameters`; false where the loss is not finite. */
   differentiate(parameters: Arena): boolean {
-    const { lambda, normaliseAdvantages } = this.#settings
-    const { observations, actions, masks, absent, memory, rows, logProbs } = this.rollout
+    this.#score(parameters)
+    if (this.#settings.normaliseAdvantages) standardisePresent(this.#advantages, this.rollout.absent)
+    return this.#backward(parameters)
+  }
+
+  /** The same, with advantages that are standardised over the whole group. */
+  *differentiateTogether(parameters: Arena): Together<boolean> {
+    this.#score(parameters)
+    if (this.#settings.normaliseAdvantages) standardiseBy(this.#advantages, yield* summed(powerSums(this.#advantages, this.rollout.absent)))
+    return this.#backward(parameters)
+  }
+
+  #score(parameters: Arena): void {
+    const { lambda } = this.#settings
+    const { observations, actions, masks, memory, rows, logProbs } = this.rollout
     this.rollout.estimate(lambda, this.#advantages, this.#returns)
 
     this.#network.forward(parameters, observations, rows, memory)
     forbidChoices(this.#network, masks)
     this.loss.score(actions)
     if (logProbs !== null) weighByImportance(this.#advantages, this.loss.logProbs, logProbs)
-    if (normaliseAdvantages) standardisePresent(this.#advantages, absent)
+  }
+
+  #backward(parameters: Arena): boolean {
+    const { observations, actions, absent, rows } = this.rollout
     const finite = this.loss.differentiate(actions, this.#advantages, this.#returns, absent)
     if (finite) this.#network.backward(parameters, observations, rows, this.gradient)
     return finite

@@ -12,6 +12,8 @@ import type { PolicyMoves, Progress } from '../../ports/learner.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { ActorThreads } from '../collect/actors.ts'
 import type { Episodes } from '../collect/episodes.ts'
+import type { Remaking } from '../collect/sized-rollouts.ts'
+import type { GroupAlgorithm } from '../group/parts.ts'
 import type { Sharing } from '../sharing/sharing.ts'
 import type { StateFields } from '../state.ts'
 import type { Iteration, UpdateStep } from './update.ts'
@@ -25,6 +27,8 @@ export interface AlgorithmContext {
   readonly threads: ActorThreads | null
   /** `count` environments of the run, wrapped, as one vector of `count` rows per agent. */
   makeEnvironments(count: number): WrappedVector
+  /** For an algorithm that changes their number. */
+  readonly remaking: Remaking
   /** The optimiser of its definition, on `parameters`, with the run's schedule. */
   makeUpdateStep(network: EngineNetwork, parameters: Arena): UpdateStep
 }
@@ -40,6 +44,8 @@ export interface Algorithm {
   readonly episodes: Episodes
   /** What it does with other peers' experience; absent or null: nothing. */
   readonly sharing?: Sharing | null
+  /** Absent or null: it cannot average gradients. */
+  readonly group?: GroupAlgorithm | null
   /** Crashes and hangs of its actor threads; null without threads. */
   readonly actors?: Progress['actors']
   /** Collects what the next updates need and takes them; a bad update changes nothing. `steps`: environment steps behind the schedules; `rateFactor`: of the learning rate. */

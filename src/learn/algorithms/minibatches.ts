@@ -34,12 +34,19 @@ const LONG_ROW = 64
 
 const COLUMNS = ['observations', 'actions', 'masks', 'absent', 'logProbs', 'values', 'advantages', 'returns'] as const
 
+/** So many minibatches of nearly equal size, which may be empty. `rank` shifts which ones get what is left over. */
+export interface Dealing {
+  readonly count: number
+  readonly rank: number
+}
+
 export class Minibatches {
   /** Minibatches of one epoch. */
   readonly count: number
   readonly #source: Samples
   #random: SeededRandom
-  readonly #size: number
+  /** Where in the order each minibatch begins, and the last one ends. */
+  readonly #bounds: readonly number[]
   /** Samples that stay together: the steps of one environment, or 1. */
   readonly #steps: number
   /** Numbers of samples, or of environments, in the order of this epoch. */
@@ -47,13 +54,14 @@ export class Minibatches {
   /** The samples in that order, without long observations, and the row of `source` that each came from. */
   readonly #dealt: Samples
   readonly #from: Uint32Array
-  readonly #batches: readonly Samples[]
+  /** Those of the epoch; long observations come with `take`. */
+  readonly all: readonly Samples[]
 
   /**
    * Minibatches of `size` samples of `source`, of all of them where it has fewer; with a memory those of one environment at least.
    * `inputs`: room for the observations of one.
    */
-  constructor(source: Samples, size: number, random: SeededRandom, inputs: Float32Array) {
+  constructor(source: Samples, size: number, random: SeededRandom, inputs: Float32Array, dealing?: Dealing) {
     const rows = source.logProbs.length
     const steps = source.memory?.steps ?? 1
     const sequences = rows / steps
@@ -62,14 +70,17 @@ export class Minibatches {
     this.#source = source
     this.#random = random
     this.#steps = steps
-    this.#size = Math.max(1, Math.min(Math.floor(size / steps), sequences))
-    this.count = Math.ceil(sequences / this.#size)
+    const each = Math.max(1, Math.min(Math.floor(size / steps), sequences))
+    const count = dealing?.count ?? Math.ceil(sequences / each)
+    const bound = (i: number) => (dealing ? Math.floor((i * sequences + (dealing.rank % count)) / count) : Math.min(i * each, sequences))
+    this.count = count
+    this.#bounds = Array.from({ length: count + 1 }, (_, i) => bound(i))
     this.#order = Uint32Array.from({ length: sequences }, (_, i) => i)
     this.#from = new Uint32Array(rows)
     this.#dealt = copyOf(isLong ? { ...source, observations: new Float32Array(0) } : source)
-    this.#batches = Array.from({ length: this.count }, (_, i) => {
-      const first = i * this.#size * steps
-      const end = Math.min(first + this.#size * steps, rows)
+    this.all = Array.from({ length: this.count }, (_, i) => {
+      const first = bound(i) * steps
+      const end = bound(i + 1) * steps
       const batch = rowsOf(this.#dealt, first, end)
       return isLong ? { ...batch, observations: inputs.subarray(0, (end - first) * width) } : batch
     })
@@ -101,11 +112,11 @@ export class Minibatches {
 
   /** Minibatch `index` of the epoch, 0 <= index < count. */
   take(index: number): Samples {
-    const batch = this.#batches[index]!
+    const batch = this.all[index]!
     if (this.#dealt.observations.length > 0) return batch
     const rows = batch.logProbs.length
     const width = batch.observations.length / rows
-    const first = index * this.#size * this.#steps
+    const first = this.#bounds[index]! * this.#steps
     for (let row = 0; row < rows; row++) {
       const at = this.#from[first + row]! * width
       batch.observations.set(this.#source.observations.subarray(at, at + width), row * width)
@@ -117,8 +128,8 @@ export class Minibatches {
     const [source, dealt, order, from] = [this.#source, this.#dealt, this.#order, this.#from]
     if (dealt.memory === null) from.set(order)
     else {
-      for (let first = 0, row = 0; first < order.length; first += this.#size) {
-        const sequences = order.subarray(first, first + this.#size)
+      for (let i = 0, row = 0; i < this.count; i++) {
+        const sequences = order.subarray(this.#bounds[i], this.#bounds[i + 1])
         for (let step = 0; step < this.#steps; step++) for (const sequence of sequences) from[row++] = step * order.length + sequence
       }
       gather(source.memory!.begins, from, dealt.memory.begins)

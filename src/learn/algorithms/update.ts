@@ -6,7 +6,9 @@
  *   if (update.accepts(loss)) { network.backward(parameters, observations, rows, gradient); update.apply(gradient) }
  *   return iteration
  */
+
 import type { Arena, EngineNetwork, OptimiserSpec, OptimiserState } from '../../engines/engine.ts'
+import type { Part } from '../../ports/group.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { linearSchedule, swarmSchedule } from '../maths/schedules.ts'
 
@@ -41,11 +43,14 @@ export class UpdateStep {
   ownSteps: (() => number) | null = null
   /** Counts the steps of schedules where the run has `horizonCounts`; null: they are those given to `begin`. */
   countedSteps: (() => number) | null = null
+  /** Where a group has agreed that the schedules stand; null: this learner is in none. */
+  agreedSteps: number | null = null
   /** Where the schedules stand in this iteration. */
   scheduleSteps = 0
   readonly #network: EngineNetwork
   readonly #parameters: Arena
   #settings: StepSettings
+  #canonical: Float32Array | null = null
   readonly #horizonSteps: number
 
   /** The hyperparameters are complete. */
@@ -70,11 +75,13 @@ export class UpdateStep {
   /** Begins an iteration, with the arguments of `Algorithm.iterate`. */
   begin(steps: number, rateFactor: number): Iteration {
     const { learningRate, finalLearningRate = learningRate } = this.#settings
-    const counted = this.countedSteps?.()
+    const counted = this.agreedSteps ?? this.countedSteps?.()
     this.scheduleSteps = counted ?? steps
     const schedule = [learningRate, finalLearningRate, this.#horizonSteps, this.scheduleSteps] as const
     this.learningRate =
-      this.ownSteps === null ? rateFactor * linearSchedule(...schedule) : swarmSchedule(...schedule, counted ?? this.ownSteps(), rateFactor)
+      this.ownSteps === null || this.agreedSteps !== null
+        ? rateFactor * linearSchedule(...schedule)
+        : swarmSchedule(...schedule, counted ?? this.ownSteps(), rateFactor)
     this.iteration.updates = 0
     this.iteration.bad = null
     this.iteration.othersSteps = 0
@@ -90,6 +97,17 @@ export class UpdateStep {
   /** For a loss that knows which of its `terms` were not finite. */
   skip(terms: string): void {
     this.iteration.bad = terms
+  }
+
+  /** Replaces `gradient`, the mean over so many `samples`, by that of the whole group. */
+  *averaged(gradient: Arena, samples: number, sums: Float64Array): Generator<Part, Part, Part> {
+    this.#canonical ??= new Float32Array(this.#network.parameterCount)
+    if (samples === 0) this.#canonical.fill(0)
+    else this.#network.read(gradient, this.#canonical)
+    const total = yield { weight: samples, sums, values: this.#canonical }
+    if (samples > 0 && total.weight === 0) this.iteration.bad ??= 'gradient'
+    this.#network.write(gradient, total.values)
+    return total
   }
 
   /** One optimiser step; false, and nothing changed, where the gradient is not finite. */

@@ -13,12 +13,17 @@ import { splitOf, type TrainingVector } from './lanes.ts'
  * `count` of them as one vector; with `faults`, those that throw are made anew. Throws GrapevineErrors of the registry and the wrappers, and
  * `network_mismatch`. Where several workers step them, they are split into lanes, unless the same curve is wanted twice or they save their state.
  */
-export function makeEnvironments(settings: LearnerSettings, count: number, faults?: FaultTeller): TrainingVector {
+export function makeEnvironments(
+  settings: LearnerSettings,
+  count: number,
+  faults?: FaultTeller,
+  moments?: WrappedVector['moments'],
+): TrainingVector {
   const { environment, network, wrappers, machine, deterministic } = settings
   const { id, options } = environment
   const { input } = network
   const inner = makeVectorEnv(id, count, options, faults, machine?.workers)
-  const made = wrapFor(input, inner, wrappers)
+  const made = wrapFor(input, inner, wrappers, moments)
   const { shape } = made.observationSpace
   if (shape.length === input.length && shape.every((size, i) => size === input[i])) {
     // A lane cannot restart single rows, which timeLimit needs, and lanes have no common step at which their state could be saved.

@@ -43,10 +43,15 @@ const WIDE_FROM = { budget: 2_000_000, values: 16 }
 /** Values up to which an observation is a grid, whose one convolution bears a higher learning rate than the several of an image. */
 const GRID_VALUES = 2_500
 const GRID = { learningRate: 0.0064, finalLearningRate: 0.000064, lambda: 0.8, adaptiveKl: null, optimiserMomentum: 0.9 }
-const IMAGE = { learningRate: 0.001, finalLearningRate: 0.0001, adaptiveKl: null, optimiserMomentum: 0.9 }
+const IMAGE = { learningRate: 0.001, finalLearningRate: 0.0001, adaptiveKl: null, maxGradientNorm: 0.5, optimiserMomentum: 0.9 }
 
 /** The hyperparameter that turns on the adaptation of another. */
-const ADAPTED_BY = { learningRate: { adaptiveKl: null }, entropyCoefficient: { explorationSteps: 0 }, lambda: { endlessLambda: null } }
+const ADAPTED_BY = {
+  learningRate: { adaptiveKl: null },
+  entropyCoefficient: { explorationSteps: 0 },
+  gamma: { endlessGamma: null },
+  lambda: { endlessLambda: null },
+}
 
 /** Its hyperparameters go with the given ones, but do not include them. */
 export function fittedPreset(preset: Preset, situation: Situation): Preset {
@@ -56,9 +61,9 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset {
     ...preset.hyperparameters,
     explorationSteps: Math.min(EXPLORATION.mostSteps, Math.ceil(EXPLORATION.share * budget)),
     // The divergences of independent actions add up.
-    adaptiveKl: rounded(Number(preset.hyperparameters.adaptiveKl) * pow(Math.max(1, actions), 0.6)),
+    adaptiveKl: rounded(Number(preset.hyperparameters.adaptiveKl) * pow(Math.max(1, actions), 0.15)),
     // A bonus would widen continuous actions for ever.
-    ...(actionSpace.kind === 'box' && { entropyCoefficient: 0, endlessLambda: 0.8, lambda: 0.95 }),
+    ...(actionSpace.kind === 'box' && { entropyCoefficient: 0, lambda: 0.95, endlessGamma: 0.98, endlessLambda: 0.85 }),
     ...(hasPicture(observationSpace) && (observationSpace.low.length <= GRID_VALUES ? GRID : IMAGE)),
   }
   const isChosen = (name: string) => searched.includes(name) || (name in given && given[name] !== usual[name])

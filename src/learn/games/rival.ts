@@ -21,14 +21,13 @@ export class Rival implements OtherPlayer {
     return this.parameters === null ? 0 : Math.ceil(rows / RIVAL_EVERY_ROWS) / rows
   }
 
-  reply(step: ExperienceStep, { environment, first, into }: Turn, network: EngineNetwork, random: Random): void {
+  reply(step: ExperienceStep, { environment, first }: Turn, network: EngineNetwork, random: Random): void {
     const { parameters } = this
     if (parameters === null) return
     const { count, actionSpace, movers } = environment
     if (this.#acting === null) {
-      const { environments } = into.shape
-      const head = createPolicyHead(network, actionSpace, environments)
-      this.#acting = { arena: network.allocate(), head, actions: head.allocate(environments) }
+      const head = createPolicyHead(network, actionSpace, network.maxBatch)
+      this.#acting = { arena: network.allocate(), head, actions: head.allocate(network.maxBatch) }
     }
     const { arena, head } = this.#acting
     if (this.#written !== parameters) network.write(arena, parameters)

@@ -52,6 +52,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
   values: Float32Array
   readonly memory = null
   othersSteps = 0
+  gamma: number
   readonly #options: SharedRolloutsOptions
   readonly #collector: Collector
   /** Tells this peer's parts from others'. */
@@ -94,6 +95,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
     const { environments, observationSize, actionWidth, discrete, maskSize = 0 } = shape
     const rows = length * environments
     this.#options = options
+    this.gamma = options.gamma
     this.#collector = new Collector(options, samplingPolicy)
     this.#id = seededRandom(actorSeed, 'collector').uint32()
     this.#experience = new Experience(experienceShape(environment, steps))
@@ -246,7 +248,6 @@ export class SharedRollouts implements RolloutSource, Sharing {
 
   /** Puts the parts side by side, and values them by `parameters`. */
   #complete(parameters: Arena): void {
-    const { gamma } = this.#options
     const { rewards, discounts, truncated } = this.#whole
     const terminated = new Uint8Array(discounts.length)
     const handedOver = new Uint8Array(discounts.length)
@@ -262,7 +263,7 @@ export class SharedRollouts implements RolloutSource, Sharing {
       place(part.terminated, terminated, i)
       place(part.truncated, truncated, i)
     }
-    discountsOf(terminated, gamma, discounts, handedOver)
+    discountsOf(terminated, this.gamma, discounts, handedOver)
     this.#value(parameters, this.observations, this.values)
     for (const [i, part] of this.#chosen.entries()) this.#valueNext(parameters, part, this.#trajectories[i]!)
   }

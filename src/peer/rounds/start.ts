@@ -48,14 +48,6 @@ export function nextRound(
   return { start: { parameters, normalisers, scheduleSteps: furthest + step.steps }, step, counted }
 }
 
-/** Identifies a start. Not cryptographic, since only trusted peers take part. [FNV-1a over words] */
-export function digestOf(parameters: Float32Array): number {
-  const words = new Int32Array(parameters.buffer, parameters.byteOffset, parameters.length)
-  let digest = 0x811c9dc5 | 0
-  for (let i = 0; i < words.length; i++) digest = Math.imul(digest ^ words[i]! ^ (digest >>> 15), 0x01000193)
-  return digest >>> 0
-}
-
 /** All peers hold the last mean and their own new samples, so this has the mean and variance of all their samples, and one peer's share of the count. */
 function meanNormaliser(parts: readonly Normaliser[]): Normaliser {
   const moments = new RunningMoments(parts[0]!.mean.length)

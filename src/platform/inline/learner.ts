@@ -1,7 +1,7 @@
 /**
  * The Learner port in the caller's own thread, paced by an injected clock: every update takes `updateMs` of its time, whatever it takes the
  * machine. The simulator runs peers this way on virtual time, so a slow peer is one with a larger `updateMs`. In rounds with a common start a
- * shorter rollout takes its share of that time.
+ * shorter rollout takes its share of that time, and in a group the first stage of an iteration does.
  */
 
 import {
@@ -18,6 +18,7 @@ import { Leash } from '../../learn/leash.ts'
 import { PROGRESS_INTERVAL_MS } from '../../learn/limits.ts'
 import type { StepPace } from '../../learn/step-pace.ts'
 import type { Clock } from '../../ports/clock.ts'
+import type { GroupAnswer, GroupOrder } from '../../ports/group.ts'
 import type { Learner, LearnerDescription, Progress, RoundWork } from '../../ports/learner.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
@@ -98,6 +99,15 @@ export class InlineLearner extends CalledByName implements Learner {
     return work
   }
 
+  async inGroup(order: GroupOrder): Promise<GroupAnswer | null> {
+    this.#requireAlive()
+    if (!this.#running) return null
+    this.#cancel()
+    const answer = new Promise<GroupAnswer | null>((settle) => this.#leash.orderStage(order, settle))
+    this.#next()
+    return answer
+  }
+
   progress(): Progress {
     return this.#core.progress(!this.#running, null)
   }
@@ -143,8 +153,9 @@ export class InlineLearner extends CalledByName implements Learner {
   /** Plans the slice that begins at `startMs`: as long as allowed, but to the first update that somebody waits for, or as many as have had their time. */
   #schedule(startMs: number): void {
     if (this.#leash.stands) return
-    const { isOn } = this.#leash
-    const updateMs = this.#pace.updateMs / (isOn ? this.#shrink : 1)
+    const { isOn, stage } = this.#leash
+    const share = stage?.kind === 'begin' ? stage.share : 0
+    const updateMs = stage === null ? this.#pace.updateMs / (isOn ? this.#shrink : 1) : share * this.#pace.updateMs
     let updates = isOn ? 1 : this.#pace.sliceUpdates
     const due = updateMs === 0 ? 0 : Math.floor((this.#clock.now() - startMs) / updateMs)
     for (const waiter of this.#waiters) updates = Math.min(updates, Math.max(1, due, waiter.updates - this.#core.updates))
@@ -154,7 +165,8 @@ export class InlineLearner extends CalledByName implements Learner {
 
   #slice(updates: number): void {
     try {
-      for (let i = 0; i < updates && !this.#core.exhausted; i++) this.#core.update()
+      if (this.#leash.stage !== null) this.#leash.makeStage()
+      else for (let i = 0; i < updates && !this.#core.exhausted; i++) this.#core.update()
     } catch (error) {
       this.#halt()
       this.#fail(error)

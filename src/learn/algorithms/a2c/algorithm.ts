@@ -7,6 +7,10 @@
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { Episodes } from '../../collect/episodes.ts'
+import { SizedRollouts } from '../../collect/sized-rollouts.ts'
+import type { GroupAlgorithm, Together } from '../../group/parts.ts'
+import { ofPresent } from '../../maths/absent.ts'
+import { createPolicyHead } from '../../networks/policy-head.ts'
 import { SharedRollouts } from '../../sharing/shared-rollouts.ts'
 import type { StateFields } from '../../state.ts'
 import { ActorCriticWorker, actorCriticRows } from '../actor-critic-worker.ts'
@@ -25,9 +29,12 @@ export class A2C implements Algorithm {
   readonly update: UpdateStep
   readonly episodes: Episodes
   readonly sharing: SharedRollouts | null
+  readonly group: GroupAlgorithm | null
+  /** Null: they are shared. */
+  readonly #rollouts: SizedRollouts | null
   readonly #worker: ActorCriticWorker
 
-  constructor({ settings, engine, makeEnvironments, makeUpdateStep }: AlgorithmContext) {
+  constructor({ settings, engine, makeEnvironments, remaking, makeUpdateStep }: AlgorithmContext) {
     const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
     this.network = engine.build(settings.network, actorCriticRows(environment, own))
@@ -41,17 +48,34 @@ export class A2C implements Algorithm {
       random: seededRandom(settings.actorSeed, 'actions'),
       seed: settings.actorSeed,
     }
-    this.sharing = SharedRollouts.of(settings, {
-      ...acting,
-      length: own.rolloutLength,
-      gamma: own.gamma,
-      maxRows: actorCriticRows(environment, own),
-      maxLag: MAX_PART_LAG,
-    })
-    this.#worker = new ActorCriticWorker({ ...acting, settings: own, rollout: this.sharing })
+    const sized = { ...acting, length: own.rolloutLength, gamma: own.gamma }
+    const rows = actorCriticRows(environment, own)
+    const policy = createPolicyHead(this.network, environment.actionSpace, rows)
+    this.sharing = SharedRollouts.of(settings, { ...sized, maxRows: rows, maxLag: MAX_PART_LAG })
+    this.#rollouts = this.sharing ? null : new SizedRollouts({ ...sized, policy }, own.environments, remaking)
+    this.#worker = new ActorCriticWorker({ ...acting, settings: own, rollout: this.#rollouts?.next(1) ?? this.sharing })
+    const description = { steps: rows, updates: 1, exchanges: own.normaliseAdvantages ? 2 : 1 }
+    this.group = this.#rollouts && { description, iterate: (steps, { share }) => this.#iterateTogether(steps, share) }
+  }
+
+  *#iterateTogether(steps: number, share: number): Together<Iteration> {
+    this.#worker.use(this.#rollouts!.next(1 / share, true))
+    const iteration = this.update.begin(steps, 1)
+    const { rollout, gradient, loss } = this.#worker
+    rollout.collect(this.parameters, steps)
+    if (!(yield* this.#worker.differentiateTogether(this.parameters))) this.update.skip(loss.badTerms())
+    // A loss that is not finite keeps this gradient out of the total.
+    const { weight, sums } = yield* this.update.averaged(
+      gradient,
+      ofPresent(rollout.values, rollout.absent).length,
+      Float64Array.of(loss.total),
+    )
+    if (weight > 0 && Number.isFinite(sums[0])) this.update.apply(gradient)
+    return iteration
   }
 
   iterate(steps: number, rateFactor: number): Iteration {
+    if (this.#rollouts !== null) this.#worker.use(this.#rollouts.next(1))
     const iteration = this.update.begin(steps, rateFactor)
     const { rollout, gradient, loss } = this.#worker
     const complete = rollout.collect(this.parameters, steps)

@@ -1,6 +1,6 @@
 /**
- * What PPO adapts between iterations in place of tuning: the policy's learning rate, the entropy bonus and lambda. Each is off unless its
- * hyperparameter is set. It reads nothing but `Observed`, so learners that observe the same adapt alike.
+ * What PPO adapts between iterations in place of tuning: the policy's learning rate, the entropy bonus, gamma and lambda.
+ * Each is off unless its hyperparameter is set. It reads nothing but `Observed`, so learners that observe the same adapt alike.
  */
 import type { StateFields } from '../../state.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
@@ -8,7 +8,10 @@ import type { Hyperparameters } from './hyperparameters.ts'
 /** Of the scheduled rate. It starts low, since Adam's first steps are its longest. */
 const POLICY_RATE = { first: 0.25, least: 0.01, most: 1 }
 /** Its change in one iteration: it falls faster than it rises. */
-const RATE_CHANGE = { least: 0.7, most: 1.2 }
+const RATE_CHANGE = { least: 0.6, most: 1.15 }
+
+/** Share of the running variance of advantages that an iteration keeps. */
+const VARIANCE_DECAY = 0.9
 
 /** Share of its first entropy at which the floor of a discrete policy begins. */
 const DISCRETE_FLOOR = 0.7
@@ -19,8 +22,10 @@ const BONUS_PER_NAT = 0.3
 
 /** Of one iteration. */
 export interface Observed {
-  /** Approximate KL divergence that its updates made, over the share of the first learning rate that the schedule has left. */
+  /** Approximate KL divergence that its updates made. */
   readonly kl: number
+  /** Of the first learning rate, as the schedule has it. */
+  readonly rateShare: number
   /** Mean, in nats. */
   readonly entropy: number
   readonly steps: number
@@ -28,9 +33,14 @@ export interface Observed {
   readonly terminated: boolean
   /** Whether episodes have ended, all with the same return: nothing tells actions apart yet. */
   readonly isUnrewarded: boolean
+  /** Whether the mean return is above 0. Below, continuous actions are drawn to doing nothing. */
+  readonly gains: boolean
 }
 
-type Settings = Pick<Hyperparameters, 'adaptiveKl' | 'explorationSteps' | 'endlessLambda' | 'lambda'>
+type Settings = Pick<
+  Hyperparameters,
+  'adaptiveKl' | 'explorationSteps' | 'endlessGamma' | 'endlessLambda' | 'gamma' | 'lambda' | 'normaliseAdvantages'
+>
 
 export class Adaptation {
   /** Factor of the policy's learning rate. */
@@ -41,6 +51,7 @@ export class Adaptation {
   /** Steps that do not count towards `explorationSteps`. */
   #unrewardedSteps = 0
   #hasTerminated = false
+  #variance = 0
   readonly #settings: Settings
   readonly #continuousActions: number
 
@@ -51,8 +62,13 @@ export class Adaptation {
   }
 
   get isOn(): boolean {
-    const { adaptiveKl, explorationSteps, endlessLambda } = this.#settings
-    return adaptiveKl !== null || explorationSteps > 0 || endlessLambda !== null
+    const { adaptiveKl, explorationSteps, endlessGamma, endlessLambda, normaliseAdvantages } = this.#settings
+    return (adaptiveKl ?? endlessGamma ?? endlessLambda) !== null || explorationSteps > 0 || normaliseAdvantages === 'running'
+  }
+
+  get gamma(): number {
+    const { gamma, endlessGamma } = this.#settings
+    return this.#hasTerminated ? gamma : (endlessGamma ?? gamma)
   }
 
   get lambda(): number {
@@ -60,32 +76,53 @@ export class Adaptation {
     return this.#hasTerminated ? lambda : (endlessLambda ?? lambda)
   }
 
+  /** The variance by which a rollout's advantages are standardised. One in which little happened then moves the policy little. */
+  atLeastRecent(variance: number): number {
+    if (Number.isFinite(variance)) this.#variance = VARIANCE_DECAY * this.#variance + (1 - VARIANCE_DECAY) * variance
+    return Math.max(variance, this.#variance)
+  }
+
   /** `stepsBefore`: behind the replica when that iteration began. */
-  observe({ kl, entropy, steps, terminated, isUnrewarded }: Observed, stepsBefore: number): void {
+  observe({ kl, rateShare, entropy, steps, terminated, isUnrewarded, gains }: Observed, stepsBefore: number): void {
     const { adaptiveKl, explorationSteps } = this.#settings
     this.#hasTerminated ||= terminated
     if (!Number.isFinite(kl) || !Number.isFinite(entropy)) return
-    // The divergence grows with the square of the rate, and this goes half the way.
     if (adaptiveKl !== null)
-      this.policyRate = within(this.policyRate * within(Math.sqrt(Math.sqrt(adaptiveKl / Math.max(kl, 0))), RATE_CHANGE), POLICY_RATE)
+      this.policyRate = within(
+        this.policyRate * within(1 + (RATE_CHANGE.most - 1) * (1 - kl / (adaptiveKl * rateShare)), RATE_CHANGE),
+        POLICY_RATE,
+      )
     this.#firstEntropy ??= entropy
     if (isUnrewarded) this.#unrewardedSteps += steps
     const explored = Math.max(0, stepsBefore + steps - this.#unrewardedSteps)
-    this.entropyBonus = explored < explorationSteps ? BONUS_PER_NAT * Math.max(0, this.#lack(entropy, explored / explorationSteps)) : 0
+    const explores = explored < explorationSteps && (this.#continuousActions === 0 || isUnrewarded || !gains)
+    this.entropyBonus = explores ? BONUS_PER_NAT * Math.max(0, this.#lack(entropy, explored / explorationSteps)) : 0
+  }
+
+  /** All that it has adapted. */
+  get numbers(): readonly number[] {
+    const first = this.#firstEntropy
+    return [this.policyRate, this.entropyBonus, this.#variance, this.#unrewardedSteps, this.#hasTerminated, first !== null, first].map(
+      Number,
+    )
+  }
+
+  set numbers([policyRate, entropyBonus, variance, unrewardedSteps, hasTerminated, hasFirst, firstEntropy]: readonly number[]) {
+    this.policyRate = policyRate!
+    this.entropyBonus = entropyBonus!
+    this.#variance = variance!
+    this.#unrewardedSteps = unrewardedSteps!
+    this.#hasTerminated = hasTerminated === 1
+    this.#firstEntropy = hasFirst === 1 ? firstEntropy! : null
   }
 
   state(fields: StateFields): void {
     if (!this.isOn) return
-    const first = this.#firstEntropy
     fields.numbers(
       'adaptation',
-      () => [this.policyRate, this.entropyBonus, Number(first !== null), first ?? 0, this.#unrewardedSteps, Number(this.#hasTerminated)],
-      ([policyRate, entropyBonus, hasFirst, firstEntropy, unrewardedSteps, hasTerminated]) => {
-        this.policyRate = policyRate!
-        this.entropyBonus = entropyBonus!
-        this.#firstEntropy = hasFirst === 1 ? firstEntropy! : null
-        this.#unrewardedSteps = unrewardedSteps!
-        this.#hasTerminated = hasTerminated === 1
+      () => this.numbers,
+      (numbers) => {
+        this.numbers = numbers
       },
     )
   }

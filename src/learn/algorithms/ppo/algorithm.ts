@@ -7,11 +7,14 @@
  */
 
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
+import type { Share } from '../../../ports/group.ts'
 import type { PolicyMoves } from '../../../ports/learner.ts'
 import { exp } from '../../../util/maths.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { Episodes } from '../../collect/episodes.ts'
-import { Rollout, type RolloutSource } from '../../collect/rollout.ts'
+import type { RolloutSource } from '../../collect/rollout.ts'
+import { SizedRollouts } from '../../collect/sized-rollouts.ts'
+import { alone, type GroupAlgorithm, powerSums, standardiseBy, summed, type Together } from '../../group/parts.ts'
 import { ofPresent, standardisePresent } from '../../maths/absent.ts'
 import { explainedVariance } from '../../maths/returns.ts'
 import { linearSchedule } from '../../maths/schedules.ts'
@@ -28,7 +31,8 @@ import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 import { type PpoCoefficients, PpoLoss, type PpoTerms } from './loss.ts'
 import { MoveMeter } from './moves.ts'
 import { PolicyRate } from './policy-rate.ts'
-import { type PpoSamples, samplesOf } from './samples.ts'
+import { type PpoSamples, type Spread, samplesOf } from './samples.ts'
+import { badTerms, meansOf, Sums, weighted } from './sums.ts'
 
 /** Where the updates on a rollout end early, over `targetKl`: the policy may overshoot a little. [Stable-Baselines3] */
 const KL_TOLERANCE = 1.5
@@ -48,14 +52,15 @@ export class PPO implements Algorithm {
   readonly update: UpdateStep
   readonly episodes: Episodes
   readonly sharing: SharedRollouts | null
+  readonly group: GroupAlgorithm | null
   readonly #settings: Hyperparameters
   readonly #horizonSteps: number
   /** Seed of what all peers of a run draw alike. */
   readonly #commonSeed: number
   readonly #gradient: Arena
   readonly #policy: PolicyHead
-  /** Makes rollouts, and batches, so many times smaller than the settings say; those of the rollout before go on. */
-  readonly #make: (shrink: Shrink, before: PpoSamples<RolloutSource> | null) => PpoSamples<RolloutSource>
+  /** The samples of rollouts and batches that are so many times smaller than the settings say, or of a share of a group's. */
+  readonly #sized: (shrink: Shrink, share: Share | null) => PpoSamples<RolloutSource>
   #at: PpoSamples<RolloutSource>
   /** By how much those of now are smaller, and those of the next rollout. */
   #shrink = { now: WHOLE, next: WHOLE }
@@ -69,7 +74,7 @@ export class PPO implements Algorithm {
   /** Approximate KL of a minibatch at which the updates on this rollout end. */
   #mostKl = Number.POSITIVE_INFINITY
 
-  constructor({ settings, engine, makeEnvironments, makeUpdateStep }: AlgorithmContext) {
+  constructor({ settings, engine, makeEnvironments, remaking, makeUpdateStep }: AlgorithmContext) {
     const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
     const { count, actionSpace } = environment
@@ -98,52 +103,78 @@ export class PPO implements Algorithm {
     const clipped = { policy: this.#policy, rows: batchSize }
     this.sharing = SharedRollouts.of(settings, { ...acting, clipped, maxRows: Math.max(batchSize, count), maxLag: MAX_PART_LAG })
     const random = seededRandom(settings.actorSeed, 'minibatches')
-    this.#make = ([rollouts, batches], before) => {
-      const smaller = (size: number, times: number) => Math.max(1, Math.round(size / times))
-      const last = before?.rollout instanceof Rollout ? before.rollout : null
-      this.sharing?.shrink(rollouts)
-      const length = smaller(own.rolloutLength, rollouts)
-      // One environment's actions are scored later, in batches: the kernels round a lone row otherwise, and the first ratios should be 1.
-      const rollout = this.sharing ?? new Rollout({ ...acting, policy: this.#policy, length, scores: count > 1 }, last)
-      return samplesOf(rollout, Math.min(smaller(batchSize, batches), rollout.rows), own.normaliseAdvantages, random, this.network.inputs)
+    // One environment's actions are scored later, in batches: the kernels round a lone row otherwise, and the first ratios should be 1.
+    const source = this.sharing ?? new SizedRollouts({ ...acting, policy: this.#policy, scores: count > 1 }, own.environments, remaking)
+    const dealt = (rollout: RolloutSource, size: number, spread?: Spread) =>
+      samplesOf(rollout, size, own.normaliseAdvantages, random, this.network.inputs, spread)
+    this.#at = dealt(source instanceof SizedRollouts ? source.next(1) : source, batchSize)
+    const {
+      normalise,
+      minibatches: { count: batches },
+    } = this.#at
+    let last = { shrink: WHOLE, rank: -1 }
+    this.#sized = (shrink, share) => {
+      const isSame = last.rank === (share?.rank ?? -1) && shrink.every((times, i) => times === last.shrink[i])
+      if (!isSame) this.sharing?.shrink(shrink[0])
+      last = { shrink, rank: share?.rank ?? -1 }
+      const rollout = source instanceof SizedRollouts ? source.next(share ? 1 / share.share : shrink[0], share !== null) : source
+      if (isSame && rollout === this.#at.rollout) return this.#at
+      if (share !== null) return dealt(rollout, batchSize, { count: batches, rank: share.rank, normalise })
+      return dealt(rollout, Math.min(Math.max(1, Math.round(batchSize / shrink[1])), rollout.rows))
     }
-    this.#at = this.#make(WHOLE, null)
     this.#loss = new PpoLoss(this.network, this.#policy, batchRows)
     this.#moves = new MoveMeter(this.network, this.parameters, this.#policy, batchRows)
     this.#adaptation = new Adaptation(own, actionSpace.kind === 'discrete' ? 0 : actionSpace.low.length)
     this.#policyRate = own.adaptiveKl === null ? null : new PolicyRate(this.network, this.parameters)
     const { clipRange, valueClipRange, valueCoefficient, entropyCoefficient } = own
     this.#coefficients = { clipRange, valueClipRange, valueCoefficient, entropyCoefficient }
+    const updates = own.epochs * batches
+    const description = { steps: count * own.rolloutLength, updates, exchanges: 1 + updates + (normalise ? own.epochs : 0) }
+    this.group = this.sharing ? null : { description, adapted: this.#adaptation, iterate: (steps, share) => this.#iterate(steps, 1, share) }
   }
 
   iterate(steps: number, rateFactor: number): Iteration {
-    const { clipRange, finalClipRange, learningRate, entropyCoefficient, targetKl } = this.#settings
+    return alone(this.#iterate(steps, rateFactor, null))
+  }
+
+  *#iterate(steps: number, rateFactor: number, share: Share | null): Together<Iteration> {
+    const { clipRange, finalClipRange, learningRate, entropyCoefficient, targetKl, normaliseAdvantages } = this.#settings
+    const adaptation = this.#adaptation
     this.#moves.beforeIteration(this.#at.minibatches)
-    this.#resize(this.#shrink.next)
+    this.#resize(share)
     const { rollout, samples, minibatches } = this.#at
-    const { advantages, returns } = samples
+    const { advantages, returns, absent } = samples
     const iteration = this.update.begin(steps, rateFactor)
     this.#coefficients.clipRange = linearSchedule(clipRange, finalClipRange, this.#horizonSteps, this.update.scheduleSteps)
-    this.#coefficients.entropyCoefficient = entropyCoefficient + this.#adaptation.entropyBonus
+    this.#coefficients.entropyCoefficient = entropyCoefficient + adaptation.entropyBonus
 
+    rollout.gamma = adaptation.gamma
     const complete = rollout.collect(this.parameters, steps)
     iteration.othersSteps = rollout.othersSteps
     if (!complete) return iteration
-    rollout.estimate(this.#adaptation.lambda, advantages, returns)
+    rollout.estimate(adaptation.lambda, advantages, returns)
+    const { returnMean, haveOneReturn } = this.episodes
+    const flags = [rollout.terminates, returnMean !== null, haveOneReturn].map(Number)
+    const own = [rollout.rows, returnMean ?? 0, ...flags, ...powerSums(advantages, absent)]
+    const [rows = 0, gain = 0, terminated = 0, ended = 0, unrewarded = 0, ...spread] = share === null ? own : yield* summed(own)
+    if (normaliseAdvantages === 'running') standardiseBy(advantages, spread, (variance) => adaptation.atLeastRecent(variance))
     if (rollout.logProbs === null) this.#recordLogProbs()
     if (targetKl !== null) this.#mostKl = KL_TOLERANCE * targetKl + (this.sharing === null ? 0 : this.#klOfActors())
     // Peers that learn from the same rollout make the same updates of it.
     if (this.sharing !== null) minibatches.begin(seededRandom(this.#commonSeed, 'minibatches', steps))
-    this.#learn()
+    yield* this.#learn(share !== null)
+
     const { approximateKl, klSamples, firstKl, entropy, updates } = this.#sums
     const observed = {
-      kl: ((approximateKl / klSamples - (firstKl ?? 0)) * learningRate) / this.update.learningRate,
+      kl: approximateKl / klSamples - (firstKl ?? 0),
+      rateShare: this.update.learningRate / learningRate,
       entropy: entropy / updates,
-      steps: rollout.rows,
-      terminated: rollout.terminates,
-      isUnrewarded: this.episodes.haveOneReturn,
+      steps: rows,
+      terminated: terminated > 0,
+      isUnrewarded: ended > 0 && unrewarded === ended,
+      gains: gain > 0,
     }
-    this.#adaptation.observe(observed, steps)
+    adaptation.observe(observed, steps)
     return iteration
   }
 
@@ -163,9 +194,10 @@ export class PPO implements Algorithm {
       'train/learning_rate': this.update.learningRate,
       'train/epochs': epochs,
     }
-    const { isOn, policyRate, lambda, entropyBonus } = this.#adaptation
+    const { isOn, policyRate, gamma, lambda, entropyBonus } = this.#adaptation
     if (isOn) {
       statistics['train/policy_learning_rate'] = policyRate * this.update.learningRate
+      statistics['train/gamma'] = gamma
       statistics['train/gae_lambda'] = lambda
       statistics['train/entropy_bonus'] = entropyBonus
     }
@@ -175,9 +207,8 @@ export class PPO implements Algorithm {
   }
 
   tune(hyperparameters: object): void {
-    const { gamma, valueClipRange, valueCoefficient } = Object.assign(this.#settings, hyperparameters)
+    const { valueClipRange, valueCoefficient } = Object.assign(this.#settings, hyperparameters)
     Object.assign(this.#coefficients, { valueClipRange, valueCoefficient })
-    this.#at.rollout.gamma = gamma
   }
 
   shrink(times: number, batchTimes: number): void {
@@ -198,7 +229,7 @@ export class PPO implements Algorithm {
         () => (name === 'shrink' ? [rollouts] : [rollouts, batches]),
         ([times, batchTimes = times]) => {
           this.shrink(times!, batchTimes!)
-          this.#resize(this.#shrink.next)
+          this.#resize(null)
         },
       )
     }
@@ -212,10 +243,9 @@ export class PPO implements Algorithm {
     this.network.dispose()
   }
 
-  #resize(shrink: Shrink): void {
-    if (shrink.every((times, i) => times === this.#shrink.now[i])) return
-    this.#at = this.#make(shrink, this.#at)
-    this.#shrink.now = shrink
+  #resize(share: Share | null): void {
+    this.#shrink.now = share === null ? this.#shrink.next : WHOLE
+    this.#at = this.#sized(this.#shrink.now, share)
   }
 
   /** Scores the actions of the rollout under the parameters that took them. */
@@ -245,92 +275,56 @@ export class PPO implements Algorithm {
     return sum / Math.max(1, count)
   }
 
-  #learn(): void {
-    const { minibatches } = this.#at
+  *#learn(inGroup: boolean): Together<void> {
+    const { minibatches, normalise } = this.#at
     this.#sums.clear()
     for (let epoch = 0; epoch < this.#settings.epochs; epoch++) {
       this.#sums.beginEpoch()
       minibatches.shuffle()
-      for (let i = 0; i < minibatches.count; i++) if (!this.#descend(minibatches.take(i))) return
+      if (normalise && inGroup) {
+        const sums = yield* summed(minibatches.all.flatMap(({ advantages, absent }) => powerSums(advantages, absent)))
+        for (const [i, { advantages }] of minibatches.all.entries()) standardiseBy(advantages, sums.slice(3 * i, 3 * i + 3))
+      } else if (normalise) for (const { advantages, absent = null } of minibatches.all) standardisePresent(advantages, absent)
+      for (let i = 0; i < minibatches.count; i++) {
+        const batch = minibatches.take(i)
+        const terms = inGroup ? yield* this.#differentiateTogether(batch) : this.#differentiate(batch)
+        if (terms !== null && !this.#descend(terms)) return
+      }
     }
   }
 
-  /** One optimiser step, or none where the loss is not finite or no agent was present; false where the iteration ends: the policy has moved far enough. */
-  #descend(batch: Samples): boolean {
+  /** Leaves the gradient of the loss; null where no agent was present. */
+  #differentiate(batch: Samples): PpoTerms | null {
     const { network, parameters } = this
     const { observations, masks, memory, advantages, absent = null } = batch
-    if (absent?.includes(0) === false) return true
     const rows = advantages.length
-    if (this.#at.normalise) standardisePresent(advantages, absent)
-
+    if (rows === 0 || absent?.includes(0) === false) return null
     network.forward(parameters, observations, rows, memory)
     forbidChoices(network, masks)
     const terms = this.#loss.evaluate(batch, this.#coefficients)
+    network.backward(parameters, observations, rows, this.#gradient)
+    return terms
+  }
+
+  /** The same over the minibatches of all members. */
+  *#differentiateTogether(batch: Samples): Together<PpoTerms | null> {
+    const own = this.#differentiate(batch)
+    const samples = ofPresent(batch.advantages, batch.absent ?? null).length
+    if (own !== null && !Number.isFinite(own.loss)) this.update.skip(badTerms(own))
+    const { weight, sums } = yield* this.update.averaged(this.#gradient, samples, weighted(own, samples))
+    return weight === 0 ? null : meansOf(sums, weight)
+  }
+
+  /** One optimiser step, or none where the loss is not finite; false where the iteration ends: the policy has moved far enough. */
+  #descend(terms: PpoTerms): boolean {
     if (!Number.isFinite(terms.loss)) {
       this.update.skip(badTerms(terms))
       return true
     }
     this.#sums.addKl(terms.surrogate.approximateKl)
     if (terms.surrogate.approximateKl > this.#mostKl) return false
-    network.backward(parameters, observations, rows, this.#gradient)
     const step = () => this.update.apply(this.#gradient)
     if (this.#policyRate?.scaled(this.#adaptation.policyRate, step) ?? step()) this.#sums.addUpdate(terms, this.update.gradientNorm)
     return true
   }
-}
-
-/** Sums over the updates of one iteration; the approximate KL over those of its last epoch, as Stable-Baselines3 reports it. */
-class Sums {
-  epochs = 0
-  updates = 0
-  loss = 0
-  policyLoss = 0
-  valueLoss = 0
-  entropy = 0
-  clipFraction = 0
-  gradientNorm = 0
-  approximateKl = 0
-  klSamples = 0
-  /** Before any update: above 0 where other policies acted. */
-  firstKl: number | null = null
-
-  clear(): void {
-    this.firstKl = null
-    this.epochs = 0
-    this.updates = 0
-    this.loss = 0
-    this.policyLoss = 0
-    this.valueLoss = 0
-    this.entropy = 0
-    this.clipFraction = 0
-    this.gradientNorm = 0
-  }
-
-  beginEpoch(): void {
-    this.epochs++
-    this.approximateKl = 0
-    this.klSamples = 0
-  }
-
-  addKl(approximateKl: number): void {
-    this.firstKl ??= approximateKl
-    this.approximateKl += approximateKl
-    this.klSamples++
-  }
-
-  addUpdate({ loss, surrogate, valueLoss, entropy }: PpoTerms, gradientNorm: number): void {
-    this.updates++
-    this.loss += loss
-    this.policyLoss += surrogate.loss
-    this.valueLoss += valueLoss
-    this.entropy += entropy
-    this.clipFraction += surrogate.clipFraction
-    this.gradientNorm += gradientNorm
-  }
-}
-
-function badTerms({ surrogate, valueLoss, entropy }: PpoTerms): string {
-  const terms = { 'policy loss': surrogate.loss, 'value loss': valueLoss, entropy }
-  const bad = Object.entries(terms).filter(([, value]) => !Number.isFinite(value))
-  return bad.length === 0 ? 'loss' : bad.map(([name]) => name).join(' and ')
 }

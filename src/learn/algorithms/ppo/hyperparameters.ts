@@ -53,11 +53,12 @@ export const HYPERPARAMETERS = {
   normaliseAdvantages: {
     kind: 'choice',
     initial: 'auto',
-    choices: ['auto', 'always', 'never'],
+    choices: ['auto', 'always', 'never', 'running'],
     sb3: 'normalize_advantage',
     cleanRl: 'norm_adv',
     theirValues: { true: 'always', false: 'never' },
-    about: 'standardise advantages over each minibatch; auto: where it has 64 samples or more',
+    about:
+      'standardise advantages over each minibatch; auto: where it has 64 samples or more; running: over each rollout, with no less than the variance of recent ones',
   },
   targetKl: {
     kind: 'optional',
@@ -85,13 +86,21 @@ export const HYPERPARAMETERS = {
     added: true,
     about: 'steps over which a floor under the entropy falls away; those in which all episodes have the same return do not count',
   },
+  endlessGamma: {
+    kind: 'optional',
+    initial: null,
+    min: 0,
+    max: 1,
+    added: true,
+    about: 'replaces gamma while episodes have ended only by their time limit; null: never',
+  },
   endlessLambda: {
     kind: 'optional',
     initial: null,
     min: 0,
     max: 1,
     added: true,
-    about: 'replaces lambda while episodes have ended only by their time limit; null: never',
+    about: 'the same for lambda',
   },
   optimiserMomentum: { kind: 'number', initial: 0.9, min: 0, max: 0.999999, added: true, about: 'beta1 of Adam' },
   optimiserDecay: COMMON.optimiserDecay,

@@ -1,7 +1,7 @@
 /** What PPO learns from at a time: a rollout, its samples, and how they are dealt out. Made anew where rollouts and batches change their size. */
 import type { SeededRandom } from '../../../util/random.ts'
 import type { RolloutSource } from '../../collect/rollout.ts'
-import { Minibatches, rowsOf, type Samples } from '../minibatches.ts'
+import { type Dealing, Minibatches, rowsOf, type Samples } from '../minibatches.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
 
 /** Samples from which on `auto` standardises the advantages of a minibatch: below, their deviation is mostly noise and learning slows down. */
@@ -17,6 +17,11 @@ export interface PpoSamples<Source extends RolloutSource> {
   readonly normalise: boolean
 }
 
+/** A member's samples are spread over the group's minibatches, whose size decides whether they are standardised. */
+export interface Spread extends Dealing {
+  readonly normalise: boolean
+}
+
 /** `inputs`: of the network that learns. */
 export function samplesOf<Source extends RolloutSource>(
   rollout: Source,
@@ -24,6 +29,7 @@ export function samplesOf<Source extends RolloutSource>(
   normalise: Hyperparameters['normaliseAdvantages'],
   random: SeededRandom,
   inputs: Float32Array,
+  spread?: Spread,
 ): PpoSamples<Source> {
   const { rows, observations, actions, masks, memory, logProbs, values, absent } = rollout
   const samples = {
@@ -36,7 +42,9 @@ export function samplesOf<Source extends RolloutSource>(
   return {
     ...{ rollout, samples },
     stretches: starts.map((start) => rowsOf(samples, start, Math.min(start + batchSize, rows))),
-    minibatches: new Minibatches(samples, batchSize, random, inputs),
-    normalise: normalise === 'always' || (normalise === 'auto' && Math.max(batchSize, memory?.steps ?? 0) >= NORMALISED_SAMPLES),
+    minibatches: new Minibatches(samples, batchSize, random, inputs, spread),
+    normalise:
+      spread?.normalise ??
+      (normalise === 'always' || (normalise === 'auto' && Math.max(batchSize, memory?.steps ?? 0) >= NORMALISED_SAMPLES)),
   }
 }

@@ -7,6 +7,7 @@
  * An update may take minutes. So the thread leaves its state in shared memory between updates: before it answers a call, so that whatever the main
  * thread was told is in what it finds there, and else every LEAVE_EVERY_MS, or as often as its size allows.
  */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { receiveMessageOnPort, workerData } from 'node:worker_threads'
 import { rankKernels } from '../../../engines/wasm/builds.ts'
@@ -18,6 +19,7 @@ import { Leash } from '../../../learn/leash.ts'
 import { PROGRESS_INTERVAL_MS } from '../../../learn/limits.ts'
 import { isCollectedTogether } from '../../../learn/sharing/sharing.ts'
 import { StepPace } from '../../../learn/step-pace.ts'
+import type { GroupAnswer } from '../../../ports/group.ts'
 import type { Progress, RoundWork } from '../../../ports/learner.ts'
 import type { LearnerState } from '../../../ports/replica.ts'
 import { type LearningSide, learningSide } from '../agents/learning-side.ts'
@@ -105,12 +107,13 @@ class LearnerThread {
       else if (this.#holding || this.#leash.stands) this.#rest()
       else if (!this.#early()) {
         this.#agents?.tell()
-        if (this.#together) this.#timedUpdate()
+        if (this.#leash.stage !== null) this.#leash.makeStage()
+        else if (this.#together) this.#timedUpdate()
         else core.update()
         this.#changed = true
         this.#leash.iterated()
         if (core.exhausted) this.#hold()
-        else await this.#afterUpdate()
+        else if (!core.member?.isIterating) await this.#afterUpdate()
       }
     }
   }
@@ -171,6 +174,12 @@ class LearnerThread {
     if (name === 'reach') {
       this.#waiters = [...this.#waiters, { updates: args[0], id }]
       this.#settleWaiters(this.#holding ? Number.POSITIVE_INFINITY : this.#core.updates)
+      return
+    }
+    if (name === 'inGroup') {
+      const settle = (value: GroupAnswer | null) => post({ kind: 'answer', id, value, progress: this.#progress() })
+      if (this.#holding) settle(null)
+      else this.#leash.orderStage(args[0], settle)
       return
     }
     if (name === 'iterate') {

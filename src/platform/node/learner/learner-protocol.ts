@@ -20,7 +20,7 @@ export interface LearnerThreadData {
 }
 
 /** What the thread is called for: whatever the port has answered between updates, and the waits for a number of updates and for a round's work. */
-export interface ThreadCalls extends LearnerCalls, Pick<Learner, 'iterate'> {
+export interface ThreadCalls extends LearnerCalls, Required<Pick<Learner, 'iterate' | 'inGroup'>> {
   reach(updates: number): Promise<Progress>
 }
 

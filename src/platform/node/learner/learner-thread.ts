@@ -102,6 +102,8 @@ class ThreadLearner extends CalledByName implements Learner {
 
   readonly iterate: Learner['iterate'] = (iterations) => this.#calls.make('iterate', [iterations])
 
+  readonly inGroup: NonNullable<Learner['inGroup']> = (order) => this.#calls.make('inGroup', [order])
+
   progress(): Progress {
     return this.#progress
   }

@@ -2,7 +2,7 @@
  * Whole arrays of `count` floats (any number of them): what averaging and the engine do besides networks.
  * On 2,048 floats one at a time takes 3 (allFinite), 4 (largest, axpy) and 10 times as long (dot).
  */
-import { high, low, madd, put, splat, sumWide, zero, BEFORE } from './simd'
+import { high, low, madd, mulAdd, put, splat, sumWide, zero, BEFORE } from './simd'
 
 /** y += a x, `a` in memory at `k`. */
 export function axpy(y: usize, x: usize, count: i32, k: usize): void {
@@ -39,12 +39,12 @@ export function dot(x: usize, y: usize, count: i32): f64 {
     let a = zero(), b = a, c = a, d = a
     // Four sums in flight hide the latency of the multiply-add: two take 1.1 to 1.6 times as long, one 1.6 to 3 times, depending on the build.
     for (; x + 64 <= stop; x += 64, y += 64) {
-      a = madd(v128.load(x), v128.load(y), a)
-      b = madd(v128.load(x, 16), v128.load(y, 16), b)
-      c = madd(v128.load(x, 32), v128.load(y, 32), c)
-      d = madd(v128.load(x, 48), v128.load(y, 48), d)
+      a = mulAdd(v128.load(x), v128.load(y), a)
+      b = mulAdd(v128.load(x, 16), v128.load(y, 16), b)
+      c = mulAdd(v128.load(x, 32), v128.load(y, 32), c)
+      d = mulAdd(v128.load(x, 48), v128.load(y, 48), d)
     }
-    for (; x < stop; x += 16, y += 16) a = madd(v128.load(x), v128.load(y), a)
+    for (; x < stop; x += 16, y += 16) a = mulAdd(v128.load(x), v128.load(y), a)
     total += sumWide(f32x4.add(f32x4.add(a, b), f32x4.add(c, d)))
   }
   for (; x < end; x += 4, y += 4) total += <f64>load<f32>(x) * <f64>load<f32>(y)

@@ -2,7 +2,7 @@
  * One optimiser step over whole arenas of `count` floats (a multiple of 8). `scale` is the clipping factor, applied to the gradient on the fly:
  * clipping costs no pass of its own. That pass would not be measurable beside an update (0.95 to 1.04 times as long, without order).
  */
-import { BEFORE, high, low, madd, put, splat } from './simd'
+import { BEFORE, high, low, mulAdd, put, splat } from './simd'
 
 // Coefficients are read from memory at `k`, in the order in which each comment names them, rather than passed: see simd.ts.
 
@@ -22,10 +22,10 @@ export function sgd(p: usize, g: usize, v: usize, count: i32, k: usize): void {
   g -= BEFORE
   v -= BEFORE
   for (const end = p + (<usize>count << 2); p < end; p += 32, g += 32, v += 32) {
-    const v0 = settled(madd(low(v), splat(k + 4), f32x4.mul(low(g), splat(k))), splat(k + 12))
-    const v1 = settled(madd(high(v), splat(k + 4), f32x4.mul(high(g), splat(k))), splat(k + 12))
+    const v0 = settled(mulAdd(low(v), splat(k + 4), f32x4.mul(low(g), splat(k))), splat(k + 12))
+    const v1 = settled(mulAdd(high(v), splat(k + 4), f32x4.mul(high(g), splat(k))), splat(k + 12))
     put(v, v0, v1)
-    put(p, madd(v0, splat(k + 8), low(p)), madd(v1, splat(k + 8), high(p)))
+    put(p, mulAdd(v0, splat(k + 8), low(p)), mulAdd(v1, splat(k + 8), high(p)))
   }
 }
 
@@ -40,8 +40,8 @@ export function rmsprop(p: usize, g: usize, s: usize, count: i32, k: usize): voi
   for (const end = p + (<usize>count << 2); p < end; p += 32, g += 32, s += 32) {
     const g0 = f32x4.mul(low(g), splat(k))
     const g1 = f32x4.mul(high(g), splat(k))
-    const s0 = settled(madd(f32x4.mul(g0, g0), splat(k + 8), f32x4.mul(low(s), splat(k + 4))), splat(k + 24))
-    const s1 = settled(madd(f32x4.mul(g1, g1), splat(k + 8), f32x4.mul(high(s), splat(k + 4))), splat(k + 24))
+    const s0 = settled(mulAdd(f32x4.mul(g0, g0), splat(k + 8), f32x4.mul(low(s), splat(k + 4))), splat(k + 24))
+    const s1 = settled(mulAdd(f32x4.mul(g1, g1), splat(k + 8), f32x4.mul(high(s), splat(k + 4))), splat(k + 24))
     put(s, s0, s1)
     const d0 = f32x4.add(f32x4.sqrt(f32x4.add(s0, splat(k + 16))), splat(k + 20))
     const d1 = f32x4.add(f32x4.sqrt(f32x4.add(s1, splat(k + 16))), splat(k + 20))
@@ -62,16 +62,16 @@ export function adam(p: usize, g: usize, m: usize, v: usize, count: i32, k: usiz
   for (const end = p + (<usize>count << 2); p < end; p += 32, g += 32, m += 32, v += 32) {
     const g0 = f32x4.mul(low(g), splat(k))
     const g1 = f32x4.mul(high(g), splat(k))
-    const m0 = settled(madd(g0, splat(k + 8), f32x4.mul(low(m), splat(k + 4))), splat(k + 36))
-    const m1 = settled(madd(g1, splat(k + 8), f32x4.mul(high(m), splat(k + 4))), splat(k + 36))
-    const v0 = settled(madd(f32x4.mul(g0, g0), splat(k + 16), f32x4.mul(low(v), splat(k + 12))), splat(k + 36))
-    const v1 = settled(madd(f32x4.mul(g1, g1), splat(k + 16), f32x4.mul(high(v), splat(k + 12))), splat(k + 36))
+    const m0 = settled(mulAdd(g0, splat(k + 8), f32x4.mul(low(m), splat(k + 4))), splat(k + 36))
+    const m1 = settled(mulAdd(g1, splat(k + 8), f32x4.mul(high(m), splat(k + 4))), splat(k + 36))
+    const v0 = settled(mulAdd(f32x4.mul(g0, g0), splat(k + 16), f32x4.mul(low(v), splat(k + 12))), splat(k + 36))
+    const v1 = settled(mulAdd(f32x4.mul(g1, g1), splat(k + 16), f32x4.mul(high(v), splat(k + 12))), splat(k + 36))
     put(m, m0, m1)
     put(v, v0, v1)
-    const d0 = madd(f32x4.sqrt(v0), splat(k + 24), splat(k + 28))
-    const d1 = madd(f32x4.sqrt(v1), splat(k + 24), splat(k + 28))
+    const d0 = mulAdd(f32x4.sqrt(v0), splat(k + 24), splat(k + 28))
+    const d1 = mulAdd(f32x4.sqrt(v1), splat(k + 24), splat(k + 28))
     const move0 = f32x4.div(f32x4.mul(m0, splat(k + 20)), d0)
     const move1 = f32x4.div(f32x4.mul(m1, splat(k + 20)), d1)
-    put(p, madd(low(p), splat(k + 32), move0), madd(high(p), splat(k + 32), move1))
+    put(p, mulAdd(low(p), splat(k + 32), move0), mulAdd(high(p), splat(k + 32), move1))
   }
 }

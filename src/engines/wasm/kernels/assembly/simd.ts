@@ -54,12 +54,19 @@ export function putSum(p: usize, a: v128, b: v128): void {
   put(p, f32x4.add(a, low(p)), f32x4.add(b, high(p)))
 }
 
+/** a * b + c with two roundings in every build: peers that average gradients must step to the same bits on unlike processors. */
+// @ts-ignore: decorator
+@inline
+export function mulAdd(a: v128, b: v128, c: v128): v128 {
+  return f32x4.add(f32x4.mul(a, b), c)
+}
+
 /** a * b + c: one rounding in the relaxed build where the processor can, two in the others. */
 // @ts-ignore: decorator
 @inline
 export function madd(a: v128, b: v128, c: v128): v128 {
   if (RELAXED) return f32x4.relaxed_madd(a, b, c)
-  return f32x4.add(f32x4.mul(a, b), c)
+  return mulAdd(a, b, c)
 }
 
 /**

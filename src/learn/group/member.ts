@@ -1,0 +1,164 @@
+/** Carries out the orders of ports/group.ts: keeps an algorithm's iteration open between them, and keeps normalisers and counters the same in all members. */
+import { squaredDistance } from '../../average/distance.ts'
+import type { Moments, RunningMoments } from '../../envs/wrappers/moments.ts'
+import type { GroupAnswer, GroupOrder, GroupState, Part, Share, Standing } from '../../ports/group.ts'
+import { digestOf } from '../../util/digest.ts'
+import { requireLength } from '../../util/shapes.ts'
+import type { Algorithm } from '../algorithms/algorithm.ts'
+import type { Iteration } from '../algorithms/update.ts'
+import { alone, type GroupAlgorithm, type Together } from './parts.ts'
+
+/** The learner's counters. */
+export interface Counters {
+  readonly version: number
+  readonly scheduleSteps: number
+  place(version: number, scheduleSteps: number): void
+  count(iteration: Iteration): void
+}
+
+export class GroupMember {
+  readonly #algorithm: Algorithm
+  readonly #group: GroupAlgorithm
+  readonly #normalisers: readonly RunningMoments[]
+  readonly #counters: Counters
+  #open: { readonly work: Together<Standing>; readonly part: Part } | null = null
+
+  constructor(algorithm: Algorithm, group: GroupAlgorithm, normalisers: readonly RunningMoments[], counters: Counters) {
+    this.#algorithm = algorithm
+    this.#group = group
+    this.#normalisers = normalisers
+    this.#counters = counters
+  }
+
+  get isIterating(): boolean {
+    return this.#open !== null
+  }
+
+  /** Null: there is no iteration to continue. Throws `shape` for a state of another size. */
+  answer(order: GroupOrder): GroupAnswer | null {
+    if (order.kind === 'continue') return this.#open && this.#advance(this.#open.work, order.total)
+    this.finishAlone()
+    if (order.kind === 'begin') return this.#advance(this.#iterate(order, order.scheduleAt))
+    if (order.kind === 'save') return { state: { sums: this.#numbers(), values: this.#read(this.#arenas) } }
+    if (order.kind === 'load') this.#load(order.state)
+    return { standing: this.#standing(this.#read()) }
+  }
+
+  finishAlone(): void {
+    const open = this.#open
+    this.#open = null
+    if (open !== null) alone(open.work, open.part)
+  }
+
+  #advance(work: Together<Standing>, total?: Part): GroupAnswer {
+    this.#open = null
+    const next = work.next(total!)
+    if (next.done) return { standing: next.value }
+    this.#open = { work, part: next.value }
+    return { part: next.value }
+  }
+
+  /** The algorithm's first part also carries the steps, and what the normalisers saw of them. */
+  *#iterate(share: Share, scheduleAt: number): Together<Standing> {
+    const { episodes, update } = this.#algorithm
+    const [start, stepsBefore] = [this.#read(), episodes.steps]
+    const known = this.#normalisers.map(setAside)
+    update.agreedSteps = scheduleAt
+    const work = this.#group.iterate(this.#counters.scheduleSteps, share)
+    const first = work.next().value as Part
+    update.agreedSteps = null
+    const ownSteps = episodes.steps - stepsBefore
+    const seen = this.#normalisers.flatMap((moments, i) => sumsAround(known[i]!.mean, moments.own()))
+    const total = yield { ...first, sums: Float64Array.from([...first.sums, ownSteps, ...seen]) }
+    const take = reading(total.sums)
+    const [sums, [steps = 0]] = [take(first.sums.length), take(1)]
+    for (const [i, moments] of this.#normalisers.entries()) replace(moments, withSums(known[i]!, take(1 + 2 * moments.size)))
+    let next = work.next({ ...total, sums })
+    while (!next.done) next = work.next(yield next.value)
+    this.#counters.count({ ...next.value, othersSteps: steps - ownSteps })
+    const end = this.#read()
+    return { ...this.#standing(end), ownSteps, movedSquares: squaredDistance(start, end) }
+  }
+
+  /** Moments that differ show in the parameters an iteration later, so the digest spares them. */
+  #standing(parameters: Float32Array): Standing {
+    const { scheduleSteps: steps } = this.#counters
+    const digest = digestOf(parameters, this.#numbers())
+    return { digest, steps, scheduleAt: this.#algorithm.update.countedSteps?.() ?? steps, ownSteps: 0, movedSquares: 0 }
+  }
+
+  get #arenas() {
+    return [this.#algorithm.parameters, ...this.#algorithm.update.optimiser.moments]
+  }
+
+  #read(arenas = [this.#algorithm.parameters]): Float32Array {
+    const { network } = this.#algorithm
+    const values = new Float32Array(arenas.length * network.parameterCount)
+    const take = reading(values)
+    for (const arena of arenas) network.read(arena, take(network.parameterCount))
+    return values
+  }
+
+  #numbers(): Float64Array {
+    const { version, scheduleSteps } = this.#counters
+    const seen = this.#normalisers.map((moments) => moments.all()).flatMap(({ count, mean, m2 }) => [count, ...mean, ...m2])
+    return Float64Array.from([
+      version,
+      scheduleSteps,
+      this.#algorithm.update.optimiser.count,
+      ...seen,
+      ...(this.#group.adapted?.numbers ?? []),
+    ])
+  }
+
+  #load({ sums, values }: GroupState): void {
+    const { network, update } = this.#algorithm
+    requireLength('numbers of a state', sums, this.#numbers().length)
+    requireLength('values of a state', values, this.#arenas.length * network.parameterCount)
+    const [take, takeValues] = [reading(sums), reading(values)]
+    const [version = 0, scheduleSteps = 0, count = 0] = take(3)
+    for (const moments of this.#normalisers) replace(moments, { count: take(1)[0]!, mean: take(moments.size), m2: take(moments.size) })
+    for (const arena of this.#arenas) network.write(arena, takeValues(network.parameterCount))
+    update.optimiser.count = count
+    this.#counters.place(version, scheduleSteps)
+    if (this.#group.adapted) this.#group.adapted.numbers = [...take(sums.length)]
+  }
+}
+
+/** Hands out views of `array`, one after the other. */
+function reading<T extends Float32Array | Float64Array>(array: T): (length: number) => T {
+  let end = 0
+  return (length) => {
+    end += length
+    return array.subarray(end - length, end) as T
+  }
+}
+
+/** Returns all that `moments` knows, whose own part is from now on only what is new. */
+function setAside(moments: RunningMoments): Moments {
+  const known = moments.all()
+  moments.setOthers([known])
+  moments.setOwn({ count: 0, mean: new Float64Array(moments.size), m2: new Float64Array(moments.size) })
+  return known
+}
+
+function replace(moments: RunningMoments, by: Moments): void {
+  moments.setOwn(by)
+  moments.setOthers([])
+}
+
+/** The count, then the sums of deviations from `centre` and of their squares: unlike means, those of several members add up. */
+function sumsAround(centre: Float64Array, { count, mean, m2 }: Moments): number[] {
+  const apart = mean.map((value, i) => value - centre[i]!)
+  return [count, ...apart.map((value) => count * value), ...apart.map((value, i) => m2[i]! + count * value * value)]
+}
+
+function withSums({ count: before, mean, m2 }: Moments, sums: Float64Array): Moments {
+  const count = before + sums[0]!
+  const shift = mean.map((_, i) => sums[1 + i]! / Math.max(1, count))
+  return {
+    count,
+    mean: mean.map((value, i) => value + shift[i]!),
+    m2: m2.map((value, i) => Math.max(0, value + sums[1 + mean.length + i]! - count * shift[i]! * shift[i]!)),
+  }
+}
