@@ -5,6 +5,7 @@
 
 import { stringify } from 'yaml'
 import { cooperationText } from '../cooperation/texts.ts'
+import { findAlgorithm } from '../learn/algorithms/registry.ts'
 import { requireFits } from '../learn/footprint.ts'
 import { explainRun } from '../peer/joining/create.ts'
 import { explainProgramRun } from '../peer/joining/program-run.ts'
@@ -39,7 +40,9 @@ function planned(run: ProposedRun, settings: PeerSettings) {
       ? explainProgramRun(run.program, systemRandom, NO_PEER_YET)
       : explainRun(run.newRun, systemRandom, NO_PEER_YET, settings)
   if (!plan.program) requireFits(plan, settings, defaultMemoryLimit())
-  const text = cooperationText(cooperation, { algorithm: plan.algorithm?.id ?? '', steps: 0 })
+  const algorithm = plan.algorithm?.id ?? ''
+  const mayGroup = findAlgorithm(algorithm)?.averagesGradients && settings.averageGradients !== false
+  const text = cooperationText(cooperation, { algorithm, steps: 0, ...(mayGroup && { group: null }) })
   const choice = 'newRun' in run && !plan.program ? choiceText(run.newRun, plan.network) : undefined
   return { choice, manifest: { ...plan, nonce: undefined }, cooperation: { way: cooperation.way, reason: cooperation.reason, text } }
 }

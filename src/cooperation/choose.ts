@@ -1,14 +1,18 @@
 /**
  * How peers cooperate, as one pure function. A new run gets what its settings ask for, or else the first of shared rollouts, rounds with a common
  * start and averaging that nothing speaks against. A running peer keeps its run's way, or falls back to averaging, which every peer can do.
+ * In a run with rounds it averages gradients instead, wherever that pays.
  */
+
 import { BROADCAST_PEERS } from '../average/limits.ts'
 import { algorithmNamed } from '../learn/algorithms/registry.ts'
 import { sharesAll } from '../learn/sharing/sharing.ts'
 import { MAX_EXPERIENCE_BYTES } from '../wire/limits.ts'
 import { MAX_ROUND_PEERS } from '../wire/rounds/limits.ts'
+import { exchangeMs, type GroupFacts, groupMs } from './group-time.ts'
 import {
   AGREEING_SHARE,
+  GROUP,
   LEAST_GAIN,
   LEAST_ROUND_WORK,
   LEAST_TIMES_SOONER,
@@ -22,8 +26,20 @@ import type { Cooperation, CooperationRequest, Facts, Reason, RoundOutcome, WayN
 /** `run`: the settings of a new run, or what was chosen for an existing one. */
 export function chooseCooperation(run: CooperationRequest | Cooperation, facts: Facts): Cooperation {
   if (!('way' in run)) return { ...forNewRun(run, facts), times: facts.times, changed: run.changed }
+  const gradients = facts.group === undefined ? facts.gradients : (againstGroup(facts.group) ?? 'member')
+  if (gradients === 'member') return { way: 'gradients', reason: 'fast_link' }
   const reason = AGAINST_NOW[run.way]?.(facts) ?? null
-  return reason === null ? run : { way: 'averaging', reason, rejected: { [run.way]: reason } }
+  const now: Cooperation = reason === null ? run : { way: 'averaging', reason, rejected: { [run.way]: reason } }
+  return gradients === undefined ? now : { ...now, rejected: { ...now.rejected, gradients } }
+}
+
+function againstGroup(group: GroupFacts): Reason | null {
+  const { ownMs, othersMs, measuredMs } = group
+  const all = [ownMs, ...othersMs]
+  const { mostExchanging, leastGain } = measuredMs === undefined ? GROUP.joining : GROUP.staying
+  const togetherMs = groupMs(all, group)
+  if (!(exchangeMs(all.length, group) / togetherMs <= mostExchanging) || (measuredMs ?? togetherMs) > ownMs) return 'slow_exchange'
+  return groupMs(othersMs, group) < leastGain * togetherMs ? 'slows_group' : null
 }
 
 function forNewRun(request: CooperationRequest, { times, roundWork }: Facts): Cooperation {
@@ -65,13 +81,15 @@ function timesAgainstRollouts(request: CooperationRequest, times: Facts['times']
 }
 
 function settingsAgainstRounds(
-  { outer, algorithm, changed, expectedPeers }: CooperationRequest,
+  { outer, algorithm, changed, expectedPeers, environment }: CooperationRequest,
   roundWork = LEAST_ROUND_WORK,
 ): Reason | null {
   if (outer === 'rounds') return null
   const changes = algorithm === null ? 'differ' : algorithmNamed(algorithm).changes
   if (changes !== 'differ') return changes === 'agree' ? 'changes_agree' : 'algorithm'
-  if (roundWork < LEAST_ROUND_WORK) return roundWork === 0 ? 'rising_rate' : 'short_iterations'
+  // Steps of unknown cost may make an iteration long enough for gradient averaging, which the peers measure.
+  const mayBeLong = environment === undefined && algorithm !== null && algorithmNamed(algorithm).averagesGradients
+  if (roundWork < LEAST_ROUND_WORK && !mayBeLong) return roundWork === 0 ? 'rising_rate' : 'short_iterations'
   if (changed.length > 0) return 'custom_averaging'
   return expectedPeers > MAX_ROUND_PEERS ? 'many_peers' : null
 }

@@ -1,5 +1,11 @@
 /** Thresholds of the choice of cooperation: each with its unit and the reason for its value. */
 
+/**
+ * Of gradient averaging: the share of an iteration that exchanges may take, beyond which rounds do better, and how many times sooner a peer must make
+ * its group learn. A member stays for less than it would join for.
+ */
+export const GROUP = { joining: { mostExchanging: 0.4, leastGain: 1.02 }, staying: { mostExchanging: 0.6, leastGain: 0.95 } } as const
+
 /** Share of its time that a peer may wait in rounds with a common start; they are sized for an eighth. */
 export const MOST_WAITING = 0.25
 

@@ -43,6 +43,9 @@ function reasonText(reason: Reason, { times, changed = [] }: Partial<Cooperation
     no_iterations: 'a common step needs a training loop that calls updated() once after each rollout, with its steps',
     slow_link: "the other peers' changes take too long to arrive for iterations this short",
     slow_peer: 'it is too slow to finish an iteration with the other peers',
+    fast_link: 'the link is fast beside an iteration',
+    slow_exchange: 'gradients would take too long to travel for iterations this short',
+    slows_group: 'this peer would slow the others down',
     unheard: "no other peer's changes arrive",
   }
   const suggestsSearch = reason === 'changes_agree' && findAlgorithm(algorithm)?.search !== undefined
@@ -50,8 +53,8 @@ function reasonText(reason: Reason, { times, changed = [] }: Partial<Cooperation
 }
 
 /** What the peers of a run do, and why. `now`: what one of them does at present. */
-export function cooperationText(run: Cooperation, status: Pick<PeerStatus, 'algorithm' | 'steps' | 'rounds'>, now = run): string {
-  const { algorithm, steps, rounds } = status
+export function cooperationText(run: Cooperation, status: Pick<PeerStatus, 'algorithm' | 'steps' | 'rounds' | 'group'>, now = run): string {
+  const { algorithm, steps, rounds, group } = status
   const why = reasonText(now.reason, now, algorithm)
   const unshared = run.rejected?.rollouts && `; they share no rollouts, because ${reasonText(run.rejected.rollouts, run, algorithm)}`
   switch (run.way) {
@@ -64,14 +67,33 @@ export function cooperationText(run: Cooperation, status: Pick<PeerStatus, 'algo
       if (run.reason === 'asked') return `trusted peers share rollouts (${flag('share-experience', 'all')})`
       // A peer that has begun has a forecast of its own.
       return `trusted peers share rollouts, because ${why}${run.times && steps === 0 ? `; ${forecastText(run.times.collecting, 1)}` : ''}`
-    case 'rounds':
-      if (rounds) return roundsText(rounds)
-      if (now.way === run.way) return `trusted peers ${STEPPING}${unshared ?? `, because ${why}`}`
-      if (now.reason === 'none_ready' || now.reason === 'observing') return `trusted peers ${STEPPING} (${why})${unshared ?? ''}`
-      return `this peer averages for now: ${why}`
+    case 'gradients':
+    case 'rounds': {
+      if (group) return groupText(group)
+      const against = now.rejected?.gradients ?? 'none_ready'
+      const ungrouped = against === 'none_ready' ? '' : `; no gradient averaging, because ${reasonText(against)}`
+      const does = group === null && !ungrouped ? `average gradients where their link is fast, and otherwise ${STEPPING}` : STEPPING
+      if (rounds) return roundsText(rounds) + ungrouped
+      if (now.way === run.way) return `trusted peers ${does}${unshared ?? `, because ${why}`}`
+      if (now.reason === 'none_ready' || now.reason === 'observing') return `trusted peers ${does} (${why})${ungrouped || (unshared ?? '')}`
+      return `this peer averages for now: ${why}${ungrouped}`
+    }
     case 'averaging':
       return run.reason === 'no_averaging' ? why : `peers average: ${why}${run.times ? unshared : ''}`
   }
+}
+
+function groupText({ peers, share, times }: NonNullable<PeerStatus['group']>): string {
+  const percent = (part: number) => `${Math.round(100 * part)} %`
+  const spent =
+    times &&
+    `, and spends ${percent(times.collecting)} of its time collecting, ${percent(times.updating)} updating and ${percent(times.waiting)} waiting`
+  return `${peers} trusted peers average every gradient; this peer makes ${percent(share)} of the steps${spent ?? ''}`
+}
+
+export function staysOutWarning(reason: Reason): PeerEvent {
+  const message = `This peer stays out of the group that averages gradients, because ${reasonText(reason)}. It averages parameters with its members, and joins when that pays.`
+  return { event: 'warning', code: 'stays_out', message }
 }
 
 function roundsText({ peers, r, factor, waiting }: NonNullable<PeerStatus['rounds']>): string {
@@ -81,10 +103,13 @@ function roundsText({ peers, r, factor, waiting }: NonNullable<PeerStatus['round
 
 /** What one more peer would gain, where `peers` share their rollouts and spend the share `collecting` of their time in environments. */
 export function forecastText(collecting: number, peers: number): string {
-  const times = timesSooner(collecting, peers)
+  return oneMoreText(timesSooner(collecting, peers), peers, collecting < 0.5 ? reasonText('slow_updates') : undefined)
+}
+
+/** What one more beside `peers` would gain, or `why` that is little. */
+export function oneMoreText(times: number, peers: number, why = 'there are many already'): string {
   const machine = `${ORDINALS[peers - 1] ?? 'another'} machine`
-  if (times >= LEAST_GAIN) return `${machine}: about ${times.toFixed(1)} times sooner`
-  return `${machine} would help little: ${collecting < 0.5 ? reasonText('slow_updates') : 'there are many already'}`
+  return times >= LEAST_GAIN ? `${machine}: about ${times.toFixed(1)} times sooner` : `${machine} would help little: ${why}`
 }
 
 /** The same for a peer that uses only its own rollouts. */

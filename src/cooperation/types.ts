@@ -1,12 +1,14 @@
 /** The inputs and the answer of `chooseCooperation`. All are plain, cloneable values. */
+
 import type { PeerStatus } from '../observe/events.ts'
 import type { Manifest } from '../wire/manifest.ts'
+import type { GroupFacts } from './group-time.ts'
 
 export type WayName = NonNullable<PeerStatus['way']>
 
 /** texts.ts has a sentence for each. */
 export type Reason =
-  | ('asked' | 'manifest' | 'slow_steps' | 'driven' | 'no_averaging')
+  | ('asked' | 'manifest' | 'slow_steps' | 'driven' | 'no_averaging' | 'fast_link')
   // Against a way for a whole run, from its settings.
   | ('turned_off' | 'custom_averaging' | 'algorithm' | 'training_loop' | 'custom_model' | 'recurrent' | 'deterministic' | 'many_peers')
   // The same, from sizes and times.
@@ -22,6 +24,7 @@ export type Reason =
     )
   // Against the run's way for one peer, at present.
   | ('untrusted' | 'late_rollouts' | 'observing' | 'none_ready' | 'no_iterations' | 'slow_link' | 'slow_peer' | 'unheard')
+  | ('slow_exchange' | 'slows_group')
 
 export interface Cooperation extends Pick<Manifest, 'experience'> {
   readonly way: WayName
@@ -95,6 +98,10 @@ export interface Facts {
   readonly observing?: boolean
   /** Other trusted peers that are present. */
   readonly trustedPeers?: number | undefined
+  /** A group that this peer is in, or could join. */
+  readonly group?: GroupFacts
+  /** Whether it averages gradients at present, or why not. */
+  readonly gradients?: 'member' | Reason
   readonly window?: SharingWindow
   readonly round?: RoundOutcome
   /** Why this peer has stopped the run's way for a while. */

@@ -189,6 +189,7 @@ class Daemon implements PeerDaemon {
     const peer = new Peer(run, ports, {
       incarnation,
       minPeriodMs: settings.minPeriodMs,
+      averageGradients: settings.averageGradients,
       knownAddresses,
       knownSteps,
       endsAtTotal: 'total' in settings.until,

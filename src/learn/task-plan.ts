@@ -264,12 +264,16 @@ function networkPlan(preset: NetworkPlan, { layers, convolutions, memory }: Task
     convolutions === undefined ? plan : { ...plan, pictures: convolutions, torso: plan.torso.filter(({ kind }) => kind !== 'conv') }
   if (layers === undefined) return convolved
   const where = convolved.head.length > 0 ? 'head' : 'torso'
-  const before = convolved[where]
+  const { valueHead } = convolved
+  return { ...convolved, [where]: withUnits(convolved[where], layers), ...(valueHead && { valueHead: withUnits(valueHead, layers) }) }
+}
+
+function withUnits(before: readonly LayerSpec[], layers: readonly number[]): readonly LayerSpec[] {
   const first = before.find((layer) => layer.kind === 'dense')
   const activation = first?.kind === 'dense' ? first.activation : 'tanh'
   const behind: readonly LayerSpec[] = before[before.indexOf(first!) + 1]?.kind === 'layerNorm' ? [{ kind: 'layerNorm' }] : []
   const dense = layers.flatMap((units): readonly LayerSpec[] => [{ kind: 'dense', units, activation }, ...behind])
-  return { ...convolved, [where]: [...before.filter(({ kind }) => kind === 'conv'), ...dense] }
+  return [...before.filter(({ kind }) => kind === 'conv'), ...dense]
 }
 
 /**

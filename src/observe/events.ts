@@ -121,8 +121,8 @@ export interface PeerStatus extends InfoMetrics {
   readonly swarm?: SwarmTotals
   readonly trusts?: TrustScope
   readonly cooperation?: string
-  /** The same as a code, also absent there: shared rollouts, averaging with a sample of all experience, rounds with a common start, a search, or averaging alone. */
-  readonly way?: 'rollouts' | 'samples' | 'rounds' | 'search' | 'averaging'
+  /** The same as a code, also absent there: gradient averaging, shared rollouts, averaging with a sample of all experience, rounds with a common start, a search, or averaging alone. */
+  readonly way?: 'gradients' | 'rollouts' | 'samples' | 'rounds' | 'search' | 'averaging'
   /** Why, as a code such as `slow_steps`. */
   readonly reason?: string
   /**
@@ -130,6 +130,15 @@ export interface PeerStatus extends InfoMetrics {
    * none at present; absent: its run has none.
    */
   readonly rounds?: Readonly<Record<'peers' | 'r' | 'factor' | 'waiting', number>> | null
+  /**
+   * Of the group with which it averages gradients: its members, and this peer's share of each rollout. `times`, once measured: the shares of its
+   * time, and how many times sooner the group would learn with another such machine. Null: it is in none; absent: it cannot be.
+   */
+  readonly group?: {
+    readonly peers: number
+    readonly share: number
+    readonly times?: Readonly<Record<'collecting' | 'updating' | 'waiting' | 'soonerWithOneMore', number>>
+  } | null
   /** Absent: the run is no search. */
   readonly search?: SearchStatus
   /** Share of its time that goes into environments, where peers collect rollouts together; absent: not known. */

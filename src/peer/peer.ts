@@ -21,6 +21,7 @@ import { TOLD_REFUSALS } from './averaging/gate/limits.ts'
 import type { Mass } from './averaging/strategies/push-sum-mass.ts'
 import type { RoundOptions } from './averaging/strategies/strategy.ts'
 import { type EvaluationListener, Evaluations } from './evaluations.ts'
+import { gradientsOf } from './gradients/gradients.ts'
 import type { Adopted } from './joining/adopt.ts'
 import { compareLater } from './joining/source-check.ts'
 import { StateServer } from './joining/state-server.ts'
@@ -39,14 +40,17 @@ import { searchOf } from './search/search.ts'
 import { sharingOf } from './sharing/sharing.ts'
 import { Stats } from './stats.ts'
 import { Training } from './training.ts'
+import { Turns } from './turns.ts'
 import type { Way, WayContext } from './way.ts'
 
 /** The ways of cooperating beside averaging. Each returns null in a run that does not use it. */
-const WAYS: readonly ((context: WayContext) => Way | null)[] = [sharingOf, roundsOf, searchOf]
+const WAYS: readonly ((context: WayContext) => Way | null)[] = [sharingOf, gradientsOf, roundsOf, searchOf]
 
 export interface PeerOptions {
   readonly incarnation: number
   readonly minPeriodMs: number
+  /** Absent: true. */
+  readonly averageGradients?: boolean | undefined
   /** Number of peers beyond which `broadcast` rounds get proportionally longer, unless the manifest has one; absent: they never do. */
   readonly stretch?: number
   /** Addresses to keep trying: those of the join line and those stored earlier. */
@@ -147,6 +151,7 @@ export class Peer {
       onDisconnected: (peer) => this.#stateServer.forget(peer),
       onUsurped: () => options.onUsurped?.(),
     })
+    const turns = new Turns()
     this.#averaging = new Averaging({
       ...context,
       minPeriodMs,
@@ -156,7 +161,7 @@ export class Peer {
       driven,
       view: options.view,
       collectsAlone: () => run.cooperation.way === 'rollouts' && this.cooperation().way !== 'rollouts',
-      beside: () => this.ways.find((way) => way.beside)?.beside ?? null,
+      beside: () => (run.cooperation.way === 'rounds' ? turns : null),
       onHeard: (author) => this.#membership.met(author),
       onUnreached: (id) => this.#membership.unreached(id),
     })
@@ -164,6 +169,8 @@ export class Peer {
       ...context,
       minPeriodMs,
       driven,
+      turns,
+      averagesGradients: options.averageGradients !== false,
       membership: this.#membership,
       scaler: this.#averaging.scaler,
       view: () => this.#averaging.view(),

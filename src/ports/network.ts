@@ -57,6 +57,21 @@ export interface ServeOptions {
   readonly overRelay?: boolean
 }
 
+export interface ChannelOptions {
+  /** Of a message. */
+  readonly maxBytes: number
+  /** Asked before a message is read. */
+  readonly admits: (peer: PeerId) => boolean
+  /** Must not throw, nor change `bytes`. */
+  readonly onMessage: (peer: PeerId, bytes: Uint8Array) => void
+}
+
+/** Frequent messages to directly connected peers. Those that arrive are whole and in order; the sender is not told of a loss. */
+export interface Channel {
+  /** `bytes` must not change afterwards. */
+  send(peer: PeerId, bytes: Uint8Array): void
+}
+
 export type PeerChange = { readonly id: PeerId; readonly state: 'connected' | 'disconnected' }
 
 /**
@@ -111,6 +126,8 @@ export interface Network {
   subscribers(topic: string): readonly PeerId[]
   request(peer: PeerId, protocol: string, body: Uint8Array, options: RequestOptions): Promise<Uint8Array>
   serve(protocol: string, maxRequestBytes: number, handler: RequestHandler, options?: ServeOptions): void
+  /** Of a running network, once for each protocol. Absent: it has none. */
+  readonly channel?: ((protocol: string, options: ChannelOptions) => Channel) | undefined
   /** Connects to an address (multiaddr with or without peer id, or host:port) and resolves with the identity found there. */
   dial(address: string, signal: AbortSignal): Promise<PeerId>
   hangUp(peer: PeerId): Promise<void>

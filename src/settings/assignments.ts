@@ -33,7 +33,7 @@ export function readSet(set: unknown): Read<Assigned> {
 }
 
 /** Names that are this peer's own choice, also in a run that others created. */
-export const OWN_ASSIGNMENTS = ['addEnvironments', 'minPeriodMs', 'checkpointSeconds', 'maxStepsPerSecond']
+export const OWN_ASSIGNMENTS = ['addEnvironments', 'averageGradients', 'minPeriodMs', 'checkpointSeconds', 'maxStepsPerSecond']
 
 export function wholeAssignment(name: string, assigned: Assigned, min: number, max: number, faults: Faults): number | undefined {
   const value = assigned[name]
@@ -42,11 +42,16 @@ export function wholeAssignment(name: string, assigned: Assigned, min: number, m
   return undefined
 }
 
+/** Of a switch that is on by default. */
+export function isOn(name: string, { [name]: value = true }: Assigned, faults: Faults): boolean {
+  if (typeof value !== 'boolean') faults.add('usage', `${assignedName(name)} must be true or false, not ${JSON.stringify(value)}`)
+  return value !== false
+}
+
 /** The sizes of a rollout that this peer must not adapt to its machine. `given`: names of hyperparameters. */
-export function keptSizes({ addEnvironments = true }: Assigned, given: readonly string[], faults: Faults): Chosen[] {
-  if (typeof addEnvironments !== 'boolean')
-    faults.add('usage', `${assignedName('addEnvironments')} must be true or false, not ${JSON.stringify(addEnvironments)}`)
-  return (['environments', 'rolloutLength'] as const).filter((name) => given.includes(name) || addEnvironments === false)
+export function keptSizes(assigned: Assigned, given: readonly string[], faults: Faults): Chosen[] {
+  const addEnvironments = isOn('addEnvironments', assigned, faults)
+  return (['environments', 'rolloutLength'] as const).filter((name) => given.includes(name) || !addEnvironments)
 }
 
 export function assignedBetween(name: string, assigned: Assigned, min: number, max: number, faults: Faults): number | undefined {

@@ -174,7 +174,7 @@ function asTyped(type: Flag['type'], value: unknown): unknown {
 
 /** The settings of a peer under the names of their flags. */
 export function localOf(settings: Map, inPython: boolean) {
-  const { minPeriodMs, maxStepsPerSecond, checkpointMs, environmentOptions } = settings
+  const { averageGradients = null, minPeriodMs, maxStepsPerSecond, checkpointMs, environmentOptions } = settings
   const rows = Object.entries<Flag>(LOCAL_FLAGS).filter(([, { hidden }]) => !hidden)
   const chosen = without(null, {
     ...Object.fromEntries(rows.map(([name, { type }]) => [name, asTyped(type, settings[settingOf(name)])])),
@@ -187,7 +187,10 @@ export function localOf(settings: Map, inPython: boolean) {
   const checkpointSeconds = typeof checkpointMs === 'number' ? checkpointMs / 1_000 : undefined
   return {
     ...chosen,
-    set: { ...without(null, { minPeriodMs, maxStepsPerSecond, checkpointSeconds }), ...environmentSet(environmentOptions, inPython) },
+    set: {
+      ...without(null, { averageGradients, minPeriodMs, maxStepsPerSecond, checkpointSeconds }),
+      ...environmentSet(environmentOptions, inPython),
+    },
   }
 }
 

@@ -13,7 +13,7 @@ import type { ProgramOffer } from '../ports/program.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { flag } from '../util/advice.ts'
 import { type Flags, typedFlags } from '../util/shell/command.ts'
-import { type Assigned, environmentOptions, keptSizes, wholeAssignment } from './assignments.ts'
+import { type Assigned, environmentOptions, isOn, keptSizes, wholeAssignment } from './assignments.ts'
 import { type Fault, Faults } from './faults.ts'
 import { copiedSettings, MAX_THREADS } from './flag-table.ts'
 import type { CopiedSettings, GivenSettings } from './flags.ts'
@@ -63,6 +63,8 @@ export interface PeerSettings extends CopiedSettings {
   readonly trustGiven?: true
   readonly until: Until
   readonly minPeriodMs: number
+  /** Absent: it does where that pays. */
+  readonly averageGradients?: false
   /** null: no limit. */
   readonly maxStepsPerSecond: number | null
   readonly checkpointMs: number
@@ -148,6 +150,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const target = readJoinWords(sources.addresses)
   for (const { code, message } of target.faults) faults.add(code, message)
   const run = chooseRun(sources, { given, sets }, target, faults)
+  const averagesGradients = isOn('averageGradients', assigned, faults)
   const minPeriodMs = wholeAssignment('minPeriodMs', assigned, 0, MAX_MIN_PERIOD_MS, faults) ?? DEFAULT_MIN_PERIOD_MS
   const checkpointSeconds = wholeAssignment('checkpointSeconds', assigned, 1, MAX_CHECKPOINT_SECONDS, faults) ?? DEFAULT_CHECKPOINT_SECONDS
   const sizes = keptSizes(assigned, ('newRun' in run && run.newRun.given) || [], faults)
@@ -232,6 +235,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
       http: given['no-http'] === true ? null : (given.http ?? DEFAULT_HTTP),
       until: given.until ?? { kind: 'forever' },
       minPeriodMs,
+      ...(averagesGradients ? {} : { averageGradients: false as const }),
       maxStepsPerSecond,
       checkpointMs: 1_000 * checkpointSeconds,
       initFrom: given['init-from'] ?? null,

@@ -3,10 +3,12 @@
  *
  * A step of `pairwise` with the partner rule `random` is n/2 exchanges, one after the other, each of a uniformly random pair. With the other rules it
  * is one exchange of each pair that the rule brings together. With every other strategy all peers make their round at once. Experience is shared
- * whenever its own number of updates is over, also within rounds. Peers that take rounds with a common start make one after each iteration.
+ * whenever its own number of updates is over, also within rounds. Peers that average gradients, or take rounds with a common start, do so
+ * in each iteration.
  */
 
 import { matching, pairRuleNamed, partnerBy } from '../average/partners.ts'
+import { GradientAveraging } from '../peer/gradients/gradients.ts'
 import { CommonRounds } from '../peer/rounds/rounds.ts'
 import { SampledSharing } from '../peer/sharing/sampled.ts'
 import type { PeerId } from '../ports/network.ts'
@@ -24,7 +26,7 @@ export async function lockstepSwarm(context: SwarmContext): Promise<Swarm> {
     loss: settings.loss,
     random: seededRandom(seed, 'loss'),
     delaySteps: settings.delayRounds === null ? null : { range: settings.delayRounds, random: seededRandom(seed, 'delay') },
-    carries: (topic) => topic.endsWith('/params') || topic.endsWith('/rounds'),
+    carries: (topic) => /\/(params|rounds|gradients)$/.test(topic),
   })
   let view: readonly PeerId[] = []
   const nodes = await populate(context, {
@@ -92,7 +94,7 @@ async function experience(clock: VirtualClock, hub: LockstepHub, nodes: readonly
 async function commonRounds(clock: VirtualClock, hub: LockstepHub, nodes: readonly SimulatedNode[], number: number): Promise<void> {
   const round = async ({ learner, peer }: SimulatedNode) => {
     await learner!.run()
-    const made = await peer!.way(CommonRounds)!.once()
+    const made = await (peer!.way(GradientAveraging) ?? peer!.way(CommonRounds))!.once()
     await learner!.hold()
     return made
   }

@@ -186,6 +186,7 @@ export class SimulatedNode {
       ...peerOptions,
       incarnation: this.#incarnation,
       minPeriodMs: settings.minPeriodMs,
+      averageGradients: settings.averageGradients,
       knownAddresses,
       waitForPeers: 0,
       keepDeltas: true,

@@ -7,6 +7,8 @@ import { setMaxListeners } from 'node:events'
 import type { Clock } from '../ports/clock.ts'
 import type { Log } from '../ports/log.ts'
 import type {
+  Channel,
+  ChannelOptions,
   Load,
   Network,
   NetworkCounters,
@@ -37,6 +39,7 @@ import { DIAL_BACK_PROTOCOL, MAX_DIAL_BACK_BYTES, Traversal } from './links/trav
 import { keepUp } from './links/upkeep.ts'
 import { cannotListen, createNode, type Node, stopNode } from './node.ts'
 import { Refusals } from './refusals.ts'
+import { openChannel } from './streams/channels.ts'
 import { RequestRates } from './streams/request-rates.ts'
 import { type RequestContext, request, type Served, serve } from './streams/requests.ts'
 import type { WebDoor } from './streams/shared-port.ts'
@@ -164,6 +167,14 @@ class Swarm implements Network {
     const context = this.#context()
     this.#room.spoke(peer, context.clock.now())
     return request(context, peer, protocol, body, options)
+  }
+
+  channel(protocol: string, options: ChannelOptions): Channel {
+    const onMessage: ChannelOptions['onMessage'] = (peer, bytes) => {
+      this.#room.spoke(peer, this.#options.clock.now())
+      options.onMessage(peer, bytes)
+    }
+    return openChannel(this.#context(), protocol, { ...options, onMessage })
   }
 
   serve(protocol: string, maxRequestBytes: number, handler: RequestHandler, options: ServeOptions = {}): void {

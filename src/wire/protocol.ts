@@ -49,5 +49,15 @@ export function roundTopic(run: string): string {
   return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/rounds`
 }
 
+/** Gossip topic on which a run's peers say that they can average gradients: see gradients/messages.ts. */
+export function gradientTopic(run: string): string {
+  return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/gradients`
+}
+
+/** The channel of their other messages. */
+export function gradientProtocol(run: string): string {
+  return `/grapevine/gradients/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
+}
+
 /** Contributions that are too large for gossip. */
 export const ROUND_PROTOCOL = `/grapevine/round/${PROTOCOL_VERSION[0]}`

@@ -21,7 +21,8 @@ const PPO = { algo: 'ppo', period: 2, set: [...SMALL, 'batchSize=16', 'epochs=1'
 const RUNS = {
   sampled: { algo: 'impala', 'share-experience': 0.2, period: 2, set: SMALL },
   pooled: { ...PPO, 'share-experience': 'adaptive' },
-  rounds: { ...PPO, env: 'Pendulum-v1', outer: 'rounds' },
+  rounds: { algo: 'impala', period: 2, set: SMALL, outer: 'rounds' },
+  gradients: { ...PPO, env: 'Pendulum-v1', outer: 'rounds' },
   search: { algo: 'ppo', set: PPO.set, search: true },
 }
 
@@ -70,6 +71,10 @@ const TABLE: Record<Exclude<MessageKind, `${string}replica`> | 'open', readonly 
   contribution: [
     ['gives', 'rounds', counted('commonRounds')],
     ['gets', 'rounds', (owner, other) => counted('commonRounds')(other, owner)],
+  ],
+  gradient: [
+    ['gives', 'gradients', counted('groupIterations')],
+    ['gets', 'gradients', (owner, other) => counted('groupIterations')(other, owner)],
   ],
   policy: [
     ['gives', 'sampled', async (owner, other) => (await owner.policies.fetchAll())[other.network.id] === null],

@@ -59,7 +59,12 @@ function defaultsOf({ settings, manifest }: Awaited<ReturnType<typeof planned>>)
     activation: network && [...network.torso, ...network.heads[0]!.layers].findLast((layer) => layer.kind === 'dense')?.activation,
     logStdInit: network?.vectors[0]?.initial,
     frameStack: wrappers && (wrappers.find(({ id }) => id === 'frameStack')?.options.frames ?? 1),
-    ...{ addEnvironments: true, minPeriodMs: settings.minPeriodMs, checkpointSeconds: settings.checkpointMs / 1_000 },
+    ...{
+      addEnvironments: true,
+      averageGradients: true,
+      minPeriodMs: settings.minPeriodMs,
+      checkpointSeconds: settings.checkpointMs / 1_000,
+    },
   }
   return { flags, set }
 }

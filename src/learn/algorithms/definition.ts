@@ -42,6 +42,8 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
   }
   /** What its peers learn from the same start. Where that differs, they take rounds with a common start; absent: not measured. */
   readonly changes?: 'differ' | 'agree'
+  /** Its algorithm has a `group`. */
+  readonly averagesGradients?: true
   /** It plays both sides of games in turns, as `Rollout` lets it; absent: they are refused. */
   readonly games?: true
   /** It can train a recurrent layer (GRU). */

@@ -2,7 +2,9 @@
  * Fits the general preset of PPO to an environment's spaces and a run's budget. Pure, and blind to the environment's name. The numbers were chosen
  * on the development tasks of `npm run bench -- suite`.
  */
+
 import type { BoxSpace, Space } from '../../envs/types.ts'
+import { openVectors } from '../../envs/wrappers/spans.ts'
 import type { HyperValue } from '../../ports/learner-settings.ts'
 import { log, pow } from '../../util/maths.ts'
 import type { Preset } from '../algorithms/definition.ts'
@@ -38,12 +40,15 @@ const LEAST_BATCH = 64
 const EXPLORATION = { share: 0.5, mostSteps: 100_000 }
 
 /** Budget from which dense layers are twice as wide, for observations of so many values. */
-const WIDE_FROM = { budget: 2_000_000, values: 16 }
+const WIDE_FROM = { budget: 5_000_000, values: 16 }
 
 /** Values up to which an observation is a grid, whose one convolution bears a higher learning rate than the several of an image. */
 const GRID_VALUES = 2_500
-const GRID = { learningRate: 0.0064, finalLearningRate: 0.000064, lambda: 0.8, adaptiveKl: null, optimiserMomentum: 0.9 }
-const IMAGE = { learningRate: 0.001, finalLearningRate: 0.0001, adaptiveKl: null, maxGradientNorm: 0.5, optimiserMomentum: 0.9 }
+const GRID = { learningRate: 0.0064, finalLearningRate: 0.000064, lambda: 0.8, adaptiveKl: null }
+const IMAGE = { learningRate: 0.001, finalLearningRate: 0.0001, adaptiveKl: null, maxGradientNorm: 0.5 }
+
+/** For measured quantities, as in control. An episode that can terminate is worth looking far ahead for; otherwise less noise is worth more. */
+const READINGS = { gamma: 0.995, lambda: 0.95, endlessGamma: 0.98, endlessLambda: 0.8 }
 
 /** The hyperparameter that turns on the adaptation of another. */
 const ADAPTED_BY = {
@@ -61,10 +66,10 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset {
     ...preset.hyperparameters,
     explorationSteps: Math.min(EXPLORATION.mostSteps, Math.ceil(EXPLORATION.share * budget)),
     // The divergences of independent actions add up.
-    adaptiveKl: rounded(Number(preset.hyperparameters.adaptiveKl) * pow(Math.max(1, actions), 0.15)),
+    adaptiveKl: rounded(Number(preset.hyperparameters.adaptiveKl) * pow(Math.max(1, actions), 0.55)),
     // A bonus would widen continuous actions for ever.
-    ...(actionSpace.kind === 'box' && { entropyCoefficient: 0, lambda: 0.95, endlessGamma: 0.98, endlessLambda: 0.85 }),
-    ...(hasPicture(observationSpace) && (observationSpace.low.length <= GRID_VALUES ? GRID : IMAGE)),
+    ...(actionSpace.kind === 'box' && { entropyCoefficient: 0 }),
+    ...byObservation(observationSpace),
   }
   const isChosen = (name: string) => searched.includes(name) || (name in given && given[name] !== usual[name])
   const unadapted = Object.entries(ADAPTED_BY).flatMap(([name, off]) => (isChosen(name) ? Object.entries(off) : []))
@@ -82,6 +87,12 @@ export function rolloutSteps(budget: number, isConvolutional: boolean): number {
   return Math.min(ROLLOUT_STEPS.most, Math.max(ROLLOUT_STEPS.least, nearestPowerOfTwo(wanted)))
 }
 
+/** The preset itself is for flags and one-hot states. */
+function byObservation(space: BoxSpace): Values {
+  if (hasPicture(space)) return space.low.length <= GRID_VALUES ? GRID : IMAGE
+  return openVectors(space).length > 0 ? READINGS : {}
+}
+
 function sizes(usual: Values, { observationSpace, agents, budget, given }: Situation): Values {
   const rows = agents * Number(given.environments ?? usual.environments)
   const wanted = Math.max(LEAST_STRETCH, Math.round(rolloutSteps(budget, hasPicture(observationSpace)) / rows))
@@ -92,11 +103,14 @@ function sizes(usual: Values, { observationSpace, agents, budget, given }: Situa
   return { rolloutLength, batchSize: Math.max(LEAST_BATCH, Math.ceil(steps / MINIBATCHES / slower)) }
 }
 
-function layers(plan: NetworkPlan, { observationSpace, budget }: Situation): NetworkPlan {
+function layers(plan: NetworkPlan, { observationSpace, actionSpace, budget }: Situation): NetworkPlan {
   // The dense layer behind the convolutions serves both heads, unless other parts of the observation join it there.
   if (hasPicture(observationSpace)) return (observationSpace.parts?.length ?? 1) > 1 ? plan : { ...plan, head: [] }
-  if (budget < WIDE_FROM.budget || observationSpace.low.length < WIDE_FROM.values) return plan
-  return { ...plan, head: plan.head.map((layer) => (layer.kind === 'dense' ? { ...layer, units: 2 * layer.units } : layer)) }
+  const times = budget < WIDE_FROM.budget || observationSpace.low.length < WIDE_FROM.values ? 1 : 2
+  const head = plan.head.map((layer) => (layer.kind === 'dense' ? { ...layer, units: times * layer.units } : layer))
+  if (actionSpace.kind !== 'box') return { ...plan, head }
+  // Behind layer normalisation a continuous policy learns sooner, but fails more often in states that it seldom meets.
+  return { ...plan, valueHead: head, head: head.flatMap((layer) => (layer.kind === 'dense' ? { ...layer, activation: 'tanh' } : [])) }
 }
 
 /** At least 1. */

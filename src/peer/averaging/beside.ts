@@ -1,5 +1,5 @@
 /**
- * Ordinary averaging beside rounds with a common start (peer/rounds). A peer does not average with its mates, who hold its parameters already. With
+ * Ordinary averaging beside peer/gradients and peer/rounds. A peer does not average with its mates, who hold its parameters already. With
  * all others it does, between two rounds, so that what they bring is part of the start and is never multiplied by the step factor.
  *
  * The common step moves a replica further than its own updates do, which widens the radius that the clip learns, and mates are missing from the
@@ -13,8 +13,8 @@ import type { PeerId } from '../../ports/network.ts'
 export interface Beside {
   /** The other peers that this one is in rounds with. */
   mates(): readonly PeerId[]
-  /** Runs `work` when no round is under way. */
-  between<T>(work: () => Promise<T>): Promise<T>
+  /** When no round is under way, calls `add`, or keeps `delta` for all mates to add. */
+  mix(delta: Float32Array, add: () => Promise<void>): Promise<void>
   /** How far the own updates of rounds have led since the last call. */
   takeOwnMove(): number
 }

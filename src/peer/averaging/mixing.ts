@@ -68,14 +68,14 @@ export class Mixing {
     const whole = mates === 0 ? await this.#withOuterStep(delta, own) : noLongerThan(delta, mostBeside(norms, mates, this.#ownMove))
     const moments = await this.#momentMix(own, mixed)
     const mix = () => learner.mix(whole, moments)
-    await (beside?.between(mix) ?? mix())
+    await (beside?.mix(whole, mix) ?? mix())
     await moves.mixed(own, whole, within)
     consensus.mixed(
       mixed.flatMap(({ distance }) => distance ?? []),
       peers(),
     )
     // Mates agree on their normalisers in every round.
-    if (mates === 0) await this.#mergeNormalisers(own.ownNormalisers, mixed)
+    if (mates === 0 && !beside?.mates().length) await this.#mergeNormalisers(own.ownNormalisers, mixed)
     await scaler.mixed(
       mixed.map(({ author }) => author.id),
       within,

@@ -38,6 +38,8 @@ export const RIGHTS = {
   experience: { give: 'mutual', get: 'trusted' },
   /** To a round with a common start. */
   contribution: { give: 'mutual', get: 'mutual' },
+  /** Any message of gradient averaging. */
+  gradient: { give: 'mutual', get: 'mutual' },
   /** The best one of a peer. */
   policy: { give: 'mutual', get: 'trusted' },
   /** Of a search: its claimed scores, its state, and a place for it. */

@@ -20,8 +20,8 @@ import type { PeerStatus } from '../../observe/events.ts'
 import type { RoundWork } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { digestOf } from '../../util/digest.ts'
-import type { Beside } from '../averaging/beside.ts'
 import { tellMixed } from '../averaging/mixing.ts'
+import { type TurnTaker, takeTurns } from '../turns.ts'
 import type { Way, WayContext } from '../way.ts'
 import { RoundsBackoff } from './backoff.ts'
 import { type Arrived, Inbox } from './inbox.ts'
@@ -38,8 +38,7 @@ export function roundsOf(context: WayContext): Way | null {
   return context.observing ? { status: () => ({ rounds: null }) } : new CommonRounds(context)
 }
 
-export class CommonRounds implements Way, Beside {
-  readonly beside: Beside = this
+export class CommonRounds implements Way, TurnTaker {
   readonly #options: WayContext
   readonly #groups: readonly ParameterGroup[]
   readonly #contributor: Contributor
@@ -51,7 +50,6 @@ export class CommonRounds implements Way, Beside {
   readonly #counts = { commonRounds: 0, commonLate: 0, commonMissed: 0, commonWaitMs: 0 }
   /** Null while the learner trains without waiting. */
   #pace: RoundPace | null = null
-  #turn: Promise<unknown> = Promise.resolve()
   /** The learner declined the last request to begin a round. */
   #declines = false
   #round = 0
@@ -62,7 +60,6 @@ export class CommonRounds implements Way, Beside {
   #step: CommonStep | null = null
   /** How long after the others this peer began the current round; below 0: before them. */
   #lateMs = 0
-  #ownSquares = 0
   #reportedAtMs = Number.NEGATIVE_INFINITY
 
   constructor(options: WayContext) {
@@ -80,50 +77,26 @@ export class CommonRounds implements Way, Beside {
     if (this.#options.driven) this.#transport.listen(this.#isWilling())
   }
 
-  /** Resolves as soon as the peer stops: the current iteration may take minutes. */
   async run(): Promise<void> {
-    const { signal } = this.#options
-    await Promise.race([this.#loop(), new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }))])
+    const { clock, signal } = this.#options
+    await takeTurns(this.#options, this, () => clock.sleep(LOOK_PERIOD_MS, signal))
     this.#inbox.keep([])
   }
 
-  async #loop(): Promise<void> {
-    const { clock, signal, onFailure } = this.#options
-    while (!signal.aborted) {
-      const tookPart = await this.once().catch(async (error: unknown) => {
-        onFailure(error)
-        await this.#leave()
-        return false
-      })
-      if (!tookPart) await clock.sleep(LOOK_PERIOD_MS, signal)
-    }
-  }
-
-  /** One round. False: there is none to take part in, and the learner trains without waiting. */
+  /** Gradient averaging goes first. */
   once(): Promise<boolean> {
-    return this.between(async () => {
-      const isReady = !this.#options.learner.progress().holding && this.#isWilling()
+    const { turns, learner } = this.#options
+    const round = async () => {
+      const isReady = !learner.progress().holding && this.#isWilling()
       this.#transport.listen(isReady)
-      const made = isReady && this.#transport.ready().length > 0 && (await this.#make())
-      if (!made) await this.#leave()
-      return made
-    })
-  }
-
-  between<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.#turn.then(work)
-    this.#turn = done.catch(() => undefined)
-    return done
+      return isReady && this.#transport.ready().length > 0 && this.#make()
+    }
+    if ((turns.holder ?? this) !== this) this.#transport.listen(false)
+    return turns.take(this, round, true)
   }
 
   mates(): readonly PeerId[] {
     return this.#pace === null ? [] : this.#inbox.mates()
-  }
-
-  takeOwnMove(): number {
-    const move = Math.sqrt(this.#ownSquares)
-    this.#ownSquares = 0
-    return move
   }
 
   facts(): Facts {
@@ -164,7 +137,7 @@ export class CommonRounds implements Way, Beside {
     if (work === null || signal.aborted) return false
     const endedAtMs = clock.now()
     pace.worked(endedAtMs - beganAtMs)
-    this.#ownSquares += squaredDistance(work.start, work.end)
+    this.#options.turns.moved(squaredDistance(work.start, work.end))
 
     const { own, isLate } = await this.#contribute(work, pace)
     // Peers in lock step end at the same instant, one after the other.
@@ -248,8 +221,7 @@ export class CommonRounds implements Way, Beside {
     this.#iterations = this.#period === null ? iterations : Math.max(1, Math.round(pace.work * this.#period))
   }
 
-  /** Lets the learner train without waiting again. */
-  async #leave(): Promise<void> {
+  async leave(): Promise<void> {
     const { learner, scaler } = this.#options
     if (this.#pace === null) return
     this.#pace = null

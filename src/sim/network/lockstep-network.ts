@@ -5,7 +5,16 @@
  * With loss, everything between two peers in one step passes or fails as a whole: the fate of a pair (for publications, of a direction) is drawn once
  * a step. With delays a request arrives that many steps later, and its answer comes back at once.
  */
-import type { Network, NetworkCounters, NetworkErrorCode, PeerId, RequestHandler, RequestOptions, Validator } from '../../ports/network.ts'
+import type {
+  ChannelOptions,
+  Network,
+  NetworkCounters,
+  NetworkErrorCode,
+  PeerId,
+  RequestHandler,
+  RequestOptions,
+  Validator,
+} from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
 import { joined } from '../../util/bytes.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -90,6 +99,7 @@ class LockstepNetwork implements Network {
   readonly #hub: LockstepHub
   readonly #topics = new Map<string, Topic>()
   readonly #handlers = new Map<string, { readonly maxRequestBytes: number; readonly handler: RequestHandler }>()
+  readonly #channels = new Map<string, ChannelOptions>()
   #stopped = false
   #bytesIn = 0
   #bytesOut = 0
@@ -159,6 +169,23 @@ class LockstepNetwork implements Network {
     other.#bytesOut += answer.length
     this.#bytesIn += answer.length
     return answer
+  }
+
+  /** Loss and delays are drawn for whole steps, within which a channel would carry many messages; so there is none with them. */
+  get channel(): Network['channel'] {
+    if (this.#hub.options.loss > 0 || this.#hub.options.delaySteps !== null) return undefined
+    return (protocol, options) => {
+      this.#channels.set(protocol, options)
+      return { send: (peer, bytes) => queueMicrotask(() => this.#hand(this.#hub.byId.get(peer)!, protocol, bytes)) }
+    }
+  }
+
+  #hand(other: LockstepNetwork, protocol: string, bytes: Uint8Array): void {
+    const channel = other.#channels.get(protocol)
+    this.#bytesOut += bytes.length
+    if (!this.#reaches(other) || !channel?.admits(this.id) || bytes.length > channel.maxBytes) return
+    other.#bytesIn += bytes.length
+    channel.onMessage(this.id, bytes)
   }
 
   serve(protocol: string, maxRequestBytes: number, handler: RequestHandler): void {

@@ -5,8 +5,11 @@
  *
  * Counted bytes are those of messages, requests and answers, without framing.
  */
+
 import type { Clock } from '../../ports/clock.ts'
 import type {
+  Channel,
+  ChannelOptions,
   Network,
   NetworkCounters,
   NetworkErrorCode,
@@ -70,6 +73,7 @@ export class MemoryPeer implements Network {
   readonly #links = new Map<PeerId, Link>()
   readonly #topics = new Map<string, Topic>()
   readonly #handlers = new Map<string, ServeOptions & { readonly maxRequestBytes: number; readonly handler: RequestHandler }>()
+  readonly #channels = new Map<string, ChannelOptions>()
   readonly #listeners = new Set<(change: PeerChange) => void>()
   readonly #pending: Pending
   #state: 'new' | 'running' | 'stopped' = 'new'
@@ -175,6 +179,30 @@ export class MemoryPeer implements Network {
       )
     this.#send(link.peer, body.length, arrive, broken)
     return operation.promise
+  }
+
+  channel(protocol: string, options: ChannelOptions): Channel {
+    this.#channels.set(protocol, options)
+    const send = (peer: PeerId, bytes: Uint8Array) => {
+      const link = this.#links.get(peer)
+      if (link === undefined || this.#isRelayed(link.peer)) return
+      link.usedAtMs = this.#hub.clock.now()
+      this.#count(bytes)
+      this.#send(
+        link.peer,
+        bytes.length,
+        () => link.peer.#hear(this.id, protocol, bytes),
+        () => undefined,
+      )
+    }
+    return { send }
+  }
+
+  #hear(from: PeerId, protocol: string, bytes: Uint8Array): void {
+    const channel = this.#channels.get(protocol)
+    if (!this.#links.has(from) || !channel?.admits(from) || bytes.length > channel.maxBytes) return
+    this.#bytesIn += bytes.length
+    channel.onMessage(from, bytes)
   }
 
   serve(protocol: string, maxRequestBytes: number, handler: RequestHandler, options: ServeOptions = {}): void {

@@ -10,7 +10,7 @@ import { PROGRESS_BYTES } from '../../wire/limits.ts'
 import { REQUEST_PIECE_BYTES } from '../limits.ts'
 import type { Deadline, Operation } from '../operation.ts'
 
-const LENGTH_BYTES = 4
+export const LENGTH_BYTES = 4
 
 /** Whole pieces in PROGRESS_BYTES. */
 const PROGRESS_PIECES = Math.floor(PROGRESS_BYTES / REQUEST_PIECE_BYTES)

@@ -80,7 +80,7 @@ export async function request(
 }
 
 /** The stream can be reset before it is handed out; the reader notices. */
-async function open(connection: Connection, protocol: string, operation: Operation): Promise<Stream> {
+export async function open(connection: Connection, protocol: string, operation: Operation): Promise<Stream> {
   const opening = connection.newStream(protocol, {
     signal: operation.signal,
     maxOutboundStreams: MAX_REQUESTS_PER_PEER,

@@ -16,6 +16,7 @@ export const a2c: AlgorithmDefinition<Hyperparameters> = {
   actions: 'any',
   sharing: { pooled: true },
   changes: 'differ',
+  averagesGradients: true,
   recurrent: true,
   normalisation: 'running',
   // Measured with 8 peers on CartPole: about five times as sensitive as PPO.

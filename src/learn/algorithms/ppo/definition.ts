@@ -16,6 +16,7 @@ export const ppo: AlgorithmDefinition<Hyperparameters> = {
   actions: 'any',
   sharing: { pooled: true, automatic: true },
   changes: 'differ',
+  averagesGradients: true,
   games: true,
   recurrent: true,
   shrinks: true,

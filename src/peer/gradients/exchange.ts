@@ -1,0 +1,179 @@
+/**
+ * The exchanges of one iteration. A small part goes to every member. Of a large one each member sums one range and sends the result to all
+ * (reduce-scatter, then all-gather). Parts are added in the order of peer ids, so all get the same bits.
+ *
+ * A member that misses a deadline, disconnects or goes on without this one is dropped for the rest of the iteration. A part that is malformed or not
+ * finite is left out, this peer's own too.
+ */
+import { HALVES_FROM_VALUES, isScattered } from '../../cooperation/group-time.ts'
+import type { Clock } from '../../ports/clock.ts'
+import type { GroupState, Part } from '../../ports/group.ts'
+import type { PeerId } from '../../ports/network.ts'
+import { decodeMessage, type Message, type Plan, sameTag, type Tag } from '../../wire/gradients/messages.ts'
+import type { Mailbox } from './mailbox.ts'
+import { decodePayload, encodePayload } from './payload.ts'
+
+interface ExchangeOptions {
+  readonly self: PeerId
+  readonly clock: Clock
+  readonly mailbox: Mailbox
+  readonly plan: Plan
+  /** Of this peer's iteration before, in the same group. */
+  readonly before: Tag | null
+  readonly deadlineMs: number
+}
+
+const NO_SUMS = new Float64Array(0)
+
+export class Exchange {
+  readonly plan: Plan
+  /** The other members that have not been dropped. */
+  mates: readonly PeerId[]
+  /** That each of them has sent. */
+  readonly bytes = new Map<PeerId, number>()
+  readonly #options: ExchangeOptions
+  readonly #members: readonly PeerId[]
+  #number = 0
+
+  constructor(options: ExchangeOptions) {
+    this.#options = options
+    this.plan = options.plan
+    this.#members = options.plan.cards.map(({ id }) => id)
+    this.mates = this.#members.filter((id) => id !== options.self)
+    for (const id of this.mates) options.mailbox.of(id)
+  }
+
+  /** Of all members' parts that arrive in time. */
+  async total(own: Part): Promise<Part> {
+    const inHalves = own.values.length >= HALVES_FROM_VALUES
+    if (isScattered(this.#members.length, own.values.length)) return this.#scattered(own, inHalves)
+    const { parts } = await this.#swap(
+      () => own,
+      () => own,
+      inHalves,
+    )
+    return sumOf([...parts.values()], own)
+  }
+
+  async #scattered(own: Part, inHalves: boolean): Promise<Part> {
+    const size = Math.ceil(own.values.length / this.#members.length)
+    const range = (id: PeerId, values = own.values) => values.subarray(size * this.#members.indexOf(id)).subarray(0, size)
+    const mine = { ...own, values: range(this.#options.self) }
+    const { parts, refused } = await this.#swap(
+      (id) => ({ ...own, values: range(id) }),
+      () => mine,
+      inHalves,
+    )
+    const gather = async () => {
+      const sum = sumOf([...parts.values()], mine)
+      const sent = { ...sum, sums: NO_SUMS }
+      return {
+        sum,
+        ...(await this.#swap(
+          () => sent,
+          (id) => ({ sums: NO_SUMS, values: range(id) }),
+          inHalves,
+          refused,
+        )),
+      }
+    }
+    let gathered = await gather()
+    // A fault in one range is seen by its owner alone, and the whole part must be left out.
+    if (gathered.named.length > 0) {
+      for (const id of gathered.named) if (parts.delete(id)) this.#options.mailbox.refused++
+      gathered = await gather()
+    }
+    // The range of a member that was dropped keeps this peer's own gradient.
+    const values = own.values.slice()
+    for (const [id, part] of gathered.parts) range(id, values).set(part.values)
+    return { ...gathered.sum, values }
+  }
+
+  /** Sends each member its part, and returns theirs in order. `like`: the size of each. `named`: those that any member says it has `refused`. */
+  async #swap(partFor: (id: PeerId) => Part, like: (id: PeerId) => GroupState, inHalves: boolean, refusedBefore: PeerId[] = []) {
+    const { self, mailbox } = this.#options
+    const head = { kind: 'part', tag: this.plan.tag, exchange: this.#number++, refused: refusedBefore } as const
+    const encoded = new Map<Part, Uint8Array>()
+    const encode = (part: Part) => {
+      if (!encoded.has(part)) encoded.set(part, encodePayload({ ...head, weight: part.weight }, part, inHalves))
+      return encoded.get(part)!
+    }
+    for (const id of this.mates) mailbox.send([id], encode(partFor(id)))
+    const messages = await this.gather('part', this.mates, ({ exchange }) => exchange === head.exchange)
+    // Rounded as the others get it.
+    messages.set(self, decodeMessage(encode(partFor(self))) as Message<'part'>)
+    const parts = new Map<PeerId, Part>()
+    const refused: PeerId[] = []
+    for (const id of this.#members.filter((id) => messages.has(id))) {
+      const message = messages.get(id)!
+      const numbers = decodePayload(message, like(id).sums.length, like(id).values.length)
+      if (numbers === null) refused.push(id)
+      else parts.set(id, { ...numbers, weight: message.weight })
+      this.bytes.set(id, (this.bytes.get(id) ?? 0) + message.body.length)
+    }
+    mailbox.refused += refused.length
+    return { parts, refused, named: [...messages.values()].flatMap((message) => message.refused) }
+  }
+
+  /** This iteration's next message of a kind from each of `peers`. Those that send none are dropped. */
+  async gather<Of extends 'part' | 'state' | 'roll'>(
+    kind: Of,
+    peers = this.mates,
+    is = (_: Message<Of>) => true,
+  ): Promise<Map<PeerId, Message<Of>>> {
+    const { mailbox, clock, deadlineMs } = this.#options
+    const beganAtMs = clock.now()
+    const found = new Map<PeerId, Message<Of>>()
+    const isWanted = (message: Message): message is Message<Of> =>
+      message.kind === kind && 'tag' in message && sameTag(message.tag, this.plan.tag) && is(message as Message<Of>)
+    let missing = peers
+    const isDone = () => {
+      missing = missing.filter((id) => {
+        const message = mailbox.take(id, isWanted)
+        if (message !== undefined) found.set(id, message)
+        return message === undefined && !this.#hasParted(id)
+      })
+      return missing.length === 0
+    }
+    // Members that wait for this one must not drop it for another's delay.
+    for (let halves = 1; halves <= 4 && !(await mailbox.until(isDone, deadlineMs / 2)); halves++) {
+      mailbox.send(this.mates, { kind: 'waiting' })
+      if (halves === 2) missing = missing.filter((id) => mailbox.of(id).waitingAtMs > beganAtMs)
+    }
+    this.drop(peers.filter((id) => !found.has(id)))
+    return found
+  }
+
+  drop(peers = this.mates): void {
+    if (peers.length === 0) return
+    this.#options.mailbox.send(peers, { kind: 'parted', tag: this.plan.tag })
+    this.mates = this.mates.filter((id) => !peers.includes(id))
+  }
+
+  /** Also where it makes this iteration by another plan, or has ended it. */
+  #hasParted(peer: PeerId): boolean {
+    const { mailbox, before, plan } = this.#options
+    const { isBroken, messages } = mailbox.of(peer)
+    const saysSo = (message: Message) => {
+      if (!('tag' in message)) return false
+      if (sameTag(message.tag, plan.tag)) return message.kind === 'parted' || message.kind === 'roll'
+      return before !== null && (message.kind === 'parted' ? sameTag(message.tag, before) : message.tag.iteration === plan.tag.iteration)
+    }
+    return isBroken || messages.some(saysSo)
+  }
+}
+
+/** Of no parts: zeros, as many as `like` has. */
+export function sumOf(parts: readonly Part[], like: GroupState): Part {
+  const weight = parts.reduce((sum, part) => sum + part.weight, 0)
+  const [sums, values] = [new Float64Array(like.sums.length), new Float32Array(like.values.length)]
+  for (const part of parts) {
+    for (let i = 0; i < sums.length; i++) sums[i]! += part.sums[i]!
+    if (part.weight > 0) addScaled(values, part.values, part.weight / weight)
+  }
+  return { weight, sums, values }
+}
+
+function addScaled(into: Float32Array, values: Float32Array, factor: number): void {
+  for (let i = 0; i < into.length; i++) into[i]! += factor * values[i]!
+}

@@ -1,0 +1,57 @@
+/** One iteration of a group at one member: the same state as the others, then the learner's stages with an exchange between each two. */
+import type { GroupOrder, Standing } from '../../ports/group.ts'
+import type { PeerContext } from '../membership/context.ts'
+import type { Exchange } from './exchange.ts'
+import type { Mailbox } from './mailbox.ts'
+import { decodePayload, encodePayload } from './payload.ts'
+
+type Context = Pick<PeerContext, 'learner' | 'network' | 'clock' | 'signal' | 'run'>
+
+/** The plan's source sends its state to the members that hold another. False: this peer lacks it. */
+export async function agreeOnState({ learner, network }: Context, exchange: Exchange, mailbox: Mailbox): Promise<boolean> {
+  const { tag, cards, source } = exchange.plan
+  const lacking = cards.filter(({ digest }) => digest !== tag.digest).map(({ id }) => id)
+  if (source === network.id ? lacking.length === 0 : !lacking.includes(network.id)) return true
+  const own = await learner.inGroup!({ kind: 'save' })
+  if (own === null || !('state' in own)) return false
+  if (source === network.id) {
+    mailbox.send(lacking, encodePayload({ kind: 'state', tag }, own.state))
+    return true
+  }
+  const message = (await exchange.gather('state', [source])).get(source)
+  const state = message && decodePayload(message, own.state.sums.length, own.state.values.length)
+  if (state === null) mailbox.refused++
+  return state != null && (await learner.inGroup!({ kind: 'load', state })) !== null
+}
+
+/** All members add the mean of what each has from outsiders, so an outsider counts as if each had averaged with it and then with the others. */
+export async function mixOutsiders({ learner, run }: Context, exchange: Exchange, delta: Float32Array | null): Promise<void> {
+  if (!exchange.plan.cards.some(({ mixes }) => mixes)) return
+  const { values } = await exchange.total({ weight: 1, sums: new Float64Array(0), values: delta ?? new Float32Array(run.parameterCount) })
+  await learner.mix(values)
+}
+
+/** With the milliseconds of its stages; null: the learner was paused, or the peer stops. */
+export async function learnTogether(
+  { learner, network, clock, signal }: Context,
+  exchange: Exchange,
+): Promise<{ readonly standing: Standing; readonly collecting: number; readonly updating: number } | null> {
+  const { cards } = exchange.plan
+  const rank = cards.findIndex(({ id }) => id === network.id)
+  const spent = { collecting: 0, updating: 0 }
+  let order: GroupOrder = {
+    kind: 'begin',
+    rank,
+    share: cards[rank]!.share,
+    scheduleAt: Math.max(...cards.map(({ scheduleAt }) => scheduleAt)),
+  }
+  while (!signal.aborted) {
+    const beganAtMs = clock.now()
+    const answer = await learner.inGroup!(order)
+    spent[order.kind === 'begin' ? 'collecting' : 'updating'] += clock.now() - beganAtMs
+    if (answer === null || 'state' in answer) break
+    if ('standing' in answer) return { ...answer, ...spent }
+    order = { kind: 'continue', total: await exchange.total(answer.part) }
+  }
+  return null
+}

@@ -1,0 +1,135 @@
+/** Messages between the peers of a group, over streams that stay open. Only peers with which trust is mutual are read, and every wait has a deadline. */
+import type { Channel, PeerId } from '../../ports/network.ts'
+import { within } from '../../util/deadline.ts'
+import {
+  type Card,
+  decodeMessage,
+  encodeMessage,
+  type Header,
+  MAX_GROUP_PEERS,
+  MAX_HEADER_BYTES,
+  type Message,
+} from '../../wire/gradients/messages.ts'
+import { normaliserBytes } from '../../wire/normaliser.ts'
+import { gradientProtocol } from '../../wire/protocol.ts'
+import type { PeerContext } from '../membership/context.ts'
+import { KEPT_MESSAGES, SUMS_BYTES } from './limits.ts'
+
+export type MailboxOptions = Pick<PeerContext, 'network' | 'clock' | 'run' | 'trusted' | 'signal' | 'refuse'>
+
+/** What has come from one peer and was not taken yet. */
+interface Box {
+  readonly messages: Message[]
+  /** When it last said that it is held up. */
+  waitingAtMs: number
+  /** Nothing more will come: its connection has ended, or it sent what cannot be read. */
+  isBroken: boolean
+}
+
+export class Mailbox {
+  /** Of the peers that wait to be let in. */
+  readonly knocks = new Map<PeerId, Card>()
+  /** Messages and parts that were left out. */
+  refused = 0
+  readonly #options: MailboxOptions
+  readonly #boxes = new Map<PeerId, Box>()
+  readonly #echoes = new Map<PeerId, number>()
+  readonly #waiters = new Set<() => void>()
+  #channel: Channel | null = null
+
+  constructor(options: MailboxOptions) {
+    this.#options = options
+  }
+
+  open(): void {
+    const { network, run, trusted, signal } = this.#options
+    this.#channel = network.channel!(gradientProtocol(run.id), {
+      maxBytes: MAX_HEADER_BYTES + SUMS_BYTES + normaliserBytes(run.normaliserSizes) + 12 * run.parameterCount,
+      admits: (peer) => trusted.may(peer, 'give', 'gradient'),
+      onMessage: (peer, bytes) => this.#receive(peer, bytes),
+    })
+    const release = network.onPeer(({ id, state }) => state === 'disconnected' && this.#broke(id))
+    signal.addEventListener('abort', () => [release(), this.wake()], { once: true })
+  }
+
+  send(peers: readonly PeerId[], message: Header | Uint8Array): void {
+    const bytes = message instanceof Uint8Array ? message : encodeMessage(message).bytes
+    for (const peer of peers) if (this.#options.trusted.may(peer, 'get', 'gradient')) this.#channel!.send(peer, bytes)
+  }
+
+  of(peer: PeerId): Box {
+    const box = this.#boxes.get(peer) ?? { messages: [], waitingAtMs: Number.NEGATIVE_INFINITY, isBroken: false }
+    this.#boxes.set(peer, box)
+    return box
+  }
+
+  /** The first message of `peer` that `is` wanted. Those before it are of no use any more. */
+  take<Wanted extends Message>(peer: PeerId, is: (message: Message) => message is Wanted): Wanted | undefined {
+    const { messages } = this.of(peer)
+    return messages.splice(0, messages.findIndex(is) + 1).at(-1) as Wanted | undefined
+  }
+
+  /** Forgets what has come from all others. */
+  keep(peers: readonly PeerId[]): void {
+    for (const id of this.#boxes.keys()) if (!peers.includes(id)) this.#boxes.delete(id)
+  }
+
+  /** Whether `isDone` came to hold within `ms`; it is asked after each message. */
+  async until(isDone: () => boolean, ms: number): Promise<boolean> {
+    const { clock, signal } = this.#options
+    let done = isDone()
+    if (done || signal.aborted) return done
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const waiter = () => {
+      done ||= isDone()
+      if (done || signal.aborted) resolve()
+    }
+    this.#waiters.add(waiter)
+    await within(clock, ms, promise)
+    this.#waiters.delete(waiter)
+    return done
+  }
+
+  wake(): void {
+    for (const waiter of this.#waiters) waiter()
+  }
+
+  /** Milliseconds for so many bytes there and none back; infinite after `timeoutMs`. */
+  async roundTrip(peer: PeerId, serial: number, bytes: number, timeoutMs: number): Promise<number> {
+    const sentAtMs = this.#options.clock.now()
+    this.#echoes.set(peer, serial)
+    this.send([peer], encodeMessage({ kind: 'probe', serial }, bytes).bytes)
+    const isBack = await this.until(() => !this.#echoes.has(peer), timeoutMs)
+    this.#echoes.delete(peer)
+    return isBack ? this.#options.clock.now() - sentAtMs : Number.POSITIVE_INFINITY
+  }
+
+  #receive(peer: PeerId, bytes: Uint8Array): void {
+    const message = decodeMessage(bytes)
+    if (message === null || ('card' in message && (message.card?.id ?? peer) !== peer)) {
+      this.refused++
+      this.#options.refuse(peer, 'malformed')
+      this.#broke(peer)
+    } else if (message.kind === 'probe') this.send([peer], { kind: 'echo', serial: message.serial })
+    else if (message.kind === 'echo') {
+      if (this.#echoes.get(peer) === message.serial) this.#echoes.delete(peer)
+    } else if (message.kind === 'knock') this.#knocked(peer, message.card)
+    else if (this.#boxes.has(peer) || this.#boxes.size < 2 * MAX_GROUP_PEERS) {
+      const box = this.of(peer)
+      if (message.kind === 'waiting') box.waitingAtMs = this.#options.clock.now()
+      else if (box.messages.push(message) > KEPT_MESSAGES) box.messages.shift()
+    }
+    this.wake()
+  }
+
+  #knocked(peer: PeerId, card: Card | null): void {
+    if (card === null) this.knocks.delete(peer)
+    else this.knocks.set(peer, card)
+  }
+
+  #broke(peer: PeerId): void {
+    this.knocks.delete(peer)
+    if (this.#boxes.has(peer)) this.of(peer).isBroken = true
+    this.wake()
+  }
+}

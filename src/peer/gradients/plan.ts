@@ -1,0 +1,58 @@
+/** Who makes the next iteration, with which shares, and from whose state. Pure: members that heard the same roll call compute the same plan. */
+import { digestOf } from '../../util/digest.ts'
+import { type Card, MAX_GROUP_PEERS, type Plan } from '../../wire/gradients/messages.ts'
+import { SHARE } from './limits.ts'
+
+/** A member's answer to the roll call. */
+export interface Roll {
+  readonly card: Card
+  readonly newcomers: readonly Card[]
+}
+
+/** `last`: the plan of the iteration that has ended; null: there is one roll, of a peer that was in no group. */
+export function nextPlan(rolls: readonly Roll[], last: Plan | null): Plan {
+  const members = connected([], byId(rolls.map(({ card }) => card)))
+  const heard = rolls.filter(({ card }) => members.includes(card))
+  const isKnownToAll = ({ id, serial }: Card) =>
+    heard.every(({ newcomers }) => newcomers.some((card) => card.id === id && card.serial === serial))
+  const all = byId(connected(members, byId(heard[0]!.newcomers.filter(isKnownToAll))))
+  const isNew = all.length > members.length || all.length !== last?.cards.length
+  const source = sourceOf(members, all)
+  const tag = {
+    iteration: (last?.tag.iteration ?? 0) + 1,
+    members: digestOf(Float64Array.from(all, ({ serial }) => serial)),
+    digest: source.digest,
+  }
+  const shares = sharesOf(all, isNew)
+  return { tag, source: source.id, isNew, cards: all.map((card, i) => ({ ...card, reaches: [], share: shares[i]! })) }
+}
+
+function byId(cards: readonly Card[]): Card[] {
+  return cards.toSorted((a, b) => (a.id < b.id ? -1 : 1))
+}
+
+/** `taken`, and in turn each of `more` that reaches all before it and is reached by them. */
+function connected(taken: readonly Card[], more: readonly Card[]): Card[] {
+  const all = [...taken]
+  for (const card of more) {
+    const fits = all.every(({ id, reaches }) => id !== card.id && reaches.includes(card.id) && card.reaches.includes(id))
+    if (fits && all.length < MAX_GROUP_PEERS) all.push(card)
+  }
+  return all
+}
+
+/** The first member with the state that most of them hold, unless a newcomer's has more steps. */
+function sourceOf(members: readonly Card[], all: readonly Card[]): Card {
+  const holders = (card: Card) => members.filter(({ digest }) => digest === card.digest).length
+  const usual = members.reduce((best, card) => (holders(card) > holders(best) ? card : best))
+  return all.reduce((best, card) => (!members.includes(card) && card.steps > best.steps ? card : best), usual)
+}
+
+/** In proportion to their speeds. */
+function sharesOf(cards: readonly Card[], isNew: boolean): number[] {
+  const inProportion = (values: number[]) => values.map((value) => value / values.reduce((sum, each) => sum + each))
+  const bySpeed = inProportion(cards.map(({ iterationMs }) => 1 / iterationMs))
+  const wanted = inProportion(bySpeed.map((share) => Math.max(share, SHARE.least / cards.length)))
+  const stay = !isNew && cards.every(({ share }, i) => Math.abs(share / wanted[i]! - 1) < SHARE.tolerance)
+  return stay ? cards.map(({ share }) => share) : wanted
+}

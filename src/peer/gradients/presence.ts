@@ -1,0 +1,129 @@
+/** Which trusted peers can average gradients, how fast they are and which groups they form, as gossip says; and how good the links to them are. */
+import type { Link } from '../../cooperation/group-time.ts'
+import type { PeerId, Verdict } from '../../ports/network.ts'
+import { decodeMessage, encodeMessage, MAX_GROUP_PEERS, type Message } from '../../wire/gradients/messages.ts'
+import { gradientTopic } from '../../wire/protocol.ts'
+import { reachPeer } from '../membership/reach-peer.ts'
+import type { WayContext } from '../way.ts'
+import { MAX_PRESENCE_BYTES, PRESENCE_MS, PROBE } from './limits.ts'
+import type { Mailbox } from './mailbox.ts'
+
+export class Presence {
+  /** The better of the last two probes, which go to different peers where there are several; null before the first. */
+  link: Link | null = null
+  readonly #options: WayContext
+  readonly #mailbox: Mailbox
+  readonly #engine: string
+  readonly #heard = new Map<PeerId, Message<'presence'> & { readonly atMs: number }>()
+  #said = { members: '', atMs: Number.NEGATIVE_INFINITY }
+  #probed: Link | null = null
+  #probes = 0
+  #serial = 0
+  #probeAtMs = Number.NEGATIVE_INFINITY
+  #probeAgainMs = PROBE.againMs.first
+
+  constructor(options: WayContext, mailbox: Mailbox) {
+    this.#options = options
+    this.#mailbox = mailbox
+    this.#engine = options.learner.describe().engine.split(' ')[0]!
+    if (options.driven) this.link = { latencyMs: 0, msPerByte: 0 }
+  }
+
+  listen(): void {
+    const { network, run } = this.#options
+    network.subscribe(gradientTopic(run.id), MAX_PRESENCE_BYTES, (author, bytes) => this.#receive(author, bytes))
+  }
+
+  /** Where that is news, or due. `members`: of its group, or itself alone; none: it takes no part. */
+  say(members: PeerId[], iterationMs: number): void {
+    const { network, clock, run, driven } = this.#options
+    const isDue = members.length > 0 && (driven || clock.now() - this.#said.atMs >= PRESENCE_MS.every)
+    if (members.join() === this.#said.members && !isDue) return
+    this.#said = { members: members.join(), atMs: clock.now() }
+    const { bytes } = encodeMessage({ kind: 'presence', members, iterationMs, engine: this.#engine })
+    network.publish(gradientTopic(run.id), bytes).catch(() => undefined)
+  }
+
+  /** Those that take part, sorted. */
+  peers(): PeerId[] {
+    const { clock, view } = this.#options
+    for (const [id, { atMs, iterationMs }] of this.#heard) if (clock.now() - atMs > PRESENCE_MS.kept + iterationMs) this.#heard.delete(id)
+    return this.#heard.size === 0 ? [] : view().filter((id) => this.#heard.has(id))
+  }
+
+  /** Until it is heard again. */
+  forget(peers: readonly PeerId[]): void {
+    for (const id of peers) this.#heard.delete(id)
+  }
+
+  iterationMs(peers: readonly PeerId[]): number[] {
+    return peers.flatMap((id) => this.#heard.get(id)?.iterationMs ?? [])
+  }
+
+  /** The largest other group with room for all of `own`, or of equal ones that with the lowest id. A peer that is in none counts as one. */
+  otherGroup(own: readonly PeerId[]): readonly PeerId[] | null {
+    const others = this.peers().filter((id) => !own.includes(id))
+    const groups = others.map((id) => others.filter((member) => member === id || this.#heard.get(id)!.members.includes(member)))
+    const open = groups.filter(({ length }) => length + own.length <= MAX_GROUP_PEERS)
+    return open.reduce<readonly PeerId[] | null>((best, group) => (best === null || outranks(group, best) ? group : best), null)
+  }
+
+  /** Those of `peers` to which there is a direct connection. */
+  reached(peers: readonly PeerId[]): PeerId[] {
+    const { network, driven } = this.#options
+    const connected = network.peers()
+    return peers.filter((peer) => driven || connected.some(({ id, relayed }) => id === peer && !relayed))
+  }
+
+  /** Dials those to which there is none. Never rejects. */
+  async connect(peers: readonly PeerId[]): Promise<void> {
+    const reached = this.reached(peers)
+    const addresses = peers.map((id) => (reached.includes(id) ? [] : (this.#options.authors.get(id)?.beacon?.addresses ?? [])))
+    await Promise.allSettled(addresses.filter(({ length }) => length > 0).map((each) => reachPeer(this.#options, each)))
+  }
+
+  /** Measures the link to one of `peers`, where that is due. Its bandwidth is tried only if its latency `mayPay`. */
+  async probe(peers: readonly PeerId[], mayPay: (link: Link) => boolean): Promise<void> {
+    const { clock, driven } = this.#options
+    if (driven || peers.length === 0 || clock.now() < this.#probeAtMs) return
+    this.#probeAtMs = Number.POSITIVE_INFINITY
+    const peer = peers[this.#probes++ % peers.length]!
+    await this.connect([peer])
+    const emptyMs = await this.#fastest(peer, 0)
+    const fullMs = mayPay({ latencyMs: emptyMs / 2, msPerByte: 0 }) ? await this.#fastest(peer, PROBE.bytes) : PROBE.timeoutMs
+    const probed = { latencyMs: emptyMs / 2, msPerByte: Math.max(0, fullMs - emptyMs) / PROBE.bytes }
+    const cost = ({ latencyMs, msPerByte }: Link) => latencyMs + PROBE.bytes * msPerByte
+    this.link = this.#probed !== null && cost(this.#probed) < cost(probed) ? this.#probed : probed
+    this.#probed = probed
+    this.#probeAtMs = clock.now() + this.#probeAgainMs
+    this.#probeAgainMs = Math.min(PROBE.againMs.last, 2 * this.#probeAgainMs)
+    this.#mailbox.wake()
+  }
+
+  async #fastest(peer: PeerId, bytes: number): Promise<number> {
+    let least = Number.POSITIVE_INFINITY
+    for (let trip = 0; trip < PROBE.trips; trip++)
+      least = Math.min(least, await this.#mailbox.roundTrip(peer, this.#serial++, bytes, PROBE.timeoutMs))
+    return least
+  }
+
+  #receive(author: PeerId, bytes: Uint8Array): Verdict {
+    const { network, trusted, clock } = this.#options
+    if (author === network.id || !trusted.may(author, 'give', 'gradient')) return 'ignore'
+    const message = decodeMessage(bytes)
+    if (message?.kind !== 'presence') return 'reject'
+    if (message.members.length === 0 || message.engine !== this.#engine) this.#heard.delete(author)
+    else {
+      // A newcomer need not wait to hear of this peer.
+      if (!this.#heard.has(author)) this.#said.atMs = Number.NEGATIVE_INFINITY
+      this.#heard.set(author, { ...message, atMs: clock.now() })
+    }
+    this.#mailbox.wake()
+    return 'accept'
+  }
+}
+
+/** Of two groups, each sorted, the members of the other one go over to this one. */
+export function outranks(group: readonly PeerId[], other: readonly PeerId[]): boolean {
+  return group.length === other.length ? group[0]! < other[0]! : group.length > other.length
+}
