@@ -66,7 +66,7 @@ export function preset(algorithm: string, environment: string, name = DEFAULT_PR
   throw new GrapevineError(
     'unknown_preset',
     'local',
-    `There is no preset "${name}" of ${algorithm} for ${environment}; there ${choices.length === 1 ? 'is' : 'are'}: ${choices.join(', ')}.`,
+    `There is no preset "${name}" of ${algorithm} for ${environment}; there are: ${choices.join(', ')}.`,
     { name, choices },
   )
 }

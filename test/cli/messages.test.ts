@@ -70,7 +70,7 @@ describe('one sentence for each wrong value', () => {
       'start --codec f64',
       '--codec names no codec known here: "f64"; choose one of f32, f16, int8, subset:FRACTION[:FORMAT], fragment:COUNT[:FORMAT].',
     ],
-    ['start --preset nope', 'There is no preset "nope" of a2c for CartPole-v1; there are: default, swarm.'],
+    ['start --preset nope', 'There is no preset "nope" of a2c for CartPole-v1; there are: default, classic, swarm.'],
     [
       `start --swarm-key ${nothing}`,
       `Cannot read the swarm key (--swarm-key) in ${nothing}: ENOENT: no such file or directory, open '${nothing}'.`,

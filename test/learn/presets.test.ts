@@ -79,7 +79,7 @@ test('a preset that there is not is refused with the names of those that there a
   assert.equal(preset('a2c', 'CartPole-v1', 'default'), preset('a2c', 'CartPole-v1'))
   assert.throws(() => preset('a2c', 'None-v9', 'fast'), {
     code: 'unknown_preset',
-    message: 'There is no preset "fast" of a2c for None-v9; there is: default.',
+    message: 'There is no preset "fast" of a2c for None-v9; there are: default, classic.',
   })
 })
 

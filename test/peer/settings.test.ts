@@ -132,7 +132,7 @@ test('a preset is named by flag or file, and one that there is not is refused wi
   for (const sources of [{ flags: { preset: 'fast', algo: 'a3c' } }, { flags: { algo: 'a3c' }, file: file({ preset: 'fast' }) }]) {
     assert.deepEqual(faults(sources), {
       code: 'unknown_preset',
-      lines: ['There is no preset "fast" of a3c for CartPole-v1; there is: default.'],
+      lines: ['There is no preset "fast" of a3c for CartPole-v1; there are: default, classic.'],
     })
   }
   assert.deepEqual(faults({ command: 'join', addresses: [ADDRESS], flags: { preset: 'default' } }).lines, [
