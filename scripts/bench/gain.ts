@@ -1,6 +1,6 @@
 /**
  * What shared rollouts gain on tasks without a preset, simulated at 5 ms a step and 20 ms of latency. Peers that share rollouts make --steps together,
- * and peers that only average make them each. inverted and lake need Gymnasium and MuJoCo. A side takes about an hour of one core.
+ * and peers that only average make them each. inverted, lake and reacher need Gymnasium and MuJoCo. A side takes about an hour of one core.
  */
 import { EVALUATIONS_OF_A_RUN } from '../../src/sim/compare/limits.ts'
 import { type SwarmRun, simulate } from './measures/simulated.ts'
@@ -21,6 +21,11 @@ export const study: Study<SwarmRun & Run<'steps'>> = {
     table: { env: './scripts/bench/tasks/lookup.ts', threshold: 13, steps: 64_000, episodes: 20 },
     cartpole: { env: './scripts/bench/tasks/cartpole.ts', threshold: 475, steps: 48_000, episodes: 8 },
     acrobot: { env: './scripts/bench/tasks/acrobot.ts', threshold: -100, steps: 80_000, episodes: 8 },
+    // SAC on a slow robot: 20 ms a step.
+    reacher: {
+      ...{ algo: 'sac', env: 'gym:Reacher-v5', threshold: -10, steps: 8_000, episodes: 4 },
+      flags: { 'set.maxStepsPerSecond': '50', 'set.learningStarts': '1000' },
+    },
   },
   defaultTasks: ['lander', 'breakout', 'inverted', 'lake', 'pendulum'],
   sides: {

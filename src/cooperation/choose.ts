@@ -61,9 +61,8 @@ function settingsAgainstRollouts(request: CooperationRequest): Reason | null {
   if (algorithm === null) return 'training_loop'
   if (share === 'none') return 'turned_off'
   if (network !== undefined) return network
-  const { pooled, automatic } = algorithmNamed(algorithm).sharing ?? {}
-  if (share === 'adaptive') return pooled ? null : 'algorithm'
-  if (!automatic) return 'algorithm'
+  if (share === 'adaptive') return algorithmNamed(algorithm).sharing?.pooled ? null : 'algorithm'
+  if (!request.sharesByDefault) return 'algorithm'
   if (request.environment === 'fast') return 'fast_steps'
   if (changed.includes('strategy') || changed.includes('period')) return 'custom_averaging'
   if (request.expectedPeers > BROADCAST_PEERS) return 'many_peers'

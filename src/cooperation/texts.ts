@@ -78,8 +78,14 @@ export function cooperationText(run: Cooperation, status: Pick<PeerStatus, 'algo
       if (now.reason === 'none_ready' || now.reason === 'observing') return `trusted peers ${does} (${why})${ungrouped || (unshared ?? '')}`
       return `this peer averages for now: ${why}${ungrouped}`
     }
-    case 'averaging':
-      return run.reason === 'no_averaging' ? why : `peers average: ${why}${run.times ? unshared : ''}`
+    case 'averaging': {
+      if (run.reason === 'no_averaging') return why
+      const averages = `peers average: ${why}${run.times ? unshared : ''}`
+      // The updates from a replay buffer cannot be divided among peers.
+      if (findAlgorithm(algorithm)?.sharing?.sampled !== 'replay') return averages
+      if (run.rejected?.rollouts !== 'slow_updates') return `a swarm brings little where updates take the time; ${averages}`
+      return `a swarm brings little, because ${reasonText('slow_updates', run)}; peers average: ${why}`
+    }
   }
 }
 

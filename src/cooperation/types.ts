@@ -42,6 +42,8 @@ export interface CooperationRequest {
   readonly search: boolean
   /** `--share-experience`, where `all` is 1. */
   readonly share: number | 'auto' | 'adaptive' | 'none'
+  /** False: `auto` shares nothing in such a run. */
+  readonly sharesByDefault: boolean
   readonly outer: 'auto' | 'rounds' | 'nesterov' | 'none'
   /** False with `--strategy none`. */
   readonly averages: boolean
@@ -63,7 +65,7 @@ export interface TaskTimes {
   readonly collecting: number
   /** What each other peer would be sent. */
   readonly bytesPerSecond: number
-  /** Of one part of a rollout, at most; 0 where transitions are sent. */
+  /** Of one part of a rollout, or one transition, at most. */
   readonly partBytes: number
   /** What lies between the peers; absent: they are on one machine. */
   readonly link?: 'lan' | 'internet'

@@ -31,7 +31,7 @@ export interface PeerFlags {
   readonly outer?: 'auto' | 'rounds' | 'none' | 'nesterov'
   /** Robust aggregation: clip, median, trimmed, none (clip). */
   readonly robust?: 'clip' | 'none' | 'median' | 'trimmed'
-  /** Auto, adaptive, all, none, up to 0.2 (none; PPO: auto). */
+  /** Auto, adaptive, all, none, up to 0.2 (auto or none). */
   readonly shareExperience?: string | number | 'auto'
   /** Tune hyperparameters in place of averaging: true, or ranges such as { learningRate: [1e-5, 1e-2] }. */
   readonly search?: boolean | string | readonly string[] | Readonly<Record<string, string | true | readonly [low: number, high: number]>>

@@ -1,6 +1,5 @@
 /** Other runs that the same command creates: where the environment is slow, from a policy of SAC, and in earlier releases. */
 
-import { chooseCooperation } from '../cooperation/choose.ts'
 import { algorithmNamed, FEWEST_STEPS_ALGORITHM } from '../learn/algorithms/registry.ts'
 import { CLASSIC_PRESET } from '../learn/presets.ts'
 import { planTask } from '../learn/task-plan.ts'
@@ -29,10 +28,7 @@ function withSac(newRun: NewRun, reason: NewRun['reason']): NewRun | null {
   if (newRun.network !== undefined || newRun.wrappers !== undefined) return null
   const { rolloutLength } = algorithmNamed(FEWEST_STEPS_ALGORITHM).hyperparameters
   if (newRun.given?.includes('rolloutLength') && newRun.hyperparameters.rolloutLength !== rolloutLength?.initial) return null
-  // More peers speed up a slow environment by sharing its steps, which PPO would have done unasked.
-  const share = given['share-experience'] ?? 'auto'
-  const wouldShare = chooseCooperation(newRun.cooperation, {}).rejected?.rollouts === 'not_timed'
-  const other = proposedWith(newRun, { algo: FEWEST_STEPS_ALGORITHM, 'share-experience': share === 'auto' && !wouldShare ? 'none' : share })
+  const other = proposedWith(newRun, { algo: FEWEST_STEPS_ALGORITHM })
   return other && { ...other, reason }
 }
 

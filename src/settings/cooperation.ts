@@ -26,6 +26,7 @@ export function cooperationRequest(
     search: Boolean(given.search),
     // Where it is not the default, `auto` asks for what it always has.
     share: given['share-experience'] === 'auto' ? 'adaptive' : (given['share-experience'] ?? 'auto'),
+    sharesByDefault: defaultShare(task) === 'auto',
     outer: given.outer ?? 'auto',
     averages: given.strategy !== 'none',
     changed: [...preset, ...AVERAGING_FLAGS.filter((name) => given[name] !== undefined), ...changed],
@@ -44,7 +45,10 @@ export function cooperationRequest(
 
 /** The default of `--share-experience`. */
 export function defaultShare(task: Task | null): 'auto' | 'none' {
-  return task === null || algorithmNamed(task.algorithm).sharing?.automatic ? 'auto' : 'none'
+  if (task === null) return 'auto'
+  const { automatic } = algorithmNamed(task.algorithm).sharing ?? {}
+  const isModern = task.preset !== CLASSIC_PRESET && !['builtin', 'program'].includes(sourceOf(task.environment).kind)
+  return automatic === 'always' || (automatic === 'modern' && isModern) ? 'auto' : 'none'
 }
 
 function checkRounds(given: GivenSettings, algorithm: string | undefined, faults: Faults): void {

@@ -62,7 +62,7 @@ export const RUN_FLAGS = {
     default: 'auto',
   },
   robust: { value: '<rule>', type: 'robust', help: 'robust aggregation: clip, median, trimmed, none', default: 'clip' },
-  'share-experience': { value: '<x>', type: 'share', help: 'auto, adaptive, all, none, up to 0.2', otherwise: 'none; PPO: auto' },
+  'share-experience': { value: '<x>', type: 'share', help: 'auto, adaptive, all, none, up to 0.2', otherwise: 'auto or none' },
   search: { value: '[ranges]', type: 'search', help: 'tune hyperparameters: default ranges, or NAME=LOW..HIGH,...' },
   'init-from': { value: '<file>', type: 'file', help: 'initial weights from an export or checkpoint' },
   name: { value: '<text>', type: 'name', help: 'name of the run' },

@@ -91,6 +91,14 @@ test('otherwise the run is as without sharing, and says why', async () => {
   }
 })
 
+test('SAC and Ape-X say that a swarm brings little where updates take the time', async () => {
+  for (const flags of [{ algo: 'apex' }, { algo: 'sac', env: 'Pendulum-v1' }]) {
+    assert.match((await chosen(flags)).text, /^a swarm brings little where updates take the time; peers average/)
+    const { text } = await chosen({ ...flags, ...ADAPTIVE }, { ...SLOW, collecting: 0.3 })
+    assert.match(text, /^a swarm brings little, because a step takes 5 ms, and updates take most of the time; peers average/)
+  }
+})
+
 test("a running peer keeps its run's way, or averages for a reason", () => {
   for (const [way, facts, answer] of [
     ['rollouts', { trustedPeers: 1 }, 'rollouts asked'],

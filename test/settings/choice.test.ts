@@ -94,7 +94,7 @@ test('--preset classic changes nothing where the defaults stayed, and needs no a
 test('a slow environment with bounded continuous actions gets SAC, unless a setting speaks for PPO', async () => {
   const slow = await surveyed({ set: ['gamma=0.9'] })
   assert.deepEqual(manifestOf(slow), planned({ env: ARM, algo: 'sac', set: ['gamma=0.9'] }))
-  assert.equal(runOf(slow).cooperation.share, 'adaptive')
+  assert.deepEqual(runOf(slow).cooperation, runOf(resolved({ env: ARM, algo: 'sac' })).cooperation)
   assert.match(printOf(slow).choice.algorithm, new RegExp(`^sac, .* ${SLOW_STEP_MS} ms .*--algo ppo`))
   assert.equal(runOf(await surveyed({}, SLOW_STEP_MS - 1)).algorithm, 'ppo')
   for (const flags of [

@@ -44,11 +44,12 @@ function defaultsOf({ settings, manifest }: Awaited<ReturnType<typeof planned>>)
   const { averaging, algorithm, environment, name, seed, network, wrappers } = manifest
   const { period, partner, rate, shrink = 1, periodTarget, outer } = averaging
   const isServed = averaging.strategy === 'server'
+  const sharesReplay = ['sac Dial-v0', 'apex Camera-v0'].includes(`${algorithm?.id} ${environment?.id}`)
   const nesterov = outer?.momentum ? outer : undefined
   const flags = {
     ...{ algo: algorithm?.id, name, seed, period, partner: isServed ? undefined : partner, server: isServed ? SELF : undefined },
     ...{ search: false, resume: false, set: {}, listen: settings.listen, cores: settings.cores, http: '127.0.0.1:0' },
-    'share-experience': algorithm === undefined || algorithm.id === 'ppo' ? 'auto' : 'none',
+    'share-experience': algorithm === undefined || algorithm.id === 'ppo' || sharesReplay ? 'auto' : 'none',
     ...{ 'data-dir': '~/.grapevine/default', 'peer-name': 'host' },
   }
   const set = {
@@ -106,10 +107,22 @@ test('with no flags, a game and a training loop', async () => {
   await check({}, true, { spec: SPEC, engine: 'a test', goesOn: false, folder: '/' })
 })
 
-test('--share-experience auto still shares with the algorithms whose default it is not', async () => {
+test('--share-experience auto still shares where it is not the default', async () => {
   for (const algo of ['a2c', 'impala', 'sac']) {
-    const { manifest } = await planned({ env: 'Dial-v0', algo, 'share-experience': 'auto' }, null)
+    const { manifest } = await planned({ env: 'Pendulum-v1', algo, 'share-experience': 'auto' }, null)
     assert.deepEqual(manifest.experience, { share: 1, auto: true })
+  }
+})
+
+test('SAC and Ape-X share their replay on a slow custom environment, but not on a built-in one, with agents or as classic', async () => {
+  const shared = async (flags: Values) => (await planned(flags, null)).manifest.experience
+  for (const [algo, env, others] of [
+    ['sac', 'Dial-v0', ['Pendulum-v1', 'LunarLanderContinuous-v3']],
+    ['apex', 'Camera-v0', ['CartPole-v1', 'Spread-v0', AGENT]],
+  ] as const) {
+    assert.deepEqual(await shared({ algo, env }), { share: 1, auto: true })
+    for (const flags of [{ preset: 'classic' }, { 'share-experience': 'none' }, { deterministic: true }, ...others.map((env) => ({ env }))])
+      assert.equal(await shared({ algo, env, ...flags }), undefined, JSON.stringify([algo, flags]))
   }
 })
 

@@ -37,8 +37,11 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
     readonly sampled?: 'replay' | 'rollouts'
     /** A share of 1: all peers learn from all experience. */
     readonly pooled?: true
-    /** A run on an environment without a preset measures whether pooling pays, unless its creator chose. */
-    readonly automatic?: true
+    /**
+     * A new run measures whether pooling pays, unless its creator chose. `modern`: not with `--preset classic` or a built-in environment, whose runs
+     * stay open to every release, nor with agents, which cannot be timed.
+     */
+    readonly automatic?: 'always' | 'modern'
   }
   /** What its peers learn from the same start. Where that differs, they take rounds with a common start; absent: not measured. */
   readonly changes?: 'differ' | 'agree'

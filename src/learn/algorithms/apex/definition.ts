@@ -16,7 +16,7 @@ export const apex: AlgorithmDefinition<Hyperparameters> = {
   network: duelingNetwork,
   optimiser: optimiserSpec,
   actions: 'discrete',
-  sharing: { sampled: 'replay', pooled: true },
+  sharing: { sampled: 'replay', pooled: true, automatic: 'modern' },
   // Taken to be like PPO.
   consensus: { target: 0.15, danger: 0.5 },
   widens: 'replay',

@@ -14,7 +14,7 @@ export const ppo: AlgorithmDefinition<Hyperparameters> = {
   network: actorCriticNetwork,
   optimiser: adamSpec,
   actions: 'any',
-  sharing: { pooled: true, automatic: true },
+  sharing: { pooled: true, automatic: 'always' },
   changes: 'differ',
   averagesGradients: true,
   games: true,

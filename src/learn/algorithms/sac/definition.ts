@@ -14,7 +14,7 @@ export const sac: AlgorithmDefinition<Hyperparameters> = {
   network: softActorCriticNetwork,
   optimiser: adamSpec,
   actions: 'bounded',
-  sharing: { sampled: 'replay', pooled: true },
+  sharing: { sampled: 'replay', pooled: true, automatic: 'modern' },
   changes: 'agree',
   needsWasm: true,
   // The entropy coefficient adapts to the scale of rewards.

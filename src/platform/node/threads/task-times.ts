@@ -29,6 +29,7 @@ type Sizes = {
   readonly batchSize?: number
   readonly epochs?: number
   readonly updatesPerStep?: number
+  readonly byteObservations?: boolean
 }
 
 /** For an algorithm whose peers can collect rollouts together. null: the task failed while it was tried. Throws where it does not fit into memory. */
@@ -48,13 +49,15 @@ export async function timeTask(
   const { batch, updates } = updatesOf(own)
   const updatesMs = updates * (await timeUpdate(network, batch))
   const rolloutMs = rows * stepMs
-  const stepBytes = Float32Array.BYTES_PER_ELEMENT * sizeOf(network.input) + STEP_BYTES
+  const stepBytes = (own.byteObservations ? 1 : Float32Array.BYTES_PER_ELEMENT) * sizeOf(network.input) + STEP_BYTES
+  // A transition can travel alone, and carries its next observation too.
+  const [partSteps, copies] =
+    own.updatesPerStep === undefined ? [stepsOfPart(own.rolloutLength, own.environments) * own.environments, 1] : [1, 2]
   return {
     stepMs,
     collecting: rolloutMs / (rolloutMs + updatesMs),
-    bytesPerSecond: (1_000 * rows * stepBytes) / (rolloutMs + updatesMs),
-    partBytes:
-      own.updatesPerStep === undefined ? PART_ROOM * stepsOfPart(own.rolloutLength, own.environments) * own.environments * stepBytes : 0,
+    bytesPerSecond: (1_000 * rows * copies * stepBytes) / (rolloutMs + updatesMs),
+    partBytes: PART_ROOM * partSteps * stepBytes,
   }
 }
 
@@ -87,15 +90,23 @@ export function updatesOf(hyperparameters: object): { readonly batch: number; re
 
 /** Milliseconds of one optimiser step on `batch` samples. */
 async function timeUpdate(spec: NetworkSpec, batch: number): Promise<number> {
-  const network = (await createEngine('wasm', { deterministic: false })).build(spec, batch)
+  // Critics that normalise batches see each sample together with its next step.
+  const most = spec.critics === undefined ? batch : 2 * batch
+  const network = (await createEngine('wasm', { deterministic: false })).build(spec, most)
+  const { critics } = network
+  const criticRows = critics?.normalisesBatches ? most : batch
+  const criticInputs = new Float32Array(criticRows * sizeOf(spec.input))
   const [parameters, gradient] = [network.allocate(), network.allocate()]
   const optimiser = network.createOptimiser({ kind: 'adam', beta1: 0.9, beta2: 0.999, epsilon: 1e-5 })
-  const observations = new Float32Array(batch * sizeOf(spec.input))
+  const observations = criticInputs.subarray(0, batch * sizeOf(spec.input))
   let least = Number.POSITIVE_INFINITY
   for (let i = 0; i < TIMED_UPDATES; i++) {
     const startedAtMs = performance.now()
     network.forward(parameters, observations, batch)
     network.backward(parameters, observations, batch, gradient)
+    // Once for the target network, and once for the trained one.
+    for (let pass = 0; pass < 2; pass++) critics?.forward(parameters, criticInputs, criticRows)
+    critics?.backward(parameters, criticInputs, criticRows, gradient)
     network.step(optimiser, parameters, gradient, 1e-3, null)
     least = Math.min(least, performance.now() - startedAtMs)
   }
