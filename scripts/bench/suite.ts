@@ -13,6 +13,7 @@ export const study: Study<SuiteRun> = {
     classic: { flags: { preset: 'classic' } },
     default: {},
     preset: { player: 'named', flags: { algo: 'ppo' } },
+    eight: { peers: 8 },
     sac: { flags: { algo: 'sac' } },
     sb3: { player: 'sb3' },
     random: { player: 'random' },

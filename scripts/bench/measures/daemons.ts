@@ -20,15 +20,18 @@ const LOCAL = /^--set=(maxStepsPerSecond|minPeriodMs|env\.python|env\.processes)
 export interface DaemonRun extends Run<'env' | 'peers' | 'flags'> {
   /** Those that all daemons share, as taskset takes them. */
   readonly cores?: string
+  /** What each daemon's command begins with, in place of that. */
+  readonly prefixes?: readonly (readonly string[])[]
   /** A script that the creator runs in the place of `grapevine`. */
   readonly launcher?: string
 }
 
 /** Calls `use` once all run, the creator first, and stops them afterwards. They begin to train together. */
 export async function withDaemons<T>(run: DaemonRun, use: (all: readonly [Daemon, ...Daemon[]]) => Promise<T>): Promise<T> {
-  const { env, peers, seed, flags, cores, launcher = LAUNCHER } = run
+  const { env, peers, seed, flags, cores, prefixes = [], launcher = LAUNCHER } = run
   const pinned = cores === undefined ? [] : ['taskset', '-c', cores]
-  const start = (...command: string[]) => new Daemon([...pinned, ...command, `--wait-for-peers=${peers - 1}`])
+  let started = 0
+  const start = (...command: string[]) => new Daemon([...(prefixes[started++] ?? pinned), ...command, `--wait-for-peers=${peers - 1}`])
   const words = wordsOf({ env, seed: String(seed), ...flags })
   const all: [Daemon, ...Daemon[]] = [start(process.execPath, launcher, 'start', ...words)]
   try {

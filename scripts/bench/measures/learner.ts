@@ -6,8 +6,9 @@ import { newRunOptions } from '../../../src/envs/python/tasks/atari.ts'
 import { findEnvironment, makeVectorEnv } from '../../../src/envs/registry.ts'
 import { wrapVector } from '../../../src/envs/wrappers/wrap.ts'
 import { ALGORITHMS } from '../../../src/learn/algorithms/registry.ts'
+import type { PacedCore } from '../../../src/learn/calls.ts'
 import { Evaluator } from '../../../src/learn/evaluate/evaluate.ts'
-import { createLearner, type LearnerCore } from '../../../src/learn/learner.ts'
+import { createLearner } from '../../../src/learn/learner.ts'
 import { preset } from '../../../src/learn/presets.ts'
 import { planTask } from '../../../src/learn/task-plan.ts'
 import type { LearnerSettings } from '../../../src/ports/learner-settings.ts'
@@ -78,7 +79,7 @@ export function evaluationSeed(seed: number, index: number): number {
   return 1_000_000 * (seed + 1) + 1_000 * index
 }
 
-export function replicaOf(learner: LearnerCore) {
+export function replicaOf(learner: PacedCore) {
   const parameters = new Float32Array(learner.description.parameterCount)
   learner.snapshot({ parameters, target: null })
   return { parameters, normalisers: learner.normalisers().all }

@@ -1,10 +1,12 @@
 /** Wall time of real daemons from their first step until the threshold is sustained. The creator stores replicas, which are evaluated after the run. */
+
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { planHere } from '../../../src/cli/compare/task.ts'
 import { evaluatorFor } from '../../../src/sim/compare/cell.ts'
 import { Sustained } from '../../../src/sim/compare/sustained.ts'
+import { mean } from '../runner/statistics.ts'
 import type { Result, Run } from '../runner/study.ts'
 import { type DaemonRun, withDaemons } from './daemons.ts'
 import { recordedReplica } from './recorder.ts'
@@ -17,20 +19,36 @@ const LOOK_MS = 1_000
 export type WallTimeRun = DaemonRun & Run<'algo' | 'steps' | 'evalEvery' | 'episodes' | 'threshold'>
 
 export async function wallTime(run: WallTimeRun): Promise<Result> {
-  const plan = await planHere(cellOf(run))
+  const { listen: _, ...ofRun } = run.flags
+  const plan = await planHere(cellOf({ ...run, flags: ofRun }))
   const flags = { algo: run.algo, 'eval-every': String(Math.ceil(run.evalEvery)), ...run.flags }
   const launcher = join(import.meta.dirname, 'recorder.ts')
-  const { replicas, beganMs, stepsPerSecond } = await withDaemons({ ...run, flags, launcher }, async ([creator]) => {
+  const { replicas, beganMs, ...figures } = await withDaemons({ ...run, flags, launcher }, async (all) => {
+    const [creator] = all
     while ((await creator.status()).steps === 0) await sleep(FIRST_LOOK_MS)
     const beganMs = Date.now()
-    while ((await creator.status()).steps < run.steps) await sleep(LOOK_MS)
-    const stepsPerSecond = (1_000 * (await creator.status()).steps) / (Date.now() - beganMs)
+    let steps = 0
+    while (steps < run.steps) {
+      await sleep(LOOK_MS)
+      steps = mean(await Promise.all(all.map(async (daemon) => (await daemon.status()).steps)))
+    }
+    const tookMs = Date.now() - beganMs
+    const { returnMean, counters } = await creator.status()
+    const { groupIterations = 0, groupWaitMs = 0, commonRounds = 0, commonWaitMs = 0 } = counters
+    const figures = {
+      ...{
+        stepsPerSecond: (1_000 * steps) / tookMs,
+        allSeconds: (tookMs * run.steps) / steps / 1_000,
+        trainingReturn: returnMean ?? Number.NaN,
+      },
+      ...{ groupIterations, commonRounds, waiting: (groupWaitMs + commonWaitMs) / tookMs },
+    }
     // The newest may be half written.
     const length = readdirSync(creator.dataDir).filter((name) => name.startsWith('replica-')).length - 1
-    return { replicas: await Promise.all(Array.from({ length }, (_, i) => recordedReplica(creator.dataDir, i))), beganMs, stepsPerSecond }
+    return { replicas: await Promise.all(Array.from({ length }, (_, i) => recordedReplica(creator.dataDir, i))), beganMs, ...figures }
   })
   const evaluate = await evaluatorFor(plan, cellOf(run))
   const returns = new Sustained(plan.threshold)
   const reachedMs = replicas.find((replica, index) => returns.add(index, evaluate(replica, index)))?.atMs ?? Infinity
-  return { figures: { seconds: (reachedMs - beganMs) / 1_000, stepsPerSecond } }
+  return { figures: { seconds: (reachedMs - beganMs) / 1_000, ...figures } }
 }
