@@ -9,12 +9,13 @@ import type { OptimiserSpec } from './engine.ts'
 
 /** The hyperparameters of an optimiser. */
 interface OptimiserSettings {
+  readonly optimiserMomentum?: number
   readonly optimiserDecay: number
   readonly optimiserEpsilon: number
 }
 
-export function adamSpec({ optimiserDecay, optimiserEpsilon }: OptimiserSettings): OptimiserSpec {
-  return { kind: 'adam', beta1: 0.9, beta2: optimiserDecay, epsilon: optimiserEpsilon }
+export function adamSpec({ optimiserMomentum = 0.9, optimiserDecay, optimiserEpsilon }: OptimiserSettings): OptimiserSpec {
+  return { kind: 'adam', beta1: optimiserMomentum, beta2: optimiserDecay, epsilon: optimiserEpsilon }
 }
 
 /** In the TensorFlow form. */

@@ -39,7 +39,7 @@ const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'entropy-per-action': ({ algorithm }) => algorithm?.hyperparameters?.entropyPerAction !== undefined,
   'adaptive-ppo': ({ algorithm: { hyperparameters = {} } = {} }) =>
     hyperparameters.normaliseAdvantages === 'running' ||
-    ['adaptiveKl', 'explorationSteps', 'endlessGamma', 'endlessLambda'].some((name) => name in hyperparameters),
+    ['adaptiveKl', 'explorationSteps', 'endlessGamma', 'endlessLambda', 'optimiserMomentum'].some((name) => name in hyperparameters),
   'deferred-rewards': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'normaliseRewards' && 'deferred' in options),
   grids: ({ wrappers = [] }) => wrappers.some(({ id }) => id === 'grid'),
   trials: ({ environment: { options = {} } = {} }) => 'trialEpisodes' in options,

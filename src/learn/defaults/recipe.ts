@@ -44,8 +44,8 @@ const WIDE_FROM = { budget: 5_000_000, values: 16 }
 
 /** Values up to which an observation is a grid, whose one convolution bears a higher learning rate than the several of an image. */
 const GRID_VALUES = 2_500
-const GRID = { learningRate: 0.0064, finalLearningRate: 0.000064, lambda: 0.8, adaptiveKl: null }
-const IMAGE = { learningRate: 0.001, finalLearningRate: 0.0001, adaptiveKl: null, maxGradientNorm: 0.5 }
+const GRID = { learningRate: 0.0064, finalLearningRate: 0.000064, lambda: 0.8, adaptiveKl: null, optimiserMomentum: 0.9 }
+const IMAGE = { learningRate: 0.001, finalLearningRate: 0.0001, adaptiveKl: null, maxGradientNorm: 0.5, optimiserMomentum: 0.9 }
 
 /** For measured quantities, as in control. An episode that can terminate is worth looking far ahead for; otherwise less noise is worth more. */
 const READINGS = { gamma: 0.995, lambda: 0.95, endlessGamma: 0.98, endlessLambda: 0.8 }
@@ -66,7 +66,7 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset {
     ...preset.hyperparameters,
     explorationSteps: Math.min(EXPLORATION.mostSteps, Math.ceil(EXPLORATION.share * budget)),
     // The divergences of independent actions add up.
-    adaptiveKl: rounded(Number(preset.hyperparameters.adaptiveKl) * pow(Math.max(1, actions), 0.55)),
+    adaptiveKl: rounded(Number(preset.hyperparameters.adaptiveKl) * pow(Math.max(1, actions), 0.6)),
     // A bonus would widen continuous actions for ever.
     ...(actionSpace.kind === 'box' && { entropyCoefficient: 0 }),
     ...byObservation(observationSpace),
@@ -103,14 +103,12 @@ function sizes(usual: Values, { observationSpace, agents, budget, given }: Situa
   return { rolloutLength, batchSize: Math.max(LEAST_BATCH, Math.ceil(steps / MINIBATCHES / slower)) }
 }
 
-function layers(plan: NetworkPlan, { observationSpace, actionSpace, budget }: Situation): NetworkPlan {
+function layers(plan: NetworkPlan, { observationSpace, budget }: Situation): NetworkPlan {
   // The dense layer behind the convolutions serves both heads, unless other parts of the observation join it there.
   if (hasPicture(observationSpace)) return (observationSpace.parts?.length ?? 1) > 1 ? plan : { ...plan, head: [] }
   const times = budget < WIDE_FROM.budget || observationSpace.low.length < WIDE_FROM.values ? 1 : 2
   const head = plan.head.map((layer) => (layer.kind === 'dense' ? { ...layer, units: times * layer.units } : layer))
-  if (actionSpace.kind !== 'box') return { ...plan, head }
-  // Behind layer normalisation a continuous policy learns sooner, but fails more often in states that it seldom meets.
-  return { ...plan, valueHead: head, head: head.flatMap((layer) => (layer.kind === 'dense' ? { ...layer, activation: 'tanh' } : [])) }
+  return { ...plan, head }
 }
 
 /** At least 1. */

@@ -102,6 +102,7 @@ export const HYPERPARAMETERS = {
     added: true,
     about: 'the same for lambda',
   },
+  optimiserMomentum: { kind: 'number', initial: 0.9, min: 0, max: 0.999999, added: true, about: 'beta1 of Adam' },
   optimiserDecay: COMMON.optimiserDecay,
   optimiserEpsilon: COMMON.optimiserEpsilon,
 } as const satisfies HyperparameterRules
