@@ -90,7 +90,7 @@ async function experience(clock: VirtualClock, hub: LockstepHub, nodes: readonly
   for (const { peer } of nodes) await clock.during(peer!.way(SampledSharing)!.pull(), STEP_LIMIT_MS)
 }
 
-/** Until all peers that take part in them have made the update with this number. */
+/** Until all peers that take part in them have made the steps that one peer makes until the update with this number. */
 async function commonRounds(clock: VirtualClock, hub: LockstepHub, nodes: readonly SimulatedNode[], number: number): Promise<void> {
   const round = async ({ learner, peer }: SimulatedNode) => {
     await learner!.run()
@@ -98,11 +98,21 @@ async function commonRounds(clock: VirtualClock, hub: LockstepHub, nodes: readon
     await learner!.hold()
     return made
   }
-  for (let taking = nodes.filter(({ peer }) => peer!.way(CommonRounds)); taking.some(({ core }) => core!.updates < number); ) {
+  for (let taking = nodes.filter(({ peer }) => peer!.way(CommonRounds)); taking.some((node) => updatesOwed(node) < number); ) {
     hub.step()
     const made = await clock.during(Promise.all(taking.map(round)), Number.MAX_VALUE)
     taking = taking.filter((_, i) => made[i])
   }
+}
+
+/** Peers that divide their rollouts update more often than their own steps account for. */
+function updatesOwed({ core }: SimulatedNode): number {
+  const {
+    updates,
+    steps,
+    description: { group },
+  } = core!
+  return group === undefined ? updates : Math.min(updates, (steps * group.updates) / group.steps)
 }
 
 /** Up to the update with this number. */

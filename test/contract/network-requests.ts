@@ -20,6 +20,28 @@ export function requestsContract(on: NetworkFixture): void {
     assert.deepEqual(askers, [a.id, a.id, a.id, a.id])
   })
 
+  test('a channel carries messages whole and in order, but none that is too large or not admitted', async () => {
+    const [a, b, c, d] = (await on.started(4)) as [Network, Network, Network, Network]
+    const sent = [0, 1, 600_000, 3, 65_000].map((length) => Uint8Array.from({ length }, (_, i) => i * 7))
+    const heard: [PeerId, Uint8Array][] = []
+    const all = Promise.withResolvers<void>()
+    const options = {
+      maxBytes: 600_000,
+      admits: (peer: PeerId) => peer !== c.id,
+      onMessage: (peer: PeerId, bytes: Uint8Array) => heard.push([peer, bytes]) === sent.length && all.resolve(),
+    }
+    const [ofA, , ofC, ofD] = [a, b, c, d].map((network) => network.channel!(PROTOCOL, options))
+    for (const network of [a, c, d]) await on.connect(network, b)
+    ofC!.send(b.id, Uint8Array.of(9))
+    ofD!.send(b.id, new Uint8Array(600_001))
+    for (const bytes of sent) ofA!.send(b.id, bytes)
+    await on.settled(all.promise)
+    assert.deepEqual(
+      heard,
+      sent.map((bytes) => [a.id, bytes]),
+    )
+  })
+
   test('requests run side by side and their answers do not mix', async () => {
     const [a, b] = (await on.started(2)) as [Network, Network]
     b.serve(PROTOCOL, 100, async (_peer, body) => body)

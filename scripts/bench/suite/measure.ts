@@ -123,7 +123,7 @@ async function simulate(settings: SimulateSettings, curve: Curve): Promise<Resul
     figures = { groupIterations, commonRounds }
     over.abort()
   }
-  await runSimulation(settings, { signal: over.signal, between: { updates: () => (settings.mode === 'free' ? 1 : Infinity), look } })
+  await runSimulation(settings, { signal: over.signal, between: { updates: () => 1, look } })
   return figures
 }
 

@@ -14,7 +14,7 @@ export interface GroupAlgorithm {
   readonly adapted?: { numbers: readonly number[] }
 }
 
-export const NO_VALUES = new Float32Array(0)
+const NO_VALUES = new Float32Array(0)
 
 export function* summed(numbers: readonly number[]): Together<readonly number[]> {
   return [...(yield { weight: 0, sums: Float64Array.from(numbers), values: NO_VALUES }).sums]
