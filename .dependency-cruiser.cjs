@@ -26,11 +26,12 @@ const allowed = {
 /** The rooms of a folder, each with the rooms below it that it may import, and the files beside the rooms that all may import. */
 const rooms = {
   peer: {
-    beside: ['way'],
+    beside: ['way', 'turns'],
     run: [],
     membership: ['run'],
     sharing: ['membership', 'run'],
     averaging: ['membership', 'run'],
+    gradients: ['averaging', 'membership', 'run'],
     rounds: ['averaging', 'membership', 'run'],
     joining: ['averaging', 'membership', 'run'],
     search: ['joining', 'membership', 'run'],

@@ -98,21 +98,11 @@ async function commonRounds(clock: VirtualClock, hub: LockstepHub, nodes: readon
     await learner!.hold()
     return made
   }
-  for (let taking = nodes.filter(({ peer }) => peer!.way(CommonRounds)); taking.some((node) => updatesOwed(node) < number); ) {
+  for (let taking = nodes.filter(({ peer }) => peer!.way(CommonRounds)); taking.some(({ pacedUpdates }) => pacedUpdates < number); ) {
     hub.step()
     const made = await clock.during(Promise.all(taking.map(round)), Number.MAX_VALUE)
     taking = taking.filter((_, i) => made[i])
   }
-}
-
-/** Peers that divide their rollouts update more often than their own steps account for. */
-function updatesOwed({ core }: SimulatedNode): number {
-  const {
-    updates,
-    steps,
-    description: { group },
-  } = core!
-  return group === undefined ? updates : Math.min(updates, (steps * group.updates) / group.steps)
 }
 
 /** Up to the update with this number. */

@@ -106,6 +106,16 @@ export class SimulatedNode {
     return this.#core
   }
 
+  /** Updates as rounds count them: peers that divide their rollouts make more than their own steps account for. */
+  get pacedUpdates(): number {
+    const {
+      updates,
+      steps,
+      description: { group },
+    } = this.#core!
+    return group === undefined ? updates : Math.min(updates, (steps * group.updates) / group.steps)
+  }
+
   /** The parameters, also of a node that is down, into `into` [n]. */
   replica(into: Float32Array): Float32Array {
     if (this.#lost !== null) into.set(this.#lost)

@@ -8,7 +8,6 @@ import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { SeededRandom } from '../../util/random.ts'
 import type { EpisodeRecord } from '../collect/collector.ts'
 import { Rollout, type RolloutSource } from '../collect/rollout.ts'
-import { powerSums, standardiseBy, summed, type Together } from '../group/parts.ts'
 import { ofPresent, standardisePresent } from '../maths/absent.ts'
 import { explainedVariance } from '../maths/returns.ts'
 import { weighByImportance } from '../maths/vtrace.ts'
@@ -17,6 +16,7 @@ import { createPolicyHead, forbidChoices, requireOutput } from '../networks/poli
 import type { StateFields } from '../state.ts'
 import type { Hyperparameters } from './a2c/hyperparameters.ts'
 import { ActorCriticLoss } from './actor-critic-loss.ts'
+import { powerSums, standardiseBy, summed, type Together } from './together.ts'
 
 /** The hyper-parameters that a rollout and its gradient need. */
 type GradientSettings = Pick<

@@ -13,9 +13,9 @@ import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { ActorThreads } from '../collect/actors.ts'
 import type { Episodes } from '../collect/episodes.ts'
 import type { Remaking } from '../collect/sized-rollouts.ts'
-import type { GroupAlgorithm } from '../group/parts.ts'
 import type { Sharing } from '../sharing/sharing.ts'
 import type { StateFields } from '../state.ts'
+import type { GroupAlgorithm } from './together.ts'
 import type { Iteration, UpdateStep } from './update.ts'
 
 /** What an algorithm is built from. */

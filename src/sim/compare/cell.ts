@@ -154,7 +154,7 @@ export async function runCell(cell: Cell, environment: string, atEnd?: (peers: r
     const own = stepsMade.mean(progress.map(({ steps }) => steps))
     made = own
     seconds = (peers[0]!.clock.now() - begunAtMs) / 1_000
-    const updates = updatesMade.mean(progress.map(({ updates }) => updates))
+    const updates = updatesMade.mean(peers.map(({ pacedUpdates }) => pacedUpdates))
     const index = returns.evaluations.length
     if (own >= (index + 1) * evalEvery) evaluate(own, peers, index)
     const stepsToGo = (returns.evaluations.length + 1) * evalEvery - own

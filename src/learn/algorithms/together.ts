@@ -1,7 +1,7 @@
 /** What algorithms need to make an iteration together with others: they yield their part, and continue with the total. */
 import type { GroupDescription, Part, Share } from '../../ports/group.ts'
-import type { Iteration } from '../algorithms/update.ts'
 import { ofPresent } from '../maths/absent.ts'
+import type { Iteration } from './update.ts'
 
 export type Together<Result> = Generator<Part, Result, Part>
 

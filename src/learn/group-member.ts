@@ -1,12 +1,10 @@
-/** Carries out the orders of ports/group.ts: keeps an algorithm's iteration open between them, and keeps normalisers and counters the same in all members. */
-import { squaredDistance } from '../../average/distance.ts'
-import type { Moments, RunningMoments } from '../../envs/wrappers/moments.ts'
-import type { GroupAnswer, GroupOrder, GroupState, Part, Share, Standing } from '../../ports/group.ts'
-import { digestOf } from '../../util/digest.ts'
-import { requireLength } from '../../util/shapes.ts'
-import type { Algorithm } from '../algorithms/algorithm.ts'
-import type { Iteration } from '../algorithms/update.ts'
-import { alone, type GroupAlgorithm, type Together } from './parts.ts'
+import type { Moments, RunningMoments } from '../envs/wrappers/moments.ts'
+import type { GroupAnswer, GroupOrder, GroupState, Part, Share, Standing } from '../ports/group.ts'
+import { digestOf } from '../util/digest.ts'
+import { requireLength } from '../util/shapes.ts'
+import type { Algorithm } from './algorithms/algorithm.ts'
+import { alone, type GroupAlgorithm, type Together } from './algorithms/together.ts'
+import type { Iteration } from './algorithms/update.ts'
 
 /** The learner's counters. */
 export interface Counters {
@@ -77,7 +75,9 @@ export class GroupMember {
     while (!next.done) next = work.next(yield next.value)
     this.#counters.count({ ...next.value, othersSteps: steps - ownSteps })
     const end = this.#read()
-    return { ...this.#standing(end), ownSteps, movedSquares: squaredDistance(start, end) }
+    let movedSquares = 0
+    for (let i = 0; i < end.length; i++) movedSquares += (end[i]! - start[i]!) * (end[i]! - start[i]!)
+    return { ...this.#standing(end), ownSteps, movedSquares }
   }
 
   /** Moments that differ show in the parameters an iteration later, so the digest spares them. */
