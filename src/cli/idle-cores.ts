@@ -1,4 +1,4 @@
-/** Where updates take the time, one peer cannot use many cores, and several in rounds with a common start can: `start` says so. */
+/** Where updates take the time, one peer cannot use many cores, and several that average gradients or take rounds can: `start` says so. */
 import type { PeerStatus } from '../observe/events.ts'
 import type { MachineReason } from '../ports/machine.ts'
 import type { PeerSettings } from '../settings/settings.ts'

@@ -185,3 +185,8 @@ export interface PeerStatus extends InfoMetrics {
   }[]
   readonly counters: Readonly<Record<string, number>>
 }
+
+/** False where a `mix` event reports a member of a group that averages gradients: its zeros would hide the distance and staleness of other peers. */
+export function isSnapshotMix({ strategy }: Extract<PeerEvent, { event: 'mix' }>): boolean {
+  return strategy !== 'gradients'
+}

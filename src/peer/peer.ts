@@ -21,7 +21,7 @@ import { TOLD_REFUSALS } from './averaging/gate/limits.ts'
 import type { Mass } from './averaging/strategies/push-sum-mass.ts'
 import type { RoundOptions } from './averaging/strategies/strategy.ts'
 import { type EvaluationListener, Evaluations } from './evaluations.ts'
-import { gradientsOf } from './gradients/gradients.ts'
+import { GradientAveraging, gradientsOf } from './gradients/gradients.ts'
 import type { Adopted } from './joining/adopt.ts'
 import { compareLater } from './joining/source-check.ts'
 import { StateServer } from './joining/state-server.ts'
@@ -343,7 +343,7 @@ export class Peer {
 
   consensusDistance(): number | null {
     // The members of a search are apart on purpose.
-    return this.run.manifest.search === undefined ? this.#membership.consensusDistance() : null
+    return this.run.manifest.search === undefined ? this.#membership.consensusDistance(this.way(GradientAveraging)?.mates()) : null
   }
 
   /** Addresses worth dialling: those that authors announce, then those we were given. */

@@ -1,7 +1,7 @@
 /**
  * What a page needs to know of the time before it was opened: curves of the whole run in constant memory, and the latest events.
  */
-import type { PeerEvent, PeerStatus } from '../events.ts'
+import { isSnapshotMix, type PeerEvent, type PeerStatus } from '../events.ts'
 import { MAX_EVENTS_KEPT, MAX_NOTABLE_EVENTS_KEPT, MAX_POINTS, MAX_RETURN_CURVES, MAX_RETURN_POINTS } from '../limits.ts'
 
 /** One instant of the curves; unknown numbers are null. */
@@ -119,9 +119,10 @@ export class MixMeans {
   #updates = new Mean()
   #milliseconds = new Mean()
 
-  add({ staleness, stalenessMs }: Extract<PeerEvent, { event: 'mix' }>): void {
-    this.#updates.add(staleness)
-    this.#milliseconds.add(stalenessMs)
+  add(mix: Extract<PeerEvent, { event: 'mix' }>): void {
+    if (!isSnapshotMix(mix)) return
+    this.#updates.add(mix.staleness)
+    this.#milliseconds.add(mix.stalenessMs)
   }
 
   take(): Pick<Point, 'staleness' | 'stalenessMs'> {

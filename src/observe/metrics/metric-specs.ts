@@ -39,7 +39,13 @@ export const METRICS = {
     'gauge',
     'Root mean square distance of the replicas from their mean, divided by the size of the mean, estimated from the sketches in heartbeats; absent while unknown.',
   ),
-  grapevine_mixes_total: spec('counter', 'Snapshots of other peers averaged into this replica.', ['strategy']),
+  grapevine_group_peers: spec('gauge', 'Members of the group in which this peer averages gradients, itself included; absent outside one.'),
+  grapevine_group_time_ratio: spec('gauge', "Share of this peer's time in that group, by stage: collecting, updating, waiting.", ['stage']),
+  grapevine_mixes_total: spec(
+    'counter',
+    'Snapshots of other peers averaged into this replica. The strategy `gradients` counts periodic reports of a group instead, which the `grapevine_mix_` metrics leave out.',
+    ['strategy'],
+  ),
   grapevine_mix_distance_ratio: {
     ...spec('histogram', "Norm of the difference to an averaged snapshot, divided by the norm of this peer's parameters."),
     buckets: [1e-5, 1e-4, 1e-3, 0.01, 0.03, 0.1, 0.3, 1],
@@ -63,7 +69,7 @@ export const METRICS = {
   grapevine_network_sent_bytes_total: spec('counter', 'Bytes sent to all peers, protocol overhead included.'),
   grapevine_averaging_events_total: spec(
     'counter',
-    'Counters of the averaging, by name, as `grapevine status` shows them: rounds, published, undelivered, roundsFailed, framesDropped, messagesLate, snapshotsServed and more by strategy.',
+    'Counters of the averaging, by name, as `grapevine status` shows them: rounds, published, undelivered, roundsFailed, framesDropped, messagesLate, snapshotsServed and more by strategy. Of gradient averaging: groupIterations, groupMissed (members lost during an iteration), groupCopies (times that this peer needed a copy of the state), groupWaitMs, groupRefused (messages).',
     ['name'],
   ),
   grapevine_search_score: spec('gauge', "In a search, the latest mean return on fresh episodes of each of this peer's members.", [

@@ -6,7 +6,7 @@ import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Observed } from '../dashboard/source.ts'
-import type { PeerEvent, PeerState } from '../events.ts'
+import { isSnapshotMix, type PeerEvent, type PeerState } from '../events.ts'
 import { latestScore } from '../search/text.ts'
 import { METRICS, type MetricName, type MetricSpec } from './metric-specs.ts'
 
@@ -68,6 +68,11 @@ export function createMetrics(observed: Observed): Metrics {
       one('grapevine_return_mean', status.returnMean)
       one('grapevine_paused', status.paused ? 1 : 0)
       one('grapevine_consensus_distance_ratio', status.consensusDistance)
+      one('grapevine_group_peers', status.group?.peers ?? null)
+      set(
+        'grapevine_group_time_ratio',
+        (['collecting', 'updating', 'waiting'] as const).map((stage) => [{ stage }, status.group?.times?.[stage] ?? null]),
+      )
       set(
         'grapevine_peers',
         STATES.map((state) => [{ state }, status.peers.filter((other) => other.state === state).length]),
@@ -122,6 +127,7 @@ export function createMetrics(observed: Observed): Metrics {
       if (event.event === 'copy') counters.get('grapevine_search_copies_total')?.inc({ reason: event.reason })
       if (event.event !== 'mix') return
       counters.get('grapevine_mixes_total')?.inc({ strategy: event.strategy })
+      if (!isSnapshotMix(event)) return
       counters.get('grapevine_mix_received_bytes_total')?.inc(event.bytes)
       if (event.distance !== null) histograms.get('grapevine_mix_distance_ratio')?.observe(event.distance)
       if (event.staleness !== null) histograms.get('grapevine_mix_staleness_updates')?.observe(event.staleness)

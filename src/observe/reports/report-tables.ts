@@ -124,7 +124,7 @@ export function mixTable({ standing, peers }: RunRecord): string {
       number(`${compact(event.bytes)}B`),
     ])
   const head = [number('Time'), 'With', 'Strategy', number('Distance'), number('Updates since'), number('Age'), number('Frame')]
-  return folded('The latest mixes', 'Snapshots of other peers that were averaged into this replica, latest first.', head, rows)
+  return folded('The latest mixes', 'Snapshots or gradients of other peers that were averaged into this replica, latest first.', head, rows)
 }
 
 export function swarmTable({ swarm, peers }: RunRecord): string {

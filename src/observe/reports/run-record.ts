@@ -6,7 +6,7 @@
  * MAX_RECORD_BYTES or so. Reading takes what it understands and counts the rest: a crash may have torn a line.
  */
 import { keep, Mean, MixMeans, type Point, pointOf } from '../dashboard/history.ts'
-import type { PeerEvent, PeerStatus } from '../events.ts'
+import { isSnapshotMix, type PeerEvent, type PeerStatus } from '../events.ts'
 import {
   MAX_EARLY_STATISTICS,
   MAX_POINTS,
@@ -131,7 +131,7 @@ export class RunRecord {
       case 'mix':
         this.#mixCount++
         this.#mixMeans.add(event)
-        this.#distances.add(event.distance)
+        if (isSnapshotMix(event)) this.#distances.add(event.distance)
         keep(this.#mixes, { seconds, event }, MAX_RECORDED_MIXES)
         return ''
       case 'warning':

@@ -33,7 +33,10 @@ export function statusText(status: PeerStatus): string[] {
     ...row('success rate', status.successRate === undefined ? undefined : percent(status.successRate)),
     ...infoTexts(status).map((text, i): [string, string] => [i === 0 ? 'info' : '', text]),
     status.search === undefined
-      ? ['averaging', `${status.strategy}, consensus distance ${distance(status.consensusDistance)}`]
+      ? [
+          'averaging',
+          `${status.group ? `gradients in its group, ${status.strategy} with others` : status.strategy}, consensus distance ${distance(status.consensusDistance)}`,
+        ]
       : ['search', spaceText(status.search.space)],
     ...row('sharing', status.cooperation),
     ...row('trusts', status.trusts && trustsText(status.trusts, status.search)),

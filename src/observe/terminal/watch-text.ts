@@ -17,7 +17,7 @@ export class Watch {
   lines(status: PeerStatus, columns: number): string[] {
     if (status.returnMean !== null) this.#returns.add(status.returnMean)
     if (status.successRate !== undefined) this.#successes.add(status.successRate)
-    if (status.consensusDistance !== null) this.#distances.add(Math.log(Math.max(1e-12, status.consensusDistance)))
+    if (status.consensusDistance) this.#distances.add(Math.log(status.consensusDistance))
     const alive = status.peers.filter((peer) => peer.state === 'alive').length
     const { swarm, successRate } = status
     const head = [

@@ -166,13 +166,19 @@ export class Beacons {
     this.#options.onState(author, state)
   }
 
-  /** Estimated root mean square distance of the swarm's replicas from their mean; null until another peer's sketch is known. */
-  consensusDistance(): number | null {
+  /**
+   * Estimated root mean square distance of the swarm's replicas from their mean; null until another peer's sketch is known. `identical`: peers
+   * that hold this one's parameters, and whose sketches differ only by their age.
+   */
+  consensusDistance(identical: readonly PeerId[] = []): number | null {
     const { authors, clock } = this.#options
-    if (this.#sketch === null) return null
-    const sketches = authors.mixedLately(clock.now()).flatMap(({ beacon }) => (beacon === null ? [] : [beacon.sketch]))
+    const own = this.#sketch
+    if (own === null) return null
+    const others = authors.mixedLately(clock.now()).filter(({ id }) => !identical.includes(id))
+    if (others.length === 0 && identical.length > 0) return 0
+    const sketches = [...others.flatMap(({ beacon }) => (beacon === null ? [] : [beacon.sketch])), ...identical.map(() => own)]
     // An observer holds a copy of another's replica.
-    if (!this.#options.observing) sketches.push(this.#sketch)
+    if (!this.#options.observing) sketches.push(own)
     return sketches.length < 2 ? null : consensusDistance(sketches, this.#options.sketcher.dimension)
   }
 

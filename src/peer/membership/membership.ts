@@ -120,8 +120,8 @@ export class Membership {
   }
 
   /** Estimated from beacons; null while it is unknown. */
-  consensusDistance(): number | null {
-    return this.#beacons.consensusDistance()
+  consensusDistance(identical?: readonly PeerId[]): number | null {
+    return this.#beacons.consensusDistance(identical)
   }
 
   names(): ReadonlyMap<PeerId, string> {

@@ -134,6 +134,15 @@ describe('what the page shows', { skip: skipWithoutBrowser }, () => {
     }
   })
 
+  test('a group that averages gradients: where the time goes, and what another machine would bring', async (context) => {
+    const group = { peers: 2, share: 0.5, times: { collecting: 0.25, updating: 0.6, waiting: 0.15, soonerWithOneMore: 1.3 } }
+    const status = { way: 'gradients', group, cooperation: 'the reason', forecast: 'the gain', consensusDistance: 0 } as const
+    const page = await open(context, 1, (fake) => ({ status: () => ({ ...fake.status(), ...status }) }))
+    assert.deepEqual(await texts(page, '#swarm-way, #swarm-line'), ['Gradient averaging', 'The reason. The gain.'])
+    assert.deepEqual(await texts(page, '.stage'), ['Collecting25%', 'Updating60%', 'Waiting15%'])
+    assert.deepEqual(await texts(page, '#tile-apart'), ['replicas are identical'])
+  })
+
   test('a peer alone, whose environment draws nothing and reports no success, has no empty panel', async (context) => {
     const page = await open(context, 0, (fake) => ({
       statistics: () => ({ 'train/ent_coef': 0.2, 'train/critic_loss': 3, 'train/explained_variance': Number.NaN }),
@@ -142,7 +151,16 @@ describe('what the page shows', { skip: skipWithoutBrowser }, () => {
     await page.waitForSelector('.action')
     assert.deepEqual(await texts(page, '#training h3'), ['Entropy coefficient', 'Critic loss'])
     assert.deepEqual(await texts(page, '#swarm-way'), ['No other peers yet'])
-    for (const absent of ['#success-title', '#info-title', '#policy', '#swarm', '#swarm-r', '#peers-title', '#tile-distance']) {
+    for (const absent of [
+      '#success-title',
+      '#info-title',
+      '#policy',
+      '#swarm',
+      '#swarm-r',
+      '#swarm-times',
+      '#peers-title',
+      '#tile-distance',
+    ]) {
       assert.equal(await page.locator(absent).isVisible(), false, absent)
     }
   })

@@ -1,9 +1,10 @@
-/** Which way this peer works with the others, why, and what r means. The daemon decides, and words the reason. */
+/** Which way this peer works with the others, why, where its time goes, and what r means. The daemon decides, and words the reason. */
 import { byId, write } from './format.js'
 
 /** @typedef {import('../recorder.ts').LinkedStatus} LinkedStatus */
 
 const WAYS = {
+  gradients: 'Gradient averaging',
   rollouts: 'Shared rollouts',
   samples: 'Averaging, with shared experience',
   rounds: 'Rounds with a common start',
@@ -12,13 +13,30 @@ const WAYS = {
 }
 
 /** @param {LinkedStatus} standing */
-export function showCooperation({ peers, way = 'averaging', cooperation, rounds, collecting, forecast, search }) {
+export function showCooperation({ peers, way = 'averaging', cooperation, rounds, group, collecting, forecast, search }) {
   const alone = !peers.some(({ state }) => state === 'alive')
   const together = !alone ? WAYS[way] : peers.length === 0 ? 'No other peers yet' : 'No other peer is alive'
   write(byId('swarm-way'), search === undefined ? together : WAYS.search)
   // Where this peer shares no rollouts, the forecast would repeat the reason.
-  const reasons = [cooperation, collecting === undefined ? undefined : forecast].filter((text) => text !== undefined)
+  const reasons = [cooperation, (group?.times ?? collecting) === undefined ? undefined : forecast].filter((text) => text !== undefined)
   write(byId('swarm-line'), reasons.map((text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`).join(' '))
+  showTimes(group?.times)
+  showRounds(rounds)
+}
+
+/** @param {NonNullable<LinkedStatus['group']>['times']} times */
+function showTimes(times) {
+  byId('swarm-times').hidden = !times
+  if (!times) return
+  for (const stage of /** @type {const} */ (['collecting', 'updating', 'waiting'])) {
+    const share = `${Math.round(100 * times[stage])}%`
+    byId(`swarm-${stage}-bar`).style.setProperty('--share', share)
+    write(byId(`swarm-${stage}`), share)
+  }
+}
+
+/** @param {LinkedStatus['rounds']} rounds */
+function showRounds(rounds) {
   byId('swarm-r').hidden = !rounds
   if (!rounds) return
   const { r, peers: most } = rounds

@@ -92,6 +92,7 @@ function describe(event) {
     case 'peer':
       return `${peerLabel(event.id)} ${event.state}`
     case 'mix':
+      if (event.strategy === 'gradients') return `gradients with ${peerLabel(event.with)}: ${event.bytes} bytes in the last iteration`
       return `with ${peerLabel(event.with)} (${event.strategy}): distance ${short(event.distance)}, staleness ${short(event.staleness)} updates, ${event.stalenessMs ?? '–'} ms, ${event.bytes} bytes`
     case 'refused':
       return `${peerLabel(event.peer)}: ${event.code}`

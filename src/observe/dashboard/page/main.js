@@ -140,6 +140,7 @@ function showState() {
 /** What a consensus distance means for learning. @param {number | null} distance */
 function apart(distance) {
   if (distance === null) return 'between replicas; not known at present'
+  if (distance === 0) return 'replicas are identical'
   if (bearable === undefined) return 'between replicas'
   if (distance >= bearable.danger) return `replicas diverge (learning suffers from ${bearable.danger})`
   if (distance > 2 * bearable.target) return `replicas drift apart (target ${bearable.target})`

@@ -71,7 +71,7 @@ export const SWARM = [
   {
     key: 'swarm/consensus_distance',
     title: 'Consensus distance',
-    about: "How far the peers' parameters lie apart, relative to their norm.",
+    about: "How far the peers' parameters lie apart, relative to their norm. Not drawn while it is 0.",
     scale: 'log',
     lines: [{ name: '', of: (point) => point.consensusDistance }],
   },

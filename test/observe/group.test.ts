@@ -1,0 +1,46 @@
+/** What status and metrics show of peers that average gradients. */
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { MixMeans } from '../../src/observe/dashboard/history.ts'
+import { serveDashboard } from '../../src/observe/dashboard/server.ts'
+import { statusText } from '../../src/observe/terminal/status-text.ts'
+import { peerStatus } from '../../src/peer/status.ts'
+import { fakeObserved } from '../support/observed.ts'
+import { VirtualSwarm } from '../support/virtual-swarm.ts'
+
+test('members have a consensus distance of 0, although their heartbeats differ in age', async () => {
+  const swarm = new VirtualSwarm()
+  const set = { layers: 8, rolloutLength: 8, epochs: 1, batchSize: 64 }
+  const first = await swarm.add({ flags: { env: 'MountainCar-v0', algo: 'ppo', outer: 'rounds' }, set, updateMs: 500, sliceUpdates: 1 })
+  const second = await swarm.add({ join: first.network.addresses(), updateMs: 500, sliceUpdates: 1 })
+  await swarm.clock.run(15_000)
+  for (const { peer, ports } of [first, second])
+    assert.match(
+      statusText(peerStatus(peer, ports, 0)).join('\n'),
+      /^averaging +gradients in its group, broadcast with others, consensus distance 0$/m,
+    )
+  for (const one of [first, second]) await swarm.during(one.leave())
+})
+
+test("/metrics has the group's times, and its mixes do not hide the distance and staleness of a guest", async (context) => {
+  const fake = fakeObserved(2)
+  const group = { peers: 2, share: 0.5, times: { collecting: 0.25, updating: 0.6, waiting: 0.15, soonerWithOneMore: 1.3 } }
+  const dashboard = await serveDashboard({ ...fake, status: () => ({ ...fake.status(), group }) }, { host: '127.0.0.1', port: 0 }, 'token')
+  context.after(() => dashboard.close())
+  const means = new MixMeans()
+  for (const [strategy, value] of Object.entries({ gradients: 0, broadcast: 4 })) {
+    const mix = { event: 'mix', with: strategy, strategy, distance: value, staleness: value, stalenessMs: value, bytes: 1 } as const
+    fake.emit(mix)
+    means.add(mix)
+  }
+  assert.deepEqual(means.take(), { staleness: 4, stalenessMs: 4 })
+  const metrics = await (await fetch(`${dashboard.url}metrics`)).text()
+  assert.deepEqual(metrics.match(/^grapevine_(group|mix_distance_ratio_count).*/gm), [
+    'grapevine_group_peers 2',
+    'grapevine_group_time_ratio{stage="collecting"} 0.25',
+    'grapevine_group_time_ratio{stage="updating"} 0.6',
+    'grapevine_group_time_ratio{stage="waiting"} 0.15',
+    'grapevine_mix_distance_ratio_count 1',
+  ])
+})
