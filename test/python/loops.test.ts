@@ -6,7 +6,7 @@ const skip = withoutNumpy()
 
 test('tensors are shared, joined and loaded by their names, and tied ones move once', { skip }, () => runPython('test_parameters'))
 
-test('an optimiser takes part by itself, and a checkpoint loads back into its loop', { skip }, () => runPython('test_loop'))
+test('an optimiser takes part by itself, and a cell of a notebook works twice', { skip }, () => runPython('test_loop'))
 
 test('with the sockets, files and paths of Windows loops mix and leave nothing behind', { skip }, () => runPython('test_windows'))
 

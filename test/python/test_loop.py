@@ -80,20 +80,3 @@ class Loop(unittest.TestCase):
 
     def test_a_larger_model_has_rounds_more_seldom(self):
         self.assertEqual([grapevine._swarm._every_for(size) for size in (10, 100_000, 10_000_000)], [0.05, 2.0, 5.0])
-
-    def test_a_checkpoint_loads_back(self):
-        weights = {"a": Tensor([[1, 2], [3, 4]]), "b": Tensor([5, 6])}
-        with tempfile.TemporaryDirectory() as folder:
-            with self.assertRaisesRegex(FileNotFoundError, "no checkpoint"):
-                grapevine.load_parameters(folder, weights)
-            with grapevine.Swarm(weights, data_dir=folder, flags=["--no-http"]) as swarm:
-                weights["b"].values += 1
-                swarm.updated()
-            learned = {name: each.values.copy() for name, each in weights.items()}
-            for each in weights.values():
-                each.values[...] = 0
-            grapevine.load_parameters(folder, weights)
-            for name, each in weights.items():
-                np.testing.assert_array_equal(each.values, learned[name])
-            with self.assertRaisesRegex(ValueError, "has 6 numbers, and these parameters have 4"):
-                grapevine.load_parameters(folder, {"a": weights["a"]})

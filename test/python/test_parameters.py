@@ -111,6 +111,8 @@ class Loops(WithPeers):
 
     def test_the_last_checkpoint_has_the_last_values_and_an_equal_model_is_not_announced(self):
         weights, loaded = {"w": np.zeros(2)}, {"w": np.zeros(2)}
+        with self.assertRaisesRegex(FileNotFoundError, "no checkpoint"):
+            grapevine.load_parameters(self.folder, loaded)
         swarm = self.swarm(weights, every=0.0)
         # The answer to a call that follows another at once is still owed at the end.
         self.until(lambda: swarm._asked, swarm.updated)
@@ -118,5 +120,7 @@ class Loops(WithPeers):
         swarm.close()
         grapevine.load_parameters(self.folder / "a", loaded)
         self.assertEqual(loaded["w"].tolist(), [3, 3])
+        with self.assertRaisesRegex(ValueError, "has 2 numbers, and these parameters have 4"):
+            grapevine.load_parameters(self.folder / "a", {"w": np.zeros(4)})
         with self.assertNoLogs("grapevine"):
             self.swarm(loaded)
