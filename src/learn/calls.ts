@@ -42,7 +42,6 @@ export abstract class CalledByName implements LearnerCalls {
   readonly setRateFactor = this.#named('setRateFactor')
   readonly setOthersSteps = this.#named('setOthersSteps')
   readonly setShrink = this.#named('setShrink')
-  readonly policyMoves = this.#named('policyMoves')
   readonly offerExperience = this.#named('offerExperience')
   readonly takeExperience = this.#named('takeExperience')
   readonly takeStart = this.#named('takeStart')
@@ -95,10 +94,9 @@ export function answersOf(core: PacedCore, pacer: Pacer, allocate: (length: numb
       core.mix(delta, moments)
     },
     mergeNormalisers: (others) => core.mergeNormalisers(others),
-    setRateFactor: (factor, isCommon) => core.setRateFactor(factor, isCommon),
+    setRateFactor: (factor) => core.setRateFactor(factor),
     setOthersSteps: (others) => core.setOthersSteps(others),
     setShrink: (times, batchTimes) => core.setShrink(times, batchTimes),
-    policyMoves: () => core.policyMoves(),
     offerExperience: (most) => core.offerExperience(most),
     takeExperience: (author, experience) => core.takeExperience(author, experience),
     takeStart(start) {

@@ -11,7 +11,7 @@ import { takesTurns } from '../envs/registry.ts'
 import type { RunningMoments } from '../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../envs/wrappers/wrap.ts'
 import type { SharedExperience } from '../ports/experience.ts'
-import type { LearnerDescription, OthersSteps, PolicyMoves, Progress, RoundStart } from '../ports/learner.ts'
+import type { LearnerDescription, OthersSteps, Progress, RoundStart } from '../ports/learner.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { LearnerState, MomentMix, Normaliser, Replica, SaveOptions } from '../ports/replica.ts'
 import type { SearchAnswer, SearchCall } from '../ports/search.ts'
@@ -274,21 +274,16 @@ export class LearnerCore {
   }
 
   /** Of the learning rates of the updates to come. Throws `rate` where it is not a positive number. */
-  setRateFactor(factor: number, isCommon = false): void {
+  setRateFactor(factor: number): void {
     if (!(factor > 0) || !Number.isFinite(factor)) {
       throw new GrapevineError('rate', 'local', `A learning rate cannot be multiplied by ${factor}; this is a bug of ours.`, { factor })
     }
     this.#rateFactor = factor
-    this.#algorithm.update.ownSteps = isCommon ? () => this.steps : null
   }
 
   /** Algorithms without rollouts of some length have nothing to shrink. */
   setShrink(times: number, batchTimes = times): void {
     this.#algorithm.shrink?.(Math.min(times, this.#mostShrink), batchTimes)
-  }
-
-  policyMoves(): PolicyMoves | null {
-    return this.#algorithm.policyMoves?.() ?? null
   }
 
   takeStart({ parameters, normalisers, scheduleSteps }: RoundStart): void {

@@ -7,10 +7,7 @@ import type { GroupAnswer, GroupOrder } from '../ports/group.ts'
 import type { RoundWork } from '../ports/learner.ts'
 import type { PacedCore } from './calls.ts'
 
-export type LeashedCore = Pick<
-  PacedCore,
-  'description' | 'steps' | 'scheduleSteps' | 'exhausted' | 'snapshot' | 'normalisers' | 'policyMoves' | 'member'
->
+export type LeashedCore = Pick<PacedCore, 'description' | 'steps' | 'scheduleSteps' | 'exhausted' | 'snapshot' | 'normalisers' | 'member'>
 
 interface Order extends Pick<RoundWork, 'start' | 'scheduleSteps'> {
   readonly stepsBefore: number
@@ -81,7 +78,7 @@ export class Leash {
     const steps = core.steps - stepsBefore
     this.#order = null
     this.#left = 0
-    settle({ ...before, end: this.#parameters(), steps, normalisers: core.normalisers().all, moves: steps > 0 ? core.policyMoves() : null })
+    settle({ ...before, end: this.#parameters(), steps, normalisers: core.normalisers().all })
   }
 
   #parameters(): Float32Array {

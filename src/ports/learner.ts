@@ -64,14 +64,6 @@ export interface LearningSigns {
   readonly atBounds: number
 }
 
-/** How far the policy moved in the round before the last iteration: KL divergences on that round's rollout, in nats. */
-export interface PolicyMoves {
-  /** By the peer's own updates. */
-  readonly own: number
-  /** By the step that it took in their place. */
-  readonly common: number
-}
-
 /** What all peers of a round begin with. */
 export interface RoundStart {
   readonly parameters: Float32Array
@@ -92,7 +84,6 @@ export interface RoundWork {
   readonly scheduleSteps: number
   /** All that the normalisers know after it. */
   readonly normalisers: readonly Normaliser[]
-  readonly moves: PolicyMoves | null
 }
 
 /** What a learner does between two updates, in the order of the calls. Arguments and answers are cloneable: a thread is told the name of a call. */
@@ -113,17 +104,12 @@ export interface LearnerCalls {
   mix(delta: Float32Array, moments?: MomentMix): Promise<void>
   /** Replaces what other peers' normalisers have seen: one list for each peer, in the order of the wrappers. Resolves when in force. */
   mergeNormalisers(others: readonly (readonly Normaliser[])[]): Promise<void>
-  /**
-   * Multiplies the learning rates of all updates from the next one on; 1 at first, and no part of a saved state: it follows from who is there.
-   * `isCommon`: the peer takes common steps, whose rate is that of `swarmSchedule`.
-   */
-  setRateFactor(factor: number, isCommon?: boolean): Promise<void>
+  /** Multiplies the learning rates of all updates from the next one on; 1 at first, and no part of a saved state: it follows from who is there. */
+  setRateFactor(factor: number): Promise<void>
   /** For schedules and limits that count other peers' steps. */
   setOthersSteps(others: OthersSteps): Promise<void>
   /** From the next rollout on, rollouts are `times` smaller than the run's hyper-parameters say, and batches `batchTimes` (absent: the same); 1: as they say. */
   setShrink(times: number, batchTimes?: number): Promise<void>
-  /** For the check of the common step: call it after every iteration of a round, before the parameters change. Null: not known, or not yet. */
-  policyMoves(): Promise<PolicyMoves | null>
   /** What is most worth showing to others of what is new since the last call: a rollout, or at most `most` transitions; null: nothing. */
   offerExperience(most: number): Promise<SharedExperience | null>
   /**

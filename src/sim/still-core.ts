@@ -68,10 +68,6 @@ export class StillCore implements PacedCore {
   setOthersSteps(): void {}
   setShrink(): void {}
 
-  policyMoves(): null {
-    return null
-  }
-
   offerExperience(): null {
     return null
   }

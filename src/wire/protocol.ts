@@ -44,9 +44,12 @@ export function parameterTopic(run: string): string {
   return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/params`
 }
 
-/** Gossip topic of a run's rounds with a common start: see rounds/contribution.ts. Only peers that are ready for one subscribe. */
+/**
+ * Gossip topic of a run's rounds with a common start: see rounds/contribution.ts. Only peers that are ready for one subscribe. Peers of 0.2.0 compute
+ * another step, on this topic without the 2, so the two kinds only average with each other.
+ */
 export function roundTopic(run: string): string {
-  return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/rounds`
+  return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/2/rounds`
 }
 
 /** Gossip topic on which a run's peers say that they can average gradients: see gradients/messages.ts. */

@@ -19,7 +19,7 @@ const GROUPS = parameterGroups([{ name: 'logits/kernel', shape: [2], offset: 0, 
 
 function contributed(start: readonly number[], change: readonly number[], more: Partial<Contributed> = {}, mean = 0): Contributed {
   const normalisers = [{ count: 10, mean: Float64Array.of(mean), m2: Float64Array.of(10) }]
-  const body = { start: Float32Array.from(start), change: Float32Array.from(change), report: new Float32Array(0), normalisers }
+  const body = { start: Float32Array.from(start), change: Float32Array.from(change), normalisers }
   const counts = { incarnation: 1, round: 1, steps: 10, scheduleSteps: 100, iterationMs: 1, waitMs: 0 }
   return { ...counts, author: 'a', digest: digestOf(body.start), body, ...more }
 }
@@ -92,7 +92,8 @@ test('a new run has rounds unless its creator chose how peers average, its itera
   for (const flags of [...chosen, { preset: 'swarm' }, { set: ['shrink=4'] }, { expect: 50 }, { env: 'CartPole-v1' }])
     assert.ok(!hasRounds(await planned({ ...lander, ...flags })), JSON.stringify(flags))
   const a2c = async (env: string) => hasRounds(await planned({ algo: 'a2c', env }))
-  assert.deepEqual([await a2c('MinAtar/Breakout-v0'), await a2c('CartPole-v1'), await a2c('LunarLander-v3')], [true, false, false])
+  // A2C has no preset for LunarLander, so its steps may be slow enough for gradient averaging.
+  assert.deepEqual([await a2c('MinAtar/Breakout-v0'), await a2c('CartPole-v1'), await a2c('LunarLander-v3')], [true, false, true])
   const untuned = { env: 'MountainCar-v0' }
   assert.deepEqual([hasRounds(await planned(untuned, 0.6)), hasRounds(await planned(untuned, 0.9))], [true, false])
 })

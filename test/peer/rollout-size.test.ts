@@ -12,14 +12,14 @@ const ppo = (changes: object = {}): ScaledManifest => ({
 })
 
 function fixture(manifest: ScaledManifest) {
-  const learner = { sizes: [1, 1] as unknown[], rate: [1, false] as unknown[] }
+  const learner = { sizes: [1, 1] as unknown[], rate: 1 }
   const scaler = new Scaler({
     manifest,
     learner: {
       async setShrink(...sizes) {
         learner.sizes = sizes
       },
-      async setRateFactor(...rate) {
+      async setRateFactor(rate) {
         learner.rate = rate
       },
     },
@@ -28,11 +28,11 @@ function fixture(manifest: ScaledManifest) {
     isThere: () => true,
     measure: () => ({ replicasAgree: true, collectsAlone: false, period: 1 }),
   })
-  /** How many times shorter rollouts are after each step. */
-  const after = async (rs: readonly number[], peers = 8) => {
+  /** How many times shorter rollouts are after rounds of so many peers. */
+  const after = async (counts: readonly number[]) => {
     const shrinks = []
-    for (const r of rs) {
-      await scaler.stepped({ peers, r }, 1)
+    for (const peers of counts) {
+      await scaler.stepped(peers, 1)
       shrinks.push(learner.sizes[0])
     }
     return shrinks
@@ -40,27 +40,14 @@ function fixture(manifest: ScaledManifest) {
   return { learner, scaler, after }
 }
 
-test('rollouts are halved where the changes agree, to a quarter at most', async () => {
-  // (8 / 6.5 - 1) / 7 = 0.033, and with (8 / 6 - 1) / 7 = 0.048 the mean is 0.040.
-  assert.deepEqual(await fixture(ppo()).after([6.5, 6, 7, 4, 1]), [1, 2, 2, 4, 4])
-})
-
-test('two peers take eight rounds to tell', async () => {
-  // 2 / 1.9 - 1 = 0.053, and 2 / 1.95 - 1 = 0.026.
-  assert.deepEqual(await fixture(ppo()).after(Array(16).fill(1.9), 2), [...Array(7).fill(1), ...Array(8).fill(2), 4])
-  assert.equal((await fixture(ppo()).after(Array(40).fill(1.95), 2)).at(-1), 1)
-})
-
-test('they are doubled after 16 rounds in which the changes differ', async () => {
-  const { after } = fixture(ppo())
-  await after([1, 1])
-  assert.deepEqual(await after(Array(33).fill(7.9)), [...Array(15).fill(4), ...Array(16).fill(2), 1, 1])
+test('rollouts are divided among the peers by powers of two, to a quarter at most', async () => {
+  assert.deepEqual(await fixture(ppo()).after([2, 3, 4, 16, 2]), [2, 2, 4, 4, 2])
 })
 
 test('a rollout keeps the steps over which advantages reach back, and the cap of the manifest', async () => {
-  assert.deepEqual(await fixture(ppo({ rolloutLength: 16 })).after([1, 1]), [2, 2])
-  assert.deepEqual(await fixture(ppo({ lambda: 1 })).after([1, 1]), [1, 1])
-  assert.deepEqual(await fixture({ ...ppo(), averaging: { ...averaging, shrink: 2 } }).after([1, 1]), [2, 2])
+  assert.deepEqual(await fixture(ppo({ rolloutLength: 16 })).after([4, 8]), [2, 2])
+  assert.deepEqual(await fixture(ppo({ lambda: 1 })).after([4, 8]), [1, 1])
+  assert.deepEqual(await fixture({ ...ppo(), averaging: { ...averaging, shrink: 2 } }).after([4, 8]), [2, 2])
 })
 
 test('only large minibatches shrink with the rollouts', async () => {
@@ -70,14 +57,14 @@ test('only large minibatches shrink with the rollouts', async () => {
     [2_048, 4],
   ]) {
     const { learner, after } = fixture(ppo({ batchSize }))
-    await after([1, 1])
+    await after([4])
     assert.deepEqual(learner.sizes, [4, times])
   }
 })
 
 test('a slow peer shortens its rollout further; a long round lengthens it, and then has several', async () => {
   const { learner, scaler, after } = fixture(ppo())
-  await after([1, 1])
+  await after([4])
   const of = async (work: number) => [await scaler.stepped(null, work), learner.sizes[0]]
   assert.deepEqual(await of(0.5), [1, 8])
   assert.deepEqual(await of(2), [1, 2])
@@ -87,9 +74,9 @@ test('a slow peer shortens its rollout further; a long round lengthens it, and t
 
 test('the rate factor follows the peers of the step, mixes change nothing meanwhile, and all is as before when the rounds end', async () => {
   const { learner, scaler, after } = fixture(ppo())
-  await after(Array(16).fill(1), 2)
+  await after(Array(16).fill(2))
   await scaler.mixed([])
-  assert.deepEqual(learner, { sizes: [4, 1], rate: [2, true] })
+  assert.deepEqual(learner, { sizes: [2, 1], rate: Math.SQRT2 })
   await scaler.left()
-  assert.deepEqual(learner, { sizes: [1, 1], rate: [1, false] })
+  assert.deepEqual(learner, { sizes: [1, 1], rate: 1 })
 })

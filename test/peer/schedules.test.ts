@@ -14,7 +14,7 @@ async function three(until: string, { flags, set, ...more }: VirtualPeerOptions,
   const swarm = new VirtualSwarm()
   const run = { flags: { env: 'MountainCar-v0', algo: 'ppo', until, ...flags }, set: { ...SET, rateRule: 'none', ...set } }
   const first = await swarm.add({ ...PACE, ...run, ...more })
-  const joining = { ...PACE, join: first.network.addresses(), flags: { until }, credential: more.credential }
+  const joining = { ...PACE, join: first.network.addresses(), flags: { until, set: flags?.set }, credential: more.credential }
   const peers = [first, await swarm.add(joining), await swarm.add({ ...joining, ...third })]
   const wait = async (isDone: () => boolean) => {
     await swarm.clock.run(300_000, isDone)
@@ -27,7 +27,8 @@ async function three(until: string, { flags, set, ...more }: VirtualPeerOptions,
 }
 
 const WAYS = {
-  rounds: { outer: 'rounds' },
+  gradients: { outer: 'rounds' },
+  rounds: { outer: 'rounds', set: ['averageGradients=false'] },
   rollouts: { 'share-experience': 'all' },
   averaging: { 'share-experience': 'none', outer: 'none' },
 }

@@ -400,7 +400,7 @@ test('how far rollouts shrink is a choice of the founder, for PPO', () => {
   }
   // Released peers know no such field, so a founder who says nothing of peers gets none.
   assert.deepEqual([untuned({}), untuned({ expect: 1 }), untuned({ expect: 4, outer: 'none' })], [undefined, undefined, 8])
-  // In rounds with a common start, r sizes the rollouts.
+  // Rounds with a common start divide the rollouts themselves.
   assert.equal(untuned({ expect: 4 }), undefined)
   assert.deepEqual(faults(given({ algo: 'a2c', set: ['shrink=4'] })).lines, [
     'shrink (--set) is for ppo; a2c learns from short rollouts anyway.',

@@ -65,3 +65,19 @@ for (const release of RELEASES) {
     assert.equal((await resumed.ended).code, 0)
   })
 }
+
+test('two peers of 0.2.0 and two of this version take rounds in pairs, and the pairs average with each other', async (context) => {
+  const before = { launcher: installed('95b1df5').launcher }
+  const flags = ['--no-http', '--set', 'maxStepsPerSecond=200']
+  const run = ['--env', 'Acrobot-v1', '--algo', 'ppo', '--outer', 'auto', '--set', 'layers=8', '--set', 'environments=1']
+  const creator = TestDaemon.spawn(context, ['start', ...run, ...flags], before)
+  const joining = ['join', (await creator.event('listening', DEADLINE_MS)).addresses[0]!, ...flags]
+  const theirs = [creator, TestDaemon.spawn(context, joining, before)]
+  const ours = [0, 1].map(() => TestDaemon.spawn(context, [...joining, '--set', 'averageGradients=false']))
+  for (const daemon of [...ours, ...theirs]) {
+    await daemon.status(DEADLINE_MS, ({ rounds, peers }) => rounds?.peers === 2 && peers.filter(({ mixes }) => mixes > 2).length === 3)
+    const mates = daemon.all('mix').flatMap((mix) => (mix.strategy === 'rounds' ? [mix.with] : []))
+    assert.deepEqual([new Set(mates).size, daemon.all('refused')], [1, []])
+  }
+  await Promise.all([...ours, ...theirs].map((daemon) => daemon.terminate()))
+})

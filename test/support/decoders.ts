@@ -91,7 +91,7 @@ export const DECODERS: readonly Decoder[] = [
   {
     name: 'contribution to a round',
     decode: (bytes) => decodeRoundMessage(bytes, { parameterCount: PARAMETERS, normaliserSizes: [2] }),
-    valid: [null, { change: parameters, report: Float32Array.of(1), normalisers, start: parameters }].map((body) =>
+    valid: [null, { change: parameters, normalisers, start: parameters }].map((body) =>
       encodeRoundMessage({ incarnation: 1, round: 2, steps: 3, scheduleSteps: 4, digest: 5, iterationMs: 6, waitMs: 7, body }),
     ),
     lengthsAt: [50, 51, 76, 85],

@@ -115,6 +115,7 @@ export class VirtualSwarm {
     const peer = new Peer(run, ports, {
       incarnation,
       minPeriodMs: settings.minPeriodMs,
+      averageGradients: settings.averageGradients,
       knownAddresses: [...(options.join ?? []), ...(await loadAddresses(ports.storage, run.id))],
       knownSteps: await loadSteps(ports.storage, run.id),
       endsAtTotal: 'total' in settings.until,

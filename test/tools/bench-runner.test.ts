@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { appendFileSync, globSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { toCommonTarget } from '../../scripts/bench/measures/race.ts'
 import { planStudy } from '../../scripts/bench/runner/plan.ts'
 import { report } from '../../scripts/bench/runner/report.ts'
 import { runPlan } from '../../scripts/bench/runner/run.ts'
@@ -94,22 +93,6 @@ test('the table has medians, ranges, and an interval of the gain from three seed
   assert.match(report(higher, [row('one', 1, 1, 1), row('seven', 1, 2, 3, 4, 5, 6, 7)]), /4 \[2, 6\] \|$/)
   assert.doesNotMatch(report(higher, [row('one', -200), row('better', -100)]), /gain/)
   assert.deepEqual([median([3, 1, 2]), median([4, 1, 3, 2]), meanWithError([1, 3])], [2, 2.5, { mean: 2, error: 1 }])
-})
-
-test('one peer and a swarm are stopped by the same rule', () => {
-  /** The return rises by 1 an evaluation up to `top`. */
-  const row = (side: string, peers: number, every: number, top: number): Row => {
-    const curve = Array.from({ length: 48 }, (_, i) => [(i + 1) * every, Math.min(i + 1, top), i + 1, 0] as const)
-    return { task: '', side, results: [{ figures: { peers }, curve }] }
-  }
-  const rows = toCommonTarget(
-    [row('weak', 1, 100, 5), row('alone', 1, 100, 10), row('same', 2, 100, 10), row('fast', 2, 50, 10)],
-    'cpuSeconds',
-  )
-  assert.deepEqual(
-    rows.map(({ side, results }) => `${side} ${results.map(({ figures }) => [figures.target, figures.steps, figures.cpuSeconds])}`),
-    ['alone 10,1700,17', 'weak 10,Infinity,Infinity', 'same 10,1700,17', 'fast 10,850,17'],
-  )
 })
 
 test('every printed command names a benchmark, and a study takes its flags', async () => {

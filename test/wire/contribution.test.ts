@@ -9,12 +9,11 @@ import {
   type RoundBody,
   type RoundMessage,
 } from '../../src/wire/rounds/contribution.ts'
-import { MAX_COUNT, MAX_REPORT_VALUES } from '../../src/wire/rounds/limits.ts'
+import { MAX_COUNT } from '../../src/wire/rounds/limits.ts'
 
 const SHAPE = { parameterCount: 2, normaliserSizes: [1] }
 const BODY: RoundBody = {
   change: Float32Array.of(1, -2),
-  report: Float32Array.of(0.5),
   normalisers: [{ count: 3, mean: Float64Array.of(1), m2: Float64Array.of(2) }],
   start: null,
 }
@@ -28,7 +27,7 @@ test('a note without a change has its layout', () => {
 })
 
 test('notes, changes and starts come back as they went, and the largest has the announced length', () => {
-  const largest = { ...BODY, report: new Float32Array(MAX_REPORT_VALUES), start: Float32Array.of(3, 4) }
+  const largest = { ...BODY, start: Float32Array.of(3, 4) }
   for (const body of [null, BODY, largest]) assert.deepEqual(decoded({ body }), { ...MESSAGE, body })
   assert.equal(encodeRoundMessage({ ...MESSAGE, body: largest }).length, maxRoundMessageBytes(SHAPE))
   assert.equal(decodeRoundRequest(encodeRoundRequest(7)), 7)
@@ -43,7 +42,6 @@ test('what no peer of the run can have sent is refused', () => {
     { body: { ...BODY, change: Float32Array.of(1, Number.NaN) } },
     { body: { ...BODY, change: Float32Array.of(1, 2, 3) } },
     { body: { ...BODY, start: Float32Array.of(Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY) } },
-    { body: { ...BODY, report: new Float32Array(MAX_REPORT_VALUES + 1) } },
     { body: { ...BODY, normalisers: [] } },
   ]
   for (const changes of bad) assert.throws(() => decoded(changes), { code: 'bad_contribution', fault: 'peer' })

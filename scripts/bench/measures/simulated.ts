@@ -5,7 +5,7 @@ import { Misuse } from '../../usage.ts'
 import type { Result, Run } from '../runner/study.ts'
 
 export type SwarmRun = Run<'algo' | 'env' | 'peers' | 'flags'> &
-  Partial<Pick<Cell, 'steps' | 'evalEvery' | 'episodes' | 'threshold' | 'whole'>>
+  Partial<Pick<Cell, 'steps' | 'evalEvery' | 'episodes' | 'threshold' | 'whole' | 'greedy'>>
 
 export function cellOf({ peers, steps = Infinity, evalEvery = steps, threshold = null, ...rest }: SwarmRun): Cell {
   if (evalEvery === 0) throw new Misuse('This study needs evaluations, so --eval-every must be above 0')

@@ -49,7 +49,7 @@ export function plot(title: string, command: string, all: readonly Row[]): strin
 }
 
 /** Steps and return alone, for each seed. */
-export function curvesOf({ results }: Row): (readonly [number, number])[][] {
+function curvesOf({ results }: Row): (readonly [number, number])[][] {
   return results.map(({ curve = [] }) => curve.map(([steps, value]) => [steps, value]))
 }
 

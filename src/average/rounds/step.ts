@@ -1,25 +1,20 @@
 /**
- * The common step of a round: from the parameters that N peers began with and their contributions, the parameters that all go on with. It does what
- * one peer would do in N iterations, as far as that is safe. For each group of parameters, with the peers' changes d_i:
+ * The common step of a round: from the parameters that N peers began with and their contributions, the parameters that all go on with.
+ * For each group of parameters, with the peers' changes d_i:
  *
- *   r = mean |d_i|^2 / |mean d|^2    factor = max(1, reach r)    next = start + factor mean d
+ *   r = mean |d_i|^2 / |mean d|^2    next = start + sqrt(r) mean d
  *
- * Independent changes (r = N) add up. Equal ones (r = 1) are averaged, since each peer may have gone all the way; if they stay equal from round to
- * round, the momentum of contributor.ts adds them up. The reach, at most 1, is the check: N iterations move a policy by about the sum of their KL
- * divergences, and it falls where the last common step moved it further. Without reports, and in layers that policy and value share, the factor is
- * at most sqrt(r): a step as long as one peer's own. The check does not see what a longer one does to the value function there.
+ * So the step has the direction of the mean change, and the length of one peer's own.
  *
  * It is a pure function of +, -, *, / and square roots in a fixed order, so peers with the same contributions in the same order get the same bits.
  */
 import type { Slice } from '../../ports/model.ts'
-import { MAX_CHANGE_OVER_MEDIAN, MAX_CHANGE_OVER_PARAMETERS, REACH_RISE } from './limits.ts'
+import { MAX_CHANGE_OVER_MEDIAN, MAX_CHANGE_OVER_PARAMETERS } from './limits.ts'
 
 /** Parameters that share a step factor: a head, a free vector, or a layer. */
 export interface ParameterGroup {
   readonly name: string
   readonly slices: readonly Slice[]
-  /** Whether it may serve both the policy and the value function. */
-  readonly isShared: boolean
 }
 
 /** What a peer publishes in a round. */
@@ -28,8 +23,6 @@ export interface Contribution {
   readonly change: Float32Array
   /** Environment steps that it was learned from. They do not weigh it: fewer steps have made a shorter change already. */
   readonly steps: number
-  /** Of the round before: the KL divergence of the peer's own updates, that of the common step, and its reach. Empty: not known. Further numbers are skipped. */
-  readonly report: Float32Array
 }
 
 export interface GroupStep {
@@ -47,21 +40,16 @@ export interface CommonStep {
   readonly refused: readonly number[]
   /** Environment steps by which every peer's schedules advance. */
   readonly steps: number
-  /** The share of the changes' sum that the check allows, from 1 / peers to 1; null: no peer reported. */
-  readonly reach: number | null
   /** Of the policy: means over its parameters. */
   readonly r: number
   readonly factor: number
   readonly groups: readonly GroupStep[]
 }
 
-/** Of an actor-critic network. Each has the layers that lead to it alone. */
-const OUTPUTS = ['logits', 'mean', 'logStd', 'value']
-
 /** By their names: `value/dense1/kernel` belongs to `value`, and PyTorch's `actor.0.weight` to `actor.0`. */
 export function parameterGroups(slices: readonly Slice[]): readonly ParameterGroup[] {
   const grouped = Map.groupBy(slices, ({ name }) => name.replace(/\/.*|\.[^./]*$/, ''))
-  return [...grouped].map(([name, members]) => ({ name, slices: members, isShared: !OUTPUTS.includes(name) }))
+  return [...grouped].map(([name, members]) => ({ name, slices: members }))
 }
 
 /** Writes `start` plus the common step into `next`, which must be another array. `contributions` are sorted by peer id. */
@@ -77,19 +65,18 @@ export function commonStep(
   })
   const counted = plausible(measured, start.length + sum(groups.map(({ slices }) => squaredLength(start, slices))))
   const peers = counted.length
-  const reach = reachOf(counted)
   next.fill(0)
   for (const { change } of counted) for (let i = 0; i < next.length; i++) next[i]! += change[i]!
-  const stepped = groups.map(({ name, slices, isShared }, group) => {
+  const stepped = groups.map(({ name, slices }, group) => {
     const together = squaredLength(next, slices)
     const r = together > 0 ? clamp((peers * sum(counted.map(({ squares }) => squares[group]!))) / together, 1, peers) : 1
-    const factor = clamp((reach ?? 1) * r, 1, reach === null || isShared ? Math.sqrt(r) : r)
+    const factor = Math.sqrt(r)
     const ofSum = factor / Math.max(1, peers)
     for (const { offset, length } of slices) for (let i = offset; i < offset + length; i++) next[i] = start[i]! + ofSum * next[i]!
     return { name, r, factor }
   })
   const refused = measured.filter((one) => !counted.includes(one)).map(({ place }) => place)
-  return { peers, refused, steps: sum(counted.map(({ steps }) => steps)), reach, ...ofPolicy(groups, stepped), groups: stepped }
+  return { peers, refused, steps: sum(counted.map(({ steps }) => steps)), ...ofPolicy(groups, stepped), groups: stepped }
 }
 
 /** `square`: the squared length of a change; `scale`: that of the parameters. */
@@ -100,16 +87,6 @@ function plausible<T extends { readonly square: number; readonly steps: number }
   const moved = finite.flatMap(({ square }) => (square > 0 ? [square] : [])).sort((a, b) => a - b)
   const median = moved[(moved.length - 1) >> 1] ?? 0
   return finite.filter(({ square }) => within(square, MAX_CHANGE_OVER_MEDIAN, median))
-}
-
-/** KL divergences grow with the square of a step, so the root of their ratio says how long the last one should have been. */
-function reachOf(contributions: readonly Contribution[]): number | null {
-  const peers = contributions.length
-  const isValid = ([own = 0, common = 0, reach = 0]: Float32Array) => own > 0 && common > 0 && reach > 0 && Number.isFinite(own + reach)
-  const reports = contributions.map(({ report }) => report).filter(isValid)
-  if (reports.length === 0) return null
-  const mean = (place: number) => sum(reports.map((report) => report[place]!)) / reports.length
-  return clamp(mean(2) * Math.min(REACH_RISE, Math.sqrt((peers * mean(0)) / mean(1))), 1 / peers, 1)
 }
 
 /** What value functions are called here, in Stable-Baselines3 and in CleanRL. It decides which groups sum up a step, and nothing of the step itself. */

@@ -8,7 +8,7 @@
 
 import type { Arena, Engine, EngineNetwork } from '../../engines/engine.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
-import type { PolicyMoves, Progress } from '../../ports/learner.ts'
+import type { Progress } from '../../ports/learner.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { ActorThreads } from '../collect/actors.ts'
 import type { Episodes } from '../collect/episodes.ts'
@@ -54,8 +54,6 @@ export interface Algorithm {
   shrink?(times: number, batchTimes: number): void
   /** Takes complete hyperparameters that differ only in `mutable` ones, from the next iteration on; absent: its definition has no `search`. */
   tune?(hyperparameters: LearnerSettings['algorithm']['hyperparameters']): void
-  /** As `Learner.policyMoves`; absent: it cannot measure them. */
-  policyMoves?(): PolicyMoves | null
   /** Named statistics of the last update (`train/policy_loss`, ...), as Stable-Baselines3 names them; a fresh object. */
   statistics(): Record<string, number>
   /** All that changes beside parameters, target, optimiser and episodes; `replay`: the replay memory as well. */

@@ -10,7 +10,7 @@
 import type { Arena, EngineNetwork, OptimiserSpec, OptimiserState } from '../../engines/engine.ts'
 import type { Part } from '../../ports/group.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
-import { linearSchedule, swarmSchedule } from '../maths/schedules.ts'
+import { linearSchedule } from '../maths/schedules.ts'
 
 /** What `iterate` did; one object, reused. */
 export interface Iteration {
@@ -39,8 +39,6 @@ export class UpdateStep {
   learningRate = 0
   /** Of the last gradient, before clipping. */
   gradientNorm = 0
-  /** Counts this peer's steps while the schedules count those of all that take common steps; null at other times. */
-  ownSteps: (() => number) | null = null
   /** Counts the steps of schedules where the run has `horizonCounts`; null: they are those given to `begin`. */
   countedSteps: (() => number) | null = null
   /** Where a group has agreed that the schedules stand; null: this learner is in none. */
@@ -75,13 +73,8 @@ export class UpdateStep {
   /** Begins an iteration, with the arguments of `Algorithm.iterate`. */
   begin(steps: number, rateFactor: number): Iteration {
     const { learningRate, finalLearningRate = learningRate } = this.#settings
-    const counted = this.agreedSteps ?? this.countedSteps?.()
-    this.scheduleSteps = counted ?? steps
-    const schedule = [learningRate, finalLearningRate, this.#horizonSteps, this.scheduleSteps] as const
-    this.learningRate =
-      this.ownSteps === null || this.agreedSteps !== null
-        ? rateFactor * linearSchedule(...schedule)
-        : swarmSchedule(...schedule, counted ?? this.ownSteps(), rateFactor)
+    this.scheduleSteps = this.agreedSteps ?? this.countedSteps?.() ?? steps
+    this.learningRate = rateFactor * linearSchedule(learningRate, finalLearningRate, this.#horizonSteps, this.scheduleSteps)
     this.iteration.updates = 0
     this.iteration.bad = null
     this.iteration.othersSteps = 0

@@ -38,21 +38,8 @@ export const RATE_MEMORY_ROUNDS = 10
 /** Longest period that `--period auto` comes to by itself, in updates: minutes of a slow learner, which is as long as a joiner should wait for a mix. */
 export const MOST_AUTO_PERIOD_UPDATES = 10_000
 
-/**
- * Mean cosines between two peers' changes above which rollouts are halved in rounds with a common start, and below which they are doubled again. With
- * eight peers the first is r = 6.4, where a fifth of their work is the same on all; HalfCheetah's preset has 0.006 and MinAtar's 0.14. Doubling a rollout
- * doubles the cosine, so the second is less than half of the first.
- */
-export const AGREEMENT = { halve: 0.036, double: 0.011 } as const
-
-/** Pairs of changes that the mean is taken over at least, since one cosine is off by about 0.1: a round of five peers, or eight rounds of two. */
-export const LEAST_PAIRS = 8
-
-/** Rounds that it is taken over at most, and before rollouts are doubled. */
-export const SPLIT_ROUNDS = 16
-
-/** Times by which r shortens rollouts at most: an eighth learned worse than a quarter on Reacher and on MinAtar. */
+/** Times by which rounds with a common start shorten rollouts at most: an eighth learned worse than a quarter on Reacher and on MinAtar. */
 export const MAX_SPLIT = 4
 
-/** Samples below which r does not shorten a minibatch: the optimiser's step would then cost more than the samples' gradient. */
+/** Samples below which they do not shorten a minibatch: the optimiser's step would then cost more than the samples' gradient. */
 export const LEAST_SPLIT_BATCH = 128

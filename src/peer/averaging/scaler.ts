@@ -2,11 +2,10 @@
  * Applies scaling.ts to a running peer. It counts the distinct authors whose snapshots were mixed in the last RATE_MEMORY_ROUNDS rounds and that are
  * still there, and tells the learner when its rate factor or rollout size changes, which holds from the next update on.
  */
-import type { CommonStep } from '../../average/rounds/step.ts'
 import { hasRounds } from '../../cooperation/manifest.ts'
 import type { Learner } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
-import { RATE_MEMORY_ROUNDS, SPLIT_ROUNDS } from './limits.ts'
+import { RATE_MEMORY_ROUNDS } from './limits.ts'
 import { type Measurements, type ScaledManifest, type Scaling, scaling } from './scaling.ts'
 
 interface ScalerOptions {
@@ -22,15 +21,13 @@ interface ScalerOptions {
 }
 
 /** What the learner was told last. */
-interface Told extends Pick<Scaling, 'rateFactor' | 'shrink' | 'batchShrink'> {
-  readonly isCommon: boolean
-}
+type Told = Pick<Scaling, 'rateFactor' | 'shrink' | 'batchShrink'>
 
 export class Scaler {
   readonly #options: ScalerOptions
   /** In which own round an author was mixed last. */
   readonly #lastMixed = new Map<PeerId, number>()
-  #told: Told = { rateFactor: 1, shrink: 1, batchShrink: 1, isCommon: false }
+  #told: Told = { rateFactor: 1, shrink: 1, batchShrink: 1 }
   #common: Measurements['common']
 
   constructor(options: ScalerOptions) {
@@ -53,15 +50,12 @@ export class Scaler {
   }
 
   /**
-   * After a round with a common start, before the learner goes on; `step` null: this peer took none with others. `work`: how many iterations the next
+   * After a round with a common start, before the learner goes on; `peers` null: this peer took no step with others. `work`: how many iterations the next
    * round has time for, whole or not. Resolves with the number to make.
    */
-  async stepped(step: Pick<CommonStep, 'peers' | 'r'> | null, work: number): Promise<number> {
-    const before = this.#common ?? { peers: 1, steps: [], split: 1 }
-    const steps = step === null ? before.steps : [...before.steps, step].slice(-SPLIT_ROUNDS)
-    this.#common = { peers: step?.peers ?? before.peers, steps, split: before.split, work }
+  async stepped(peers: number | null, work: number): Promise<number> {
+    this.#common = { peers: peers ?? this.#common?.peers ?? 1, work }
     const next = this.now()
-    if (next.split !== before.split) this.#common = { ...this.#common, steps: [], split: next.split }
     await this.#tell(next)
     return next.iterations
   }
@@ -72,13 +66,12 @@ export class Scaler {
     await this.#tell(this.now())
   }
 
-  async #tell({ rateFactor, shrink, batchShrink }: Omit<Told, 'isCommon'>): Promise<void> {
+  async #tell({ rateFactor, shrink, batchShrink }: Told): Promise<void> {
     const { learner } = this.#options
     const last = this.#told
-    const isCommon = (this.#common?.peers ?? 1) > 1
-    this.#told = { rateFactor, shrink, batchShrink, isCommon }
+    this.#told = { rateFactor, shrink, batchShrink }
     if (shrink !== last.shrink || batchShrink !== last.batchShrink) await learner.setShrink(shrink, batchShrink)
-    if (rateFactor !== last.rateFactor || isCommon !== last.isCommon) await learner.setRateFactor(rateFactor, isCommon)
+    if (rateFactor !== last.rateFactor) await learner.setRateFactor(rateFactor)
   }
 
   /** After a mix with these authors; with none, after a round in which no other peer was there. `within` a round nothing rises. */

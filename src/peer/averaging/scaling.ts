@@ -10,19 +10,17 @@
  *
  * Peers count for the first two only while averaging takes noise away: their replicas agree, and they learn from different samples.
  *
- * In rounds with a common start the step factor is that of average/rounds/step.ts, and the peers are those of the last step. Its check allows a rate
- * factor of peers / from, up to the cap. The rollout size follows r, by the agreement (peers / r - 1) / (peers - 1): the mean cosine between two peers'
- * changes. Where they agree, shorter rollouts would show the same, so they are halved; where they have long differed they are doubled again.
+ * In rounds with a common start the step factor is that of average/rounds/step.ts, the peers are those of the last round, and rollouts are
+ * divided among them without the manifest's asking.
  */
 
 import { RATE_RISE } from '../../average/limits.ts'
 import { NO_OUTER_STEP } from '../../average/outer.ts'
-import type { CommonStep } from '../../average/rounds/step.ts'
 import { pooling } from '../../cooperation/manifest.ts'
 import { hasTrials } from '../../envs/trials/option.ts'
 import { SHARING_PERIOD_TIMES } from '../../settings/limits.ts'
 import type { Manifest, ProgramManifest } from '../../wire/manifest.ts'
-import { AGREEMENT, LEAST_PAIRS, LEAST_SPLIT_BATCH, MAX_SPLIT, SPLIT_ROUNDS } from './limits.ts'
+import { LEAST_SPLIT_BATCH, MAX_SPLIT } from './limits.ts'
 
 /** Both include this peer, and neither is what another peer claims. */
 export interface PeerCounts {
@@ -46,13 +44,9 @@ export interface Measurements {
 }
 
 export interface CommonMeasurements {
-  /** Of the last common step. */
+  /** Of the last round. */
   readonly peers: number
-  /** The policy's r and the peers of the last common steps at this rollout size, SPLIT_ROUNDS at most. */
-  readonly steps: readonly Pick<CommonStep, 'peers' | 'r'>[]
-  /** The split so far. */
-  readonly split: number
-  /** Iterations of the size that r asks for which the next round has time for, whole or not. */
+  /** Iterations on this peer's share of a rollout that the next round has time for, whole or not. */
   readonly work: number
 }
 
@@ -62,7 +56,7 @@ export interface Scaling {
   /** Rollouts are so many times smaller than the hyperparameters say, and minibatches so many. */
   readonly shrink: number
   readonly batchShrink: number
-  /** In rounds with a common start: how many times shorter r asks rollouts to be, and the iterations of the next round. */
+  /** In rounds with a common start: into how many shares a rollout is divided, and the iterations of the next round. */
   readonly split: number
   readonly iterations: number
   /** Updates between rounds, before `stretch`. */
@@ -82,8 +76,7 @@ export function scaling(manifest: ScaledManifest, { present, mixed }: PeerCounts
   // In an adaptive run the manifest says how peers average that do not pool. While they do, all make the same updates, and rounds only correct drift.
   const poolsForNow = pooling(manifest) === 'adaptive' && !measured.collectsAlone
   const peers = measured.common?.peers ?? (measured.replicasAgree && !poolsForNow ? mixed : 1)
-  const borne = (ratio: number) => (measured.common === undefined || manifest.program ? Math.sqrt(ratio) : ratio)
-  const wanted = rate === undefined ? 1 : Math.min(rate.cap, Math.max(1, borne(peers / rate.from)))
+  const wanted = rate === undefined ? 1 : Math.min(rate.cap, Math.max(1, Math.sqrt(peers / rate.from)))
   // Peers that always pool learn from whole rollouts.
   const times = pooling(manifest) === 'always' ? 1 : powerOfTwoWithin(Math.min(peers, shrink))
   return {
@@ -97,9 +90,9 @@ export function scaling(manifest: ScaledManifest, { present, mixed }: PeerCounts
 
 function sizes(
   manifest: ScaledManifest,
-  { peers, steps, split: before, work }: CommonMeasurements,
+  { peers, work }: CommonMeasurements,
 ): Pick<Scaling, 'shrink' | 'batchShrink' | 'split' | 'iterations'> {
-  const split = powerOfTwoWithin(Math.min(before * splitChange(steps), MAX_SPLIT, mostSplit(manifest, peers)))
+  const split = powerOfTwoWithin(Math.min(peers, MAX_SPLIT, mostSplit(manifest)))
   // Where a round has time for more, rollouts get longer before there are several.
   const iterations = Math.ceil(work / split)
   const shrink = (iterations * split) / work
@@ -107,20 +100,10 @@ function sizes(
   return { split, iterations, shrink, batchShrink: powerOfTwoWithin(Math.min(split, shrink, batchSize / LEAST_SPLIT_BATCH)) }
 }
 
-function splitChange(steps: CommonMeasurements['steps']): number {
-  const pairs = steps.reduce((sum, { peers }) => sum + (peers * (peers - 1)) / 2, 0)
-  if (pairs < LEAST_PAIRS) return 1
-  // A step's agreement times its pairs.
-  const agreement = steps.reduce((sum, { peers, r }) => sum + (peers * (peers / r - 1)) / 2, 0) / pairs
-  if (agreement > AGREEMENT.halve) return 2
-  return agreement < AGREEMENT.double && steps.length >= SPLIT_ROUNDS ? 1 / 2 : 1
-}
-
 /** A rollout keeps the 1 / (1 - gamma lambda) steps over which advantages reach back: a shorter one would cut a late reward off from its cause. */
-function mostSplit(manifest: ScaledManifest, peers: number): number {
+function mostSplit(manifest: ScaledManifest): number {
   const { shrink } = manifest.averaging
-  // Of a training loop nothing is known, so all peers together keep its rollout size.
-  if (manifest.program) return Math.min(shrink ?? 1, peers)
+  if (manifest.program) return shrink ?? 1
   // It keeps whole trials as well.
   if (hasTrials(manifest.environment?.options ?? {})) return 1
   const { rolloutLength = 0, gamma = 1, lambda = 1 } = manifest.algorithm?.hyperparameters ?? {}

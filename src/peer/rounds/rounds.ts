@@ -11,7 +11,6 @@
  */
 
 import { squaredDistance, sumOfSquares } from '../../average/distance.ts'
-import { Contributor } from '../../average/rounds/contributor.ts'
 import { type CommonStep, type ParameterGroup, parameterGroups } from '../../average/rounds/step.ts'
 import { chooseCooperation } from '../../cooperation/choose.ts'
 import type { Facts } from '../../cooperation/types.ts'
@@ -41,7 +40,6 @@ export function roundsOf(context: WayContext): Way | null {
 export class CommonRounds implements Way, TurnTaker {
   readonly #options: WayContext
   readonly #groups: readonly ParameterGroup[]
-  readonly #contributor: Contributor
   readonly #inbox: Inbox
   readonly #transport: RoundTransport
   /** Updates in a round, for algorithms that make one update per fixed-size rollout; else null. */
@@ -65,7 +63,6 @@ export class CommonRounds implements Way, TurnTaker {
   constructor(options: WayContext) {
     this.#options = options
     this.#groups = parameterGroups(options.learner.describe().slices)
-    this.#contributor = new Contributor(this.#groups)
     const { manifest } = options.run
     this.#period = manifest.program || algorithmNamed(manifest.algorithm.id).shrinks ? null : manifest.averaging.period
     this.#inbox = new Inbox(options.clock)
@@ -158,7 +155,6 @@ export class CommonRounds implements Way, TurnTaker {
     this.#lateMs = this.#behindMs(own.round, isLate, pace)
     const isTogether = next !== null && next.counted.length > 1 && next.counted.includes(own)
     const isPerfect = isTogether && theirs.length === this.#inbox.notes().length && theirs.every(({ digest }) => digest === own.digest)
-    this.#contributor.took(next?.counted.includes(own) ? next.step : null)
     await this.#prepareNext(next, isTogether ? next.step : null, pace)
     this.#agreed = isPerfect ? digestOf(next.start.parameters) : null
     if (next !== null) this.#report(theirs, own, work)
@@ -190,12 +186,11 @@ export class CommonRounds implements Way, TurnTaker {
     const { network, incarnation } = this.#options
     this.#inbox.keep(this.#transport.ready())
     const round = Math.max(this.#round + 1, this.#inbox.newestRound())
-    const { scheduleSteps, normalisers } = work
-    const isLate = work.steps === 0 || this.#isLeftBehind(round, scheduleSteps, pace)
-    const digest = digestOf(work.start)
+    const { start, end, steps, scheduleSteps, normalisers } = work
+    const isLate = steps === 0 || this.#isLeftBehind(round, scheduleSteps, pace)
+    const digest = digestOf(start)
     const isAgreed = digest === this.#agreed && this.#inbox.notes().every((note) => note.round < round || note.digest === digest)
-    const { change, report, steps } = this.#contributor.contribute(work.start, work.end, work.steps, work.moves)
-    const body = { change, report, normalisers, start: isAgreed ? null : work.start }
+    const body = { change: end.map((value, i) => value - start[i]!), normalisers, start: isAgreed ? null : start }
     const note = { round, steps, scheduleSteps, digest, ...pace.times }
     this.#round = round
     await this.#transport.publish(isLate ? { ...note, steps: 0, body: null } : { ...note, body })
@@ -212,10 +207,10 @@ export class CommonRounds implements Way, TurnTaker {
     this.#backoff.judge({ step, heard: this.mates().length, waiting: pace.waiting, isAtLeast: pace.isAtLeast }, clock.now())
     // Not awaited: the learner handles calls in order, and would be idle during the round trip.
     if (next !== null) learner.takeStart(next.start).catch(onFailure)
-    // First r sets the size of an iteration, then the pace says how many of those fit.
-    const resize = (by: CommonStep | null) => scaler.stepped(by, this.#period === null ? pace.work : 1)
+    // First the number of peers sets the size of an iteration, then the pace says how many of those fit.
+    const resize = (peers: number | null) => scaler.stepped(peers, this.#period === null ? pace.work : 1)
     const { split } = scaler.now()
-    await resize(step)
+    await resize(step && 1 + this.mates().length)
     pace.plan(this.#lateMs, split / scaler.now().split)
     const iterations = await resize(null)
     this.#iterations = this.#period === null ? iterations : Math.max(1, Math.round(pace.work * this.#period))
@@ -230,7 +225,6 @@ export class CommonRounds implements Way, TurnTaker {
     this.#iterations = null
     this.#lateMs = 0
     this.#inbox.keep([])
-    this.#contributor.took(null)
     await scaler.left()
     await learner.release()
   }

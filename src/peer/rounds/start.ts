@@ -42,7 +42,7 @@ export function nextRound(
   if (starts.length === 0) return null
   const start = new Set(starts).size === 1 ? starts[0]! : Float32Array.from(meanOf(starts))
   const parameters = new Float32Array(start.length)
-  const changes = counted.map(({ steps, body: { change, report } }) => ({ steps, change, report }))
+  const changes = counted.map(({ steps, body: { change } }) => ({ steps, change }))
   const step = commonStep(groups, changes, start, parameters)
   const normalisers = counted[0]!.body.normalisers.map((_, i) => meanNormaliser(counted.map(({ body }) => body.normalisers[i]!)))
   return { start: { parameters, normalisers, scheduleSteps: furthest + step.steps }, step, counted }

@@ -36,6 +36,8 @@ export interface Cell {
   readonly evalEvery: number
   /** Episodes of an evaluation; absent: SUSTAINED_EPISODES. */
   readonly episodes?: number
+  /** Evaluations take greedy actions; absent: sampled ones. */
+  readonly greedy?: true
   /** null: the environment's. */
   readonly threshold: number | null
   /** The success rate stands wherever a mean return would: in the threshold, and in the result. */
@@ -107,10 +109,10 @@ export function planCell(cell: Cell, environment: string): CellPlan {
   throw new GrapevineError('usage', 'local', `${environment} has no default threshold; give one with --threshold.`)
 }
 
-/** Evaluates replicas of such a cell, by the number of the evaluation: mean raw return of whole episodes with sampled actions. */
+/** Evaluates replicas of such a cell, by the number of the evaluation: mean raw return of whole episodes. */
 export async function evaluatorFor(
   { environment, settings }: CellPlan,
-  { seed, episodes = SUSTAINED_EPISODES, ofSuccess }: Cell,
+  { seed, episodes = SUSTAINED_EPISODES, ofSuccess, greedy }: Cell,
 ): Promise<(replica: ActingReplica, index: number) => number> {
   const { run } = settings.peer
   if (!('newRun' in run)) throw new Error('a comparison creates its runs')
@@ -122,7 +124,7 @@ export async function evaluatorFor(
   )
   const evaluator = new Evaluator(made, network, await createEngine('wasm', { deterministic: true }))
   return (replica, index) => {
-    const options = { episodes, deterministic: false, seed: EVALUATION_SEED * (seed + 1) + 1_000 * index }
+    const options = { episodes, deterministic: greedy === true, seed: EVALUATION_SEED * (seed + 1) + 1_000 * index }
     const { mean, successRate } = evaluator.evaluate(replica, options)
     if (ofSuccess !== true) return mean
     if (successRate !== undefined) return successRate

@@ -5,7 +5,7 @@
  *
  *   magic GVCO, major, minor (6 bytes); incarnation, round, steps, steps behind the schedules (8 each); digest of the start (4);
  *   milliseconds of an iteration, and of a wait (4 each); parts that follow (1)
- *   with a change: numbers of the report (1) and the report (4 each); the change (4 a parameter); normalisers (normaliser.ts)
+ *   with a change: the change (4 a parameter); normalisers (normaliser.ts)
  *   with a start as well: the start (4 a parameter)
  *
  * Steps without a change announce one that is too large for gossip: it is asked for by its round (8 bytes). No steps: the author passes this round.
@@ -16,7 +16,7 @@ import { Reader, Writer } from '../binary.ts'
 import { readFloats, writeFloats } from '../floats.ts'
 import { normaliserBytes, readNormalisers, writeNormalisers } from '../normaliser.ts'
 import { PROTOCOL_VERSION } from '../protocol.ts'
-import { MAX_COUNT, MAX_REPORT_VALUES } from './limits.ts'
+import { MAX_COUNT } from './limits.ts'
 
 export interface RoundNote {
   readonly incarnation: number
@@ -35,7 +35,6 @@ export interface RoundNote {
 
 export interface RoundBody {
   readonly change: Float32Array
-  readonly report: Float32Array
   readonly normalisers: readonly Normaliser[]
   /** Sent where other peers may have begun elsewhere; else null. */
   readonly start: Float32Array | null
@@ -62,7 +61,7 @@ const CHANGE_AND_START = 2
 export const ROUND_REQUEST_BYTES = 8
 
 export function maxRoundMessageBytes({ parameterCount, normaliserSizes }: RoundShape): number {
-  return FIXED_BYTES + 1 + 4 * MAX_REPORT_VALUES + 8 * parameterCount + normaliserBytes(normaliserSizes)
+  return FIXED_BYTES + 8 * parameterCount + normaliserBytes(normaliserSizes)
 }
 
 export function encodeRoundMessage({ body, ...note }: RoundMessage): Uint8Array {
@@ -75,8 +74,6 @@ export function encodeRoundMessage({ body, ...note }: RoundMessage): Uint8Array 
   writer.f32(note.waitMs)
   writer.u8(body === null ? NOTE : body.start === null ? CHANGE : CHANGE_AND_START)
   if (body === null) return writer.bytes
-  writer.u8(body.report.length)
-  floats(body.report)
   floats(body.change)
   writeNormalisers(writer, body.normalisers)
   if (body.start !== null) floats(body.start)
@@ -93,7 +90,8 @@ export function decodeRoundMessage(bytes: Uint8Array, shape: RoundShape): RoundM
   const digest = reader.u32()
   const times = { iterationMs: reader.f32(), waitMs: reader.f32() }
   if (!Object.values(times).every((ms) => ms >= 0 && Number.isFinite(ms))) throw refused('it names times that cannot be')
-  const parts = bounded(reader.u8(), CHANGE_AND_START, 'parts')
+  const parts = reader.u8()
+  if (parts > CHANGE_AND_START) throw refused(`it has ${parts} parts, over the limit of ${CHANGE_AND_START}`)
   const body = parts === NOTE ? null : readBody(reader, shape, parts === CHANGE_AND_START)
   reader.end()
   if (body !== null && counts.steps === 0) throw refused('its change was learned from no steps')
@@ -115,13 +113,12 @@ export function decodeRoundRequest(bytes: Uint8Array): number {
 }
 
 function readBody(reader: Reader, { parameterCount, normaliserSizes }: RoundShape, hasStart: boolean): RoundBody {
-  const report = floatsOf(reader, bounded(reader.u8(), MAX_REPORT_VALUES, 'numbers in its report'))
   const change = floatsOf(reader, parameterCount)
   const normalisers = readNormalisers(reader, refused)
   if (String(normalisers.map(({ mean }) => mean.length)) !== String(normaliserSizes)) throw refused("its normalisers are not the run's")
   const start = hasStart ? floatsOf(reader, parameterCount) : null
   if (!allFinite(change) || (start !== null && !allFinite(start))) throw refused('it holds values that are not finite')
-  return { report, change, normalisers, start }
+  return { change, normalisers, start }
 }
 
 function floatsOf(reader: Reader, count: number): Float32Array {
@@ -137,13 +134,8 @@ function allFinite(values: Float32Array): boolean {
   return Number.isFinite(sum)
 }
 
-function bodyBytes({ report, change, normalisers, start }: RoundBody): number {
-  return 1 + report.byteLength + change.byteLength + normaliserBytes(normalisers.map(({ mean }) => mean.length)) + (start?.byteLength ?? 0)
-}
-
-function bounded(count: number, most: number, what: string): number {
-  if (count > most) throw refused(`it has ${count} ${what}, over the limit of ${most}`)
-  return count
+function bodyBytes({ change, normalisers, start }: RoundBody): number {
+  return change.byteLength + normaliserBytes(normalisers.map(({ mean }) => mean.length)) + (start?.byteLength ?? 0)
 }
 
 function refused(problem: string): GrapevineError {

@@ -5,6 +5,3 @@ export const MAX_ROUND_PEERS = 16
 
 /** Rounds and steps that a contribution may count: more than any run makes, and sums of them stay exact. */
 export const MAX_COUNT = 1e14
-
-/** Numbers in the report of a contribution: room for later rules of the common step. */
-export const MAX_REPORT_VALUES = 64

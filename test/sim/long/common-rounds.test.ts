@@ -20,7 +20,7 @@ import { examplePeerId } from '../../support/peer-ids.ts'
 import { type VirtualPeer, type VirtualPeerOptions, VirtualSwarm } from '../../support/virtual-swarm.ts'
 
 const ITERATION_MS = 100
-const SMALL = ['layers=4', 'environments=2', 'rolloutLength=16', 'batchSize=16', 'epochs=1']
+const SMALL = ['layers=4', 'environments=2', 'rolloutLength=16', 'batchSize=16', 'epochs=1', 'averageGradients=false']
 const RUN = { env: 'Pendulum-v1', algo: 'ppo', outer: 'rounds', period: 2, set: SMALL }
 const PACE = { updateMs: ITERATION_MS, sliceUpdates: 1 }
 const INVITED = { credential: { secret: new Uint8Array(16).fill(7), name: null } }
@@ -34,7 +34,7 @@ interface Member extends VirtualPeer {
 }
 
 async function member(swarm: VirtualSwarm, options: VirtualPeerOptions): Promise<Member> {
-  const added = await swarm.add({ ...PACE, ...options })
+  const added = await swarm.add({ ...PACE, ...options, set: { ...options.set, averageGradients: 'false' } })
   const { learner } = added.peer.run
   const { takeStart, mix } = learner
   const iterate = learner.iterate.bind(learner)

@@ -8,7 +8,6 @@
 
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import type { Share } from '../../../ports/group.ts'
-import type { PolicyMoves } from '../../../ports/learner.ts'
 import { exp } from '../../../util/maths.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { Episodes } from '../../collect/episodes.ts'
@@ -29,7 +28,6 @@ import type { Iteration, UpdateStep } from '../update.ts'
 import { Adaptation } from './adaptation.ts'
 import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 import { type PpoCoefficients, PpoLoss, type PpoTerms } from './loss.ts'
-import { MoveMeter } from './moves.ts'
 import { PolicyRate } from './policy-rate.ts'
 import { type PpoSamples, type Spread, samplesOf } from './samples.ts'
 import { badTerms, meansOf, Sums, weighted } from './sums.ts'
@@ -65,7 +63,6 @@ export class PPO implements Algorithm {
   /** By how much those of now are smaller, and those of the next rollout. */
   #shrink = { now: WHOLE, next: WHOLE }
   readonly #loss: PpoLoss
-  readonly #moves: MoveMeter
   readonly #coefficients: PpoCoefficients
   readonly #adaptation: Adaptation
   /** Null: the learning rate is not adapted. */
@@ -123,7 +120,6 @@ export class PPO implements Algorithm {
       return dealt(rollout, Math.min(Math.max(1, Math.round(batchSize / shrink[1])), rollout.rows))
     }
     this.#loss = new PpoLoss(this.network, this.#policy, batchRows)
-    this.#moves = new MoveMeter(this.network, this.parameters, this.#policy, batchRows)
     this.#adaptation = new Adaptation(own, actionSpace.kind === 'discrete' ? 0 : actionSpace.low.length)
     this.#policyRate = own.adaptiveKl === null ? null : new PolicyRate(this.network, this.parameters)
     const { clipRange, valueClipRange, valueCoefficient, entropyCoefficient } = own
@@ -140,7 +136,6 @@ export class PPO implements Algorithm {
   *#iterate(steps: number, rateFactor: number, share: Share | null): Together<Iteration> {
     const { clipRange, finalClipRange, learningRate, entropyCoefficient, targetKl, normaliseAdvantages } = this.#settings
     const adaptation = this.#adaptation
-    this.#moves.beforeIteration(this.#at.minibatches)
     this.#resize(share)
     const { rollout, samples, minibatches } = this.#at
     const { advantages, returns, absent } = samples
@@ -213,10 +208,6 @@ export class PPO implements Algorithm {
 
   shrink(times: number, batchTimes: number): void {
     this.#shrink.next = [times, batchTimes]
-  }
-
-  policyMoves(): PolicyMoves | null {
-    return this.#moves.afterIteration(this.#at.minibatches)
   }
 
   state(fields: StateFields): void {

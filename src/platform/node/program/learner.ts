@@ -199,10 +199,6 @@ export class ProgramLearner implements Learner {
     this.#rateFactor = factor
   }
 
-  async policyMoves(): Promise<null> {
-    return null
-  }
-
   async iterate(iterations: number): Promise<RoundWork | null> {
     return this.#holding ? null : this.#rounds.iterate(iterations)
   }
@@ -276,7 +272,6 @@ export class ProgramLearner implements Learner {
       },
       snapshot: ({ parameters }) => parameters.set(this.#replica),
       normalisers: () => ({ own: [], all: this.#normalisers.map((moments) => moments.all()) }),
-      policyMoves: () => null,
     }
   }
 
