@@ -26,30 +26,6 @@ for (const release of RELEASES) {
     }
   })
 
-  test(`a peer of ${release} joins a run that shares the rollouts of a slow environment, and averages with its peers`, async (context) => {
-    const { folder, launcher } = installed(release)
-    const task = join(folder, 'slow.ts')
-    copyFileSync(join(import.meta.dirname, 'slow-env.ts'), task)
-    const flags = ['--env', task, '--no-http']
-    const sizes = ['env.ms=1', 'rolloutLength=16', 'epochs=32'].flatMap((each) => ['--set', each])
-    const founder = TestDaemon.spawn(context, ['start', ...flags, ...sizes, '--preset', 'classic', '--set', 'layers=8'])
-    const { addresses } = await founder.event('listening', DEADLINE_MS)
-    const [ours, theirs] = [{}, { launcher }].map((how) => TestDaemon.spawn(context, ['join', addresses[0]!, ...flags], how))
-    await founder.status(DEADLINE_MS, ({ counters }) => (counters.experienceIn ?? 0) > 0)
-    await Promise.all([founder, ours!, theirs!].map((daemon) => daemon.event('mix', DEADLINE_MS)))
-    assert.deepEqual([founder.all('refused'), theirs!.all('refused')], [[], []])
-    await Promise.all([founder, ours!, theirs!].map((daemon) => daemon.terminate()))
-  })
-
-  test(`a peer of ${release} is told that PPO's adaptive defaults need a newer version`, async (context) => {
-    const founder = TestDaemon.spawn(context, ['start', '--preset', 'modern', '--no-http', '--set', 'maxStepsPerSecond=100'])
-    const { addresses } = await founder.event('listening', DEADLINE_MS)
-    const joiner = TestDaemon.spawn(context, ['join', addresses[0]!, '--no-http'], { launcher: installed(release).launcher })
-    const { message } = await joiner.event('error', DEADLINE_MS)
-    assert.match(message, release === '95b1df5' ? /needs adaptive-ppo.*install/ : /which version of Grapevine the run needs/)
-    await founder.terminate()
-  })
-
   test(`a run of ${release} resumes whose manifest has options of one machine`, {
     skip: withoutGymnasium(),
   }, async (context) => {
@@ -80,4 +56,35 @@ test('two peers of 0.2.0 and two of this version take rounds in pairs, and the p
     assert.deepEqual([new Set(mates).size, daemon.all('refused')], [1, []])
   }
   await Promise.all([...ours, ...theirs].map((daemon) => daemon.terminate()))
+})
+
+test('peers of all releases join a run that shares the rollouts of a slow environment, and average with its peers', async (context) => {
+  const releases = RELEASES.map(installed)
+  const task = join(releases[0]!.folder, 'slow.ts')
+  copyFileSync(join(import.meta.dirname, 'slow-env.ts'), task)
+  const flags = ['--env', task, '--no-http']
+  const sizes = ['env.ms=1', 'rolloutLength=16', 'epochs=32', 'layers=8'].flatMap((each) => ['--set', each])
+  const creator = TestDaemon.spawn(context, ['start', ...flags, ...sizes, '--preset', 'classic'])
+  const { addresses, peer: creatorId } = await creator.event('listening', DEADLINE_MS)
+  const ours = TestDaemon.spawn(context, ['join', addresses[0]!, ...flags])
+  const theirs = releases.map(({ launcher }) => TestDaemon.spawn(context, ['join', addresses[0]!, ...flags], { launcher }))
+  await creator.status(DEADLINE_MS, ({ counters }) => (counters.experienceIn ?? 0) > 0)
+  for (const daemon of [ours, ...theirs]) {
+    const { peer } = await daemon.event('listening', DEADLINE_MS)
+    await daemon.event('mix', DEADLINE_MS, (mix) => mix.with === creatorId)
+    await creator.event('mix', DEADLINE_MS, (mix) => mix.with === peer)
+  }
+  for (const daemon of [creator, ...theirs]) assert.deepEqual(daemon.all('refused'), [])
+  await Promise.all([creator, ours, ...theirs].map((daemon) => daemon.terminate()))
+})
+
+test("peers of all releases are told that PPO's adaptive defaults need a newer version", async (context) => {
+  const creator = TestDaemon.spawn(context, ['start', '--preset', 'modern', '--no-http', '--set', 'maxStepsPerSecond=100'])
+  const { addresses } = await creator.event('listening', DEADLINE_MS)
+  for (const release of RELEASES) {
+    const joiner = TestDaemon.spawn(context, ['join', addresses[0]!, '--no-http'], { launcher: installed(release).launcher })
+    const { message } = await joiner.event('error', DEADLINE_MS)
+    assert.match(message, release === '95b1df5' ? /needs adaptive-ppo.*install/ : /which version of Grapevine the run needs/)
+  }
+  await creator.terminate()
 })
