@@ -2,6 +2,7 @@
  * `npm run bench -- NAME [FLAGS]` runs NAME.ts of this folder, which exports a `study` for the runner (runner/study.ts), or a `main(args)` if it has
  * no seeds and sides to compare. `--help` prints the comment at its head. Exits with code 2 for a wrong name or flag, and with 1 if a run fails.
  */
+import { drawPicture } from '../../src/sim/compare/picture.ts'
 import { readdirSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { headOf, misuse, refuse } from '../usage.ts'
@@ -33,7 +34,10 @@ async function bench(name: string): Promise<void> {
   const plan = planStudy(study, args)
   const rows = await runPlan(name, plan, (run) => measureInChild(url, run), console.log)
   console.log(`\n${report(study, rows)}`)
-  if (plan.svg !== undefined) writeFileSync(plan.svg, plot(name, ['npm run bench --', name, ...args].join(' '), rows))
+  const overall = study.overall?.(rows)
+  if (overall !== undefined) console.log(`\n${overall.text}`)
+  const command = ['npm run bench --', name, ...args].join(' ')
+  if (plan.svg !== undefined) writeFileSync(plan.svg, overall ? drawPicture({ ...overall.picture, command }) : plot(name, command, rows))
 }
 
 function helpOf({ setup, tasks = {}, defaultTasks, sides = {}, defaultSides, peers = [], seeds }: Study): string[] {

@@ -1,6 +1,9 @@
 /**
- * The defaults on 24 environments whose names they do not get. The Python tasks need Gymnasium with Box2D and MuJoCo, and MiniGrid.
+ * The defaults on 24 environments whose names they do not get. The Python tasks need Gymnasium with Box2D and MuJoCo, and MiniGrid. The test
+ * tasks take about 50 CPU minutes. The sides `random`, `preset` and `heuristic` measure the ends of a score (suite/tasks.ts); `sb3` is for Gymnasium's
+ * tasks, and `eight` is eight simulated peers with an eighth of the steps each.
  */
+import { overall, scored } from './suite/scores.ts'
 import type { Study } from './runner/study.ts'
 import { measure, type SuiteRun } from './suite/measure.ts'
 import { DEVELOPMENT, TEST } from './suite/tasks.ts'
@@ -23,4 +26,6 @@ export const study: Study<SuiteRun> = {
   seeds: { first: 1, count: 3 },
   figure: { name: 'score', better: 'higher' },
   measure,
+  derive: scored,
+  overall,
 }

@@ -107,11 +107,9 @@ export function planTask(task: Task): TaskPlan {
     const source = task.network === undefined || String(task.network.input) === String(task.source?.network.input) ? task.source : undefined
     const given = source === undefined ? usual : inheritedWrappers(source, usual, inner)
     const framed = withFrames(task.wrappers ?? given, task.frameStack)
-    const wrappers = withGamma(
-      normalisation === 'deferred' ? scaledLate(framed) : framed,
-      task.wrappers === undefined ? chosen : null,
-      hyperparameters,
-    )
+    const discounted = (by: Task['hyperparameters']) =>
+      withGamma(normalisation === 'deferred' ? scaledLate(framed) : framed, task.wrappers === undefined ? chosen : null, by)
+    const wrappers = discounted(hyperparameters)
     requireJoinable(wrappers, inner.observationSpace)
     const wrapped = wrapFor(source?.network.input ?? [], inner, wrappers)
     if (task.convolutions !== undefined && !hasPicture(wrapped.observationSpace))
@@ -121,12 +119,12 @@ export function planTask(task: Task): TaskPlan {
         `${assignedName('convolutions')} are for image observations, and the observations of this environment have none.`,
       )
     const board = game && !tuned ? boardPlan(wrapped.observationSpace) : null
-    const fitted = chosen.adapts ? fittedTo(task, chosen, wrapped) : null
+    const fitted = chosen.adapts ? fittedTo(task, chosen, wrapped, inner.observationSpace) : null
     const plan = networkPlan(board ?? (fitted ?? chosen).network, task)
     const planned = task.network ?? networkFor(algorithm, plan, wrapped)
     const network = task.network ?? (source === undefined ? planned : inheritedNetwork(source.network, planned, task))
     return {
-      wrappers,
+      wrappers: fitted === null ? wrappers : discounted(fitted.hyperparameters),
       network: withLogStd(withActivation(network, task.activation), task.logStdInit),
       hyperparameters: fitted?.hyperparameters ?? (tuned ? hyperparameters : suited(task, wrapped)),
     }
@@ -136,14 +134,15 @@ export function planTask(task: Task): TaskPlan {
 }
 
 /** With complete hyperparameters. */
-function fittedTo(task: Task, general: Preset, { observationSpace: space, actionSpace, count: agents }: VectorEnvironment): Preset {
+function fittedTo(task: Task, general: Preset, { observationSpace: space, actionSpace, count: agents }: VectorEnvironment, raw: BoxSpace): Preset {
   const { algorithm, horizonSteps: budget = general.horizonSteps, search = {} } = task
   // Three dimensions that no convolution reads are a vector.
   const isRead = task.network === undefined ? task.convolutions !== undefined : isConvolutional(task.network)
   const observationSpace = isRead ? space : { ...space, shape: [space.low.length] }
   const all = resolveHyperparameters(algorithm, task.hyperparameters)
   const given = Object.fromEntries((task.given ?? []).map((name) => [name, all[name] ?? null]))
-  const fitted = fittedPreset(general, { observationSpace, actionSpace, agents, budget, given, searched: Object.keys(search) })
+  const isFlags = raw.high.every((most) => most <= 1)
+  const fitted = fittedPreset(general, { observationSpace, isFlags, actionSpace, agents, budget, given, searched: Object.keys(search) })
   return { ...fitted, network: besideGrids(fitted.network, space), hyperparameters: overPreset(algorithm, fitted.hyperparameters, given) }
 }
 
@@ -173,10 +172,10 @@ function taskWrappers(
   return WRAPPERS.filter(({ id }) => (normalises(id) || !id.startsWith('normalise')) && suits(id, spaces, unbounded))
 }
 
-/** With grids, and without frames that tell nothing. null: the environment is built in, or the user's network expects other inputs. */
+/** With grids, and without frames that tell nothing. null: the user's network expects other inputs. */
 function shapedWrappers(task: Task, inner: VectorEnvironment): readonly WrapperUse[] | null {
-  const { algorithm, environment, network, survey } = task
-  if (sourceOf(environment).kind === 'builtin' || task.hasOwnModel) return null
+  const { algorithm, network, survey } = task
+  if (task.hasOwnModel) return null
   const seen = survey?.contents ?? []
   const grids = gridsIn(inner.observationSpace, seen)
   const scaled = wrapVector(inner, grids.scaled)
@@ -264,8 +263,7 @@ function networkPlan(preset: NetworkPlan, { layers, convolutions, memory }: Task
     convolutions === undefined ? plan : { ...plan, pictures: convolutions, torso: plan.torso.filter(({ kind }) => kind !== 'conv') }
   if (layers === undefined) return convolved
   const where = convolved.head.length > 0 ? 'head' : 'torso'
-  const { valueHead } = convolved
-  return { ...convolved, [where]: withUnits(convolved[where], layers), ...(valueHead && { valueHead: withUnits(valueHead, layers) }) }
+  return { ...convolved, [where]: withUnits(convolved[where], layers) }
 }
 
 function withUnits(before: readonly LayerSpec[], layers: readonly number[]): readonly LayerSpec[] {

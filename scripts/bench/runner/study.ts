@@ -1,4 +1,5 @@
 /** A study is data: each of its tasks is run by each of its sides with each seed, and the sides are compared by one figure. */
+import type { Picture } from '../../../src/sim/compare/picture.ts'
 
 /** Flags of `grapevine` by name, without dashes; `set.KEY` stands for `--set KEY=VALUE`. */
 export type Flags = Readonly<Record<string, string>>
@@ -54,4 +55,6 @@ export interface Study<R extends Run = Run & Partial<Setup>> {
   measure(run: R): Promise<Result>
   /** Figures that depend on all sides of a task, such as the steps to a return that the baseline sets. */
   derive?(rows: readonly Row[]): readonly Row[]
+  /** What all tasks show together: printed last, and plotted in place of their curves. */
+  overall?(rows: readonly Row[]): { readonly text: string; readonly picture: Omit<Picture, 'command'> }
 }

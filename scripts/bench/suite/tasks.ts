@@ -62,3 +62,33 @@ export function unnamed(env: string): string {
   writeFileSync(path, `${lines.join('\n')}\n`)
   return path
 }
+
+/** The returns of random actions and of the reference: PPO's preset at the same steps, where nothing else is said. */
+export const SPANS: Readonly<Record<keyof typeof DEVELOPMENT | keyof typeof TEST, readonly [random: number, reference: number]>> = {
+  HalfCheetah: [-305, 3_450],
+  Pendulum: [-1_191, -163],
+  Asterix: [0.47, 9.6],
+  Breakout: [0.56, 13.3],
+  Hopper: [14, 2_128],
+  Walker2d: [0, 2_983],
+  Ant: [-17, 1_542],
+  BipedalWalker: [-98, 300],
+  LunarLander: [-181, 249],
+  Acrobot: [-500, -82],
+  MountainCarContinuous: [-31.2, 93.9],
+  Freeway: [0.25, 51.3],
+  Seaquest: [0.07, 30],
+  // Gymnasium's thresholds.
+  InvertedDoublePendulum: [46, 9_100],
+  Reacher: [-43.1, -3.75],
+  LunarLanderContinuous: [-193, 200],
+  Taxi: [-185, 8],
+  FrozenLake: [0.03, 0.7],
+  // The optimum, or the task's heuristic.
+  CliffWalking: [-1_567, -13],
+  Dial: [-29, 0],
+  Spot: [5, 20],
+  DoorKey: [0.02, 0.965],
+  Jobs: [-1_656, -1_130],
+  Trading: [-53.5, 27.4],
+}

@@ -18,6 +18,8 @@ export interface Situation {
   /** As the network sees them. */
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
+  /** Whether no value of an observation is above 1 before it is scaled. */
+  readonly isFlags: boolean
   /** Rows of one environment. */
   readonly agents: number
   /** Steps over which the schedules run. */
@@ -36,13 +38,16 @@ const LEAST_STRETCH = 16
 const MINIBATCHES = 2
 const LEAST_BATCH = 64
 
+/** By the number of continuous actions. The noise of many adds up, so each starts with less; few need all of theirs to explore. */
+const FIRST_LOG_STD = [0, 0.4, 0, -0.2, -0.4, -0.8, -1.2, -1.4, -1.6]
+
 /** The entropy floor lasts for this share of the budget, up to so many steps. */
 const EXPLORATION = { share: 0.5, mostSteps: 100_000 }
 
 /** Budget from which dense layers are twice as wide, for observations of so many values. */
 const WIDE_FROM = { budget: 5_000_000, values: 16 }
 
-/** Values up to which an observation is a grid, whose one convolution bears a higher learning rate than the several of an image. */
+/** A grid of up to so many flags, most of which are 0, bears a higher learning rate than an image or a grid of codes. */
 const GRID_VALUES = 2_500
 const GRID = { learningRate: 0.0064, finalLearningRate: 0.000064, lambda: 0.8, adaptiveKl: null, optimiserMomentum: 0.9 }
 const IMAGE = { learningRate: 0.001, finalLearningRate: 0.0001, adaptiveKl: null, maxGradientNorm: 0.5, optimiserMomentum: 0.9 }
@@ -60,24 +65,23 @@ const ADAPTED_BY = {
 
 /** Its hyperparameters go with the given ones, but do not include them. */
 export function fittedPreset(preset: Preset, situation: Situation): Preset {
-  const { observationSpace, actionSpace, budget, given, searched } = situation
+  const { actionSpace, budget, given, searched } = situation
   const actions = actionSpace.kind === 'discrete' ? 0 : actionSpace.low.length
   const usual: Values = {
     ...preset.hyperparameters,
     explorationSteps: Math.min(EXPLORATION.mostSteps, Math.ceil(EXPLORATION.share * budget)),
     // The divergences of independent actions add up.
     adaptiveKl: rounded(Number(preset.hyperparameters.adaptiveKl) * pow(Math.max(1, actions), 0.6)),
-    // A bonus would widen continuous actions for ever.
-    ...(actionSpace.kind === 'box' && { entropyCoefficient: 0 }),
-    ...byObservation(observationSpace),
+    ...byObservation(situation),
+    // A bonus would widen continuous actions for ever, and a long horizon makes a robot stand still rather than risk a fall.
+    ...(actionSpace.kind === 'box' && { entropyCoefficient: 0, gamma: 0.99 }),
   }
   const isChosen = (name: string) => searched.includes(name) || (name in given && given[name] !== usual[name])
   const unadapted = Object.entries(ADAPTED_BY).flatMap(([name, off]) => (isChosen(name) ? Object.entries(off) : []))
   return {
     ...preset,
     hyperparameters: { ...usual, ...sizes(usual, situation), ...Object.fromEntries(unadapted) },
-    // The noise of many actions adds up, so each starts with less.
-    network: { ...layers(preset.network, situation), ...(actions > 1 && { logStd: rounded(-0.75 * log(actions)) }) },
+    network: { ...layers(preset.network, situation), logStd: FIRST_LOG_STD[actions] ?? FIRST_LOG_STD.at(-1)! },
   }
 }
 
@@ -88,8 +92,10 @@ export function rolloutSteps(budget: number, isConvolutional: boolean): number {
 }
 
 /** The preset itself is for flags and one-hot states. */
-function byObservation(space: BoxSpace): Values {
-  if (hasPicture(space)) return space.low.length <= GRID_VALUES ? GRID : IMAGE
+function byObservation({ observationSpace: space, isFlags }: Situation): Values {
+  const { parts = [], high } = space
+  const isGrid = isFlags && parts.every((part) => part.kind !== 'picture' || part.isGrid)
+  if (hasPicture(space)) return isGrid && high.length <= GRID_VALUES ? GRID : IMAGE
   return openVectors(space).length > 0 ? READINGS : {}
 }
 

@@ -24,8 +24,6 @@ export interface NetworkPlan {
   readonly memory?: number
   /** Log standard deviation of actions at the start, where they are numbers and the algorithm is an actor-critic one; absent: 0. */
   readonly logStd?: number
-  /** Of an actor-critic's value head; absent: `head`. */
-  readonly valueHead?: readonly LayerSpec[]
   /** Of the initial weights of an actor-critic's value output; absent: 1. */
   readonly valueGain?: number
   /** Of critics of actions; absent: plain layers, and an entropy coefficient that begins at 1. */
@@ -38,7 +36,7 @@ export function actorCriticNetwork(plan: NetworkPlan, observationSpace: BoxSpace
   return {
     ...networkInput(observationSpace, plan.torso, plan.pictures),
     ...(plan.memory === undefined ? {} : { memory: plan.memory }),
-    heads: [...policy.heads, { name: 'value', layers: plan.valueHead ?? plan.head, size: 1, gain: plan.valueGain ?? 1 }],
+    heads: [...policy.heads, { name: 'value', layers: plan.head, size: 1, gain: plan.valueGain ?? 1 }],
     vectors: policy.vectors,
   }
 }

@@ -4,6 +4,8 @@
  */
 import type { Curve, Panel } from './curves.ts'
 
+type Labels = Readonly<Record<'x' | 'y' | 'band', string>>
+
 export interface Picture {
   readonly title: string
   readonly panels: readonly Panel[]
@@ -11,6 +13,8 @@ export interface Picture {
   readonly threshold: number | null
   /** What the curves are the mean of (return). */
   readonly measure?: string
+  /** Of the axes and the bands, where they are not steps, that mean, and quartiles over seeds. */
+  readonly labels?: Labels
   /** Below the curves. */
   readonly command: string
 }
@@ -37,11 +41,12 @@ const COMMAND_COLUMNS = 112
 /** Characters of the legend are about so wide. */
 const LETTER = 7.2
 
-export function drawPicture({ title, panels, threshold, measure = 'return', command }: Picture): string {
+export function drawPicture({ title, panels, threshold, measure = 'return', labels: given, command }: Picture): string {
+  const labels = given ?? { x: 'environment steps of each peer', y: `mean ${measure}`, band: 'quartiles over seeds' }
   const names = [...new Set(panels.flatMap(({ curves }) => curves.map(({ name }) => name)))]
   const columns = panels.length === 1 ? 1 : 2
   const [width, height] = [(WIDTH - 2 * EDGE) / columns, columns === 1 ? 400 : 290]
-  const legend = legendOf(names)
+  const legend = legendOf(names, labels)
   const top = 40 + legend.height
   const rows = Math.ceil(panels.length / columns)
   const commandLines = wrapped(command, COMMAND_COLUMNS)
@@ -56,7 +61,7 @@ export function drawPicture({ title, panels, threshold, measure = 'return', comm
     ...legend.marks,
     ...panels.map((panel, i) => {
       const at = `translate(${EDGE + (i % columns) * width} ${top + Math.floor(i / columns) * height})`
-      return `<g transform="${at}">${drawPanel(panel, names, measure, scale, width, height)}</g>`
+      return `<g transform="${at}">${drawPanel(panel, names, labels, scale, width, height)}</g>`
     }),
     ...commandLines.map(
       (line, i) =>
@@ -92,7 +97,7 @@ function scaleOf(panels: readonly Panel[], threshold: number | null, width: numb
 function drawPanel(
   { title, curves }: Panel,
   names: readonly string[],
-  measure: string,
+  labels: Labels,
   scale: Scale,
   width: number,
   height: number,
@@ -116,8 +121,8 @@ function drawPanel(
     ...xTicks.map(
       (steps) => `<text class="muted" x="${x(steps)}" y="${bottom + 18}" text-anchor="middle">${steps.toLocaleString('en-US')}</text>`,
     ),
-    `<text class="text" x="${middle}" y="${bottom + 36}" text-anchor="middle">environment steps of each peer</text>`,
-    `<text class="text" transform="translate(14 ${(MARGIN.top + bottom) / 2}) rotate(-90)" text-anchor="middle">mean ${measure}</text>`,
+    `<text class="text" x="${middle}" y="${bottom + 36}" text-anchor="middle">${labels.x}</text>`,
+    `<text class="text" transform="translate(14 ${(MARGIN.top + bottom) / 2}) rotate(-90)" text-anchor="middle">${labels.y}</text>`,
     ...curves.map((curve) => band(curve, names.indexOf(curve.name), scale)),
     ...curves.map(({ name, points }) => {
       const line = points.map(({ steps, median }) => `${x(steps)},${y(median)}`).join(' ')
@@ -138,10 +143,10 @@ function colour(index: number): string {
   return `c${index % COLOURS.length}${index >= COLOURS.length ? ' more' : ''}`
 }
 
-function legendOf(names: readonly string[]): { readonly marks: readonly string[]; readonly height: number } {
+function legendOf(names: readonly string[], labels: Labels): { readonly marks: readonly string[]; readonly height: number } {
   let [left, line] = [EDGE, 0]
   const marks = [...names, null].map((name, index) => {
-    const text = name ?? 'band: quartiles over seeds'
+    const text = name ?? `band: ${labels.band}`
     const width = 28 + text.length * LETTER + 18
     if (left + width > WIDTH - EDGE && left > EDGE) [left, line] = [EDGE, line + 1]
     const [x, y] = [left, 52 + line * LINE]

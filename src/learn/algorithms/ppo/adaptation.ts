@@ -18,7 +18,7 @@ const DISCRETE_FLOOR = 0.7
 /** Nats for each continuous action by which the floor falls. */
 const CONTINUOUS_FALL = 1
 /** Entropy coefficient for each nat below the floor. Advantages are standardised, so it has no other unit. */
-const BONUS_PER_NAT = 0.3
+const BONUS_PER_NAT = { discrete: 0.3, continuous: 1 }
 
 /** Of one iteration. */
 export interface Observed {
@@ -96,7 +96,7 @@ export class Adaptation {
     if (isUnrewarded) this.#unrewardedSteps += steps
     const explored = Math.max(0, stepsBefore + steps - this.#unrewardedSteps)
     const explores = explored < explorationSteps && (this.#continuousActions === 0 || isUnrewarded || !gains)
-    this.entropyBonus = explores ? BONUS_PER_NAT * Math.max(0, this.#lack(entropy, explored / explorationSteps)) : 0
+    this.entropyBonus = explores ? Math.max(0, this.#bonus(entropy, explored / explorationSteps)) : 0
   }
 
   /** All that it has adapted. */
@@ -127,11 +127,11 @@ export class Adaptation {
     )
   }
 
-  /** Nats by which `entropy` is below the floor, after this share of the exploration. */
-  #lack(entropy: number, share: number): number {
+  /** After this share of the exploration; negative above the floor. */
+  #bonus(entropy: number, share: number): number {
     const first = this.#firstEntropy!
-    if (this.#continuousActions === 0) return DISCRETE_FLOOR * first * (1 - share) - entropy
-    return (first - entropy) / this.#continuousActions - CONTINUOUS_FALL * share * share
+    if (this.#continuousActions === 0) return BONUS_PER_NAT.discrete * (DISCRETE_FLOOR * first * (1 - share) - entropy)
+    return BONUS_PER_NAT.continuous * ((first - entropy) / this.#continuousActions - CONTINUOUS_FALL * share * share)
   }
 }
 

@@ -1,0 +1,68 @@
+/** What the default PPO decides from spaces and budget, and what it adapts. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
+import { boxSpace } from '../../src/envs/spaces.ts'
+import { Adaptation, type Observed } from '../../src/learn/algorithms/ppo/adaptation.ts'
+import { ppo } from '../../src/learn/algorithms/ppo/definition.ts'
+import { HYPERPARAMETERS } from '../../src/learn/algorithms/ppo/hyperparameters.ts'
+import { PolicyRate } from '../../src/learn/algorithms/ppo/policy-rate.ts'
+import { withDefaults } from '../../src/learn/algorithms/rules.ts'
+import { fittedPreset, type Situation } from '../../src/learn/defaults/recipe.ts'
+
+const ROBOT = { observationSpace: boxSpace([17], -10, 10), actionSpace: boxSpace([6], -1, 1), isFlags: false, agents: 1, budget: 100_000, given: {}, searched: [] }
+const fitted = (more: Partial<Situation> = {}) => fittedPreset(ppo.presets['*'], { ...ROBOT, ...more })
+const adapting = (given: Situation['given'], actions = 0) => new Adaptation(withDefaults(HYPERPARAMETERS, given), actions)
+const SEEN: Observed = { kl: 0.01, rateShare: 1, entropy: 1, steps: 100, terminated: false, isUnrewarded: false, gains: false }
+
+test('rollouts grow with the budget, and have eight updates', () => {
+  const sizes = [1e3, 1e5, 1e6, 1e10].map((budget) => fitted({ budget }).hyperparameters)
+  assert.deepEqual(sizes.map(({ rolloutLength }) => rolloutLength), [16, 64, 256, 2_048])
+  for (const { epochs, rolloutLength, batchSize } of sizes) assert.equal((Number(epochs) * 8 * Number(rolloutLength)) / Number(batchSize), 8)
+  assert.equal(fitted({ given: { environments: 2 } }).hyperparameters.rolloutLength, 256)
+})
+
+test('what is given or searched is not adapted, and a low learning rate gets more updates', () => {
+  const { hyperparameters: h } = fitted({ given: { learningRate: 3e-4, gamma: 0.9, entropyCoefficient: 0.1 }, searched: ['lambda'] })
+  assert.deepEqual([h.adaptiveKl, h.endlessGamma, h.explorationSteps, h.endlessLambda, h.batchSize], [null, null, 0, null, 64])
+  assert.deepEqual(fitted({ given: fitted().hyperparameters }), fitted())
+})
+
+test('the rate settles where the divergence is the wanted one, and never above the schedule', () => {
+  for (const [klAtFullRate, rateShare, expected] of [[1, 1, 0.1], [1, 0.25, 0.05], [0.001, 1, 1]] as const) {
+    const adaptation = adapting({ adaptiveKl: 0.01 })
+    for (let i = 0; i < 100; i++) adaptation.observe({ ...SEEN, rateShare, kl: klAtFullRate * adaptation.policyRate ** 2 }, 0)
+    adaptation.observe({ ...SEEN, kl: Number.NaN }, 0)
+    assert.ok(Math.abs(adaptation.policyRate - expected) < 1e-6)
+  }
+})
+
+test('the floor under the entropy waits for a reward, and then falls away', () => {
+  const adaptation = adapting({ explorationSteps: 400 })
+  const bonuses = [true, true, true, false, false, false, false].map((isUnrewarded, i) => {
+    adaptation.observe({ ...SEEN, isUnrewarded, entropy: i === 0 ? 1 : 0.2 }, 100 * i)
+    return Number(adaptation.entropyBonus.toFixed(4))
+  })
+  assert.deepEqual(bonuses, [0, 0.15, 0.15, 0.0975, 0.045, 0, 0])
+})
+
+test('the short horizon holds until an episode terminates, and a copy goes on alike', () => {
+  const [adaptation, copy] = [0, 1].map(() => adapting({ endlessGamma: 0.9, endlessLambda: 0.5 })) as [Adaptation, Adaptation]
+  assert.deepEqual([adaptation.gamma, adaptation.lambda, adaptation.atLeastRecent(100)], [0.9, 0.5, 100])
+  for (const terminated of [true, false]) adaptation.observe({ ...SEEN, terminated }, 0)
+  copy.numbers = adaptation.numbers
+  assert.deepEqual([copy.gamma, copy.lambda, copy.atLeastRecent(0).toFixed(6)], [0.99, 0.95, '9.000000'])
+})
+
+test("the adapted rate scales the policy's step alone", () => {
+  const spec = ppo.network(fitted().network, ROBOT.observationSpace, ROBOT.actionSpace)
+  const network = createWasmEngine({ deterministic: true }).build(spec, 1)
+  const [parameters, values] = [network.allocate(), new Float32Array(network.parameterCount).fill(1)]
+  new PolicyRate(network, parameters).scaled(0.25, () => {
+    network.add(parameters, values)
+    return true
+  })
+  network.read(parameters, values)
+  const moves = new Set(network.slices.map(({ name, offset }) => `${name.split('/')[0]} ${values[offset]}`))
+  assert.deepEqual([...moves], ['mean 0.25', 'value 1', 'logStd 2'])
+})
