@@ -16,9 +16,14 @@ export const study: Study<SwarmRun & { readonly steps: number }> = {
     flags: { preset: 'modern', 'share-experience': 'none', 'set.averageGradients': 'false' },
   },
   tasks: { HalfCheetah, Reacher, Pendulum, FrozenLake },
-  sides: { rounds: { flags: { outer: 'rounds' } }, averaging: { flags: { outer: 'none', 'set.horizonCounts': 'total' } } },
+  sides: { rounds: { flags: { outer: 'rounds' } }, averaging: { flags: { outer: 'none' } } },
   peers: [4],
   seeds: { first: 1, count: 2 },
   figure: { name: 'finalReturn', better: 'higher' },
-  measure: (run) => simulate({ ...run, steps: run.steps / run.peers, flags: { 'set.horizonSteps': String(run.steps), ...run.flags } }),
+  measure(run) {
+    const steps = run.steps / run.peers
+    // Schedules end with the run: in rounds they count all peers' steps.
+    const horizon = run.flags.outer === 'rounds' ? run.steps : steps
+    return simulate({ ...run, steps, flags: { 'set.horizonSteps': String(horizon), ...run.flags } })
+  },
 }
