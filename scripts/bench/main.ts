@@ -2,9 +2,10 @@
  * `npm run bench -- NAME [FLAGS]` runs NAME.ts of this folder, which exports a `study` for the runner (runner/study.ts), or a `main(args)` if it has
  * no seeds and sides to compare. `--help` prints the comment at its head. Exits with code 2 for a wrong name or flag, and with 1 if a run fails.
  */
-import { drawPicture } from '../../src/sim/compare/picture.ts'
+
 import { readdirSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { drawPicture } from '../../src/sim/compare/picture.ts'
 import { headOf, misuse, refuse } from '../usage.ts'
 import { measureInChild } from './runner/child.ts'
 import { planStudy } from './runner/plan.ts'

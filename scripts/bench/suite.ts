@@ -3,9 +3,10 @@
  * tasks take about 50 CPU minutes. The sides `random`, `preset` and `heuristic` measure the ends of a score (suite/tasks.ts); `sb3` is for Gymnasium's
  * tasks, and `eight` is eight simulated peers with an eighth of the steps each.
  */
-import { overall, scored } from './suite/scores.ts'
+
 import type { Study } from './runner/study.ts'
 import { measure, type SuiteRun } from './suite/measure.ts'
+import { overall, scored } from './suite/scores.ts'
 import { DEVELOPMENT, TEST } from './suite/tasks.ts'
 
 export const study: Study<SuiteRun> = {

@@ -20,6 +20,7 @@ import {
   MAX_SHARED_BYTES_PER_SECOND,
   MOST_WAITING,
   ROUNDS_TIMES_SOONER,
+  TIMING_NOISE,
 } from './limits.ts'
 import type { Cooperation, CooperationRequest, Facts, Reason, RoundOutcome, WayName } from './types.ts'
 
@@ -34,11 +35,15 @@ export function chooseCooperation(run: CooperationRequest | Cooperation, facts: 
 }
 
 function againstGroup(group: GroupFacts): Reason | null {
-  const { ownMs, othersMs, measuredMs } = group
+  const { ownMs, othersMs, measuredMs, beforeMs = ownMs } = group
   const all = [ownMs, ...othersMs]
   const { mostExchanging, leastGain } = measuredMs === undefined ? GROUP.joining : GROUP.staying
   const togetherMs = groupMs(all, group)
-  if (!(exchangeMs(all.length, group) / togetherMs <= mostExchanging) || (measuredMs ?? togetherMs) > ownMs) return 'slow_exchange'
+  if (
+    !(exchangeMs(all.length, group) / togetherMs <= mostExchanging) ||
+    (measuredMs ?? togetherMs) > Math.min(ownMs, TIMING_NOISE * beforeMs)
+  )
+    return 'slow_exchange'
   return groupMs(othersMs, group) < leastGain * togetherMs ? 'slows_group' : null
 }
 

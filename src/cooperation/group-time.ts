@@ -25,6 +25,8 @@ export interface GroupFacts extends GroupDescription {
   readonly othersMs: readonly number[]
   /** What it takes the group, where this peer is a member. */
   readonly measuredMs?: number | undefined
+  /** What it took this peer before it joined. `ownMs` can be more: members may share cores, and fewer environments step less efficiently. */
+  readonly beforeMs?: number
 }
 
 /** Whether each member sums one range of a gradient for all. Two would send as much either way. */

@@ -6,6 +6,9 @@
  */
 export const GROUP = { joining: { mostExchanging: 0.4, leastGain: 1.02 }, staying: { mostExchanging: 0.6, leastGain: 0.95 } } as const
 
+/** Factor by which two timings of the same work, minutes apart, may differ on a shared machine. */
+export const TIMING_NOISE = 1.25
+
 /** Share of its time that a peer may wait in rounds with a common start; they are sized for an eighth. */
 export const MOST_WAITING = 0.25
 

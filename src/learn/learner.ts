@@ -11,6 +11,7 @@ import { takesTurns } from '../envs/registry.ts'
 import type { RunningMoments } from '../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../envs/wrappers/wrap.ts'
 import type { SharedExperience } from '../ports/experience.ts'
+import type { GroupDescription } from '../ports/group.ts'
 import type { LearnerDescription, OthersSteps, Progress, RoundStart } from '../ports/learner.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { LearnerState, MomentMix, Normaliser, Replica, SaveOptions } from '../ports/replica.ts'
@@ -103,7 +104,7 @@ export class LearnerCore {
       ...(settings.machine && { machine: settings.machine }),
       ...(moments.length === 0 ? {} : { moments }),
       ...(experience === undefined ? {} : { experience }),
-      ...(algorithm.group && { group: algorithm.group.description }),
+      ...(algorithm.group && { group: throttled(algorithm.group.description, settings) }),
     }
     this.member = algorithm.group ? new GroupMember(algorithm, algorithm.group, normalisers, this) : null
     const initial = network.initial ?? initialParameters(settings.network, settings.weightsSeed)
@@ -414,6 +415,10 @@ export async function createLearner(
   core.selfPlay = game?.begin(parts) ?? null
   core.population = populationOf(parts)
   return core
+}
+
+function throttled(group: GroupDescription, { maxStepsPerSecond }: LearnerSettings): GroupDescription {
+  return maxStepsPerSecond ? { ...group, throttledMs: (1_000 * group.steps) / maxStepsPerSecond } : group
 }
 
 /** Only what a message may carry: the threads themselves stay. */

@@ -37,6 +37,11 @@ export class Leash {
     return this.#stage?.order ?? null
   }
 
+  /** Whether what comes next steps the environments. */
+  get collectsNext(): boolean {
+    return this.#stage === null || this.#stage.order.kind === 'begin'
+  }
+
   /** `settle` as of `order`. */
   orderStage(order: GroupOrder, settle: (answer: GroupAnswer | null) => void): void {
     if (!this.stands) this.release()

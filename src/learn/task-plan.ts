@@ -8,7 +8,6 @@ import { isFar } from '../envs/module/bounds.ts'
 import type { Survey } from '../envs/module/survey.ts'
 import { isAtari } from '../envs/python/tasks/atari.ts'
 import { makeVectorEnv, takesTurns } from '../envs/registry.ts'
-import { sourceOf } from '../envs/source.ts'
 import type { BoxSpace, VectorEnvironment } from '../envs/types.ts'
 import { actionBounds } from '../envs/wrappers/actions.ts'
 import { wrapFor } from '../envs/wrappers/channels-first.ts'
@@ -134,7 +133,12 @@ export function planTask(task: Task): TaskPlan {
 }
 
 /** With complete hyperparameters. */
-function fittedTo(task: Task, general: Preset, { observationSpace: space, actionSpace, count: agents }: VectorEnvironment, raw: BoxSpace): Preset {
+function fittedTo(
+  task: Task,
+  general: Preset,
+  { observationSpace: space, actionSpace, count: agents }: VectorEnvironment,
+  raw: BoxSpace,
+): Preset {
   const { algorithm, horizonSteps: budget = general.horizonSteps, search = {} } = task
   // Three dimensions that no convolution reads are a vector.
   const isRead = task.network === undefined ? task.convolutions !== undefined : isConvolutional(task.network)

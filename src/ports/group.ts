@@ -46,4 +46,6 @@ export interface GroupDescription {
   readonly steps: number
   readonly updates: number
   readonly exchanges: number
+  /** What those steps take at this learner's `maxStepsPerSecond`; absent: it has none. */
+  readonly throttledMs?: number
 }

@@ -10,15 +10,27 @@ import { PolicyRate } from '../../src/learn/algorithms/ppo/policy-rate.ts'
 import { withDefaults } from '../../src/learn/algorithms/rules.ts'
 import { fittedPreset, type Situation } from '../../src/learn/defaults/recipe.ts'
 
-const ROBOT = { observationSpace: boxSpace([17], -10, 10), actionSpace: boxSpace([6], -1, 1), isFlags: false, agents: 1, budget: 100_000, given: {}, searched: [] }
+const ROBOT = {
+  observationSpace: boxSpace([17], -10, 10),
+  actionSpace: boxSpace([6], -1, 1),
+  isFlags: false,
+  agents: 1,
+  budget: 100_000,
+  given: {},
+  searched: [],
+}
 const fitted = (more: Partial<Situation> = {}) => fittedPreset(ppo.presets['*'], { ...ROBOT, ...more })
 const adapting = (given: Situation['given'], actions = 0) => new Adaptation(withDefaults(HYPERPARAMETERS, given), actions)
 const SEEN: Observed = { kl: 0.01, rateShare: 1, entropy: 1, steps: 100, terminated: false, isUnrewarded: false, gains: false }
 
 test('rollouts grow with the budget, and have eight updates', () => {
   const sizes = [1e3, 1e5, 1e6, 1e10].map((budget) => fitted({ budget }).hyperparameters)
-  assert.deepEqual(sizes.map(({ rolloutLength }) => rolloutLength), [16, 64, 256, 2_048])
-  for (const { epochs, rolloutLength, batchSize } of sizes) assert.equal((Number(epochs) * 8 * Number(rolloutLength)) / Number(batchSize), 8)
+  assert.deepEqual(
+    sizes.map(({ rolloutLength }) => rolloutLength),
+    [16, 64, 256, 2_048],
+  )
+  for (const { epochs, rolloutLength, batchSize } of sizes)
+    assert.equal((Number(epochs) * 8 * Number(rolloutLength)) / Number(batchSize), 8)
   assert.equal(fitted({ given: { environments: 2 } }).hyperparameters.rolloutLength, 256)
 })
 
@@ -29,7 +41,11 @@ test('what is given or searched is not adapted, and a low learning rate gets mor
 })
 
 test('the rate settles where the divergence is the wanted one, and never above the schedule', () => {
-  for (const [klAtFullRate, rateShare, expected] of [[1, 1, 0.1], [1, 0.25, 0.05], [0.001, 1, 1]] as const) {
+  for (const [klAtFullRate, rateShare, expected] of [
+    [1, 1, 0.1],
+    [1, 0.25, 0.05],
+    [0.001, 1, 1],
+  ] as const) {
     const adaptation = adapting({ adaptiveKl: 0.01 })
     for (let i = 0; i < 100; i++) adaptation.observe({ ...SEEN, rateShare, kl: klAtFullRate * adaptation.policyRate ** 2 }, 0)
     adaptation.observe({ ...SEEN, kl: Number.NaN }, 0)

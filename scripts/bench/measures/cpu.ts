@@ -30,11 +30,11 @@ export class CpuWatch {
 }
 
 /** The processes below this one, such as environment workers. Linux only; none elsewhere. */
-export function descendants(): number[] {
+export function descendants(of = process.pid): number[] {
   const all = existsSync('/proc/self/stat') ? readdirSync('/proc').map(Number).filter(Number.isInteger) : []
   const children = Map.groupBy(all, (pid) => statOf(pid)[PARENT])
   const below = (pid: number): number[] => children.get(pid)?.flatMap((child) => [child, ...below(child)]) ?? []
-  return below(process.pid)
+  return below(of)
 }
 
 /** Empty for a process that has exited. */

@@ -1,4 +1,5 @@
 /** Real daemons on loopback, started as a user starts them: joiners paste the command that the creator prints. */
+
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -10,6 +11,7 @@ import { askDaemon } from '../../../src/platform/node/control.ts'
 import { residentBytes } from '../../../test/support/process-tree.ts'
 import type { Run } from '../runner/study.ts'
 import { LAUNCHER, wordsOf } from './command.ts'
+import { descendants } from './cpu.ts'
 
 /** A daemon whose benchmark was killed ends by itself after this time. */
 const ORPHAN_MINUTES = 15
@@ -22,16 +24,19 @@ export interface DaemonRun extends Run<'env' | 'peers' | 'flags'> {
   readonly cores?: string
   /** What each daemon's command begins with, in place of that. */
   readonly prefixes?: readonly (readonly string[])[]
+  /** What it ends with. */
+  readonly suffixes?: readonly (readonly string[])[]
   /** A script that the creator runs in the place of `grapevine`. */
   readonly launcher?: string
 }
 
 /** Calls `use` once all run, the creator first, and stops them afterwards. They begin to train together. */
 export async function withDaemons<T>(run: DaemonRun, use: (all: readonly [Daemon, ...Daemon[]]) => Promise<T>): Promise<T> {
-  const { env, peers, seed, flags, cores, prefixes = [], launcher = LAUNCHER } = run
+  const { env, peers, seed, flags, cores, prefixes = [], suffixes = [], launcher = LAUNCHER } = run
   const pinned = cores === undefined ? [] : ['taskset', '-c', cores]
   let started = 0
-  const start = (...command: string[]) => new Daemon([...(prefixes[started++] ?? pinned), ...command, `--wait-for-peers=${peers - 1}`])
+  const start = (...command: string[]) =>
+    new Daemon([...(prefixes[started] ?? pinned), ...command, ...(suffixes[started++] ?? []), `--wait-for-peers=${peers - 1}`])
   const words = wordsOf({ env, seed: String(seed), ...flags })
   const all: [Daemon, ...Daemon[]] = [start(process.execPath, launcher, 'start', ...words)]
   try {
@@ -75,6 +80,10 @@ class Daemon {
 
   async status(): Promise<PeerStatus> {
     return (await askDaemon(this.dataDir, 'status')) as PeerStatus
+  }
+
+  signal(name: NodeJS.Signals): void {
+    for (const pid of [this.#child.pid!, ...descendants(this.#child.pid)]) process.kill(pid, name)
   }
 
   residentBytes(): number {

@@ -32,13 +32,20 @@ export function overall(all: readonly Row[]): { readonly text: string; readonly 
   })
   const curves = sides.flatMap(([name, rows]) => {
     const results = rows.flatMap(({ task, results }) =>
-      results.map(({ curve = [] }) => ({ curve: curve.map(([steps, value]) => [(100 * steps) / curve.at(-1)![0], scoreOf(task, value)] as const) })),
+      results.map(({ curve = [] }) => ({
+        curve: curve.map(([steps, value]) => [(100 * steps) / curve.at(-1)![0], scoreOf(task, value)] as const),
+      })),
     )
     return results[0]!.curve.length === 0 ? [] : { name, points: curveOf({ results }) }
   })
   const labels = { x: 'per cent of the budget', y: 'median score', band: 'quartiles over environments and seeds' }
   return {
     text: markdownTable(['side', 'interquartile mean score', 'median catchesUp'], lines),
-    picture: { title: 'Environments without a preset: 0 is random, 1 is tuned or optimal', panels: [{ title: '', curves }], threshold: null, labels },
+    picture: {
+      title: 'Environments without a preset: 0 is random, 1 is tuned or optimal',
+      panels: [{ title: '', curves }],
+      threshold: null,
+      labels,
+    },
   }
 }

@@ -6,7 +6,7 @@
 import type { BoxSpace, Space } from '../../envs/types.ts'
 import { openVectors } from '../../envs/wrappers/spans.ts'
 import type { HyperValue } from '../../ports/learner-settings.ts'
-import { log, pow } from '../../util/maths.ts'
+import { pow } from '../../util/maths.ts'
 import type { Preset } from '../algorithms/definition.ts'
 import { MAX_ROLLOUT_BYTES } from '../limits.ts'
 import type { NetworkPlan } from '../networks/networks.ts'

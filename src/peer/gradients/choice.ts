@@ -39,7 +39,7 @@ export class GroupChoice {
 
   /** Null: it pays. In lock step messages take no time. */
   against(group: GroupFacts | null): Reason | null {
-    if (group === null) return 'none_ready'
+    if (group === null || !Number.isFinite(group.link.latencyMs)) return 'none_ready'
     return this.#options.driven ? null : (chooseCooperation(this.#options.run.cooperation, { group }).rejected?.gradients ?? null)
   }
 
@@ -52,7 +52,9 @@ export class GroupChoice {
 
   /** In the background. */
   measure(others: readonly PeerId[]): void {
-    this.#presence.probe(others, (link) => this.against(this.factsWith(others, link)) !== 'slow_exchange').catch(this.#options.onFailure)
+    this.#presence
+      .probe(others, (link) => this.against(this.factsWith(others, link)) !== 'slow_exchange' && Number.isFinite(link.latencyMs))
+      .catch(this.#options.onFailure)
   }
 
   /** It has waited for a group in vain, or lost one. */
@@ -65,7 +67,7 @@ export class GroupChoice {
   judge(mates: readonly PeerId[]): void {
     const nowMs = this.#options.clock.now()
     const facts = this.factsWith(mates)
-    const reason = facts && this.against({ ...facts, measuredMs: this.#times.groupMs })
+    const reason = facts && this.against({ ...facts, measuredMs: this.#times.groupMs, beforeMs: this.#times.aloneMs })
     this.#knockAgainMs = Math.max(KNOCK_AGAIN_MS.first, this.#knockAgainMs / 2)
     this.#poor = reason === null ? null : (this.#poor ?? { sinceMs: nowMs, iterations: 0 })
     if (this.#poor === null || ++this.#poor.iterations < POOR.iterations || nowMs - this.#poor.sinceMs < POOR.ms) return

@@ -64,7 +64,7 @@ export class GradientAveraging implements Way, TurnTaker {
     this.#random = seededRandom(this.#self, options.incarnation)
     this.#mailbox = new Mailbox(options)
     this.#presence = new Presence(options, this.#mailbox)
-    this.#times = new Times(options.learner.describe().group!.steps)
+    this.#times = new Times(options.learner.describe().group!)
     this.#choice = new GroupChoice(options, this.#presence, this.#times)
     if (options.driven) this.#times.iterationMs = 1
   }

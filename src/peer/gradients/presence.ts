@@ -17,6 +17,7 @@ export class Presence {
   readonly #heard = new Map<PeerId, Message<'presence'> & { readonly atMs: number }>()
   #said = { members: '', atMs: Number.NEGATIVE_INFINITY }
   #probed: Link | null = null
+  #isProbing = false
   #probes = 0
   #serial = 0
   #probeAtMs = Number.NEGATIVE_INFINITY
@@ -85,8 +86,8 @@ export class Presence {
   /** Measures the link to one of `peers`, where that is due. Its bandwidth is tried only if its latency `mayPay`. */
   async probe(peers: readonly PeerId[], mayPay: (link: Link) => boolean): Promise<void> {
     const { clock, driven } = this.#options
-    if (driven || peers.length === 0 || clock.now() < this.#probeAtMs) return
-    this.#probeAtMs = Number.POSITIVE_INFINITY
+    if (driven || peers.length === 0 || this.#isProbing || clock.now() < this.#probeAtMs) return
+    this.#isProbing = true
     const peer = peers[this.#probes++ % peers.length]!
     await this.connect([peer])
     const emptyMs = await this.#fastest(peer, 0)
@@ -95,6 +96,7 @@ export class Presence {
     const cost = ({ latencyMs, msPerByte }: Link) => latencyMs + PROBE.bytes * msPerByte
     this.link = this.#probed !== null && cost(this.#probed) < cost(probed) ? this.#probed : probed
     this.#probed = probed
+    this.#isProbing = false
     this.#probeAtMs = clock.now() + this.#probeAgainMs
     this.#probeAgainMs = Math.min(PROBE.againMs.last, 2 * this.#probeAgainMs)
     this.#mailbox.wake()
@@ -102,9 +104,15 @@ export class Presence {
 
   async #fastest(peer: PeerId, bytes: number): Promise<number> {
     let least = Number.POSITIVE_INFINITY
-    for (let trip = 0; trip < PROBE.trips; trip++)
+    for (let trip = 0; trip === 0 || (trip < PROBE.trips && Number.isFinite(least)); trip++)
       least = Math.min(least, await this.#mailbox.roundTrip(peer, this.#serial++, bytes, PROBE.timeoutMs))
     return least
+  }
+
+  /** A newcomer need not wait to hear of this peer, and what was measured while nobody answered does not hold. */
+  #met(): void {
+    this.#said.atMs = this.#probeAtMs = Number.NEGATIVE_INFINITY
+    this.#probeAgainMs = PROBE.againMs.first
   }
 
   #receive(author: PeerId, bytes: Uint8Array): Verdict {
@@ -114,8 +122,7 @@ export class Presence {
     if (message?.kind !== 'presence') return 'reject'
     if (message.members.length === 0 || message.engine !== this.#engine) this.#heard.delete(author)
     else {
-      // A newcomer need not wait to hear of this peer.
-      if (!this.#heard.has(author)) this.#said.atMs = Number.NEGATIVE_INFINITY
+      if (!this.#heard.has(author)) this.#met()
       this.#heard.set(author, { ...message, atMs: clock.now() })
     }
     this.#mailbox.wake()

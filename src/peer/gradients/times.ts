@@ -1,4 +1,5 @@
 /** What an iteration costs this peer: alone, from its learner's progress, and in a group, from the time of each stage. */
+import type { GroupDescription } from '../../ports/group.ts'
 import type { Progress } from '../../ports/learner.ts'
 import { TIME_WEIGHT, TIMED_MS } from './limits.ts'
 
@@ -10,13 +11,17 @@ const LEAST_MS = 0.001
 export class Times {
   /** Of a whole iteration without other members; null: not known yet. */
   iterationMs: number | null = null
+  /** The same as it was last timed outside a group, where it had the machine to itself. */
+  aloneMs = Number.POSITIVE_INFINITY
   /** Milliseconds of recent iterations in the present group; null before its second. */
   spent: Spent | null = null
   readonly #steps: number
+  /** A throttled learner that has waited for others is not held back, and would seem fast. */
+  readonly #leastMs: number
   #mark: { readonly atMs: number; readonly steps: number } | null = null
 
-  /** `steps`: of a whole iteration. */
-  constructor(steps: number) {
+  constructor({ steps, throttledMs = LEAST_MS }: GroupDescription) {
+    this.#leastMs = throttledMs
     this.#steps = steps
   }
 
@@ -29,7 +34,7 @@ export class Times {
     if (mark !== null && !holding) {
       if (nowMs - mark.atMs < TIMED_MS || steps === mark.steps) return
       const ms = ((nowMs - mark.atMs) * this.#steps) / (steps - mark.steps)
-      this.iterationMs = (ms + (this.iterationMs ?? ms)) / 2
+      this.aloneMs = this.iterationMs = (ms + (this.iterationMs ?? ms)) / 2
     }
     this.#mark = holding ? null : { atMs: nowMs, steps }
   }
@@ -43,7 +48,7 @@ export class Times {
     // One pause is not a slow machine.
     const towards = (mean: number, value: number) => mean + TIME_WEIGHT * (Math.min(value, 4 * mean + 1) - mean)
     const ms = ((spent.collecting + spent.updating) * this.#steps) / ownSteps
-    this.iterationMs = Math.max(LEAST_MS, towards(this.iterationMs ?? ms, ms))
+    this.iterationMs = Math.max(this.#leastMs, towards(this.iterationMs ?? ms, ms))
     this.spent ??= spent
     for (const name of ['collecting', 'updating', 'waiting'] as const) this.spent[name] = towards(this.spent[name], spent[name])
   }

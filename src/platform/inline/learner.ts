@@ -147,7 +147,7 @@ export class InlineLearner extends CalledByName implements Learner {
 
   #next(): void {
     const nowMs = this.#clock.now()
-    this.#schedule(nowMs + (this.#pace.steps?.waitMs(nowMs, this.#core.steps) ?? 0))
+    this.#schedule(nowMs + (this.#leash.collectsNext ? (this.#pace.steps?.waitMs(nowMs, this.#core.steps) ?? 0) : 0))
   }
 
   /** Plans the slice that begins at `startMs`: as long as allowed, but to the first update that somebody waits for, or as many as have had their time. */

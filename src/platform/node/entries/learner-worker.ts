@@ -105,7 +105,7 @@ class LearnerThread {
     while (!this.#stopping) {
       if (Atomics.load(mailbox, MESSAGES) !== this.#handled) this.#drain()
       else if (this.#holding || this.#leash.stands) this.#rest()
-      else if (!this.#early()) {
+      else if (!this.#leash.collectsNext || !this.#early()) {
         this.#agents?.tell()
         if (this.#leash.stage !== null) this.#leash.makeStage()
         else if (this.#together) this.#timedUpdate()

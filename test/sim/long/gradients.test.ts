@@ -1,12 +1,12 @@
 /** Whole simulated peers that average gradients: faults at seeded moments, guests, and the choice by the link. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { PeerStatus } from '../../src/observe/events.ts'
-import { peerStatus } from '../../src/peer/status.ts'
-import type { SimulatedNode } from '../../src/sim/node.ts'
-import { resolveSimulation } from '../../src/sim/options.ts'
-import { runSimulation } from '../../src/sim/simulate.ts'
-import { seededRandom } from '../../src/util/random.ts'
+import type { PeerStatus } from '../../../src/observe/events.ts'
+import { peerStatus } from '../../../src/peer/status.ts'
+import type { SimulatedNode } from '../../../src/sim/node.ts'
+import { resolveSimulation } from '../../../src/sim/options.ts'
+import { runSimulation } from '../../../src/sim/simulate.ts'
+import { seededRandom } from '../../../src/util/random.ts'
 
 const SET = ['layers=16', 'rolloutLength=32', 'epochs=2', 'horizonSteps=40000']
 const RUN = { env: 'CartPole-v1', algo: 'ppo', preset: 'modern', outer: 'rounds', nodes: 4, period: 1, 'update-time': '1s', set: SET }
@@ -58,6 +58,17 @@ test('a member that is three times slower makes a third of the steps, and nobody
   assert.ok(end.every(({ group }) => group!.times!.waiting < 0.15))
   assert.ok(meanLength(seconds[32]![0]!, end[0]!) > 350)
   assert.match(end[0]!.forecast!, /^a fifth machine: about 1\.[23] times sooner$/)
+})
+
+test('throttled members keep steady shares', async () => {
+  const { seconds } = await simulated({
+    ...LAN,
+    rounds: 200,
+    'update-time': '1ms',
+    'share-experience': 'none',
+    set: [...SET, 'maxStepsPerSecond=256'],
+  })
+  assert.deepEqual(new Set(seconds.slice(-50).flatMap((all) => all.map(({ group }) => Math.round(1 / group!.share)))), new Set([4]))
 })
 
 test('a peer behind a slow link stays out and says so; all members add what it brings alike', async () => {
