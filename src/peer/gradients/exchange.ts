@@ -5,7 +5,9 @@
  * A member that misses a deadline, disconnects or goes on without this one is dropped for the rest of the iteration. A part that is malformed or not
  * finite is left out, this peer's own too.
  */
+
 import { HALVES_FROM_VALUES, isScattered } from '../../cooperation/group-time.ts'
+import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { GroupState, Part } from '../../ports/group.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -169,11 +171,7 @@ export function sumOf(parts: readonly Part[], like: GroupState): Part {
   const [sums, values] = [new Float64Array(like.sums.length), new Float32Array(like.values.length)]
   for (const part of parts) {
     for (let i = 0; i < sums.length; i++) sums[i]! += part.sums[i]!
-    if (part.weight > 0) addScaled(values, part.values, part.weight / weight)
+    if (part.weight > 0) arrayMaths().axpy(values, part.weight / weight, part.values)
   }
   return { weight, sums, values }
-}
-
-function addScaled(into: Float32Array, values: Float32Array, factor: number): void {
-  for (let i = 0; i < into.length; i++) into[i]! += factor * values[i]!
 }

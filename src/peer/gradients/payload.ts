@@ -1,16 +1,20 @@
 /** The numbers of a part or a state, as the body of a message. */
-import { sumOfSquares } from '../../average/distance.ts'
+
 import { FORMATS } from '../../average/formats.ts'
+import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'
 import type { GroupState } from '../../ports/group.ts'
 import { MAX_HALF } from '../../wire/floats.ts'
 import { encodeMessage, type Header, type Message } from '../../wire/gradients/messages.ts'
 
 type Head<Of> = Omit<Extract<Header, { kind: Of }>, 'sums' | 'scale'>
 
-/** `inHalves`: 16 bits a value, scaled by their norm so that none is clamped and few vanish. */
+/** Below this the factor of 16-bit values would be no float32. */
+const LEAST_SCALED = 1e-30
+
+/** `inHalves`: 16 bits a value, scaled by the largest so that none is clamped and few vanish. */
 export function encodePayload(head: Head<'part'> | Head<'state'>, { sums, values }: GroupState, inHalves = false): Uint8Array {
-  const norm = inHalves ? Math.sqrt(sumOfSquares(values)) : 0
-  const scale = norm > 0 && Number.isFinite(norm) ? norm / MAX_HALF : undefined
+  const largest = inHalves ? arrayMaths().largest(values) : 0
+  const scale = largest > LEAST_SCALED && arrayMaths().allFinite(values) ? largest / MAX_HALF : undefined
   const format = scale === undefined ? FORMATS.f32 : FORMATS.f16
   const { bytes, body } = encodeMessage({ ...head, sums: sums.length, scale }, sums.byteLength + format.bytesFor(values.length, 1))
   const view = new DataView(body.buffer, body.byteOffset)
@@ -32,10 +36,10 @@ export function decodePayload(
   const values = new Float32Array(valueCount)
   format.decode(body.subarray(sums.byteLength), [], values)
   if (scale !== undefined) scaled(values, scale)
-  return sums.every(Number.isFinite) && Number.isFinite(sumOfSquares(values)) ? { sums, values } : null
+  return sums.every(Number.isFinite) && arrayMaths().allFinite(values) ? { sums, values } : null
 }
 
 function scaled(values: Float32Array, factor: number): Float32Array {
-  for (let i = 0; i < values.length; i++) values[i]! *= factor
+  arrayMaths().scale(values, factor)
   return values
 }

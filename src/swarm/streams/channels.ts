@@ -2,9 +2,11 @@
  * Messages over libp2p streams that stay open: one to each peer, opened by the first message, with the bodies of length-prefixed-body.ts one after
  * the other. A stream that fails, stalls or falls too far behind is reset with what it has not sent, and the next message opens another.
  */
+
 import type { Connection, Stream, StreamMessageEvent } from '@libp2p/interface'
 import type { Channel, ChannelOptions, PeerId } from '../../ports/network.ts'
 import { asError } from '../../util/errors.ts'
+import { Garbage, markSeldom } from '../../util/garbage.ts'
 import { PROGRESS_MS } from '../../wire/limits.ts'
 import { isDirect } from '../links/admission.ts'
 import { Operation } from '../operation.ts'
@@ -17,6 +19,9 @@ const MAX_QUEUED = 16
 /** Of one peer: its stream, and one that replaces it. */
 const MAX_STREAMS = 2
 
+/** Bytes sent between two collections of young objects. Each byte leaves about ten in buffers, for which V8 would mark the whole heap. */
+const GARBAGE_BYTES = 2_097_152
+
 interface Outbox {
   stream: Stream | null
   /** The first is being written. */
@@ -25,6 +30,8 @@ interface Outbox {
 
 export function openChannel(context: RequestContext, protocol: string, options: ChannelOptions): Channel {
   const { node, clock, log, admission, stopping } = context
+  const garbage = new Garbage(GARBAGE_BYTES)
+  markSeldom()
   const outboxes = new Map<PeerId, Outbox>()
   node
     .handle(protocol, (stream, connection) => read(context, stream, connection, options), { maxInboundStreams: MAX_STREAMS, force: true })
@@ -54,6 +61,7 @@ export function openChannel(context: RequestContext, protocol: string, options: 
     send(peer, bytes) {
       const outbox = outboxes.get(peer) ?? { stream: null, queue: [] }
       outboxes.set(peer, outbox)
+      garbage.add(bytes.length)
       if (outbox.queue.length === MAX_QUEUED) outbox.stream?.abort(brokenOff(`Peer ${peer} does not read.`))
       else if (outbox.queue.push(bytes) === 1) void write(peer, outbox)
     },

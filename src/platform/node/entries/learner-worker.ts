@@ -177,7 +177,8 @@ class LearnerThread {
       return
     }
     if (name === 'inGroup') {
-      const settle = (value: GroupAnswer | null) => post({ kind: 'answer', id, value, progress: this.#progress() })
+      const settle = (value: GroupAnswer | null) =>
+        post({ kind: 'answer', id, value, progress: this.#core.member?.isIterating ? null : this.#progress() })
       if (this.#holding) settle(null)
       else this.#leash.orderStage(args[0], settle)
       return

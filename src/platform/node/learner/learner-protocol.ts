@@ -48,7 +48,7 @@ export type LearnerReply =
     }
   /** Where the learner leaves its state at update boundaries from now on. */
   | { readonly kind: 'shared'; readonly shared: SharedState }
-  | { readonly kind: 'answer'; readonly id: number; readonly value: unknown; readonly progress: Progress }
+  | { readonly kind: 'answer'; readonly id: number; readonly value: unknown; readonly progress: Progress | null }
   | { readonly kind: 'refused'; readonly id: number; readonly error: PlainError }
   | { readonly kind: 'progress'; readonly progress: Progress }
   /** The last message: the learner failed for good. */

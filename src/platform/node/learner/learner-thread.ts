@@ -205,7 +205,7 @@ class ThreadLearner extends CalledByName implements Learner {
       this.#state.isAt(reply.shared)
       return
     }
-    this.#progress = reply.progress
+    this.#progress = reply.progress ?? this.#progress
     if (reply.kind === 'answer') this.#calls.answered(reply.id, reply.value)
     else for (const listener of [...this.#listeners]) listener(reply.progress)
   }
