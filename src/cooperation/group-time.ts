@@ -4,11 +4,12 @@ import type { GroupDescription } from '../ports/group.ts'
 /** Values from which a gradient travels in 16 bits: its bytes then take longer than its message. */
 export const HALVES_FROM_VALUES = 65_536
 
-/** Values to all other members together from which a second exchange costs less than the bytes that it saves, at 1 Gbit/s. */
-const SCATTERED_FROM_VALUES = 65_536
+/** Values from which a second exchange costs less than the bytes that it saves, at 1 Gbit/s. */
+const SCATTERED_FROM_VALUES = 32_768
 
-/** CPU time of an exchange for each member, in libp2p and between threads. */
-const MEMBER_MS = 0.3
+/** CPU time of an exchange for each member, and for each value that a member sends: copies, encryption and sums, as measured between two processes. */
+const MEMBER_MS = 0.5
+const VALUE_MS = 0.000_035
 
 export interface Link {
   /** One way. */
@@ -31,15 +32,15 @@ export interface GroupFacts extends GroupDescription {
 
 /** Whether each member sums one range of a gradient for all. Two would send as much either way. */
 export function isScattered(members: number, values: number): boolean {
-  return members > 2 && (members - 1) * values >= SCATTERED_FROM_VALUES
+  return members > 2 && values >= SCATTERED_FROM_VALUES
 }
 
 /** Of one iteration's exchanges and its roll call. */
 export function exchangeMs(members: number, { values, updates, exchanges, link }: GroupFacts): number {
   if (members < 2) return 0
   const [copies, more] = isScattered(members, values) ? [(2 * (members - 1)) / members, updates] : [members - 1, 0]
-  const bytes = updates * copies * values * (values >= HALVES_FROM_VALUES ? 2 : 4)
-  return (1 + exchanges + more) * (link.latencyMs + members * MEMBER_MS) + bytes * link.msPerByte
+  const valueMs = VALUE_MS + (values >= HALVES_FROM_VALUES ? 2 : 4) * link.msPerByte
+  return (1 + exchanges + more) * (link.latencyMs + members * MEMBER_MS) + updates * copies * values * valueMs
 }
 
 function workMs(aloneMs: readonly number[]): number {

@@ -2,3 +2,5 @@
 export class Garbage {
   add(_bytes: number): void {}
 }
+
+export function markSeldom(): void {}
