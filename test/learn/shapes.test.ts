@@ -129,7 +129,8 @@ test('a run takes the network and the wrappers of the policy that it starts from
   for (const id of [custom([4], -9, 9, floats), custom([8, 8], 0, 2, codes(3)), custom([8, 8], 0, 255, codes(256), { inDict: true })]) {
     const source = plan(id, { preset: 'classic' })
     for (const chosen of [{}, { layers: [64, 64] }]) {
-      const { network, wrappers } = plan(id, { source, ...chosen })
+      // The normaliser of rewards follows the new run's gamma.
+      const { network, wrappers } = plan(id, { source, hyperparameters: { gamma: 0.99 }, ...chosen })
       assert.deepEqual([network, wrappers], [source.network, source.wrappers])
     }
     const chosen = { layers: [8], wrappers: [] }

@@ -168,7 +168,8 @@ test('what the founder chose goes over it', () => {
 test('the reward normaliser follows gamma, unless it was given one', () => {
   const gamma = (of: Partial<Task>) =>
     planOverPreset({ ...task(vector, two), ...of }).wrappers.find(({ id }) => id === 'normaliseRewards')?.options.gamma
-  assert.equal(gamma({}), preset('ppo', 'None-v9').hyperparameters.gamma)
+  assert.equal(gamma({}), 0.995)
+  assert.equal(gamma({ preset: 'classic' }), 0.99)
   assert.equal(gamma({ hyperparameters: { gamma: 0.9 } }), 0.9)
   assert.equal(gamma({ hyperparameters: { gamma: 0.9 }, wrappers: [{ id: 'normaliseRewards', options: {} }] }), 0.9)
   assert.equal(gamma({ hyperparameters: { gamma: 0.9 }, wrappers: [{ id: 'normaliseRewards', options: { gamma: 0.8 } }] }), 0.8)

@@ -232,7 +232,7 @@ test('a joiner has addresses and its own settings only', () => {
   assert.deepEqual(lines, [
     '"env" in run.yaml is decided by the run that you join; leave it out.',
     '"127.0.0.1" is no address to join: it names no port; write 127.0.0.1:PORT.',
-    '"gamma" (--set) is decided by the run that you join; only addEnvironments, minPeriodMs, checkpointSeconds and maxStepsPerSecond are your own.',
+    '"gamma" (--set) is decided by the run that you join; only addEnvironments, averageGradients, minPeriodMs, checkpointSeconds and maxStepsPerSecond are your own.',
   ])
 })
 
