@@ -1,5 +1,7 @@
 /** What the command line, the launcher and the library see of a daemon. */
+
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
+import type { ProgramLink } from '../platform/node/program/link.ts'
 import type { Log } from '../ports/log.ts'
 import type { Dashboard } from './dashboard.ts'
 
@@ -30,6 +32,8 @@ export interface PeerDaemon {
 
 export interface DaemonOverrides {
   readonly log?: Log
+  /** To the user's program, where the owner has connected it. The owner then also follows its end, and closes it. */
+  readonly link?: ProgramLink | undefined
   /** Called in the place of `stop` when a goal is reached or a command asks for it. `all`: peers that were launched are meant too. */
   readonly end?: (reason: string, all: boolean) => void
   /** Is given a function that adds the owner's own events to the run's record. */

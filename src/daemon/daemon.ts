@@ -65,6 +65,7 @@ class Daemon implements PeerDaemon {
   #settings: PeerSettings
   readonly #log: Log
   readonly #end: NonNullable<DaemonOverrides['end']>
+  readonly #link: DaemonOverrides['link']
   readonly #listeners: Listeners
   readonly #startedAtMs = systemClock.now()
   #dataDir: string | null = null
@@ -86,6 +87,7 @@ class Daemon implements PeerDaemon {
     this.#settings = settings
     this.#log = this.#record.following(overrides.log ?? systemLog({ level: 'warn', json: true }))
     this.#end = overrides.end ?? ((reason) => void this.stop(reason))
+    this.#link = overrides.link
     this.#listeners = new Listeners(this.#log)
     this.#life = new Life(systemClock, this.#log)
     this.on((event) => this.#record.take(event))
@@ -148,7 +150,7 @@ class Daemon implements PeerDaemon {
     const settings = await meetAtRendezvous(planned, { clock: systemClock, closers: this.#life.closers, warn: this.#warn, signal })
     this.#settings = settings
     const opener: Opener = {
-      ...{ settings, life: this.#life, log: this.#log, signal },
+      ...{ settings, life: this.#life, log: this.#log, link: this.#link, signal },
       on: (listener) => this.on(listener),
       stop: (reason) => void this.stop(reason),
       fail: (error, reason) => this.#fail(error, reason),

@@ -20,9 +20,13 @@ import type { Calls } from './channel.ts'
 import { HostAgent, type HostNews, type Started } from './host/host.ts'
 import type { Admission } from './host/process.ts'
 import { CHUNK_BYTES, HOST_STOP_MS, MEET_ATTEMPTS } from './limits.ts'
+import type { Setup } from './login.ts'
 import { PROGRAM } from './package.ts'
 import { connectTo, firstReachable, outward } from './reach.ts'
 import type { HostRecord } from './record.ts'
+import type { ScriptPeer } from './script/variables.ts'
+import { type HostWarning, hostWarnings, noSuchPython, withPythonHint } from './setup/advice.ts'
+import { differences } from './setup/versions.ts'
 import type { Link, Ssh } from './ssh.ts'
 import type { Task } from './task.ts'
 import type { SourceFile } from './tree.ts'
@@ -51,6 +55,8 @@ export interface Joining {
 
 export class LaunchedHost {
   readonly host: Host
+  /** What `prepare` has found. */
+  warnings: readonly HostWarning[] = []
   readonly #context: HostContext
   /** Ends what is being prepared or started. */
   readonly #leaving = new AbortController()
@@ -61,6 +67,10 @@ export class LaunchedHost {
   /** Where the tunnel leads. */
   #launcher = ''
   #copied = 0
+  /** Of its peers. */
+  #python: string | undefined
+  /** The file that is installed there. */
+  #requirements: string | undefined
   #stopping: Promise<void> | null = null
 
   constructor(host: Host, context: HostContext) {
@@ -78,14 +88,42 @@ export class LaunchedHost {
   /** Resolves with whether peers can be started. `files`: of the environment. */
   prepare(task: Task, files: () => Promise<readonly SourceFile[]>): Promise<boolean> {
     return this.#attempt(async () => {
-      const link = await this.#connect(this.#leaving.signal)
-      this.#facts = await link.call('facts', task.python)
-      if (isLocal(this.host)) return true
-      await this.#copy(link, (await this.#context.ssh.package()).files, await files())
-      this.#setAll('checking')
-      await link.call('install', task.layout, task.needsCheck ? this.#flags(task, 0) : null)
+      const { host } = this
+      const { packages } = task
+      const onInstalling = () => {
+        this.#setAll('installing')
+        this.#tell('copying', `installing ${this.#requirements}`)
+      }
+      if (!isLocal(host)) this.#requirements = task.requirements?.file
+      const link = await this.#connect(this.#leaving.signal, { ...task, onInstalling })
+      this.#facts = await link.call('facts')
+      if (link.python === null && packages !== null) throw new Error(noSuchPython(host.python!))
+      this.#python = link.python ?? this.#fromHome(host.python)
+      if (!isLocal(host)) {
+        await this.#copy(link, [...(await this.#context.ssh.package()).files, ...(task.script?.client ?? [])], await files())
+        await this.#check(link, task)
+      }
+      const there = packages === null || isLocal(host) ? {} : await link.call('versions', this.#python ?? POSIX_PYTHON, packages.modules)
+      this.warnings = hostWarnings(host.name, differences((await packages?.versions) ?? {}, there), await link.call('surviveLogout'))
       return true
     })
+  }
+
+  async #check(link: Link, task: Task): Promise<void> {
+    this.#setAll('checking')
+    const install = () => link.call('install', task.layout, task.needsCheck ? this.#flags(task, 0) : null)
+    await install().catch((error: unknown) => {
+      if (!task.isPythonGuessed || task.packages === null || this.#python !== task.python) throw error
+      this.#python = POSIX_PYTHON
+      return install().catch(() => Promise.reject(error))
+    })
+  }
+
+  /** On another machine a relative path begins in the home folder too. */
+  #fromHome(path: string | undefined): string | undefined {
+    const isHere = isLocal(this.host)
+    const inHome = path?.startsWith('~/') || (!isHere && path?.includes('/'))
+    return inHome ? (isHere ? resolve : posix.resolve)(this.#facts!.home, path!.replace(/^~\//, '')) : path
   }
 
   /** Resolves with whether a peer of this host has come into the run. */
@@ -100,7 +138,13 @@ export class LaunchedHost {
       await record.add(host)
       this.#leaving.signal.throwIfAborted()
       const settings = this.#peers.map((_, i) => this.#flags(task, i))
-      const { peers, replaced } = await link.call('start', record.ownerOn(host), { ...joining.admission, address }, settings)
+      const { peers, replaced } = await link.call(
+        'start',
+        record.ownerOn(host),
+        { ...joining.admission, address },
+        settings,
+        this.#scripts(task),
+      )
       this.#leaving.signal.throwIfAborted()
       void link.ended.then((cause) => this.#lose(link, cause))
       const ready = peers.flatMap((peer, number) => ('id' in peer ? [{ ...peer, number }] : []))
@@ -171,20 +215,20 @@ export class LaunchedHost {
     } catch (error) {
       if (this.#leaving.signal.aborted) return false
       this.#setAll('failed')
-      this.#tell('failed', withPythonHint(messageOf(error)))
+      this.#tell('failed', withPythonHint(messageOf(error), this.#requirements))
       await this.close()
       return false
     }
   }
 
-  async #connect(signal = new AbortController().signal): Promise<Link> {
+  async #connect(signal = new AbortController().signal, setup?: Setup): Promise<Link> {
     const news: HostNews = {
       ended: (number, cause) => this.#ended(number, cause),
       carry: (connection, base64) => this.#tunnel.take(connection, base64, () => connectTo(this.#launcher)),
     }
     const { folder, ssh } = this.#context
     void this.#link?.close()
-    this.#link = isLocal(this.host) ? localLink(folder, news) : await ssh.connect(this.host, news, signal)
+    this.#link = isLocal(this.host) ? localLink(folder, news) : await ssh.connect(this.host, news, signal, setup)
     return this.#link
   }
 
@@ -204,16 +248,27 @@ export class LaunchedHost {
     }
   }
 
-  #flags(task: Task, number: number): object {
-    const { peers, python: named, cores } = this.host
-    const { home, cores: available, hasPython } = this.#facts!
-    const python = named === task.python && !hasPython ? POSIX_PYTHON : named
-    // The launcher is the first peer of this machine.
+  /** `before`: the launcher is the first peer of its machine. `cores`: of each peer. */
+  get #share(): { readonly before: number; readonly cores: number | undefined } {
+    const { peers, cores } = this.host
     const before = isLocal(this.host) ? 1 : 0
-    const share = cores ?? (before + peers > 1 ? coresOfEach(available, before + peers) : undefined)
-    const inHome = python?.startsWith('~/') || (before === 0 && python?.includes('/'))
-    const command = inHome ? (before === 0 ? posix.resolve : resolve)(home, python!.replace(/^~\//, '')) : python
-    return { ...task.flags(before + number, command, before === 0), 'peer-name': this.#peers[number]!.name, cores: share }
+    return { before, cores: cores ?? (before + peers > 1 ? coresOfEach(this.#facts!.cores, before + peers) : undefined) }
+  }
+
+  #flags(task: Task, number: number): object {
+    const { before, cores } = this.#share
+    return {
+      ...task.flags(before + number, this.#python, before === 0),
+      'peer-name': this.#peers[number]!.name,
+      ...(!task.script && { cores }),
+    }
+  }
+
+  #scripts({ script }: Task): ScriptPeer[] {
+    if (script === undefined) return []
+    const { before, cores } = this.#share
+    const words = [this.#python ?? POSIX_PYTHON, ...script.words]
+    return this.#peers.map((_, i) => ({ words, rank: script.firstRank(this.host.name) + i, number: before + i, cores }))
   }
 
   /** The address from which ssh came is tried first: the launcher may have many. */
@@ -255,14 +310,15 @@ export class LaunchedHost {
     ]
     if (ready.length > 0) this.#tell('running', clauses.join(', '))
     const causes = peers.flatMap((peer) => ('cause' in peer && peer.cause !== null ? [peer.cause] : []))
-    if (causes.length > 0) this.#tell('failed', `${plural(causes.length, 'peer')} failed to start: ${withPythonHint(causes[0]!)}`)
+    if (causes.length > 0)
+      this.#tell('failed', `${plural(causes.length, 'peer')} failed to start: ${withPythonHint(causes[0]!, this.#requirements)}`)
   }
 
   #ended(number: number, cause: string | null): void {
     if (this.#leaving.signal.aborted) return
     const peer = this.#peers[number]!
     peer.state = cause === null ? 'stopped' : 'failed'
-    const what = cause === null ? 'has stopped' : `failed: ${cause.replace(/\.$/, '')}; ${AGAIN} restarts it`
+    const what = cause === null ? 'has stopped' : `failed: ${cause.replace(/\.?$/m, `; ${AGAIN} restarts it`)}`
     this.#tell(peer.state, `peer ${peer.name} ${what}`)
     this.#forgetIfIdle().catch(() => undefined)
   }
@@ -294,9 +350,4 @@ function localLink(folder: string, news: HostNews): Link {
   const agent = new HostAgent(join(folder, 'hosts'), news, { program: PROGRAM, cwd: process.cwd(), env: process.env })
   const call = (async (name, ...args) => Reflect.apply(agent[name], agent, args)) as Calls<HostAgent>
   return { call, tell: async () => undefined, ended: new Promise(() => undefined), close: () => agent.close() }
-}
-
-function withPythonHint(cause: string): string {
-  const isOfPython = /does not have;|needs Python|is missing in|needs gymnasium/.test(cause)
-  return isOfPython ? `${cause.replace(/\.$/, '')} (or name another Python with python= in a hosts file)` : cause
 }

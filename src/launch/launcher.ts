@@ -19,7 +19,9 @@ import { askDaemon, stopDaemon } from '../platform/node/control.ts'
 import { openDataFolder } from '../platform/node/data-folder.ts'
 import { lockHolder } from '../platform/node/lock.ts'
 import { systemLog } from '../platform/node/log.ts'
+import { ProgramLink } from '../platform/node/program/link.ts'
 import { folderStorage } from '../platform/node/storage.ts'
+import type { ProgramOffer } from '../ports/program.ts'
 import type { Host } from '../settings/machines/hosts.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { loadRunSecret } from '../store/run-secret.ts'
@@ -28,8 +30,9 @@ import { GrapevineError } from '../util/errors.ts'
 import { launcherFolder, swarmKeyText, takesOver, withSwarmKey } from './folder.ts'
 import { type HostContext, type Joining, LaunchedHost } from './launched-host.ts'
 import { HostRecord } from './record.ts'
+import { scriptTask } from './script/task.ts'
 import { Ssh, type SshOptions } from './ssh.ts'
-import { taskOf } from './task.ts'
+import { type Task, taskOf } from './task.ts'
 import { type SourceFile, sourceFiles } from './tree.ts'
 
 export class Launcher implements PeerDaemon {
@@ -46,6 +49,8 @@ export class Launcher implements PeerDaemon {
   /** Hosts of an earlier launcher that this one does not name. */
   #former: readonly LaunchedHost[] = []
   #daemon: PeerDaemon | null = null
+  /** To the user's training loop, which hears of the hosts before there is a daemon. Its end stops them. */
+  #link: ProgramLink | undefined
   /** Whether the folder's peers are this launcher's to stop: it has a usable host, and has not detached. */
   #ownsPeers = false
   #steps = 0
@@ -138,18 +143,22 @@ export class Launcher implements PeerDaemon {
     const isHeld = (await lockHolder(folder)) !== null
     // Throws who holds it.
     if (isHeld && !(before.exists && takesOver(this.#settings))) await (await openDataFolder(this.#settings.dataDir ?? folder)).release()
-    const task = await taskOf(this.#settings, folder)
+    const { program } = this.#settings
+    const task = await (program?.script ? scriptTask(this.#settings, program.script) : taskOf(this.#settings, folder))
+    if (program !== null) await this.#follow(program)
     signal.throwIfAborted()
     const context = { folder, record: before, ssh: this.#ssh, emit: this.#emit }
     const named: readonly Host[] = this.#settings.hosts ?? []
     this.#context = context
-    this.#hosts = named.map((host) => new LaunchedHost(withPython(host, this.#settings), context))
+    this.#hosts = named.map((host) => new LaunchedHost(withPython(host, task), context))
     this.#former = before.hosts
       .filter(({ name }) => !named.some((host) => host.name === name))
       .map((host) => new LaunchedHost(host, context))
     let files: Promise<readonly SourceFile[]> | undefined
     const prepared = this.#hosts.map((host) => host.prepare(task, () => (files ??= sourceFiles(task.paths))))
     const isAnyUsable = await Promise.any(prepared.map(async (usable) => (await usable) || Promise.reject())).catch(() => false)
+    // A script waits for all hosts, and the first must not finish its steps meanwhile.
+    if (program !== null) await Promise.all(prepared)
     await this.#ssh.questions
     signal.throwIfAborted()
     if (!isAnyUsable) throw this.#noHosts()
@@ -159,7 +168,9 @@ export class Launcher implements PeerDaemon {
     const joining = await this.#startDaemon(folder)
     const isNewRun = 'newRun' in this.#settings.run && !this.#settings.continues
     const start = async (host: LaunchedHost, i: number) => {
-      if (await prepared[i]) return host.start(task, joining)
+      const isUsable = await prepared[i]
+      for (const warning of host.warnings) this.#emit({ event: 'warning', ...warning })
+      if (isUsable) return host.start(task, joining)
       // It cannot take the new run, and must not keep the old one.
       if (isNewRun && host.wasReached && this.#ownsPeers) await host.stop()
       return false
@@ -168,6 +179,14 @@ export class Launcher implements PeerDaemon {
     const started = await Promise.all(this.#hosts.map(start))
     await Promise.all(replacing)
     if (!started.includes(true) && this.#stopping === null) throw this.#noHosts()
+    this.#link?.say({ launched: true })
+  }
+
+  async #follow(program: ProgramOffer): Promise<void> {
+    const link = await ProgramLink.connect(program)
+    this.#link = link
+    this.on((event) => link.tell(event))
+    void link.ended.then(() => this.stop('its program has ended'))
   }
 
   async #startDaemon(folder: string): Promise<Joining> {
@@ -183,7 +202,10 @@ export class Launcher implements PeerDaemon {
       for (const [host, message] of this.#failures) record({ event: 'host', host, state: 'failed', peers: [], message })
       this.#record = record
     }
-    const daemon = createPeer({ ...this.#settings, dataDir: this.#settings.dataDir ?? folder }, { ...this.#overrides, end, shown })
+    const daemon = createPeer(
+      { ...this.#settings, dataDir: this.#settings.dataDir ?? folder },
+      { ...this.#overrides, end, shown, link: this.#link },
+    )
     this.#daemon = daemon
     daemon.on((event) => {
       if (event.event !== 'stopped') return this.#listeners.tell(event)
@@ -205,6 +227,7 @@ export class Launcher implements PeerDaemon {
     if (this.#ownsPeers && this.dataDir !== null && reason !== 'interrupted') await fetchSwarmPolicies(this.dataDir)
     await this.#leaveHosts()
     await this.#daemon?.stop(reason)
+    this.#link?.close(reason)
     this.#listeners.tellLast({ event: 'stopped', reason, steps: this.#steps })
     this.#finish.resolve(this.#daemon?.finished ?? { reason })
   }
@@ -214,6 +237,7 @@ export class Launcher implements PeerDaemon {
     this.detach()
     await this.#leaveHosts()
     await this.#daemon?.stop('failed')
+    this.#link?.close(null)
     this.#finish.reject(error)
   }
 
@@ -249,6 +273,6 @@ export class Launcher implements PeerDaemon {
 }
 
 /** Its Python may bring its Node. */
-function withPython(host: Host, { environmentOptions: { python } }: PeerSettings): Host {
-  return host.python === undefined && typeof python === 'string' ? { ...host, python } : host
+function withPython(host: Host, { python }: Task): Host {
+  return host.python === undefined && python !== null ? { ...host, python } : host
 }

@@ -6,6 +6,18 @@ export const CONNECT_SECONDS = 10
 /** Milliseconds from starting ssh until Node runs on the host. With the launcher's own start, a failure is reported within 20 s. */
 export const LOGIN_MS = 13_000
 
+/** Logins that begin together: beyond 10, a jump host drops them at random (sshd's MaxStartups). */
+export const LOGINS_AT_ONCE = 8
+
+/** Milliseconds after which a login no longer counts among those: a jump host has let it in by then. */
+export const LOGIN_SLOT_MS = 1_000
+
+/** Milliseconds before each further attempt at a login that the server dropped. All attempts share LOGIN_MS. */
+export const LOGIN_RETRY_MS = [250, 1_000, 3_000]
+
+/** Milliseconds for a program that only reports on its machine, such as loginctl: enough for a slow network file system. */
+export const QUESTION_MS = 20_000
+
 /** ssh asks a silent host this often, in seconds, and gives up after this many questions: a dead connection is noticed within half a minute. */
 export const ALIVE_SECONDS = 10
 export const ALIVE_QUESTIONS = 3
@@ -31,6 +43,9 @@ export const WATCH_MS = 1_000
 
 /** Milliseconds after SIGTERM until a peer is killed: it promises to leave within 2 s. */
 export const PEER_STOP_MS = 5_000
+
+/** Milliseconds that the daemon of a script is waited for after that script's end: as long as it promises, within HOST_STOP_MS. */
+export const SCRIPT_DAEMON_STOP_MS = 2_500
 
 /** Milliseconds that a connected host has for stopping its peers, also those that it has to kill. */
 export const HOST_STOP_MS = PEER_STOP_MS + 3_000

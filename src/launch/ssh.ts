@@ -1,24 +1,40 @@
 /**
  * One connection to the agent on a host, over the system's ssh with the user's config, agent and known hosts, or over the command in GRAPEVINE_SSH.
- * All hosts are first tried at once and without questions. In a terminal, those that want a password or a host key confirmed are then tried one at
+ * All hosts are first tried without questions, again if dropped. In a terminal, those that want a password or a host key confirmed are then tried one at
  * a time. Ctrl-C does not reach ssh: the connection is needed to stop the peers. Fails with `host_failed`.
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { createInterface } from 'node:readline'
+import { pipeline } from 'node:stream/promises'
+import { setTimeout as wait } from 'node:timers/promises'
 import { systemClock } from '../platform/node/clock.ts'
 import type { Host } from '../settings/machines/hosts.ts'
 import { within } from '../util/deadline.ts'
 import { quoted } from '../util/shell/quoted.ts'
 import { type Calls, Channel, hostFailure } from './channel.ts'
 import type { HostAgent, HostNews } from './host/host.ts'
-import { ALIVE_QUESTIONS, ALIVE_SECONDS, CONNECT_SECONDS, HANG_UP_MS, KEPT_OUTPUT_CHARACTERS, LOGIN_MS } from './limits.ts'
-import { type FailedLogin, lastLine, loginCause, loginScript, needsAnswer, REMOTE_COMMAND, stageIn } from './login.ts'
+import { ALIVE_QUESTIONS, ALIVE_SECONDS, CONNECT_SECONDS, HANG_UP_MS, KEPT_OUTPUT_CHARACTERS, LOGIN_MS, LOGIN_RETRY_MS } from './limits.ts'
+import {
+  type FailedLogin,
+  lastLine,
+  loginCause,
+  loginScript,
+  needsAnswer,
+  REMOTE_COMMAND,
+  type Setup,
+  stageIn,
+  valuesOf,
+  wasDropped,
+} from './login.ts'
 import { ownPackage, type Package } from './package.ts'
+import { LoginSlots } from './setup/login-slots.ts'
 
 /** To a HostAgent. */
 export interface Link {
   readonly call: Calls<HostAgent>
+  /** What the login chose in the place of the host's `python`; null: that is mistyped. */
+  readonly python?: string | null | undefined
   /** A call without an answer; resolves when the connection takes more. */
   tell(name: 'receive' | 'carry', ...args: readonly unknown[]): Promise<void>
   /** Resolves with the cause when the connection has ended. */
@@ -38,6 +54,7 @@ const UNSAFE_FOR_SSH = /[\s'`"$\\;&<>|(){}]/
 
 export class Ssh {
   readonly #options: SshOptions
+  readonly #slots = new LoginSlots(systemClock)
   #package: Promise<Package> | null = null
   #questions: Promise<unknown> = Promise.resolve()
 
@@ -56,16 +73,27 @@ export class Ssh {
   }
 
   /** `signal` ends the login, and not the link. */
-  async connect(host: Host, news: HostNews, signal: AbortSignal): Promise<Link> {
+  async connect(host: Host, news: HostNews, signal: AbortSignal, setup?: Setup): Promise<Link> {
     const { command, interactive = false } = this.#options
     if (/(^|@)-/.test(host.name) || (!command && UNSAFE_FOR_SSH.test(host.name)))
       throw hostFailure('ssh takes no such host name; correct it, or give the host a plain name in ~/.ssh/config')
+    let deadlineMs = Number.POSITIVE_INFINITY
     const attempt = async (asks: boolean) => {
+      const release = await this.#slots.take()
+      if (signal.aborted) release()
       signal.throwIfAborted()
-      const session = new Session(spawnSsh(command || 'ssh', host.name, asks), news, !asks)
-      return session.login(host, () => this.package(), asks ? null : LOGIN_MS, signal)
+      deadlineMs = Math.min(deadlineMs, systemClock.now() + LOGIN_MS)
+      const child = spawnSsh(command || 'ssh', host.name, asks)
+      child.stdout.once('data', release)
+      const limitMs = asks ? null : Math.max(0, deadlineMs - systemClock.now())
+      return new Session(child, news, !asks, setup).login(host, () => this.package(), limitMs, signal).finally(release)
     }
     let outcome = await attempt(false)
+    for (const pauseMs of LOGIN_RETRY_MS) {
+      if (!('stages' in outcome && wasDropped(outcome)) || systemClock.now() + pauseMs >= deadlineMs) break
+      await wait(pauseMs, undefined, { signal })
+      outcome = await attempt(false)
+    }
     if ('stages' in outcome && interactive && needsAnswer(outcome)) {
       const asked = this.#questions.then(() => attempt(true))
       this.#questions = asked.catch(() => undefined)
@@ -73,7 +101,7 @@ export class Ssh {
     }
     if (signal.aborted && 'close' in outcome) await outcome.close()
     signal.throwIfAborted()
-    if ('stages' in outcome) throw hostFailure(loginCause(outcome, quoted(host.name), host.node))
+    if ('stages' in outcome) throw hostFailure(loginCause(outcome, quoted(host.name), host))
     return outcome
   }
 }
@@ -106,9 +134,12 @@ class Session implements Link {
   readonly #stages: string[] = []
   readonly #hasNode = Promise.withResolvers<true>()
   readonly #isReady = Promise.withResolvers<true>()
+  readonly #setup: Setup | undefined
+  #cancelDeadline = () => {}
   #stderr = ''
 
-  constructor(child: ChildProcessWithoutNullStreams, news: HostNews, leadsGroup: boolean) {
+  constructor(child: ChildProcessWithoutNullStreams, news: HostNews, leadsGroup: boolean, setup?: Setup) {
+    this.#setup = setup
     this.#child = child
     this.#leadsGroup = leadsGroup && process.platform !== 'win32'
     this.#channel = new Channel(child.stdin, { ...news, ready: () => this.#isReady.resolve(true) })
@@ -126,21 +157,26 @@ class Session implements Link {
 
   readonly call = ((name, ...args) => this.#channel.call(name, ...args)) as Calls<HostAgent>
 
+  get python(): string | null | undefined {
+    return this.#stages.includes('mistyped') ? null : valuesOf(this.#stages, 'python').at(-1)
+  }
+
   tell(name: string, ...args: readonly unknown[]): Promise<void> {
     this.#channel.tell(name, ...args)
     return this.#channel.drained()
   }
 
-  /** `limitMs` holds until Node runs; a clone may take longer to build the agent. */
+  /** `limitMs` holds until Node or the installer runs; a clone may take longer to build the agent. */
   async login(host: Host, own: () => Promise<Package>, limitMs: number | null, signal: AbortSignal): Promise<Link | FailedLogin> {
-    const giveUp = () => this.#kill()
-    const cancel = limitMs === null ? () => {} : systemClock.after(limitMs, giveUp)
+    // An installer needs a moment to end pip and remove its files.
+    const giveUp = () => (this.#stages.at(-1) === 'installing' ? void this.close() : this.#kill())
+    if (limitMs !== null) this.#cancelDeadline = systemClock.after(limitMs, giveUp)
     const reaches = (stage: Promise<unknown>) => Promise.race([stage.then(() => true), this.ended.then(() => false)])
     signal.addEventListener('abort', giveUp)
     try {
-      this.#child.stdin.write(loginScript(host))
+      this.#child.stdin.write(loginScript(host, this.#setup))
       if (await reaches(this.#hasNode.promise)) {
-        cancel()
+        this.#cancelDeadline()
         await reaches(own().then(({ agent }) => this.#child.stdin.write(`${Buffer.from(agent).toString('base64')}\n`)))
         if (await reaches(this.#isReady.promise)) return this
       }
@@ -149,7 +185,7 @@ class Session implements Link {
       giveUp()
       throw error
     } finally {
-      cancel()
+      this.#cancelDeadline()
       signal.removeEventListener('abort', giveUp)
     }
   }
@@ -166,8 +202,19 @@ class Session implements Link {
     if (stage === null) this.#channel.take(line)
     else this.#stages.push(stage)
     if (stage === 'node') this.#hasNode.resolve(true)
+    if (stage === 'requirements') this.#cancelDeadline()
+    if (stage === 'installing') this.#sendRequirements()
     // A wrapper around ssh may wait for the end of its input.
     if (stage === 'none') this.#child.stdin.end()
+  }
+
+  #sendRequirements(): void {
+    const { stdin } = this.#child
+    this.#setup?.onInstalling?.()
+    pipeline(this.#setup?.requirements?.lines() ?? [], stdin, { end: false }).catch((error: unknown) => {
+      this.#stderr += `\n${error}`
+      stdin.end()
+    })
   }
 
   /** With what it started for a jump host. */

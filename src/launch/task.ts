@@ -4,9 +4,10 @@
  */
 
 import { realpathSync } from 'node:fs'
-import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
+import { dirname, isAbsolute, relative, resolve, sep } from 'node:path'
 import { listFiles } from '../envs/files/listing.ts'
 import { withOffset } from '../envs/indexed.ts'
+import { defaultPython } from '../envs/python/command.ts'
 import { optionsHere, withFileArguments } from '../envs/python/tasks/arguments.ts'
 import { isOwnTask } from '../envs/python/tasks/names.ts'
 import { findEnvironment } from '../envs/registry.ts'
@@ -25,7 +26,10 @@ import { GrapevineError } from '../util/errors.ts'
 import { decodeManifest, requireOwn } from '../wire/manifest.ts'
 import type { Layout } from './host/host.ts'
 import { INDEX_STRIDE } from './limits.ts'
-import { slashed } from './tree.ts'
+import { ownPython } from './setup/own-python.ts'
+import { type Requirements, readRequirements } from './setup/requirements.ts'
+import { type Versions, versionsIn } from './setup/versions.ts'
+import { commonFolder, type SourceFile, slashed } from './tree.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
@@ -35,8 +39,15 @@ export interface Task {
   readonly layout: Layout
   /** Whether a host may lack something that it needs. */
   readonly needsCheck: boolean
-  /** The launcher's interpreter, if given by its path. A host without that file uses its default. */
+  /** The launcher's interpreter. A host without it uses its default. */
   readonly python: string | null
+  /** Nobody named that interpreter, so a host also uses its default where the check fails with it. */
+  readonly isPythonGuessed: boolean
+  /** The installed modules that it imports, and their versions here; null: it needs no Python. */
+  readonly packages: { readonly modules: readonly string[]; readonly versions: Promise<Versions> } | null
+  readonly requirements: Requirements | null
+  /** Where peers run the user's script: Python's arguments, Grapevine's Python package, and the rank of each host's first peer. */
+  readonly script?: { readonly words: readonly string[]; readonly client: readonly SourceFile[]; firstRank(host: string): number }
   /** The settings of the peer with this number among those of its machine, counted from 0. `isCopy`: it runs on copies of the files. */
   flags(number: number, python: string | undefined, isCopy: boolean): Options
 }
@@ -77,21 +88,24 @@ export async function taskOf(settings: PeerSettings, folder: string): Promise<Ta
   const sizes = 'newRun' in settings.run ? changedByWidening(settings.run.newRun.algorithm) : (['environments'] as const)
   const kept = sizes.some((name) => settings.chosen.includes(name)) ? { addEnvironments: false } : {}
   const shared = {
-    ...Object.fromEntries(Object.entries(local).filter(([name]) => FLAGS[name]?.inherited === true)),
+    ...inheritedFlags(settings, local),
     ...(byId ? (inPython ? { env: module?.file ?? id } : {}) : { env: fromCwd(resolve(listing!.folder, listing!.named!)) }),
     // Each host resolves `auto` for itself.
     actors: settings.chosen.includes('actors') ? settings.actors : settings.actors > 0 ? 'auto' : undefined,
     threads: settings.chosen.includes('threads') ? settings.threads : undefined,
     ...(network === null ? {} : { network: fromCwd(network) }),
     ...(settings.include.length === 0 ? {} : { include: listing!.included.map((name) => fromCwd(resolve(listing!.folder, name))) }),
-    ...(settings.listen.every(isLoopback) ? {} : { lan: true, 'no-mdns': true }),
-    'no-http': true,
   }
+  const given = inPython && typeof options.python === 'string' ? options.python : null
+  const modules = hasRemote(settings.hosts) ? findEnvironment(id, options).files?.packages?.(options) : undefined
   return {
     paths: new Map([...places].map(([place, path]) => [nameOf(place), path])),
-    layout: { cwd: nameOf(cwd), importRoot: byId && listing?.named != null ? nameOf(listing.folder) : null, caller: caller() },
+    layout: { cwd: nameOf(cwd), importRoots: byId && listing?.named != null ? [nameOf(listing.folder)] : [], caller: caller() },
     needsCheck: 'env' in shared || network !== null,
-    python: typeof options.python === 'string' && isAbsolute(options.python) ? options.python : null,
+    python: given ?? ownPython(),
+    isPythonGuessed: given === null,
+    packages: modules === undefined ? null : { modules, versions: versionsIn(given ?? defaultPython(), modules) },
+    requirements: settings.requirements === undefined ? null : await readRequirements(settings.requirements),
     flags(number, python, isCopy) {
       const moved = withOffset(passed, number * INDEX_STRIDE)
       // Outside of Python a joiner takes all other options from the manifest.
@@ -100,6 +114,15 @@ export async function taskOf(settings: PeerSettings, folder: string): Promise<Ta
       const original = byId || isCopy ? {} : { env: fromCwd(listing!.paths.get(listing!.named!)!) }
       return { ...shared, ...original, set: { ...local.set, ...kept, ...environmentSet(own, inPython) } }
     },
+  }
+}
+
+/** What every launched peer gets. `local`: the launcher's local flags. */
+export function inheritedFlags({ listen }: PeerSettings, local: Options): Options {
+  return {
+    ...Object.fromEntries(Object.entries(local).filter(([name]) => FLAGS[name]?.inherited === true)),
+    ...(listen.every(isLoopback) ? {} : { lan: true, 'no-mdns': true }),
+    'no-http': true,
   }
 }
 
@@ -119,10 +142,4 @@ async function environmentOf({ run, continues, environmentOptions }: PeerSetting
 
 function differing(options: Options, from: Options): Options {
   return Object.fromEntries(Object.entries(options).filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(from[name])))
-}
-
-function commonFolder([first = '', ...others]: readonly string[]): string {
-  let folder = first
-  for (const other of others) while (folder !== dirname(folder) && !join(other, sep).startsWith(join(folder, sep))) folder = dirname(folder)
-  return folder
 }

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
-import { join, relative, sep } from 'node:path'
+import { dirname, join, relative, sep } from 'node:path'
 
 export interface TreeFile {
   /** In the tree, with forward slashes. */
@@ -49,6 +49,12 @@ export async function digestOf(path: string): Promise<string> {
   const hash = createHash('sha256')
   for await (const chunk of createReadStream(path)) hash.update(chunk)
   return hash.digest('hex')
+}
+
+export function commonFolder([first = '', ...others]: readonly string[]): string {
+  let folder = first
+  for (const other of others) while (folder !== dirname(folder) && !join(other, sep).startsWith(join(folder, sep))) folder = dirname(folder)
+  return folder
 }
 
 export function slashed(path: string): string {

@@ -45,6 +45,8 @@ export interface PeerFlags {
   readonly resume?: string | boolean
   /** Also start peers over ssh: a,b:4,localhost:2. */
   readonly hosts?: string | readonly string[]
+  /** Install these Python packages, and Node, on the hosts. */
+  readonly requirements?: string
   /** A hyperparameter, or env.OPTION; repeatable. */
   readonly set?: Readonly<Record<string, unknown>> | readonly string[]
   /** Also compare this file or folder with other peers'; repeatable. */

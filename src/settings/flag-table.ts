@@ -85,6 +85,13 @@ export const LOCAL_FLAGS = {
     combined: true,
   },
   hosts: { value: '<list|file>', type: 'hosts', help: 'also start peers over ssh: a,b:4,localhost:2', startOnly: true, combined: true },
+  requirements: {
+    value: '<file>',
+    type: 'file',
+    help: 'install these Python packages, and Node, on the hosts',
+    startOnly: true,
+    combined: true,
+  },
   set: { value: '<key=value>', type: 'set', help: 'a hyperparameter, or env.OPTION; repeatable', inherited: 'adapted', combined: true },
   include: { value: '<path>', type: 'paths', help: "also compare this file or folder with other peers'; repeatable", inherited: 'adapted' },
   exclude: { value: '<path>', type: 'paths', help: 'do not compare this file or folder; repeatable', inherited: 'adapted' },

@@ -27,7 +27,7 @@ import {
   MAX_MIN_PERIOD_MS,
   MAX_STEPS_PER_SECOND,
 } from './limits.ts'
-import { coresOfEach, type Host, hasRemote, isLocal, refuseWithHosts } from './machines/hosts.ts'
+import { coresOfEach, type Host, hasRemote, isLocal, REQUIREMENTS_NEED_HOSTS, refuseWithHosts } from './machines/hosts.ts'
 import { type Rendezvous, rendezvousOf, type Variables } from './machines/rendezvous.ts'
 import type { UntilGiven } from './readers.ts'
 import { chooseRun, isRunDigits, type RunChoice } from './run-choice.ts'
@@ -51,6 +51,8 @@ export interface PeerSettings extends CopiedSettings {
   readonly rendezvous?: Rendezvous
   readonly peerName?: string
   readonly hosts?: readonly Host[]
+  /** The file of the packages that hosts install. */
+  readonly requirements?: string
   readonly cores: number
   /** The counts that the user gave, which the machine's plan must not change. */
   readonly chosen: readonly Chosen[]
@@ -158,7 +160,8 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   // Actor threads are of no use to an observer, and cannot run a custom model.
   const isAgents = (sources.modules ?? []).some(({ file: module }) => namedSource(module)?.kind === 'program')
   const hosts = given.hosts?.map((host) => (given.cores === undefined ? host : { cores: given.cores, ...host }))
-  if (hosts !== undefined) refuseWithHosts(sources.command, given, isAgents || sources.program != null, faults)
+  if (hosts !== undefined) refuseWithHosts(sources.command, given, isAgents || (sources.program != null && !sources.program.script), faults)
+  if (given.requirements !== undefined && !hasRemote(hosts)) faults.add('usage', REQUIREMENTS_NEED_HOSTS)
   const beside = hosts?.find(isLocal)?.peers
   const cores = given.cores ?? (beside === undefined ? defaultCores(sources.cores ?? 1) : coresOfEach(sources.cores ?? 1, beside + 1))
   const threadCores = given.observe === true || given.network !== undefined || isAgents ? 1 : cores
@@ -219,6 +222,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
       ...(given['peer-name'] === undefined ? {} : { peerName: given['peer-name'] }),
       ...(rendezvous === null ? {} : { rendezvous }),
       ...(hosts === undefined ? {} : { hosts }),
+      ...(given.requirements === undefined ? {} : { requirements: given.requirements }),
       listen,
       mdns: lan && given['no-mdns'] !== true,
       engine,

@@ -22,7 +22,7 @@ export const NOT_IN_TRAIN: readonly string[] = ['set', 'resume', 'continue', 'ob
 
 /** The flags that are keywords of `Policy.evaluate`, and of `Swarm`. */
 const OF_POLICY = ['env', 'episodes', 'n-envs', 'seed', 'deterministic', 'opponent']
-const OF_LOOP = ['lan', 'rendezvous', 'swarm-key', 'data-dir']
+const OF_LOOP = ['lan', 'rendezvous', 'swarm-key', 'data-dir', 'hosts', 'requirements', 'include']
 
 /** Assignments whose keyword is not their name in snake case. */
 const KEYWORDS: ReadonlyMap<string, string> = new Map([

@@ -43,7 +43,7 @@ test('a host that cannot be used gives its cause and the fix', async (context) =
     'my $(host)': /^unreachable \(ssh: Could not resolve hostname my \$\(host\): .*that `ssh 'my \$\(host\)'` logs in/,
     password: /^ssh cannot log in without a password .* `ssh-copy-id password`/,
     new: /^its host key is not known; log in once with `ssh new`/,
-    bare: /^no Node was found; install Node 22 or newer or the Python package/,
+    bare: /^no Node was found; install Node 22 or newer there, .* or give --requirements FILE/,
     old: /^its Node v18.19.0 is too old; install Node 22/,
     '-oProxyCommand=x': /^ssh takes no such host name/,
   }

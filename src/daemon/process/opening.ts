@@ -28,6 +28,7 @@ export interface Opener {
   readonly life: Life
   readonly log: Log
   readonly signal: AbortSignal
+  readonly link?: ProgramLink | undefined
   on(listener: (event: PeerEvent) => void): () => void
   stop(reason: string): void
   fail(error: unknown, reason: string): void
@@ -70,7 +71,7 @@ export async function openPorts(opener: Opener, storage: Storage, bans: Bans, sw
   const network = createSwarm({ identitySeed, listen, announce, mdns, relay, upnp, web, swarmKey, admits, log, random, clock })
   life.closers.push(() => tabs?.close())
   life.closers.push(() => network.stop())
-  const link = await reachProgram(opener)
+  const link = opener.link ?? (await reachProgram(opener))
   const workers = threadWorkers(
     link === null || program === null
       ? // A joiner connects first, and on a busy machine a thread that loads would slow that down.

@@ -21,6 +21,8 @@ export interface FileSource {
   used(options: Readonly<Record<string, unknown>>): UsedFiles | null
   /** The versions that manifests without a list of files have for these sources, whichever line endings the run's creator had. */
   earlierVersions(): readonly string[]
+  /** The installed Python packages that it imports, by their modules' names. */
+  packages?(options: Readonly<Record<string, unknown>>): readonly string[]
   /** null: `grapevine.train` did not pickle it. */
   pickle?(): PickleDigests | null
 }

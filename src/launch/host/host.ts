@@ -6,7 +6,7 @@
 
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync } from 'node:fs'
+import { mkdirSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { delimiter, join, resolve } from 'node:path'
@@ -15,6 +15,9 @@ import { availableCores } from '../../platform/node/cores.ts'
 import { homeFolder } from '../../platform/node/data-folder.ts'
 import { CALLER_VARIABLE, type Caller } from '../../util/advice.ts'
 import { firstReachable } from '../reach.ts'
+import type { ScriptPeer } from '../script/variables.ts'
+import { survival } from '../setup/logout.ts'
+import { versionsIn } from '../setup/versions.ts'
 import type { TreeFile } from '../tree.ts'
 import { type Carry, Tunnel } from '../tunnel.ts'
 import { type Admission, type Command, ensurePeer, stopPeer, untilReady } from './process.ts'
@@ -30,8 +33,8 @@ export interface HostNews {
 /** Where a peer runs in the environment's tree: paths with forward slashes. */
 export interface Layout {
   readonly cwd: string
-  /** For PYTHONPATH; null: none is needed. */
-  readonly importRoot: string | null
+  /** For PYTHONPATH. */
+  readonly importRoots: readonly string[]
   /** Who reads the messages of its peers. */
   readonly caller: Caller
 }
@@ -40,6 +43,8 @@ export type Started =
   | { readonly id: string; readonly addresses: readonly string[]; readonly adopted: boolean }
   /** It ended before it was ready; null: in good order. */
   | { readonly cause: string | null }
+
+const NO_SWARM = 'its script ended before it had joined; check that it reaches its Swarm there too'
 
 /** Hex digits of a run's id in the name of a folder. */
 const RUN_DIGITS = 12
@@ -65,15 +70,18 @@ export class HostAgent {
     this.#tunnel = new Tunnel(news.carry)
   }
 
-  /** `client`: the launcher's address as sshd sees it. `hasPython`: there is a file at the path `python`. */
-  facts(python: string | null): {
-    readonly home: string
-    readonly cores: number
-    readonly client: string | null
-    readonly hasPython: boolean
-  } {
-    const client = process.env.SSH_CONNECTION?.split(' ')[0] ?? null
-    return { home: homeFolder(), cores: availableCores(), client, hasPython: python !== null && existsSync(python) }
+  /** `client`: the launcher's address as sshd sees it. */
+  facts(): { readonly home: string; readonly cores: number; readonly client: string | null } {
+    return { home: homeFolder(), cores: availableCores(), client: process.env.SSH_CONNECTION?.split(' ')[0] ?? null }
+  }
+
+  readonly versions = versionsIn
+
+  /** Has the peers that start from now on survive the logout. Resolves with what the user must do for that, or null. */
+  async surviveLogout(): Promise<string | null> {
+    const { before, remedy } = await survival()
+    this.#command = { ...this.#command!, before }
+    return remedy
   }
 
   /** Resolves with the digests of the files to send. */
@@ -125,16 +133,17 @@ export class HostAgent {
     owner: string,
     admission: Admission,
     peers: readonly object[],
+    scripts: readonly ScriptPeer[] = [],
   ): Promise<{ readonly replaced: number; readonly peers: Started[] }> {
     const folders = peers.map((_, i) => join(this.#base, owner, `${admission.run.slice(0, RUN_DIGITS)}-${i + 1}`))
     this.#folders = folders
     const stopping = this.#stopBut(owner, folders)
-    const spawning = folders.map((folder, i) => stopping.then(() => ensurePeer(folder, this.#command!, admission, peers[i]!)))
+    const spawning = folders.map((folder, i) => stopping.then(() => ensurePeer(folder, this.#command!, admission, peers[i]!, scripts[i])))
     this.#track(Promise.allSettled(spawning))
     const started = spawning.map(async (spawned, i): Promise<Started> => {
       const peer = await spawned
       const status = await untilReady(folders[i]!, peer)
-      if (status === null) return { cause: await peer.ended }
+      if (status === null) return { cause: (await peer.ended) ?? (scripts[i] === undefined ? null : NO_SWARM) }
       void peer.ended.then((cause) => this.#news.ended(i, cause))
       return { id: status.peer, addresses: status.addresses, adopted: peer.adopted }
     })
@@ -180,14 +189,18 @@ export class HostAgent {
   }
 }
 
-function commandIn([grapevine, environment]: readonly string[], { cwd, importRoot, caller }: Layout): Command {
+function commandIn([grapevine, environment]: readonly string[], { cwd, importRoots, caller }: Layout): Command {
   const { PYTHONPATH } = process.env
-  const roots = importRoot === null ? [] : [resolve(environment!, importRoot), ...(PYTHONPATH ? [PYTHONPATH] : [])]
+  const program = join(grapevine!, 'lib/cli/grapevine.cjs')
+  // A script imports the launcher's Python package, which starts the command in GRAPEVINE.
+  const own = [...(caller === 'loop' ? [join(grapevine!, 'lib/python')] : []), ...importRoots.map((root) => resolve(environment!, root))]
+  const roots = [...own, ...(PYTHONPATH ? [PYTHONPATH] : [])]
+  const GRAPEVINE = [process.execPath, program].map((word) => JSON.stringify(word)).join(' ')
   mkdirSync(resolve(environment!, cwd), { recursive: true })
   return {
-    program: join(grapevine!, 'lib/cli/grapevine.cjs'),
+    program,
     cwd: resolve(environment!, cwd),
-    env: { ...process.env, [CALLER_VARIABLE]: caller, ...(roots.length === 0 ? {} : { PYTHONPATH: roots.join(delimiter) }) },
+    env: { ...process.env, GRAPEVINE, [CALLER_VARIABLE]: caller, ...(roots.length === 0 ? {} : { PYTHONPATH: roots.join(delimiter) }) },
   }
 }
 

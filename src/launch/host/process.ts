@@ -1,7 +1,8 @@
 /**
- * The process of a launched peer: `grapevine join` in a session of its own, so that it outlives whoever started it. Its data folder also holds its
+ * The process of a launched peer: `grapevine join`, or the user's script, in a session of its own, which outlives the agent. Its data folder also holds its
  * settings and secrets, which only the user reads, what it prints (`peer.log`), and the name of the process, by which any later agent finds it.
  */
+
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, createReadStream, existsSync, fstatSync, mkdirSync, openSync } from 'node:fs'
@@ -17,7 +18,8 @@ import { isRunning, nameOf, type ProcessName } from '../../platform/node/process
 import { folderStorage } from '../../platform/node/storage.ts'
 import { remove } from '../../platform/node/system/busy-files.ts'
 import { saveRunSecret } from '../../store/run-secret.ts'
-import { KEPT_OUTPUT_CHARACTERS, PEER_STOP_MS, POLL_MS, WATCH_MS } from '../limits.ts'
+import { KEPT_OUTPUT_CHARACTERS, PEER_STOP_MS, POLL_MS, SCRIPT_DAEMON_STOP_MS, WATCH_MS } from '../limits.ts'
+import { type ScriptPeer, scriptVariables } from '../script/variables.ts'
 
 /** How Grapevine is started on this host. */
 export interface Command {
@@ -25,6 +27,8 @@ export interface Command {
   readonly program: string
   readonly cwd: string
   readonly env: NodeJS.ProcessEnv
+  /** Words before a peer's command. */
+  readonly before?: readonly string[]
 }
 
 /** What lets a peer into the run, as a trusted one. */
@@ -41,6 +45,8 @@ export interface Admission {
 interface Launched extends ProcessName {
   /** Bytes that its log had before it began. */
   readonly logFrom: number
+  /** It is the user's script, which starts the daemon. */
+  readonly isScript?: boolean
 }
 
 const PROCESS_FILE = 'process.json'
@@ -57,7 +63,13 @@ export interface PeerProcess {
 }
 
 /** The peer that runs in `folder`, or a new one, which resumes where the folder has a checkpoint. */
-export async function ensurePeer(folder: string, { program, cwd, env }: Command, job: Admission, flags: object): Promise<PeerProcess> {
+export async function ensurePeer(
+  folder: string,
+  { program, cwd, env, before = [] }: Command,
+  job: Admission,
+  flags: object,
+  script?: ScriptPeer,
+): Promise<PeerProcess> {
   const running = await runningIn(folder)
   if (running !== null) return { adopted: true, ended: untilGone(running, WATCH_MS).then(() => causeOfEnd(folder, running, null)) }
   mkdirSync(folder, { recursive: true, mode: 0o700 })
@@ -70,13 +82,15 @@ export async function ensurePeer(folder: string, { program, cwd, env }: Command,
   if (job.secret !== null) await saveRunSecret(folderStorage(folder), job.run, Buffer.from(job.secret, 'hex'))
   const log = openSync(join(folder, LOG_FILE), 'a', 0o600)
   const logFrom = fstatSync(log).size
-  const words = [program, 'join', job.address, '--config', settings, '--data-dir', folder, '--continue', '--quiet']
-  const child = spawn(process.execPath, words, { cwd, env, detached: true, windowsHide: true, stdio: ['ignore', log, log] })
+  const joining = ['join', job.address, '--config', settings, '--continue']
+  const [file, ...rest] = [...before, ...(script?.words ?? [process.execPath, program, ...joining, '--data-dir', folder, '--quiet'])]
+  const variables = script && { ...(await scriptVariables(script, env)), GRAPEVINE_JOB: JSON.stringify([joining, folder]) }
+  const child = spawn(file!, rest, { cwd, env: variables ?? env, detached: true, windowsHide: true, stdio: ['ignore', log, log] })
   closeSync(log)
   if (child.pid === undefined) throw new Error(`its process could not be started (${(await once(child, 'error'))[0]})`)
   const exit = once(child, 'exit')
   child.unref()
-  const launched = { ...(await nameOf(child.pid)), logFrom }
+  const launched = { ...(await nameOf(child.pid)), logFrom, isScript: script !== undefined }
   await writeFile(join(folder, PROCESS_FILE), JSON.stringify(launched))
   return { adopted: false, ended: exit.then(([code, signalName]) => causeOfEnd(folder, launched, code ?? signalName)) }
 }
@@ -100,13 +114,21 @@ export async function stopPeer(folder: string): Promise<boolean> {
   const deadline = setTimeout(() => signal(running, 'SIGKILL'), PEER_STOP_MS)
   await untilGone(running, POLL_MS)
   clearTimeout(deadline)
+  if (running.isScript) await endRest(folder, running)
   await remove(join(folder, PROCESS_FILE))
   return true
 }
 
-function signal({ pid }: ProcessName, name: NodeJS.Signals): void {
+/** After a script has ended: its workers are killed, and its daemon has time to write a checkpoint and leave. */
+async function endRest(folder: string, script: Launched): Promise<void> {
+  signal(script, 'SIGKILL')
+  for (let waitedMs = 0; waitedMs < SCRIPT_DAEMON_STOP_MS && (await lockHolder(folder)) !== null; waitedMs += POLL_MS) await wait(POLL_MS)
+}
+
+/** A script leads a process group with its workers. */
+function signal({ pid, isScript }: Launched, name: NodeJS.Signals): void {
   try {
-    process.kill(pid, name)
+    process.kill(isScript ? -pid : pid, name)
   } catch {
     // It has just ended.
   }
@@ -133,15 +155,21 @@ async function untilGone(name: ProcessName, periodMs: number): Promise<void> {
 }
 
 /** `exit`: how the process ended, where this agent started it; null: only its folder tells, which a peer gives back when it leaves in good order. */
-async function causeOfEnd(folder: string, { logFrom }: Launched, exit: number | string | null): Promise<string | null> {
-  if (typeof exit === 'number' && GOOD_EXIT_CODES.includes(exit)) return null
+async function causeOfEnd(folder: string, { logFrom, isScript }: Launched, exit: number | string | null): Promise<string | null> {
+  if (isScript ? exit === 0 : typeof exit === 'number' && GOOD_EXIT_CODES.includes(exit)) return null
   const log = join(folder, LOG_FILE)
   const printed = await endOfLog(log, logFrom).catch(() => '')
-  const error = [...printed.matchAll(/^(?:error|grapevine|grapevine failed): (.*)/gm)].at(-1)?.[1]
+  const error = isScript ? scriptError(printed) : [...printed.matchAll(/^(?:error|grapevine|grapevine failed): (.*)/gm)].at(-1)?.[1]
   if (error !== undefined && typeof exit !== 'string') return error
   if (exit === null && !existsSync(join(folder, 'lock'))) return null
   const how = exit === null ? 'ended without warning' : typeof exit === 'string' ? `was killed by ${exit}` : `exited with code ${exit}`
   return `its process ${how}; its output is in ${log}`
+}
+
+/** The last exception that Python printed, followed by its frames. */
+function scriptError(printed: string): string | undefined {
+  const [, frames, error] = [...printed.matchAll(/^( {2}File ".*\n(?: .*\n)*)(\S.*)/gm)].at(-1) ?? []
+  return error && `its script raised ${error}\n${frames!.trimEnd()}`
 }
 
 async function endOfLog(path: string, from: number): Promise<string> {

@@ -8,7 +8,7 @@ export interface HostRow {
   readonly name: string
   /** null: it has not come into the run. */
   readonly id: string | null
-  readonly state: 'connecting' | 'copying' | 'checking' | 'starting' | 'running' | 'stopped' | 'failed'
+  readonly state: 'connecting' | 'installing' | 'copying' | 'checking' | 'starting' | 'running' | 'stopped' | 'failed'
 }
 
 /** With at most `most` rows, of peers and of a search's members. What a running peer does is taken from its heartbeats, which show whether it takes part. */

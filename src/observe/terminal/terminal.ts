@@ -205,7 +205,10 @@ export function eventLine(event: PeerEvent, nameOf: (peer: string) => string | u
     case 'copy':
       return copyText(event, nameOf)
     case 'host':
-      return `host ${harmless(event.host)}: ${harmless(event.message)}`
+      return `host ${harmless(event.host)}: ${event.message
+        .split(/\n(?= )/)
+        .map(harmless)
+        .join('\n')}`
     case 'awake':
       return event.message
     case 'warning':

@@ -11,6 +11,7 @@ Or your own training loop as a peer of a swarm:
 """
 
 from ._checkpoint import load_parameters
+from ._loop.launched import rank
 from ._optimizer import follow
 from ._swarm import Refused, SharedMoments, Swarm, join, start
 from ._training.errors import TrainingError
@@ -18,4 +19,4 @@ from ._training.statistics import Evaluation, Statistics
 from ._training.train import train
 from .policy import Policy, load_policy
 
-__all__ = ["Evaluation", "Policy", "Refused", "SharedMoments", "Statistics", "Swarm", "TrainingError", "follow", "join", "load_parameters", "load_policy", "start", "train"]
+__all__ = ["Evaluation", "Policy", "Refused", "SharedMoments", "Statistics", "Swarm", "TrainingError", "follow", "join", "load_parameters", "load_policy", "rank", "start", "train"]

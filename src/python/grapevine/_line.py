@@ -140,6 +140,10 @@ class Line:
             self._process.kill()
             self._process.wait()
 
+    @property
+    def has_left_well(self) -> bool:
+        return self._process is not None and self._process.returncode == 0
+
     def abandon(self) -> None:
         """Closes this process's ends."""
         for end in (self._socket, self._listener):

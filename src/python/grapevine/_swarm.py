@@ -10,7 +10,9 @@ import warnings
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
+from ._loop import hosts as _hosts
 from ._loop import idle as _idle
+from ._loop import launched as _launched
 from ._loop.episodes import Episodes
 from ._loop.essential import digests
 from ._line import LEAVING_SECONDS, Line, engine
@@ -94,6 +96,9 @@ class Swarm:
     #: How often parameters of others were mixed in.
     mixes: int
 
+    #: Whether this process has had none yet.
+    _is_first = True
+
     def __init__(
         self,
         parameters: Any,
@@ -102,6 +107,9 @@ class Swarm:
         task: str | None = None,
         essential: Mapping[str, object] | None = None,
         normalisers: Sequence[SharedMoments] = (),
+        hosts: str | os.PathLike[str] | Sequence[str] | None = None,
+        requirements: str | os.PathLike[str] | None = None,
+        include: Sequence[str | os.PathLike[str]] = (),
         lan: bool = False,
         rendezvous: str | None = None,
         swarm_key: str | os.PathLike[str] | None = None,
@@ -116,6 +124,9 @@ class Swarm:
         task: what is learned; all peers of a run name the same
         essential: settings that all peers of a run must have alike, such as {"gamma": 0.99}
         normalisers: whose statistics are shared
+        hosts: machines that run this script too, reached by ssh: ["a", "b:4"], or a file of such entries. They stop when this peer is closed
+        requirements: a requirements file, which each host installs, with Node, into a virtual environment below ~/.grapevine
+        include: files and folders that hosts need beside the script, its modules, and the files that these name
         lan: lets other machines of the local network find this one
         rendezvous: "HOST:PORT" or "auto", the same in every process of a job: one creates or continues the run, the others join it
         swarm_key: the file of a private swarm's key, which a rendezvous beyond this machine needs
@@ -137,6 +148,14 @@ class Swarm:
         if swarm_key is not None:
             self._flags += ["--swarm-key", os.fspath(swarm_key)]
         self._first = ["join", join] if join else ["start"]
+        self._flags += [*_hosts.flags_of("hosts", hosts or None), *_hosts.flags_of("requirements", requirements), *_hosts.flags_of("include", include)]
+        job = _launched.take_job()
+        if job is not None:
+            self._first, self._flags, data_dir = job.words, [], job.data_dir
+            _launched.reseed()
+        self._script = _hosts.describe_script(Swarm._is_first) if hosts and job is None else None
+        self._has_hosts = self._awaits_hosts = False
+        self._stopping_seconds = 0.0 if self._script is None else _hosts.STOPPING_SECONDS
         digest, self._essential_alike = digests(essential or {})
         self._spec = {
             "task": task or NO_TASK,
@@ -169,15 +188,15 @@ class Swarm:
         self._pause = 0.0
         self._line: Line | None = self._start(goes_on=False, resumes=data_dir is not None and join is None)
         try:
-            while not self._begun:
-                self._hear(1.0)
+            self._await_run()
         except EOFError:
             reason = self._line.why()
             self._line.close()
             raise Refused(reason) from None
         except BaseException:
-            self._line.close(0.0)
+            self._line.close(self._stopping_seconds)
             raise
+        Swarm._is_first = False
 
     def updated(self, steps: int | None = None, returns: Iterable[float] = (), infos: Iterable[Mapping[str, Any]] | None = None) -> bool:
         """To be called after each update of the parameters, or after each optimiser's step. True: something of others was added to them.
@@ -205,19 +224,36 @@ class Swarm:
         self._over, self._due = self._over or CLOSED, math.inf
         line = self._line
         if line is None:
+            self._stop_hosts()
             return
         try:
             self._save(mixes=False)
         finally:
             self._line = None
             self._begun = self._asked = self._held = self._saving = self._waits = self.alive = False
-            line.close(LEAVING_SECONDS + self._patience)
+            line.close(LEAVING_SECONDS + self._patience + self._stopping_seconds)
+            self._has_hosts &= not (self._over == CLOSED and line.has_left_well)
+            self._stop_hosts()
 
     def __enter__(self) -> Swarm:
         return self
 
     def __exit__(self, *_: object) -> None:
         self.close()
+
+    def _await_run(self) -> None:
+        while not self._begun:
+            self._hear(1.0)
+        until = time.perf_counter() + _hosts.JOINING_SECONDS
+        while self._awaits_hosts and time.perf_counter() < until:
+            self._hear(1.0)
+        if self._awaits_hosts:
+            log.warning("Grapevine: the script has not reached its Swarm on every host yet; training begins without those.")
+
+    def _stop_hosts(self) -> None:
+        if self._has_hosts:
+            self._has_hosts = False
+            _hosts.stop_all(str(self._data_dir))
 
     def _save(self, mixes: bool) -> None:
         """Waits for a checkpoint of the parameters as they are. A daemon that leaves has too little time for that of a large model."""
@@ -251,8 +287,7 @@ class Swarm:
         self._over, self._due, self._pause = None, 0.0, RESTART_SECONDS
         self._line = self._start(goes_on=True, resumes=True)
         try:
-            while not self._begun:
-                self._hear(1.0)
+            self._await_run()
         except EOFError:
             self._lost()
 
@@ -338,7 +373,9 @@ class Swarm:
             "engine": engine(),
             "goesOn": goes_on,
             **({} if self._run is None else {"run": self._run}),
+            **({} if self._script is None else {"script": self._script}),
         }
+        self._has_hosts = self._awaits_hosts = self._script is not None
         line = Line(words, offer, self._parameters.size)
         self._parameters.copy_to(line.mine)
         line.start()
@@ -388,6 +425,8 @@ class Swarm:
             self._before = self._before or (begin["updates"], begin["steps"])
             self._told = (begin["updates"] - self._before[0], begin["steps"] - self._before[1])
             self._begun = self.alive = True
+        elif "launched" in message:
+            self._awaits_hosts = False
         elif "saved" in message:
             self._saving = False
         elif "unshared" in message:
@@ -436,6 +475,8 @@ class Swarm:
             self.peers = event["peers"]
         elif event["event"] == "error":
             self._error = event
+        elif event["event"] == "host":
+            _hosts.report(event)
         # Advice on training comes too late for a loop that has ended.
         elif self._over == CLOSED and not event.get("code", "").startswith("checkpoint"):
             return

@@ -3,6 +3,7 @@ A model of Stable-Baselines3 (or of its contrib package) as a peer of a swarm:
 
     model.learn(1_000_000, callback=grapevine.sb3.Swarm(lan=True))              # founds a run and prints how to join it
     model.learn(1_000_000, callback=grapevine.sb3.Swarm(join="grapevine:AQ..."))
+    model.learn(1_000_000, callback=grapevine.sb3.Swarm(hosts=["a", "b"]))      # runs this script there too
 
 Shared are the policy's parameters and floating buffers, target networks included, SAC's entropy coefficient, and the statistics of VecNormalize.
 A callback stays in its run from one `learn` to the next. The model and its environments can be saved at any time, and load where there is no
@@ -27,6 +28,7 @@ from stable_baselines3.common.vec_env import VecEnv, VecNormalize, unwrap_vec_no
 
 from . import _swarm
 from ._loop import idle as _idle
+from ._loop import launched as _launched
 from ._loop.episodes import numbers_of
 from ._loop.essential import digests
 from ._parameters import Parameters, log
@@ -54,7 +56,7 @@ class Swarm(BaseCallback):
         **options: Any,
     ) -> None:
         """
-        join, lan and further options: as `grapevine.Swarm` takes them
+        join, lan, hosts and further options: as `grapevine.Swarm` takes them
         task: the environment's id and the algorithm, unless given
         essential: what all peers must have alike beside the network; the discount and what is normalised, unless given
         verbose: 0 prints nothing
@@ -82,8 +84,18 @@ class Swarm(BaseCallback):
         self._updates, self._steps = self.model._n_updates, self.num_timesteps
         self._returns: list[float] = []
         self._infos: list[dict[str, float]] = []
-        if self.verbose > 0 and not self._is_reused:
+        if _launched.rank() > 0 and not self._is_reused:
+            self._reseed()
+        elif self.verbose > 0 and not self._is_reused:
             print(_introduced(self.swarm))
+
+    def _reseed(self) -> None:
+        """Copies of a script with one seed would play the same episodes. Environments take a seed at their next reset."""
+        self.model.set_random_seed(_launched.own_seed(int(np.random.randint(2**31))))
+        self.model._last_obs = self.training_env.reset()  # type: ignore[assignment]
+        self.model._last_episode_starts = np.ones(self.training_env.num_envs, dtype=bool)
+        if self.model._vec_normalize_env is not None:
+            self.model._last_original_obs = self.model._vec_normalize_env.get_original_obs()
 
     def _take_part(self, vec: VecNormalize | None) -> _swarm.Swarm:
         """The peer of the last `learn` where the same model goes on, or a copy of it that was saved and loaded; otherwise a new one."""
@@ -265,6 +277,9 @@ def _essential(model: BaseAlgorithm, vec: VecNormalize | None) -> dict[str, obje
 
 def _introduced(swarm: _swarm.Swarm) -> str:
     lines = [f'Grapevine: others join with callback=grapevine.sb3.Swarm(join="{swarm.invitation or swarm.address}")']
+    # A swarm key closes the run of a launcher.
+    if swarm._script is not None:
+        lines = []
     if swarm.dashboard is not None:
         lines.append(f"Grapevine: the run's page is {swarm.dashboard}")
     return "\n".join(lines)

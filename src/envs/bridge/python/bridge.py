@@ -43,7 +43,7 @@ from grapevine_bridge.life.chance import SeparateGlobals, seed_globals  # noqa: 
 from grapevine_bridge.life.instances import Leave, instances  # noqa: E402
 from grapevine_bridge.life.interrupts import on_sigint  # noqa: E402
 from grapevine_bridge.life.windows import watch_over  # noqa: E402
-from grapevine_bridge.files import FileWatch  # noqa: E402
+from grapevine_bridge.files import FileWatch, installed_modules  # noqa: E402
 from grapevine_bridge.refusal import Refusal  # noqa: E402
 from grapevine_bridge.unsaved import unsaved_statistics  # noqa: E402
 
@@ -184,6 +184,7 @@ def describe_once(pipes):
         answer = {"description": description}
         answer["description"]["unsaved"] = [one for env in instances.all() for one in unsaved_statistics(env)]
         answer["description"]["files"] = watch.report(request["task"])
+        answer["description"]["packages"] = installed_modules()
         if found.players == 2:
             from grapevine_bridge.agents.random_play import try_game
 

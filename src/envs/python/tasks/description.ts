@@ -56,6 +56,8 @@ export interface Description extends Form {
   readonly release: string | null
   /** null: it is installed as a package. */
   readonly files?: UsedFiles | null
+  /** The installed modules that it imports. */
+  readonly packages?: readonly string[]
   readonly spaces?: readonly StoredSpaces[] | null
   readonly actionNames: readonly string[] | null
   /** What its calls took on this machine; null: timing failed; absent: it was not timed. */

@@ -8,6 +8,7 @@ import { type PythonTask, versionOf } from './names.ts'
 export function pythonSources(task: PythonTask, described: (options: Readonly<Record<string, unknown>>) => Description): FileSource {
   return {
     used: ({ maxEpisodeSteps: _, ...options }) => ('file' in task || 'module' in task ? (described(options).files ?? null) : null),
+    packages: ({ maxEpisodeSteps: _, ...options }) => described(options).packages ?? [],
     pickle: () => ('file' in task ? pickleDigests(task.file) : null),
     earlierVersions: () =>
       'file' in task ? earlierDigests(task.file).map((digest) => versionOf(task, digest.slice(0, DIGEST_DIGITS))) : [],

@@ -6,6 +6,7 @@
  *   {"unshared": [...]}        names of the program's buffers that its run does not have, once
  *   {"ready": {...}}            where it and its run are found (ProgramRun), once
  *   {"begin": {...}}            the program may learn (Begin); its parameters may be in the memory
+ *   {"launched": true}          each host of --hosts runs the program, or has failed
  *   {"answer": {...}}           to each boundary (Answer); what is to be added is in the memory
  *   {"saved": true}             after the answer to a boundary with "save": the checkpoint is written, or a warning said why not
  *   {"hold": true}, false       the program waits, or goes on
@@ -78,6 +79,7 @@ export interface Answer extends Others {
 export type Said =
   | { unshared: readonly string[] }
   | { saved: true }
+  | { launched: true }
   | { ready: ProgramRun }
   | { begin: Begin }
   | { answer: Answer }

@@ -14,11 +14,16 @@ import { openMemory } from './memory.ts'
 
 const TYPES = ['float16', 'float32', 'float64']
 
+const texts = z.array(z.string())
+
 const offerSchema: z.ZodType<Omit<ProgramOffer, 'folder'>> = z.strictObject({
   spec: programSchema,
-  essentialAlike: z.array(z.string()).exactOptional(),
-  buffers: z.array(z.string()).exactOptional(),
-  variances: z.array(z.string()).exactOptional(),
+  script: z
+    .strictObject({ words: texts, sources: texts, data: texts, importRoots: texts, packages: texts, client: z.string() })
+    .exactOptional(),
+  essentialAlike: texts.exactOptional(),
+  buffers: texts.exactOptional(),
+  variances: texts.exactOptional(),
   run: z
     .string()
     .regex(/^[0-9a-f]{64}$/)

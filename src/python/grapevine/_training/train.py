@@ -46,6 +46,7 @@ def train(
     callback: Callable[[Statistics], object] | None = None,
     until: str | None = None,
     hosts: str | os.PathLike[str] | Sequence[str] | None = None,
+    requirements: str | os.PathLike[str] | None = None,
     join: str | Sequence[str] | None = None,
     lan: bool = False,
     rendezvous: str | None = None,
@@ -72,6 +73,7 @@ def train(
     callback: called with `Statistics` up to four times a second, and at the end. Training ends when it returns False
     until: an earlier end: "solved" (see `threshold=`) or "success=0.9"; or, without `steps`, "minutes=10"
     hosts: machines that also train, reached by ssh: ["a", "b:4", "c python=~/rl/bin/python"], or a file of such entries
+    requirements: a requirements file, which each host installs, with Node, into a virtual environment below ~/.grapevine
     join: the invite token or address of a run to take part in, which then decides algorithm, seed and hyperparameters
     lan: accept peers from other machines
     rendezvous: "HOST:PORT" or "auto", where processes that run the same script meet; across machines it needs `swarm_key`
@@ -92,7 +94,7 @@ def train(
         raise TypeError("train() takes either steps= (of each peer) or total_steps= (of all peers together); leave one out.")
     if steps is None and total_steps is None and until is None and callback is None and join is None:
         raise TypeError('train() needs an end: steps=100_000, until="solved", or a callback that returns False.')
-    named = {"algo": algo, "seed": seed, "until": until, "hosts": hosts or None, "lan": lan or None, "rendezvous": rendezvous}
+    named = {"algo": algo, "seed": seed, "until": until, "hosts": hosts or None, "requirements": requirements, "lan": lan or None, "rendezvous": rendezvous}
     given = {name: value for name, value in {**named, "swarm_key": swarm_key, "search": None if search is False else search}.items() if value is not None}
     request: Message = {
         "steps": None if steps is None else _whole("steps", steps),

@@ -110,6 +110,12 @@ class FileWatch:
         return found
 
 
+def installed_modules() -> list[str]:
+    """The public top-level modules that this process has imported from installed packages, each before those that it imported itself."""
+    public = [(name, module) for name, module in reversed(list(sys.modules.items())) if re.fullmatch(r"[A-Za-z]\w*", name)]
+    return [name for name, module in public if INSTALLED.search(str(getattr(module, "__dict__", {}).get("__file__")))]
+
+
 def locate(task: dict[str, str]) -> tuple[str, str] | None:
     """The named file, and the folder from which it imports."""
     if task.get("file"):
@@ -183,10 +189,10 @@ def imported_by(nodes: list[ast.AST], source: str, folder: str) -> Iterator[str]
                 yield from (file for file in files if os.path.isfile(file) and is_below(file, folder))
 
 
-def named_by(nodes: list[ast.AST], source: str, folder: str) -> Iterator[str]:
-    """Files in NATIVE_FORMATS below the folder that a string of the source names, alone or joined to another that names a subfolder."""
+def named_by(nodes: list[ast.AST], source: str, folder: str, formats: tuple[str, ...] = NATIVE_FORMATS) -> Iterator[str]:
+    """Files in `formats` below the folder that a string of the source names, alone or joined to another that names a subfolder."""
     texts = {node.value for node in nodes if isinstance(node, ast.Constant) and isinstance(node.value, str)}
-    names = [text.lstrip("/") for text in texts if text.lower().endswith(NATIVE_FORMATS)]
+    names = [text.lstrip("/") for text in texts if text.lower().endswith(formats)]
     if not names:
         return
     starts = [os.path.join(root, text.strip("/")) for root in {folder, os.path.dirname(source)} for text in {"", *texts}]

@@ -1,0 +1,31 @@
+/** What the user is told about a host's Python, packages and logins. */
+import { harmless } from '../../observe/format.ts'
+import { flag } from '../../util/advice.ts'
+
+export interface HostWarning {
+  readonly code: 'host_versions' | 'host_logout'
+  readonly message: string
+}
+
+/** `versions`: how the host's differ; `remedy`: against systemd ending its peers. */
+export function hostWarnings(name: string, versions: string | null, remedy: string | null): HostWarning[] {
+  const differs = `Host ${name} has other versions, so its environment may behave differently: ${harmless(versions ?? '')}. Pin packages in ${flag('requirements', 'FILE')}, or name another Python with python= in a hosts file.`
+  const ends = `Host ${name} ends a user's processes at logout (KillUserProcesses), so its peers may stop with the launcher; ${remedy}.`
+  return [
+    ...(versions === null ? [] : [{ code: 'host_versions', message: differs } as const]),
+    ...(remedy === null ? [] : [{ code: 'host_logout', message: ends } as const]),
+  ]
+}
+
+export function noSuchPython(python: string): string {
+  return `python=${python} names no program there (a relative path begins in its home folder); correct it`
+}
+
+/** `requirements`: the file that was installed there, if any. */
+export function withPythonHint(cause: string, requirements: string | undefined): string {
+  return cause.replace(/^.*(does not have;|needs Python|is missing in|needs gymnasium|No module named).*/, (line) =>
+    requirements === undefined
+      ? `${line.replace(/\.$/, '')} (give ${flag('requirements', 'FILE')} to install packages, or name another Python with python= in a hosts file)`
+      : `${line.replace(/; (install|upgrade) .*|\.$/, '')}; add it to ${requirements}`,
+  )
+}
