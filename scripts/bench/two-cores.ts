@@ -13,7 +13,7 @@ export const study: Study<WallTimeRun & { readonly inNamespaces?: true }> = {
     HalfCheetah: { env: 'gym:HalfCheetah-v5', steps: 2_400_000, evalEvery: 40_000, threshold: 5_000 },
     Asterix: { env: 'MinAtar/Asterix-v0', steps: 4_000_000, evalEvery: 64_000, episodes: 8, threshold: 20 },
     // The beginning of a run that is long enough to learn.
-    Pong: { env: 'gym:PongNoFrameskip-v4', steps: 64_000, evalEvery: 16_000, threshold: 18, flags: { 'set.horizonSteps': '1000000' } },
+    Pong: { env: 'gym:PongNoFrameskip-v4', steps: 80_000, evalEvery: 16_000, threshold: 18, flags: { 'set.horizonSteps': '1000000' } },
   },
   sides: { one: { peers: 1 }, two: { peers: 2 }, namespaces: { peers: 2, inNamespaces: true, flags: LISTEN } },
   defaultSides: ['one', 'two'],
