@@ -78,17 +78,19 @@ async function ofOne(at: RunAt, { env, set, network }: Flags, version: string, e
 }
 
 async function ofSeveral(runs: readonly RunAt[], version: string): Promise<Made> {
-  if (runs.length > MAX_REPORTED_RUNS) {
-    const message = `A report can draw ${MAX_REPORTED_RUNS} runs so that they can be told apart, and ${runs.length} were named; name fewer.`
-    throw new GrapevineError('usage', 'local', message)
-  }
-  const [{ gatherReport }, { comparisonPage, labelled }] = await Promise.all([
+  const [{ gatherReport }, { comparisonPage }, { bySetting, labelled }] = await Promise.all([
     import('../pages/gather-report.ts'),
     import('../../observe/reports/comparison-page.ts'),
+    import('../../observe/reports/seeds.ts'),
   ])
   const reports = []
   for (const at of runs) reports.push(await gatherReport(at, version))
   const named = labelled(reports)
+  const lines = bySetting(named).length
+  if (lines > MAX_REPORTED_RUNS) {
+    const message = `A report can draw ${MAX_REPORTED_RUNS} runs so that they can be told apart, and ${lines} were named; name fewer. Seeds of one setting count as one.`
+    throw new GrapevineError('usage', 'local', message)
+  }
   const missing = named.flatMap(({ label, missing: sentences }) => sentences.map((sentence) => `${label}: ${sentence}`))
   return {
     html: comparisonPage(named, missing, await pageParts('report-page')),

@@ -9,6 +9,10 @@ export interface Line {
   readonly stroke: string
   readonly dash?: string
   readonly dots?: boolean
+  /** It is drawn over this axis only. */
+  readonly axis?: ReportData['axis']
+  /** It belongs to the mean before it: an edge of the band, or a seed that ran longer. */
+  readonly part?: 'low' | 'high' | 'seed'
   readonly points: readonly LinePoint[]
 }
 
@@ -25,6 +29,8 @@ export interface Chart {
 
 export interface ReportData {
   readonly axis: 'time' | 'steps'
+  /** Of the axis of steps, where they are not one peer's. */
+  readonly stepsLabel?: string
   /** The large charts at the top. */
   readonly results: readonly Chart[]
   readonly groups: readonly { readonly title: string; readonly charts: readonly Chart[] }[]
@@ -39,6 +45,8 @@ export interface ReportData {
 /** A record, and how its lines look. */
 export interface Drawn extends Omit<Line, 'points'> {
   readonly record: RunRecord
+  /** Moves each of its points. */
+  readonly place?: (point: LinePoint) => LinePoint
 }
 
 export const SUCCESS_RATE = 'rollout/success_rate'
@@ -106,7 +114,7 @@ export function smallChart({ lines, ...chart }: Chart): Chart[] {
 }
 
 export function linesOf(drawn: readonly Drawn[], points: (record: RunRecord) => LinePoint[]): Line[] {
-  return drawn.map(({ record, ...line }) => ({ ...line, points: points(record) }))
+  return drawn.map(({ record, place = (point) => point, ...line }) => ({ ...line, points: points(record).map(place) }))
 }
 
 /** `more`: lines beside those of training. */

@@ -29,7 +29,12 @@ function settingsOf({ manifest, settings }: RunReport): Map<string, string> {
   const { files, ...stated } = environment ?? {}
   const digests = Object.fromEntries(files?.digests ?? [])
   const all = [...flattened({ environment: { ...stated, file: digests }, ...rest }, ''), ...flattened(settings, '')]
-  return new Map(all.filter(([name]) => !NO_SETTING.test(name)))
+  // `env.processes` is in no manifest, and can change the number of environments.
+  const local = flattened(
+    { environment: { options: (settings as { readonly environmentOptions?: object } | null)?.environmentOptions } },
+    '',
+  )
+  return new Map([...local.filter(([name]) => name === 'environment.options.processes'), ...all.filter(([name]) => !NO_SETTING.test(name))])
 }
 
 function rank(name: string): number {

@@ -23,7 +23,15 @@ const copy = z.object({
 export const recordLine = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('run'), peer: z.string(), run: z.string(), version: z.string(), manifest: z.json(), settings: z.json() }),
   z.object({ kind: z.literal('life'), seconds: z.number(), unixSeconds: z.number(), incarnation: z.number(), steps: z.number() }),
-  z.object({ kind: z.literal('point'), seconds: z.number(), steps: z.number(), statistics: statisticsSchema }).loose(),
+  z
+    .object({
+      kind: z.literal('point'),
+      seconds: z.number(),
+      steps: z.number(),
+      swarmSteps: z.number().optional(),
+      statistics: statisticsSchema,
+    })
+    .loose(),
   z.object({
     kind: z.literal('return'),
     seconds: z.number(),

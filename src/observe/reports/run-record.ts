@@ -46,6 +46,8 @@ export interface RecordedPoint extends Point {
   /** Snapshots mixed since the point before, and the mean of their distances. */
   readonly mixes: number
   readonly mixDistance: number | null
+  /** Of all known peers; absent in records of 0.2.0. */
+  readonly swarmSteps?: number | undefined
 }
 
 /** Told ten times a second while it is new: a small task is learned between two points. */
@@ -206,7 +208,13 @@ export class RunRecord {
     const [mixes, mixDistance] = [this.#mixCount, this.#distances.value]
     this.#mixCount = 0
     this.#distances = new Mean()
-    return this.#add({ kind: 'point', ...pointOf(event, seconds, this.#mixMeans.take(), statistics), mixes, mixDistance })
+    return this.#add({
+      kind: 'point',
+      ...pointOf(event, seconds, this.#mixMeans.take(), statistics),
+      mixes,
+      mixDistance,
+      ...(event.swarm && { swarmSteps: event.swarm.steps }),
+    })
   }
 
   /** Takes in what a line says; returns the line. */

@@ -1,15 +1,17 @@
 /** The page about a run: what it shows, that nothing hostile in it comes alive, and that it needs nothing but itself (in real Chromium). */
+
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import axe from 'axe-core'
 import { pageParts } from '../../../src/cli/pages/page-parts.ts'
-import { comparisonPage, labelled } from '../../../src/observe/reports/comparison-page.ts'
+import { comparisonPage } from '../../../src/observe/reports/comparison-page.ts'
 import { encodeGif } from '../../../src/observe/reports/gif.ts'
 import { reportPage } from '../../../src/observe/reports/report-page.ts'
 import { RunRecord } from '../../../src/observe/reports/run-record.ts'
 import type { Playing, RunReport } from '../../../src/observe/reports/run-report.ts'
+import { labelled } from '../../../src/observe/reports/seeds.ts'
 import { status } from '../../cli/fake.ts'
 import { launchBrowser, skipWithoutBrowser } from '../../support/browser.ts'
 import { scratchFolder } from '../../support/scratch.ts'

@@ -27,7 +27,8 @@
     return [xs.reverse(), ys.reverse()]
   }
 
-  function draw({ lines, ...chart }, parent, height) {
+  function draw(chart, parent, height) {
+    const lines = chart.lines.filter((line) => (line.axis ?? axis) === axis)
     const [values, ...joined] = uPlot.join(lines.map(({ points }) => columns(points)))
     plots.draw({
       ...chart,
@@ -35,7 +36,7 @@
       height,
       legend: lines.length > 1 || data.namesLines,
       spans: data.restarts.map(([seconds, steps]) => (axis === 'time' ? { from: seconds, to: seconds } : { from: steps, to: steps })),
-      x: axis === 'time' ? { label: 'time', values, show: clock, marks: TIME_MARKS } : { label: 'steps', values },
+      x: axis === 'time' ? { label: 'time', values, show: clock, marks: TIME_MARKS } : { label: data.stepsLabel ?? 'steps', values },
       series: lines.map(({ points, dots, ...line }, i) => ({ ...line, dots: dots || points.length === 1, values: joined[i] })),
     })
   }

@@ -22,6 +22,9 @@ globalThis.plots = (() => {
 
   const percent = (value) => (value === null || value === undefined ? '-' : `${Math.round(100 * value)}%`)
 
+  /** Follows a colour's six hex digits. */
+  const BAND_ALPHA = '2e'
+
   const DASHES = { dashed: [7, 4], dotted: [2, 3] }
 
   /** The place of the value nearest to `at`, since lines need not have their points at the same places; `at` itself beyond a line's ends. */
@@ -74,11 +77,11 @@ globalThis.plots = (() => {
   }
 
   /**
-   * Draws `series` ({ label, stroke, values, width, dots, dash }) over `x` ({ label, values, show }) into a new card of `parent`.
-   * `bands`: two indices of series, from 1, with what lies between filled. `legend` false: the last value stands beside the title instead;
+   * Draws `series` ({ label, stroke, values, width, dots, dash, part }) over `x` ({ label, values, show }) into a new card of `parent`.
+   * A `part` is thin; from a `low` to the `high` after it is a band. `legend` false: the last value stands beside the title instead;
    * a legend shows the values under the pointer, or the last ones. `isShare`: the values are from 0 to 1. `isSetting`: each holds until the next.
    */
-  function draw({ title, about, x, series, bands, log, parent, height, spans, legend, isShare, isSetting }) {
+  function draw({ title, about, x, series, log, parent, height, spans, legend, isShare, isSetting }) {
     const shown = isShare ? percent : (value) => short(value, isSetting ? 6 : 3)
     const last = (values) => values.findLast((value) => value != null)
     const target = element('div', null, card(title, about, parent), 'plot')
@@ -99,10 +102,11 @@ globalThis.plots = (() => {
       scales: { x: { time: false }, y: log ? { distr: 3 } : { range: isShare ? [-0.02, 1.02] : around } },
       series: [
         { label: x.label, value: (_, value) => (value === null ? show(x.values.at(-1)) : show(value)) },
-        ...series.map(({ label, stroke, width, dots, dash, values }) => ({
+        ...series.map(({ label, stroke, width, dots, dash, part, values }) => ({
           label,
+          class: part && 'part',
           stroke: colour(stroke),
-          width: width ?? 2,
+          width: width ?? (part === undefined ? 2 : part === 'seed' ? 0.75 : 0),
           ...(isSetting ? { paths: uPlot.paths.stepped({ align: 1 }) } : {}),
           ...(dots ? { paths: () => null } : {}),
           spanGaps: true,
@@ -111,7 +115,7 @@ globalThis.plots = (() => {
           value: (_, value, __, at) => shown(at === null ? last(values) : value),
         })),
       ],
-      bands: bands ? [{ series: bands, fill: colour('--band') }] : [],
+      bands: series.flatMap(({ part, stroke }, i) => (part === 'high' ? [{ series: [i + 1, i], fill: colour(stroke) + BAND_ALPHA }] : [])),
       axes: [
         { ...axis, ...named, incrs: x.marks, space: 60, values: (_, ticks) => ticks.map((tick) => show(tick)) },
         { ...axis, size: 56, values: (_, ticks) => ticks.map((tick) => (tick === null ? '' : isShare ? percent(tick) : short(tick, 5))) },
@@ -127,6 +131,7 @@ globalThis.plots = (() => {
   /** A piece of the line, or a dot. */
   function markerStyle(line) {
     if (line === undefined) return 'display: none'
+    if (line.part) return `width: 18px; height: 8px; background: ${colour(line.stroke)}${BAND_ALPHA}`
     if (line.dots) return `width: 8px; height: 8px; border-radius: 4px; background: var(${line.stroke})`
     return `width: 18px; height: 0; border-top: 3px ${line.dash ?? 'solid'} var(${line.stroke})`
   }

@@ -25,11 +25,10 @@
         about: 'Last 100 episodes of each peer: the mean over peers, and from the lowest to the highest.',
         parent: main,
         height: 300,
-        bands: [3, 2],
         series: [
           { label: 'mean', stroke: '--curve', values: data.returns.mean },
-          { label: 'lowest', stroke: '--band', width: 1, values: data.returns.low },
-          { label: 'highest', stroke: '--band', width: 1, values: data.returns.high },
+          { label: 'lowest', stroke: '--curve', part: 'low', values: data.returns.low },
+          { label: 'highest', stroke: '--curve', part: 'high', values: data.returns.high },
         ],
       })
     }

@@ -1,0 +1,65 @@
+/** The curves of several seeds as their mean and a band from the lowest to the highest, and curves over the steps of a whole swarm. Pure. */
+import { type Chart, type Line, type LinePoint, pointsOf } from './charts.ts'
+import type { RunRecord } from './run-record.ts'
+
+/** Places at which seeds are averaged: one for every few pixels. */
+const BAND_POINTS = 201
+
+/** With x rising. */
+type Curve = readonly (readonly [x: number, y: number])[]
+
+/** Lines with one label are seeds of one setting. */
+export function withBands({ lines, ...chart }: Chart): Chart {
+  const settings = [...Map.groupBy(lines, ({ label }) => label).values()]
+  return { ...chart, lines: settings.flatMap((seeds) => (seeds.length === 1 ? seeds : [...band(seeds, 'time'), ...band(seeds, 'steps')])) }
+}
+
+/** The mean covers only what all seeds reached, since that of the longer runs alone would be biased. Beyond it each seed continues by itself. */
+function band(seeds: readonly Line[], axis: 'time' | 'steps'): Line[] {
+  const curves = seeds.map(({ points }) => rising(points.map(([seconds, steps, value]) => [axis === 'time' ? seconds : steps, value])))
+  const from = Math.max(...curves.map((curve) => curve[0]![0]))
+  const to = Math.min(...curves.map((curve) => curve.at(-1)![0]))
+  const line = (curve: Curve, part?: Line['part']): Line => {
+    const points = curve.map(([x, y]) => ({ seconds: x, steps: x, y }))
+    return { ...seeds[0]!, axis, ...(part && { part }), points: pointsOf(points, ({ y }) => y) }
+  }
+  if (from >= to) return curves.map((curve) => line(curve))
+  const places = Array.from({ length: BAND_POINTS }, (_, i) => Number((from + ((to - from) * i) / (BAND_POINTS - 1)).toFixed(3)))
+  const across = (combine: (...values: number[]) => number): Curve =>
+    places.map((x) => [x, combine(...curves.map((curve) => valueAt(curve, x)))])
+  const longer = curves.filter((curve) => curve.at(-1)![0] > to)
+  return [
+    line(across((...values) => values.reduce((sum, value) => sum + value) / values.length)),
+    line(across(Math.min), 'low'),
+    line(across(Math.max), 'high'),
+    ...longer.map((curve) => line([[to, valueAt(curve, to)], ...curve.filter(([x]) => x > to)], 'seed')),
+  ]
+}
+
+/** Adds the steps that the other peers had made by then. Records of 0.2.0 have no total, but the curves of those peers. */
+export function overSwarmSteps({ curves, peers }: RunRecord): (point: LinePoint) => LinePoint {
+  const counted: Curve = curves.points.flatMap(({ seconds, steps, swarmSteps }) =>
+    swarmSteps === undefined ? [] : [[seconds, swarmSteps - steps] as const],
+  )
+  const heard = peers.all.map(({ points }): Curve => points.map(([seconds, steps]) => [seconds, steps]))
+  return ([seconds, steps, value]) => {
+    const begun = (curve: Curve) => curve.length > 0 && curve[0]![0] <= seconds
+    const others = (begun(counted) ? [counted] : heard.filter(begun)).reduce((sum, curve) => sum + valueAt(curve, seconds), 0)
+    return [seconds, steps + Math.round(others), value]
+  }
+}
+
+/** Steps go back where a peer resumed from a checkpoint: what it did again stands for both. */
+function rising(points: Curve): Curve {
+  const kept: Curve[number][] = []
+  for (const point of points.toReversed()) if (point[0] < (kept.at(-1)?.[0] ?? Infinity)) kept.push(point)
+  return kept.reverse()
+}
+
+/** Linear between points, and constant beyond the ends. */
+function valueAt(curve: Curve, x: number): number {
+  const next = curve.findIndex((point) => point[0] >= x)
+  if (next <= 0) return curve.at(next)![1]
+  const [[x0, y0], [x1, y1]] = [curve[next - 1]!, curve[next]!]
+  return y0 + ((y1 - y0) * (x - x0)) / (x1 - x0)
+}

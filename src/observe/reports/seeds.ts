@@ -1,0 +1,74 @@
+/** Which runs of a report are seeds of one setting, and what runs and settings are called. Pure. */
+import { differingSettings } from './differences.ts'
+import type { RunReport } from './run-report.ts'
+
+export interface LabelledReport extends RunReport {
+  /** No other run of the page has it. */
+  readonly label: string
+}
+
+export interface Setting {
+  /** No other setting of the page has it. */
+  readonly label: string
+  readonly runs: readonly LabelledReport[]
+}
+
+/** Digits of a run's id in a label: enough for `--run`. */
+const LABEL_DIGITS = 6
+
+/** Characters of a setting with its value that still fit the legend of a small chart. */
+const MAX_SETTING_LABEL = 28
+
+/** What may differ between seeds: where they ran, when they ended, and what they wrote down. */
+const INCIDENTAL =
+  /^(seed|hosts|rendezvous|cores|threads|nice|memoryLimitBytes|mdns|trust|trustGiven|continues|until|metrics|checkpointMs|averaging\.partner)(\.|$)/
+
+/** Each by the first of these that no other shares: its name, its folder's name, a setting that each run has another value of, its id, its path. */
+export function labelled(reports: readonly RunReport[]): LabelledReport[] {
+  const setting = differingSettings(reports).find(
+    ([name, values]) => new Set(values).size === values.length && values.every((value) => name.length + value.length < MAX_SETTING_LABEL),
+  )
+  const choices = reports.map(({ name, path, replica }, i) => {
+    const id = replica.run.slice(0, LABEL_DIGITS)
+    const varied = setting === undefined ? null : `${setting[0]}=${setting[1][i]}`
+    return [name || null, path.split(/[/\\]/).at(-1)!, varied, name ? `${name} ${id}` : id, path]
+  })
+  return reports.map((report, i) => ({ ...report, label: ownChoice(choices, i) ?? `run ${i + 1}` }))
+}
+
+/** Runs with the same settings, as many peers, and different seeds go together. Every other run is a setting by itself. */
+export function bySetting(reports: readonly LabelledReport[]): Setting[] {
+  const differences = differencesOf(reports)
+  const alike = Map.groupBy(reports, ({ record }, i) => (record === null ? i : JSON.stringify(differences.map(([, values]) => values[i]))))
+  const seedOf = ({ manifest }: RunReport) => (manifest as { readonly seed?: number }).seed
+  const groups = [...alike.values()].flatMap((runs) => (new Set(runs.map(seedOf)).size === runs.length ? [runs] : runs.map((run) => [run])))
+  const varied = variedTexts(groups.map((runs) => runs[0]!))
+  const choices = groups.map((runs, i) => {
+    const { name, label, title } = runs[0]!
+    if (runs.length === 1) return [label]
+    return [runs.every((run) => run.name === name) ? name : null, varied[i]!, title].map((text) =>
+      text ? `${text} (${runs.length} seeds)` : null,
+    )
+  })
+  return groups.map((runs, i) => ({ runs, label: ownChoice(choices, i) ?? runs.map(({ label }) => label).join(', ') }))
+}
+
+function ownChoice(choices: readonly (readonly (string | null)[])[], own: number): string | null {
+  return choices[own]!.find((label) => label !== null && choices.every((other, i) => i === own || !other.includes(label))) ?? null
+}
+
+function differencesOf(reports: readonly RunReport[]): ReturnType<typeof differingSettings> {
+  const peers = reports.map(({ record }) => String(1 + Math.max(0, ...(record?.curves.points ?? []).map((point) => point.peers))))
+  return [...differingSettings(reports).filter(([name]) => !INCIDENTAL.test(name)), ['peers', peers]]
+}
+
+/** As "gamma=0.9 peers=4". A setting that only follows from an earlier one, as `finalLearningRate` does, is left out. */
+function variedTexts(reports: readonly RunReport[]): string[] {
+  let texts = reports.map(() => '')
+  const isFinal = ([name]: [string, string[]]) => Number(name.startsWith('final'))
+  for (const [name, values] of differencesOf(reports).sort((a, b) => isFinal(a) - isFinal(b))) {
+    const longer = texts.map((text, i) => `${text} ${name}=${values[i]}`.trim())
+    if (new Set(longer).size > new Set(texts).size && values.every((value) => value.length < MAX_SETTING_LABEL)) texts = longer
+  }
+  return texts
+}
