@@ -60,9 +60,12 @@ export function playSwarm(own: SavedPolicy, kept: SwarmPolicies, fetched: Fetche
       return (policies.length === 0 ? [null] : policies).map((policy) => ({ policy, ...entry }))
     }),
   ]
+  const policies = entries.flatMap(({ policy }) => policy ?? [])
   const results = entries.map(({ policy, ...entry }) => {
     const played = policy === null ? null : { ...policy, facts: { ...policy.facts, environment } }
-    const evaluation = played === null ? null : interruptible(() => evaluatePolicy(played, engine, how))
+    const what = `policy ${policies.findIndex((one) => one === policy) + 1} of ${policies.length}`
+    const play: PolicyPlay = { ...how, progress: (now) => how.progress?.(now, what) }
+    const evaluation = played === null ? null : interruptible(() => evaluatePolicy(played, engine, play))
     const numbers = { version: policy?.facts.version ?? null, mean: evaluation?.mean ?? null, deviation: evaluation?.deviation ?? null }
     const row: PeerResult = { ...entry, ...numbers, ...policy?.searchMember, ...infoMetrics(evaluation ?? {}) }
     return { policy, played, evaluation, row }

@@ -63,7 +63,8 @@ export class Explainer {
     const parts: Importance[] = []
     for (const part of this.#parts) {
       this.#hidden = part
-      const { mean } = yield* this.#evaluator.play(replica, options)
+      const what = `with part ${parts.length + 1} of ${this.#parts.length} shuffled`
+      const { mean } = yield* this.#evaluator.play(replica, { ...options, progress: (now) => options.progress?.(now, what) })
       parts.push({ part: part.name, mean, lost: whole.mean - mean })
     }
     return parts.sort((a, b) => b.lost - a.lost)

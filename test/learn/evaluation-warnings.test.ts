@@ -89,3 +89,9 @@ test('act warns once of a missing mask, and refuses the null that JSON makes of 
   assert.equal(mock.callCount(), 1)
   assert.throws(() => policy.act(JSON.parse('[null]')), { code: 'observation' })
 })
+
+test('progress is reported within episodes too', () => {
+  const seen: string[] = []
+  played(policyIn({ steps: 2 }), { episodes: 2, nEnvs: 1, progress: (now) => seen.push(`${now.played}/${now.episodes} ${now.steps}`) })
+  assert.deepEqual(seen, ['0/2 1', '1/2 2', '1/2 3', '2/2 4'])
+})

@@ -1,4 +1,5 @@
 /** `grapevine eval PATH`: plays whole episodes with a trained policy. */
+
 import { basename, dirname, resolve } from 'node:path'
 import type { Engine } from '../../engines/engine.ts'
 import { infoMetrics } from '../../envs/infos/metrics.ts'
@@ -14,6 +15,7 @@ import { DONE } from '../exit.ts'
 import type { Output } from '../io.ts'
 import { EVAL_EPISODES, EVAL_SEED, GIF_FRAME_MS, GIF_PIXELS, MAX_EVAL_EPISODES, MAX_GIF_FRAMES } from '../limits.ts'
 import { repeatedText, seatLines } from '../policies/game-text.ts'
+import { withProgress } from '../policies/progress.ts'
 import {
   addSavedArguments,
   environmentChoice,
@@ -84,10 +86,11 @@ export const addEval: AddCommand = (program, { io }, finish) => {
     await warnOfStatistics(policy, io.err)
     const engine = await createEngine(await registerSavedNetwork(policy.facts.network, network ?? null), { deterministic: true })
     const { returns, lengths, mean, deviation, sampled, games, nEnvs, warnings, ...metrics } =
-      swarm?.evaluation ?? (await hinted(() => interruptible(() => evaluatePolicy(policy, engine, play))))
+      swarm?.evaluation ??
+      (await withProgress(io.err, (progress) => hinted(() => interruptible(() => evaluatePolicy(policy, engine, { ...play, progress })))))
     const episodes = returns.length
     for (const { message } of warnings) io.err.write(`grapevine: ${message}\n`)
-    const parts = explain === true ? await explained(policy, engine, play) : null
+    const parts = explain === true ? await withProgress(io.err, (progress) => explained(policy, engine, { ...play, progress })) : null
     if (gif !== undefined) await writeGif(policy, engine, play, gif)
     const repeated = games && repeatedText(games, episodes)
     if (repeated) io.err.write(`grapevine: ${repeated}\n`)

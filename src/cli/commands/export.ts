@@ -5,8 +5,9 @@ import type { WhichReplica } from '../../policies/files/saved-policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
-import { EVAL_EPISODES, EVAL_SEED } from '../limits.ts'
-import { addSavedArguments, environmentChoice, namedRuns, reportedPlay, savedPolicy, usualReplica } from '../policies/saved.ts'
+import { EVAL_EPISODES, EVAL_SEED, MAX_EVAL_EPISODES } from '../limits.ts'
+import { withProgress } from '../policies/progress.ts'
+import { addSavedArguments, environmentChoice, namedRuns, reportedPlay, savedPolicy, usualReplica, wholeFlag } from '../policies/saved.ts'
 import { programOf } from '../program-words.ts'
 
 interface Flags {
@@ -14,10 +15,17 @@ interface Flags {
   readonly of?: string
   readonly format?: string
   readonly out?: string
+  readonly episodes?: string
   readonly env?: string
   readonly set?: readonly string[]
   readonly network?: string
   readonly json?: boolean
+}
+
+function episodesOf(given: string | undefined, of: string): number | undefined {
+  if (given === undefined) return undefined
+  if (of === 'swarm' || of === 'mean') return wholeFlag('--episodes', given, 1, MAX_EVAL_EPISODES)
+  throw new GrapevineError('usage', 'local', '--episodes needs --of swarm or --of mean: other exports play no episodes.')
 }
 
 export const addExport: AddCommand = (program, { io }, finish) => {
@@ -25,12 +33,13 @@ export const addExport: AddCommand = (program, { io }, finish) => {
     .description('Export a trained policy as safetensors, ONNX or TensorFlow.js.')
     .option('--format <name>', 'safetensors, onnx or tfjs (by the ending of --out)')
     .option('--out <file>', 'output file; a folder for tfjs')
+    .option('--episodes <n>', 'episodes for each policy of --of swarm or mean')
     .option('--json', 'print one JSON object')
     .addHelpText(
       'after',
       examples('grapevine export ~/.grapevine/default --out policy.safetensors', 'grapevine export ./run --out policy.onnx'),
     )
-  command.action(async (path: string | undefined, { run, of: asked, env, set, format: given, out, network, json }: Flags) => {
+  command.action(async (path: string | undefined, { run, of: asked, env, set, format: given, out, network, json, ...flags }: Flags) => {
     const { EXPORT_FORMATS, exportPolicy, formatOf } = await import('../../policies/files/export-policy.ts')
     const format = given ?? formatOf(out ?? '')
     const chosen = EXPORT_FORMATS.find((name) => name === format)
@@ -39,11 +48,12 @@ export const addExport: AddCommand = (program, { io }, finish) => {
     const [at] = await namedRuns('export', path, run, io.err)
     const usual = await usualReplica(at)
     const of = asked ?? usual
+    const episodes = episodesOf(flags.episodes, of)
     const choice = await environmentChoice(env, set, io.err)
     const how = usual === 'swarm' ? undefined : async () => ({ episodes: EVAL_EPISODES, deterministic: false, seed: EVAL_SEED })
     const swarm =
       of === 'swarm'
-        ? await (await import('../policies/swarm-best.ts')).bestOfSwarm(at, { choice, network: network ?? null, how }, io.err)
+        ? await (await import('../policies/swarm-best.ts')).bestOfSwarm(at, { choice, network: network ?? null, how, episodes }, io.err)
         : null
     const policy =
       swarm?.policy ??
@@ -77,7 +87,9 @@ export const addExport: AddCommand = (program, { io }, finish) => {
       : null
     // An export holds all that another format needs, so it is converted without its environment.
     const here = swarm ?? (policy.checkpoint !== null || of === 'mean' ? await reportedPlay(policy, choice, io.err) : null)
-    const { evaluation: ofMean, lacking } = await exportPolicy(policy, chosen, out, { engine, played: of === 'mean' ? here!.played : null })
+    const { evaluation: ofMean, lacking } = await withProgress(io.err, (progress) =>
+      exportPolicy(policy, chosen, out, { engine, played: of === 'mean' ? here!.played : null, episodes, progress }),
+    )
     const played = swarm?.evaluation ?? ofMean
     for (const { message } of played?.warnings ?? []) io.err.write(`grapevine: ${message}\n`)
     const evaluation = played && { mean: played.mean, episodes: played.returns.length }

@@ -51,13 +51,13 @@ export interface SearchResult extends FoundSettings {
 }
 
 /** Of the search in `folder`, whose peer had these `settings` and has just stopped. It goes into a new folder in there. Throws what `export` does. */
-export async function concludeSearch(folder: string, settings: PeerSettings, err: Pick<Output, 'write'>): Promise<SearchResult> {
+export async function concludeSearch(folder: string, settings: PeerSettings, err: Output, isQuiet = true): Promise<SearchResult> {
   const { modules, networkModule, environmentOptions: read } = settings
   // As `--set` gives them, since they are read as Python's literals once more.
   const inPython = modules.some(({ file }) => namedSource(file)?.inPython)
   const options = environmentOptions(environmentSet(read, inPython) as Assigned, false)
   const network = networkModule?.file
-  const best = await bestOfSwarm({ path: folder, run: '' }, { choice: { options }, network: network ?? null, isFresh: true }, err)
+  const best = await bestOfSwarm({ path: folder, run: '' }, { choice: { options }, network: network ?? null, isFresh: true, isQuiet }, err)
   const policy = join(await newFolder(join(folder, 'search'), digitsOf(best.policy.facts.run)), 'policy.safetensors')
   const engine = await registerSavedNetwork(best.policy.facts.network, network ?? null)
   await exportPolicy(best.policy, 'safetensors', policy, { engine, played: null })
@@ -85,7 +85,7 @@ export async function showResult(folder: string, settings: PeerSettings, advice:
   const { json, quiet, program } = options
   if (!json && !quiet) io.out.write('choosing the best member on fresh episodes\n')
   try {
-    const result = await concludeSearch(folder, settings, io.err)
+    const result = await concludeSearch(folder, settings, io.err, json || quiet)
     io.out.write(json ? `${JSON.stringify(resultEvent(result))}\n` : (quiet ? '' : result.best.table) + resultLines(result, program))
   } catch (error) {
     if (!(error instanceof GrapevineError)) throw error

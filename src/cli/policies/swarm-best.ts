@@ -1,4 +1,5 @@
 /** `--of swarm`: fetches the policies of trusted peers, lets them play (daemon/swarm-best.ts), and says how each did. */
+
 import { stat } from 'node:fs/promises'
 import { choosingPlay } from '../../daemon/search-result.ts'
 import { type PeerResult, playSwarm, type SwarmBest } from '../../daemon/swarm-best.ts'
@@ -15,6 +16,7 @@ import { GrapevineError } from '../../util/errors.ts'
 import type { Manifest } from '../../wire/manifest.ts'
 import type { Output } from '../io.ts'
 import type { RunAt } from '../runs/choice.ts'
+import { withProgress } from './progress.ts'
 import { hinted, reportedPlay, savedPolicy } from './saved.ts'
 
 export interface ReportedBest extends SwarmBest {
@@ -32,13 +34,17 @@ interface SwarmRequest {
   readonly how?: ((played: PolicyFile) => Promise<PolicyPlay>) | undefined
   /** The folder's peer has just stopped, and took the others' policies as it did. */
   readonly isFresh?: true
+  /** In place of the number that `how` has. */
+  readonly episodes?: number | undefined
+  /** Shows no progress. */
+  readonly isQuiet?: boolean
 }
 
 /** Throws `usage` unless `at` is in a data folder, and what loading and playing its own policy throws. */
 export async function bestOfSwarm(
   at: RunAt,
-  { choice, network, how, isFresh }: SwarmRequest,
-  err: Pick<Output, 'write'>,
+  { choice, network, how, isFresh, episodes, isQuiet }: SwarmRequest,
+  err: Output,
 ): Promise<ReportedBest> {
   const { path, run } = at
   if ((await stat(path).catch(() => null))?.isDirectory() === false)
@@ -55,8 +61,12 @@ export async function bestOfSwarm(
   const kept = await loadSwarmPolicies(path, choice, run)
   if (kept.peers.length === 0 && kept.members.length === 0)
     err.write(`grapevine: ${path} knows no trusted peer of this run, so its own best policy is the only one.\n`)
-  const playing = { environment: played.facts.environment, engine, how: (await how?.(played)) ?? choosingPlay(kept) }
-  const best = await hinted(() => playSwarm(own, kept, fetched, playing))
+  const usual = (await how?.(played)) ?? choosingPlay(kept)
+  const play = (progress?: PolicyPlay['progress']) => {
+    const playing = { environment: played.facts.environment, engine, how: { ...usual, episodes: episodes ?? usual.episodes, progress } }
+    return hinted(() => playSwarm(own, kept, fetched, playing))
+  }
+  const best = await (isQuiet ? play() : withProgress(err, play))
   return { ...best, manifest: kept.manifest, differences, table: tableOf(best.peers) }
 }
 

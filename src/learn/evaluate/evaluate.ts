@@ -23,6 +23,12 @@ import type { PlayedVector } from './match.ts'
 import { type GameResults, gameResults } from './results.ts'
 import { cutWarning, repeatsWarning } from './warnings.ts'
 
+/** `steps`: of all environments. `what`: which of several evaluations it is. */
+export type EvaluationProgress = (
+  now: { readonly played: number; readonly episodes: number; readonly steps: number },
+  what?: string,
+) => void
+
 export interface EvaluationOptions {
   /** How many, over all environments. */
   readonly episodes: number
@@ -36,6 +42,8 @@ export interface EvaluationOptions {
   readonly ended?: EpisodeEnd
   /** Where all environments played the same few episodes, they play on, uncounted, until it is clear whether they repeat each other. */
   readonly probes?: boolean
+  /** Called after each step. */
+  readonly progress?: EvaluationProgress | undefined
 }
 
 export interface Evaluation extends InfoMetrics {
@@ -86,7 +94,7 @@ export class Evaluator {
   /** The same with a pause after each step of all rows, for a caller that has other things to do as well. One evaluation at a time. */
   *play(
     replica: ActingReplica,
-    { episodes, deterministic, seed, snapshot, ended, probes }: EvaluationOptions,
+    { episodes, deterministic, seed, snapshot, ended, probes, progress }: EvaluationOptions,
   ): Generator<undefined, Evaluation> {
     const runner = this.#runner
     const { environment, running } = runner
@@ -102,6 +110,7 @@ export class Evaluator {
     const idle = this.#played
     let infos = null as InfoTable | null
     let cut = 0
+    const now = { played: 0, episodes, steps: 0 }
     const distinct = new Set<number>()
     // Sampled actions make equal problems end differently, and some problems differ only in how they end. Games have `distinct` instead.
     const [starts, outcomes] = [new Repeats(count), new Repeats(count)]
@@ -114,6 +123,7 @@ export class Evaluator {
     const leave = (i: number) => idle.fill(1, i * agents, (i + 1) * agents)
     const record: EpisodeEnd = (row, episodeReturn, length, info) => {
       const episode = next[row / agents]!++
+      now.played++
       returns[episode] = episodeReturn
       lengths[episode] = length
       if (info !== undefined) infos ??= new InfoTable(episodes)
@@ -139,6 +149,7 @@ export class Evaluator {
     for (let i = 0; i < count; i++) begun(i)
     leaveFinished()
     while (idle.includes(0)) {
+      for (let i = 0; i < count; i++) now.steps += 1 - idle[i * agents]!
       runner.observe()
       runner.step(random)
       for (let i = 0, row = 0; i < count; i++, row += agents) {
@@ -148,6 +159,7 @@ export class Evaluator {
         record(row, running.returnOf(row, agents), EVALUATION_EPISODE_STEPS)
         cut++
       }
+      progress?.(now)
       yield
     }
     const played = returns.filter((_, episode) => lengths[episode]! > 0)

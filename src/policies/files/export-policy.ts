@@ -11,7 +11,7 @@ import { sealTensors } from '../../store/formats/sealed-tensors.ts'
 import { policyTensors } from '../../store/policy-file.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { evaluatePolicy, type PolicyEvaluation } from '../evaluate-policy.ts'
+import { evaluatePolicy, type PolicyEvaluation, type PolicyPlay } from '../evaluate-policy.ts'
 
 export const EXPORT_FORMATS = ['safetensors', 'onnx', 'tfjs'] as const
 export type ExportFormat = (typeof EXPORT_FORMATS)[number]
@@ -30,6 +30,8 @@ export interface ExportOptions {
   readonly engine: EngineName | null
   /** The same policy, as it plays some episodes first; null: none. */
   readonly played: PolicyFile | null
+  readonly episodes?: number | undefined
+  readonly progress?: PolicyPlay['progress']
 }
 
 export interface ExportOutcome {
@@ -43,10 +45,10 @@ export async function exportPolicy(
   policy: PolicyFile,
   format: ExportFormat,
   out: string,
-  { engine, played }: ExportOptions,
+  { engine, played, episodes = MEAN_EPISODES, progress }: ExportOptions,
 ): Promise<ExportOutcome> {
   const { facts, lacking } = await describedFacts(policy.facts, format, engine)
-  const evaluation = played !== null && engine !== null ? await meanReturn(played, engine) : null
+  const evaluation = played !== null && engine !== null ? await meanReturn(played, engine, { episodes, progress }) : null
   const evaluated = { ...policy, facts: evaluation === null ? facts : { ...facts, returnMean: evaluation.mean } }
   if (format === 'tfjs') {
     const { loadBackend } = await import('../../engines/tfjs/backend.ts')
@@ -92,7 +94,7 @@ async function encoded(policy: PolicyFile, format: Exclude<ExportFormat, 'tfjs'>
   return (await import('../exports/onnx.ts')).encodeOnnx(policy)
 }
 
-async function meanReturn(policy: PolicyFile, name: EngineName): Promise<PolicyEvaluation> {
+async function meanReturn(policy: PolicyFile, name: EngineName, how: Pick<PolicyPlay, 'episodes' | 'progress'>): Promise<PolicyEvaluation> {
   const engine = await createEngine(name, { deterministic: true })
-  return evaluatePolicy(policy, engine, { episodes: MEAN_EPISODES, deterministic: true, seed: MEAN_SEED })
+  return evaluatePolicy(policy, engine, { ...how, deterministic: true, seed: MEAN_SEED })
 }
