@@ -78,6 +78,9 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
     const status = options.status()
     return status === null ? undefined : namesIn(status)(peer)
   }
+  /** A launcher's table shows who has come. */
+  const isInTable = (event: PeerEvent) =>
+    (event.event === 'served' || (event.event === 'peer' && event.state === 'alive')) && (options.launched?.().length ?? 0) > 0
   const showProgress = () => {
     const status = options.status()
     if (status !== null) {
@@ -143,7 +146,7 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
         default: {
           if (event.event === 'stopped') showEnd()
           const line = eventLine(event, nameOf)
-          if (line !== null && !options.quiet) print(`${line}\n`)
+          if (line !== null && !options.quiet && !isInTable(event)) print(`${line}\n`)
         }
       }
     },

@@ -34,6 +34,7 @@ test('on a terminal the table is redrawn in place, and news of a host goes above
   const live = written.out.slice('\r\u001b[2K'.length)
   assert.ok(live.startsWith(`${TABLE}\n12.0k steps`), live)
   written.out = ''
+  presenter.event({ event: 'peer', id: '12D3KooWone', state: 'alive' })
   presenter.event({ event: 'host', host: 'c', state: 'failed', peers: [], message: 'no\nNode' })
   assert.equal(written.out, `\r\u001b[2K${'\u001b[1A\u001b[2K'.repeat(5)}host c: no Node\n${live}`)
 })

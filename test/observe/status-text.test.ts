@@ -83,13 +83,12 @@ test('what a person sees of a status', () => {
     '             /ip4/10.0.0.2/tcp/4001/p2p/12D3KooWself',
     'up           3 min 4 s',
     'others       1 alive of 2 known',
-    'counters     rounds 71, refused_not_finite 3',
     '',
     'PEER         STATE     STEPS  RETURN  MIXES  REFUSED  TRUST       BECAUSE OF',
     '12D3KooWone  alive   140,000   470.2     45        0  1.00',
     '12D3KooWtwo  silent        -       -      0        3  0.13 muted  not_finite 3',
   ])
-  assert.equal(statusText({ ...status, peers: [], counters: {} }).at(-1), 'others       0 alive of 0 known')
+  assert.equal(statusText({ ...status, peers: [] }).at(-1), 'others       0 alive of 0 known')
 })
 
 test('tables', () => {

@@ -142,3 +142,12 @@ test("with others, the line has the swarm's steps and the names of three of them
   assert.equal(plainLine(standing), `${plainLine(own)}; swarm 4,200 steps (810/s); with a, b [2J, c and 1 more`)
   assert.equal(plainLine({ ...own, swarm: own }), plainLine(own))
 })
+
+test('of many addresses the best is shown, and one at a relay', () => {
+  const relayed = '/ip4/192.0.2.1/tcp/1/p2p/12D3KooWR/p2p-circuit/p2p/12D3KooWX'
+  const lines = greeting({ ...facts, addresses: [HERE, '/ip6/::1/tcp/1', THERE, relayed] })
+  assert.deepEqual(
+    lines.slice(2, 5).map((line) => line.slice(15)),
+    [THERE, relayed, 'and 2 more, which --json lists'],
+  )
+})

@@ -2,6 +2,7 @@
 
 import type { PeerState } from '../events.ts'
 import { count, duration, harmless, mean } from '../format.ts'
+import { bestAddress } from './addresses-text.ts'
 import { nameColumns, table } from './status-text.ts'
 
 export interface PeerRow {
@@ -35,7 +36,7 @@ export function peersText(rows: readonly PeerRow[], unixSeconds: number): string
     Object.entries(row.refused)
       .map(([code, times]) => `${code} ${count(times)}`)
       .join(', ') || '-',
-    harmless(withoutPeer(row.addresses[0] ?? '-')),
+    harmless(withoutPeer(bestAddress(row.addresses) ?? '-')),
   ])
   const bans = rows.flatMap(({ id, ban }) => (ban === null ? [] : [banLine(id, ban, unixSeconds)]))
   return [

@@ -1,7 +1,9 @@
 /** The answer of `grapevine status` for a person: what the run is, how this peer stands, and a table of the others. */
+
 import type { PeerStatus, SwarmTotals, TrustScope } from '../events.ts'
 import { count, distance, duration, harmless, mean, percent, plural } from '../format.ts'
 import { memberRows, namesIn, spaceText } from '../search/text.ts'
+import { addressLines } from './addresses-text.ts'
 import { infoTexts } from './info-text.ts'
 
 /** What is said of a peer that has no direct connection to any other of its run. */
@@ -42,16 +44,14 @@ export function statusText(status: PeerStatus): string[] {
     ...row('trusts', status.trusts && trustsText(status.trusts, status.search)),
     ['peer', status.peer],
     ...row('peer name', status.peerName),
-    ...status.addresses.map((address, i): [string, string] => [i === 0 ? 'addresses' : '', address]),
+    ...addressLines(status.addresses).map((address, i): [string, string] => [i === 0 ? 'addresses' : '', address]),
     ...reach(status),
     ['up', duration(status.uptimeSeconds)],
     ...row('machine', status.machine?.summary),
     ...row('forecast', status.forecast),
     ['others', `${count(alive)} alive of ${count(status.peers.length)} known`],
   ]
-  const counters = Object.entries(status.counters).map(([name, value]) => `${name} ${count(value)}`)
   const lines = rows.map(([name, value]) => `${name.padEnd(12)} ${value}`)
-  if (counters.length > 0) lines.push(`${'counters'.padEnd(12)} ${counters.join(', ')}`)
   const tables = [memberTable(status), status.peers.length === 0 ? [] : peerTable(status)]
   return [...lines, ...tables.flatMap((rows) => (rows.length === 0 ? [] : ['', ...rows]))]
 }

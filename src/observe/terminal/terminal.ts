@@ -1,11 +1,13 @@
 /**
  * What a daemon says to a person: pure functions from events and settings to lines of text. Where the lines go, and when, is the caller's.
  */
+
 import { renderUnicodeCompact } from 'uqr'
 import type { PeerEvent, PeerStatus, TrustScope } from '../events.ts'
 import { compact, count, distance, duration, harmless, mean, peerLabel, percent, plural, shortId } from '../format.ts'
 import { MAX_INFOS_IN_LINE, MAX_NAMES_IN_LINE } from '../limits.ts'
 import { copyText, latestScore, spaceText } from '../search/text.ts'
+import { addressLines, bestAddress, isLoopback } from './addresses-text.ts'
 import { infoTexts, successText } from './info-text.ts'
 import { trustsText } from './status-text.ts'
 
@@ -65,7 +67,7 @@ export interface Greeting {
 
 /** The first lines of a start: what is trained, the data folder, the addresses, and how others join. */
 export function greeting(facts: Greeting): string[] {
-  const [best] = [...facts.addresses].sort((a, b) => unlikely(a) - unlikely(b))
+  const best = bestAddress(facts.addresses)
   const reach = facts.addresses.every(isLoopback)
     ? `this machine only; for others: ${facts.command} --lan`
     : 'other machines that reach these addresses'
@@ -73,7 +75,7 @@ export function greeting(facts: Greeting): string[] {
     `Grapevine ${facts.version}: ${doing(facts)} ${harmless(facts.environment)} with ${facts.algorithm} (${facts.engine})${facts.steps === 0 ? '' : `, resuming from step ${facts.steps.toLocaleString('en-US')}`}`,
     `  data folder  ${facts.dataDir}`,
     ...(facts.peerName === undefined ? [] : [`  peer name    ${harmless(facts.peerName)}`]),
-    ...facts.addresses.map((address, i) => `  ${i === 0 ? 'addresses' : '         '}    ${address}`),
+    ...addressLines(facts.addresses).map((address, i) => `  ${i === 0 ? 'addresses' : '         '}    ${address}`),
     `  open to      ${reach}`,
     ...(facts.trusts === undefined ? [] : [`  trusts       ${trustsText(facts.trusts, facts.search)}`]),
     ...(facts.machine === undefined ? [] : [`  machine      ${facts.machine.summary}`]),
@@ -92,11 +94,6 @@ export function greeting(facts: Greeting): string[] {
       ? []
       : ['Open this in a browser to join:', `  ${facts.tabLink}`, ...renderUnicodeCompact(facts.tabLink).split('\n')]),
   ]
-}
-
-/** How seldom an address works for whoever it is given to: not every network has IPv6. */
-function unlikely(address: string): number {
-  return isLoopback(address) ? 2 : Number(address.startsWith('/ip6/'))
 }
 
 function doing({ command, observing }: Greeting): string {
@@ -229,7 +226,3 @@ export function eventLine(event: PeerEvent, nameOf: (peer: string) => string | u
 }
 
 const PEER_STATES = { alive: 'is here', silent: 'has fallen silent', left: 'has left', banned: 'is banned' } as const
-
-function isLoopback(address: string): boolean {
-  return /^\/ip4\/127\.|^\/ip6\/::1\/|^\/dns[46]?\/localhost\//.test(address)
-}

@@ -1,0 +1,22 @@
+/** Addresses for a person: a machine with several interfaces has a dozen, and one is enough. */
+
+/** Up to this many take no more lines than one and the remark about the others. */
+const MAX_LISTED = 2
+
+/** The one most likely to work on another machine: not every network has IPv6. */
+export function bestAddress(addresses: readonly string[]): string | undefined {
+  const rank = (address: string) => (isLoopback(address) ? 2 : Number(address.startsWith('/ip6/')))
+  return addresses.toSorted((a, b) => rank(a) - rank(b))[0]
+}
+
+/** An address at a relay is always among them, since it may be the only one that works. */
+export function addressLines(addresses: readonly string[]): readonly string[] {
+  if (addresses.length <= MAX_LISTED) return addresses
+  const relayed = addresses.filter((address) => address.includes('/p2p-circuit'))
+  const shown = new Set([addresses, relayed].flatMap((some) => bestAddress(some) ?? []))
+  return [...shown, `and ${addresses.length - shown.size} more, which --json lists`]
+}
+
+export function isLoopback(address: string): boolean {
+  return /^\/ip4\/127\.|^\/ip6\/::1\/|^\/dns[46]?\/localhost\//.test(address)
+}
