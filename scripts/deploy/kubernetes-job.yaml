@@ -28,14 +28,28 @@ spec:
   completionMode: Indexed
   completions: 4
   parallelism: 4
+  # Evictions do not count towards the limit of retries, and a wrong command is not retried. Needs Kubernetes 1.26.
+  podFailurePolicy:
+    rules:
+      - { action: Ignore, onPodConditions: [{ type: DisruptionTarget, status: 'True' }] }
+      - { action: FailJob, onExitCodes: { operator: In, values: [2] } }
   template:
     spec:
       subdomain: grapevine
-      restartPolicy: OnFailure
+      restartPolicy: Never
       securityContext: { fsGroup: 1000 }
       containers:
         - name: peer
           image: grapevine
+          # After SIGTERM a peer writes a checkpoint and exits with 0, which would complete its index. With 143 the pod is replaced.
+          command:
+            - /bin/sh
+            - -c
+            - |
+              trap 'kill -TERM $!; wait; exit 143' TERM
+              node lib/cli/grapevine.cjs "$@" &
+              wait $!
+            - grapevine
           args:
             - start
             - --env=LunarLander-v3

@@ -150,7 +150,7 @@ class Daemon implements PeerDaemon {
     const settings = await meetAtRendezvous(planned, { clock: systemClock, closers: this.#life.closers, warn: this.#warn, signal })
     this.#settings = settings
     const opener: Opener = {
-      ...{ settings, life: this.#life, log: this.#log, link: this.#link, signal },
+      ...{ settings, life: this.#life, log: this.#log, warn: this.#warn, link: this.#link, signal },
       on: (listener) => this.on(listener),
       stop: (reason) => void this.stop(reason),
       fail: (error, reason) => this.#fail(error, reason),

@@ -87,5 +87,8 @@ export const RENDEZVOUS_POLL_MS = 250
 /** For one attempt, where a firewall drops it. */
 export const RENDEZVOUS_CONNECT_MS = 3_000
 
+/** A listener that answers no greeting for this long is reported: with the start of a peer, within 10 s. */
+export const RENDEZVOUS_SILENCE_MS = 4_000
+
 /** Milliseconds between two snapshots for reports at least: steps double quickly at first, and a run of one second still has a middle. */
 export const SNAPSHOT_REST_MS = 100

@@ -39,6 +39,8 @@ export interface LearnerSettings {
   readonly deterministic: boolean
   /** `--cores`; absent: nothing is planned. */
   readonly cores?: number
+  /** `--max-memory`, within which workers are planned. */
+  readonly memoryLimitBytes?: number | null | undefined
   readonly chosen?: readonly Chosen[]
   /** How it uses them, which the Workers port of a daemon plans; absent: environments are stepped as their options say. */
   readonly machine?: MachineUse

@@ -28,6 +28,7 @@ import {
   MAX_STEPS_PER_SECOND,
 } from './limits.ts'
 import { coresOfEach, type Host, hasRemote, isLocal, REQUIREMENTS_NEED_HOSTS, refuseWithHosts } from './machines/hosts.ts'
+import { coresOfRank } from './machines/ranks.ts'
 import { type Rendezvous, rendezvousOf, type Variables } from './machines/rendezvous.ts'
 import type { UntilGiven } from './readers.ts'
 import { chooseRun, isRunDigits, type RunChoice } from './run-choice.ts'
@@ -163,7 +164,9 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   if (hosts !== undefined) refuseWithHosts(sources.command, given, isAgents || (sources.program != null && !sources.program.script), faults)
   if (given.requirements !== undefined && !hasRemote(hosts)) faults.add('usage', REQUIREMENTS_NEED_HOSTS)
   const beside = hosts?.find(isLocal)?.peers
-  const cores = given.cores ?? (beside === undefined ? defaultCores(sources.cores ?? 1) : coresOfEach(sources.cores ?? 1, beside + 1))
+  const available = sources.cores ?? 1
+  const share = coresOfRank(available, sources.variables ?? {})
+  const cores = given.cores ?? (beside === undefined ? (share ?? defaultCores(available)) : coresOfEach(share ?? available, beside + 1))
   const threadCores = given.observe === true || given.network !== undefined || isAgents ? 1 : cores
   const actors = actorCount(given, threadCores)
   if (actors === 'not deterministic')

@@ -1,9 +1,12 @@
 /** A scheduler starts the same command everywhere, in any order, and again after a failure. */
+
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { createPeer } from '../../src/index.ts'
+import { LOCK_STALE_MS } from '../../src/platform/node/limits.ts'
+import { lockFromNode } from '../support/foreign-lock.ts'
 import { freePort } from '../support/free-port.ts'
 import { Job } from '../support/rendezvous.ts'
 
@@ -29,7 +32,12 @@ test('three at once make one run; other settings are named; started again they c
   })
 
   await job.stop()
-  const again = await job.start(words, [0, 0])
+  // The job is requeued because its first node failed.
+  lockFromNode(dataDir, 130_000)
+  const requeued = job.start(words, [0, 0])
+  assert.match(await job.warning('lock_waits'), /locked by process 4242 on node1, which has been silent for \d+ s/)
+  lockFromNode(dataDir, LOCK_STALE_MS + 1_000)
+  const again = await requeued
   assert.deepEqual(
     again.map(({ run }) => run),
     [first[0]!.run, first[0]!.run],

@@ -37,7 +37,10 @@ test('a peer that is not listened to, with the causes', () => {
 test('more memory than --max-memory allows', () => {
   const { code, message, data } = outOfMemory(1_610_612_736, 1_073_741_824)
   assert.equal(code, 'out_of_memory')
-  assert.equal(message, 'This peer has 1.50 GiB of memory, more than the 1.00 GiB it may have (--max-memory), and exits; start it again.')
+  assert.equal(
+    message,
+    'This peer has 1.50 GiB of memory with its workers, more than the 1.00 GiB it may have (--max-memory), and exits; start it again.',
+  )
   assert.deepEqual(data, { usedBytes: 1_610_612_736, limitBytes: 1_073_741_824 })
 })
 

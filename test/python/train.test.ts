@@ -111,3 +111,21 @@ test('copies of a script meet at a rendezvous or join, and another class is refu
   const runs = await Promise.all([...met, joiner].map((script) => script.result(/^run (\w+)$/m)))
   assert.equal(new Set(runs).size, 1)
 })
+
+test("a scheduler's signal to every process ends the script only after its checkpoint", { skip: onLinux }, async (context) => {
+  const cwd = project(join(scratchFolder(), 'job'))
+  const script = runScript(context, cwd, { data_dir: 'run' })
+  await script.until(/("peers".*){3}/s)
+  const newest = () =>
+    readdirSync(join(cwd, 'run/checkpoints'))
+      .filter((name) => /^\d/.test(name))
+      .sort()
+      .at(-1)
+  const before = newest()
+  const pids = processesIn(cwd)
+  assert.ok(pids.length >= 3, 'the script, its daemon and a worker')
+  for (const { pid } of pids) process.kill(pid, 'SIGUSR2')
+  assert.deepEqual(await once(script.child, 'exit'), [null, 'SIGUSR2'])
+  assert.notEqual(newest(), before)
+  assert.ok(!readdirSync(join(cwd, 'run')).includes('lock'))
+})

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
 import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { createServer, type Socket } from 'node:net'
 import { test } from 'node:test'
 import { meetAtRendezvous } from '../../src/daemon/process/rendezvous.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
@@ -86,4 +88,52 @@ test('a peer says that it waits, and gives up where nobody ever listens', async 
     message: /after 15 minutes/,
   })
   assert.deepEqual(warned, ['rendezvous_waits'])
+})
+
+test('a foreign listener is named within 10 s; a silent one that may be a busy creator only in a warning', async (context) => {
+  const port = await freePort()
+  let answer = (socket: Socket) => socket.end('HTTP/1.1 400 Bad Request\r\n')
+  const server = createServer((socket) => answer(socket.on('error', () => undefined).resume())).listen(port, '127.0.0.1')
+  context.after(() => void server.close())
+  await once(server, 'listening')
+  const warned: string[] = []
+  const meet = () => {
+    let nowMs = 0
+    const sleep = async (ms: number) => {
+      nowMs += ms
+      assert.ok(nowMs < 10_000)
+    }
+    return meetAtRendezvous(given({ rendezvous: `localhost:${port}` }), {
+      clock: { now: () => nowMs, sleep },
+      closers: { push: () => assert.fail('it took the address') },
+      warn: (_, message) => void warned.push(message),
+      signal: new AbortController().signal,
+    })
+  }
+  const refusal = { code: 'cannot_join', message: new RegExp(`^Another program listens at the rendezvous 127.0.0.1:${port},.* free port`) }
+  await assert.rejects(meet(), refusal)
+  answer = (socket) => socket.end()
+  await assert.rejects(meet(), refusal)
+  const claim = createSocket('udp4').bind(port, '127.0.0.1')
+  context.after(() => void claim.close())
+  await once(claim, 'listening')
+  assert.ok('join' in (await meet()).run)
+  assert.match(String(warned), /^A program listens at .* keeps trying/)
+})
+
+test('the ranks on a node divide its cores, once', () => {
+  const cores = (available: number, variables: Record<string, string>, flags = {}) =>
+    resolveSettings({ command: 'start', addresses: [], flags, file: null, variables, randomSeed: 1, cores: available }).cores
+  assert.deepEqual(
+    ['8', '64', '1', '0', 'x'].map((LOCAL_WORLD_SIZE) => cores(32, { LOCAL_WORLD_SIZE })),
+    [4, 1, 31, 31, 31],
+  )
+  assert.equal(cores(32, { LOCAL_WORLD_SIZE: '8' }, { cores: 6 }), 6)
+  const step = { SLURM_STEP_TASKS_PER_NODE: '4(x2),2', SLURM_CPUS_ON_NODE: '16' }
+  assert.deepEqual(
+    ['0', '1', '2'].map((SLURM_NODEID) => cores(32, { ...step, SLURM_NODEID })),
+    [4, 4, 8],
+  )
+  assert.equal(cores(4, { ...step, LOCAL_WORLD_SIZE: '4' }), 4, 'bound to its share already')
+  assert.equal(cores(32, { SLURM_STEP_TASKS_PER_NODE: '1(x4)', SLURM_CPUS_PER_TASK: '8', LOCAL_WORLD_SIZE: '4' }), 2)
 })

@@ -18,7 +18,7 @@ export class Job {
   start(words: readonly string[], delaysMs: readonly number[]) {
     return Promise.all(
       delaysMs.map(async (delayMs) => {
-        await sleep(delayMs)
+        if (delayMs > 0) await sleep(delayMs)
         const daemon = TestDaemon.spawn({ after: () => undefined }, words, { dataDir: this.dataDir, stepsPerSecond: 500 })
         this.#daemons.push(daemon)
         const { run, peer, addresses } = await daemon.event('listening', DEADLINE_MS)
@@ -26,6 +26,11 @@ export class Job {
         return { daemon, run, peer, addresses }
       }),
     )
+  }
+
+  /** Its message, from the first process that gives it. */
+  async warning(code: string): Promise<string> {
+    return (await Promise.any(this.#daemons.map((daemon) => daemon.event('warning', DEADLINE_MS, (event) => event.code === code)))).message
   }
 
   /** As a scheduler ends a job. */

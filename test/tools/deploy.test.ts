@@ -1,11 +1,15 @@
 /** What scripts/deploy promises: peers come back by themselves, in whatever order machines do. */
+
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { parse } from 'yaml'
+import { parse, parseAllDocuments } from 'yaml'
 import { exitCodeOf } from '../../src/cli/exit.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
+import { scratchFolder } from '../support/scratch.ts'
 
 const read = (name: string) => readFileSync(join(import.meta.dirname, '../../scripts/deploy', name), 'utf8')
 
@@ -25,4 +29,28 @@ test('the containers start with the machine, each goes on with its run, and no j
     assert.equal(restart, 'unless-stopped')
     assert.match(command, / --continue /)
   }
+})
+
+test('neither the job nor its step ends with a failed node', () => {
+  assert.match(read('slurm.sbatch'), /^#SBATCH --no-kill$.*^srun --no-kill /ms)
+})
+
+test("an evicted pod fails after its peer has saved; otherwise it has the peer's exit code", {
+  skip: process.platform === 'win32',
+}, async () => {
+  const [shell, ...words] = parseAllDocuments(read('kubernetes-job.yaml')).at(-1)!.toJS().spec.template.spec.containers[0].command
+  const cwd = scratchFolder()
+  mkdirSync(join(cwd, 'lib/cli'), { recursive: true })
+  const peer = `if (process.argv[2] !== 'start') process.exit(Number(process.argv[2]))
+    const training = setTimeout(() => {}, 60_000)
+    process.on('SIGTERM', () => setTimeout(() => { require('fs').writeFileSync('checkpoint', 'saved'); clearTimeout(training) }, 50))
+    console.log('training')`
+  writeFileSync(join(cwd, 'lib/cli/grapevine.cjs'), peer)
+  const pod = (argument: string) => spawn(shell, [...words, argument], { cwd })
+  for (const code of [0, 75]) assert.deepEqual(await once(pod(`${code}`), 'exit'), [code, null])
+  const evicted = pod('start')
+  await once(evicted.stdout, 'data')
+  evicted.kill('SIGTERM')
+  assert.deepEqual(await once(evicted, 'exit'), [143, null])
+  assert.equal(readFileSync(join(cwd, 'checkpoint'), 'utf8'), 'saved')
 })

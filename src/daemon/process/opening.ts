@@ -1,7 +1,9 @@
 /** What a daemon takes from its machine: the data folder, then sockets and threads. Each is handed to the closers as soon as it is open. */
+
 import type { PeerEvent } from '../../observe/events.ts'
 import type { PeerPorts } from '../../peer/run/run.ts'
-import { type DataFolder, openDataFolder, openSharedFolder, requireFolder } from '../../platform/node/data-folder.ts'
+import { type DataFolder, openDataFolder, requireFolder } from '../../platform/node/data-folder.ts'
+import { inheritFolder, openSharedFolder } from '../../platform/node/inherited-folder.ts'
 import { defaultMemoryLimit, watchMemory } from '../../platform/node/memory-watchdog.ts'
 import { type PatientClock, patientClock } from '../../platform/node/patient-clock.ts'
 import { ProgramLearner } from '../../platform/node/program/learner.ts'
@@ -30,6 +32,7 @@ export interface Opener {
   readonly signal: AbortSignal
   readonly link?: ProgramLink | undefined
   on(listener: (event: PeerEvent) => void): () => void
+  warn(code: string, message: string): void
   stop(reason: string): void
   fail(error: unknown, reason: string): void
 }
@@ -43,10 +46,13 @@ export interface Opened {
 }
 
 /** The data folder, this daemon's alone from now on. */
-export async function openFolder({ settings: { run, dataDir }, life, signal, fail }: Opener): Promise<DataFolder> {
+export async function openFolder({ settings, life, signal, warn, fail }: Opener): Promise<DataFolder> {
+  const { run, dataDir, rendezvous, continues } = settings
   signal.throwIfAborted()
   if ('resume' in run) await requireFolder(dataDir)
-  const folder = await ('proposed' in run && dataDir !== null ? openSharedFolder(dataDir) : openDataFolder(dataDir))
+  const mayInherit = dataDir !== null && (rendezvous !== undefined || continues || 'resume' in run)
+  const inherit = 'proposed' in run ? openSharedFolder : inheritFolder
+  const folder = await (mayInherit ? inherit(dataDir, { signal, warn }) : openDataFolder(dataDir))
   life.closers.push(() => folder.release())
   void folder.lost.then((error) => fail(error, 'data folder lost'))
   return folder

@@ -11,7 +11,7 @@ const GIB = 1_073_741_824
 
 export function outOfMemory(usedBytes: number, limitBytes: number): GrapevineError {
   const gib = (bytes: number) => `${(bytes / GIB).toFixed(2)} GiB`
-  const message = `This peer has ${gib(usedBytes)} of memory, more than the ${gib(limitBytes)} it may have (${flag('max-memory')}), and exits; start it again.`
+  const message = `This peer has ${gib(usedBytes)} of memory with its workers, more than the ${gib(limitBytes)} it may have (${flag('max-memory')}), and exits; start it again.`
   return new GrapevineError('out_of_memory', 'local', message, { usedBytes, limitBytes })
 }
 

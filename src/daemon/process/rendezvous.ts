@@ -2,16 +2,20 @@
  * `--rendezvous`: decides whether this process creates the run or joins it. The one that can bind the address creates; the others wait until it
  * listens. The address is claimed by a UDP socket that reads nothing, because the TCP port is bound only much later, by libp2p.
  *
- * Fails with `timeout` where nobody has taken the address after RENDEZVOUS_MS.
+ * Fails with `timeout` where nobody has taken the address after RENDEZVOUS_MS, and with `cannot_join` where another program has it.
  */
+
 import { createSocket } from 'node:dgram'
 import { lookup } from 'node:dns/promises'
 import { connect, isIP } from 'node:net'
+import { systemClock } from '../../platform/node/clock.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Rendezvous } from '../../settings/machines/rendezvous.ts'
 import { defaultListen, type PeerSettings } from '../../settings/settings.ts'
+import { languageAt } from '../../swarm/links/probe.ts'
+import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { RENDEZVOUS_CONNECT_MS, RENDEZVOUS_MS, RENDEZVOUS_PATIENCE_MS, RENDEZVOUS_POLL_MS } from '../limits.ts'
+import { RENDEZVOUS_CONNECT_MS, RENDEZVOUS_MS, RENDEZVOUS_PATIENCE_MS, RENDEZVOUS_POLL_MS, RENDEZVOUS_SILENCE_MS } from '../limits.ts'
 import { BLOCKED_BY_SYSTEM } from '../unreached.ts'
 import type { Closers } from './closers.ts'
 import { isFree } from './free-port.ts'
@@ -31,22 +35,34 @@ export async function meetAtRendezvous(settings: PeerSettings, { clock, closers,
   const { host, port, address } = rendezvous
   const beganMs = clock.now()
   let isTold = false
+  let absentMs = beganMs
   for (;;) {
     const claimed = await claim(rendezvous)
-    if (claimed !== null) {
+    if (typeof claimed === 'object') {
       closers.push(claimed.release)
       const isDefault = String(settings.listen) === String(defaultListen(rendezvous.lan))
       const others = isDefault ? [] : settings.listen.filter((own) => !own.endsWith(`/tcp/${port}`))
       return { ...settings, listen: [claimed.listen, ...others] }
     }
     if (!('newRun' in run || 'program' in run)) return settings
-    if (await answers(rendezvous, signal)) return { ...settings, run: { join: [address], proposed: run } }
+    const joining = { ...settings, run: { join: [address], proposed: run } }
+    const language = await languageAt(address, systemClock, signal)
+    if (language === 'libp2p' || language === 'private') return joining
+    if (language === 'other') throw foreignListener(rendezvous)
+    if (!(await answers(rendezvous, signal))) absentMs = clock.now()
+    else if (clock.now() - absentMs >= RENDEZVOUS_SILENCE_MS) {
+      if (claimed === 'occupied') throw foreignListener(rendezvous)
+      // From another machine a silent program looks like a creator that is busy loading its environment.
+      const found = `A program listens at the rendezvous ${host}:${port} and does not answer as a peer. This peer keeps trying`
+      warn('rendezvous_waits', `${found}; if that is another program, ${otherPort(host)}.`)
+      return joining
+    }
     const waitedMs = clock.now() - beganMs
     const what = `${host}:${port} is no free address of this machine, and no peer listens there`
     const check = 'check that one of the processes runs on that host, and that no firewall blocks the port'
     if (waitedMs >= RENDEZVOUS_MS)
       throw new GrapevineError('timeout', 'network', `${what} after ${RENDEZVOUS_MS / 60_000} minutes; ${check}. ${BLOCKED_BY_SYSTEM}`)
-    if (waitedMs >= RENDEZVOUS_PATIENCE_MS && !isTold) {
+    if (absentMs - beganMs >= RENDEZVOUS_PATIENCE_MS && !isTold) {
       isTold = true
       warn('rendezvous_waits', `${what} yet. This peer waits up to ${RENDEZVOUS_MS / 60_000} minutes; ${check}.`)
     }
@@ -54,10 +70,22 @@ export async function meetAtRendezvous(settings: PeerSettings, { clock, closers,
   }
 }
 
-/** null: the address is another machine's or another process's, or its name is not known yet, as that of a pod which is still starting. */
-async function claim({ host, port }: Rendezvous): Promise<{ readonly listen: string; release(): void } | null> {
+function foreignListener({ host, port }: Rendezvous): GrapevineError {
+  const message = `Another program listens at the rendezvous ${host}:${port}, and does not answer as a peer; ${otherPort(host)}.`
+  return new GrapevineError('cannot_join', 'local', message)
+}
+
+function otherPort(host: string): string {
+  return `give every process ${flag('rendezvous', `${isIP(host) === 6 ? `[${host}]` : host}:PORT`)} with a free port`
+}
+
+/**
+ * `taken`: the address is another machine's or another creator's, or its name is not known yet, as that of a pod which is still starting.
+ * `occupied`: it is this machine's, and a program that has not claimed it uses the TCP port.
+ */
+async function claim({ host, port }: Rendezvous): Promise<{ readonly listen: string; release(): void } | 'taken' | 'occupied'> {
   const found = await lookup(host, { order: 'ipv4first' }).catch(() => null)
-  if (found === null) return null
+  if (found === null) return 'taken'
   const socket = createSocket(found.family === 6 ? 'udp6' : 'udp4')
   const isBound = await new Promise<boolean>((resolve) => {
     socket.on('error', () => resolve(false))
@@ -67,7 +95,7 @@ async function claim({ host, port }: Rendezvous): Promise<{ readonly listen: str
   const ip = isIP(host) !== 0 ? host : found.family === 6 ? '::' : '0.0.0.0'
   if (isBound && (await isFree(ip, port))) return { listen: `/ip${found.family}/${ip}/tcp/${port}`, release: () => void socket.close() }
   socket.close()
-  return null
+  return isBound ? 'occupied' : 'taken'
 }
 
 function answers({ host, port }: Rendezvous, signal: AbortSignal): Promise<boolean> {

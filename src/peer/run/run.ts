@@ -105,7 +105,7 @@ export function learnerSettings(
     engine: settings.engine,
     deterministic: settings.deterministic,
     // An observer steps no environment.
-    ...(settings.observe ? {} : { cores: settings.cores, chosen: settings.chosen }),
+    ...(settings.observe ? {} : { cores: settings.cores, chosen: settings.chosen, memoryLimitBytes: settings.memoryLimitBytes }),
     threads: settings.threads,
     // Actor threads would go on with another member's values.
     actors: manifest.search === undefined ? settings.actors : 0,

@@ -23,7 +23,7 @@ import {
   STOP_POLL_MS,
   STOP_WAIT_MS,
 } from './limits.ts'
-import { lockHolder } from './lock.ts'
+import { holderElsewhere, lockHolder } from './lock.ts'
 import { isRunning } from './processes.ts'
 import { pipeName } from './system/windows.ts'
 
@@ -304,6 +304,11 @@ async function noDaemon(dataDir: string): Promise<GrapevineError> {
   if (holder !== null) {
     const message = `Process ${holder.pid} has ${dataDir} and does not answer yet: it is starting or leaving; try again in a moment.`
     return new GrapevineError('not_ready', 'local', message)
+  }
+  const far = await holderElsewhere(dataDir)
+  if (far !== null) {
+    const message = `${dataDir} is in use by ${far.name}, last seen ${Math.round(far.quietMs / 1_000)} s ago. A daemon answers only on its own machine; run this command there.`
+    return new GrapevineError('no_daemon', 'local', message)
   }
   return new GrapevineError(
     'no_daemon',

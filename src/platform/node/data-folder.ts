@@ -34,18 +34,20 @@ export function openDataFolder(named: string | null, home = homeFolder()): Promi
   return openFirstFree((number) => defaultFolder(home, number), `default data folders in ${join(home, '.grapevine')}`)
 }
 
-/** For peers that were all given the same folder: that one, or where it is in use the first free one of `peers/2`, `peers/3`, ... in it. */
-export function openSharedFolder(named: string): Promise<DataFolder> {
-  return openFirstFree((number) => (number === 1 ? resolve(named) : resolve(named, 'peers', `${number}`)), `data folders in ${named}`)
+/** null: it is in use. */
+export async function openIfFree(path: string): Promise<DataFolder | null> {
+  try {
+    return await open(path)
+  } catch (error) {
+    if (error instanceof GrapevineError && error.code === 'data_dir_in_use') return null
+    throw error
+  }
 }
 
-async function openFirstFree(numbered: (number: number) => string, what: string): Promise<DataFolder> {
+export async function openFirstFree(numbered: (number: number) => string, what: string): Promise<DataFolder> {
   for (let number = 1; number <= MAX_DEFAULT_FOLDERS; number++) {
-    try {
-      return await open(numbered(number))
-    } catch (error) {
-      if (!(error instanceof GrapevineError && error.code === 'data_dir_in_use')) throw error
-    }
+    const folder = await openIfFree(numbered(number))
+    if (folder !== null) return folder
   }
   throw new GrapevineError('data_dir', 'local', `All ${MAX_DEFAULT_FOLDERS} ${what} are in use; choose one with ${flag('data-dir')}.`)
 }

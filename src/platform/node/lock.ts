@@ -73,6 +73,24 @@ export async function lockHolder(folder: string): Promise<ProcessName | null> {
   return (await isAlive(path, lock, false)) ? { pid: lock.pid, began: lock.began } : null
 }
 
+interface HolderElsewhere {
+  /** As "process 7 on node1". */
+  readonly name: string
+  readonly renewedUnixMs: number
+  /** Since then; below LOCK_STALE_MS. */
+  readonly quietMs: number
+}
+
+/** The process of another machine that holds the folder, alive or not yet known to be gone; or null. */
+export async function holderElsewhere(folder: string): Promise<HolderElsewhere | null> {
+  const path = join(folder, LOCK_NAME)
+  const lock = await readLock(path)
+  if (typeof lock !== 'object' || lock.place === null || distance(lock.place, await ownPlace()) !== 'elsewhere') return null
+  const renewedUnixMs = await signOfLife(path)
+  const quietMs = ageOf(renewedUnixMs)
+  return quietMs < LOCK_STALE_MS ? { name: nameOf(lock), renewedUnixMs, quietMs } : null
+}
+
 function hold(folder: string, path: string, mine: LockFile): FolderLock {
   const lost = Promise.withResolvers<GrapevineError>()
   const remade = Promise.withResolvers<void>()

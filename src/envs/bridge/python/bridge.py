@@ -241,6 +241,10 @@ def work(pipes):
 def main():
     # A handler rather than SIG_IGN, which the simulators that an environment starts would inherit.
     signal.signal(signal.SIGINT, on_sigint)
+    if sys.platform != "win32":
+        # A scheduler may warn every process of a job. The daemon then writes its checkpoint and closes the workers.
+        for warning in (signal.SIGUSR1, signal.SIGUSR2):
+            signal.signal(warning, lambda *_: None)
     if sys.argv[1:2] == ["--template"]:
         be_template(*sys.argv[2:])
     own, code = os.getpid(), 1

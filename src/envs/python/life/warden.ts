@@ -11,6 +11,7 @@ import { ENDING_POLL_MS, LEFTOVER_GRACE_MS } from './limits.ts'
 
 /** $1: the variable's name; $2: the process group, or empty. */
 const SCRIPT = `
+trap '' USR1 USR2
 while read -r _; do :; done
 left() {
   if [ -r /proc/self/environ ]; then

@@ -3,6 +3,7 @@
  * Environments in Python were timed when they were described, and modules when they were tried, so that measuring creates no instance of its own.
  * Where the environment cannot be created as planned, it is created with the manifest's number of instances, and then in a single worker.
  */
+
 import { SEPARATE_RANDOM } from '../../../envs/python/tasks/options.ts'
 import { stepsInThreads } from '../../../envs/registry.ts'
 import { sourceOf } from '../../../envs/source.ts'
@@ -13,6 +14,7 @@ import { wideningsOf } from '../../../learn/machine/widening.ts'
 import type { Learner } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { MachinePlan } from '../../../ports/machine.ts'
+import { ranksOnNode } from '../../../settings/machines/ranks.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { defaultMemoryLimit } from '../memory-watchdog.ts'
 import { measuredModule, surveyModule } from '../threads/preflight.ts'
@@ -55,7 +57,9 @@ async function workloadOf(settings: LearnerSettings, cores: number): Promise<Wor
   const workers = givenWorkers(settings)
   return {
     cores,
-    memoryBytes: (WORKERS_MEMORY_SHARE * defaultMemoryLimit()) / vectorsOf(settings),
+    memoryBytes:
+      (WORKERS_MEMORY_SHARE * Math.min(settings.memoryLimitBytes ?? Infinity, defaultMemoryLimit() / ranksOnNode(process.env))) /
+      vectorsOf(settings),
     step,
     updateMs: paysForWorkers(step) ? await updateMsPerStep(settings) : 0,
     environments: Number(algorithm.hyperparameters.environments),

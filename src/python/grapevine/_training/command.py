@@ -91,6 +91,11 @@ class Command:
         with contextlib.suppress(OSError):
             self._process.stdin.close()
 
+    def terminate(self) -> None:
+        """Stops a daemon and waits for its checkpoint. Touches no pipe, so a signal's handler may call it."""
+        self._process.terminate()
+        self._process.wait(LEAVING_SECONDS)
+
     def kill(self) -> None:
         """Its workers end with it."""
         self._process.kill()

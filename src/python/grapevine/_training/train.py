@@ -22,6 +22,7 @@ from .command import Command, Message, answer
 from .display import Display
 from .environment import Environment, EnvLike, environment_of
 from .errors import Raised, TrainingError, with_class_names
+from .signals import before_termination
 from .statistics import Statistics, info_metrics
 
 # Exit codes: done, and a limit came before the goal of `until`.
@@ -104,7 +105,7 @@ def train(
     }
     display = Display(bool(verbose), request["steps"] or request["totalSteps"])
     # The daemon loads while the environment is pickled.
-    with contextlib.closing(display), Command(["start", "--attached"], display.printed) as command:
+    with contextlib.closing(display), Command(["start", "--attached"], display.printed) as command, before_termination(command.terminate):
         environment = dataclasses.replace(environment_of(env, env_kwargs), restarts=restart_envs, processes=_plain("processes", processes))
         folder = _new_folder(environment) if data_dir is None else Path(data_dir).expanduser().absolute()
         environment = environment.stored_in(folder)

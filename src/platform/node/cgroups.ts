@@ -1,0 +1,45 @@
+/** The limits of this process's cgroup (v1 or v2) and of every cgroup above it: a scheduler limits the job, and runs its tasks in groups below. */
+import { readFileSync } from 'node:fs'
+import { posix } from 'node:path'
+
+/** The text of a file; null: there is none. */
+export type Read = (path: string) => string | null
+
+const CGROUPS = '/sys/fs/cgroup'
+
+/** In cores; infinite without a quota. `read` is for tests. */
+export function cpuQuota(read: Read = readText): number {
+  return lowest('cpu', read, (folder, isV2) => {
+    const words = isV2 ? read(`${folder}/cpu.max`)?.split(' ') : ['quota', 'period'].map((of) => read(`${folder}/cpu.cfs_${of}_us`))
+    return [Number(words?.[0]) / Number(words?.[1])]
+  })
+}
+
+/** In bytes; infinite without a limit. Above `memory.high` a process is throttled almost to a stop. */
+export function memoryQuota(read: Read = readText): number {
+  return lowest('memory', read, (folder, isV2) =>
+    (isV2 ? ['max', 'high'] : ['limit_in_bytes']).map((name) => Number(read(`${folder}/memory.${name}`))),
+  )
+}
+
+function lowest(controller: string, read: Read, limitsIn: (folder: string, isV2: boolean) => number[]): number {
+  const limits = (read('/proc/self/cgroup') ?? '').split('\n').flatMap((line) => {
+    // "ID:CONTROLLERS:PATH", without controllers in v2. A container sees its own cgroup at the root of the mount, whatever PATH says.
+    const [, controllers, path] = /^\d+:([^:]*):(\/.*)$/.exec(line) ?? []
+    if (controllers === undefined || path === undefined) return []
+    const isV2 = controllers === ''
+    if (!isV2 && !controllers.split(',').includes(controller)) return []
+    const names = path.split('/').filter((name) => name !== '')
+    const folders = Array.from({ length: names.length + 1 }, (_, depth) => posix.join(CGROUPS, controllers, ...names.slice(0, depth)))
+    return folders.flatMap((folder) => limitsIn(folder, isV2))
+  })
+  return Math.min(...limits.filter((limit) => limit > 0))
+}
+
+function readText(path: string): string | null {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch {
+    return null
+  }
+}

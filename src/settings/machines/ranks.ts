@@ -1,0 +1,31 @@
+/** The processes that torchrun or srun started on this node, and the cores of each. Pure. A variable that is no count is ignored. */
+import { coresOfEach } from './hosts.ts'
+import type { Variables } from './rendezvous.ts'
+
+/** This process included. Scripts copy srun's number into torchrun's variable, so the two are not multiplied. */
+export function ranksOnNode(variables: Variables): number {
+  return Math.max(slurmTasks(variables) ?? 1, countOf(variables.LOCAL_WORLD_SIZE) ?? 1)
+}
+
+/** This rank's share of the `available` cores; null: it has them all to itself. SLURM may have bound each task to its share already. */
+export function coresOfRank(available: number, variables: Variables): number | null {
+  const tasks = slurmTasks(variables)
+  const ranks = ranksOnNode(variables)
+  if (tasks === null) return ranks === 1 ? null : coresOfEach(available, ranks)
+  const ofTask = countOf(variables.SLURM_CPUS_PER_TASK) ?? coresOfEach(countOf(variables.SLURM_CPUS_ON_NODE) ?? available, tasks)
+  return ranks === 1 && ofTask >= available ? null : coresOfEach(Math.min(available, ofTask), ranks / tasks)
+}
+
+/** null: outside of srun. `2(x3),1` means two tasks on each of three nodes, and one on the fourth. */
+function slurmTasks({ SLURM_STEP_TASKS_PER_NODE = '', SLURM_NODEID = '0' }: Variables): number | null {
+  let nodes = 0
+  for (const [, tasks, times = 1] of SLURM_STEP_TASKS_PER_NODE.matchAll(/(\d+)(?:\(x(\d+)\))?/g)) {
+    nodes += Number(times)
+    if (Number(SLURM_NODEID) < nodes) return countOf(tasks)
+  }
+  return null
+}
+
+function countOf(text = ''): number | null {
+  return /^[1-9]\d{0,5}$/.test(text) ? Number(text) : null
+}
