@@ -2,16 +2,18 @@
  * Virtual seconds of simulated swarms on a fast and a slow link, where one peer's iteration takes a second: for all steps of a task of the suite, and
  * until the mean of three greedy evaluations in a row first reaches `threshold`. The peers choose how to cooperate.
  *
- * Simulated messages take no CPU time, so the fast link's 0.5 ms has added to it what an exchange costs real processes (two-cores.ts) for each other member.
+ * Simulated messages take no CPU time, so the fast link's 0.5 ms has added to it what an exchange costs real processes.
  */
 import { mean } from './runner/statistics.ts'
 import type { Study } from './runner/study.ts'
 import { measure, type SuiteRun } from './suite/measure.ts'
 import { DEVELOPMENT } from './suite/tasks.ts'
 
-const EXCHANGE_MS = 1
+/** `two`: the wall time that two-cores.ts loses on HalfCheetah. `further`: the main thread's CPU time for each member beyond two, from a group of four. */
+const EXCHANGE_MS = { two: 3.3, further: 1.2 }
 
-const fast = (peers: number) => ({ peers, flags: { latency: `${0.5 + EXCHANGE_MS * (peers - 1)}ms`, bandwidth: '1000Mbit/s' } })
+const latencyMs = (peers: number) => 0.5 + EXCHANGE_MS.two + EXCHANGE_MS.further * (peers - 2)
+const fast = (peers: number) => ({ peers, flags: { latency: `${latencyMs(peers).toFixed(1)}ms`, bandwidth: '1000Mbit/s' } })
 const slow = (peers: number) => ({ peers, flags: { latency: '40ms', bandwidth: '20Mbit/s' } })
 
 export const study: Study<SuiteRun & { readonly threshold: number }> = {
