@@ -1,4 +1,5 @@
 /** What `start` and `join` share: from flags and file to settings, and from settings to a running daemon, or with --dry-run to their print. */
+
 import { setPriority } from 'node:os'
 import { withInitialPolicy } from '../daemon/initial-policy.ts'
 import { withSurvey } from '../daemon/surveyed.ts'
@@ -9,10 +10,12 @@ import { isKnownTask } from '../envs/python/tasks/choose.ts'
 import { timeDescribedTasks } from '../envs/python/tasks/description.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
 import { withHostsFiles } from '../launch/hosts-file.ts'
+import { hasLaunched } from '../launch/record.ts'
 import { withOwnNetwork } from '../peer/joining/create.ts'
 import { withTimes } from '../peer/joining/timed.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { availableCores } from '../platform/node/cores.ts'
+import { defaultFolders } from '../platform/node/data-folder.ts'
 import { raiseAhead } from '../platform/node/learner/watched-thread.ts'
 import { readNetworkModule } from '../platform/node/modules/own-network.ts'
 import { systemRandom } from '../platform/node/random.ts'
@@ -22,7 +25,7 @@ import type { OwnModule } from '../ports/learner-settings.ts'
 import type { ProgramOffer } from '../ports/program.ts'
 import { earlyAssignments, earlyOptions, withSetParsed } from '../settings/assignments.ts'
 import { told } from '../settings/faults.ts'
-import { resolveSettings } from '../settings/settings.ts'
+import { type PeerSettings, resolveSettings } from '../settings/settings.ts'
 import type { Context } from './command.ts'
 import type { ConfigFile } from './config-file.ts'
 import { DONE } from './exit.ts'
@@ -31,7 +34,10 @@ import { ownEnvironment } from './own-environment.ts'
 import { type GraphNote, graphNote, withPartnerGraph } from './partner-graph.ts'
 import type { PeerFlags } from './peer-options.ts'
 import { programOf } from './program-words.ts'
-import { type CreateDaemon, runDaemon } from './run-daemon.ts'
+import { type CreateDaemon, type RunOptions, runDaemon } from './run-daemon.ts'
+
+const DETACH_NEEDS_HOSTS =
+  '--detach leaves the training to the peers of --hosts, and none is named; for this machine add --hosts localhost.'
 
 interface LaunchContext extends Context {
   /** For a caller that checks the settings, or watches the daemon. */
@@ -55,8 +61,12 @@ async function resolveAndRun(
 ): Promise<number> {
   const faults = [...flags.faults]
   const note = graphNote(io, flags)
-  const onLine = withSetParsed(flags.settings)
-  const file = await readConfig(flags.config, onLine, note).catch(told(faults, ['env', 'algo'], onLine))
+  const typed = withSetParsed(flags.settings)
+  const file = await readConfig(flags.config, typed, note).catch(told(faults, ['env', 'algo'], typed))
+  const hasHosts = (typed.hosts ?? valueIn(file?.values, 'hosts')) !== undefined
+  if (flags.detach && !hasHosts) faults.push({ code: 'usage', message: DETACH_NEEDS_HOSTS })
+  // A launcher that trained could reach the goal, and stop its hosts, before it detaches.
+  const onLine: typeof typed = flags.detach && hasHosts ? { ...typed, observe: true } : typed
   const env = onLine.env ?? valueIn(file?.values, 'env')
   const options = earlyOptions([valueIn(file?.values, 'set'), onLine.set])
   timeDescribedTasks()
@@ -97,7 +107,19 @@ async function resolveAndRun(
     return DONE
   }
   const create = settings.hosts === undefined ? await loadDaemon() : await launcher(io)
-  return runDaemon(around?.(create) ?? create, settings, { ...flags, command, version, program: programOf(io), concludes }, io, systemClock)
+  const claimed = settings.hosts === undefined ? await claimBesideHosts(settings, io) : null
+  const shown = { ...flags, command, version, program: programOf(io), concludes, ...claimed }
+  return runDaemon(around?.(create) ?? create, settings, shown, io, systemClock).finally(claimed?.folder?.release)
+}
+
+/** A start without hosts may meet a folder that has some: it is in use while they train, and their results are fetched. null: it meets none. */
+async function claimBesideHosts(settings: PeerSettings, io: Io): Promise<Pick<RunOptions, 'folder' | 'warnings'> | null> {
+  const { dataDir, initFrom, rendezvous } = settings
+  if (rendezvous !== undefined || ![dataDir ?? (await defaultFolders()), initFrom ?? []].flat().some(hasLaunched)) return null
+  const [{ claimFolder, fetchSources }, { Ssh }] = await Promise.all([import('../launch/claim.ts'), import('../launch/ssh.ts')])
+  const [ssh, { signal }] = [new Ssh(sshOptions(io)), new AbortController()]
+  const { path, held } = await claimFolder(settings, ssh, signal, (_, message) => io.err.write(`grapevine: ${message}\n`))
+  return { folder: held!, warnings: await fetchSources(settings, path, ssh, signal) }
 }
 
 /** What a daemon needs whatever its settings are. `withThread`: its environment is described for good, which a thread must know when it starts. */

@@ -18,6 +18,7 @@ import { addExport } from './commands/export.ts'
 import { addInvite } from './commands/invite.ts'
 import { addJoin } from './commands/join.ts'
 import { addKeygen } from './commands/keygen.ts'
+import { addLogs } from './commands/logs.ts'
 import { addMeet } from './commands/meet.ts'
 import { addPause, addResume } from './commands/pause.ts'
 import { addPeers } from './commands/peers.ts'
@@ -94,6 +95,7 @@ function buildProgram(context: Context, finish: (code: number) => void): Command
     addStart,
     addJoin,
     addStatus,
+    addLogs,
     addStop,
     addPause,
     addResume,

@@ -8,7 +8,7 @@ import { looksLikeInvitation, withoutTokens } from '../wire/invitation.ts'
 import { unknownFlag } from './unknown-flag.ts'
 
 /** What `--help` shows. */
-const COMMON = ['--env', '--algo', '--set', '--data-dir', '--hosts', '--lan', '--until', '--json', '--dry-run', '--help-all']
+const COMMON = ['--env', '--algo', '--set', '--data-dir', '--hosts', '--detach', '--lan', '--until', '--json', '--dry-run', '--help-all']
 
 export interface PeerFlags {
   /** Positional arguments: the addresses of `join`. */
@@ -20,6 +20,7 @@ export interface PeerFlags {
   readonly verbose: boolean
   readonly json: boolean
   readonly dryRun: boolean
+  readonly detach?: boolean
   /** The settings of the daemon that were given, under the names of their flags. */
   readonly settings: Readonly<Record<string, unknown>>
 }
@@ -72,6 +73,7 @@ export function peerFlags(command: Command): PeerFlags {
     quiet: given.quiet === true,
     verbose: given.verbose === true,
     json: given.json === true,
+    detach: given.detach === true,
     dryRun: given['dry-run'] === true,
     settings: Object.fromEntries(Object.entries(given).filter(([name]) => !(name in COMMAND_FLAGS))),
   }

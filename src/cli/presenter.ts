@@ -2,12 +2,14 @@
  * How the events of a daemon are shown: JSON lines for a program, a line that updates on a terminal, a plain line every 5 s elsewhere; the table
  * of a launcher stands above that line. Log lines pass through here, too, so that they do not run into it.
  */
+
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { namesIn } from '../observe/search/text.ts'
-import { type HostRow, hostsText } from '../observe/terminal/hosts-text.ts'
+import { hostsText } from '../observe/terminal/hosts-text.ts'
 import { Sparkline } from '../observe/terminal/sparkline.ts'
 import { eventLine, type LiveStatus, liveLine, liveStatus, paint, plainLine, solvedLine } from '../observe/terminal/terminal.ts'
 import type { Clock } from '../ports/clock.ts'
+import type { HostRow } from '../ports/hosts.ts'
 import type { Io } from './io.ts'
 import { LIVE_PERIOD_MS, LIVE_ROWS, PLAIN_PERIOD_MS, SPARKLINE_WIDTH } from './limits.ts'
 import { withProgram } from './program-words.ts'

@@ -17,6 +17,8 @@ import type { PeerSettings, Until } from '../settings/settings.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { decodeInvitation } from '../wire/invitation.ts'
 import { DONE, exitCodeOf, FAILURE, UNSOLVED } from './exit.ts'
+import { detachedText } from './hosts/detached.ts'
+import { launchedLog } from './hosts/launched-peer.ts'
 import { idleCoresText } from './idle-cores.ts'
 import type { Io } from './io.ts'
 import { LEAVE_MS, SAME_SIGNAL_MS } from './limits.ts'
@@ -33,12 +35,17 @@ export interface RunOptions {
   readonly program: string
   /** The caller makes the result of a search itself. */
   readonly concludes?: boolean | undefined
+  /** Returns once the launched peers train. */
+  readonly detach?: boolean
+  /** The data folder, if the caller has opened it, and what it found there. */
+  readonly folder?: DaemonOverrides['folder']
+  readonly warnings?: readonly PeerEvent[]
 }
 
 export type CreateDaemon = (
   settings: PeerSettings,
   overrides: DaemonOverrides,
-) => PeerDaemon & Partial<Pick<Launcher, 'settings' | 'rows' | 'detach'>>
+) => PeerDaemon & Partial<Pick<Launcher, 'settings' | 'rows' | 'detach' | 'handOver'>>
 
 /** The reasons with which `--until` ends a run. */
 const AT_GOAL = /^(solved|success|reached )/
@@ -69,7 +76,8 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
           }),
         afterwards: afterwards(settings.until),
       })
-  const daemon = create(settings, { log: logTo(presenter, options, io) })
+  const daemon = create(settings, { log: logTo(presenter, options, io), folder: options.folder })
+  for (const warning of options.warnings ?? []) presenter.event(warning)
   let errorShown = false
   const leaving = new AbortController()
   let firstSignalMs: number | null = null
@@ -85,11 +93,18 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
     () => presenter.close(),
     daemon.on((event) => {
       if (event.event === 'error') errorShown = true
+      if (options.detach && !options.json && ['listening', 'peer', 'served'].includes(event.event)) return
+      if (event.event === 'stopped' && event.reason === 'detached' && !options.json) {
+        const folder = settings.dataDir ?? daemon.dataDir!
+        if (!options.quiet) io.out.write(detachedText(daemon.settings!, folder, daemon.status().environment, daemon.rows!, options.program))
+        return
+      }
       const status = event.event === 'listening' && options.concludes !== true ? statusOf(daemon) : null
       if (status?.search !== undefined) search.status = status
       if (event.event === 'stopped' && search.status !== undefined) search.stopped = event
       if (event !== search.stopped || !options.json) presenter.event(event)
     }),
+    daemon.on(launchedLog(settings.dataDir, io, clock)),
     io.onLeave((why) => {
       if (firstSignalMs === null) {
         firstSignalMs = clock.now()
@@ -103,7 +118,7 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
     }),
   ]
   try {
-    return await live(daemon, settings.until, leaving.signal)
+    return await live(daemon, settings.until, leaving.signal, options.detach)
   } catch (error) {
     if (!errorShown) throw error
     return exitCodeOf(error)
@@ -133,7 +148,7 @@ async function endSearch(
   else if (!options.json && !options.quiet) io.out.write(`${harmless(withProgram(advice, options.program))}\n`)
 }
 
-async function live(daemon: PeerDaemon, until: Until, leaving: AbortSignal): Promise<number> {
+async function live(daemon: ReturnType<CreateDaemon>, until: Until, leaving: AbortSignal, detach = false): Promise<number> {
   try {
     await daemon.start(leaving)
   } catch (error) {
@@ -145,6 +160,7 @@ async function live(daemon: PeerDaemon, until: Until, leaving: AbortSignal): Pro
   const leave = () => void daemon.stop('interrupted')
   if (leaving.aborted) leave()
   else leaving.addEventListener('abort', leave, { once: true })
+  if (detach) await daemon.handOver?.()
   const { reason } = await daemon.finished
   // A limit is reached; who stops the daemon, by a signal or a command, has what was asked for.
   return (until.kind === 'solved' || until.kind === 'success') && reason.startsWith('reached ') ? UNSOLVED : DONE

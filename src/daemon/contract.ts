@@ -1,7 +1,9 @@
 /** What the command line, the launcher and the library see of a daemon. */
 
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
+import type { DataFolder } from '../platform/node/data-folder.ts'
 import type { ProgramLink } from '../platform/node/program/link.ts'
+import type { HostRow } from '../ports/hosts.ts'
 import type { Log } from '../ports/log.ts'
 import type { Dashboard } from './dashboard.ts'
 
@@ -32,6 +34,10 @@ export interface PeerDaemon {
 
 export interface DaemonOverrides {
   readonly log?: Log
+  /** The data folder, if the owner has opened it; the daemon releases it. */
+  readonly folder?: DataFolder | undefined
+  /** The peers that the owner launches. */
+  readonly launched?: () => readonly HostRow[]
   /** To the user's program, where the owner has connected it. The owner then also follows its end, and closes it. */
   readonly link?: ProgramLink | undefined
   /** Called in the place of `stop` when a goal is reached or a command asks for it. `all`: peers that were launched are meant too. */

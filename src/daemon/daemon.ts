@@ -23,12 +23,14 @@ import { Awake } from '../platform/node/system/awake.ts'
 import { tryNetwork } from '../platform/node/threads/preflight.ts'
 import { timeTask } from '../platform/node/threads/task-times.ts'
 import { readInitialWeights } from '../policies/files/initial-weights.ts'
+import type { HostRow } from '../ports/hosts.ts'
 import type { Log } from '../ports/log.ts'
 import type { PeerId } from '../ports/network.ts'
 import type { Storage } from '../ports/storage.ts'
 import { resumeCommand } from '../settings/machines/commands.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { loadAddresses } from '../store/addresses.ts'
+import { launchedRows } from '../store/hosts.ts'
 import { nextIncarnation } from '../store/incarnation.ts'
 import { loadSteps } from '../store/steps.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
@@ -63,9 +65,9 @@ export function createPeer(settings: PeerSettings, overrides: DaemonOverrides = 
 class Daemon implements PeerDaemon {
   readonly #life: Life
   #settings: PeerSettings
+  readonly #overrides: DaemonOverrides
   readonly #log: Log
   readonly #end: NonNullable<DaemonOverrides['end']>
-  readonly #link: DaemonOverrides['link']
   readonly #listeners: Listeners
   readonly #startedAtMs = systemClock.now()
   #dataDir: string | null = null
@@ -73,6 +75,8 @@ class Daemon implements PeerDaemon {
   #tabLink: string | null = null
   #invite: (() => string) | null = null
   #peer: Peer | null = null
+  /** As the data folder had them at the start. */
+  #launched: readonly HostRow[] = []
   #ports: Opened['ports'] | null = null
 
   readonly #emit = (event: PeerEvent) => {
@@ -85,9 +89,9 @@ class Daemon implements PeerDaemon {
 
   constructor(settings: PeerSettings, overrides: DaemonOverrides) {
     this.#settings = settings
+    this.#overrides = overrides
     this.#log = this.#record.following(overrides.log ?? systemLog({ level: 'warn', json: true }))
     this.#end = overrides.end ?? ((reason) => void this.stop(reason))
-    this.#link = overrides.link
     this.#listeners = new Listeners(this.#log)
     this.#life = new Life(systemClock, this.#log)
     this.on((event) => this.#record.take(event))
@@ -141,7 +145,12 @@ class Daemon implements PeerDaemon {
     const status = peerStatus(this.#peer, this.#ports, systemClock.now() - this.#startedAtMs)
     const { stalledMs, lagMs } = this.#ports.clock
     const memoryBytes = process.memoryUsage.rss()
-    return { ...status, counters: { ...status.counters, memoryBytes, eventLoopLagMs: lagMs(), stalledMs: stalledMs() } }
+    const launched = this.#overrides.launched?.() ?? this.#launched
+    return {
+      ...status,
+      ...(launched.length === 0 ? {} : { launched }),
+      counters: { ...status.counters, memoryBytes, eventLoopLagMs: lagMs(), stalledMs: stalledMs() },
+    }
   }
 
   async #start(signal: AbortSignal): Promise<void> {
@@ -150,12 +159,12 @@ class Daemon implements PeerDaemon {
     const settings = await meetAtRendezvous(planned, { clock: systemClock, closers: this.#life.closers, warn: this.#warn, signal })
     this.#settings = settings
     const opener: Opener = {
-      ...{ settings, life: this.#life, log: this.#log, warn: this.#warn, link: this.#link, signal },
+      ...{ settings, life: this.#life, log: this.#log, warn: this.#warn, link: this.#overrides.link, signal },
       on: (listener) => this.on(listener),
       stop: (reason) => void this.stop(reason),
       fail: (error, reason) => this.#fail(error, reason),
     }
-    const owned = await openFolder(opener)
+    const owned = await openFolder(opener, this.#overrides.folder)
     const { path: folder, verify } = owned
     this.#dataDir = folder
     signal.throwIfAborted()
@@ -182,6 +191,7 @@ class Daemon implements PeerDaemon {
     run.learner.failed.catch((error: unknown) => this.#fail(error, 'failed'))
     const incarnation = await nextIncarnation(storage, systemClock.unixSeconds())
     const stored = await loadAddresses(storage, run.id)
+    this.#launched = await launchedRows(storage, run.id)
     const knownSteps = await loadSteps(storage, run.id)
     signal.throwIfAborted()
     const knownAddresses = [...new Set([...('join' in settings.run ? settings.run.join : []), ...stored])]
@@ -232,7 +242,7 @@ class Daemon implements PeerDaemon {
     await openControl(running, { swarmKey, secret }, policies)
     signal.throwIfAborted()
     writeMetrics(running)
-    this.#dashboard = await serveDashboard(running)
+    this.#dashboard = await serveDashboard(running, this.#record.past)
     signal.throwIfAborted()
     const http = this.#dashboard?.url ?? null
     const browsers = this.#openTabs(tabs, running, swarmKey)
@@ -290,5 +300,7 @@ class Daemon implements PeerDaemon {
 
 function evaluationOf(run: Run, settings: PeerSettings, self: PeerId) {
   const { evalEvery: everySteps } = settings
-  return everySteps === null ? null : { everySteps, settings: learnerSettings(run.manifest, settings, self, run.joined) }
+  return everySteps === null || settings.observe
+    ? null
+    : { everySteps, settings: learnerSettings(run.manifest, settings, self, run.joined) }
 }

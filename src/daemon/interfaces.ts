@@ -1,5 +1,7 @@
 /** How a running daemon is reached and observed: its control socket, metric files and dashboard. */
+
 import { newToken } from '../observe/dashboard/guard.ts'
+import type { Past } from '../observe/dashboard/history.ts'
 import { MetricFiles } from '../observe/metrics/metric-files.ts'
 import { learnerSettings } from '../peer/run/run.ts'
 import { systemClock } from '../platform/node/clock.ts'
@@ -39,7 +41,7 @@ export function writeMetrics({ peer, ports, settings, closers, on, warn }: Runni
 }
 
 /** null: the settings ask for none. */
-export async function serveDashboard(running: Running): Promise<Dashboard | null> {
+export async function serveDashboard(running: Running, past: Past | undefined): Promise<Dashboard | null> {
   const { peer, ports, keeper, settings, status, on, end } = running
   if (settings.http === null) return null
   const { manifest, joined } = peer.run
@@ -49,5 +51,5 @@ export async function serveDashboard(running: Running): Promise<Dashboard | null
     checkpoint: () => keeper.checkpoint(),
     learner: manifest.program ? null : learnerSettings(manifest, settings, ports.network.id, joined),
   })
-  return openDashboard(observed, settings.http, newToken(), ports.storage, running.closers)
+  return openDashboard({ ...observed, past }, settings.http, newToken(), ports.storage, running.closers)
 }

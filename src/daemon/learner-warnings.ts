@@ -8,6 +8,7 @@ import type { Run } from '../peer/run/run.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Learner, Progress } from '../ports/learner.ts'
 import { byCaller, flag } from '../util/advice.ts'
+import { kindOf } from '../util/thrown.ts'
 import { algorithmOf } from '../wire/manifest.ts'
 import { COMPARABLE_EPSILONS } from './limits.ts'
 import { oddReturns, type ReturnHistory, withReadings } from './odd-returns.ts'
@@ -38,8 +39,7 @@ export function watchActors(
   return learner.onProgress(({ actors: threads }: Progress) => {
     if (threads === null || threads.restarts === known) return
     known = threads.restarts
-    // Which environment it was, and which number it had to do with, makes no new cause.
-    const cause = String(threads.lastFault).replace(/\d+/g, '#')
+    const cause = kindOf(String(threads.lastFault))
     if ((causes.has(cause) || causes.size >= MAX_CAUSES) && known < nextCount) return
     causes.add(cause)
     nextCount = 10 * known

@@ -4,8 +4,10 @@
  * the whole record at a later standing. Nothing here ever rejects.
  */
 
+import type { Past } from '../observe/dashboard/history.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { MAX_RECORD_GROWTH_BYTES, STANDING_EVERY_STATS } from '../observe/limits.ts'
+import { addCurves, loadHostRecords, pastOf } from '../observe/reports/host-records.ts'
 import { type Life, type RecordedRun, RunRecord } from '../observe/reports/run-record.ts'
 import { movesSearch } from '../observe/search/history.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -34,6 +36,8 @@ export interface RecordSource {
 }
 
 export class RecordKeeper {
+  /** The run before this start, where hosts took part in it. */
+  past: Past | undefined
   readonly #options: RecordKeeperOptions
   #startedAtMs = 0
   #storage: Storage | null = null
@@ -67,6 +71,9 @@ export class RecordKeeper {
       this.#name = await recordOf(storage, source.run.run)
       const bytes = await storage.read(this.#name)
       if (bytes !== null) this.#record = RunRecord.decode(bytes)
+      const ofHosts = await loadHostRecords(storage, source.run.run)
+      addCurves({ record: this.#record, clockAheadSeconds: 0 }, ofHosts)
+      if (ofHosts.length > 0) this.past = pastOf(this.#record, source.run.peer)
     } catch (error) {
       this.#failed(error)
     }

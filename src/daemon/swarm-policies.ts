@@ -27,10 +27,10 @@ export interface SwarmFetch {
   readonly failure: string | null
 }
 
-/** `run`: its id; empty: the one that was saved last. Never rejects. */
-export async function fetchSwarmPolicies(folder: string, run = ''): Promise<SwarmFetch> {
+/** `run`: its id; empty: the one that was saved last. `current`: peers that need not be dialled. Never rejects. */
+export async function fetchSwarmPolicies(folder: string, run = '', current: readonly string[] = []): Promise<SwarmFetch> {
   try {
-    if ((await lockHolder(resolve(folder))) === null) return { fetched: await visit(folder, run), failure: null }
+    if ((await lockHolder(resolve(folder))) === null) return { fetched: await visit(folder, run, current), failure: null }
     if (run !== '' && ((await askDaemon(folder, 'status')) as PeerStatus).run !== run)
       return { fetched: {}, failure: 'The peer of this data folder is training another run.' }
     return { fetched: await askToFetch(folder), failure: null }
@@ -47,11 +47,12 @@ async function askToFetch(folder: string): Promise<Fetched> {
   }
 }
 
-async function visit(path: string, digits: string): Promise<Fetched> {
+async function visit(path: string, digits: string, current: readonly string[]): Promise<Fetched> {
   const own = await loadCheckpoint(folderStorage(resolve(path)), path, digits)
   const { run, peer: author } = own.facts
   const roster = await loadRoster(folderStorage(resolve(path)), run)
-  if (roster.peers.length === 0) return {}
+  const wanted = roster.peers.map(({ id }) => id).filter((id) => !current.includes(id))
+  if (wanted.length === 0) return {}
   const swarmKey = await swarmKeyOf(roster.swarmKeyFile === null ? null : { file: roster.swarmKeyFile })
   const folder = await openDataFolder(path)
   try {
@@ -65,7 +66,7 @@ async function visit(path: string, digits: string): Promise<Fetched> {
     try {
       await network.start(signal)
       const kept = new KeptPolicies({ ports: { ...ports, network, storage }, run, shape: shapeOf(own), roster, credential, signal })
-      return await kept.fetch(kept.ids)
+      return await kept.fetch(wanted)
     } finally {
       await network.stop()
     }

@@ -1,10 +1,9 @@
-/** The data folder of a launcher. It is known before the daemon opens it, because it says which peers an earlier launcher left running. */
+/** The swarm key in a launcher's data folder. */
 
 import { randomBytes } from 'node:crypto'
 import { mkdir } from 'node:fs/promises'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { swarmKeyOf } from '../daemon/control/access-files.ts'
-import { defaultFolders, freeDefaultFolder } from '../platform/node/data-folder.ts'
 import { writeNewFile } from '../platform/node/system/new-file.ts'
 import { hasRemote } from '../settings/machines/hosts.ts'
 import type { PeerSettings } from '../settings/settings.ts'
@@ -13,26 +12,6 @@ import { isLoopback } from '../util/addresses/address.ts'
 import { flag } from '../util/advice.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { SWARM_KEY_BYTES } from '../wire/limits.ts'
-import { HostRecord } from './record.ts'
-
-/** Whether the command takes the place of a launcher that still runs in its folder. */
-export function takesOver({ run, continues, initFrom }: PeerSettings): boolean {
-  return continues || initFrom !== null || 'resume' in run
-}
-
-/** The one named, else the default folder of the launcher to take over, else the first free one. Absolute. */
-export async function launcherFolder(settings: PeerSettings): Promise<string> {
-  if (settings.dataDir !== null) return resolve(settings.dataDir)
-  const names = new Set(settings.hosts?.map(({ name }) => name))
-  const earlier = takesOver(settings) ? await launchingFolders() : []
-  return earlier.find(({ record }) => record.hosts.some(({ name }) => names.has(name)))?.folder ?? freeDefaultFolder()
-}
-
-/** The default folders whose peers may be running on hosts. */
-export async function launchingFolders(): Promise<{ readonly folder: string; readonly record: HostRecord }[]> {
-  const all = await Promise.all((await defaultFolders()).map(async (folder) => ({ folder, record: await HostRecord.load(folder) })))
-  return all.filter(({ record }) => record.hosts.length > 0)
-}
 
 /** The settings with the key that closes a swarm of several machines: the user's, or one that the folder keeps for all its runs. */
 export async function withSwarmKey(settings: PeerSettings, folder: string): Promise<PeerSettings> {

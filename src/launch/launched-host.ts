@@ -4,24 +4,24 @@
  */
 
 import { createReadStream } from 'node:fs'
-import { join, posix, resolve } from 'node:path'
+import { posix, resolve } from 'node:path'
 import { POSIX_PYTHON } from '../envs/python/command.ts'
 import type { HostEvent } from '../observe/events.ts'
 import { compact, plural } from '../observe/format.ts'
-import type { HostRow } from '../observe/terminal/hosts-text.ts'
 import { systemClock } from '../platform/node/clock.ts'
+import type { HostRow } from '../ports/hosts.ts'
 import { MAX_NAME_LENGTH } from '../settings/limits.ts'
 import { coresOfEach, type Host, isLocal } from '../settings/machines/hosts.ts'
 import { isLoopback, peerOf } from '../util/addresses/address.ts'
 import { byCaller } from '../util/advice.ts'
 import { within } from '../util/deadline.ts'
 import { messageOf } from '../util/errors.ts'
-import type { Calls } from './channel.ts'
-import { HostAgent, type HostNews, type Started } from './host/host.ts'
+import type { HostsWatch } from './asking/watch.ts'
+import type { HostAgent, HostNews, Started } from './host/host.ts'
 import type { Admission } from './host/process.ts'
 import { CHUNK_BYTES, HOST_STOP_MS, MEET_ATTEMPTS } from './limits.ts'
+import { localLink } from './local-link.ts'
 import type { Setup } from './login.ts'
-import { PROGRAM } from './package.ts'
 import { connectTo, firstReachable, outward } from './reach.ts'
 import type { HostRecord } from './record.ts'
 import type { ScriptPeer } from './script/variables.ts'
@@ -40,6 +40,10 @@ export interface HostContext {
   readonly record: HostRecord
   readonly ssh: Ssh
   readonly emit: (event: HostEvent) => void
+  /** Absent: no peers will be started. */
+  readonly watch?: HostsWatch
+  /** The launcher does not train. */
+  readonly observes?: boolean
 }
 
 /** The run that peers are to join. */
@@ -55,6 +59,8 @@ export interface Joining {
 
 export class LaunchedHost {
   readonly host: Host
+  /** Settles when its peers have been introduced to others. */
+  introduced: Promise<unknown> = Promise.resolve()
   /** What `prepare` has found. */
   warnings: readonly HostWarning[] = []
   readonly #context: HostContext
@@ -136,6 +142,7 @@ export class LaunchedHost {
       const { address, tunnelled } = await this.#wayToLauncher(link, joining.addresses)
       this.#leaving.signal.throwIfAborted()
       await record.add(host)
+      await this.#context.watch?.starting(host)
       this.#leaving.signal.throwIfAborted()
       const settings = this.#peers.map((_, i) => this.#flags(task, i))
       const { peers, replaced } = await link.call(
@@ -152,13 +159,18 @@ export class LaunchedHost {
       // Peers must know each other before the launcher is gone; heartbeats spread the rest.
       for (const { number, addresses, adopted } of ready) {
         const known = [...(adopted ? [[address]] : []), ...joining.others.slice(-1)]
-        for (const other of known) link.call('meet', number, other).catch(() => undefined)
+        this.introduced = Promise.allSettled([this.introduced, ...known.map((other) => link.call('meet', number, other))])
         joining.others.push(outward(addresses))
       }
       this.#report(peers, replaced, staysTunnelled)
+      await this.#context.watch?.follow(host, link, this.#leaving.signal)
       await this.#forgetIfIdle()
       return peers.some((peer) => 'id' in peer || peer.cause === null)
     })
+  }
+
+  get isConnected(): boolean {
+    return this.#link !== null
   }
 
   /** Whether the agent ran there. */
@@ -185,14 +197,16 @@ export class LaunchedHost {
       await within(systemClock, HOST_STOP_MS, Promise.allSettled([answered]))
       return count
     }
+    const finish = async () => (this.#link === null ? undefined : this.#context.watch?.finish(this.host, this.#link))
     try {
-      if (!record.hosts.some(({ name }) => name === this.host.name)) return
+      if (!record.hosts.some(({ name }) => name === this.host.name)) return await finish()
       // A connection may be dead without having ended yet.
       const count = (this.#link === null ? null : await stopping(this.#link)) ?? (await stopping(await this.#connect()))
       if (count === null) throw new Error(`it did not answer within ${HOST_STOP_MS / 1_000} s`)
       await record.remove(this.host)
       for (const peer of this.#peers) if (peer.state !== 'failed') peer.state = 'stopped'
       this.#tell('stopped', count === 0 ? 'no peer was running' : `stopped ${plural(count, 'peer')}`)
+      await finish()
     } catch (error) {
       this.#tell('failed', `its peers were not stopped: ${messageOf(error)}`)
     } finally {
@@ -252,7 +266,8 @@ export class LaunchedHost {
   get #share(): { readonly before: number; readonly cores: number | undefined } {
     const { peers, cores } = this.host
     const before = isLocal(this.host) ? 1 : 0
-    return { before, cores: cores ?? (before + peers > 1 ? coresOfEach(this.#facts!.cores, before + peers) : undefined) }
+    const training = peers + (this.#context.observes ? 0 : before)
+    return { before, cores: cores ?? (training > 1 ? coresOfEach(this.#facts!.cores, training) : undefined) }
   }
 
   #flags(task: Task, number: number): object {
@@ -341,13 +356,7 @@ export class LaunchedHost {
 
   #tell(state: HostEvent['state'], message: string): void {
     const peers = this.#peers.flatMap(({ id, state: own }) => (id !== null && own === 'running' ? [id] : []))
+    if (state === 'failed') for (const peer of this.#peers) if (peer.state === 'failed') peer.cause ??= message
     this.#context.emit({ event: 'host', host: this.host.name, state, peers, message })
   }
-}
-
-/** This machine has Grapevine and the environment where the launcher has them. */
-function localLink(folder: string, news: HostNews): Link {
-  const agent = new HostAgent(join(folder, 'hosts'), news, { program: PROGRAM, cwd: process.cwd(), env: process.env })
-  const call = (async (name, ...args) => Reflect.apply(agent[name], agent, args)) as Calls<HostAgent>
-  return { call, tell: async () => undefined, ended: new Promise(() => undefined), close: () => agent.close() }
 }

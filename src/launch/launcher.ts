@@ -1,49 +1,59 @@
 /**
  * A daemon that also launches peers on the hosts of its settings. It is a peer like any other, and they do not depend on it.
  *
- *   1. All hosts are prepared at once. Without a usable one nothing starts: `no_hosts`.
+ *   1. The data folder is claimed, earlier results are fetched, and all hosts are prepared at once. Without a usable one nothing starts: `no_hosts`.
  *   2. With the first, an earlier launcher of the data folder is stopped, and the daemon creates or resumes the run.
  *   3. Each host that is ready stops this folder's peers of other runs, and starts those that are missing.
  *
  * `stop`, `stop --all` and a goal that is reached stop the launched peers too. After `detach`, a plain `stop` command or a failure, they continue.
+ * A launcher that observes ends when they all have.
  */
 
 import { resolve } from 'node:path'
 import type { DaemonOverrides, PeerDaemon } from '../daemon/contract.ts'
 import { createPeer } from '../daemon/daemon.ts'
 import { Listeners } from '../daemon/listeners.ts'
+import { requireStartable } from '../daemon/refusals.ts'
 import { fetchSwarmPolicies } from '../daemon/swarm-policies.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
-import type { HostRow } from '../observe/terminal/hosts-text.ts'
 import { askDaemon, stopDaemon } from '../platform/node/control.ts'
-import { openDataFolder } from '../platform/node/data-folder.ts'
+import type { DataFolder } from '../platform/node/data-folder.ts'
 import { lockHolder } from '../platform/node/lock.ts'
 import { systemLog } from '../platform/node/log.ts'
 import { ProgramLink } from '../platform/node/program/link.ts'
 import { folderStorage } from '../platform/node/storage.ts'
+import { type HostRow, hasEnded } from '../ports/hosts.ts'
 import type { ProgramOffer } from '../ports/program.ts'
 import type { Host } from '../settings/machines/hosts.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { loadRunSecret } from '../store/run-secret.ts'
 import { flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
-import { launcherFolder, swarmKeyText, takesOver, withSwarmKey } from './folder.ts'
+import { RunHosts } from './asking/run-hosts.ts'
+import { HostsWatch } from './asking/watch.ts'
+import { claimFolder, fetchSources } from './claim.ts'
+import { swarmKeyText, withSwarmKey } from './folder.ts'
 import { type HostContext, type Joining, LaunchedHost } from './launched-host.ts'
 import { HostRecord } from './record.ts'
 import { scriptTask } from './script/task.ts'
 import { Ssh, type SshOptions } from './ssh.ts'
 import { type Task, taskOf } from './task.ts'
 import { type SourceFile, sourceFiles } from './tree.ts'
+import { reasonOfAll, untilEnded, untilTraining } from './waiting.ts'
 
 export class Launcher implements PeerDaemon {
   readonly #overrides: DaemonOverrides
   readonly #ssh: Ssh
+  /** For logins at which nobody may be present. */
+  readonly #silentSsh: Ssh
+  readonly #watch = new HostsWatch((event) => this.#emit(event))
   readonly #listeners: Listeners
   readonly #finish = Promise.withResolvers<{ readonly reason: string }>()
   readonly #leaving = new AbortController()
   /** The last failure of each host. */
   readonly #failures = new Map<string, string>()
   #settings: PeerSettings
+  #held: DataFolder | undefined
   #context: HostContext | null = null
   #hosts: readonly LaunchedHost[] = []
   /** Hosts of an earlier launcher that this one does not name. */
@@ -63,6 +73,7 @@ export class Launcher implements PeerDaemon {
     this.#settings = settings
     this.#overrides = overrides
     this.#ssh = new Ssh(ssh)
+    this.#silentSsh = new Ssh({ ...ssh, interactive: false })
     this.#listeners = new Listeners(overrides.log ?? systemLog({ level: 'warn', json: true }))
     this.finished.catch(() => undefined)
   }
@@ -120,6 +131,7 @@ export class Launcher implements PeerDaemon {
     this.#starting ??= this.#start().catch(async (error: unknown) => {
       if (this.#stopping === null) this.#stopping = this.#abandon(error)
       await this.#stopping
+      await this.#held?.release()
       throw error
     })
     return this.#starting.finally(() => signal.removeEventListener('abort', interrupt))
@@ -130,6 +142,15 @@ export class Launcher implements PeerDaemon {
     return this.#stopping
   }
 
+  /** For `--detach`: stops this peer alone, once all launched ones train. */
+  async handOver(): Promise<void> {
+    const peers = await untilTraining(this.#hosts, this.#watch, this.#leaving.signal).catch(() => [])
+    if (peers.every(hasEnded) || this.#stopping !== null) return
+    await this.#watch.settled()
+    this.#ownsPeers = false
+    await this.stop('detached')
+  }
+
   /** The launched peers will outlive this one; a warning says how to stop them. */
   detach(): void {
     if (this.#ownsPeers) this.#warnOfRunning(this.#context!.record, this.#settings.dataDir ?? this.#context!.folder)
@@ -138,16 +159,17 @@ export class Launcher implements PeerDaemon {
 
   async #start(): Promise<void> {
     const { signal } = this.#leaving
-    const folder = await launcherFolder(this.#settings)
+    const { path: folder, held } = await claimFolder(this.#settings, this.#ssh, signal, (code, message) =>
+      this.#emit({ event: 'warning', code, message }),
+    )
+    this.#held = held ?? undefined
     const before = await HostRecord.load(folder)
-    const isHeld = (await lockHolder(folder)) !== null
-    // Throws who holds it.
-    if (isHeld && !(before.exists && takesOver(this.#settings))) await (await openDataFolder(this.#settings.dataDir ?? folder)).release()
     const { program } = this.#settings
     const task = await (program?.script ? scriptTask(this.#settings, program.script) : taskOf(this.#settings, folder))
     if (program !== null) await this.#follow(program)
+    if (held === null) await requireStartable(this.#settings, folder)
     signal.throwIfAborted()
-    const context = { folder, record: before, ssh: this.#ssh, emit: this.#emit }
+    const context = { folder, record: before, ssh: this.#ssh, emit: this.#emit, watch: this.#watch, observes: this.#settings.observe }
     const named: readonly Host[] = this.#settings.hosts ?? []
     this.#context = context
     this.#hosts = named.map((host) => new LaunchedHost(withPython(host, task), context))
@@ -156,6 +178,7 @@ export class Launcher implements PeerDaemon {
       .map((host) => new LaunchedHost(host, context))
     let files: Promise<readonly SourceFile[]> | undefined
     const prepared = this.#hosts.map((host) => host.prepare(task, () => (files ??= sourceFiles(task.paths))))
+    const warnings = await fetchSources(this.#settings, folder, this.#ssh, signal)
     const isAnyUsable = await Promise.any(prepared.map(async (usable) => (await usable) || Promise.reject())).catch(() => false)
     // A script waits for all hosts, and the first must not finish its steps meanwhile.
     if (program !== null) await Promise.all(prepared)
@@ -164,15 +187,24 @@ export class Launcher implements PeerDaemon {
     if (!isAnyUsable) throw this.#noHosts()
 
     this.#ownsPeers = true
-    if (isHeld && (await lockHolder(folder)) !== null) await stopDaemon(folder)
+    for (const warning of warnings) this.#emit(warning)
+    if (held === null && (await lockHolder(folder)) !== null) await stopDaemon(folder)
     const joining = await this.#startDaemon(folder)
+    await this.#watch.open(
+      this.#settings.dataDir ?? folder,
+      joining.admission.run,
+      before,
+      this.#hosts.map(({ host }) => host),
+    )
     const isNewRun = 'newRun' in this.#settings.run && !this.#settings.continues
     const start = async (host: LaunchedHost, i: number) => {
       const isUsable = await prepared[i]
       for (const warning of host.warnings) this.#emit({ event: 'warning', ...warning })
-      if (isUsable) return host.start(task, joining)
+      if (isUsable && (await host.start(task, joining))) return true
+      const failure = host.isConnected ? undefined : this.#failures.get(host.host.name)
+      if (failure !== undefined) await this.#watch.failed(host.host, failure)
       // It cannot take the new run, and must not keep the old one.
-      if (isNewRun && host.wasReached && this.#ownsPeers) await host.stop()
+      if (!isUsable && isNewRun && host.wasReached && this.#ownsPeers) await host.stop()
       return false
     }
     const replacing = isNewRun && this.#ownsPeers ? this.#former.map((host) => host.stop()) : []
@@ -180,6 +212,15 @@ export class Launcher implements PeerDaemon {
     await Promise.all(replacing)
     if (!started.includes(true) && this.#stopping === null) throw this.#noHosts()
     this.#link?.say({ launched: true })
+    // It rejects when this launcher leaves first.
+    if (this.#settings.observe) this.#endWithPeers(folder).catch(() => undefined)
+  }
+
+  async #endWithPeers(folder: string): Promise<void> {
+    const { signal } = this.#leaving
+    const run = await RunHosts.open(folder, '', this.#silentSsh, signal)
+    const reason = reasonOfAll(await untilEnded(this.#hosts, this.#watch, run, signal))
+    this.#stopping ??= reason === null ? this.#abandon(this.#noHosts()) : this.#stop(reason)
   }
 
   async #follow(program: ProgramOffer): Promise<void> {
@@ -204,7 +245,7 @@ export class Launcher implements PeerDaemon {
     }
     const daemon = createPeer(
       { ...this.#settings, dataDir: this.#settings.dataDir ?? folder },
-      { ...this.#overrides, end, shown, link: this.#link },
+      { ...this.#overrides, end, shown, link: this.#link, folder: this.#held, launched: () => this.rows },
     )
     this.#daemon = daemon
     daemon.on((event) => {
@@ -245,6 +286,7 @@ export class Launcher implements PeerDaemon {
     const hosts = [...this.#hosts, ...this.#former]
     this.#leaving.abort(new GrapevineError('stopped', 'local', 'This peer was stopped.'))
     await Promise.all(hosts.map((host) => (this.#ownsPeers ? host.stop() : host.close())))
+    if (this.#ownsPeers) this.#watch.warnOfIdle()
     this.detach()
   }
 

@@ -2,7 +2,11 @@
  * `hosts.json` in the launcher's data folder: the hosts on which its peers may be running. A host is entered before its first peer starts, and removed
  * once it has said that all have stopped, so whoever comes after a killed launcher finds them all.
  */
+
+import { existsSync } from 'node:fs'
 import { hostname } from 'node:os'
+import { join } from 'node:path'
+import { defaultFolders } from '../platform/node/data-folder.ts'
 import { folderStorage } from '../platform/node/storage.ts'
 import type { Storage } from '../ports/storage.ts'
 import { type Host, readHost } from '../settings/machines/hosts.ts'
@@ -12,16 +16,24 @@ import { shortDigest } from './tree.ts'
 
 const FILE = 'hosts.json'
 
+/** Whether `folder` has ever launched peers. */
+export function hasLaunched(folder: string): boolean {
+  return existsSync(join(folder, FILE))
+}
+
+/** The default folders whose peers may be running on hosts. */
+export async function launchingFolders(): Promise<{ readonly folder: string; readonly record: HostRecord }[]> {
+  const all = await Promise.all((await defaultFolders()).map(async (folder) => ({ folder, record: await HostRecord.load(folder) })))
+  return all.filter(({ record }) => record.hosts.length > 0)
+}
+
 export class HostRecord {
-  /** Whether this folder has ever launched peers. */
-  readonly exists: boolean
   readonly #storage: Storage
   /** Tells this folder's peers from others on a host. It stays when the folder is moved, and is the same again after the folder was deleted. */
   readonly #id: string
   readonly #hosts: Map<string, Host>
 
   private constructor(folder: string, stored: { readonly id: string; readonly hosts: readonly Host[] } | null) {
-    this.exists = stored !== null
     this.#storage = folderStorage(folder)
     this.#id = stored?.id ?? shortDigest(`${hostname()} ${folder}`)
     this.#hosts = new Map(stored?.hosts.map((host) => [host.name, host]))

@@ -1,16 +1,16 @@
-/** `stop --all`: stops the daemon of a data folder and the peers that it launched, whether or not that daemon still runs. Their best policies are kept. */
+/** `stop --all`: stops the daemon of a data folder and the peers that it launched, whether or not that daemon still runs. Their results are fetched. */
 
-import { fetchSwarmPolicies } from '../daemon/swarm-policies.ts'
 import type { HostEvent } from '../observe/events.ts'
 import { stopDaemon } from '../platform/node/control.ts'
 import { findDaemon } from '../platform/node/data-folder.ts'
 import { lockHolder } from '../platform/node/lock.ts'
+import type { HostStanding } from '../ports/hosts.ts'
 import { flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
-import { launchingFolders } from './folder.ts'
+import { RunHosts } from './asking/run-hosts.ts'
 import { LaunchedHost } from './launched-host.ts'
 import { HOSTS_STOP_MS } from './limits.ts'
-import { HostRecord } from './record.ts'
+import { HostRecord, hasLaunched, launchingFolders } from './record.ts'
 import { Ssh, type SshOptions } from './ssh.ts'
 
 export interface StoppedAll {
@@ -19,6 +19,7 @@ export interface StoppedAll {
   readonly daemon: boolean
   /** Names of the hosts on which nothing runs any more. */
   readonly hosts: readonly string[]
+  readonly results: readonly HostStanding[]
 }
 
 /** `emit` is told of each host that had to be connected to. Throws `hosts_running` where one could not be, and what `stop` throws. */
@@ -27,15 +28,17 @@ export async function stopAll(named: string | null, ssh: SshOptions, emit: (even
   const before = await HostRecord.load(folder)
   const daemon = (await lockHolder(folder)) !== null
   // A launcher stops its peers itself, over the connections that it has. One that does not answer must not keep them running.
-  const asking = daemon || !before.exists ? stopDaemon(folder, { all: true, extraMs: HOSTS_STOP_MS }) : Promise.resolve()
+  const asking = daemon || !hasLaunched(folder) ? stopDaemon(folder, { all: true, extraMs: HOSTS_STOP_MS }) : Promise.resolve()
   await asking.catch(() => undefined)
   const context = { folder, record: await HostRecord.load(folder), ssh: new Ssh(ssh), emit }
-  if (!daemon && before.hosts.length > 0) await fetchSwarmPolicies(folder)
+  const run = await RunHosts.open(folder, '', context.ssh)
   await Promise.all(context.record.hosts.map((host) => new LaunchedHost(host, context).stop()))
+  const stopped = run.hosts.filter(({ known }) => !context.record.hosts.some(({ name }) => name === known.host.name))
+  const results = await run.fetch(null, stopped)
   await asking
   const message = context.record.stillRunning(named ?? folder)
   if (message !== null) throw new GrapevineError('hosts_running', 'local', message)
-  return { folder, daemon, hosts: before.hosts.map(({ name }) => name).sort() }
+  return { folder, daemon, results, hosts: before.hosts.map(({ name }) => name).sort() }
 }
 
 async function defaultFolder(): Promise<string> {

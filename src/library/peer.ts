@@ -322,8 +322,8 @@ export class ProgramPeer implements Peer {
     const folder = this.#folder()
     // One that has stopped has saved what it learned.
     await askDaemon(folder, 'checkpoint').catch(() => undefined)
-    const own = await loadSavedPolicy(folder, of ?? 'best')
-    if (of !== undefined || !(await isSearchFolder(folder))) return own
+    if (of !== undefined || !(await isSearchFolder(folder))) return loadSavedPolicy(folder, of ?? 'best')
+    const own = await loadSavedPolicy(folder, 'own best')
     const { fetched } = await (await import('../daemon/swarm-policies.ts')).fetchSwarmPolicies(folder)
     const kept = await loadSwarmPolicies(folder, {}, '')
     const { environment } = playedHere(own, {}, true).played.facts

@@ -1,6 +1,7 @@
 /**
  * The event lines of a daemon: a contract (one JSON object per line with `--json`). Unknown numbers are null.
  */
+import type { HostRow } from '../ports/hosts.ts'
 import type { InfoMetrics } from '../ports/info.ts'
 import type { MachineUse } from '../ports/machine.ts'
 import type { SearchEvent, SearchStatus } from '../ports/search.ts'
@@ -73,7 +74,8 @@ export type PeerEvent =
   /** Once, when the system has granted that this machine does not go to sleep for being idle while the peer learns. */
   | { readonly event: 'awake'; readonly message: string }
   | { readonly event: 'refused'; readonly peer: string; readonly code: string }
-  | { readonly event: 'warning'; readonly code: string; readonly message: string }
+  /** `traceback`: in lines, of an exception on a host. */
+  | { readonly event: 'warning'; readonly code: string; readonly message: string; readonly traceback?: string }
   | { readonly event: 'checkpoint'; readonly path: string }
   | { readonly event: 'solved'; readonly steps: number; readonly seconds: number; readonly returnMean: number }
   | { readonly event: 'stopped'; readonly reason: string; readonly steps: number }
@@ -139,6 +141,8 @@ export interface PeerStatus extends InfoMetrics {
     readonly share: number
     readonly times?: Readonly<Record<'collecting' | 'updating' | 'waiting' | 'soonerWithOneMore', number>>
   } | null
+  /** The peers of `--hosts`, also those that failed; absent: the run has none. */
+  readonly launched?: readonly HostRow[]
   /** Absent: the run is no search. */
   readonly search?: SearchStatus
   /** Share of its time that goes into environments, where peers collect rollouts together; absent: not known. */

@@ -73,3 +73,8 @@ export function plural(amount: number, word: string): string {
 export function harmless(text: string): string {
   return text.replace(/\p{C}+/gu, ' ')
 }
+
+/** The same for a log or a traceback: lines and tabs stay, and colours go without a trace. */
+export function harmlessLines(text: string): string {
+  return text.replace(/[^\P{Cc}\n\t\r]\[[\d;?]*[a-z]|\r$/gimu, '').replace(/[^\n\t]+/g, harmless)
+}

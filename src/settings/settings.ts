@@ -167,7 +167,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const available = sources.cores ?? 1
   const share = coresOfRank(available, sources.variables ?? {})
   const cores = given.cores ?? (beside === undefined ? (share ?? defaultCores(available)) : coresOfEach(share ?? available, beside + 1))
-  const threadCores = given.observe === true || given.network !== undefined || isAgents ? 1 : cores
+  const threadCores = (given.observe === true && hosts === undefined) || given.network !== undefined || isAgents ? 1 : cores
   const actors = actorCount(given, threadCores)
   if (actors === 'not deterministic')
     faults.add('usage', `${flag('deterministic', true)} needs ${flag('actors', 0)}: threads differ in their order each time.`)
@@ -199,7 +199,8 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
       'usage',
       `${flag('search')} needs an environment that can be played at any time, and agents step theirs themselves; leave it out.`,
     )
-  if (given.observe === true) refuseLearning(sources.command, given, faults)
+  // A launcher passes the flags about learning on to its hosts.
+  if (given.observe === true && hosts === undefined) refuseLearning(sources.command, given, faults)
   if (sources.program != null) refuseOwnLearner(given, assigned, faults)
   const rendezvous = sources.command === 'start' ? rendezvousOf(given, sources.variables ?? {}, faults) : null
   const lan = given.lan === true

@@ -1,6 +1,8 @@
 /** The steps that other trusted peers had made at a run's last checkpoint, in `steps/RUN.json`. A damaged file counts as empty: peers report them again. */
+
 import * as z from 'zod/mini'
 import type { Storage } from '../ports/storage.ts'
+import { launchedPeers } from './hosts.ts'
 
 export type StepsByPeer = Readonly<Record<string, number>>
 
@@ -8,7 +10,14 @@ const schema = z.record(z.string(), z.int().check(z.nonnegative()))
 
 const fileOf = (run: string) => `steps/${run}.json`
 
+/** With what hosts have reported since. */
 export async function loadSteps(storage: Storage, run: string): Promise<StepsByPeer> {
+  const all = { ...(await savedSteps(storage, run)) }
+  for (const { id, steps } of await launchedPeers(storage, run)) all[id] = Math.max(all[id] ?? 0, steps)
+  return all
+}
+
+async function savedSteps(storage: Storage, run: string): Promise<StepsByPeer> {
   const bytes = await storage.read(fileOf(run))
   try {
     return bytes === null ? {} : schema.parse(JSON.parse(new TextDecoder().decode(bytes)))

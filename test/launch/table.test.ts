@@ -1,9 +1,10 @@
 /** The table that a launcher shows. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { LIVE_PERIOD_MS, PLAIN_PERIOD_MS } from '../../src/cli/limits.ts'
 import { textPresenter } from '../../src/cli/presenter.ts'
-import type { HostRow } from '../../src/observe/terminal/hosts-text.ts'
+import type { HostRow } from '../../src/ports/hosts.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 import { fakeIo, listening, status } from '../cli/fake.ts'
 

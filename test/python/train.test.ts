@@ -40,6 +40,9 @@ class Late(Coin):
 
     def step(self, action):
         import late
+        self.calls = getattr(self, "calls", 0) + 1
+        if self.calls == 15 and "/homes/" in os.environ["HOME"]:
+            raise KeyError("tariff")
         return super().step(action + late.SHIFT)
 
 def watch(now):
@@ -77,13 +80,18 @@ function runScript(context: TestContext, cwd: string, keywords: object, env: Nod
   return { child, until, result }
 }
 
-test("a script's class trains on hosts, and a killed Python leaves no process", { skip: onLinux }, async (context) => {
+test("a script's class trains on hosts, their exceptions arrive, and a killed Python leaves no process", {
+  skip: onLinux,
+}, async (context) => {
   const hosts = new FakeHosts(context)
   const cwd = project(join(hosts.root, 'project'))
   const home = hosts.add('a', `unset PYTHONPATH; PATH='${dirname(process.execPath)}':$PATH`)
   const keywords = { hosts: ['a', 'localhost'], listen: '127.0.0.1:0', data_dir: 'run' }
   const script = runScript(context, cwd, keywords, { GRAPEVINE_SSH: hosts.ssh })
   await script.until(/"peers": 2/)
+  await script.until(
+    /Peer a: .*raised KeyError: 'tariff'.*\nTraceback .*\n(.*\n)*? +File ".*script\.py", line \d+, in step\n(.*\n)?KeyError: 'tariff'/,
+  )
   const copied = readdirSync(join(home, '.grapevine/hosts/copies'), { recursive: true, encoding: 'utf8' })
   assert.deepEqual(copied.flatMap((path) => /^\w+\/files\/([\w-]+\.(?:py|txt))$/.exec(path)?.[1] ?? []).sort(), [
     'Late-env.py',

@@ -1,19 +1,23 @@
 /** `--hosts` over a real sshd in each of three network namespaces, each with an empty home folder (skipped without root or OpenSSH). */
+
 import assert from 'node:assert/strict'
 import { execFile, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { promisify } from 'node:util'
+import type { PeerResult } from '../../src/daemon/swarm-best.ts'
 import type { PeerStatus } from '../../src/observe/events.ts'
 import { askDaemon } from '../../src/platform/node/control.ts'
 import { readInitialWeights } from '../../src/policies/files/initial-weights.ts'
+import type { HostPeer, HostStanding } from '../../src/ports/hosts.ts'
 import { quoted } from '../../src/util/shell/quoted.ts'
 import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { TestDaemon } from '../support/daemon.ts'
 import { eventually, FakeHosts, peersIn, processesIn } from '../support/hosts.ts'
 import { NatNetwork } from '../support/nat.ts'
+import { pathWithOnlyPython, writeRequirements } from '../support/wheels.ts'
 
 const DEADLINE_MS = 180_000
 const SSHD = '/usr/sbin/sshd'
@@ -21,8 +25,8 @@ const PROGRAM = join(import.meta.dirname, '../../src/cli/grapevine.cjs')
 const NAMES = ['a', 'b', 'c']
 const skip = NatNetwork.missing() ?? (existsSync(SSHD) ? withoutGymnasium() : 'needs the server of OpenSSH')
 
-/** Resolves with the command that logs in to them. */
-async function startServers(context: TestContext, network: NatNetwork, hosts: FakeHosts): Promise<string> {
+/** Resolves with the command that logs in to them. With the address of a `laptop`, they have only Python, and only port 22 is open to it. */
+async function startServers(context: TestContext, network: NatNetwork, hosts: FakeHosts, laptop?: string): Promise<string> {
   const inRoot = (name: string) => join(hosts.root, name)
   for (const key of ['host-key', 'user-key']) execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', inRoot(key)])
   // Where sshd confines what it runs before a login.
@@ -31,7 +35,10 @@ async function startServers(context: TestContext, network: NatNetwork, hosts: Fa
     const { before, host } = network.open()
     mkdirSync(hosts.home(name), { recursive: true })
     const options = [`HostKey "${inRoot('host-key')}"`, `AuthorizedKeysFile "${inRoot('user-key.pub')}"`, 'StrictModes no', 'PidFile none']
-    const variables = `SetEnv "HOME=${hosts.home(name)}" "PATH=${dirname(process.execPath)}:${process.env.PATH}"`
+    for (const rule of laptop === undefined ? [] : ['-p tcp --dport 22 -j ACCEPT', '-j DROP'])
+      execFileSync(before[0]!, [...before.slice(1), 'iptables', '-A', 'INPUT', '-s', laptop!, ...rule.split(' ')])
+    const path = laptop === undefined ? `${dirname(process.execPath)}:${process.env.PATH}` : pathWithOnlyPython(hosts.home(name))
+    const variables = `SetEnv "HOME=${hosts.home(name)}" "PATH=${path}"`
     writeFileSync(inRoot(`sshd-${name}`), [...options, variables, `ListenAddress ${host}`, ''].join('\n'))
     const server = spawn(before[0]!, [...before.slice(1), SSHD, '-D', '-e', '-f', inRoot(`sshd-${name}`)])
     context.after(() => void server.kill())
@@ -108,6 +115,87 @@ test('one command each trains courier on three hosts, restarts one, moves all to
   const exported = await grapevine('export', 'run', '--of', 'swarm', '--env', './courier.py', '--out', 'policy.safetensors')
   for (const name of NAMES) assert.match(exported.stdout + exported.stderr, new RegExp(`^${name} `, 'm'))
   assert.ok(Object.keys((await readInitialWeights(join(cwd, 'policy.safetensors'))).tensors).length > 0)
+})
+
+/** The best return is 10, a random one 5. It needs a package, and is slow until the file `morning` is in the folder of all homes. */
+const SIGNS = `
+import os, time
+import gymnasium as gym
+from prizes import PRIZE
+
+class Signs(gym.Env):
+    observation_space = gym.spaces.Discrete(2)
+    action_space = gym.spaces.Discrete(2)
+
+    def reset(self, seed=None, options=None):
+        super().reset(seed=seed)
+        self.steps, self.sign = 0, 0
+        return self.sign, {}
+
+    def step(self, action):
+        if "SSH_CONNECTION" in os.environ and not os.path.exists(os.path.expanduser("~/../morning")):
+            time.sleep(0.03)
+        reward = PRIZE * float(action == self.sign)
+        self.steps, self.sign = self.steps + 1, int(self.np_random.integers(2))
+        return self.sign, reward, self.steps == 10, False, {}
+`
+
+test('a detached run sets up three hosts behind port 22, and its folder answers while they train and afterwards', {
+  skip,
+}, async (context) => {
+  const [network, hosts] = [new NatNetwork(), new FakeHosts(context)]
+  context.after(() => network.remove())
+  const { before, host: laptop } = network.open()
+  const [cwd, site] = [join(hosts.root, 'project'), join(hosts.root, 'site-packages')]
+  const env = {
+    ...process.env,
+    SSH_CONNECTION: undefined,
+    PYTHONPATH: site,
+    GRAPEVINE_SSH: await startServers(context, network, hosts, laptop),
+  }
+  writeRequirements(cwd, { 'prizes-1.0': { 'prizes.py': 'PRIZE = 1' } })
+  execFileSync('python3', ['-m', 'zipfile', '-e', join(cwd, 'wheels/prizes-1.0-py3-none-any.whl'), site])
+  writeFileSync(join(cwd, 'signs.py'), SIGNS)
+  const grapevine = async (line: string) =>
+    (await promisify(execFile)(before[0]!, [...before.slice(1), process.execPath, PROGRAM, ...line.split(' ')], { cwd, env })).stdout
+  const peers = async (): Promise<HostPeer[]> => {
+    const startMs = performance.now()
+    const status = JSON.parse(await grapevine('status --data-dir night --json'))
+    context.diagnostic(`status took ${Math.round(performance.now() - startMs)} ms`)
+    return status.hosts.flatMap((host: HostStanding) => host.peers)
+  }
+  const exported = async () => {
+    const result = JSON.parse(await grapevine('export night --of swarm --env ./signs.py --out policy.safetensors --json'))
+    assert.deepEqual(result.peers.flatMap(({ name, source }: PeerResult) => (source === 'fetched' ? name : [])).sort(), NAMES)
+    return result.evaluation.mean
+  }
+
+  const task = '--env ./signs.py --set env.processes=1 --seed 1 --until steps=6k'
+  const started = await grapevine(`start ${task} --hosts a,b,c --requirements requirements.txt --detach --data-dir night`)
+  assert.match(started, /linked through ssh.*\ndetached: 3 peers training\n$/s)
+  assert.deepEqual(
+    readdirSync(hosts.home('a'), { recursive: true, encoding: 'utf8' }).filter((path) => /copies.*prizes\.py$/.test(path)),
+    [],
+  )
+  const evening = await peers()
+  assert.deepEqual(
+    evening.map(({ name, state, steps }) => [name, state, steps > 0]),
+    NAMES.map((name) => [name, 'running', true]),
+  )
+  assert.equal((await grapevine('logs --data-dir night')).match(/^[abc] \| .*: started$/gm)?.length, 3)
+  const early = await exported()
+  const heard = async () => ((await askDaemon(evening[0]!.folder, 'status')) as PeerStatus).peers.filter(({ state }) => state === 'alive')
+  await eventually('a hears b and c', DEADLINE_MS, async () => String((await heard()).map(({ name }) => name).sort()) === 'b,c')
+
+  writeFileSync(hosts.home('morning'), '')
+  await eventually('no process is left', DEADLINE_MS, () => processesIn(join(hosts.root, 'homes')).length === 0)
+  assert.deepEqual(
+    (await peers()).map(({ state, cause }) => `${state}: ${cause}`),
+    Array(3).fill('stopped: reached 6000 steps'),
+  )
+  assert.match(await grapevine('logs b --data-dir night'), /\(reached 6000 steps\)\n$/)
+  const late = await exported()
+  assert.ok(late > 8 && late > early, `${early}, then ${late}`)
 })
 
 test('with a loopback --listen the peers of another machine stay on loopback, and average through ssh', { skip }, async (context) => {

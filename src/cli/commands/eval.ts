@@ -66,6 +66,8 @@ export const addEval: AddCommand = (program, { io }, finish) => {
     const [at] = await namedRuns('eval', path, run, io.err)
     const of = asked ?? (await usualReplica(at))
     const choice = await environmentChoice(env, set, io.err)
+    const { fetchHosts, lackOf } = await import('../hosts/whole-run.ts')
+    const hosts = of === 'swarm' || of === 'best' ? await fetchHosts(at, io) : undefined
     const playOf = async ({ facts }: PolicyFile): Promise<PolicyPlay> => {
       const usual = { episodes: wanted, nEnvs: copies, deterministic, seed }
       if (flags.opponent === undefined) return usual
@@ -74,7 +76,11 @@ export const addEval: AddCommand = (program, { io }, finish) => {
     }
     const swarm =
       of === 'swarm'
-        ? await (await import('../policies/swarm-best.ts')).bestOfSwarm(at, { choice, network: network ?? null, how: playOf }, io.err)
+        ? await (await import('../policies/swarm-best.ts')).bestOfSwarm(
+            at,
+            { choice, network: network ?? null, how: playOf, hosts },
+            io.err,
+          )
         : null
     const { played: policy, differences } = swarm ?? (await reportedPlay(await savedPolicy(at, of, choice, io.err), choice, io.err))
     const [{ createEngine }, { evaluatePolicy }, { registerSavedNetwork }] = await Promise.all([
@@ -97,6 +103,7 @@ export const addEval: AddCommand = (program, { io }, finish) => {
     const { environment, algorithm, version } = policy.facts
     const actions = sampled ? 'sampled' : 'likeliest'
     const how = { episodes, deterministic, actions, seed, nEnvs }
+    const lack = lackOf((swarm ?? hosts)?.hosts)
     const report = {
       environment: environment.id,
       algorithm,
@@ -110,6 +117,7 @@ export const addEval: AddCommand = (program, { io }, finish) => {
       ...(differences.length === 0 ? {} : { differences }),
       ...(warnings.length === 0 ? {} : { warnings }),
       ...(swarm === null ? {} : { peers: swarm.peers }),
+      ...lack.json,
     }
     const { trialEpisodes } = environment.options
     const unit = trialEpisodes === undefined ? 'episodes' : `trials of ${trialEpisodes} episodes`
@@ -118,7 +126,7 @@ export const addEval: AddCommand = (program, { io }, finish) => {
     const seats = games === undefined ? [] : seatLines(games, mean)
     const text = [[result, ...successText(metrics)].join('; '), ...seats, ...infoTexts(metrics).map((line) => `  info/${line}`)].join('\n')
     const all = { ...report, returns: [...returns], lengths: [...lengths], ...(parts === null ? {} : { parts }) }
-    io.out.write(json ? `${JSON.stringify(all)}\n` : `${swarm?.table ?? ''}${text}\n${parts === null ? '' : ranking(parts)}`)
+    io.out.write(json ? `${JSON.stringify(all)}\n` : `${swarm?.table ?? ''}${text}\n${parts === null ? '' : ranking(parts)}${lack.text}`)
     finish(DONE)
   })
 }

@@ -50,11 +50,18 @@ export const addExport: AddCommand = (program, { io }, finish) => {
     const of = asked ?? usual
     const episodes = episodesOf(flags.episodes, of)
     const choice = await environmentChoice(env, set, io.err)
+    const { fetchHosts, lackOf } = await import('../hosts/whole-run.ts')
+    const hosts = of === 'swarm' || of === 'best' ? await fetchHosts(at, io) : undefined
     const how = usual === 'swarm' ? undefined : async () => ({ episodes: EVAL_EPISODES, deterministic: false, seed: EVAL_SEED })
     const swarm =
       of === 'swarm'
-        ? await (await import('../policies/swarm-best.ts')).bestOfSwarm(at, { choice, network: network ?? null, how, episodes }, io.err)
+        ? await (await import('../policies/swarm-best.ts')).bestOfSwarm(
+            at,
+            { choice, network: network ?? null, how, hosts, episodes },
+            io.err,
+          )
         : null
+    const lack = lackOf((swarm ?? hosts)?.hosts)
     const policy =
       swarm?.policy ??
       (await savedPolicy(at, of, choice, io.err).catch(async (error: unknown) => {
@@ -70,11 +77,12 @@ export const addExport: AddCommand = (program, { io }, finish) => {
           version: rest.version,
           returnMean: rest.returnMean,
           evaluation: null,
+          ...lack.json,
         }
         io.out.write(
           json
             ? `${JSON.stringify(told)}\n`
-            : `wrote ${harmless(out)}: the parameters of ${harmless(task)}, version ${rest.version}, from ${rest.from}\n`,
+            : `wrote ${harmless(out)}: the parameters of ${harmless(task)}, version ${rest.version}, from ${rest.from}\n${lack.text}`,
         )
         return null
       }))
@@ -108,6 +116,7 @@ export const addExport: AddCommand = (program, { io }, finish) => {
       evaluation,
       ...(differences.length === 0 ? {} : { differences }),
       ...(swarm === null ? {} : { peers: swarm.peers }),
+      ...lack.json,
       ...found,
     }
     const tested = evaluation === null ? '' : `; mean return ${mean(evaluation.mean)} over ${evaluation.episodes} episodes`
@@ -117,6 +126,7 @@ export const addExport: AddCommand = (program, { io }, finish) => {
         : `${swarm?.table ?? ''}wrote ${harmless(out)}: ${harmless(environment.id)}, version ${version}, from ${policy.from}${tested}\n`,
     )
     if (found !== undefined && json !== true) io.out.write(search!.settingsLines(found, programOf(io)))
+    if (json !== true) io.out.write(lack.text)
     finish(DONE)
   })
 }

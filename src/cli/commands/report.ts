@@ -50,16 +50,26 @@ export const addReport: AddCommand = (program, { io, version }, finish) => {
     await requireReplaceable(out, REPORT_GENERATOR)
     if (others.length > 0 && (flags.env ?? flags.set ?? flags.network) !== undefined)
       io.err.write('grapevine: A report of several runs plays no policy, so --env, --set and --network have no effect.\n')
-    const made = others.length === 0 ? await ofOne(first, flags, version, io.err) : await ofSeveral([first, ...others], version)
+    const { fetchHosts, lackOf } = await import('../hosts/whole-run.ts')
+    const lack = lackOf((await Promise.all([first, ...others].map((at) => fetchHosts(at, io)))).flatMap(({ hosts }) => hosts))
+    const lacking = lack.text === '' ? [] : [lack.text.trimEnd()]
+    const made =
+      others.length === 0 ? await ofOne(first, flags, version, lacking, io.err) : await ofSeveral([first, ...others], version, lacking)
     const page = Buffer.from(made.html)
     await writePage(out, '--out', page)
-    const lines = [`wrote ${out}: ${made.about}, ${Math.ceil(page.length / 1_000)} kB`, ...made.notes]
-    io.out.write(`${json ? JSON.stringify({ out, bytes: page.length, ...made.facts }) : lines.map(harmless).join('\n')}\n`)
+    const lines = [`wrote ${out}: ${made.about}, ${Math.ceil(page.length / 1_000)} kB`, ...made.notes, ...lacking]
+    io.out.write(`${json ? JSON.stringify({ out, bytes: page.length, ...made.facts, ...lack.json }) : lines.map(harmless).join('\n')}\n`)
     finish(DONE)
   })
 }
 
-async function ofOne(at: RunAt, { env, set, network }: Flags, version: string, err: Pick<Output, 'write'>): Promise<Made> {
+async function ofOne(
+  at: RunAt,
+  { env, set, network }: Flags,
+  version: string,
+  lacking: readonly string[],
+  err: Pick<Output, 'write'>,
+): Promise<Made> {
   const [{ gatherReport }, { gatherPlaying }, { reportPage }] = await Promise.all([
     import('../pages/gather-report.ts'),
     import('../pages/gather-playing.ts'),
@@ -70,14 +80,14 @@ async function ofOne(at: RunAt, { env, set, network }: Flags, version: string, e
   const playing = await gatherPlaying({ path: at.path, run: report.replica.run }, await environmentChoice(env, set, err), network ?? null)
   const facts = factsOf(report)
   return {
-    html: reportPage(report, playing, await pageParts('report-page')),
+    html: reportPage({ ...report, missing: [...report.missing, ...lacking] }, playing, await pageParts('report-page')),
     about: `${report.title}, ${plural(facts.points, 'point')} of curves`,
     notes: [...report.missing, ...(playing.advice === null ? [] : [playing.advice])],
     facts: { ...facts, animations: playing.films.length },
   }
 }
 
-async function ofSeveral(runs: readonly RunAt[], version: string): Promise<Made> {
+async function ofSeveral(runs: readonly RunAt[], version: string, lacking: readonly string[]): Promise<Made> {
   const [{ gatherReport }, { comparisonPage }, { bySetting, labelled }] = await Promise.all([
     import('../pages/gather-report.ts'),
     import('../../observe/reports/comparison-page.ts'),
@@ -93,7 +103,7 @@ async function ofSeveral(runs: readonly RunAt[], version: string): Promise<Made>
   }
   const missing = named.flatMap(({ label, missing: sentences }) => sentences.map((sentence) => `${label}: ${sentence}`))
   return {
-    html: comparisonPage(named, missing, await pageParts('report-page')),
+    html: comparisonPage(named, [...missing, ...lacking], await pageParts('report-page')),
     about: `${plural(named.length, 'run')} (${named.map(({ label }) => label).join(', ')})`,
     notes: missing,
     facts: { runs: named.map((report) => ({ label: report.label, ...factsOf(report) })), missing },

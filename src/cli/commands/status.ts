@@ -6,7 +6,7 @@ import { liveStatus, plainLine } from '../../observe/terminal/terminal.ts'
 import { Watch } from '../../observe/terminal/watch-text.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { askDaemon } from '../../platform/node/control.ts'
-import { findDaemon } from '../../platform/node/data-folder.ts'
+import { lockHolder } from '../../platform/node/lock.ts'
 import type { Clock } from '../../ports/clock.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
@@ -17,13 +17,23 @@ import { WATCH_PERIOD_MS } from '../limits.ts'
 export const addStatus: AddCommand = (program, { io }, finish) => {
   const command = program
     .command('status')
-    .description('Show the status of a running daemon.')
+    .description('Show the status of a running daemon, or of its hosts.')
     .option('--data-dir <folder>', "the peer's data folder (the default folder in use)")
     .option('--watch', 'refresh every second, until Ctrl-C')
     .option('--json', 'print one JSON object')
     .addHelpText('after', examples('grapevine status', 'grapevine status --watch', 'grapevine status --data-dir ./peer-2 --json'))
-  command.action(async ({ dataDir, watch: again, json }: { dataDir?: string; watch?: boolean; json?: boolean }) => {
-    const folder = await findDaemon(dataDir ?? null)
+  command.action(async (flags: { dataDir?: string; watch?: boolean; json?: boolean }) => {
+    const { dataDir = null, watch: again, json } = flags
+    const { hostsOf, liveStatusOf, runFolder } = await import('../hosts/whole-run.ts')
+    const folder = await runFolder(dataDir, io)
+    const at = { path: folder, run: '' }
+    const hosts = await hostsOf(at, io)
+    const live = hosts && (await liveStatusOf(at))
+    if (hosts !== null && (live === null ? (await lockHolder(folder)) === null : again !== true)) {
+      const { showWithDaemon, showWithoutDaemon } = await import('../hosts/status.ts')
+      await (live === null ? showWithoutDaemon(hosts, folder, flags, io) : showWithDaemon(hosts, live, flags, io))
+      return finish(DONE)
+    }
     const ask = async () => (await askDaemon(folder, 'status')) as PeerStatus
     const show = again === true ? watcher(io, json === true) : once(io, json === true)
     show(await ask())

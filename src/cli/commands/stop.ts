@@ -2,7 +2,7 @@
 import type { HostEvent } from '../../observe/events.ts'
 import { harmless } from '../../observe/format.ts'
 import { stopDaemon } from '../../platform/node/control.ts'
-import { findDaemon } from '../../platform/node/data-folder.ts'
+import { GrapevineError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { DONE } from '../exit.ts'
 import { type Io, sshOptions } from '../io.ts'
@@ -23,11 +23,15 @@ export const addStop: AddCommand = (program, { io }, finish) => {
 }
 
 async function stopHere(dataDir: string | null, json: boolean, io: Io): Promise<void> {
-  const folder = await findDaemon(dataDir)
-  await stopDaemon(folder)
+  const [{ HostRecord }, { runFolder }] = await Promise.all([import('../../launch/record.ts'), import('../hosts/whole-run.ts')])
+  const folder = await runFolder(dataDir, io)
+  const stillRunning = async () => (await HostRecord.load(folder)).stillRunning(dataDir ?? folder)
+  await stopDaemon(folder).catch(async (error: unknown) => {
+    const left = error instanceof GrapevineError && error.code === 'no_daemon' ? await stillRunning() : null
+    throw left === null ? error : new GrapevineError('no_daemon', 'local', `No launcher runs in ${folder}. ${left}`)
+  })
   io.out.write(json ? `${JSON.stringify({ stopped: folder })}\n` : `stopped the daemon in ${folder}\n`)
-  const { HostRecord } = await import('../../launch/record.ts')
-  const running = (await HostRecord.load(folder)).stillRunning(dataDir ?? folder)
+  const running = await stillRunning()
   if (running !== null) io.err.write(`grapevine: ${withProgram(harmless(running), programOf(io))}\n`)
 }
 
@@ -36,8 +40,11 @@ async function stopEverywhere(dataDir: string | null, json: boolean, io: Io): Pr
   const tellFailure = ({ host, state, message }: HostEvent) => {
     if (state === 'failed') io.err.write(`host ${harmless(host)}: ${harmless(message)}\n`)
   }
-  const { folder, daemon, hosts } = await stopAll(dataDir, sshOptions(io), tellFailure)
+  const { folder, daemon, hosts, results } = await stopAll(dataDir, sshOptions(io), tellFailure)
   const stopped = [...(daemon ? [`the daemon in ${folder}`] : []), ...(hosts.length > 0 ? [`the peers on ${hosts.join(', ')}`] : [])]
   const text = stopped.length === 0 ? `nothing that ${folder} launched is running` : `stopped ${stopped.join(' and ')}`
-  io.out.write(`${json ? JSON.stringify({ stopped: folder, hosts }) : harmless(text)}\n`)
+  const { lackOf, tellProblems } = await import('../hosts/whole-run.ts')
+  const lack = lackOf(results)
+  tellProblems(results, io)
+  io.out.write(json ? `${JSON.stringify({ stopped: folder, hosts, ...lack.json })}\n` : `${harmless(text)}\n${lack.text}`)
 }

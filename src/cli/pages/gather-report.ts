@@ -6,6 +6,7 @@
 import { stat } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
 import { STATISTICS } from '../../learn/statistics.ts'
+import { addCurves, loadHostRecords, type PeerRecord } from '../../observe/reports/host-records.ts'
 import { RunRecord } from '../../observe/reports/run-record.ts'
 import type { ReplicaFacts, ReportedCheckpoint, RunReport } from '../../observe/reports/run-report.ts'
 import { readTensorFile } from '../../platform/node/bounded-file.ts'
@@ -14,9 +15,11 @@ import { withTilde } from '../../platform/node/data-folder.ts'
 import { lockHolder } from '../../platform/node/lock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { checkpointAt, isExport, loadSavedPolicy } from '../../policies/files/saved-policy.ts'
+import { hasEnded } from '../../ports/hosts.ts'
 import type { Storage } from '../../ports/storage.ts'
 import type { Checkpoint } from '../../store/checkpoint-file.ts'
 import { bestName, listCheckpoints, type ReadCheckpoint, readCheckpoint } from '../../store/checkpoints.ts'
+import { fetchedName, launchedPeers } from '../../store/hosts.ts'
 import { digitsOf } from '../../store/numbered-files.ts'
 import { listRecords } from '../../store/records.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
@@ -48,7 +51,8 @@ async function ofFolder(folder: string, chosen: string): Promise<Gathered> {
       { folder },
     )
   }
-  const { record, problem } = await readRecord(storage, records.find((one) => one.run === run)?.name)
+  const { record: own, problem } = await readRecord(storage, records.find((one) => one.run === run)?.name)
+  const { record, host } = withHostCurves(own, await loadHostRecords(storage, run))
   const files = [...saved.filter((one) => one.run === run).map(({ name }) => name), bestName(run)]
   const read = await Promise.all(files.map(async (name) => ({ name, ...(await readCheckpoint(storage, name, run)) })))
   const there = read.filter(({ missing }) => !missing)
@@ -69,18 +73,35 @@ async function ofFolder(folder: string, chosen: string): Promise<Gathered> {
   if (record === null)
     missing.push(`There are no curves, events or peers: ${problem ?? 'this run was trained by a version that kept no record'}.`)
   if (newest === null) missing.push('There is no whole checkpoint of this run.')
-  const running = run === latest && (await lockHolder(folder)) !== null
+  if (host !== null)
+    missing.push(`The launcher trained less than its hosts, so "this peer" is peer ${host.name}, which made the most steps.`)
+  const ofHost = host && (await readCheckpoint(storage, fetchedName(run, host.id, 'newest'), run)).checkpoint
+  const running = (run === latest && (await lockHolder(folder)) !== null) || !(await launchedPeers(storage, run)).every(hasEnded)
   if (running) missing.push('It is still running: the page shows it as it was when the page was made.')
   return {
     ...naming(manifest),
     running,
-    replica: replicaOf(run, newest, record),
+    replica: replicaOf(run, ofHost ?? newest, record),
     record,
     checkpoints,
     manifest,
-    settings: withoutHome(record?.run?.settings ?? null),
+    settings: withoutHome(own?.run?.settings ?? null),
     missing,
   }
+}
+
+/** The record to show, with the return curves of all peers. It is that of a `host`'s peer where the launcher made under half of its steps. */
+function withHostCurves(own: RunRecord | null, hosts: readonly PeerRecord[]): { record: RunRecord | null; host: PeerRecord | null } {
+  const stepsOf = (record: RunRecord | null) => record?.curves.points.at(-1)?.steps ?? 0
+  const [host, ...others] = hosts.toSorted((a, b) => stepsOf(b.record) - stepsOf(a.record))
+  if (host === undefined || 2 * stepsOf(own) >= stepsOf(host.record)) {
+    if (own !== null) addCurves({ record: own, clockAheadSeconds: 0 }, hosts)
+    return { record: own, host: null }
+  }
+  const { trouble } = host.record
+  addCurves(host, others)
+  trouble.splice(0, trouble.length, ...(own?.trouble ?? []), ...withoutHome(trouble))
+  return { record: host.record, host }
 }
 
 async function readRecord(storage: Storage, name: string | undefined): Promise<{ record: RunRecord | null; problem: string | null }> {

@@ -7,7 +7,7 @@ import { namingFlags } from '../../envs/python/tasks/naming.ts'
 import { namedSource } from '../../envs/source.ts'
 import { harmless } from '../../observe/format.ts'
 import type { EnvironmentChoice } from '../../policies/files/played-environment.ts'
-import { isSearchFolder, REPLICAS, type SavedPolicy, type WhichReplica } from '../../policies/files/saved-policy.ts'
+import { isSearchFolder, REPLICAS, type SavedPolicy } from '../../policies/files/saved-policy.ts'
 import { ENVIRONMENT_PREFIX, earlyAssignments, earlyOptions, environmentOptions } from '../../settings/assignments.ts'
 import { byCaller, flag, flagsText } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -88,11 +88,11 @@ export async function savedPolicy(
   choice: EnvironmentChoice,
   err: Pick<Output, 'write'>,
 ): Promise<SavedPolicy> {
-  const which = REPLICAS.find((name) => name === of)
+  const which = [...REPLICAS, 'own best' as const].find((name) => name === of)
   if (which === undefined) throw new GrapevineError('usage', 'local', `--of must be ${REPLICAS.join(', ')}, swarm, not "${of}".`)
   await saveNow(path, err)
   const { loadSavedPolicy } = await import('../../policies/files/saved-policy.ts')
-  const policy = await hinted(() => loadSavedPolicy(path, which satisfies WhichReplica, choice, run), path)
+  const policy = await hinted(() => loadSavedPolicy(path, which, choice, run), path)
   for (const { name, problem } of policy.damaged) {
     err.write(`grapevine: The checkpoint ${name} cannot be used (${problem}); an older one is taken.\n`)
   }

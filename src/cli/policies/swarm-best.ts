@@ -7,6 +7,7 @@ import { fetchSwarmPolicies } from '../../daemon/swarm-policies.ts'
 import { createEngine } from '../../engines/create.ts'
 import { count, duration, harmless, mean, peerLabel, percent, plural } from '../../observe/format.ts'
 import { table } from '../../observe/terminal/status-text.ts'
+import type { Fetched } from '../../peer/policies/kept.ts'
 import { registerSavedNetwork } from '../../platform/node/modules/own-network.ts'
 import type { PolicyPlay } from '../../policies/evaluate-policy.ts'
 import type { EnvironmentChoice } from '../../policies/files/played-environment.ts'
@@ -14,6 +15,7 @@ import { loadSwarmPolicies } from '../../policies/files/saved-policy.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Manifest } from '../../wire/manifest.ts'
+import type { FetchedHosts } from '../hosts/whole-run.ts'
 import type { Output } from '../io.ts'
 import type { RunAt } from '../runs/choice.ts'
 import { withProgress } from './progress.ts'
@@ -21,6 +23,8 @@ import { hinted, reportedPlay, savedPolicy } from './saved.ts'
 
 export interface ReportedBest extends SwarmBest {
   readonly manifest: Manifest
+  /** Those whose policies did not all come just now, over ssh or from the peers themselves. */
+  readonly hosts: FetchedHosts['hosts']
   readonly differences: readonly string[]
   /** `peers` for a person, in lines. */
   readonly table: string
@@ -34,6 +38,8 @@ interface SwarmRequest {
   readonly how?: ((played: PolicyFile) => Promise<PolicyPlay>) | undefined
   /** The folder's peer has just stopped, and took the others' policies as it did. */
   readonly isFresh?: true
+  /** What was fetched over ssh. */
+  readonly hosts?: FetchedHosts | undefined
   /** In place of the number that `how` has. */
   readonly episodes?: number | undefined
   /** Shows no progress. */
@@ -43,7 +49,7 @@ interface SwarmRequest {
 /** Throws `usage` unless `at` is in a data folder, and what loading and playing its own policy throws. */
 export async function bestOfSwarm(
   at: RunAt,
-  { choice, network, how, isFresh, episodes, isQuiet }: SwarmRequest,
+  { choice, network, how, isFresh, hosts, episodes, isQuiet }: SwarmRequest,
   err: Output,
 ): Promise<ReportedBest> {
   const { path, run } = at
@@ -53,10 +59,16 @@ export async function bestOfSwarm(
       'local',
       `--of swarm needs the data folder of a peer, and ${path} is a file; leave --of out to use it.`,
     )
-  const own = await savedPolicy(at, 'best', choice, err)
+  const own = await savedPolicy(at, 'own best', choice, err)
   const { played, differences } = await reportedPlay(own, choice, err)
   const engine = await createEngine(await registerSavedNetwork(own.facts.network, network), { deterministic: true })
-  const { fetched, failure } = isFresh ? { fetched: {}, failure: null } : await fetchSwarmPolicies(path, run)
+  const current = hosts?.current ?? new Map<string, boolean>()
+  const { fetched: sent, failure } = isFresh ? { fetched: {}, failure: null } : await fetchSwarmPolicies(path, run, [...current.keys()])
+  const fetched: Fetched = Object.fromEntries([
+    ...Object.entries(sent).filter(([id]) => !current.has(id)),
+    ...[...current].flatMap(([id, isNew]) => (isNew ? [[id, null]] : [])),
+  ])
+  const lacking = hosts?.hosts.filter(({ peers }) => peers.length === 0 || peers.some(({ id }) => fetched[id ?? ''] !== null))
   if (failure !== null) err.write(`grapevine: The other peers cannot be asked, so the policies kept from them are used. ${failure}\n`)
   const kept = await loadSwarmPolicies(path, choice, run)
   if (kept.peers.length === 0 && kept.members.length === 0)
@@ -67,7 +79,7 @@ export async function bestOfSwarm(
     return hinted(() => playSwarm(own, kept, fetched, playing))
   }
   const best = await (isQuiet ? play() : withProgress(err, play))
-  return { ...best, manifest: kept.manifest, differences, table: tableOf(best.peers) }
+  return { ...best, manifest: kept.manifest, hosts: lacking ?? [], differences, table: tableOf(best.peers) }
 }
 
 function tableOf(peers: readonly PeerResult[]): string {

@@ -182,15 +182,21 @@ class Reporter {
 }
 
 /** Replaces the one before. Without it Python runs `export`, which reports what is wrong. */
-async function keepExport(folder: string, { set }: TrainRequest, winner: SavedPolicy | null): Promise<void> {
+async function keepExport(folder: string, { set, keywords }: TrainRequest, winner: SavedPolicy | null): Promise<void> {
   const [{ loadSavedPolicy }, { exportPolicy }] = await Promise.all([
     import('../../policies/files/saved-policy.ts'),
     import('../../policies/files/export-policy.ts'),
   ])
   try {
-    const policy = await loadSavedPolicy(folder, 'self', { options: environmentOptions(earlyAssignments([set]), false) })
+    const choice = { options: environmentOptions(earlyAssignments([set]), false) }
+    const policy = await loadSavedPolicy(folder, 'self', choice)
     const name = basename(policy.from)
-    await exportPolicy(winner ?? policy, 'safetensors', join(folder, EXPORTS, name), { engine: null, played: null })
+    await exportPolicy(
+      winner ?? (keywords.observe === true ? await loadSavedPolicy(folder, 'newest', choice) : policy),
+      'safetensors',
+      join(folder, EXPORTS, name),
+      { engine: null, played: null },
+    )
     const earlier = (await readdir(join(folder, EXPORTS))).filter((other) => other !== name && /^\d+-[0-9a-f]+\.safetensors$/.test(other))
     // One that a program has open is removed with the next export.
     await Promise.allSettled(earlier.map((other) => rm(join(folder, EXPORTS, other))))

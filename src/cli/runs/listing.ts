@@ -2,12 +2,14 @@
  * The runs that data folders hold. Only the headers of checkpoints are read, so a listing takes no longer for large networks. Nothing is written, no
  * daemon is asked, and nothing rejects: what cannot be read is a problem of its folder or run, in a clause.
  */
+
 import { readdir, stat } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { readTensorMetadata } from '../../platform/node/bounded-file.ts'
 import { homeFolder } from '../../platform/node/data-folder.ts'
 import { lockHolder } from '../../platform/node/lock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
+import type { HostStanding } from '../../ports/hosts.ts'
 import { type CheckpointHeader, checkpointHeader } from '../../store/checkpoint-file.ts'
 import { bestName, listCheckpoints, scoreOf } from '../../store/checkpoints.ts'
 import { listRecords } from '../../store/records.ts'
@@ -32,6 +34,8 @@ export interface ListedRun {
   readonly joined: boolean
   /** Absolute. */
   readonly folder: string
+  /** Only where they were asked: hosts/runs.ts. */
+  readonly hosts?: readonly HostStanding[]
 }
 
 export interface Problem {

@@ -11,7 +11,7 @@ export function shortRun(run: string): string {
 
 /** A run without a name of its own is named after its environment, which is shown once. */
 export function runTable(runs: readonly ListedRun[]): string[] {
-  const rows = runs.map(({ run, name, environment, algorithm, steps, bestReturn, running, folder, date: saved }) => [
+  const rows = runs.map(({ run, name, environment, algorithm, steps, bestReturn, running, folder, date: saved, hosts }) => [
     shortRun(run),
     name === environment || name === '' ? '-' : name,
     environment,
@@ -19,7 +19,7 @@ export function runTable(runs: readonly ListedRun[]): string[] {
     date(Date.parse(saved) / 1_000).replace(' UTC', ''),
     count(steps),
     mean(bestReturn),
-    running ? 'running' : 'stopped',
+    running ? 'running' : hosts?.some(({ problem }) => problem !== null) ? 'unknown' : 'stopped',
     withTilde(folder),
   ])
   const head = ['ID', 'NAME', 'ENVIRONMENT', 'ALGORITHM', 'DATE (UTC)', 'STEPS', 'BEST RETURN', 'STATE', 'FOLDER']

@@ -46,13 +46,13 @@ export interface Opened {
 }
 
 /** The data folder, this daemon's alone from now on. */
-export async function openFolder({ settings, life, signal, warn, fail }: Opener): Promise<DataFolder> {
+export async function openFolder({ settings, life, signal, warn, fail }: Opener, held?: DataFolder): Promise<DataFolder> {
   const { run, dataDir, rendezvous, continues } = settings
   signal.throwIfAborted()
   if ('resume' in run) await requireFolder(dataDir)
   const mayInherit = dataDir !== null && (rendezvous !== undefined || continues || 'resume' in run)
   const inherit = 'proposed' in run ? openSharedFolder : inheritFolder
-  const folder = await (mayInherit ? inherit(dataDir, { signal, warn }) : openDataFolder(dataDir))
+  const folder = held ?? (await (mayInherit ? inherit(dataDir, { signal, warn }) : openDataFolder(dataDir)))
   life.closers.push(() => folder.release())
   void folder.lost.then((error) => fail(error, 'data folder lost'))
   return folder

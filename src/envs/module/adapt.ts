@@ -2,7 +2,9 @@
  * An environment as somebody wrote it, in the form that everything here steps: spaces and observations become flat rows, actions what its `step`
  * expects. Whatever does not fit, and every number that nobody can learn from, throws a GrapevineError whose sentence says what to mend.
  */
+
 import { GrapevineError } from '../../util/errors.ts'
+import { noteThrown } from '../../util/thrown.ts'
 import { Team } from '../agents/team.ts'
 import { packArrays } from '../memory.ts'
 import type { BoxSpace, Environment, ResetOptions, Space, StepResult } from '../types.ts'
@@ -67,14 +69,14 @@ class Adapted implements Environment {
   }
 
   reset(options: ResetOptions = {}): ReturnType<Environment['reset']> {
-    const begun = readBeginning(this.#own.reset(options))
+    const begun = readBeginning(this.#reset(options))
     if (typeof this.#players === 'number' && this.#players > 2 && begun.info.player !== undefined) throw tooManyPlayers(this.#players)
     if (this.players === 2) this.#mover = playerIn(begun.info)
     return { observation: this.#seen.row(begun.observation), info: this.#masked(begun, false) }
   }
 
   step(action: number | Float32Array): StepResult {
-    const result = readResult(this.#own.step(this.#acted.native(action) as never))
+    const result = readResult(this.#step(this.#acted.native(action) as never))
     const [terminated, truncated] = [Boolean(result.terminated), Boolean(result.truncated)]
     const observation = this.#seen.row(result.observation)
     const reward = this.players === 2 ? moverReward(result, this.#mover) : requireReward(result.reward)
@@ -99,6 +101,22 @@ class Adapted implements Environment {
 
   close(): void {
     this.#own.close?.()
+  }
+
+  #reset(options: ResetOptions) {
+    try {
+      return this.#own.reset(options)
+    } catch (error) {
+      throw noteThrown(error)
+    }
+  }
+
+  #step(action: never) {
+    try {
+      return this.#own.step(action)
+    } catch (error) {
+      throw noteThrown(error)
+    }
   }
 
   #masked({ observation, info }: Beginning, over: boolean): Info {

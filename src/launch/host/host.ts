@@ -9,11 +9,13 @@ import { once } from 'node:events'
 import { mkdirSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { type AddressInfo, createServer, type Server } from 'node:net'
-import { delimiter, join, resolve } from 'node:path'
+import { delimiter, dirname, join, resolve } from 'node:path'
 import { askDaemon } from '../../platform/node/control.ts'
 import { availableCores } from '../../platform/node/cores.ts'
 import { homeFolder } from '../../platform/node/data-folder.ts'
+import { NOTES_VARIABLE, tracebackFor } from '../../platform/node/notes.ts'
 import { CALLER_VARIABLE, type Caller } from '../../util/advice.ts'
+import { CHUNK_BYTES } from '../limits.ts'
 import { firstReachable } from '../reach.ts'
 import type { ScriptPeer } from '../script/variables.ts'
 import { survival } from '../setup/logout.ts'
@@ -21,6 +23,7 @@ import { versionsIn } from '../setup/versions.ts'
 import type { TreeFile } from '../tree.ts'
 import { type Carry, Tunnel } from '../tunnel.ts'
 import { type Admission, type Command, ensurePeer, stopPeer, untilReady } from './process.ts'
+import { logChunk, type Packed, packed, peersIn } from './results.ts'
 import { Trees } from './trees.ts'
 
 /** What a host says without being asked. */
@@ -58,6 +61,7 @@ export class HostAgent {
   #command: Command | null
   #server: Server | null = null
   #folders: readonly string[] = []
+  #packed: Uint8Array = new Uint8Array()
   /** Settles when no copy is being written, and all processes that were asked for exist and can be found. */
   #settled: Promise<unknown> = Promise.resolve()
 
@@ -156,6 +160,25 @@ export class HostAgent {
     if (address !== null) await askDaemon(this.#folders[peer]!, 'meet', { address })
   }
 
+  /** The owner's peers of a run, running or not, and the time here. */
+  async peers(owner: string, run: string) {
+    const peers = await peersIn(join(this.#base, owner), `${run.slice(0, RUN_DIGITS)}-`)
+    return { peers, unixSeconds: Math.floor(Date.now() / 1_000) }
+  }
+
+  /** Holds a file of the peer in `folder` for `chunk`, however that peer changes it. Resolves with its bytes. */
+  async pack(folder: string, what: Packed): Promise<number> {
+    this.#packed = await packed(folder, what)
+    return this.#packed.length
+  }
+
+  /** In base64. */
+  chunk(offset: number): string {
+    return Buffer.from(this.#packed.subarray(offset, offset + CHUNK_BYTES)).toString('base64')
+  }
+
+  readonly log = logChunk
+
   /** Resolves with how many peers ran. */
   async stop(owner: string): Promise<number> {
     this.#closing.abort()
@@ -207,11 +230,17 @@ function commandIn([grapevine, environment]: readonly string[], { cwd, importRoo
 /** A dry run makes and resets the environment, and dials nobody. */
 function check({ program, cwd, env }: Command, settings: string, signal: AbortSignal): Promise<void> {
   const words = [program, 'join', '127.0.0.1:1', '--config', settings, '--dry-run']
+  const notes = dirname(settings)
   return new Promise((done, fail) => {
-    execFile(process.execPath, words, { cwd, env, signal, windowsHide: true, maxBuffer: Number.POSITIVE_INFINITY }, (error, _, stderr) => {
-      const said = /^grapevine(?: failed)?: (.*)/m.exec(stderr)?.[1] ?? (stderr.trim().split('\n').at(-1) || error?.message)
-      if (error === null) done()
-      else fail(new Error(said))
-    })
+    execFile(
+      process.execPath,
+      words,
+      { cwd, env: { ...env, [NOTES_VARIABLE]: notes }, signal, windowsHide: true, maxBuffer: Number.POSITIVE_INFINITY },
+      (error, _, stderr) => {
+        const said = /^grapevine(?: failed)?: (.*)/m.exec(stderr)?.[1] ?? (stderr.trim().split('\n').at(-1) || error?.message)
+        if (error === null) done()
+        else fail(new Error([said, ...(tracebackFor(notes, String(said))?.split('\n') ?? [])].join('\n  ')))
+      },
+    )
   })
 }

@@ -14,6 +14,7 @@ import type { PeerStatus } from '../../observe/events.ts'
 import { askDaemon } from '../../platform/node/control.ts'
 import { LOCK_MAX_MS } from '../../platform/node/limits.ts'
 import { lockHolder } from '../../platform/node/lock.ts'
+import { NOTES_VARIABLE, notesIn } from '../../platform/node/notes.ts'
 import { isRunning, nameOf, type ProcessName } from '../../platform/node/processes.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { remove } from '../../platform/node/system/busy-files.ts'
@@ -50,7 +51,7 @@ interface Launched extends ProcessName {
 }
 
 const PROCESS_FILE = 'process.json'
-const LOG_FILE = 'peer.log'
+export const LOG_FILE = 'peer.log'
 
 /** Done, and ended unsolved. */
 const GOOD_EXIT_CODES = [0, 4]
@@ -80,12 +81,20 @@ export async function ensurePeer(
   const key = job.swarmKey === null ? {} : { 'swarm-key': await privateFile('swarm.key', job.swarmKey) }
   const settings = await privateFile('settings.json', JSON.stringify({ ...flags, ...key }, null, 2))
   if (job.secret !== null) await saveRunSecret(folderStorage(folder), job.run, Buffer.from(job.secret, 'hex'))
+  await remove(notesIn(folder), { recursive: true })
+  mkdirSync(notesIn(folder))
   const log = openSync(join(folder, LOG_FILE), 'a', 0o600)
   const logFrom = fstatSync(log).size
   const joining = ['join', job.address, '--config', settings, '--continue']
   const [file, ...rest] = [...before, ...(script?.words ?? [process.execPath, program, ...joining, '--data-dir', folder, '--quiet'])]
   const variables = script && { ...(await scriptVariables(script, env)), GRAPEVINE_JOB: JSON.stringify([joining, folder]) }
-  const child = spawn(file!, rest, { cwd, env: variables ?? env, detached: true, windowsHide: true, stdio: ['ignore', log, log] })
+  const child = spawn(file!, rest, {
+    cwd,
+    env: variables ?? { ...env, [NOTES_VARIABLE]: notesIn(folder) },
+    detached: true,
+    windowsHide: true,
+    stdio: ['ignore', log, log],
+  })
   closeSync(log)
   if (child.pid === undefined) throw new Error(`its process could not be started (${(await once(child, 'error'))[0]})`)
   const exit = once(child, 'exit')
@@ -134,10 +143,21 @@ function signal({ pid, isScript }: Launched, name: NodeJS.Signals): void {
   }
 }
 
-async function runningIn(folder: string): Promise<Launched | null> {
-  const launched: Launched | null = await readFile(join(folder, PROCESS_FILE), 'utf8')
+/** `failure`: why the last process of `folder` failed; null: it runs, or ended in good order. */
+export async function processIn(folder: string): Promise<{ readonly isAlive: boolean; readonly failure: string | null }> {
+  if ((await runningIn(folder)) !== null) return { isAlive: true, failure: null }
+  const launched = await launchedIn(folder)
+  return { isAlive: false, failure: launched && (await causeOfEnd(folder, launched, null)) }
+}
+
+function launchedIn(folder: string): Promise<Launched | null> {
+  return readFile(join(folder, PROCESS_FILE), 'utf8')
     .then(JSON.parse)
     .catch(() => null)
+}
+
+async function runningIn(folder: string): Promise<Launched | null> {
+  const launched = await launchedIn(folder)
   // Without the time at which it began, the id may be another process's by now.
   const isKnown = launched !== null && (launched.began !== null || (process.platform === 'win32' && (await isPeerOf(folder, launched))))
   return isKnown && (await isRunning(launched)) ? launched : null

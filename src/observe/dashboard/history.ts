@@ -63,9 +63,23 @@ export class Curves<T = Point> {
 /** Mean return of a peer's last episodes, after so many seconds of this daemon and so many steps of that peer. */
 export type ReturnPoint = readonly [seconds: number, steps: number, returnMean: number]
 
+/** The curves of a run before its daemon started. The daemon's seconds then count on from `seconds`. */
+export interface Past {
+  readonly seconds: number
+  readonly points: readonly Point[]
+  readonly returns: readonly { readonly id: string; readonly points: readonly ReturnPoint[] }[]
+}
+
 /** How the returns of all peers went, this one among them, as far as their beacons told it. */
 export class Returns {
   readonly #curves = new Map<string, Curves<ReturnPoint>>()
+
+  readonly #past: Past['returns']
+
+  /** `past` is kept apart, so that the points of a few minutes do not thin out those of a night. */
+  constructor(past: Past['returns'] = []) {
+    this.#past = past
+  }
 
   /** Says each peer's latest return once. */
   add({ peer, steps, returnMean, peers }: PeerStatus, seconds: number): void {
@@ -83,7 +97,9 @@ export class Returns {
 
   /** By peer id. */
   points(): Readonly<Record<string, readonly ReturnPoint[]>> {
-    return Object.fromEntries([...this.#curves].map(([id, { points }]) => [id, points]))
+    const all = Object.fromEntries([...this.#curves].map(([id, { points }]) => [id, points]))
+    for (const { id, points } of this.#past) all[id] = [...points, ...(all[id] ?? [])]
+    return all
   }
 }
 

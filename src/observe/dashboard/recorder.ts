@@ -13,7 +13,7 @@ export interface LinkedStatus extends PeerStatus {
 
 export class Recorder {
   readonly curves = new Curves()
-  readonly returns = new Returns()
+  readonly returns: Returns
   readonly journal = new Journal()
   readonly metrics: Metrics
   readonly #observed: Observed
@@ -29,10 +29,12 @@ export class Recorder {
   constructor(observed: Observed, streams: Pick<Streams, 'size' | 'send'>) {
     this.#observed = observed
     this.#streams = streams
+    this.returns = new Returns(observed.past?.returns)
+    for (const point of observed.past?.points ?? []) this.curves.add(point)
     this.metrics = createMetrics(observed)
     this.#unsubscribe = observed.on((event) => {
       this.metrics.count(event)
-      const seconds = (performance.now() - this.#startedAtMs) / 1_000
+      const seconds = (observed.past?.seconds ?? 0) + (performance.now() - this.#startedAtMs) / 1_000
       if (event.event === 'mix') this.#mixes.add(event)
       if (event.event === 'stats') {
         const point = pointOf(event, seconds, this.#mixes.take(), observed.statistics())

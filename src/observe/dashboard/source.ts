@@ -1,8 +1,10 @@
 /**
  * What the dashboard shows and may ask for: one peer, real or simulated. All values are plain JSON.
  */
+
 import type { BoardGame, PlayFrame } from '../../ports/play.ts'
 import type { PeerEvent, PeerStatus } from '../events.ts'
+import type { Past } from './history.ts'
 
 export const COMMANDS = ['pause', 'resume', 'stop', 'checkpoint', 'ban'] as const
 export type CommandName = (typeof COMMANDS)[number]
@@ -34,6 +36,7 @@ export interface Observed {
   }
   /** The invitation: a line to paste, the word in it that names the run, and whether it leads here from other machines. null: no peer can join. */
   invitation(): { readonly line: string; readonly word: string; readonly beyondThisMachine: boolean } | null
+  readonly past?: Past | undefined
   /** null: this peer's own connections, as its status tells them. */
   readonly links: (() => readonly Link[]) | null
   on(listener: (event: PeerEvent) => void): () => void

@@ -53,6 +53,19 @@ export class PeerCurves {
     for (const point of points) kept.curve.add({ seconds: point[0], point })
   }
 
+  /** Takes a peer's own curve in place of what was heard of it, but keeps what was heard later. */
+  replace({ id, name, points }: PeerCurve): void {
+    const [lastSeconds = 0, lastSteps = 0] = points.at(-1) ?? []
+    const later = this.#peers.get(id)?.curve.points.filter(({ point }) => point[0] > lastSeconds && point[1] > lastSteps) ?? []
+    this.#peers.delete(id)
+    this.add({ id, name, points: [...points, ...later.map(({ point }) => point)] })
+  }
+
+  /** Of the last point. */
+  get seconds(): number {
+    return Math.max(0, ...[...this.#peers.values()].map(({ curve }) => curve.points.at(-1)?.seconds ?? 0))
+  }
+
   #hasRoom(name: string | undefined): boolean {
     return this.#peers.size < MAX_RECORDED_PEERS || (name !== undefined && this.#unnamed() !== undefined)
   }

@@ -116,7 +116,10 @@ export class RunRecord {
 
   /** Seconds of running so far, of all lives. */
   get seconds(): number {
-    return Math.max(0, ...[this.curves.points.at(-1), this.lives.at(-1), this.standing, this.outcomes.at(-1)].map((at) => at?.seconds ?? 0))
+    return Math.max(
+      0,
+      ...[this.curves.points.at(-1), this.lives.at(-1), this.standing, this.outcomes.at(-1), this.peers].map((at) => at?.seconds ?? 0),
+    )
   }
 
   /** Begins a life of the daemon, which all lines tell from then on. */

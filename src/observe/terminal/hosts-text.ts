@@ -1,15 +1,8 @@
 /** The one table of a run that was started with `--hosts`: the launcher, the peers that it launched, and whoever else has joined. */
+import type { HostRow } from '../../ports/hosts.ts'
 import type { PeerStatus } from '../events.ts'
 import { count, harmless, mean, peerLabel } from '../format.ts'
 import { memberTable, moreText, table } from './status-text.ts'
-
-/** A launched peer, as its host reports it. */
-export interface HostRow {
-  readonly name: string
-  /** null: it has not come into the run. */
-  readonly id: string | null
-  readonly state: 'connecting' | 'installing' | 'copying' | 'checking' | 'starting' | 'running' | 'stopped' | 'failed'
-}
 
 /** With at most `most` rows, of peers and of a search's members. What a running peer does is taken from its heartbeats, which show whether it takes part. */
 export function hostsText(status: PeerStatus, launched: readonly HostRow[], most = Number.POSITIVE_INFINITY): string[] {
@@ -25,7 +18,7 @@ export function hostsText(status: PeerStatus, launched: readonly HostRow[], most
   const isLaunched = ({ id, name }: Heard) => launched.some((peer) => peer.id === id || (peer.state === 'starting' && peer.name === name))
   const others = status.peers.filter((heard) => heard.state === 'alive' && !isLaunched(heard))
   const rows = [
-    row('this peer', status.paused ? 'paused' : 'running', status),
+    row('this peer', status.observing === true ? 'observing' : status.paused ? 'paused' : 'running', status),
     ...launched.map(({ name, id, state }) => {
       const heard = status.peers.find((peer) => peer.id === id)
       return row(name, state === 'running' ? stateOf(heard) : state, heard)

@@ -4,7 +4,7 @@
 
 import { renderUnicodeCompact } from 'uqr'
 import type { PeerEvent, PeerStatus, TrustScope } from '../events.ts'
-import { compact, count, distance, duration, harmless, mean, peerLabel, percent, plural, shortId } from '../format.ts'
+import { compact, count, distance, duration, harmless, harmlessLines, mean, peerLabel, percent, plural, shortId } from '../format.ts'
 import { MAX_INFOS_IN_LINE, MAX_NAMES_IN_LINE } from '../limits.ts'
 import { copyText, latestScore, spaceText } from '../search/text.ts'
 import { addressLines, bestAddress, isLoopback } from './addresses-text.ts'
@@ -209,7 +209,7 @@ export function eventLine(event: PeerEvent, nameOf: (peer: string) => string | u
     case 'awake':
       return event.message
     case 'warning':
-      return `warning: ${harmless(event.message)}`
+      return `warning: ${harmless(event.message)}${event.traceback === undefined ? '' : `\n${harmlessLines(event.traceback)}`}`
     case 'error':
       return `error: ${harmless(event.message)}`
     case 'stopped':

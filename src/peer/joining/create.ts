@@ -137,17 +137,7 @@ export async function initialiseFrom(
   path: string,
   warn: (code: string, message: string) => void,
 ): Promise<void> {
-  const { parameters, taken, left } = takeOver(run.learner.describe().slices, run.initial, tensors)
-  if (taken.length === 0) {
-    throw new GrapevineError(
-      'init_from',
-      'local',
-      `Nothing in ${path} (${flag('init-from')}) fits the network of this run: ${left.join(', ')}.`,
-      {
-        path,
-      },
-    )
-  }
+  const { parameters, left } = takenWeights(run.learner.describe().slices, run.initial, tensors, path)
   if (left.length > 0)
     warn('init_from', `These parts of the network were not taken from ${path} and start from their initial values: ${left.join(', ')}.`)
   const differences = environment === undefined || run.manifest.program ? [] : trainingDifferences(environment, run.manifest.environment)
@@ -162,6 +152,19 @@ export async function initialiseFrom(
       `The normalisation statistics in ${path} do not fit the wrappers of this run, so its weights see differently scaled values.`,
     )
   await run.learner.adopt({ parameters, target: null, version: 0, steps: 0, normalisers: same ? normalisers : [] })
+}
+
+/** As `takeOver`, but throws `init_from` where nothing in the file at `path` fits. */
+export function takenWeights(
+  slices: Parameters<typeof takeOver>[0],
+  initial: Float32Array,
+  tensors: InitialWeights['tensors'],
+  path: string,
+) {
+  const { parameters, taken, left } = takeOver(slices, initial, tensors)
+  if (taken.length > 0) return { parameters, left }
+  const message = `Nothing in ${path} (${flag('init-from')}) fits the network of this run: ${left.join(', ')}.`
+  throw new GrapevineError('init_from', 'local', message, { path })
 }
 
 /** Builds the model for the inputs and outputs of `like` and tries it, or, with a job of null, loads its module only; throws what is wrong with it. */

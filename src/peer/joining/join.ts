@@ -281,7 +281,7 @@ function checkFits(manifest: Manifest, settings: PeerSettings, { workers }: Peer
   throw new GrapevineError('cannot_join', 'local', `Cannot take part in this run: it ${misfit.reason}${advice}.`, { field: 'algorithm' })
 }
 
-function checkGoal({ until, threshold }: PeerSettings, environment: EnvironmentSpec | null): void {
+export function checkGoal({ until, threshold }: PeerSettings, environment: EnvironmentSpec | null): void {
   if (until.kind !== 'solved' || threshold !== null || (environment !== null && environment.threshold !== null)) return
   throw new GrapevineError(
     'usage',

@@ -7,10 +7,12 @@
  * `state` where the checkpoint does not fit the settings.
  */
 
+import { savedSnapshot } from '../../learn/state.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { loadAddresses } from '../../store/addresses.ts'
 import { loadCheckpoint } from '../../store/checkpoints.ts'
+import { leadingFetched } from '../../store/hosts.ts'
 import { loadRunAccess } from '../../store/run-access.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
 import type { Adopted } from './adopt.ts'
@@ -49,9 +51,12 @@ export async function resumeRun(
   if ('search' in run.manifest) return { run, caughtUp: null }
   const given = 'join' in settings.run ? settings.run.join : link
   const { storage } = ports
+  // Hosts may have trained on and finished, and then no peer answers.
+  const fetched = (await leadingFetched(storage, facts, 'newest'))?.checkpoint
+  if (fetched !== undefined) await run.learner.adopt(savedSnapshot(fetched.state, {}))
   const rule = replicaRule(run, ports, await grantedTrust(settings, run.id, storage), await knownSecret(settings.run, run.id, storage))
   const { source } = await loadRunAccess(storage, run.id)
   const mayGive = (peer: PeerId, address: string, inTime: AbortSignal) => rule(peer, peer === source || given.includes(address), inTime)
   const addresses = [...new Set([...given, ...(await loadAddresses(storage, run.id))])]
-  return { run, caughtUp: await catchUp(addresses, facts.version, run, ports, signal, warn, mayGive) }
+  return { run, caughtUp: await catchUp(addresses, (fetched?.facts ?? facts).version, run, ports, signal, warn, mayGive) }
 }

@@ -28,25 +28,28 @@ export function withTilde(text: string): string {
   return text.split(home + sep).reduce((before, after) => `${before}${/(^|[\s'"(=])$/.test(before) ? '~' : home}${sep}${after}`)
 }
 
+/** Is called while the folder is locked, and rejects with `data_dir_in_use` where something else than a daemon uses it. */
+type RequireFree = (path: string) => Promise<void>
+
 /** Fails with `data_dir_in_use` or `data_dir`. `home` is the user's home folder. */
-export function openDataFolder(named: string | null, home = homeFolder()): Promise<DataFolder> {
-  if (named !== null) return open(resolve(named))
-  return openFirstFree((number) => defaultFolder(home, number), `default data folders in ${join(home, '.grapevine')}`)
+export function openDataFolder(named: string | null, home = homeFolder(), requireFree?: RequireFree): Promise<DataFolder> {
+  if (named !== null) return open(resolve(named), requireFree)
+  return openFirstFree((number) => defaultFolder(home, number), `default data folders in ${join(home, '.grapevine')}`, requireFree)
 }
 
 /** null: it is in use. */
-export async function openIfFree(path: string): Promise<DataFolder | null> {
+export async function openIfFree(path: string, requireFree?: RequireFree): Promise<DataFolder | null> {
   try {
-    return await open(path)
+    return await open(path, requireFree)
   } catch (error) {
     if (error instanceof GrapevineError && error.code === 'data_dir_in_use') return null
     throw error
   }
 }
 
-export async function openFirstFree(numbered: (number: number) => string, what: string): Promise<DataFolder> {
+export async function openFirstFree(numbered: (number: number) => string, what: string, requireFree?: RequireFree): Promise<DataFolder> {
   for (let number = 1; number <= MAX_DEFAULT_FOLDERS; number++) {
-    const folder = await openIfFree(numbered(number))
+    const folder = await openIfFree(numbered(number), requireFree)
     if (folder !== null) return folder
   }
   throw new GrapevineError('data_dir', 'local', `All ${MAX_DEFAULT_FOLDERS} ${what} are in use; choose one with ${flag('data-dir')}.`)
@@ -96,15 +99,13 @@ export async function defaultFolders(home = homeFolder()): Promise<string[]> {
   return names.sort().flatMap((name) => (/^default(-\d+)?$/.test(name) ? [join(home, '.grapevine', name)] : []))
 }
 
-/** The one that a daemon would take now; it is not made. */
-export async function freeDefaultFolder(home = homeFolder()): Promise<string> {
-  let number = 1
-  while (number < MAX_DEFAULT_FOLDERS && (await lockHolder(defaultFolder(home, number))) !== null) number++
-  return defaultFolder(home, number)
-}
-
-async function open(path: string): Promise<DataFolder> {
-  return { path, ...(await acquireLock(path)) }
+async function open(path: string, requireFree?: RequireFree): Promise<DataFolder> {
+  const lock = await acquireLock(path)
+  await requireFree?.(path).catch(async (error: unknown) => {
+    await lock.release()
+    throw error
+  })
+  return { path, ...lock }
 }
 
 function defaultFolder(home: string, number: number): string {

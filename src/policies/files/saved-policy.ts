@@ -17,9 +17,10 @@ import type { PolicyFile } from '../../ports/policy.ts'
 import type { LearnerState, Normaliser } from '../../ports/replica.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { type Checkpoint, decodeCheckpoint } from '../../store/checkpoint-file.ts'
-import { type LoadedCheckpoint, listCheckpoints, loadBest, loadCheckpoint } from '../../store/checkpoints.ts'
+import { type LoadedCheckpoint, listCheckpoints, loadBest, loadCheckpoint, scoreOf } from '../../store/checkpoints.ts'
 import { decodeSafetensors } from '../../store/formats/safetensors.ts'
 import { sealIn } from '../../store/formats/seal.ts'
+import { fetchedName, launchedPeers, leadingFetched } from '../../store/hosts.ts'
 import { type MemberPolicy, membersIn } from '../../store/member-policies.ts'
 import { decodePolicy, isPolicy, requireDigest } from '../../store/policy-file.ts'
 import { checkedPolicy, type KnownPeer, loadRoster, policyName, shapeOf } from '../../store/swarm-policies.ts'
@@ -32,6 +33,9 @@ import { type EnvironmentChoice, playedEnvironment } from './played-environment.
 /** Which replica of a data folder is meant: the best one, the newest, or the mean of those kept. */
 export const REPLICAS = ['best', 'self', 'mean'] as const
 export type WhichReplica = (typeof REPLICAS)[number]
+
+/** `best` and `newest` include what was fetched from hosts; `own best` and `self` do not. */
+export type AnyReplica = WhichReplica | 'own best' | 'newest'
 
 export interface SavedPolicy extends PolicyFile {
   /** What it was read from, for a person. */
@@ -48,7 +52,7 @@ export interface SavedPolicy extends PolicyFile {
  * `choice`: the environment whose spaces complete the policy of a checkpoint. Its facts name the environment of training all the same. `run`, here and
  * below: the first digits of the id of a run of the data folder; empty: the one that was saved last.
  */
-export async function loadSavedPolicy(path: string, of: WhichReplica, choice: EnvironmentChoice = {}, run = ''): Promise<SavedPolicy> {
+export async function loadSavedPolicy(path: string, of: AnyReplica, choice: EnvironmentChoice = {}, run = ''): Promise<SavedPolicy> {
   const found = await stat(path).catch(() => null)
   if (found === null)
     throw new GrapevineError('path', 'local', `There is nothing at ${resolve(path)}; name a data folder, a checkpoint or an export.`)
@@ -93,8 +97,7 @@ export async function loadSwarmPolicies(path: string, choice: EnvironmentChoice,
     })
   const roster = await loadRoster(storage, own.facts.run)
   const peers: KeptPeer[] = []
-  for (const peer of roster.peers) {
-    const name = policyName(own.facts.run, peer.id)
+  for (const { file: name, ...peer } of await withLaunched(roster.peers, storage, own.facts.run)) {
     const bytes = peer.fetchedAtUnixSeconds === null ? null : await storage.read(name)
     try {
       const kept = bytes === null ? [] : [checkedPolicy(bytes, shapeOf(own))]
@@ -110,6 +113,17 @@ export async function loadSwarmPolicies(path: string, choice: EnvironmentChoice,
     }
   }
   return { manifest, name: roster.name, members: ofMembers(own, own.name, savedMembers(own.state)), peers }
+}
+
+/** Each peer with the file of its policy: the later of the one that it sent and the one that was fetched from its host. */
+async function withLaunched(known: readonly KnownPeer[], storage: Storage, run: string): Promise<(KnownPeer & { file: string })[]> {
+  const peers = new Map(known.map((peer) => [peer.id, { ...peer, file: policyName(run, peer.id) }]))
+  for (const { id, name, on } of await launchedPeers(storage, run)) {
+    const { fetchedAtUnixSeconds } = on
+    if ((fetchedAtUnixSeconds ?? 0) >= (peers.get(id)?.fetchedAtUnixSeconds ?? 0))
+      peers.set(id, { id, name, addresses: [], fetchedAtUnixSeconds, file: fetchedName(run, id, 'policy') })
+  }
+  return [...peers.values()]
 }
 
 /** Whether `path` is the data folder of a search. What is wrong with it is told by whoever reads its policy. */
@@ -143,17 +157,29 @@ export function checkpointAt(path: string, bytes: Uint8Array): Checkpoint {
 export async function chosenCheckpoint(
   storage: Storage,
   path: string,
-  of: WhichReplica,
+  of: AnyReplica,
   run = '',
 ): Promise<Pick<SavedPolicy, 'from' | 'damaged'> & { readonly checkpoint: Checkpoint }> {
   const newest = await loadCheckpoint(storage, path, run)
   const { damaged } = newest
   if (of === 'self') return { checkpoint: newest, from: newest.name, damaged }
   if (of === 'mean') return { checkpoint: await meanOf(storage, newest), from: 'the mean of the checkpoints kept', damaged }
+  const ofHost = (found: Awaited<ReturnType<typeof leadingFetched>>) =>
+    found && { checkpoint: found.checkpoint, from: `peer ${found.name}`, damaged: [] }
+  if (of === 'newest')
+    return ofHost(await leadingFetched(storage, newest.facts, 'newest')) ?? { checkpoint: newest, from: newest.name, damaged }
   const best = await loadBest(storage, run)
-  return best === null
-    ? { checkpoint: newest, from: `${newest.name} (none was scored)`, damaged }
-    : { checkpoint: best, from: best.name, damaged: [] }
+  const own =
+    best === null
+      ? { checkpoint: newest, from: `${newest.name} (none was scored)`, damaged }
+      : { checkpoint: best, from: best.name, damaged: [] }
+  return of === 'own best' ? own : (ofHost(await leadingFetched(storage, own.checkpoint.facts, 'policy', scoresHigher)) ?? own)
+}
+
+/** Of two that are equal or not scored, the later one has learned more. */
+function scoresHigher(a: Checkpoint['facts'], b: Checkpoint['facts']): boolean {
+  const [ofA, ofB] = [scoreOf(a) ?? Number.NEGATIVE_INFINITY, scoreOf(b) ?? Number.NEGATIVE_INFINITY]
+  return ofA === ofB ? a.version > b.version : ofA > ofB
 }
 
 /** The newest checkpoint with the mean of the parameters of all that are kept and whole. */

@@ -114,7 +114,10 @@ function withSets({ typed }: CommandSettings, more: Flags[string]): string[] {
 }
 
 /** What names the code that no run passes on. */
-function environmentFlags({ modules, networkModule, environmentOptions, include, exclude, typed }: CommandSettings, id: string): Flags {
+export function environmentFlags(
+  { modules, networkModule, environmentOptions, include, exclude, typed }: CommandSettings,
+  id: string,
+): Flags {
   const network = networkModule === null ? undefined : (typed?.network ?? networkModule.file)
   if (modules.length === 0) return { network, include, exclude }
   const set = sourceOf(id).inPython ? setsOfOptions(environmentOptions, false) : []
@@ -134,7 +137,7 @@ function accessFlags({ listen, mdns, swarmKey, allow, trust, trustGiven }: Comma
 }
 
 /** On this machine the addresses that were given still hold. */
-function ownAccessFlags(settings: CommandSettings): Flags {
+export function ownAccessFlags(settings: CommandSettings): Flags {
   const { listen, announce, lan, 'no-mdns': noMdns } = settings.typed ?? {}
   return { ...accessFlags(settings), ...(listen === undefined ? {} : { listen, lan, 'no-mdns': noMdns }), announce }
 }

@@ -47,7 +47,7 @@ export function coresOfEach(available: number, peers: number): number {
 /** What cannot go with hosts. `isDriven`: a program steps the environment or learns. */
 export function refuseWithHosts(
   command: 'start' | 'join',
-  given: { readonly allow?: unknown; readonly rendezvous?: unknown },
+  given: Readonly<Partial<Record<'allow' | 'rendezvous' | 'observe' | 'strategy' | 'server', unknown>>>,
   isDriven: boolean,
   faults: Faults,
 ): void {
@@ -56,6 +56,11 @@ export function refuseWithHosts(
     faults.add(
       'usage',
       `${flag('hosts')} starts the peers itself, and with ${flag('rendezvous')} a scheduler does; leave one of the two out.`,
+    )
+  if (given.observe === true && given.strategy === 'server' && given.server === undefined)
+    faults.add(
+      'usage',
+      `${flag('strategy', 'server')} makes the launcher the server, so it cannot observe or detach; choose another strategy.`,
     )
   if (given.allow !== undefined)
     faults.add(

@@ -6,7 +6,7 @@ import { sure } from './dialogs.js'
 import { Events } from './events.js'
 import { byId, compact, count, mean, percent, short, write } from './format.js'
 import { learnPeers, peerLabel } from './names.js'
-import { PeerTable } from './peers.js'
+import { PeerTable, showFailed } from './peers.js'
 import { Policy } from './policy.js'
 import { Swarm } from './swarm.js'
 
@@ -92,6 +92,7 @@ function show(standing) {
   byId('invite-trust').hidden = standing.trusts !== 'invited'
   showFigures(standing)
   showCooperation(standing)
+  showFailed(standing)
   swarm.show(standing)
   curves.show(standing)
   if (standing.search !== undefined) void search?.show(standing.search)

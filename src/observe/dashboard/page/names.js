@@ -22,7 +22,7 @@ let looks = new Map()
 let present = new Set()
 
 /** @param {LinkedStatus} standing */
-export function learnPeers({ peer, peerName, peers, run }) {
+export function learnPeers({ peer, peerName, peers, run, launched = [] }) {
   const stored = `grapevine-looks ${run} ${peer}`
   if (self === '') looks = new Map([[peer, 0], ...JSON.parse(sessionStorage.getItem(stored) ?? '[]')])
   self = peer
@@ -34,6 +34,7 @@ export function learnPeers({ peer, peerName, peers, run }) {
     names.set(id, name)
     peerLook(id)
   }
+  for (const { id, name } of launched) if (id !== null) names.set(id, names.get(id) ?? name)
   if (looks.size > known) sessionStorage.setItem(stored, JSON.stringify([...looks]))
 }
 

@@ -51,6 +51,14 @@ export class PeerTable {
   }
 }
 
+/** @param {import('../recorder.ts').LinkedStatus} standing */
+export function showFailed({ launched = [] }) {
+  const lines = launched.filter(({ state }) => state === 'failed').map(({ name, cause = 'failed' }) => `${name}: ${cause}`)
+  const list = byId('failed-peers')
+  byId('failed').hidden = lines.length === 0
+  if (list.textContent !== lines.join('')) list.replaceChildren(...lines.map((line) => element('li', '', line)))
+}
+
 /** @param {Peer} peer */
 function cellsOf(peer) {
   const trusted = peer.trusted === undefined ? [] : [peer.trusted ? 'trusted' : 'untrusted']

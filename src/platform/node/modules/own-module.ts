@@ -2,6 +2,7 @@
  * Environments of one's own: a module file, or a task in Python, that the user named on their own command line, never one that a peer named. Its
  * version is a digest of its files, so that only peers with the very same ones learn together.
  */
+
 import { realpathSync } from 'node:fs'
 import { dirname, relative, resolve } from 'node:path'
 import { earlierDigests, fileDigest } from '../../../envs/files/digest.ts'
@@ -14,7 +15,9 @@ import { namedSource } from '../../../envs/source.ts'
 import type { EnvironmentSpec } from '../../../envs/types.ts'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
+import { onThrown } from '../../../util/thrown.ts'
 import { readAgentFile, registerAgent } from '../agents/task.ts'
+import { noteStack } from '../notes.ts'
 import { keepPrintsApart } from './prints.ts'
 import { importOwn, placeOf } from './sources.ts'
 import { threadedVector } from './threaded/transport.ts'
@@ -59,6 +62,7 @@ function knownOf(module: OwnModule): Pick<EnvironmentSpec, 'inThreads' | 'player
 
 async function imported(file: string): ReturnType<typeof importOwn> {
   keepPrintsApart()
+  onThrown(noteStack)
   return asProgram(file, () => importOwn(file)).catch((error: unknown) => {
     throw amiss(file, `importing it threw "${messageOf(error)}"${placeOf(error)}.`)
   })

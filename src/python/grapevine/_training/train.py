@@ -213,6 +213,8 @@ class _Call:
         elif event == "host":
             is_bad = message["state"] in ("failed", "disconnected")
             (self._display.warn if is_bad else self._display.line)(f"host {message['host']}: {with_class_names(message['message'])}")
+        elif event == "warning" and message["code"] == "host_exception":
+            self._display.warn(f"{with_class_names(message['message'])}\n{message.get('traceback', '')}".rstrip())
         # After an error, `end` stops the hosts.
         elif event == "warning" and not (message["code"] == "hosts_running" and self._command.error_code):
             self._warn(message["message"])

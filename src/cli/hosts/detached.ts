@@ -1,0 +1,36 @@
+/** What `start --detach` says when it returns. */
+import { harmless, plural } from '../../observe/format.ts'
+import type { HostRow } from '../../ports/hosts.ts'
+import { environmentFlags, ownAccessFlags } from '../../settings/machines/commands.ts'
+import type { PeerSettings } from '../../settings/settings.ts'
+import { listed } from '../../util/listed.ts'
+import { commandLine } from '../../util/shell/command.ts'
+import { withProgram } from '../program-words.ts'
+
+export function detachedText(
+  settings: PeerSettings,
+  folder: string,
+  environment: string,
+  rows: readonly HostRow[],
+  program: string,
+): string {
+  const named = { 'data-dir': folder }
+  const files = environmentFlags(settings, environment)
+  const { env, set, network } = files
+  const commands = {
+    progress: commandLine(['status'], named),
+    output: commandLine(['logs'], { follow: true, ...named }),
+    dashboard: commandLine(['start'], { resume: true, observe: true, ...named, ...files, ...ownAccessFlags(settings) }),
+    policy: commandLine(['export', folder], { of: 'swarm', env, set, network, out: 'policy.safetensors' }),
+    stop: commandLine(['stop'], { all: true, ...named }),
+  }
+  const namesOf = (wanted: HostRow['state']) => rows.filter(({ state }) => state === wanted).map(({ name }) => name)
+  const ended = (['stopped', 'failed'] as const).flatMap((state) =>
+    namesOf(state).length === 0 ? [] : `; ${listed(namesOf(state))} ${state}`,
+  )
+  const lines = [
+    ...Object.entries(commands).map(([what, command]) => `  ${what.padEnd(10)} ${withProgram(command, program)}`),
+    `detached: ${plural(namesOf('running').length, 'peer')} training${ended.join('')}`,
+  ]
+  return `${lines.map(harmless).join('\n')}\n`
+}

@@ -1,0 +1,44 @@
+/** What a launched peer adds to its quiet log (start, end, progress, tracebacks), and the outcome that its host reports. */
+import type { PeerEvent } from '../../observe/events.ts'
+import { date, harmlessLines } from '../../observe/format.ts'
+import { eventLine, plainLine } from '../../observe/terminal/terminal.ts'
+import { MAX_EXCEPTIONS, NOTES_VARIABLE, notesIn, tracebackFor, writeOutcome } from '../../platform/node/notes.ts'
+import type { Clock } from '../../ports/clock.ts'
+import type { Raised } from '../../ports/hosts.ts'
+import { kindOf } from '../../util/thrown.ts'
+import type { Io } from '../io.ts'
+
+/** Milliseconds between two lines of progress: a week's log has 1 MB. */
+const PROGRESS_MS = 60_000
+
+/** A listener for the daemon's events, which does nothing unless the peer was launched. */
+export function launchedLog(dataDir: string | null, io: Io, clock: Clock): (event: PeerEvent) => void {
+  if (dataDir === null || io.env[NOTES_VARIABLE] !== notesIn(dataDir)) return () => undefined
+  const kinds = new Map<string, Raised>()
+  let reason: string | null = null
+  let dueMs = 0
+  const say = (text: string | null) => io.out.write(`${date(clock.unixSeconds())}: ${text}\n`)
+  const save = () => writeOutcome(dataDir, { reason, exceptions: [...kinds.values()] })
+  const raised = ({ event, code, message }: Extract<PeerEvent, { event: 'warning' | 'error' }>) => {
+    if (event === 'warning' && kinds.size >= MAX_EXCEPTIONS) return
+    const traceback = tracebackFor(notesIn(dataDir), message)
+    const kind = kindOf(traceback ?? message)
+    if ((traceback === null && code !== 'actor_restarted') || kinds.has(kind)) return
+    kinds.set(kind, { message, traceback })
+    if (traceback !== null) io.out.write(`${harmlessLines(traceback)}\n`)
+    save()
+  }
+  return (event) => {
+    if (event.event === 'listening') say('started')
+    else if (event.event === 'evaluation') say(eventLine(event))
+    else if (event.event === 'warning' || event.event === 'error') raised(event)
+    else if (event.event === 'stats' && clock.now() >= dueMs) {
+      dueMs = clock.now() + PROGRESS_MS
+      say(plainLine(event))
+    } else if (event.event === 'stopped') {
+      reason = event.reason
+      say(eventLine(event))
+      save()
+    }
+  }
+}

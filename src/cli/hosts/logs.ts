@@ -1,0 +1,81 @@
+/** Prints the logs of launched peers. With several, each line begins with its peer's name. Following ends when all of them have. */
+import { setTimeout as wait } from 'node:timers/promises'
+import type { AskedHost } from '../../launch/asking/asked-host.ts'
+import { ASK_PERIOD_MS, LOG_TAIL_BYTES } from '../../launch/asking/limits.ts'
+import { PeerLog } from '../../launch/asking/logs.ts'
+import type { Link } from '../../launch/ssh.ts'
+import { harmless } from '../../observe/format.ts'
+import { type HostPeer, hasEnded } from '../../ports/hosts.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { listed } from '../../util/listed.ts'
+import { DONE, FAILURE } from '../exit.ts'
+import type { Io } from '../io.ts'
+import type { RunAt } from '../runs/choice.ts'
+import { hostsOf, lackOf, tellProblems } from './whole-run.ts'
+
+export interface LogsRequest {
+  /** A peer's name or id, or a host's name; absent: all. */
+  readonly wanted: string | undefined
+  readonly follow: boolean
+  readonly json: boolean
+}
+
+/** Resolves with the exit code. Throws `usage` for a run without hosts, and for a peer that it does not have. */
+export async function showLogs(at: RunAt, request: LogsRequest, io: Io, signal: AbortSignal): Promise<number> {
+  const { wanted, json } = request
+  const run = await hostsOf(at, io, signal)
+  const none = `${at.path} holds no run that was started with --hosts, and other peers print to their own terminal; name a launcher's folder with --data-dir.`
+  if (run === null) throw new GrapevineError('usage', 'local', none)
+  const isMeant = (host: AskedHost) => wanted === undefined || host.known.host.name === wanted || peersOf(host, wanted).length > 0
+  // The folder may not know the names of its peers yet.
+  if (!run.hosts.some(isMeant)) tellProblems(await run.ask(), io)
+  const hosts = run.hosts.filter(isMeant)
+  if (hosts.length === 0) {
+    const names = run.hosts.flatMap(({ known: { host, peers } }) => (peers.length === 0 ? host.name : peers.map(({ name }) => name)))
+    throw new GrapevineError(
+      'usage',
+      'local',
+      `This run has no peer "${wanted}"; it has ${listed(names)}. A folder is named with --data-dir.`,
+    )
+  }
+  const isOne = wanted !== undefined && hosts.flatMap((host) => peersOf(host, wanted)).length <= 1
+  const show = (peer: string, line: string) =>
+    io.out.write(`${json ? JSON.stringify({ peer, line }) : isOne ? line : `${harmless(peer)} | ${line}`}\n`)
+  const read = async (asked: AskedHost) => {
+    const { host, failure, isFinal, peers } = asked.known
+    if (failure !== null) for (const line of `failed to start: ${failure}`.split('\n')) show(host.name, harmless(line))
+    if (isFinal && peers.length === 0) return
+    await run.visit([asked], (_, link) => readHost(asked, link, request, show, signal))
+    if (!signal.aborted) tellProblems([asked.standing()], io)
+  }
+  await Promise.all(hosts.map(read))
+  const lack = lackOf(hosts.map((host) => host.standing()))
+  if (signal.aborted || lack.text === '') return DONE
+  io.out.write(json ? `${JSON.stringify(lack.json)}\n` : lack.text)
+  return FAILURE
+}
+
+async function readHost(
+  host: AskedHost,
+  link: Link,
+  { wanted, follow }: LogsRequest,
+  show: (peer: string, line: string) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  const logs = new Map<string, PeerLog>()
+  for (;;) {
+    const peers = peersOf(host, wanted)
+    const isLast = !follow || peers.every(hasEnded)
+    for (const { name, folder } of peers) {
+      if (!logs.has(folder)) logs.set(folder, new PeerLog(folder, wanted === undefined ? -LOG_TAIL_BYTES : 0, (line) => show(name, line)))
+      await logs.get(folder)!.read(link, isLast)
+    }
+    if (isLast) return
+    await wait(ASK_PERIOD_MS, undefined, { signal })
+    await host.ask(link)
+  }
+}
+
+function peersOf({ known: { host, peers } }: AskedHost, wanted: string | undefined): readonly HostPeer[] {
+  return peers.filter(({ name, id }) => wanted === undefined || [host.name, name, id].includes(wanted))
+}

@@ -1,0 +1,22 @@
+/** A listed run with what its hosts say: it runs while any peer does, and has the steps and the return of the peer that came furthest. */
+import { messageOf } from '../../util/errors.ts'
+import type { Io } from '../io.ts'
+import type { ListedRun } from '../runs/listing.ts'
+import { stateOf } from './status.ts'
+import { hostsOf, liveStatusOf } from './whole-run.ts'
+
+export async function withHosts(listed: ListedRun, io: Io): Promise<ListedRun> {
+  const at = { path: listed.folder, run: listed.run }
+  const run = await hostsOf(at, io).catch((error: unknown) => io.err.write(`grapevine: ${messageOf(error)}\n`))
+  if (!run) return listed
+  const hosts = await run.ask(await liveStatusOf(at))
+  const peers = hosts.flatMap((host) => host.peers)
+  const returns = [listed.bestReturn, ...peers.map(({ returnMean }) => returnMean)].filter((value) => value !== null)
+  return {
+    ...listed,
+    steps: Math.max(listed.steps, ...peers.map(({ steps }) => steps)),
+    bestReturn: returns.length === 0 ? null : Math.max(...returns),
+    running: listed.running || stateOf(hosts) === 'running',
+    hosts,
+  }
+}

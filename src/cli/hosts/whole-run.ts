@@ -1,0 +1,74 @@
+/** How a command that takes a data folder comes to speak of the whole run. For a folder without hosts, the code of ssh is not loaded. */
+import { stat } from 'node:fs/promises'
+import { join, resolve } from 'node:path'
+import type { RunHosts } from '../../launch/asking/run-hosts.ts'
+import { hasLaunched } from '../../launch/record.ts'
+import type { PeerStatus } from '../../observe/events.ts'
+import { harmless } from '../../observe/format.ts'
+import { missingLines, missingOf } from '../../observe/terminal/host-standings.ts'
+import { askDaemon } from '../../platform/node/control.ts'
+import { defaultFolders, findDaemon } from '../../platform/node/data-folder.ts'
+import type { HostStanding } from '../../ports/hosts.ts'
+import { flag } from '../../util/advice.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { type Io, sshOptions } from '../io.ts'
+import type { RunAt } from '../runs/choice.ts'
+
+/** null: the run has no hosts. */
+export async function hostsOf({ path, run }: RunAt, io: Io, signal?: AbortSignal): Promise<RunHosts | null> {
+  if (!hasLaunched(path)) return null
+  const [{ RunHosts }, { Ssh }] = await Promise.all([import('../../launch/asking/run-hosts.ts'), import('../../launch/ssh.ts')])
+  const found = await RunHosts.open(path, run, new Ssh(sshOptions(io)), signal)
+  return found.hosts.length === 0 ? null : found
+}
+
+/** The status of the folder's daemon; null: none answers for this run. */
+export async function liveStatusOf({ path, run }: RunAt): Promise<PeerStatus | null> {
+  const status = (await askDaemon(resolve(path), 'status').catch(() => null)) as PeerStatus | null
+  return status?.run.startsWith(run) ? status : null
+}
+
+export interface FetchedHosts {
+  readonly hosts: readonly HostStanding[]
+  /** Ids of the peers whose results in the folder are up to date, each with whether they were fetched just now. */
+  readonly current: ReadonlyMap<string, boolean>
+}
+
+/** Brings the hosts' results into the data folder, and names those that fail on stderr. A launcher that trains stands for the hosts that it hears. */
+export async function fetchHosts(at: RunAt, io: Io): Promise<FetchedHosts> {
+  const run = await hostsOf(at, io)
+  if (run === null) return { hosts: [], current: new Map() }
+  const live = await liveStatusOf(at)
+  const hosts = await run.fetch(live?.observing === true ? null : live)
+  tellProblems(hosts, io)
+  const current = run.hosts.filter(({ isFetched, known }) => isFetched || known.isFinal)
+  return { hosts, current: new Map(current.flatMap(({ known, isFetched }) => known.peers.map(({ id }) => [id ?? '', isFetched]))) }
+}
+
+export function tellProblems(hosts: readonly HostStanding[], io: Pick<Io, 'err'>): void {
+  for (const { host, problem } of missingOf(hosts)) io.err.write(`grapevine: ${harmless(`host ${host}: ${problem}`)}\n`)
+}
+
+/** What a result adds where it lacks hosts: a field of its JSON, and its last line. */
+export function lackOf(hosts: readonly HostStanding[] = []): { readonly json: object; readonly text: string } {
+  const missingHosts = missingOf(hosts).map(({ host, problem, ageSeconds }) => ({ host, problem, ageSeconds }))
+  return missingHosts.length === 0 ? { json: {}, text: '' } : { json: { missingHosts }, text: `${missingLines(hosts)[0]}\n` }
+}
+
+/** The folder that was named, else the default one with a daemon, else the one whose hosts train, else the last with hosts. Throws as `findDaemon`. */
+export async function runFolder(named: string | null, io: Io): Promise<string> {
+  try {
+    return await findDaemon(named)
+  } catch (error) {
+    const all = error instanceof GrapevineError && error.code === 'no_daemon' ? await defaultFolders() : []
+    const opened = await Promise.all(all.map(async (path) => ({ path, run: await hostsOf({ path, run: '' }, io) })))
+    const found = opened.flatMap(({ path, run }) => (run === null ? [] : { path, run }))
+    if (found.length === 0) throw error
+    if (found.length > 1) await Promise.all(found.map(({ run }) => run.ask()))
+    const folders = found.filter(({ run }) => run.hosts.some(({ isActive }) => isActive)).map(({ path }) => path)
+    const message = `The hosts of ${folders.length} data folders are training; say which with ${flag('data-dir')}: ${folders.join(', ')}.`
+    if (folders.length > 1) throw new GrapevineError('several_daemons', 'local', message, { folders })
+    const savedMs = await Promise.all(found.map(async ({ path }) => (await stat(join(path, 'checkpoints'))).mtimeMs))
+    return folders[0] ?? found[savedMs.indexOf(Math.max(...savedMs))]!.path
+  }
+}

@@ -1,0 +1,33 @@
+/** What would refuse a start, found without opening the data folder: a launcher checks this before it stops the one that it replaces. */
+import { layout } from '../engines/layout/layout.ts'
+import { inheritedWeights } from '../learn/defaults/inherited.ts'
+import { requireFits } from '../learn/footprint.ts'
+import { checkCompatible } from '../peer/joining/compatible.ts'
+import { planRun, takenWeights } from '../peer/joining/create.ts'
+import { checkGoal } from '../peer/joining/join.ts'
+import { defaultMemoryLimit } from '../platform/node/memory-watchdog.ts'
+import { systemRandom } from '../platform/node/random.ts'
+import { folderStorage } from '../platform/node/storage.ts'
+import { readInitialWeights } from '../policies/files/initial-weights.ts'
+import type { PeerSettings } from '../settings/settings.ts'
+import { loadCheckpoint } from '../store/checkpoints.ts'
+import { decodeManifest } from '../wire/manifest.ts'
+import { swarmKeyOf } from './control/access-files.ts'
+import { withInitialPolicy } from './initial-policy.ts'
+
+/** `folder` holds a run. Throws what the daemon would. */
+export async function requireStartable(settings: PeerSettings, folder: string): Promise<void> {
+  const { run, continues, initFrom } = await withInitialPolicy(settings)
+  await swarmKeyOf(settings.swarmKey)
+  const { manifestBytes, facts } = await loadCheckpoint(folderStorage(folder), folder, 'resume' in run ? run.runDigits : undefined)
+  if (continues || 'resume' in run)
+    return checkGoal(settings, checkCompatible(decodeManifest(manifestBytes), { ...settings, dataDir: settings.dataDir ?? folder }, true))
+  if (initFrom === null || !('newRun' in run)) return
+  const weights = await readInitialWeights(initFrom)
+  const plan = planRun(run.newRun, systemRandom, facts.peer, settings)
+  requireFits(plan, settings, defaultMemoryLimit())
+  // The library plans a custom model only when its daemon starts.
+  if (settings.networkModule !== null && plan.network.own === undefined) return
+  const { slices, parameterCount } = layout(plan.network)
+  takenWeights(slices, new Float32Array(parameterCount), inheritedWeights(weights, plan.wrappers, run.newRun.logStdInit).tensors, initFrom)
+}

@@ -1,0 +1,105 @@
+/**
+ * The hosts of one run of a data folder, for any command, with or without a launcher. All are asked at once, each over a login of its own. A host
+ * that fails has a `problem`, and keeps what was known of it. One whose final results are here is not asked again.
+ */
+import { resolve } from 'node:path'
+import type { PeerStatus } from '../../observe/events.ts'
+import { folderStorage } from '../../platform/node/storage.ts'
+import { type HostStanding, hasEnded } from '../../ports/hosts.ts'
+import { isLocal, readHost } from '../../settings/machines/hosts.ts'
+import { listCheckpoints } from '../../store/checkpoints.ts'
+import { loadHosts, unaskedHost } from '../../store/hosts.ts'
+import { digitsOf } from '../../store/numbered-files.ts'
+import { messageOf } from '../../util/errors.ts'
+import { localLink } from '../local-link.ts'
+import { HostRecord } from '../record.ts'
+import type { Link, Ssh } from '../ssh.ts'
+import { AskedHost } from './asked-host.ts'
+
+const NO_NEWS = { ended: () => undefined, carry: () => undefined }
+
+export class RunHosts {
+  readonly hosts: readonly AskedHost[]
+  readonly #folder: string
+  readonly #ssh: Ssh
+  readonly #signal: AbortSignal
+
+  private constructor(folder: string, hosts: readonly AskedHost[], ssh: Ssh, signal: AbortSignal) {
+    this.hosts = hosts
+    this.#folder = folder
+    this.#ssh = ssh
+    this.#signal = signal
+  }
+
+  /** `digits`: the beginning of the run's id; empty: the run that was saved last. `signal` hangs up. Throws as `HostRecord.load` does. */
+  static async open(path: string, digits: string, ssh: Ssh, signal = new AbortController().signal): Promise<RunHosts> {
+    const folder = resolve(path)
+    const storage = folderStorage(folder)
+    const [record, saved] = [await HostRecord.load(folder), await listCheckpoints(storage)]
+    const run = saved.find((file) => file.run.startsWith(digitsOf(digits)))?.run
+    if (run === undefined) return new RunHosts(folder, [], ssh, signal)
+    const known = (await loadHosts(storage, run)).filter(({ host }) => 'value' in readHost(host))
+    // Release 0.2.0 recorded hosts without their run.
+    const others = run === saved[0]!.run ? record.hosts.filter(({ name }) => !known.some(({ host }) => host.name === name)) : []
+    const all = [...known, ...others.map(unaskedHost)].sort((a, b) => a.host.name.localeCompare(b.host.name, 'en', { numeric: true }))
+    return new RunHosts(
+      folder,
+      all.map((one) => new AskedHost(storage, run, record.ownerOn(one.host), one)),
+      ssh,
+      signal,
+    )
+  }
+
+  /** `live`: the status of the folder's daemon, which answers for the hosts that it hears. */
+  async ask(live: PeerStatus | null = null): Promise<HostStanding[]> {
+    await this.visit(this.#unheard(live))
+    return this.hosts.map((host) => host.standing())
+  }
+
+  /** Also copies the results of those among `hosts` into the data folder. */
+  async fetch(live: PeerStatus | null = null, hosts = this.hosts): Promise<HostStanding[]> {
+    await this.visit(
+      this.#unheard(live).filter((host) => hosts.includes(host)),
+      (host, link) => host.fetch(link),
+    )
+    return this.hosts.map((host) => host.standing(true))
+  }
+
+  /** Asks each of `hosts`, and does `work` before it hangs up. Never rejects. */
+  async visit(hosts: readonly AskedHost[], work?: (host: AskedHost, link: Link) => Promise<void>): Promise<void> {
+    const one = async (asked: AskedHost) => {
+      const { host } = asked.known
+      const signal = AbortSignal.any([this.#signal])
+      let link: Link | undefined
+      const hangUp = () => link?.close()
+      signal.addEventListener('abort', hangUp)
+      try {
+        link = isLocal(host) ? localLink(this.#folder, NO_NEWS) : await this.#ssh.connect(host, NO_NEWS, signal)
+        await asked.ask(link)
+        await work?.(asked, link)
+        asked.problem = null
+      } catch (error) {
+        asked.problem = messageOf(error).replace(/\.$/, '')
+      }
+      signal.removeEventListener('abort', hangUp)
+      // The answer holds also where the folder is read-only.
+      await Promise.allSettled([asked.save(), hangUp()])
+    }
+    await Promise.all(hosts.map(one))
+  }
+
+  #unheard(live: PeerStatus | null): readonly AskedHost[] {
+    const heard = new Map(live?.peers.filter(({ state, connected }) => state === 'alive' && connected).map((peer) => [peer.id, peer]))
+    return this.hosts.filter((host) => {
+      const { peers, isFinal } = host.known
+      if (isFinal) return false
+      if (peers.length === 0 || peers.some((peer) => hasEnded(peer) || !heard.has(peer.id ?? ''))) return true
+      const now = peers.map((peer) => {
+        const { steps, returnMean } = heard.get(peer.id!)!
+        return { ...peer, steps: steps ?? peer.steps, returnMean }
+      })
+      host.known = { ...host.known, peers: now }
+      return false
+    })
+  }
+}

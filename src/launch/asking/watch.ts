@@ -1,0 +1,150 @@
+/**
+ * A launcher's watch over its hosts, on the connections that it has. It keeps their answers in the data folder, reports each kind of exception once,
+ * and fetches a host's results when its peers have ended. No method throws: the next command fetches what is missing.
+ */
+
+import { setTimeout as wait } from 'node:timers/promises'
+import type { PeerEvent } from '../../observe/events.ts'
+import { harmless, harmlessLines } from '../../observe/format.ts'
+import { idleText } from '../../observe/terminal/host-standings.ts'
+import { systemClock } from '../../platform/node/clock.ts'
+import { folderStorage } from '../../platform/node/storage.ts'
+import { type HostPeer, hasEnded } from '../../ports/hosts.ts'
+import type { Host } from '../../settings/machines/hosts.ts'
+import { loadHosts, unaskedHost } from '../../store/hosts.ts'
+import { within } from '../../util/deadline.ts'
+import { commandLine } from '../../util/shell/command.ts'
+import { kindOf } from '../../util/thrown.ts'
+import type { HostRecord } from '../record.ts'
+import type { Link } from '../ssh.ts'
+import { AskedHost } from './asked-host.ts'
+import { ASK_PERIOD_MS, LAST_FETCH_MS, STORE_SECONDS } from './limits.ts'
+
+interface Watched {
+  readonly asked: AskedHost
+  /** Of all its peers when the launcher came. */
+  readonly stepsBefore: number
+  /** The last look at it: a link carries one fetch at a time. */
+  turn: Promise<void>
+  stored: string
+}
+
+export class HostsWatch {
+  readonly #emit: (event: PeerEvent) => void
+  readonly #hosts = new Map<string, Watched>()
+  readonly #told = new Set<string>()
+  /** As it was typed. */
+  #folder = ''
+
+  constructor(emit: (event: PeerEvent) => void) {
+    this.#emit = emit
+  }
+
+  /** Once the run exists. */
+  async open(folder: string, run: string, record: HostRecord, hosts: readonly Host[]): Promise<void> {
+    const storage = folderStorage(folder)
+    const stored = await loadHosts(storage, run).catch(() => [])
+    this.#folder = folder
+    for (const host of hosts) {
+      const known = stored.find((one) => one.host.name === host.name) ?? { ...unaskedHost(host), isFinal: true }
+      const asked = new AskedHost(storage, run, record.ownerOn(host), known)
+      this.#hosts.set(host.name, { asked, stepsBefore: stepsOf(known.peers), turn: Promise.resolve(), stored: '' })
+    }
+  }
+
+  of({ name }: Pick<Host, 'name'>): AskedHost | undefined {
+    return this.#hosts.get(name)?.asked
+  }
+
+  /** Before its peers start, so that whoever comes after a killed launcher asks it. */
+  starting(host: Host): Promise<void> {
+    return this.#change(host, { host, failure: null, isFinal: false })
+  }
+
+  failed(host: Host, failure: string): Promise<void> {
+    return this.#change(host, { failure })
+  }
+
+  /** Resolves after a first look, and continues until the host's results are final or the link has ended. */
+  async follow(host: Host, link: Link, signal: AbortSignal): Promise<void> {
+    let isOpen = true
+    void link.ended.then(() => {
+      isOpen = false
+    })
+    const again = async () => {
+      while ((await wait(ASK_PERIOD_MS, true, { ref: false })) && isOpen && !signal.aborted && this.of(host)?.isActive)
+        await this.#look(host, link)
+    }
+    await this.#look(host, link)
+    void again()
+  }
+
+  /** After its peers were stopped. */
+  finish(host: Host, link: Link): Promise<void> {
+    return within(systemClock, LAST_FETCH_MS, this.#look(host, link))
+  }
+
+  /** At the end of the run. */
+  warnOfIdle(): void {
+    const idle = [...this.#hosts].filter(
+      ([
+        ,
+        {
+          asked: { known },
+          stepsBefore,
+        },
+      ]) => known.isFinal && known.failure === null && stepsOf(known.peers) === stepsBefore,
+    )
+    if (idle.length > 0) this.#emit({ event: 'warning', code: 'host_idle', message: idleText(idle.map(([name]) => name)) })
+  }
+
+  async #change(host: Host, news: Partial<AskedHost['known']>): Promise<void> {
+    const asked = this.of(host)
+    if (asked === undefined) return
+    asked.known = { ...asked.known, ...news }
+    await asked.save().catch(() => undefined)
+  }
+
+  async #look(host: Host, link: Link): Promise<void> {
+    const watched = this.#hosts.get(host.name)
+    if (watched === undefined) return
+    const { asked } = watched
+    const look = async () => {
+      await asked.ask(link)
+      const { peers } = asked.known
+      for (const peer of peers) this.#tellExceptions(peer)
+      if (peers.every(hasEnded)) await asked.fetch(link).catch(() => undefined)
+      const states = peers.map(({ state, steps, exceptions }) => [state, steps > 0, exceptions.length])
+      const news = String([states, asked.known.isFinal, Math.floor(systemClock.unixSeconds() / STORE_SECONDS)])
+      if (news !== watched.stored) await asked.save()
+      watched.stored = news
+    }
+    watched.turn = watched.turn.then(look).catch(() => undefined)
+    await watched.turn
+  }
+
+  /** Resolves when the looks that are under way have ended. */
+  async settled(): Promise<void> {
+    await Promise.all([...this.#hosts.values()].map(({ turn }) => turn))
+  }
+
+  #tellExceptions({ name, exceptions }: HostPeer): void {
+    for (const { message, traceback } of exceptions) {
+      // Hosts keep the same files in different folders.
+      const kind = kindOf(traceback ?? message).replace(/\/.*\//g, '')
+      if (this.#told.has(kind)) continue
+      this.#told.add(kind)
+      const text = `Peer ${name}: ${message} Its log: ${commandLine(['logs', name], { 'data-dir': this.#folder })}`
+      this.#emit({
+        event: 'warning',
+        code: 'host_exception',
+        message: harmless(text),
+        ...(traceback === null ? {} : { traceback: harmlessLines(traceback) }),
+      })
+    }
+  }
+}
+
+function stepsOf(peers: readonly HostPeer[]): number {
+  return peers.reduce((sum, { steps }) => sum + steps, 0)
+}

@@ -1,0 +1,97 @@
+/**
+ * Which data folder a start takes where hosts are involved. A folder whose hosts train, or cannot be asked, is in use unless the command takes its
+ * run over. The folder is locked before anything else is done, so two starts at once get two default folders.
+ */
+import { existsSync } from 'node:fs'
+import { rmdir } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import type { PeerEvent } from '../observe/events.ts'
+import { missingLines, missingOf } from '../observe/terminal/host-standings.ts'
+import { type DataFolder, openDataFolder, requireFolder } from '../platform/node/data-folder.ts'
+import { inheritFolder } from '../platform/node/inherited-folder.ts'
+import { lockHolder } from '../platform/node/lock.ts'
+import type { PeerSettings } from '../settings/settings.ts'
+import { byCaller, flag } from '../util/advice.ts'
+import { GrapevineError } from '../util/errors.ts'
+import { listed } from '../util/listed.ts'
+import { commandLine } from '../util/shell/command.ts'
+import { RunHosts } from './asking/run-hosts.ts'
+import { HostRecord, hasLaunched, launchingFolders } from './record.ts'
+import type { Ssh } from './ssh.ts'
+
+export interface Claim {
+  /** Absolute. */
+  readonly path: string
+  /** null: a launcher that is to be replaced still holds it. */
+  readonly held: DataFolder | null
+}
+
+/** Throws `data_dir_in_use` and `data_dir`. */
+export async function claimFolder(
+  settings: PeerSettings,
+  ssh: Ssh,
+  signal: AbortSignal,
+  warn: (code: string, message: string) => void,
+): Promise<Claim> {
+  const { run, continues, initFrom, hosts, dataDir } = settings
+  const takesOver = continues || 'resume' in run || (initFrom !== null && hosts !== undefined)
+  const named = dataDir ?? (takesOver ? await earlierFolder(settings) : null)
+  if (named !== null && takesOver && hosts !== undefined && hasLaunched(named) && (await lockHolder(resolve(named))) !== null)
+    return { path: resolve(named), held: null }
+  const isOurs = takesOver && (named !== null || hosts === undefined)
+  const existed = named !== null && existsSync(named)
+  if ('resume' in run) await requireFolder(named)
+  const held =
+    isOurs && named !== null
+      ? await inheritFolder(named, { signal, warn })
+      : await openDataFolder(named, undefined, async (path) => (isOurs ? undefined : requireIdle(named ?? path, ssh, signal)))
+  const release = async () => {
+    await held.release()
+    // A start that failed leaves no empty folder.
+    if (!existed) await rmdir(held.path).catch(() => undefined)
+  }
+  return { path: held.path, held: { ...held, release } }
+}
+
+/** The default folder with peers on one of the same hosts; of several, the one that `--init-from` names. */
+async function earlierFolder({ hosts = [], initFrom }: PeerSettings): Promise<string | null> {
+  const folders = (await launchingFolders()).filter(({ record }) =>
+    record.hosts.some(({ name }) => hosts.some((host) => host.name === name)),
+  )
+  return (folders.find(({ folder }) => initFrom !== null && folder === resolve(initFrom)) ?? folders[0])?.folder ?? null
+}
+
+async function requireIdle(folder: string, ssh: Ssh, signal: AbortSignal): Promise<void> {
+  const record = await HostRecord.load(resolve(folder))
+  if (record.hosts.length === 0) return
+  const run = await RunHosts.open(folder, '', ssh, signal)
+  await run.ask()
+  signal.throwIfAborted()
+  const recorded = run.hosts.filter(({ known }) => record.hosts.some(({ name }) => name === known.host.name))
+  const busy = recorded.filter(({ isActive, problem }) => isActive || problem !== null)
+  for (const host of recorded) if (!busy.includes(host)) await record.remove(host.known.host)
+  if (busy.length === 0) return
+  const names = listed(busy.map(({ known, problem }) => known.host.name + (problem === null ? '' : ' (which cannot be asked)')))
+  const again = byCaller({ shell: `add ${flag('continue', true)} to return to that run, `, python: '' })
+  const message = `The data folder ${folder} is in use by its peers on ${names}; ${again}choose another folder, or stop them: ${commandLine(['stop'], { all: true, 'data-dir': folder })}`
+  throw new GrapevineError('data_dir_in_use', 'local', message, { folder: resolve(folder) })
+}
+
+/** Fetches the hosts' results of the run that is resumed in `folder`, and of the one that `--init-from` names. Resolves with warnings. */
+export async function fetchSources(
+  { run, continues, initFrom }: PeerSettings,
+  folder: string,
+  ssh: Ssh,
+  signal: AbortSignal,
+): Promise<PeerEvent[]> {
+  const sources = new Map(initFrom === null ? [] : [[resolve(initFrom), '']])
+  if (continues || 'resume' in run) sources.set(folder, ('resume' in run && run.runDigits) || '')
+  const warnings: PeerEvent[] = []
+  for (const [source, digits] of sources) {
+    const missing = hasLaunched(source) ? missingOf(await (await RunHosts.open(source, digits, ssh, signal)).fetch()) : []
+    const causes = missing.map(({ host, problem }) => `Host ${host}: ${problem}.`)
+    const message = [...causes, `Training starts from the results in ${source}.`, ...missingLines(missing)].join(' ')
+    if (missing.length > 0) warnings.push({ event: 'warning', code: 'hosts_missing', message })
+  }
+  return warnings
+}

@@ -1,0 +1,85 @@
+/** What a host reads in the data folders of its peers, running or not: how they stand, their checkpoints, records and logs. */
+import { open, readdir, readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { PeerStatus } from '../../observe/events.ts'
+import { readTensorMetadata } from '../../platform/node/bounded-file.ts'
+import { askDaemon } from '../../platform/node/control.ts'
+import { readOutcome } from '../../platform/node/notes.ts'
+import { folderStorage } from '../../platform/node/storage.ts'
+import type { HostPeer } from '../../ports/hosts.ts'
+import { type CheckpointFacts, checkpointFile, checkpointHeader } from '../../store/checkpoint-file.ts'
+import { listCheckpoints, loadBest, loadCheckpoint } from '../../store/checkpoints.ts'
+import { sealTensors } from '../../store/formats/sealed-tensors.ts'
+import { listRecords } from '../../store/records.ts'
+import { CHUNK_BYTES } from '../limits.ts'
+import { LOG_FILE, processIn } from './process.ts'
+
+export type Packed = 'newest' | 'best' | 'record'
+
+const REPLAY_FIELD = /(^|\/)replay\//
+
+/** The peers in those folders of `parent` whose names begin with `prefix`. */
+export async function peersIn(parent: string, prefix: string): Promise<HostPeer[]> {
+  const names = (await readdir(parent).catch(() => [])).filter((name) => name.startsWith(prefix))
+  return Promise.all(names.sort((a, b) => a.length - b.length || (a < b ? -1 : 1)).map((name) => peerIn(join(parent, name))))
+}
+
+async function peerIn(folder: string): Promise<HostPeer> {
+  const { isAlive, failure } = await processIn(folder)
+  const status = isAlive ? ((await askDaemon(folder, 'status').catch(() => null)) as PeerStatus | null) : null
+  const { peer: id = null, steps = 0, returnMean = null } = status ?? (await savedFacts(folder)) ?? {}
+  const settings = await readFile(join(folder, 'settings.json'), 'utf8')
+    .then(JSON.parse)
+    .catch(() => ({}))
+  const { reason, exceptions } = readOutcome(folder)
+  const state = isAlive ? (id === null ? 'starting' : 'running') : failure === null ? 'stopped' : 'failed'
+  return {
+    name: settings['peer-name'] ?? 'peer',
+    folder,
+    id,
+    state,
+    steps,
+    returnMean,
+    cause: isAlive ? null : (failure ?? reason),
+    exceptions,
+  }
+}
+
+async function savedFacts(folder: string): Promise<CheckpointFacts | null> {
+  for (const { name } of await listCheckpoints(folderStorage(folder))) {
+    const header = await readTensorMetadata(join(folder, name))
+      .then(checkpointHeader)
+      .catch(() => null)
+    if (header !== null) return header.facts
+  }
+  return null
+}
+
+/** Empty where the peer has no such file. For `newest`, a running peer saves first. Throws `bad_checkpoint` where none is whole. */
+export async function packed(folder: string, what: Packed): Promise<Uint8Array> {
+  const [storage, nothing] = [folderStorage(folder), new Uint8Array()]
+  if (what === 'record') {
+    const [record] = await listRecords(storage)
+    return (record && (await storage.read(record.name))) ?? nothing
+  }
+  if (what === 'newest') await askDaemon(folder, 'checkpoint').catch(() => undefined)
+  if ((await listCheckpoints(storage)).length === 0) return nothing
+  const checkpoint = what === 'newest' ? await loadCheckpoint(storage, folder) : await loadBest(storage).catch(() => null)
+  if (checkpoint === null) return nothing
+  const state = Object.fromEntries(Object.entries(checkpoint.state).filter(([name]) => !REPLAY_FIELD.test(name)))
+  return sealTensors(checkpointFile({ ...checkpoint, state }))
+}
+
+/** A chunk of a peer's log from the byte `from`, which counts from the end if negative. A log that was cut shorter begins again. */
+export async function logChunk(folder: string, from: number): Promise<{ start: number; size: number; base64: string }> {
+  const file = await open(join(folder, LOG_FILE), 'r').catch(() => null)
+  if (file === null) return { start: 0, size: 0, base64: '' }
+  try {
+    const { size } = await file.stat()
+    const start = from < 0 ? Math.max(0, size + from) : from > size ? 0 : from
+    const { buffer, bytesRead } = await file.read({ buffer: Buffer.alloc(Math.min(CHUNK_BYTES, size - start)), position: start })
+    return { start, size, base64: buffer.toString('base64', 0, bytesRead) }
+  } finally {
+    await file.close()
+  }
+}

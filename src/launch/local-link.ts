@@ -1,0 +1,13 @@
+/** The link to `localhost`, whose agent runs in this process. */
+import { join } from 'node:path'
+import type { Calls } from './channel.ts'
+import { HostAgent, type HostNews } from './host/host.ts'
+import { PROGRAM } from './package.ts'
+import type { Link } from './ssh.ts'
+
+/** This machine has Grapevine and the environment where the launcher has them. */
+export function localLink(folder: string, news: HostNews): Link {
+  const agent = new HostAgent(join(folder, 'hosts'), news, { program: PROGRAM, cwd: process.cwd(), env: process.env })
+  const call = (async (name, ...args) => Reflect.apply(agent[name], agent, args)) as Calls<HostAgent>
+  return { call, tell: async () => undefined, ended: new Promise(() => undefined), close: () => agent.close() }
+}

@@ -1,0 +1,49 @@
+/** What a launcher that does not train waits for: that its peers train, or that they have ended. Both reject only with the reason of `signal`. */
+import { systemClock } from '../platform/node/clock.ts'
+import { type HostPeer, hasEnded } from '../ports/hosts.ts'
+import { LOGIN_PERIOD_MS } from './asking/limits.ts'
+import type { RunHosts } from './asking/run-hosts.ts'
+import type { HostsWatch } from './asking/watch.ts'
+import type { LaunchedHost } from './launched-host.ts'
+import { POLL_MS } from './limits.ts'
+
+/** Resolves with the peers once each on a connected host has made a step or ended. */
+export async function untilTraining(hosts: readonly LaunchedHost[], watch: HostsWatch, signal: AbortSignal): Promise<HostPeer[]> {
+  const isWaiting = () =>
+    peersOf(
+      hosts.filter(({ isConnected }) => isConnected),
+      watch,
+    ).some((peer) => !hasEnded(peer) && peer.steps === 0)
+  while (isWaiting()) await systemClock.sleep(POLL_MS, signal)
+  await Promise.all(hosts.map(({ introduced }) => introduced))
+  return peersOf(hosts, watch)
+}
+
+/** Resolves with the peers once all have ended and their results were fetched. `run` logs in again where a connection was lost. */
+export async function untilEnded(
+  hosts: readonly LaunchedHost[],
+  watch: HostsWatch,
+  run: RunHosts,
+  signal: AbortSignal,
+): Promise<HostPeer[]> {
+  while (!peersOf(hosts, watch).every(hasEnded)) {
+    const lost = hosts.flatMap(({ host, isConnected }) => (isConnected ? [] : (watch.of(host) ?? []))).filter(({ isActive }) => isActive)
+    await systemClock.sleep(lost.length > 0 ? LOGIN_PERIOD_MS : POLL_MS, signal)
+    await run.visit(lost, async (host, link) => (host.isActive ? undefined : host.fetch(link)))
+  }
+  await watch.settled()
+  return peersOf(hosts, watch)
+}
+
+/** Why the run is over, in the words of the peer that did best; null: all have failed. */
+export function reasonOfAll(peers: readonly HostPeer[]): string | null {
+  const reasons = peers.flatMap(({ state, cause }) => (state === 'stopped' ? (cause ?? '') : []))
+  if (reasons.length === 0) return null
+  return (
+    reasons.find((one) => /^(solved|success)/.test(one)) ?? reasons.find((one) => one.startsWith('reached ')) ?? 'its peers have stopped'
+  )
+}
+
+function peersOf(hosts: readonly LaunchedHost[], watch: HostsWatch): HostPeer[] {
+  return hosts.flatMap(({ host }) => watch.of(host)?.known.peers ?? [])
+}

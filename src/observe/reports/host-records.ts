@@ -1,0 +1,50 @@
+/** The records that were fetched from launched peers, and their curves on the time axis of another record of the run. */
+
+import type { Storage } from '../../ports/storage.ts'
+import { fetchedName, launchedPeers } from '../../store/hosts.ts'
+import type { Past } from '../dashboard/history.ts'
+import { RunRecord } from './run-record.ts'
+
+export interface PeerRecord {
+  readonly id: string
+  readonly name: string | undefined
+  readonly record: RunRecord
+  /** Of its machine, against this one. */
+  readonly clockAheadSeconds: number
+}
+
+export async function loadHostRecords(storage: Storage, run: string): Promise<PeerRecord[]> {
+  const records: PeerRecord[] = []
+  for (const { id, name, on } of await launchedPeers(storage, run)) {
+    const record = RunRecord.decode((await storage.read(fetchedName(run, id, 'record'))) ?? new Uint8Array())
+    if (record.lives.length > 0) records.push({ id, name, record, clockAheadSeconds: on.clockAheadSeconds })
+  }
+  return records
+}
+
+/** A record's time stands still between its lives. Its last life is extended by as long as the others trained without it. */
+export function addCurves(into: Pick<PeerRecord, 'record' | 'clockAheadSeconds'>, others: readonly PeerRecord[]): void {
+  const { lives, peers } = into.record
+  if (lives.length === 0) return
+  const secondsAt = (unixSeconds: number) => {
+    const i = Math.max(
+      0,
+      lives.findLastIndex((life) => life.unixSeconds <= unixSeconds),
+    )
+    return Math.min(lives[i]!.seconds + Math.max(0, unixSeconds - lives[i]!.unixSeconds), lives[i + 1]?.seconds ?? Number.POSITIVE_INFINITY)
+  }
+  for (const { id, name, record, clockAheadSeconds } of others) {
+    const points = record.returns.points.map(({ seconds, steps, returnMean }) => {
+      const life = record.lives.findLast((one) => one.seconds <= seconds) ?? record.lives[0]!
+      const unixSeconds = life.unixSeconds + seconds - life.seconds - clockAheadSeconds + into.clockAheadSeconds
+      return [Math.round(10 * secondsAt(unixSeconds)) / 10, steps, returnMean] as const
+    })
+    if (points.length > 0) peers.replace({ id, name, points })
+  }
+}
+
+/** `self`: the id of the record's peer. */
+export function pastOf({ seconds, curves, returns, peers }: RunRecord, self: string): Past {
+  const own = returns.points.map((point) => [point.seconds, point.steps, point.returnMean] as const)
+  return { seconds, points: [...curves.points], returns: [...(own.length === 0 ? [] : [{ id: self, points: own }]), ...peers.all] }
+}

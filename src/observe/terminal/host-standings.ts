@@ -1,0 +1,45 @@
+/** The hosts of a run for a person: a table of their peers, what went wrong, and what a result lacks. */
+import { type HostStanding, hasEnded } from '../../ports/hosts.ts'
+import { listed } from '../../util/listed.ts'
+import { count, duration, harmless, mean } from '../format.ts'
+import { table } from './status-text.ts'
+
+export function standingsText(hosts: readonly HostStanding[]): string[] {
+  const rows = hosts.flatMap(({ host, peers, failure, problem }) => {
+    if (peers.length === 0) return [[host, problem !== null ? 'unknown' : failure !== null ? 'failed' : 'not started', '-', '-']]
+    return peers.map(({ name, state, steps, returnMean, cause }) => {
+      const why = state === 'stopped' && cause !== null && cause !== 'interrupted' ? ` (${cause})` : ''
+      return [name, problem === null ? state + why : `unknown (was ${state})`, count(steps), mean(returnMean)]
+    })
+  })
+  const lines = table([['PEER', 'STATE', 'STEPS', 'RETURN'], ...rows.map((row) => row.map(harmless))], [false, false, true, true])
+  return [...lines, ...troubleLines(hosts)]
+}
+
+export function troubleLines(hosts: readonly HostStanding[]): string[] {
+  const lines = hosts.flatMap(({ host, peers, failure }) => [
+    ...(failure === null ? [] : [`host ${host} failed: ${failure}`]),
+    ...peers.flatMap(({ name, state, cause, exceptions }) =>
+      state === 'failed' ? `peer ${name} failed: ${cause}` : exceptions.map(({ message }) => `peer ${name}: ${message}`),
+    ),
+  ])
+  const idle = hosts.filter(({ peers }) => peers.length > 0 && peers.every((peer) => hasEnded(peer) && peer.steps === 0))
+  return [...lines, ...(idle.length === 0 ? [] : [idleText(idle.map(({ host }) => host))])]
+    .flatMap((line) => line.split(/\n(?= )/))
+    .map(harmless)
+}
+
+export function idleText(hosts: readonly string[]): string {
+  return `No steps came from ${listed(hosts)}: the run ended before the peers there trained, or they had failed or reached their goal. A host takes some seconds to start, so it helps only longer runs.`
+}
+
+export function missingOf(hosts: readonly HostStanding[]): HostStanding[] {
+  return hosts.filter(({ problem }) => problem !== null)
+}
+
+/** The last line of a result; none where every host answered. */
+export function missingLines(hosts: readonly HostStanding[]): string[] {
+  const age = (seconds: number | null) => (seconds === null ? 'nothing of it is here' : `what is here of it is ${duration(seconds)} old`)
+  const clauses = missingOf(hosts).map(({ host, ageSeconds }) => `host ${harmless(host)} could not be asked, and ${age(ageSeconds)}`)
+  return clauses.length === 0 ? [] : [`Incomplete: ${clauses.join('; ')}.`]
+}

@@ -1,0 +1,91 @@
+/**
+ * The folder that GRAPEVINE_NOTES names. An environment's processes and threads leave their tracebacks there (in Python: the bridge's caller.py).
+ * A launched peer has it in its data folder, and adds its outcome for its host to report. What cannot be read or written is left out.
+ */
+import { readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { threadId } from 'node:worker_threads'
+import type { Raised } from '../../ports/hosts.ts'
+import { GrapevineError } from '../../util/errors.ts'
+
+export const NOTES_VARIABLE = 'GRAPEVINE_NOTES'
+
+/** Kinds of exception that are kept: an environment whose messages all differ has one cause. */
+export const MAX_EXCEPTIONS = 20
+
+/** Characters of the end of a traceback: some 25 frames, where a recursion has 1,000. */
+const MAX_TRACEBACK_CHARACTERS = 4_096
+
+const OUTCOME = 'outcome.json'
+
+export interface Outcome {
+  /** Of its `stopped` event; null: there was none. */
+  readonly reason: string | null
+  readonly exceptions: readonly Raised[]
+}
+
+type Frame = readonly [file: string, line: number, name: string]
+
+/** `reason` is a part of the peer's message. */
+type Note = { readonly reason: string } & (
+  | { readonly stack: string }
+  | { readonly chain: readonly { readonly frames: readonly Frame[]; readonly text: string }[] }
+)
+
+export function notesIn(dataDir: string): string {
+  return join(dataDir, 'notes')
+}
+
+export function readOutcome(dataDir: string): Outcome {
+  return read<Outcome>(join(notesIn(dataDir), OUTCOME)) ?? { reason: null, exceptions: [] }
+}
+
+export function writeOutcome(dataDir: string, outcome: Outcome): void {
+  write(notesIn(dataDir), OUTCOME, outcome)
+}
+
+const noted = new Set<string>()
+
+/** Notes what a module threw. Beyond the limit each one replaces the one before, since the last ends a run. */
+export function noteStack(error: unknown): void {
+  const folder = process.env[NOTES_VARIABLE]
+  if (folder === undefined || !(error instanceof Error) || error instanceof GrapevineError || noted.has(error.message)) return
+  write(folder, `stack-${threadId}-${noted.size}`, { reason: error.message.replace(/\.$/, ''), stack: String(error.stack) })
+  if (noted.size < MAX_EXCEPTIONS) noted.add(error.message)
+}
+
+/** Of the exception that `message` mentions; null: none was noted. */
+export function tracebackFor(folder: string, message: string): string | null {
+  const names = (attempt(() => readdirSync(folder)) ?? []).filter((name) => /^(failure|stack)-/.test(name))
+  const notes = names.flatMap((name) => read<Note>(join(folder, name)) ?? []).filter(({ reason }) => message.includes(reason))
+  const [note] = notes.sort((a, b) => b.reason.length - a.reason.length)
+  if (note === undefined) return null
+  if ('stack' in note) return note.stack.slice(0, MAX_TRACEBACK_CHARACTERS)
+  const parts = note.chain.map(({ frames, text }) => `Traceback (most recent call last):\n${frames.map(frameText).join('')}${text}`)
+  return parts.join('\nThat led to:\n\n').trimEnd().slice(-MAX_TRACEBACK_CHARACTERS)
+}
+
+function frameText([file, line, name]: Frame): string {
+  const source = attempt(() => readFileSync(file, 'utf8').split('\n')[line - 1]?.trim())
+  return `  File "${file}", line ${line}, in ${name}\n${source ? `    ${source}\n` : ''}`
+}
+
+function read<T>(path: string): T | null {
+  return attempt(() => JSON.parse(readFileSync(path, 'utf8')))
+}
+
+function write(folder: string, name: string, value: Note | Outcome): void {
+  const draft = join(folder, `draft-${process.pid}-${threadId}`)
+  attempt(() => {
+    writeFileSync(draft, JSON.stringify(value))
+    renameSync(draft, join(folder, name))
+  })
+}
+
+function attempt<T>(work: () => T): T | null {
+  try {
+    return work()
+  } catch {
+    return null
+  }
+}

@@ -1,0 +1,111 @@
+/**
+ * What a launcher's data folder keeps of the hosts of a run, in `swarm/RUN/hosts/`: a JSON file for each host with its last answer, and the
+ * files fetched from each peer. Any command may write them, also beside a running daemon. A file that cannot be read counts as absent.
+ */
+import * as z from 'zod/mini'
+import type { HostPeer, HostRow } from '../ports/hosts.ts'
+import type { Storage } from '../ports/storage.ts'
+import type { Checkpoint } from './checkpoint-file.ts'
+import { readCheckpoint } from './checkpoints.ts'
+import { digitsOf } from './numbered-files.ts'
+
+/** `policy` is as in swarm-policies.ts; `newest` is the last checkpoint without its replay buffer. */
+const ENDINGS = { policy: 'safetensors', newest: 'newest.safetensors', record: 'jsonl' } as const
+
+const [text, number] = [z.nullable(z.string()), z.nullable(z.number())]
+
+export const hostPeersSchema = z.array(
+  z.object({
+    name: z.string().check(z.regex(/^\P{C}*$/u)),
+    folder: z.string(),
+    id: z.nullable(z.string().check(z.regex(/^\w+$/))),
+    state: z.enum(['starting', 'running', 'stopped', 'failed']),
+    steps: z.number(),
+    returnMean: number,
+    cause: text,
+    exceptions: z.array(z.object({ message: z.string(), traceback: text })),
+  }),
+)
+
+const schema = z.object({
+  host: z.looseObject({ name: z.string(), peers: z.number() }),
+  peers: hostPeersSchema,
+  failure: text,
+  askedAtUnixSeconds: number,
+  fetchedAtUnixSeconds: number,
+  clockAheadSeconds: z.number(),
+  isFinal: z.boolean(),
+})
+
+export interface KnownHost {
+  /** Its entry of `--hosts`. */
+  readonly host: { readonly name: string; readonly peers: number }
+  readonly peers: readonly HostPeer[]
+  /** Why the last launcher could not start peers there. */
+  readonly failure: string | null
+  /** By this machine's clock; null: never. */
+  readonly askedAtUnixSeconds: number | null
+  readonly fetchedAtUnixSeconds: number | null
+  readonly clockAheadSeconds: number
+  /** No peer runs there, and all results are here. */
+  readonly isFinal: boolean
+}
+
+export function unaskedHost(host: KnownHost['host']): KnownHost {
+  return { host, peers: [], failure: null, askedAtUnixSeconds: null, fetchedAtUnixSeconds: null, clockAheadSeconds: 0, isFinal: false }
+}
+
+/** `run`: its id in hex, or the digits that stand for it, here and below. */
+export async function loadHosts(storage: Storage, run: string): Promise<KnownHost[]> {
+  const hosts: KnownHost[] = []
+  for (const name of await storage.list(folderOf(run))) {
+    if (!name.endsWith('.json')) continue
+    const bytes = await storage.read(`${folderOf(run)}/${name}`)
+    try {
+      hosts.push(schema.parse(JSON.parse(new TextDecoder().decode(bytes ?? undefined))))
+    } catch {
+      // The host's next answer replaces it.
+    }
+  }
+  return hosts
+}
+
+/** `owner`: a plain name for the host. */
+export function saveHost(storage: Storage, run: string, owner: string, known: KnownHost): Promise<void> {
+  return storage.write(`${folderOf(run)}/${owner}.json`, new TextEncoder().encode(`${JSON.stringify(known, null, 2)}\n`))
+}
+
+export function fetchedName(run: string, peer: string, kind: keyof typeof ENDINGS): string {
+  return `${folderOf(run)}/${peer}.${ENDINGS[kind]}`
+}
+
+/** The peers that have joined the run, each with its host. */
+export async function launchedPeers(storage: Storage, run: string): Promise<(HostPeer & { id: string; on: KnownHost })[]> {
+  return (await loadHosts(storage, run)).flatMap((on) => on.peers.flatMap(({ id, ...peer }) => (id === null ? [] : { ...peer, id, on })))
+}
+
+export async function launchedRows(storage: Storage, run: string): Promise<HostRow[]> {
+  return (await loadHosts(storage, run)).flatMap(({ host, peers, failure }): HostRow[] => [
+    ...(failure === null ? [] : [{ name: host.name, id: null, state: 'failed' as const, cause: failure }]),
+    ...peers.map(({ name, id, state, cause }) => ({ name, id, state, cause: cause ?? undefined })),
+  ])
+}
+
+/** The fetched checkpoint that beats `own` and all others, with its peer's name; null: none beats `own`. */
+export async function leadingFetched(
+  storage: Storage,
+  own: Checkpoint['facts'],
+  kind: 'policy' | 'newest',
+  beats = (a: Checkpoint['facts'], b: Checkpoint['facts']) => a.version > b.version,
+): Promise<{ readonly checkpoint: Checkpoint; readonly name: string } | null> {
+  let leading: { checkpoint: Checkpoint; name: string } | null = null
+  for (const { id, name } of await launchedPeers(storage, own.run)) {
+    const { checkpoint } = await readCheckpoint(storage, fetchedName(own.run, id, kind), own.run)
+    if (checkpoint !== null && beats(checkpoint.facts, leading?.checkpoint.facts ?? own)) leading = { checkpoint, name }
+  }
+  return leading
+}
+
+function folderOf(run: string): string {
+  return `swarm/${digitsOf(run)}/hosts`
+}
