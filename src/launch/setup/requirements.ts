@@ -93,7 +93,7 @@ function packagePath(line: string): string {
 }
 
 async function linesOf(path: string): Promise<string[]> {
-  const text = await readTextFile(path).catch((error: unknown) => {
+  const text = await readTextFile(path, { mayBeEmpty: true }).catch((error: unknown) => {
     const message = `Cannot read ${path} (${flag('requirements')}): ${messageOf(error)}; name a file as \`pip install -r\` takes it.`
     throw new GrapevineError('usage', 'local', message, { path })
   })
