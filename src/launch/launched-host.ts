@@ -59,8 +59,8 @@ export interface Joining {
 
 export class LaunchedHost {
   readonly host: Host
-  /** Settles when its peers have been introduced to others. */
-  introduced: Promise<unknown> = Promise.resolve()
+  /** For each peer that is introduced to one that came before it: whether it can dial that one. */
+  readonly introductions: Promise<boolean>[] = []
   /** What `prepare` has found. */
   warnings: readonly HostWarning[] = []
   readonly #context: HostContext
@@ -158,8 +158,9 @@ export class LaunchedHost {
       const staysTunnelled = tunnelled && !(await this.#dialInstead(link, ready, joining))
       // Peers must know each other before the launcher is gone; heartbeats spread the rest.
       for (const { number, addresses, adopted } of ready) {
-        const known = [...(adopted ? [[address]] : []), ...joining.others.slice(-1)]
-        this.introduced = Promise.allSettled([this.introduced, ...known.map((other) => link.call('meet', number, other))])
+        const meet = (other: readonly string[]) => link.call('meet', number, other).catch(() => true)
+        if (adopted) void meet([address])
+        this.introductions.push(...joining.others.slice(-1).map(meet))
         joining.others.push(outward(addresses))
       }
       this.#report(peers, replaced, staysTunnelled)

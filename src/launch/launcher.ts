@@ -39,7 +39,7 @@ import { scriptTask } from './script/task.ts'
 import { Ssh, type SshOptions } from './ssh.ts'
 import { type Task, taskOf } from './task.ts'
 import { type SourceFile, sourceFiles } from './tree.ts'
-import { reasonOfAll, untilEnded, untilTraining } from './waiting.ts'
+import { apartWarning, reasonOfAll, untilEnded, untilTraining } from './waiting.ts'
 
 export class Launcher implements PeerDaemon {
   readonly #overrides: DaemonOverrides
@@ -145,8 +145,9 @@ export class Launcher implements PeerDaemon {
   /** For `--detach`: stops this peer alone, once all launched ones train. */
   async handOver(): Promise<void> {
     const peers = await untilTraining(this.#hosts, this.#watch, this.#leaving.signal).catch(() => [])
+    const [message] = await Promise.all([apartWarning(this.#hosts), this.#watch.settled()])
     if (peers.every(hasEnded) || this.#stopping !== null) return
-    await this.#watch.settled()
+    if (message !== null) this.#emit({ event: 'warning', code: 'hosts_apart', message })
     this.#ownsPeers = false
     await this.stop('detached')
   }

@@ -1,6 +1,8 @@
-/** What a launcher that does not train waits for: that its peers train, or that they have ended. Both reject only with the reason of `signal`. */
+/** What a launcher that does not train waits for: that its peers train, or that they have ended. Waits reject only with the reason of `signal`. */
+
 import { systemClock } from '../platform/node/clock.ts'
 import { type HostPeer, hasEnded } from '../ports/hosts.ts'
+import { listed } from '../util/listed.ts'
 import { LOGIN_PERIOD_MS } from './asking/limits.ts'
 import type { RunHosts } from './asking/run-hosts.ts'
 import type { HostsWatch } from './asking/watch.ts'
@@ -15,7 +17,6 @@ export async function untilTraining(hosts: readonly LaunchedHost[], watch: Hosts
       watch,
     ).some((peer) => !hasEnded(peer) && peer.steps === 0)
   while (isWaiting()) await systemClock.sleep(POLL_MS, signal)
-  await Promise.all(hosts.map(({ introduced }) => introduced))
   return peersOf(hosts, watch)
 }
 
@@ -33,6 +34,14 @@ export async function untilEnded(
   }
   await watch.settled()
   return peersOf(hosts, watch)
+}
+
+/** Once the peers were introduced to each other: a warning where some may be linked only through the launcher, else null. */
+export async function apartWarning(hosts: readonly Pick<LaunchedHost, 'host' | 'introductions'>[]): Promise<string | null> {
+  const met = await Promise.all(hosts.map(({ introductions }) => Promise.all(introductions)))
+  const names = hosts.filter((_, i) => met[i]!.includes(false)).map(({ host }) => host.name)
+  if (names.length === 0) return null
+  return `The peers on ${listed(names)} could not dial another host, so without the launcher they may train alone; allow TCP between the hosts.`
 }
 
 /** Why the run is over, in the words of the peer that did best; null: all have failed. */

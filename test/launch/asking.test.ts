@@ -1,4 +1,5 @@
 /** What is asked of hosts, over links that a test plays: fetched results, logs, and curves on one time axis. */
+
 import assert from 'node:assert/strict'
 import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,6 +9,7 @@ import { PeerLog } from '../../src/launch/asking/logs.ts'
 import { fetchResults } from '../../src/launch/asking/results.ts'
 import { localLink } from '../../src/launch/local-link.ts'
 import type { Link } from '../../src/launch/ssh.ts'
+import { apartWarning } from '../../src/launch/waiting.ts'
 import { addCurves } from '../../src/observe/reports/host-records.ts'
 import { RunRecord } from '../../src/observe/reports/run-record.ts'
 import { folderStorage } from '../../src/platform/node/storage.ts'
@@ -74,6 +76,12 @@ test("a host's curve extends the launcher's last life, whatever its clock says",
     [25, 90, 30_070],
   )
   assert.equal(own.seconds, 30_070)
+})
+
+test('a launcher that detaches names the hosts that could not dial another', async () => {
+  const host = (name: string, ...met: boolean[]) => ({ host: { name, peers: 2 }, introductions: met.map(async (one) => one) })
+  assert.equal(await apartWarning([host('a'), host('b', true)]), null)
+  assert.match((await apartWarning([host('a', true), host('b', false, true)]))!, /^The peers on b could not dial/)
 })
 
 test('--detach and logs say what they need', async () => {

@@ -177,6 +177,7 @@ test('a detached run sets up three hosts behind port 22, and its folder answers 
     readdirSync(hosts.home('a'), { recursive: true, encoding: 'utf8' }).filter((path) => /copies.*prizes\.py$/.test(path)),
     [],
   )
+  assert.doesNotMatch(started, /could not dial/)
   const evening = await peers()
   assert.deepEqual(
     evening.map(({ name, state, steps }) => [name, state, steps > 0]),

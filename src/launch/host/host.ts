@@ -154,10 +154,11 @@ export class HostAgent {
     return { peers: await Promise.all(started), replaced: await stopping }
   }
 
-  /** Introduces a peer of the last `start` to another one, if one of its addresses leads there. */
-  async meet(peer: number, addresses: readonly string[]): Promise<void> {
+  /** Introduces a peer of the last `start` to another one, if one of its addresses leads there. Resolves with whether one does. */
+  async meet(peer: number, addresses: readonly string[]): Promise<boolean> {
     const address = await firstReachable(addresses)
     if (address !== null) await askDaemon(this.#folders[peer]!, 'meet', { address })
+    return address !== null
   }
 
   /** The owner's peers of a run, running or not, and the time here. */
