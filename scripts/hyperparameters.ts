@@ -1,8 +1,11 @@
 /** `node scripts/hyperparameters.ts`: prints docs/hyperparameters.md, the reference of all algorithms, from their definitions. */
+
+import type { Conversions } from '../src/learn/algorithms/conversions.ts'
 import type { AlgorithmDefinition } from '../src/learn/algorithms/definition.ts'
 import { ALGORITHMS, algorithmNamed } from '../src/learn/algorithms/registry.ts'
 import type { DefaultRange } from '../src/learn/algorithms/rules.ts'
 import { rangeOf } from '../src/learn/hyperparameters.ts'
+import { COMMON_CONVERSIONS } from '../src/settings/sb3/conversions.ts'
 
 const code = (text: unknown) => (text === undefined ? '-' : `\`${text}\``)
 const row = (...cells: readonly string[]) => `| ${cells.join(' | ')} |`
@@ -15,6 +18,35 @@ const NORMALISED = {
   deferred: 'observations and, except with `--preset classic`, rewards',
   none: 'nothing',
 }
+
+const SB3 = `## Settings of Stable-Baselines3 and rl-zoo3
+
+\`grapevine start --config ppo.yml --env CartPole-v1\` and \`grapevine.train("CartPole-v1", config="ppo.yml")\` read a file of rl-zoo3, or one entry of it. The algorithm is \`--algo\`, else the one in the file's name, else PPO. Each setting also works alone, with \`--set\` or as a keyword. Those without an equivalent are refused together in one message.
+
+Settings with both \`policy\` and \`n_timesteps\` count as an entry: what they leave out has Stable-Baselines3's default instead of a preset's value, and a plain \`learning_rate\` or \`clip_range\` is constant.
+
+- \`n_timesteps\` is \`--until steps=N\`, and the schedules end there. A limit in \`--until\` or \`steps=\` overrides it.
+- \`lin_0.001\` for \`learning_rate\` or \`clip_range\` falls to the smallest valid value at the end of the run.
+- \`normalize\` takes True, False, or a dictionary of \`norm_obs\`, \`norm_reward\`, \`clip_obs\`, \`clip_reward\` and \`epsilon\`. It is for PPO, A2C and SAC.
+- \`policy_kwargs\` is a dictionary or its Python text, which is parsed and never evaluated. \`net_arch\` sets \`layers\` and \`criticLayers\`, so actor and critic share no dense layer.
+- \`env_kwargs\` sets the environment's options. \`grapevine.train\` takes them only as its own keyword.
+`
+
+const DIFFERENCES = `### Where the meaning differs
+
+| setting | difference |
+|---|---|
+| \`learning_rate\`, \`clip_range\` | outside an entry, a number starts the preset's schedule |
+| \`clip_range_vf\` | the loss is the larger of the clipped and the unclipped one, as in CleanRL; Stable-Baselines3 takes the clipped one |
+| \`net_arch\` | a preset's layer normalisation stays, and outside an entry its activation too. \`layers\` alone may be shared by actor and critic |
+| \`CnnPolicy\` | the convolutions are smaller than NatureCNN, which is \`convolutions=32x8/4,64x4/2,64x3/1,512\` |
+| \`frame_stack\` | an episode begins with its first observation repeated, not with zeros |
+| \`train_freq\`, \`gradient_steps\` | without \`n_envs\`, the ratio is that of one environment, however many run |
+| \`n_steps\` without \`--algo\` | it goes to the algorithm that is chosen for the environment, which is printed |
+| continuous actions | without a preset, bounded actions are rescaled to -1..1, and \`log_std_init\` is in those units |
+| A2C | RMSprop has the form of \`RMSpropTFLike\` |
+| DQN | it is Ape-X: double, dueling, prioritised, and with several environments at fixed epsilons |
+`
 
 export function hyperparameterReference(): string {
   const definitions = ALGORITHMS.map(algorithmNamed)
@@ -52,11 +84,14 @@ export function hyperparameterReference(): string {
         ),
       ),
     ),
+    SB3,
+    ...converted(COMMON_CONVERSIONS),
+    DIFFERENCES,
     ...definitions.flatMap(section),
   ].join('\n')
 }
 
-function section({ id, about, hyperparameters, unmatched = [], search }: AlgorithmDefinition): readonly string[] {
+function section({ id, about, hyperparameters, conversions = [], search }: AlgorithmDefinition): readonly string[] {
   return [
     `## ${id}`,
     '',
@@ -78,11 +113,17 @@ function section({ id, about, hyperparameters, unmatched = [], search }: Algorit
         )
       }),
     ),
-    ...table(
-      ['refused, since its meaning differs', 'instead'],
-      unmatched.map(({ names, about: instead }) => row(names.map(code).join(', '), instead.replaceAll('*', '×'))),
-    ),
+    ...converted(conversions),
   ]
+}
+
+function converted(conversions: Conversions): readonly string[] {
+  return table(
+    ['their setting', 'here'],
+    conversions.map(({ names, about, convert }) =>
+      row(names.map(code).join(', '), `${convert ? '' : 'refused: '}${about.replaceAll('*', '×')}`),
+    ),
+  )
 }
 
 function searchedBy(range: DefaultRange | undefined): string {

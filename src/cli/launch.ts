@@ -140,9 +140,9 @@ async function launcher(io: Io): Promise<CreateDaemon> {
 }
 
 /** Most daemons start without such a file, and need no YAML parser. */
-async function readConfig(path: string | null, { set, search }: PeerFlags['settings'], note: GraphNote): Promise<ConfigFile | null> {
+async function readConfig(path: string | null, flags: PeerFlags['settings'], note: GraphNote): Promise<ConfigFile | null> {
   if (path === null) return null
-  const file = await (await import('./config-file.ts')).readConfigFile(path, earlyAssignments([set]), note, search)
+  const file = await (await import('./config-file.ts')).readConfigFile(path, earlyAssignments([flags.set]), note, flags)
   return { ...file, values: withSetParsed(await withHostsFiles(file.values)) }
 }
 

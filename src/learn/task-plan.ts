@@ -23,15 +23,16 @@ import { GrapevineError } from '../util/errors.ts'
 import type { AlgorithmDefinition, Preset } from './algorithms/definition.ts'
 import { algorithmNamed } from './algorithms/registry.ts'
 import { inheritedNetwork, inheritedWrappers } from './defaults/inherited.ts'
+import { type Normalisers, withNormalisers } from './defaults/normalisers.ts'
 import { fittedPreset } from './defaults/recipe.ts'
 import { besideGrids, gridsIn, needsFrames } from './defaults/shapes.ts'
 import { suitsGames } from './games-support.ts'
 import { overPreset, resolveHyperparameters } from './hyperparameters.ts'
 import { DEFAULT_REPLAY_BYTES, MAX_ROLLOUT_BYTES } from './limits.ts'
 import { boardPlan } from './networks/boards.ts'
-import { withActivation, withLogStd } from './networks/chosen.ts'
+import { requireChosen, withActivation, withLogStd } from './networks/chosen.ts'
 import type { NetworkPlan } from './networks/networks.ts'
-import { hasPicture, isConvolutional } from './networks/pictures.ts'
+import { hasPicture, isConvolutional, withoutPictures } from './networks/pictures.ts'
 import { hasPreset, networkFor, preset } from './presets.ts'
 import { presetSubject } from './trial-plan.ts'
 
@@ -43,6 +44,11 @@ export interface TaskChoices {
   readonly frameStack?: number
   /** Units of the dense layers. */
   readonly layers?: readonly number[]
+  /** The same of the critic, which then shares none with the actor. */
+  readonly criticLayers?: readonly number[]
+  readonly normalisers?: Normalisers
+  /** Whether the network has convolutions; absent: where there are images. */
+  readonly convolves?: boolean
   /** What each picture passes first. */
   readonly convolutions?: readonly LayerSpec[]
   /** Units of a memory behind them. */
@@ -105,12 +111,13 @@ export function planTask(task: Task): TaskPlan {
     // A network of the user's that has other inputs needs other wrappers.
     const source = task.network === undefined || String(task.network.input) === String(task.source?.network.input) ? task.source : undefined
     const given = source === undefined ? usual : inheritedWrappers(source, usual, inner)
-    const framed = withFrames(task.wrappers ?? given, task.frameStack)
+    const framed = withFrames(withNormalisers(task.wrappers ?? given, task.normalisers, algorithmNamed(algorithm)), task.frameStack)
     const discounted = (by: Task['hyperparameters']) =>
       withGamma(normalisation === 'deferred' ? scaledLate(framed) : framed, task.wrappers === undefined ? chosen : null, by)
     const wrappers = discounted(hyperparameters)
     requireJoinable(wrappers, inner.observationSpace)
-    const wrapped = wrapFor(source?.network.input ?? [], inner, wrappers)
+    const seen = wrapFor(source?.network.input ?? [], inner, wrappers)
+    const wrapped = task.convolves === false ? { ...seen, observationSpace: withoutPictures(seen.observationSpace) } : seen
     if (task.convolutions !== undefined && !hasPicture(wrapped.observationSpace))
       throw new GrapevineError(
         'unsupported_space',
@@ -122,6 +129,7 @@ export function planTask(task: Task): TaskPlan {
     const plan = networkPlan(board ?? (fitted ?? chosen).network, task)
     const planned = task.network ?? networkFor(algorithm, plan, wrapped)
     const network = task.network ?? (source === undefined ? planned : inheritedNetwork(source.network, planned, task))
+    requireChosen(network, task.convolves, task.criticLayers !== undefined)
     return {
       wrappers: fitted === null ? wrappers : discounted(fitted.hyperparameters),
       network: withLogStd(withActivation(network, task.activation), task.logStdInit),
@@ -261,13 +269,13 @@ function withGamma(
 }
 
 /** `layers` takes the place of the dense layers, wherever a plan has them; what stands between them stays between them. */
-function networkPlan(preset: NetworkPlan, { layers, convolutions, memory }: TaskChoices): NetworkPlan {
+function networkPlan(preset: NetworkPlan, { layers, criticLayers, convolutions, memory }: TaskChoices): NetworkPlan {
   const plan = memory === undefined ? preset : { ...preset, memory }
   const convolved =
     convolutions === undefined ? plan : { ...plan, pictures: convolutions, torso: plan.torso.filter(({ kind }) => kind !== 'conv') }
-  if (layers === undefined) return convolved
   const where = convolved.head.length > 0 ? 'head' : 'torso'
-  return { ...convolved, [where]: withUnits(convolved[where], layers) }
+  const critic = criticLayers && withUnits(convolved[where], criticLayers).filter(({ kind }) => kind !== 'conv')
+  return { ...convolved, ...(layers && { [where]: withUnits(convolved[where], layers) }), ...(critic && { critic }) }
 }
 
 function withUnits(before: readonly LayerSpec[], layers: readonly number[]): readonly LayerSpec[] {

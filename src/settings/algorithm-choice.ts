@@ -1,4 +1,5 @@
 /** The algorithm of a new run, as far as settings decide it: the best one for the environment that accepts all that was given. */
+
 import { algorithmNamed, DEFAULT_ALGORITHM, FIRST_DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
 import { type AlgorithmReason, bestAlgorithm, classicAlgorithm } from '../learn/defaults/algorithm.ts'
 import { hyperparameterFaults } from '../learn/hyperparameters.ts'
@@ -7,6 +8,7 @@ import type { Assigned } from './assignments.ts'
 import { Faults } from './faults.ts'
 import type { GivenSettings } from './flags.ts'
 import { underOurNames } from './hyperparameters.ts'
+import { TASK_ASSIGNMENTS } from './readers.ts'
 import { canSearch } from './search/choice.ts'
 
 /** `sets`: the hyperparameters of each source, under the names that were typed. */
@@ -31,11 +33,15 @@ export function chooseAlgorithm(
 
 function accepts(algorithm: string, sets: readonly Assigned[]): boolean {
   const faults = new Faults([])
-  const values = Object.assign({}, ...sets.map((set) => underOurNames(algorithm, set, faults)))
+  const values = hyperparametersOf(algorithm, sets, faults)
   return faults.count === 0 && hyperparameterFaults(algorithm, values).length === 0
 }
 
 function knows(algorithm: string, sets: readonly Assigned[]): boolean {
   const { hyperparameters } = algorithmNamed(algorithm)
-  return sets.every((set) => Object.keys(underOurNames(algorithm, set)).every((name) => Object.hasOwn(hyperparameters, name)))
+  return Object.keys(hyperparametersOf(algorithm, sets)).every((name) => Object.hasOwn(hyperparameters, name))
+}
+
+function hyperparametersOf(algorithm: string, sets: readonly Assigned[], faults?: Faults): Assigned {
+  return Object.fromEntries(Object.entries(underOurNames(algorithm, sets, faults)).filter(([name]) => !TASK_ASSIGNMENTS.includes(name)))
 }

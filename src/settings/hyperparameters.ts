@@ -3,51 +3,104 @@
  * defaults. Their ranges are checked by learn/hyperparameters.ts.
  */
 
+import { schedulesOf } from '../learn/algorithms/finals.ts'
 import { algorithmNamed } from '../learn/algorithms/registry.ts'
 import { OFF_POLICY } from '../learn/algorithms/rules.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
 import { assignedName, snakeCase } from '../util/advice.ts'
 import type { Assigned } from './assignments.ts'
 import type { Faults } from './faults.ts'
+import { conversionsOf } from './sb3/conversions.ts'
+import { entryDefaults, isEntry, linearFrom } from './sb3/entry.ts'
+import { membersOf } from './sb3/policy-kwargs.ts'
 
-/** Settings of the network, by their names in Stable-Baselines3's `policy_kwargs`. */
-export const POLICY_KWARGS: ReadonlyMap<string | null, string> = new Map([
-  ['activation_fn', 'activation'],
-  ['log_std_init', 'logStdInit'],
-])
+/** A conversion may read the result of another: n_envs and train_freq give the update ratio, and that gives the target period. */
+const CONVERSION_PASSES = 3
+
+interface Context {
+  readonly algorithm: string
+  /** All sources together, under the typed names and, as far as they are known, ours. */
+  readonly given: Assigned
+  readonly preset: Assigned
+  /** A number given under their name has no schedule, as in Stable-Baselines3. */
+  readonly isConstant: boolean
+}
+
+/** What is wrong, and the settings without an equivalent, each with what to use instead. */
+interface Refused {
+  readonly faults: string[]
+  readonly lacking: Map<string, string>
+}
 
 /**
- * Translates Stable-Baselines3's and CleanRL's names, and ours in snake_case, so that a manifest holds ours only. A name whose meaning differs is a fault that says what to
- * set instead; so are two names of one hyperparameter with different values. Without `faults`, these are left out silently. `assigned` comes from one
- * source: a flag overrides a file under any name.
+ * Translates Stable-Baselines3's, rl-zoo3's and CleanRL's settings, and ours in snake_case, so that a manifest holds ours only. Later `sets` override
+ * earlier ones under any name. All that has no equivalent is one fault; two names of one hyperparameter with different values in one set are another.
+ * Without `faults`, these are left out silently. `preset`: the hyperparameters that apply where none is given.
  */
-export function underOurNames(algorithm: string, assigned: Assigned, faults?: Faults): Assigned {
-  const { hyperparameters: rules, unmatched = [] } = algorithmNamed(algorithm)
-  const translated = new Map<string, { readonly typed: string; readonly value: HyperValue }>()
-  for (const [typed, given] of Object.entries(assigned)) {
-    // CleanRL's command line writes its names with hyphens.
-    const theirs = Object.hasOwn(rules, typed) ? null : typed.replaceAll('-', '_')
-    const instead = unmatched.find(({ names }) => theirs !== null && names.includes(theirs))
-    if (instead !== undefined) {
-      faults?.add(
-        'hyperparameter',
-        `${assignedName(`"${typed}"`)} has no counterpart with the same meaning in ${algorithm}: ${instead.about}.`,
-      )
-      continue
-    }
-    const all = Object.entries(rules)
-    const [name, rule] = all.find(([, { sb3, cleanRl }]) => sb3 === theirs || cleanRl === theirs) ??
-      all.find(([ours]) => snakeCase(ours) === theirs) ?? [POLICY_KWARGS.get(theirs) ?? typed]
-    const values = rule?.theirValues ?? {}
-    const value = Object.hasOwn(values, String(given)) ? values[String(given)]! : given
-    const before = translated.get(name)
-    if (before === undefined) translated.set(name, { typed, value })
-    else if (before.value !== value) {
-      const both = `${before.typed}=${assigned[before.typed]} and ${typed}=${given}`
-      faults?.add('hyperparameter', `${assignedName(both)} give the hyperparameter ${name} two different values; keep one of them.`)
+export function underOurNames(algorithm: string, sets: readonly Assigned[], faults?: Faults, preset: Assigned = {}): Assigned {
+  const isConstant = sets.some(isEntry)
+  const all = isConstant ? [entryDefaults(algorithm, Object.assign({}, ...sets)), ...sets] : sets
+  let ours: Assigned = {}
+  let refused: Refused = { faults: [], lacking: new Map() }
+  for (let pass = 0; pass < CONVERSION_PASSES; pass++) {
+    const context = { algorithm, given: Object.assign({}, ...all, ours), preset, isConstant }
+    refused = { faults: [], lacking: new Map() }
+    ours = Object.assign({}, ...all.map((set) => translated(set, context, refused)))
+  }
+  for (const message of refused.faults) faults?.add('hyperparameter', message)
+  const lacking = [...Map.groupBy(refused.lacking, ([, about]) => about)].map(
+    ([about, same]) => `${same.map(([name]) => name).join(', ')} (${about})`,
+  )
+  if (lacking.length > 0)
+    faults?.add(
+      'hyperparameter',
+      `These settings have no equivalent in ${algorithm}, so change them or leave them out: ${lacking.join('; ')}.`,
+    )
+  return ours
+}
+
+function translated({ policy_kwargs = null, ...set }: Assigned, context: Context, { faults, lacking }: Refused): Assigned {
+  const members = membersOf(policy_kwargs)
+  if (members === null)
+    faults.push(
+      `${assignedName('policy_kwargs')} must be a dictionary of plain values, such as dict(net_arch=[64, 64], activation_fn=nn.ReLU); it is parsed, and never evaluated.`,
+    )
+  const found = new Map<string, { readonly from: string; readonly value: HyperValue }>()
+  for (const [typed, given] of [...Object.entries(set), ...Object.entries(members ?? {})]) {
+    const conversion = conversionsOf(context.algorithm).find(({ names }) => names.includes(theirName(typed)))
+    const isRenamed = conversion === undefined && Object.hasOwn(set, typed)
+    const ours = isRenamed ? renamed(context.algorithm, typed, given) : conversion?.convert?.(given, context.given, context.preset)
+    if (ours) lacking.delete(typed)
+    else lacking.set(typed, conversion?.about ?? 'in policy_kwargs')
+    for (const [name, value = null] of Object.entries(ours ?? {})) {
+      const [before, from] = [found.get(name), `${typed}=${given}`]
+      if (before === undefined) found.set(name, { from, value })
+      else if (before.value !== value)
+        faults.push(`${assignedName(`${before.from} and ${from}`)} give the hyperparameter ${name} two different values; keep one of them.`)
     }
   }
-  return Object.fromEntries([...translated].map(([name, { value }]) => [name, value]))
+  for (const [first, final] of context.isConstant ? schedulesOf(context.algorithm) : [])
+    if (typeof found.get(first)?.value === 'number' && !found.has(final)) found.set(final, found.get(first)!)
+  return Object.fromEntries([...found].map(([name, { value }]) => [name, value]))
+}
+
+/** CleanRL's command line writes its names with hyphens. */
+function theirName(typed: string): string {
+  return typed.replaceAll('-', '_')
+}
+
+/** A name that is no hyperparameter stays. */
+function renamed(algorithm: string, typed: string, given: HyperValue): Assigned {
+  const rules = algorithmNamed(algorithm).hyperparameters
+  const theirs = Object.hasOwn(rules, typed) ? null : theirName(typed)
+  const all = Object.entries(rules)
+  const [name, rule] = all.find(([, { sb3, cleanRl }]) => sb3 === theirs || cleanRl === theirs) ??
+    all.find(([ours]) => snakeCase(ours) === theirs) ?? [typed]
+  const [, final = ''] = schedulesOf(algorithm).find(([first]) => first === name) ?? []
+  const end = rules[final]
+  if (end?.kind === 'number' && linearFrom(given) !== null) return { [name]: linearFrom(given), [final]: end.min }
+  const values = rule?.theirValues ?? {}
+  return { [name]: Object.hasOwn(values, String(given)) ? values[String(given)]! : given }
 }
 
 /** Of a run's steps, so that a short run shows learning too. */

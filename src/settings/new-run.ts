@@ -31,11 +31,12 @@ import { type AveragingChoice, averagingChoice, DEFAULT_RATE_CAP, withoutDefault
 import { type Faults, hint } from './faults.ts'
 import { RUN_FLAGS } from './flag-table.ts'
 import type { GivenSettings } from './flags.ts'
-import { chosenHorizon, horizonAtEnd } from './horizon.ts'
-import { POLICY_KWARGS, startingInTime, underOurNames } from './hyperparameters.ts'
+import { chosenHorizon, endsWithRun, horizonAtEnd } from './horizon.ts'
+import { startingInTime, underOurNames } from './hyperparameters.ts'
 import { SHARING_PERIOD_TIMES } from './limits.ts'
 import { memoryFaults } from './memory-choice.ts'
 import { TASK_ASSIGNMENTS } from './readers.ts'
+import { entryFlags } from './sb3/entry.ts'
 import { chosenSpace } from './search/choice.ts'
 import { taskChoices } from './task-choices.ts'
 
@@ -74,6 +75,7 @@ const AVERAGING_ASSIGNMENTS = ['outerLearningRate', 'outerMomentum', 'consensusT
 export const EXTRA_ASSIGNMENTS = [
   'horizonSteps',
   'horizonCounts',
+  'n_timesteps',
   'shrink',
   'opponent',
   TRIAL_EPISODES,
@@ -83,7 +85,8 @@ export const EXTRA_ASSIGNMENTS = [
 ]
 
 export function proposeRun(asked: Asked, randomSeed: number, faults: Faults): { readonly newRun: NewRun } {
-  const { given, sets } = asked
+  const { sets } = asked
+  const given = entryFlags(asked.given, sets)
   const environment = given.env ?? DEFAULT_ENVIRONMENT
   const options = newRunOptions(environment, environmentOptions(Object.assign({}, ...sets), sourceOf(environment).inPython))
   const faultsBefore = faults.count
@@ -92,7 +95,10 @@ export function proposeRun(asked: Asked, randomSeed: number, faults: Faults): { 
   const subject = presetSubject(environment, options)
   const game = isMade && faults.try(() => takesTurns(environment, options)) === true
   const { algorithm, reason } = chooseAlgorithm(subject, given, sets.map(hyperparametersIn), game)
-  const assigned: Assigned = Object.assign({}, ...sets.map((set) => (faults.has('algo') ? set : underOurNames(algorithm, set, faults))))
+  const usual = faults.has('env') || faults.has('algo') ? undefined : faults.try(() => preset(algorithm, subject, given.preset, game))
+  const assigned: Assigned = faults.has('algo')
+    ? Object.assign({}, ...sets)
+    : underOurNames(algorithm, sets, faults, usual?.hyperparameters)
   const own = hyperparametersIn(assigned)
   // Hyperparameters can only be checked against a known algorithm.
   const isValid = !faults.has('algo') && checkHyperparameters(algorithm, own, faults)
@@ -121,12 +127,11 @@ export function proposeRun(asked: Asked, randomSeed: number, faults: Faults): { 
       ),
     )
   const share = typeof given['share-experience'] === 'number' && !given.search ? given['share-experience'] : 0
-  const usual = faults.has('env') || faults.has('algo') ? undefined : faults.try(() => preset(algorithm, subject, given.preset, game))
   const trials = hasTrials(options)
   const base = usual === undefined || !trials ? usual : isMade ? faults.try(() => trialPreset(usual, environment, options)) : undefined
   const definition = algorithmNamed(algorithm)
   const isUntuned = base !== undefined && !hasPreset(algorithm, subject, given.preset)
-  const end = horizonAtEnd(given)
+  const end = horizonAtEnd(given, assigned)
   const hyperparameters = overPreset(algorithm, startingInTime(base?.hyperparameters ?? {}, isUntuned ? end?.horizonSteps : undefined), own)
   if (share > 0 && base !== undefined) {
     const fault = sharingFault(algorithm, hyperparameters, share)
@@ -155,7 +160,7 @@ export function proposeRun(asked: Asked, randomSeed: number, faults: Faults): { 
   if ((Object.keys(choices).length > 0 || definition.actions !== 'any') && canTry) faults.try(() => planTask(task))
   const searched = isValid && given.search
   // A task that nobody tuned has no horizon of its own, and a search spreads its selections over the steps that it has.
-  const implied = isUntuned || searched ? end : undefined
+  const implied = isUntuned || searched || sets.some(endsWithRun) ? end : undefined
   const horizon = chosenHorizon(implied ?? { horizonSteps: base?.horizonSteps ?? 1 }, assigned, Boolean(searched), faults)
   const centre = searched && isUntuned ? searchCentre({ ...task, ...horizon }, base, faults) : hyperparameters
   const search = searched ? chosenSpace(algorithm, centre, searched, EXTRA_ASSIGNMENTS, faults) : undefined
@@ -196,8 +201,9 @@ function searchCentre(task: Task, general: Preset, faults: Faults): Assigned {
 }
 
 export function hyperparametersIn(set: Assigned): Assigned {
-  const isExtra = (name: string) => EXTRA_ASSIGNMENTS.includes(name) || POLICY_KWARGS.has(name.replaceAll('-', '_'))
-  return Object.fromEntries(Object.entries(set).filter(([name]) => !isExtra(name) && !name.startsWith(ENVIRONMENT_PREFIX)))
+  return Object.fromEntries(
+    Object.entries(set).filter(([name]) => !EXTRA_ASSIGNMENTS.includes(name) && !name.startsWith(ENVIRONMENT_PREFIX)),
+  )
 }
 
 /** What was chosen for a game in turns and cannot play one, a sentence each. */

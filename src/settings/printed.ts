@@ -17,6 +17,7 @@ import { type Assigned, earlyOptions } from './assignments.ts'
 import { type Flag, LOCAL_FLAGS, settingOf } from './flag-table.ts'
 import { underOurNames } from './hyperparameters.ts'
 import { type Host, hasRemote } from './machines/hosts.ts'
+import { membersOf } from './sb3/policy-kwargs.ts'
 import { isOfAveraging } from './search/choice.ts'
 import { asksForSearch, spaceText } from './search/read.ts'
 import { defaultEngine, defaultListen } from './settings.ts'
@@ -50,7 +51,7 @@ export function scaledIn(values: unknown, assigned: Assigned): Assigned {
   const algorithm = ALGORITHMS.find((known) => known === id)
   if (algorithm === undefined) return {}
   const printed = mapOf(hyperparameters) as Assigned
-  const given = underOurNames(algorithm, assigned)
+  const given = underOurNames(algorithm, [assigned])
   // Release 6a90513 does not say what was given.
   const schedules = derived === undefined ? printed : (mapOf(mapOf(derived).schedules) as Assigned)
   const following = schedulesOf(algorithm).filter(
@@ -93,7 +94,8 @@ function keptMemory(manifest: unknown, assigned: Assigned): Map {
 }
 
 function hasOtherLayers(assigned: Assigned): boolean {
-  return 'layers' in assigned || 'convolutions' in assigned
+  const all = { ...assigned, ...membersOf(assigned.policy_kwargs ?? null) }
+  return ['layers', 'criticLayers', 'net_arch', 'convolutions'].some((name) => name in all)
 }
 
 function newRunOf(manifest: Map, settings: Map, { fitted }: Map) {

@@ -1,8 +1,10 @@
 /** The values that a peer's settings have forms of their own for: sizes, shares, names, addresses, ends, assignments. */
+
 import { z } from 'zod'
 import { isGraph, nameOfGraph } from '../average/partners/graph.ts'
 import { readGraph } from '../average/partners/graph-text.ts'
 import { PARTNER_RULES } from '../average/partners.ts'
+import { readKeywords } from '../envs/python/tasks/literals.ts'
 import { TRIAL_EPISODES } from '../envs/trials/option.ts'
 import { MAX_FOREIGN_SHARE } from '../learn/limits.ts'
 import { sharesAll } from '../learn/sharing/sharing.ts'
@@ -158,7 +160,29 @@ function readGoal(value: unknown): Read<UntilGiven> {
 }
 
 /** What `--set` says of a task's wrappers and network (task-choices.ts): in a file lists and maps, which travel as their JSON. */
-export const TASK_ASSIGNMENTS = ['wrappers', 'frameStack', 'layers', 'convolutions', 'memory', 'network', 'activation', 'logStdInit']
+export const TASK_ASSIGNMENTS = [
+  'wrappers',
+  'frameStack',
+  'layers',
+  'convolutions',
+  'memory',
+  'network',
+  'activation',
+  'logStdInit',
+  'criticLayers',
+  'normalize',
+  'policy',
+]
+
+/** Stable-Baselines3's and rl-zoo3's settings that may be lists or maps too. */
+const NESTED = /^(?:net_arch|train_freq|callback|\w+_kwargs|\w+_wrapper)$/
+
+const PYTHON_WORDS: ReadonlyMap<unknown, string> = new Map(Object.entries({ True: 'true', False: 'false', None: 'null' }))
+
+/** A list or a map as its JSON. */
+export function flatValue(value: HyperValue | object): HyperValue {
+  return typeof value === 'object' && value !== null ? JSON.stringify(value) : value
+}
 
 /** KEY=VALUE texts (flags) or a map (a file). Numbers, true, false and null are taken as such, in quotes as well; everything else is text. */
 export function readAssignments(value: unknown): Read<Readonly<Record<string, HyperValue>>> {
@@ -171,11 +195,13 @@ export function readAssignments(value: unknown): Read<Readonly<Record<string, Hy
         : null
   if (pairs === null) return { fault: `must be KEY=VALUE or a map of names to values, not ${shown(value)}` }
   const assignments: [string, HyperValue][] = []
-  for (const pair of pairs) {
+  for (const pair of pairs.flatMap(withEnvKwargs)) {
     if (!Array.isArray(pair)) return { fault: `must be KEY=VALUE, not ${shown(pair)}` }
     const [key, written] = pair
-    const isListed = TASK_ASSIGNMENTS.includes(key) && typeof written === 'object' && written !== null
-    const given = isListed ? JSON.stringify(written) : typeof written === 'string' ? plainValue(written) : written
+    const isNested = TASK_ASSIGNMENTS.includes(key) || NESTED.test(key)
+    // An environment's options are read by its own rules.
+    const word = key.startsWith('env.') ? undefined : PYTHON_WORDS.get(written)
+    const given = typeof written === 'string' ? plainValue(word ?? written) : isNested ? flatValue(written) : written
     if (
       (given !== null && !['string', 'number', 'boolean'].includes(typeof given)) ||
       (typeof given === 'number' && !Number.isFinite(given))
@@ -186,6 +212,14 @@ export function readAssignments(value: unknown): Read<Readonly<Record<string, Hy
     assignments.push([key === TRIAL_EPISODES ? `env.${key}` : key, given as HyperValue])
   }
   return { value: Object.fromEntries(assignments) }
+}
+
+/** rl-zoo3's `env_kwargs` as the environment's options. */
+function withEnvKwargs(pair: unknown): unknown[] {
+  if (!Array.isArray(pair) || pair[0] !== 'env_kwargs') return [pair]
+  const options = readKeywords(String(flatValue(pair[1])))
+  if (typeof options !== 'object' || Array.isArray(options)) return [pair]
+  return Object.entries(options ?? {}).map(([name, value]) => [`env.${name}`, flatValue(value)])
 }
 
 /** The text itself where it is no assignment. */

@@ -32,6 +32,7 @@ import { coresOfRank } from './machines/ranks.ts'
 import { type Rendezvous, rendezvousOf, type Variables } from './machines/rendezvous.ts'
 import type { UntilGiven } from './readers.ts'
 import { chooseRun, isRunDigits, type RunChoice } from './run-choice.ts'
+import { untilTimesteps } from './sb3/entry.ts'
 import { withSearchText } from './search/read.ts'
 
 export type Until = UntilGiven | { readonly kind: 'forever' }
@@ -241,7 +242,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
       trust,
       ...(given.trust === true ? { trustGiven: true as const } : {}),
       http: given['no-http'] === true ? null : (given.http ?? DEFAULT_HTTP),
-      until: given.until ?? { kind: 'forever' },
+      until: untilTimesteps(given.until, assigned) ?? { kind: 'forever' },
       minPeriodMs,
       ...(averagesGradients ? {} : { averageGradients: false as const }),
       maxStepsPerSecond,

@@ -4,6 +4,8 @@
  *   wrappers=normaliseObservations,frameStack:frames=4    innermost first; none
  *   frameStack=4                                          observations shown at once
  *   layers=128,128                                        units of the dense layers; none
+ *   criticLayers=256,256                                  the critic's, which then shares none with the actor
+ *   normalize=true                                        observations and rewards; or VecNormalize's arguments
  *   convolutions=16x8/4,32x4/2,256                        filters x kernel / stride, then dense layers
  *   memory=64                                             units of a gated recurrent unit behind them
  *   activation=relu                                       of the dense layers
@@ -23,6 +25,7 @@ import { networkSchema } from '../wire/manifest.ts'
 import { type Assigned, assignedBetween, wholeAssignment } from './assignments.ts'
 import { type Faults, hint } from './faults.ts'
 import { LOG_STD_INIT_RANGE, MAX_FRAME_STACK, MAX_MEMORY_UNITS } from './limits.ts'
+import { membersOf } from './sb3/policy-kwargs.ts'
 import { asNumber, shown } from './values.ts'
 
 const NONE = 'none'
@@ -41,6 +44,12 @@ export function taskChoices(assigned: Assigned, faults: Faults): TaskChoices {
   }
   const wrappers = read('wrappers', readWrappers, '"normaliseObservations,frameStack:frames=4", or none')
   const layers = read('layers', readLayers, '"128,128", or none')
+  const criticLayers = read('criticLayers', readLayers, '"256,256", or none')
+  const normalisers = read(
+    'normalize',
+    readNormalize,
+    'true, false or "dict(norm_obs=True, norm_reward=False)", which also takes clip_obs, clip_reward and epsilon',
+  )
   const convolutions = read('convolutions', readConvolutions, '"16x8/4,32x4/2,256" (filters x kernel / stride, then dense layers)')
   const network = read('network', readNetwork, 'the network that grapevine start --dry-run prints, in a settings file')
   const activation = read('activation', readActivation, 'tanh, relu or silu')
@@ -53,6 +62,9 @@ export function taskChoices(assigned: Assigned, faults: Faults): TaskChoices {
     ...(frameStack === undefined ? {} : { frameStack }),
     ...(layers === undefined ? {} : { layers }),
     ...(convolutions === undefined ? {} : { convolutions }),
+    ...(criticLayers && { criticLayers }),
+    ...(normalisers && { normalisers }),
+    ...((assigned.policy === 'MlpPolicy' || assigned.policy === 'CnnPolicy') && { convolves: assigned.policy === 'CnnPolicy' }),
     ...(memory === undefined ? {} : { memory }),
     ...(network === undefined ? {} : { network }),
     ...(activation === undefined ? {} : { activation }),
@@ -115,9 +127,25 @@ function readConvolution(word: string): LayerSpec | null {
 }
 
 /** Also as PyTorch names it: `nn.ReLU`. */
-function readActivation(value: HyperValue): Activation | null {
+export function readActivation(value: HyperValue): Activation | null {
   const name = String(value).split('.').at(-1)!.toLowerCase()
   return (['tanh', 'relu', 'silu'] as const).find((known) => known === name) ?? null
+}
+
+const positive = z.number().positive()
+const vecNormalize = z
+  .strictObject({ norm_obs: z.boolean(), norm_reward: z.boolean(), clip_obs: positive, clip_reward: positive, epsilon: positive })
+  .partial()
+
+function readNormalize(value: HyperValue): TaskChoices['normalisers'] | null {
+  const { data } = vecNormalize.safeParse(typeof value === 'string' ? membersOf(value) : { norm_obs: value, norm_reward: value })
+  if (data === undefined) return null
+  const { norm_obs = true, norm_reward = true, epsilon } = data
+  const options = (clip: number | undefined) => ({ ...(clip && { clip }), ...(epsilon && { epsilon }) })
+  return {
+    normaliseObservations: norm_obs ? options(data.clip_obs) : null,
+    normaliseRewards: norm_reward ? options(data.clip_reward) : null,
+  }
 }
 
 function readNetwork(value: HyperValue): NetworkSpec | null {

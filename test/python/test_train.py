@@ -106,7 +106,7 @@ class Ends(InHome):
         self.assertEqual(policy.facts["steps"], 256)
 
     def test_a_wrong_call_says_what_to_write(self):
-        with self.assertRaisesRegex(TypeError, r'(?s)"learning_rat"; did you mean learning_rate\?.*"policy_kwargs".*layers='):
+        with self.assertRaisesRegex(TypeError, r'(?s)"learning_rat"; did you mean learning_rate\?.*no equivalent.*activation_fn'):
             train("CartPole-v1", 100, learning_rat=1, policy_kwargs={"activation_fn": object})
         with self.assertRaisesRegex(ValueError, "Did you mean: `HalfCheetah`"):
             train("HalfCheeta-v5", 100)

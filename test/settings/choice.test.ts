@@ -128,7 +128,7 @@ test('train continues a run of either defaults with the keywords that created it
       const keywords = { layers, search: 'learningRate' }
       const { flags } = callOf({ env: ARM, set: [], threshold: null, dataDir: 'run', steps: 100, join: null, keywords }, continued)
       const settings = resolved(flags.settings)
-      requireSameRun(continued, runOf(settings), flags, settings)
+      requireSameRun(continued, runOf(settings), settings)
     }
     call([8])
     assert.throws(() => call([9]), /settings: the network or its wrappers differ/)

@@ -61,8 +61,8 @@ test('two names with different values are an error, unless one is a flag and the
 
 test('a name whose meaning differs is refused, with what to set instead', () => {
   for (const [flags, message] of [
-    [{ algo: 'dqn', set: 'target_update_interval=600' }, /same meaning in apex: it counts environment steps; set targetPeriod/],
-    [{ algo: 'dqn', set: 'tau=0.5' }, /"tau" \(--set\) has no counterpart/],
+    [{ algo: 'dqn', set: 'exploration_fraction=0.1' }, /no equivalent in apex.*epsilonBase/],
+    [{ algo: 'dqn', set: 'tau=0.5' }, /tau \(the target network is a full copy/],
     [{ algo: 'sac', env: 'Pendulum-v1', set: 'ent_coef=0.1' }, /set targetEntropy/],
   ] as const) {
     assert.throws(() => run(flags), { code: 'hyperparameter', message })
@@ -76,9 +76,9 @@ test('over a printed run, the final learning rate follows the first under either
 })
 
 test('no name has two meanings in one algorithm', () => {
-  for (const { id, hyperparameters, unmatched = [] } of ALGORITHMS.map(algorithmNamed)) {
+  for (const { id, hyperparameters, conversions = [] } of ALGORITHMS.map(algorithmNamed)) {
     const accepted = Object.entries(hyperparameters).flatMap(([name, { sb3 = name, cleanRl = name }]) => [...new Set([name, sb3, cleanRl])])
-    const all = [...accepted, ...unmatched.flatMap(({ names }) => names)]
+    const all = [...accepted, ...conversions.flatMap(({ names }) => names)]
     assert.equal(new Set(all).size, all.length, id)
   }
 })

@@ -75,7 +75,7 @@ async function checkTask(
   ])
   const { DEFAULT_ALGORITHM } = await import('../../learn/algorithms/registry.ts')
   const { underOurNames } = await import('../../settings/hyperparameters.ts')
-  const { environments } = underOurNames(DEFAULT_ALGORITHM, earlyAssignments([sets]))
+  const { environments } = underOurNames(DEFAULT_ALGORITHM, [earlyAssignments([sets])])
   if (environments !== undefined && !(Number.isInteger(environments) && Number(environments) >= 1))
     throw new GrapevineError(
       'usage',

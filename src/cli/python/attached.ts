@@ -2,11 +2,12 @@
  * `start --attached`: the daemon of one call of `grapevine.train`, whose side is python/grapevine/_training/train.py.
  *
  *   1. The first line of stdin is the request. The end of stdin, also where Python was killed, counts as Ctrl-C.
- *   2. stdout has the events of `--json`, and these: `ready`, once; `progress`, with the status, as often as a terminal's line changes; `line`, for
+ *   2. stdout has the events of `--json`, and these: `steps`, if settings give them; `ready`, once; `progress`, with the status, as often as a terminal's line changes; `line`, for
  *      what a terminal would print.
  *   3. The last checkpoint is exported to `exports/` under its own name, so that Python loads the policy without starting the environment again.
  *      Of a search, the best member takes its place.
  */
+
 import { readdir, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -30,6 +31,7 @@ import { launch } from '../launch.ts'
 import { LIVE_PERIOD_MS } from '../limits.ts'
 import { programOf } from '../program-words.ts'
 import type { CreateDaemon } from '../run-daemon.ts'
+import { readTrainConfig } from './config.ts'
 import { continuedRun, endedSchedule, requireSameRun } from './continued.ts'
 import { callOf, type TrainRequest } from './request.ts'
 
@@ -72,14 +74,16 @@ function leavingWith(hungUp: Promise<null>, io: Io): Io {
 async function train(request: TrainRequest, context: Context): Promise<number> {
   const say = (message: object) => context.io.out.write(`${JSON.stringify(message)}\n`)
   const continued = await continuedRun(request)
-  const { flags, ignored } = callOf(request, continued)
+  const config = request.config == null ? null : await readTrainConfig(request.config, request.env)
+  const { flags, ignored, steps } = callOf(request, continued, config)
+  if (steps !== request.steps) say({ event: 'steps', steps })
   if (ignored.length > 0) say({ event: 'line', text: `The run that is joined decides ${listed(ignored)}.` })
   let reporter: Reporter | undefined
   let resolved: PeerSettings | undefined
   const around =
     (create: CreateDaemon): CreateDaemon =>
     (settings, overrides) => {
-      if (continued !== null && 'newRun' in settings.run) requireSameRun(continued, settings.run.newRun, flags, settings)
+      if (continued !== null && 'newRun' in settings.run) requireSameRun(continued, settings.run.newRun, settings)
       const message = continued === null ? null : endedSchedule(continued)
       const daemon = create(settings, overrides)
       resolved = settings

@@ -9,7 +9,6 @@ import { planRun } from '../../peer/joining/create.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { SearchSpace } from '../../ports/search-space.ts'
 import { fewestDifferences } from '../../settings/alternatives.ts'
-import { earlyAssignments } from '../../settings/assignments.ts'
 import { underOurNames } from '../../settings/hyperparameters.ts'
 import { readJoinWords } from '../../settings/join-words.ts'
 import type { NewRun } from '../../settings/new-run.ts'
@@ -22,7 +21,6 @@ import { snakeCase } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { decodeManifest, type Manifest, requireOwn } from '../../wire/manifest.ts'
-import type { PeerFlags } from '../peer-options.ts'
 import type { Continued, TrainRequest } from './request.ts'
 
 /** null: the call creates or joins a run. Throws `bad_checkpoint`. */
@@ -51,8 +49,8 @@ export function endedSchedule({ manifest: { algorithm }, steps, totalSteps }: Co
 }
 
 /** `--continue` takes the run as it is, whatever the flags say. A call that says otherwise is refused instead: throws `usage`. */
-export function requireSameRun({ manifest }: Continued, newRun: NewRun, flags: PeerFlags, settings: PeerSettings): void {
-  const differences = fewestDifferences(newRun, manifest.algorithm.id, (described) => differencesOf(manifest, described, flags, settings))
+export function requireSameRun({ manifest }: Continued, newRun: NewRun, settings: PeerSettings): void {
+  const differences = fewestDifferences(newRun, manifest.algorithm.id, (described) => differencesOf(manifest, described, settings))
   if (differences.length === 0) return
   const folder = JSON.stringify(settings.dataDir)
   const message = `The run in ${settings.dataDir} cannot be continued with other settings: ${differences.join(', and ')}. Give another data_dir; with init_from=${folder} the new run begins with what this one learned.`
@@ -63,7 +61,7 @@ function searchText(space: SearchSpace | undefined): string {
   return space === undefined ? 'off' : spaceText(space)
 }
 
-function differencesOf(manifest: Manifest, newRun: NewRun, flags: PeerFlags, settings: PeerSettings): string[] {
+function differencesOf(manifest: Manifest, newRun: NewRun, settings: PeerSettings): string[] {
   const { environment, algorithm, seed } = manifest
   const differing = (pairs: readonly (readonly [string, unknown, unknown])[]) =>
     pairs.filter(([, there, here]) => there !== here).map(([name, there, here]) => `${name} is ${there} there and ${here} here`)
@@ -80,12 +78,13 @@ function differencesOf(manifest: Manifest, newRun: NewRun, flags: PeerFlags, set
     horizonCounts,
     opponent,
   }
-  const given = Object.entries(underOurNames(algorithm.id, earlyAssignments([flags.settings.set])))
+  const given = Object.entries(underOurNames(algorithm.id, newRun.asked.sets, undefined, algorithm.hyperparameters))
+  const { asked } = newRun
   // The default space lies around values that a later call need not repeat.
-  const isAsStored = flags.settings.search === undefined || (flags.settings.search === true && manifest.search !== undefined)
+  const isAsStored = asked.given.search === undefined || (asked.given.search === true && manifest.search !== undefined)
   const values = differing([
     ['search', searchText(manifest.search), searchText(isAsStored ? manifest.search : newRun.search)],
-    ['seed', seed, flags.settings.seed === undefined ? seed : newRun.seed],
+    ['seed', seed, asked.given.seed === undefined ? seed : newRun.seed],
     ...given.filter(([name]) => Object.hasOwn(theirs, name)).map(([name, value]) => [snakeCase(name), theirs[name], value] as const),
   ])
   if (!given.some(([name]) => TASK_ASSIGNMENTS.includes(name))) return values

@@ -10,12 +10,14 @@ import { earlyAssignments, OWN_ASSIGNMENTS } from '../../settings/assignments.ts
 import type { Fault } from '../../settings/faults.ts'
 import { NEW_RUN_NAMES, SETTING_NAMES } from '../../settings/flags.ts'
 import { flagsOf } from '../../settings/given.ts'
-import { POLICY_KWARGS } from '../../settings/hyperparameters.ts'
 import { EXTRA_ASSIGNMENTS } from '../../settings/new-run.ts'
+import { conversionsOf } from '../../settings/sb3/conversions.ts'
+import { timestepsIn } from '../../settings/sb3/entry.ts'
 import { NOT_IN_TRAIN, snakeCase } from '../../util/advice.ts'
 import { nearest } from '../../util/nearest.ts'
 import type { Manifest } from '../../wire/manifest.ts'
 import type { PeerFlags } from '../peer-options.ts'
+import { configFaults, type TrainConfig } from './config.ts'
 
 /** As python/grapevine/_training/train.py writes it. */
 export interface TrainRequest {
@@ -30,6 +32,12 @@ export interface TrainRequest {
   /** More steps of all trusted peers together. */
   readonly totalSteps?: number | null
   readonly join: readonly string[] | null
+  /** The path of a settings file. */
+  readonly config?: string | null
+  /** The user chose `dataDir`. */
+  readonly hasFolder?: boolean
+  /** No argument ends the run, so its settings must. */
+  readonly needsEnd?: boolean
   readonly keywords: Readonly<Record<string, unknown>>
 }
 
@@ -42,7 +50,7 @@ export interface Continued {
 }
 
 /** Of `train` itself, so that a misspelt one is recognised. */
-const PARAMETERS = ['steps', 'total_steps', 'env_kwargs', 'data_dir', 'callback', 'join', 'processes', 'restart_envs', 'verbose']
+const PARAMETERS = ['steps', 'total_steps', 'env_kwargs', 'data_dir', 'callback', 'config', 'join', 'processes', 'restart_envs', 'verbose']
 
 /** The first two have fields of their own in a request. */
 const NO_KEYWORDS = ['env', 'data-dir', ...NOT_IN_TRAIN]
@@ -52,9 +60,6 @@ const INSTEAD: Readonly<Record<string, string>> = {
   total_timesteps: 'write steps=',
   timesteps: 'write steps=',
   algorithm: 'write algo=',
-  policy: 'the network follows from the observation space',
-  policy_kwargs: 'for its net_arch write layers=[64, 64]; activation_fn= and log_std_init= are keywords of train() itself',
-  net_arch: 'write layers=[64, 64]',
   tensorboard_log: 'metrics="tensorboard" writes its files into the data folder',
   progress_bar: 'verbose=False hides the bar',
   device: 'the built-in learners run on the CPU',
@@ -64,35 +69,50 @@ export interface Call {
   readonly flags: PeerFlags
   /** Keywords that the run decides, since it is joined. */
   readonly ignored: readonly string[]
+  /** The request's, or else `n_timesteps`. */
+  readonly steps: number | null
 }
 
-export function callOf(request: TrainRequest, continued: Continued | null): Call {
-  const { env, join, steps, totalSteps = null, dataDir, threshold } = request
+export function callOf(request: TrainRequest, continued: Continued | null, config: TrainConfig | null = null): Call {
+  const { env, join, totalSteps = null, dataDir, threshold } = request
   const { settings, assigned, faults, ignored } = sorted(request)
-  const goals = settings.until === undefined ? [] : [settings.until]
+  // The file's goal stays beside the call's steps.
+  const goal = settings.until ?? (/solved|success/.test(String(config?.flags.until)) ? config?.flags.until : undefined)
+  const goals = goal === undefined ? [] : [goal]
+  const set = { ...config?.set, ...earlyAssignments([assigned]) }
+  const hasLimit = totalSteps !== null || /steps=|total=|minutes=/.test(String(settings.until ?? config?.flags.until))
+  const steps = request.steps ?? (hasLimit ? null : (timestepsIn(set) ?? null))
+  if (config !== null) faults.push(...configFaults(config, request.set, request.hasFolder === true))
+  if (request.needsEnd && !('n_timesteps' in set) && config?.flags.until === undefined)
+    faults.push({
+      code: 'keyword',
+      message: `train() needs an end, and ${config?.path} has neither n_timesteps nor until; give steps=100_000`,
+    })
   const limit = [
     ...(steps === null ? [] : [`steps=${(continued?.steps ?? 0) + steps}`]),
     ...(totalSteps === null ? [] : [`total=${(continued?.totalSteps ?? 0) + totalSteps}`]),
   ]
-  const endsSchedules = goals.length === 0 && limit.length > 0 && !('horizonSteps' in earlyAssignments([assigned]))
+  const endsSchedules = goals.length === 0 && limit.length > 0 && !('horizonSteps' in set)
   const implied = endsSchedules ? [`horizonSteps=${steps ?? totalSteps}`, `horizonCounts=${steps === null ? 'total' : 'peer'}`] : []
   const horizon = continued === null ? implied : [`horizonSteps=${continued.manifest.algorithm.horizonSteps}`]
-  const set = [...(join === null ? horizon : []), ...assigned, ...request.set]
-  const all = {
+  const defaults = {
     ...(join === null ? { algo: continued?.manifest.algorithm.id } : {}),
     threshold: threshold ?? undefined,
     // The next call learns on from this one's replay buffer.
     'checkpoint-replay': true,
+  }
+  const all = {
+    ...Object.fromEntries(Object.entries(defaults).filter(([name]) => config?.flags[name] === undefined)),
     ...settings,
     // A joiner learns from the run which built-in environment it is.
     env: join === null || namedSource(env) !== null ? env : undefined,
     until: goals.length + limit.length === 0 ? undefined : [...goals, ...limit].join(','),
     continue: continued === null ? undefined : true,
     'data-dir': dataDir,
-    set,
+    set: [...(join === null ? horizon : []), ...assigned, ...request.set],
   }
-  const line = { words: join ?? [], faults, config: null, quiet: true, verbose: false, json: true, dryRun: false }
-  return { flags: { ...line, settings: flagsOf(all) }, ignored }
+  const line = { words: join ?? [], faults, config: config?.path ?? null, quiet: true, verbose: false, json: true, dryRun: false }
+  return { flags: { ...line, settings: flagsOf(all) }, ignored, steps }
 }
 
 function sorted({ keywords, join }: TrainRequest) {
@@ -101,7 +121,7 @@ function sorted({ keywords, join }: TrainRequest) {
   const faults: Fault[] = []
   const ignored: string[] = []
   const flags = SETTING_NAMES.filter((name) => !NO_KEYWORDS.includes(name))
-  const hyperparameters = [...ALGORITHMS.flatMap(namesOf), ...POLICY_KWARGS.keys()].map(String)
+  const hyperparameters = [...ALGORITHMS.flatMap(namesOf), 'policy_kwargs']
   for (const [typed, value] of Object.entries(keywords)) {
     // As in `lambda_`.
     const keyword = snakeCase(typed).replace(/_$/, '')
@@ -118,9 +138,9 @@ function sorted({ keywords, join }: TrainRequest) {
 
 /** Of an algorithm's hyperparameters, in every library, with those that are refused with a reason. */
 function namesOf(algorithm: string): string[] {
-  const { hyperparameters, unmatched = [] } = algorithmNamed(algorithm)
+  const { hyperparameters } = algorithmNamed(algorithm)
   const known = Object.entries(hyperparameters).flatMap(([name, { sb3, cleanRl }]) => [sb3 ?? [], cleanRl ?? [], snakeCase(name)].flat())
-  return [...known, ...unmatched.flatMap(({ names }) => names)]
+  return [...known, ...conversionsOf(algorithm).flatMap(({ names }) => names)]
 }
 
 function unknown(keyword: string, known: readonly string[]): Fault {

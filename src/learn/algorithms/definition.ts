@@ -2,6 +2,7 @@
  * All that the rest of Grapevine knows about an algorithm. Code outside an algorithm's folder reads these fields and never compares its id.
  * A definition is data and small pure functions; the learning code stays behind `load`, so that only a run that uses it loads it.
  */
+
 import type { OptimiserSpec } from '../../engines/engine.ts'
 import type { BoxSpace, Space } from '../../envs/types.ts'
 import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
@@ -11,7 +12,8 @@ import type { NetworkSpec } from '../../ports/model.ts'
 import type { ActorLoop } from '../collect/actors.ts'
 import type { NetworkPlan } from '../networks/networks.ts'
 import type { Algorithm, AlgorithmContext } from './algorithm.ts'
-import type { DefaultRanges, HyperparameterRules, Unmatched } from './rules.ts'
+import type { Conversions } from './conversions.ts'
+import type { DefaultRanges, HyperparameterRules } from './rules.ts'
 
 export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue>>> {
   /** For `--algo` and manifests: a word in lower case. */
@@ -22,7 +24,9 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
   readonly about: string
   /** They include `environments` and `rolloutLength`. `finalX` is where the linear schedule of `x` ends. */
   readonly hyperparameters: HyperparameterRules
-  readonly unmatched?: Unmatched
+  readonly conversions?: Conversions
+  /** Of its counterpart in Stable-Baselines3: the defaults under their names, and the critic's key in `net_arch`. */
+  readonly sb3?: { readonly defaults: Readonly<Record<string, HyperValue>>; readonly critic?: string }
   /** What `--search` varies by default, all of it `mutable`; absent: it cannot search. */
   readonly search?: DefaultRanges
   readonly presets: Presets

@@ -30,9 +30,6 @@ export type HyperparameterRule = Described &
 
 export type HyperparameterRules = Readonly<Record<string, HyperparameterRule>>
 
-/** Hyperparameters of other libraries that have no counterpart with the same meaning; `about` says what to use instead. */
-export type Unmatched = readonly { readonly names: readonly string[]; readonly about: string }[]
-
 /**
  * The range that `--search` takes where none is named: between `ends`, widened to hold the run's value, or over a `factor` with that value in the middle.
  * `unless`: a hyperparameter that takes this one's effect away where it is not null.
@@ -150,6 +147,7 @@ export const OFF_POLICY = {
     max: 1e9,
     sb3: 'learning_starts',
     cleanRl: 'learning_starts',
+    theirValues: { 0: 1 },
     about: 'environment steps before the first update',
   },
   batchSize: {
@@ -172,13 +170,6 @@ export const OFF_POLICY = {
   },
   byteObservations: { kind: 'boolean', initial: false, about: 'store observations, whole numbers up to 255, as bytes' },
 } as const satisfies HyperparameterRules
-
-export const OFF_POLICY_UNMATCHED: Unmatched = [
-  {
-    names: ['train_freq', 'train_frequency', 'gradient_steps'],
-    about: 'set updatesPerStep to gradient_steps / (train_freq * n_envs), and rolloutLength to train_freq',
-  },
-]
 
 /** Ranges that several algorithms search. */
 export const SEARCHED = {

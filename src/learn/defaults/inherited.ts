@@ -43,6 +43,7 @@ export function inheritedWrappers(
 
 interface ChosenLayers {
   readonly layers?: readonly number[]
+  readonly criticLayers?: readonly number[]
   readonly convolutions?: readonly LayerSpec[]
 }
 
@@ -78,13 +79,15 @@ function familyOf({ heads }: NetworkSpec): string | undefined {
 }
 
 /** Whether the choices describe this network, as they do where its command is repeated. */
-function hasLayers({ parts = [], torso, heads }: NetworkSpec, { layers, convolutions }: ChosenLayers): boolean {
+function hasLayers({ parts = [], torso, heads, critics }: NetworkSpec, { layers, criticLayers, convolutions }: ChosenLayers): boolean {
   const unitsOf = (chain: readonly LayerSpec[]) => chain.flatMap((layer) => (layer.kind === 'dense' ? [layer.units] : []))
   const seeing = [...parts.map((part) => part.layers), torso].find(([first]) => first?.kind === 'conv') ?? []
   if (convolutions !== undefined) {
     const begins = convolutions.every((layer, i) => textOf(layer) === textOf(seeing[i]))
     if (!begins || seeing[convolutions.length]?.kind === 'conv') return false
   }
+  const critic = critics?.heads[0] ?? heads.find(({ name }) => name === 'value')
+  if (criticLayers && critic && String(criticLayers) !== String(unitsOf(critic.layers))) return false
   const own = unitsOf(heads[0]!.layers)
   // Dense layers that sum up an image are not among those that `layers` sets.
   const summary = seeing !== torso ? 0 : convolutions === undefined ? 1 : unitsOf(convolutions).length

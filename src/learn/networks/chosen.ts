@@ -1,7 +1,9 @@
 /** The activation and the initial log standard deviation that a user chose, applied to a planned network. */
+
 import type { Activation, HeadSpec, LayerSpec, NetworkSpec } from '../../ports/model.ts'
 import { assignedName } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { isConvolutional } from './pictures.ts'
 
 /** Of the dense layers that `layers` sets: the heads' or, where they have none, the torso's. Throws `usage` where there are none. */
 export function withActivation(network: NetworkSpec, activation: Activation | undefined): NetworkSpec {
@@ -29,6 +31,18 @@ export function withLogStd(network: NetworkSpec, initial: number | undefined): N
     throw refusal('logStdInit', 'a standard deviation that is a parameter, as in ppo, and sac computes it from the observation')
   if (!vectors.some(isLogStd)) throw refusal('logStdInit', 'continuous actions, and those of this environment are discrete')
   return { ...network, vectors: vectors.map((vector) => (isLogStd(vector) ? { ...vector, initial } : vector)) }
+}
+
+/** Throws `usage` where Stable-Baselines3's `policy`, or layers of a critic, do not describe this network. */
+export function requireChosen(network: NetworkSpec, convolves: boolean | undefined, hasCritic: boolean): void {
+  if (convolves === !isConvolutional(network))
+    throw refusal(
+      'policy',
+      convolves
+        ? 'image observations if it is CnnPolicy, and this environment has none'
+        : 'a network without convolutions if it is MlpPolicy, and this run has some',
+    )
+  if (hasCritic && network.heads.some(({ name }) => name === 'advantage')) throw refusal('criticLayers', 'algorithms with a critic')
 }
 
 function refusal(name: string, purpose: string): GrapevineError {

@@ -18,6 +18,8 @@ export interface NetworkPlan {
   readonly torso: readonly LayerSpec[]
   /** Layers that each head has of its own. */
   readonly head: readonly LayerSpec[]
+  /** The critic's layers in place of `head` or, where that is empty, of the torso's dense ones. */
+  readonly critic?: readonly LayerSpec[]
   /** Layers that each picture passes before the torso; absent: what suits its size. */
   readonly pictures?: readonly LayerSpec[]
   /** Units of a memory between torso and heads, for actor-critic algorithms; absent: none. */
@@ -32,11 +34,12 @@ export interface NetworkPlan {
 
 /** Policy and value heads for actor-critic algorithms: outputs `logits` (of choices), `mean` and the vector `logStd` (of numbers), and `value`. */
 export function actorCriticNetwork(plan: NetworkPlan, observationSpace: BoxSpace, actionSpace: Space): NetworkSpec {
-  const policy = policyOutputs(actionSpace, plan.head, plan.logStd)
+  const shared = plan.critic && plan.head.length === 0 ? plan.torso.findLastIndex(({ kind }) => kind === 'conv') + 1 : plan.torso.length
+  const policy = policyOutputs(actionSpace, [...plan.torso.slice(shared), ...plan.head], plan.logStd)
   return {
-    ...networkInput(observationSpace, plan.torso, plan.pictures),
+    ...networkInput(observationSpace, plan.torso.slice(0, shared), plan.pictures),
     ...(plan.memory === undefined ? {} : { memory: plan.memory }),
-    heads: [...policy.heads, { name: 'value', layers: plan.head, size: 1, gain: plan.valueGain ?? 1 }],
+    heads: [...policy.heads, { name: 'value', layers: plan.critic ?? plan.head, size: 1, gain: plan.valueGain ?? 1 }],
     vectors: policy.vectors,
   }
 }
@@ -67,7 +70,8 @@ export function softActorCriticNetwork(plan: NetworkPlan, observationSpace: BoxS
   const name = parts.some((part) => part.name === 'action') ? 'actionTaken' : 'action'
   const gain = POLICY_GAIN
   const { batchNorm = false, logTemperature = 0 } = plan.critics ?? {}
-  const layers = [...torso.slice(seeing), ...plan.head].map((layer) =>
+  const replaced = plan.critic && plan.head.length === 0 ? plan.torso.length : 0
+  const layers = [...torso.slice(seeing, torso.length - replaced), ...(plan.critic ?? plan.head)].map((layer) =>
     batchNorm && layer.kind === 'dense' ? { ...layer, batchNorm } : layer,
   )
   return {

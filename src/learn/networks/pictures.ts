@@ -54,6 +54,13 @@ export function hasPicture({ shape, parts }: BoxSpace): boolean {
   return parts?.some(({ kind }) => kind === 'picture') ?? shape.length === 3
 }
 
+/** For a network that reads images as vectors. */
+export function withoutPictures(space: BoxSpace): BoxSpace {
+  return space.parts
+    ? { ...space, parts: space.parts.map((part) => (part.kind === 'picture' ? { ...part, kind: 'vector' } : part)) }
+    : space
+}
+
 export function isConvolutional({ parts = [], torso }: NetworkSpec): boolean {
   return [...parts.flatMap(({ layers }) => layers), ...torso].some(({ kind }) => kind === 'conv')
 }

@@ -76,12 +76,12 @@ export function chosenSpace(
   const usual = defaultSpace(algorithm, hyperparameters)
   const before = faults.count
   const refuse = (reason: string) => faults.add('hyperparameter', `${flag('search')} cannot be used: ${reason}`)
-  const { hyperparameters: rules, unmatched = [], search } = algorithmNamed(algorithm)
+  const { hyperparameters: rules, conversions = [], search } = algorithmNamed(algorithm)
   const space: Record<string, SearchRange> = asked === true ? { ...usual } : {}
   for (const { name: typed, ends } of asked === true || search === undefined ? [] : asked) {
     const name = ourName(algorithm, typed)
-    const instead = unmatched.find(({ names }) => names.includes(typed))
-    if (instead !== undefined) refuse(`${typed} has no counterpart with the same meaning in ${algorithm}: ${instead.about}`)
+    const instead = conversions.find(({ names }) => names.includes(typed))
+    if (instead !== undefined) refuse(`${typed} is not a hyperparameter of ${algorithm}: ${instead.about}`)
     else if (!Object.hasOwn(rules, name) && !fixed.includes(name) && !name.startsWith('env.'))
       refuse(`"${typed}" is not a hyperparameter of ${algorithm}; ${hint(hyperparameterMeant(name) ?? name, searchable(algorithm))}`)
     else if (!searchable(algorithm).includes(name))
@@ -99,5 +99,5 @@ export function chosenSpace(
 
 /** Python writes `lambda_`. */
 function ourName(algorithm: string, typed: string): string {
-  return Object.keys(underOurNames(algorithm, { [typed.replace(/_$/, '')]: 0 }))[0] ?? typed
+  return Object.keys(underOurNames(algorithm, [{ [typed.replace(/_$/, '')]: 0 }]))[0] ?? typed
 }

@@ -1,16 +1,29 @@
-/** Arguments as a person types them for Python: `True`, `None`, `'4x4'`, `[1, 2]`, `{"lanes_count": 3}`. Data alone: there are no names and no calls. */
+/** Arguments as a person types them for Python: `True`, `None`, `'4x4'`, `[1, 2]`, `{"lanes_count": 3}`. Data alone: nothing is evaluated. */
 import { INDEX_PATTERN } from '../../indexed.ts'
 import type { Argument } from './options.ts'
 
 const WORDS: Readonly<Record<string, Argument>> = { True: true, False: false, None: null, true: true, false: false, null: null }
-const CLOSING: Readonly<Record<string, string>> = { '[': ']', '(': ')', '{': '}' }
+const CLOSING: Readonly<Record<string, string>> = { '[': ']', '(': ')', '{': '}', 'dict(': ')' }
+/** What stands between a key and its value. */
+const SEPARATORS: Readonly<Record<string, string>> = { '{': ':', 'dict(': '=' }
+/** Characters: ten times the longest `policy_kwargs` of rl-zoo3, and too few to nest beyond the stack. */
+const MAX_KEYWORDS_LENGTH = 2_000
 const INDEX = new RegExp(`^\\s*(${INDEX_PATTERN})`)
-const TOKEN = /\s*(?:([[\](){},:])|'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"|([^\s[\](){},:'"]+))/y
+const TOKEN = /\s*(?:([[\](){},:=]|dict\()|'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"|([^\s[\](){},:='"]+))/y
 
 /** What `text` says in Python, where it is a literal that JSON can say, too; else the text itself, as most words are. */
 export function readLiteral(text: string): Argument {
   if (!/^\s*(?:[[({'"]|(?:True|False|None)\s*$)/.test(text)) return text
-  const tokens = tokensOf(text)
+  return parsed(text, false)
+}
+
+/** The same with `dict(name=value)`, and with names such as `nn.ReLU` as text. */
+export function readKeywords(text: string): Argument {
+  return text.length > MAX_KEYWORDS_LENGTH ? text : parsed(text, true)
+}
+
+function parsed(text: string, hasNames: boolean): Argument {
+  const tokens = tokensOf(text, hasNames)
   if (tokens === null) return text
   const read = new Reader(tokens)
   const value = read.value()
@@ -19,7 +32,7 @@ export function readLiteral(text: string): Argument {
 
 type Token = { readonly mark: string } | { readonly value: Argument }
 
-function tokensOf(text: string): readonly Token[] | null {
+function tokensOf(text: string, hasNames: boolean): readonly Token[] | null {
   const tokens: Token[] = []
   TOKEN.lastIndex = 0
   while (text.slice(TOKEN.lastIndex).trim() !== '') {
@@ -30,13 +43,14 @@ function tokensOf(text: string): readonly Token[] | null {
       continue
     }
     const match = TOKEN.exec(text)
-    if (match === null) return null
+    if (match === null || (match[1] === 'dict(' && !hasNames)) return null
     const [, mark, single, double, word] = match
     const quoted = single ?? double
     if (mark !== undefined) tokens.push({ mark })
     else if (quoted !== undefined) tokens.push({ value: quoted.replace(/\\(.)/g, '$1') })
     else if (Object.hasOwn(WORDS, word!)) tokens.push({ value: WORDS[word!]! })
     else if (/^[+-]?(?:\d[\d_]*\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i.test(word!)) tokens.push({ value: Number(word!.replaceAll('_', '')) })
+    else if (hasNames && /^[a-z_][\w.]*$/i.test(word!)) tokens.push({ value: word! })
     else return null
   }
   return tokens
@@ -61,18 +75,19 @@ class Reader {
     if ('value' in token) return token.value
     const closing = CLOSING[token.mark]
     if (closing === undefined) return undefined
+    const separator = SEPARATORS[token.mark]
     const entries: [string, Argument][] = []
     for (let first = true; !this.#takes(closing); first = false) {
       if (!first && !this.#takes(',')) return undefined
       // A comma may be the last.
       if (!first && this.#takes(closing)) break
-      const name = closing === '}' ? this.value() : ''
-      if (typeof name !== 'string' || (closing === '}' && !this.#takes(':'))) return undefined
+      const name = separator ? this.value() : ''
+      if (typeof name !== 'string' || (separator && !this.#takes(separator))) return undefined
       const value = this.value()
       if (value === undefined) return undefined
       entries.push([name, value])
     }
-    return closing === '}' ? Object.fromEntries(entries) : entries.map(([, value]) => value)
+    return separator ? Object.fromEntries(entries) : entries.map(([, value]) => value)
   }
 
   #takes(mark: string): boolean {

@@ -1,14 +1,15 @@
 import { optimiserSpec } from '../../../engines/optimisers.ts'
 import { actorCriticNetwork } from '../../networks/networks.ts'
 import type { AlgorithmDefinition, Presets } from '../definition.ts'
-import { HYPERPARAMETERS, type Hyperparameters, SEARCH, UNMATCHED } from './hyperparameters.ts'
+import { CONVERSIONS, HYPERPARAMETERS, type Hyperparameters, SB3, SEARCH } from './hyperparameters.ts'
 import presets from './presets.json' with { type: 'json' }
 
 export const a2c: AlgorithmDefinition<Hyperparameters> = {
   id: 'a2c',
   about: 'Advantage actor-critic: on-policy, one update per short rollout.',
   hyperparameters: HYPERPARAMETERS,
-  unmatched: UNMATCHED,
+  conversions: CONVERSIONS,
+  sb3: SB3,
   search: SEARCH,
   presets: presets as unknown as Presets,
   network: actorCriticNetwork,

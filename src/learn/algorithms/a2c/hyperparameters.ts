@@ -1,5 +1,6 @@
 /** A2C's hyperparameters, with Stable-Baselines3's defaults where it has a counterpart. */
-import { COMMON, type DefaultRanges, type HyperparameterRules, SEARCHED, type Unmatched, type ValuesOf } from '../rules.ts'
+import type { Conversions } from '../conversions.ts'
+import { COMMON, type DefaultRanges, type HyperparameterRules, SEARCHED, type ValuesOf } from '../rules.ts'
 
 export const HYPERPARAMETERS = {
   environments: COMMON.environments,
@@ -32,6 +33,24 @@ export const SEARCH: DefaultRanges = {
   lambda: { scale: 'linear', ends: [0.8, 1] },
 }
 
-export const UNMATCHED: Unmatched = [
+export const SB3 = {
+  critic: 'vf',
+  defaults: {
+    ...{ n_envs: 1, gamma: 0.99, ent_coef: 0, vf_coef: 0.5, max_grad_norm: 0.5, net_arch: '[64, 64]', activation_fn: 'Tanh' },
+    ...{ learning_rate: 7e-4, n_steps: 5, gae_lambda: 1, normalize_advantage: false, use_rms_prop: true },
+  },
+}
+
+export const CONVERSIONS: Conversions = [
   { names: ['rms_prop_eps'], about: 'optimiserEpsilon is added inside the square root, as by RMSpropTFLike; PyTorch adds it outside' },
+  {
+    names: ['use_rms_prop'],
+    about: 'True sets optimiser to rmsprop, and False to adam',
+    convert: (value) => (value === true ? { optimiser: 'rmsprop' } : value === false ? { optimiser: 'adam', optimiserDecay: 0.999 } : null),
+  },
+  {
+    names: ['optimizer_class'],
+    about: 'only RMSpropTFLike is accepted',
+    convert: (value) => (String(value).endsWith('RMSpropTFLike') ? { optimiser: 'rmsprop' } : null),
+  },
 ]

@@ -1,6 +1,6 @@
 import { rmspropSpec } from '../../../engines/optimisers.ts'
 import { actorCriticNetwork } from '../../networks/networks.ts'
-import { UNMATCHED } from '../a2c/hyperparameters.ts'
+import { CONVERSIONS } from '../a2c/hyperparameters.ts'
 import type { AlgorithmDefinition, Presets } from '../definition.ts'
 import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 import presets from './presets.json' with { type: 'json' }
@@ -9,7 +9,8 @@ export const a3c: AlgorithmDefinition<Hyperparameters> = {
   id: 'a3c',
   about: 'Asynchronous advantage actor-critic: workers update shared parameters without a lock.',
   hyperparameters: HYPERPARAMETERS,
-  unmatched: UNMATCHED,
+  // It has no choice of optimiser.
+  conversions: CONVERSIONS.filter(({ convert }) => convert === undefined),
   presets: presets as unknown as Presets,
   network: actorCriticNetwork,
   optimiser: rmspropSpec,

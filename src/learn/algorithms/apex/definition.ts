@@ -2,7 +2,7 @@ import { optimiserSpec } from '../../../engines/optimisers.ts'
 import { ladder } from '../../maths/epsilon.ts'
 import { duelingNetwork } from '../../networks/networks.ts'
 import type { AlgorithmDefinition, Presets } from '../definition.ts'
-import { HYPERPARAMETERS, type Hyperparameters, SEARCH, UNMATCHED } from './hyperparameters.ts'
+import { CONVERSIONS, HYPERPARAMETERS, type Hyperparameters, SB3, SEARCH } from './hyperparameters.ts'
 import presets from './presets.json' with { type: 'json' }
 
 export const apex: AlgorithmDefinition<Hyperparameters> = {
@@ -10,7 +10,8 @@ export const apex: AlgorithmDefinition<Hyperparameters> = {
   aliases: ['dqn'],
   about: 'Ape-X (distributed DQN): off-policy, double dueling Q-learning with prioritised replay and one epsilon per environment.',
   hyperparameters: HYPERPARAMETERS,
-  unmatched: UNMATCHED,
+  conversions: CONVERSIONS,
+  sb3: SB3,
   search: SEARCH,
   presets: presets as unknown as Presets,
   network: duelingNetwork,

@@ -1,14 +1,6 @@
 /** Ape-X's hyperparameters: the paper's exponents, with rates and sizes for small environments on one machine. */
-import {
-  COMMON,
-  type DefaultRanges,
-  type HyperparameterRules,
-  OFF_POLICY,
-  OFF_POLICY_UNMATCHED,
-  SEARCHED,
-  type Unmatched,
-  type ValuesOf,
-} from '../rules.ts'
+import { type Conversions, offPolicyConversions, only } from '../conversions.ts'
+import { COMMON, type DefaultRanges, type HyperparameterRules, OFF_POLICY, SEARCHED, type ValuesOf } from '../rules.ts'
 
 export const HYPERPARAMETERS = {
   environments: { ...COMMON.environments, about: 'parallel environments, each with its own epsilon' },
@@ -64,13 +56,33 @@ export const SEARCH: DefaultRanges = {
   updatesPerStep: SEARCHED.updatesPerStep,
 }
 
-export const UNMATCHED: Unmatched = [
-  ...OFF_POLICY_UNMATCHED,
+export const SB3 = {
+  // Without n_envs: the ladder of epsilons needs several environments.
+  defaults: {
+    ...{ gamma: 0.99, buffer_size: 1_000_000, learning_starts: 100, gradient_steps: 1, activation_fn: 'ReLU' },
+    ...{ learning_rate: 1e-4, batch_size: 32, train_freq: 4, n_steps: 1, target_update_interval: 10_000, max_grad_norm: 10 },
+    net_arch: '[64, 64]',
+  },
+}
+
+export const CONVERSIONS: Conversions = [
+  ...offPolicyConversions(4),
   {
     names: ['target_update_interval', 'target_network_frequency'],
-    about: 'it counts environment steps; set targetPeriod, which counts gradient steps, to it times updatesPerStep',
+    about: 'it takes a whole number of environment steps, and targetPeriod is the gradient steps made in them',
+    convert(interval, given, preset) {
+      if (!Number.isInteger(interval) || Number(interval) < 1) return null
+      const {
+        rolloutLength = 1,
+        environments = 1,
+        updatesPerStep = preset.updatesPerStep ?? HYPERPARAMETERS.updatesPerStep.initial,
+      } = given
+      // Their target network changes only between rounds of updates.
+      const steps = Math.max(Number(interval), Number(rolloutLength) * Number(environments))
+      return { targetPeriod: Math.round(steps * Number(updatesPerStep)) || 1 }
+    },
   },
-  { names: ['tau'], about: 'the target network is a full copy (tau = 1), made every targetPeriod gradient steps' },
+  { names: ['tau'], about: 'the target network is a full copy (tau = 1), made every targetPeriod gradient steps', convert: only(1) },
   {
     names: ['exploration_fraction', 'exploration_initial_eps', 'exploration_final_eps', 'start_e', 'end_e'],
     about: 'epsilon has no schedule; each environment keeps its own, given by epsilonBase and epsilonExponent',

@@ -1,6 +1,6 @@
 import { optimiserSpec } from '../../../engines/optimisers.ts'
 import { actorCriticNetwork } from '../../networks/networks.ts'
-import { UNMATCHED } from '../a2c/hyperparameters.ts'
+import { CONVERSIONS } from '../a2c/hyperparameters.ts'
 import type { AlgorithmDefinition, Presets } from '../definition.ts'
 import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 import presets from './presets.json' with { type: 'json' }
@@ -9,7 +9,7 @@ export const impala: AlgorithmDefinition<Hyperparameters> = {
   id: 'impala',
   about: 'IMPALA: an actor-critic whose actors may lag behind the learner, corrected by V-trace.',
   hyperparameters: HYPERPARAMETERS,
-  unmatched: UNMATCHED,
+  conversions: CONVERSIONS,
   presets: presets as unknown as Presets,
   network: actorCriticNetwork,
   optimiser: optimiserSpec,

@@ -1,5 +1,6 @@
 /** PPO's hyperparameters, with Stable-Baselines3's defaults where it has a counterpart. */
-import { COMMON, type DefaultRanges, type HyperparameterRules, SEARCHED, type Unmatched, type ValuesOf } from '../rules.ts'
+import type { Conversions } from '../conversions.ts'
+import { COMMON, type DefaultRanges, type HyperparameterRules, SEARCHED, type ValuesOf } from '../rules.ts'
 
 export const HYPERPARAMETERS = {
   environments: COMMON.environments,
@@ -118,7 +119,16 @@ export const SEARCH: DefaultRanges = {
   epochs: { scale: 'log', ends: [2, 16] },
 }
 
-export const UNMATCHED: Unmatched = [
+export const SB3 = {
+  critic: 'vf',
+  defaults: {
+    ...{ n_envs: 1, gamma: 0.99, ent_coef: 0, vf_coef: 0.5, max_grad_norm: 0.5, net_arch: '[64, 64]', activation_fn: 'Tanh' },
+    ...{ learning_rate: 3e-4, n_steps: 2048, batch_size: 64, n_epochs: 10, gae_lambda: 0.95 },
+    ...{ clip_range: 0.2, clip_range_vf: null, normalize_advantage: true, target_kl: null },
+  },
+}
+
+export const CONVERSIONS: Conversions = [
   { names: ['num_minibatches'], about: 'set batchSize to num_envs * num_steps / num_minibatches' },
   { names: ['anneal_lr'], about: 'set finalLearningRate, which is reached at horizonSteps' },
   { names: ['clip_vloss'], about: 'set valueClipRange to the clip range, or to null' },

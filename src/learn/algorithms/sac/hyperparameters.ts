@@ -1,14 +1,6 @@
 /** SAC's hyperparameters, with Stable-Baselines3's defaults except for learningStarts and replayCapacity. */
-import {
-  COMMON,
-  type DefaultRanges,
-  type HyperparameterRules,
-  OFF_POLICY,
-  OFF_POLICY_UNMATCHED,
-  SEARCHED,
-  type Unmatched,
-  type ValuesOf,
-} from '../rules.ts'
+import { type Conversions, offPolicyConversions, only } from '../conversions.ts'
+import { COMMON, type DefaultRanges, type HyperparameterRules, OFF_POLICY, SEARCHED, type ValuesOf } from '../rules.ts'
 
 export const HYPERPARAMETERS = {
   environments: { ...COMMON.environments, initial: 1 },
@@ -65,14 +57,34 @@ export const SEARCH: DefaultRanges = {
   updatesPerStep: SEARCHED.updatesPerStep,
 }
 
-export const UNMATCHED: Unmatched = [
-  ...OFF_POLICY_UNMATCHED,
-  { names: ['ent_coef', 'alpha', 'autotune'], about: 'the entropy coefficient is always learned; set targetEntropy' },
+export const SB3 = {
+  critic: 'qf',
+  defaults: {
+    ...{ gamma: 0.99, buffer_size: 1_000_000, learning_starts: 100, gradient_steps: 1, activation_fn: 'ReLU' },
+    ...{ n_envs: 1, learning_rate: 3e-4, batch_size: 256, tau: 0.005, train_freq: 1, target_entropy: 'auto', net_arch: '[256, 256]' },
+  },
+}
+
+export const CONVERSIONS: Conversions = [
+  ...offPolicyConversions(1),
+  {
+    names: ['ent_coef', 'alpha'],
+    about: 'the entropy coefficient is always learned, so only auto is accepted; set targetEntropy',
+    convert: only('auto'),
+  },
+  { names: ['autotune'], about: 'only True is accepted', convert: only(true) },
+  { names: ['n_critics'], about: 'only 2 is accepted', convert: only(2) },
+  { names: ['log_std_init'], about: 'the standard deviation is computed from the observation; Stable-Baselines3 uses it only with gSDE' },
   { names: ['policy_lr', 'q_lr'], about: 'actor and critics share one optimiser; set learningRate' },
   {
-    names: ['target_update_interval', 'target_network_frequency', 'policy_frequency'],
-    about:
-      'the target critics follow at every gradient step, and targetShare is tau; actorPeriod delays the actor, without repeating its updates',
+    names: ['target_update_interval', 'target_network_frequency'],
+    about: 'the target critics follow at every gradient step, so only 1 is accepted',
+    convert: only(1),
   },
-  { names: ['n_steps'], about: 'returns are always one-step; rolloutLength is the number of steps between rounds of updates' },
+  { names: ['policy_frequency'], about: 'actorPeriod delays the actor, without repeating its updates' },
+  {
+    names: ['n_steps'],
+    about: 'returns are always one-step; rolloutLength is the number of steps between rounds of updates',
+    convert: only(1),
+  },
 ]

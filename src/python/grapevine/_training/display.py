@@ -20,7 +20,7 @@ class Display:
     """`steps`: the length of the bar; None: it has no end."""
 
     def __init__(self, verbose: bool, steps: int | None) -> None:
-        self._verbose, self._steps = verbose, steps
+        self._verbose, self.steps = verbose, steps
         self._bar: Any = None
         self._first = self._shown = 0
 
@@ -43,7 +43,7 @@ class Display:
                 from tqdm.auto import tqdm
             is_live = "ipykernel" in sys.modules or sys.stderr.isatty()
             interval = 0 if is_live else PLAIN_SECONDS
-            self._bar = tqdm(total=self._steps, unit="step", unit_scale=True, dynamic_ncols=True, miniters=1, mininterval=interval)
+            self._bar = tqdm(total=self.steps, unit="step", unit_scale=True, dynamic_ncols=True, miniters=1, mininterval=interval)
 
     def progress(self, now: Statistics, total_left: int | None = None) -> None:
         """`total_left`: the steps that all peers together have yet to make, where the bar counts those."""
@@ -57,9 +57,9 @@ class Display:
         }
         self._bar.set_postfix_str(", ".join(f"{name} {value}" for name, value in shown.items() if value is not None), refresh=False)
         # The last rollout is finished, so there may be more steps than were asked for.
-        made = min(now.steps - self._first, self._steps or now.steps)
-        if total_left is not None and self._steps is not None:
-            made = max(self._shown, self._steps - max(0, total_left))
+        made = min(now.steps - self._first, self.steps or now.steps)
+        if total_left is not None and self.steps is not None:
+            made = max(self._shown, self.steps - max(0, total_left))
         self._bar.update(made - self._shown)
         self._shown = made
 

@@ -42,6 +42,7 @@ def train(
     total_steps: float | None = None,
     algo: str | None = None,
     seed: int | None = None,
+    config: str | os.PathLike[str] | Mapping[str, Any] | None = None,
     env_kwargs: Mapping[str, Any] | None = None,
     data_dir: str | os.PathLike[str] | None = None,
     callback: Callable[[Statistics], object] | None = None,
@@ -69,6 +70,7 @@ def train(
     total_steps: in place of `steps`, the steps of all trusted peers together, so that more machines finish sooner
     algo: "ppo", "a2c", "sac", "dqn", "impala" or "a3c"; by default chosen for the environment, and printed
     seed: of a new run; with `deterministic=True` a single peer repeats it exactly
+    config: a settings file as for `grapevine start --config`, one of rl-zoo3, or a dictionary of the same; keywords override it
     env_kwargs: keyword arguments of the environment
     data_dir: where checkpoints are kept; a run that is there is continued. By default a new folder in ~/.grapevine
     callback: called with `Statistics` up to four times a second, and at the end. Training ends when it returns False
@@ -93,7 +95,10 @@ def train(
         raise TypeError(f"callback must be a function that takes grapevine.Statistics, not {callback!r}.")
     if steps is not None and total_steps is not None:
         raise TypeError("train() takes either steps= (of each peer) or total_steps= (of all peers together); leave one out.")
-    if steps is None and total_steps is None and until is None and callback is None and join is None:
+    if config is not None and not isinstance(config, (str, os.PathLike, Mapping)):
+        raise TypeError(f"config must be the path of a settings file, or a dictionary, not {config!r}.")
+    needs_end = all(end is None for end in (steps, total_steps, until, callback, join, settings.get("n_timesteps")))
+    if needs_end and config is None:
         raise TypeError('train() needs an end: steps=100_000, until="solved", or a callback that returns False.')
     named = {"algo": algo, "seed": seed, "until": until, "hosts": hosts or None, "requirements": requirements, "lan": lan or None, "rendezvous": rendezvous}
     given = {name: value for name, value in {**named, "swarm_key": swarm_key, "search": None if search is False else search}.items() if value is not None}
@@ -101,6 +106,8 @@ def train(
         "steps": None if steps is None else _whole("steps", steps),
         "totalSteps": None if total_steps is None else _whole("total_steps", total_steps),
         "join": [join] if isinstance(join, str) else _plain("join", join),
+        "needsEnd": needs_end,
+        "hasFolder": data_dir is not None,
         "keywords": {name: _plain(name, value) for name, value in {**given, **settings}.items()},
     }
     display = Display(bool(verbose), request["steps"] or request["totalSteps"])
@@ -112,6 +119,7 @@ def train(
         call = _Call(command, environment, display, callback, request["keywords"])
         try:
             env_flag = environment.env_flag(folder)
+            request["config"] = None if config is None else _config_file(config, command.folder)
             call.check.begin()
             command.say({**request, "env": env_flag, "set": environment.sets(), "threshold": environment.threshold, "dataDir": str(folder)})
             return call.result()
@@ -157,7 +165,8 @@ class _Call:
         if self._ready is None:
             raise TrainingError("Grapevine's daemon was stopped before it began to train.")
         if self._command.exit_code == UNSOLVED:
-            self._display.warn(f'Training ended at its limit, before until="{self._keywords["until"]}" was reached.')
+            goal = f'until="{self._keywords["until"]}"' if "until" in self._keywords else "its goal"
+            self._display.warn(f"Training ended at its limit, before {goal} was reached.")
         folder = Path(self._ready["dataDir"])
         policy = policy_of(saved.kept_export(folder) or saved.exported(folder, self._environment))
         policy.data_dir, policy._env = str(folder), self._environment
@@ -206,6 +215,8 @@ class _Call:
             name = self._environment.name.removesuffix("-env") if not isinstance(self._environment.source, str) else message["environment"]
             self.check.report(self._display)
             self._display.begin({**message, "name": name})
+        elif event == "steps":
+            self._display.steps = message["steps"]
         elif event == "progress":
             self._latest = message
         elif event == "line":
@@ -265,6 +276,14 @@ def _new_folder(environment: Environment) -> Path:
     return runs / f"{environment.name.removesuffix('-env')}-{time.strftime('%Y%m%d-%H%M%S')}-{os.urandom(2).hex()}"
 
 
+def _config_file(config: str | os.PathLike[str] | Mapping[str, Any], folder: Path) -> str:
+    if not isinstance(config, Mapping):
+        return os.path.expanduser(config)
+    path = folder / "config"
+    path.write_text(json.dumps({name: _plain(name, value) for name, value in config.items()}))
+    return str(path)
+
+
 def _whole(name: str, steps: Any) -> int:
     if isinstance(steps, bool) or not isinstance(steps, numbers.Real) or not float(steps).is_integer() or float(steps) < 1:
         raise ValueError(f"{name} must be a whole number above 0, such as 100_000, not {steps!r}.")
@@ -279,13 +298,13 @@ def _plain(name: str, value: Any) -> Any:
             return one.tolist()
         if isinstance(one, os.PathLike):
             return os.fspath(one)
+        # Such as nn.ReLU in policy_kwargs.
+        if isinstance(one, type) and (isinstance(value, Mapping) or name.endswith("_class")):
+            return one.__name__
         raise TypeError
 
     if name in ("activation", "activation_fn") and callable(value):
         return getattr(value, "__name__", type(value).__name__)
-    if name == "policy_kwargs":
-        # Refused by its name, with what to write instead.
-        return None
     try:
         return json.loads(json.dumps(value, default=convert, allow_nan=False))
     except (TypeError, ValueError):

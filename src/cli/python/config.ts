@@ -1,0 +1,32 @@
+/** The settings file of `grapevine.train(config=)`. Keywords override it, as flags do. */
+import { type Assigned, ENVIRONMENT_PREFIX, earlyAssignments } from '../../settings/assignments.ts'
+import type { Fault } from '../../settings/faults.ts'
+import { flagsOf } from '../../settings/given.ts'
+import { assignment, NOT_IN_TRAIN } from '../../util/advice.ts'
+
+export interface TrainConfig {
+  readonly path: string
+  readonly flags: Readonly<Record<string, unknown>>
+  readonly set: Assigned
+}
+
+/** Throws `config`. */
+export async function readTrainConfig(path: string, env: string): Promise<TrainConfig> {
+  const { values } = await (await import('../config-file.ts')).readConfigFile(path, {}, undefined, { env })
+  const { set, ...flags } = flagsOf(Object(values))
+  return { path, flags, set: earlyAssignments([set]) }
+}
+
+/** What only the call can say, because Python creates the folder and evaluates in the environment. `options`: of the call's environment. */
+export function configFaults({ path, flags, set }: TrainConfig, options: readonly string[], hasFolder: boolean): Fault[] {
+  const own = earlyAssignments([options])
+  const isMissing = (name: string) => name.startsWith(ENVIRONMENT_PREFIX) && name !== 'env.trialEpisodes' && !(name in own)
+  const refused = [
+    ...NOT_IN_TRAIN.filter((name) => flags[name]).map((name) => [name, 'leave it out']),
+    ...(flags['data-dir'] && !hasFolder ? [['data-dir', 'give data_dir=']] : []),
+    ...Object.keys(set)
+      .filter(isMissing)
+      .map((name) => [name, `give ${assignment(name, set[name] ?? undefined)}`]),
+  ]
+  return refused.map(([name, advice]) => ({ code: 'usage', message: `train() does not take "${name}" from ${path}; ${advice}` }))
+}

@@ -1,0 +1,27 @@
+/** A run's wrappers with the normalisers that its creator chose, as with Stable-Baselines3's VecNormalize. */
+import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
+import { assignedName } from '../../util/advice.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import type { AlgorithmDefinition } from '../algorithms/definition.ts'
+
+/** The options of each wrapper; null: it is off. */
+export type Normalisers = Readonly<Record<'normaliseObservations' | 'normaliseRewards', WrapperUse['options'] | null>>
+
+/** Those that are there keep their place. Throws `usage` for an algorithm that cannot normalise. */
+export function withNormalisers(
+  wrappers: readonly WrapperUse[],
+  chosen: Normalisers | undefined,
+  { id: algorithm, normalisation }: AlgorithmDefinition,
+): readonly WrapperUse[] {
+  const all = [...wrappers]
+  for (const [id, options] of Object.entries(chosen ?? {})) {
+    const at = all.findIndex((wrapper) => wrapper.id === id)
+    if (at >= 0) all.splice(at, 1, ...(options === null ? [] : [{ id, options: { ...all[at]!.options, ...options } }]))
+    else if (options !== null) {
+      const message = `${assignedName('normalize')} has no equivalent in ${algorithm}, which would learn from a mix of old and new scales; leave it out.`
+      if (normalisation === undefined) throw new GrapevineError('usage', 'local', message)
+      all.push({ id, options: normalisation === 'deferred' && id === 'normaliseRewards' ? { ...options, deferred: true } : options })
+    }
+  }
+  return all
+}

@@ -1,0 +1,48 @@
+/** The settings of Stable-Baselines3 and rl-zoo3 that are more than another name of a hyperparameter. */
+
+import { type Conversions, only } from '../../learn/algorithms/conversions.ts'
+import { algorithmNamed } from '../../learn/algorithms/registry.ts'
+import { readActivation } from '../task-choices.ts'
+import { layersOf, membersOf } from './policy-kwargs.ts'
+
+/** Of every algorithm. */
+export const COMMON_CONVERSIONS: Conversions = [
+  {
+    names: ['policy'],
+    about: 'it takes MlpPolicy, CnnPolicy or MultiInputPolicy; the recurrent layer here is a GRU, which memory adds',
+    convert: (policy) => (/^(Mlp|Cnn|MultiInput)Policy$/.test(String(policy)) ? { policy } : null),
+  },
+  { names: ['frame_stack'], about: 'it is frameStack', convert: (frames) => ({ frameStack: frames ?? 1 }) },
+  {
+    names: ['activation_fn'],
+    about: 'it takes Tanh, ReLU or SiLU',
+    convert: (value) => (readActivation(value) === null ? null : { activation: readActivation(value) }),
+  },
+  { names: ['log_std_init'], about: 'it is logStdInit', convert: (logStdInit) => ({ logStdInit }) },
+  { names: ['use_sde', 'use_expln', 'squash_output'], about: 'there is no gSDE, so only False is accepted', convert: only(false) },
+  { names: ['sde_sample_freq'], about: 'there is no gSDE, so only -1 is accepted', convert: only(-1) },
+  { names: ['ortho_init'], about: 'initial weights are orthogonal, so only True is accepted', convert: only(true) },
+  { names: ['normalize_images'], about: 'images are scaled, so only True is accepted', convert: only(true) },
+  {
+    names: ['optimizer_kwargs'],
+    about: 'it takes eps alone, which is optimiserEpsilon',
+    convert(value) {
+      const members = membersOf(value)
+      if (members === null || Object.keys(members).some((name) => name !== 'eps')) return null
+      return members.eps === undefined ? {} : { optimiserEpsilon: members.eps }
+    },
+  },
+  {
+    names: ['env_wrapper', 'vec_env_wrapper'],
+    about: 'settings name no code; wrap the environment in the function that creates it. Atari games are preprocessed already',
+    convert: only(null),
+  },
+  { names: ['callback', 'monitor_kwargs'], about: 'grapevine.train takes callback=, and numbers in info become metrics' },
+]
+
+/** The algorithm's own come first, and win. */
+export function conversionsOf(algorithm: string): Conversions {
+  const { conversions = [], sb3: { critic } = { critic: 'vf' } } = algorithmNamed(algorithm)
+  const about = `it takes a list of units such as [64, 64]${critic === undefined ? '' : `, or dict(pi=[...], ${critic}=[...])`}`
+  return [...conversions, { names: ['net_arch'], about, convert: (value) => layersOf(value, critic) }, ...COMMON_CONVERSIONS]
+}
