@@ -140,3 +140,9 @@ test('a damaged or foreign folder costs one line', async () => {
   assert.equal((await said(['runs', foreign])).code, 1)
   assert.match((await said(['eval', cut, '--run', 'd6'])).err, /its checkpoints are damaged/)
 })
+
+test('export plays the given number of episodes, and refuses it where it plays none', async () => {
+  const exported = (of: string) => said(['export', both, '--of', of, '--episodes', '2', '--out', join(home, `${of}.safetensors`)])
+  for (const of of ['swarm', 'mean']) assert.match((await exported(of)).out, / over 2 episodes\n$/)
+  assert.match((await exported('self')).err, /--episodes needs --of swarm or --of mean/)
+})

@@ -12,7 +12,7 @@ import type { ReplicaFacts, ReportedCheckpoint, RunReport } from '../../observe/
 import { readTensorFile } from '../../platform/node/bounded-file.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { withTilde } from '../../platform/node/data-folder.ts'
-import { lockHolder } from '../../platform/node/lock.ts'
+import { isHeld } from '../../platform/node/lock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { checkpointAt, isExport, loadSavedPolicy } from '../../policies/files/saved-policy.ts'
 import { hasEnded } from '../../ports/hosts.ts'
@@ -76,7 +76,7 @@ async function ofFolder(folder: string, chosen: string): Promise<Gathered> {
   if (host !== null)
     missing.push(`The launcher trained less than its hosts, so "this peer" is peer ${host.name}, which made the most steps.`)
   const ofHost = host && (await readCheckpoint(storage, fetchedName(run, host.id, 'newest'), run)).checkpoint
-  const running = (run === latest && (await lockHolder(folder)) !== null) || !(await launchedPeers(storage, run)).every(hasEnded)
+  const running = (run === latest && (await isHeld(folder))) || !(await launchedPeers(storage, run)).every(hasEnded)
   if (running) missing.push('It is still running: the page shows it as it was when the page was made.')
   return {
     ...naming(manifest),

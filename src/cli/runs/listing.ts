@@ -7,7 +7,7 @@ import { readdir, stat } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { readTensorMetadata } from '../../platform/node/bounded-file.ts'
 import { homeFolder } from '../../platform/node/data-folder.ts'
-import { lockHolder } from '../../platform/node/lock.ts'
+import { isHeld } from '../../platform/node/lock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { HostStanding } from '../../ports/hosts.ts'
 import { type CheckpointHeader, checkpointHeader } from '../../store/checkpoint-file.ts'
@@ -105,13 +105,13 @@ async function whyNoRun(place: string): Promise<string> {
 /** The run that was saved last comes first; a daemon saves its run when it starts. */
 async function runsIn(folder: string): Promise<(ListedRun | Problem)[]> {
   const storage = folderStorage(folder)
-  const [saved, records, holder] = await Promise.all([listCheckpoints(storage), listRecords(storage), lockHolder(folder)])
+  const [saved, records, held] = await Promise.all([listCheckpoints(storage), listRecords(storage), isHeld(folder)])
   const found: (ListedRun | Problem)[] = []
   for (const run of new Set([...saved, ...records].map((file) => file.run))) {
     const names = saved.filter((file) => file.run === run).map(({ name }) => name)
     try {
       const listed = await summary(folder, run, names)
-      const isRunning = holder !== null && run === saved[0]?.run
+      const isRunning = held && run === saved[0]?.run
       found.push(isRunning ? await whileRunning(listed, records.find((file) => file.run === run)?.name) : listed)
     } catch (error) {
       found.push({ folder, run, problem: reasonOf(error) })

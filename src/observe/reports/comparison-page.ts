@@ -91,7 +91,7 @@ function resultTable(reports: readonly RunReport[], names: readonly Cell[]): str
     ...figures('Steps', ({ steps }) => steps, compact),
     ...figures(
       'Steps of all peers',
-      ({ record }) => (record?.standing?.peersKnown ? (record.standing.status.swarm?.steps ?? null) : null),
+      ({ record, steps }) => (record?.peers.all.length ? overSwarmSteps(record)([Infinity, steps, 0])[1] : null),
       compact,
     ),
     ...figures('Time', ({ record }) => record?.seconds ?? null, duration),

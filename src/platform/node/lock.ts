@@ -91,6 +91,11 @@ export async function holderElsewhere(folder: string): Promise<HolderElsewhere |
   return quietMs < LOCK_STALE_MS ? { name: nameOf(lock), renewedUnixMs, quietMs } : null
 }
 
+/** Whether a live process holds the folder, also on another machine that shares it. */
+export async function isHeld(folder: string): Promise<boolean> {
+  return (await lockHolder(folder)) !== null || ((await holderElsewhere(folder))?.quietMs ?? Infinity) < LOCK_QUIET_MS
+}
+
 function hold(folder: string, path: string, mine: LockFile): FolderLock {
   const lost = Promise.withResolvers<GrapevineError>()
   const remade = Promise.withResolvers<void>()

@@ -173,7 +173,7 @@ describe('in a browser', { skip: skipWithoutBrowser }, () => {
     const file = join(folder, 'report.html')
     writeFileSync(file, reportPage(reportOf(recordOf(EVIL)), PLAYED, parts))
     const several = join(folder, 'several.html')
-    const runs = [1, 2, 3].map((seed) => reportOf(recordOf(EVIL), { name: `${seed} ${EVIL}`, manifest: { [EVIL]: seed } }))
+    const runs = [1, 2, 2].map((value, seed) => reportOf(recordOf(EVIL), { name: `${value} ${EVIL}`, manifest: { [EVIL]: value, seed } }))
     writeFileSync(several, comparisonPage(labelled(runs), [EVIL], parts))
     const search = join(folder, 'search.html')
     const searched = recordOf(EVIL)
@@ -195,7 +195,7 @@ describe('in a browser', { skip: skipWithoutBrowser }, () => {
       page.on('request', (request) => requests.push(request.url()))
       for (const [path, lines, first] of [
         [file, ['this peer', `gpu ${EVIL}`, 'evaluation, greedy', 'evaluation, sampled'], others],
-        [several, runs.map(({ name }) => name), others],
+        [several, [`1 ${EVIL}`, `2 ${EVIL} (2 seeds)`], others],
         [search, ['atlas/0', 'atlas/1', `${EVIL}/0`], ['Score of each member', 'gamma', 'learningRate', 'Mean return', 'Success rate']],
       ] as const) {
         await page.goto(`file://${path}`)
@@ -207,7 +207,8 @@ describe('in a browser', { skip: skipWithoutBrowser }, () => {
         assert.equal(await page.$eval('.uplot canvas', (canvas) => (canvas as HTMLCanvasElement).width > 200), true)
         await page.click('button:has-text("over steps")')
         assert.deepEqual(await titles(), drawn)
-        assert.deepEqual(await page.locator('.u-legend').first().locator('.u-label').allTextContents(), ['steps', ...lines])
+        const legend = await page.locator('.u-legend').first().locator('.u-label:visible').allTextContents()
+        assert.deepEqual(legend, [path === several ? 'steps of all peers' : 'steps', ...lines])
         assert.deepEqual(await page.$$eval('img', (all) => all.map(({ naturalWidth }) => naturalWidth)), path === file ? [2] : [])
         const wider = await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth)
         assert.equal(wider, 0, 'nothing sticks out sideways')

@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { askDaemon } from '../../../src/platform/node/control.ts'
 import { inheritFolder, openSharedFolder } from '../../../src/platform/node/inherited-folder.ts'
 import { LOCK_STALE_MS } from '../../../src/platform/node/limits.ts'
+import { isHeld } from '../../../src/platform/node/lock.ts'
 import { lockFromNode } from '../../support/foreign-lock.ts'
 import { temporaryFolder } from './folder.ts'
 
@@ -12,9 +13,11 @@ const { signal } = new AbortController()
 test('a lock that is renewed is refused, status names its node, and a wait can be interrupted', async (context) => {
   const folder = await temporaryFolder(context)
   lockFromNode(folder, 130_000)
+  assert.equal(await isHeld(folder), false)
   const leaving = new AbortController()
   await assert.rejects(inheritFolder(folder, { signal: leaving.signal, warn: () => leaving.abort() }), { name: 'AbortError' })
   await assert.rejects(inheritFolder(folder, { signal, warn: () => lockFromNode(folder, 0) }), { code: 'data_dir_in_use' })
+  assert.equal(await isHeld(folder), true)
   await assert.rejects(askDaemon(folder, 'status'), {
     message: /in use by process 4242 on node1, last seen \d+ s ago.* run this command there/,
   })
