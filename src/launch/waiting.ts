@@ -9,6 +9,9 @@ import type { HostsWatch } from './asking/watch.ts'
 import type { LaunchedHost } from './launched-host.ts'
 import { POLL_MS } from './limits.ts'
 
+/** Milliseconds for a peer whose environment has raised to show whether it fails for good: steps that raise count as steps too. */
+const RAISING_MS = 10_000
+
 /** Resolves with the peers once each on a connected host has made a step or ended. */
 export async function untilTraining(hosts: readonly LaunchedHost[], watch: HostsWatch, signal: AbortSignal): Promise<HostPeer[]> {
   const isWaiting = () =>
@@ -17,6 +20,8 @@ export async function untilTraining(hosts: readonly LaunchedHost[], watch: Hosts
       watch,
     ).some((peer) => !hasEnded(peer) && peer.steps === 0)
   while (isWaiting()) await systemClock.sleep(POLL_MS, signal)
+  const isRaising = () => peersOf(hosts, watch).some((peer) => !hasEnded(peer) && peer.exceptions.length > 0)
+  for (const endMs = systemClock.now() + RAISING_MS; isRaising() && systemClock.now() < endMs; ) await systemClock.sleep(POLL_MS, signal)
   return peersOf(hosts, watch)
 }
 

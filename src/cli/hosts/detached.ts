@@ -29,7 +29,7 @@ export function detachedText(
     namesOf(state).length === 0 ? [] : `; ${listed(namesOf(state))} ${state}`,
   )
   const lines = [
-    ...Object.entries(commands).map(([what, command]) => `  ${what.padEnd(10)} ${withProgram(command, program)}`),
+    ...Object.entries(commands).map(([what, command]) => withProgram(`  ${what}: ${command}`, program)),
     `detached: ${plural(namesOf('running').length, 'peer')} training${ended.join('')}`,
   ]
   return `${lines.map(harmless).join('\n')}\n`

@@ -37,7 +37,7 @@ export async function showWithoutDaemon(run: RunHosts, folder: string, { dataDir
   for (let isWatching = !(isOver && json); isWatching; ) {
     const hosts = await run.ask()
     const facts = factsOf(own, hosts)
-    const logs = withProgram(commandLine(['logs'], { 'data-dir': dataDir }), programOf(io))
+    const logs = withProgram(`on the hosts: ${commandLine(['logs'], { 'data-dir': dataDir })}`, programOf(io))
     const head = [
       ...(own === undefined ? [] : [`run          ${own.name} (${shortRun(own.run)}), ${own.environment} with ${own.algorithm}`]),
       `state        ${STATES[facts.state]}; no launcher runs here`,

@@ -1,5 +1,5 @@
 /** The hosts of a run for a person: a table of their peers, what went wrong, and what a result lacks. */
-import { type HostStanding, hasEnded } from '../../ports/hosts.ts'
+import type { HostStanding } from '../../ports/hosts.ts'
 import { listed } from '../../util/listed.ts'
 import { count, duration, harmless, mean } from '../format.ts'
 import { table } from './status-text.ts'
@@ -23,7 +23,7 @@ export function troubleLines(hosts: readonly HostStanding[]): string[] {
       state === 'failed' ? `peer ${name} failed: ${cause}` : exceptions.map(({ message }) => `peer ${name}: ${message}`),
     ),
   ])
-  const idle = hosts.filter(({ peers }) => peers.length > 0 && peers.every((peer) => hasEnded(peer) && peer.steps === 0))
+  const idle = hosts.filter(({ peers }) => peers.length > 0 && peers.every((peer) => peer.state === 'stopped' && peer.steps === 0))
   return [...lines, ...(idle.length === 0 ? [] : [idleText(idle.map(({ host }) => host))])]
     .flatMap((line) => line.split(/\n(?= )/))
     .map(harmless)
