@@ -1,9 +1,11 @@
 /** A policy that agents with different spaces share, as one of them calls it. It is not in the small loader, which every page with a policy fetches. */
+
 import { ownAction, paddedMask, paddedObservation } from '../envs/agents/roles.ts'
 import { allowedFlags, maskLayout } from '../envs/module/masks.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { requireLength } from '../util/shapes.ts'
-import { type Policy, warnOfMask } from './trained-policy.ts'
+import { batched, requireChoices } from './inside.ts'
+import { type ActOptions, type LookOptions, type Policy, warnOfMask } from './trained-policy.ts'
 
 /**
  * `policy` with the observations, masks and actions of one agent: its index in a TypeScript environment, or its name in PettingZoo. Where all agents
@@ -23,20 +25,22 @@ export function forAgent(policy: Policy, agent: string | number): Policy {
   const size = role.inputs.reduce((sum, part) => sum + part.size, 0)
   const shared = action.kind === 'discrete' ? [action.n] : action.kind === 'box' ? [] : action.choices
   const layout = maskLayout({ kind: 'multiDiscrete', n: role.choices })
+  const padded = (observation: ArrayLike<number>, options: ActOptions, warns = true) => {
+    requireLength('observation', observation, size)
+    const own = Float32Array.from(observation, (value) => value ?? Number.NaN)
+    if (warns && options.actionMask === undefined && facts.spaces?.[index]?.masked) warnOfMask(policy)
+    const actionMask = paddedMask(role, shared, allowedFlags(layout, options.actionMask))
+    return [paddedObservation(roles, index, own, observationShape[0]!), { ...options, actionMask }] as const
+  }
+  const isOwn = shared.flatMap((n, k) => Array.from({ length: n }, (_, value) => value < (role.choices[k] ?? 0)))
   return {
     facts,
     reset: () => policy.reset(),
-    act(observation, options = {}) {
-      requireLength('observation', observation, size)
-      const row = paddedObservation(
-        roles,
-        index,
-        Float32Array.from(observation, (value) => value ?? Number.NaN),
-        observationShape[0]!,
-      )
-      if (options.actionMask === undefined && facts.spaces?.[index]?.masked) warnOfMask(policy)
-      const actionMask = paddedMask(role, shared, allowedFlags(layout, options.actionMask))
-      return ownAction(role, shared, policy.act(row, { ...options, actionMask }))
-    },
+    act: (observation, options = {}) => ownAction(role, shared, policy.act(...padded(observation, options))),
+    probabilities: batched((observation, options: LookOptions) => {
+      requireChoices(role.choices)
+      return policy.probabilities(...padded(observation, options)).filter((_, i) => isOwn[i])
+    }),
+    value: batched((observation, options: LookOptions) => policy.value(...padded(observation, options, false))),
   }
 }

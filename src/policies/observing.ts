@@ -9,7 +9,8 @@ import { requireLength } from '../util/shapes.ts'
 export interface Stage {
   readonly width: number
   apply(x: Float32Array): Float32Array
-  reset?(): void
+  /** What it keeps of an episode, which begins with zeros. */
+  readonly state?: Float32Array
 }
 
 type StageOf<K extends ObservationStage['kind']> = Extract<ObservationStage, { kind: K }>
@@ -82,11 +83,14 @@ function stack(stage: StageOf<'stack'>, width: number): Stage {
     { length: width },
     runs.reduce((sum, { cells, depth }) => sum + cells * depth, 0),
   )
-  const out = new Float32Array(runs.reduce((sum, { cells, depth, frames }) => sum + cells * depth * frames, 0))
-  let begun = false
+  // A flag for an episode that has begun, then the frames.
+  const state = new Float32Array(runs.reduce((sum, { cells, depth, frames }) => sum + cells * depth * frames, 1))
+  const out = state.subarray(1)
   return {
     width: out.length,
+    state,
     apply(x) {
+      const begun = state[0] === 1
       let from = 0
       let at = 0
       for (const { cells, depth, frames } of runs) {
@@ -97,11 +101,8 @@ function stack(stage: StageOf<'stack'>, width: number): Stage {
           for (let to = begun ? at + stride - depth : at; to < at + stride; to += depth) out.set(frame, to)
         }
       }
-      begun = true
+      state[0] = 1
       return out
-    },
-    reset() {
-      begun = false
     },
   }
 }

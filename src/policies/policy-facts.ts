@@ -42,6 +42,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
   const observe: ObservationStage[] = []
   const act: ActionStage[] = []
   let moments = 0
+  let rewardScale: number | undefined
   for (const [i, wrapper] of wrappers.entries()) {
     const inner = spaces[i]!
     if (wrapper.id === 'normaliseObservations') observe.push(normalisation(wrapper, inner.observationSpace, normalisers[moments]))
@@ -49,6 +50,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
     const planes = wrapper.id === 'grid' ? gridOf(inner.observationSpace, wrapper.options).planes : null
     if (planes !== null) observe.push({ kind: 'transpose', ...planes })
     if (wrapper.id === 'frameStack') observe.push(stacking(wrapper, inner.observationSpace))
+    if (wrapper.id === 'normaliseRewards' && !wrapper.options.deferred) rewardScale = deviation(wrapper, normalisers[moments])
     if (wrapper.id.startsWith('normalise')) moments++
     if (wrapper.id === 'clipAction') act.unshift(clipping(inner.actionSpace))
     if (wrapper.id === 'rescaleAction') act.unshift(rescaling(wrapper, inner.actionSpace))
@@ -65,6 +67,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
     ...(hasTrials(options) ? { trialEpisodes: Number(options[TRIAL_EPISODES]) } : {}),
     observe,
     action: actionFacts(actionSpace, act, replica.network.critics !== undefined),
+    ...(rewardScale && { rewardScale }),
     ...(whole.masked ? { masked: true } : {}),
     ...(inner.observationSpace.roles && { roles: inner.observationSpace.roles }),
     ...(storedSpaces && { spaces: storedSpaces }),
@@ -91,6 +94,10 @@ function normalisation({ options }: WrapperUse, space: BoxSpace, moments: Moment
   const spans = normalisedSpans(space).map(({ from, size }) => ({ from, size }))
   const runs = spans.length === 1 && spans[0]!.size === space.low.length ? {} : { runs: spans }
   return { kind: 'normalise', ...runs, clip, epsilon, mean: [...mean], variance }
+}
+
+function deviation({ options: { epsilon = 1e-8 } }: WrapperUse, moments: Moments | undefined): number {
+  return moments?.count ? Math.sqrt(moments.m2[0]! / moments.count + Number(epsilon)) : 1
 }
 
 function stacking({ options }: WrapperUse, space: BoxSpace): ObservationStage {

@@ -12,6 +12,7 @@ import { GrapevineError } from '../util/errors.ts'
 import { tanh } from '../util/maths.ts'
 import { type SeededRandom, seededRandom } from '../util/random.ts'
 import { requireLength } from '../util/shapes.ts'
+import { type Batched, batched, probabilitiesIn, type Seen, valueIn } from './inside.ts'
 import { choicesIn, observedWidth, type Stage, stagesOf } from './observing.ts'
 
 /** How an action is chosen. */
@@ -32,12 +33,19 @@ export interface ActOptions {
   readonly reward?: number | undefined
 }
 
+/** Of `probabilities` and `value`. */
+export type LookOptions = Pick<ActOptions, 'actionMask' | 'episodeStart' | 'reward'>
+
 /** A trained policy that plays one episode at a time. */
 export interface Policy {
   /** What it was trained for, and how. */
   readonly facts: PolicyFacts
   /** `observation`: floats in the environment's shape. */
   act(observation: ArrayLike<number>, options?: ActOptions): number | Float32Array
+  /** With which the next `act` would take each discrete action, in the order of a flat mask. Stacked frames and a recurrent state do not advance. */
+  readonly probabilities: Batched<LookOptions, Float32Array>
+  /** The discounted return that the critic expects, in the units of the rewards; of DQN, the best allowed Q value. No state advances. SAC has none. */
+  readonly value: Batched<LookOptions, number>
   /** An episode begins, or with `trialEpisodes` a trial: what was seen before is forgotten. */
   reset(): void
 }
@@ -68,8 +76,13 @@ interface Acting {
 
 /** The policy of a file that was read. */
 export function policyOf({ facts, parameters }: PolicyFile, { pass, random, after }: Acting = {}): TrainedPolicy {
-  const before = after instanceof NetworkPolicy ? after : null
-  return new NetworkPolicy(facts, pass ?? new ForwardPass(facts, parameters, ACTING_OUTPUTS), random ?? seededRandom(0, 'policy'), before)
+  const made = new NetworkPolicy(
+    { facts, parameters },
+    pass ?? new ForwardPass(facts, parameters, ACTING_OUTPUTS),
+    random ?? seededRandom(0, 'policy'),
+  )
+  if (after instanceof NetworkPolicy) made.continueFrom(after)
+  return made
 }
 
 const warned = new WeakSet<Policy>()
@@ -101,32 +114,70 @@ class NetworkPolicy implements TrainedPolicy {
   #taken: readonly number[] = []
   /** Episodes since the last reset in which it has acted. */
   #episodes = 0
+  readonly #parameters: Float32Array
+  /** A copy that computes the value too, and whose state may be overwritten. */
+  #probe: NetworkPolicy | undefined
 
-  constructor(facts: PolicyFacts, forward: Pass, random: SeededRandom, before: NetworkPolicy | null) {
+  readonly probabilities = batched((observation, options: LookOptions) => {
+    if (options.actionMask === undefined && this.facts.masked) warnOfMask(this)
+    return probabilitiesIn(this.#look(observation, options))
+  })
+
+  readonly value = batched((observation, options: LookOptions) => valueIn(this.#look(observation, options)))
+
+  constructor({ facts, parameters }: PolicyFile, forward: Pass, random: SeededRandom) {
+    this.#parameters = parameters
     this.facts = facts
     this.#random = random
     this.#forward = forward
-    if (before !== null) forward.memory?.set(before.#forward.memory ?? [])
     this.#width = product(facts.observationShape)
     this.#observed = new Float32Array(observedWidth(facts))
-    const stages = stagesOf(facts.observe, this.#observed.length)
-    this.#stages = stages.map((stage, i) => (before !== null && facts.observe[i]!.kind === 'stack' ? before.#stages[i]! : stage))
+    this.#stages = stagesOf(facts.observe, this.#observed.length)
     const { action } = facts
     this.#sampled = new Float32Array(action.kind === 'discrete' ? 0 : action.size)
     this.#choices = choicesIn(action)
     this.#mask = new Uint8Array(this.#choices.reduce((sum, n) => sum + n, 0))
   }
 
-  act(
-    observation: ArrayLike<number>,
-    { deterministic = false, seed, actionMask, episodeStart = false, reward }: ActOptions = {},
-  ): number | Float32Array {
+  act(observation: ArrayLike<number>, options: ActOptions = {}): number | Float32Array {
+    const { deterministic = false, seed } = options
+    const { action, trialEpisodes = 0 } = this.facts
+    if (seed !== undefined && !Number.isSafeInteger(seed))
+      throw new GrapevineError('seed', 'local', `A seed is a whole number, not ${seed}.`)
+    this.#see(observation, options)
+    const masked = options.actionMask !== undefined
+    if (!masked && this.facts.masked) warnOfMask(this)
+    if (seed !== undefined) this.#random = seededRandom(seed, 'policy')
+    this.#taken = this.#choose(deterministic, masked)
+    const row = this.#sampled.length === 0 ? this.#taken : [...this.#taken, ...this.#move(deterministic)]
+    if (trialEpisodes > 0) writeAction(this.#choices, row, this.#observed.fill(0), this.#width)
+    return action.kind === 'discrete' ? row[0]! : Float32Array.from(row)
+  }
+
+  /** Takes over the stacked frames and the recurrent state. */
+  continueFrom(other: NetworkPolicy): void {
+    this.#forward.memory?.set(other.#forward.memory ?? [])
+    for (const [i, { state }] of this.#stages.entries()) state?.set(other.#stages[i]!.state!)
+  }
+
+  #look(observation: ArrayLike<number>, options: LookOptions): Seen {
+    const [facts, parameters] = [this.facts, this.#parameters]
+    this.#probe ??= new NetworkPolicy({ facts, parameters }, new ForwardPass(facts, parameters), this.#random)
+    const probe = this.#probe
+    probe.continueFrom(this)
+    probe.#observed.set(this.#observed)
+    probe.#episodes = this.#episodes
+    probe.#mask.fill(1)
+    probe.#see(observation, options)
+    return { facts, mask: probe.#mask, output: (name) => probe.#forward.output(name) }
+  }
+
+  /** Runs the network on the next observation. */
+  #see(observation: ArrayLike<number>, { actionMask, episodeStart = false, reward }: LookOptions): void {
     if (typeof observation !== 'object' || observation === null) {
       throw new GrapevineError('shape', 'local', `act takes an observation of ${this.#width} numbers, not ${observation}.`)
     }
     requireLength('observation', observation, this.#width)
-    if (seed !== undefined && !Number.isSafeInteger(seed))
-      throw new GrapevineError('seed', 'local', `A seed is a whole number, not ${seed}.`)
     this.#observed.set(observation)
     for (let i = 0; i < this.#width; i++) {
       // JSON turns NaN into null, which a typed array takes for 0.
@@ -134,10 +185,8 @@ class NetworkPolicy implements TrainedPolicy {
       if (!Number.isFinite(value))
         throw new GrapevineError('observation', 'local', `Element ${i} of the observation is ${value}, not a finite number.`)
     }
-    const masked = actionMask !== undefined
-    if (masked) this.#readMask(actionMask)
-    else if (this.facts.masked) warnOfMask(this)
-    const { action, trialEpisodes = 0 } = this.facts
+    if (actionMask !== undefined) this.#readMask(actionMask)
+    const { trialEpisodes = 0 } = this.facts
     if (episodeStart && this.#episodes >= trialEpisodes) this.reset()
     if (trialEpisodes > 0 && this.#episodes > 0) {
       if (!Number.isFinite(reward)) throw new GrapevineError('reward', 'local', `In a trial act needs the last reward, not ${reward}.`)
@@ -147,11 +196,6 @@ class NetworkPolicy implements TrainedPolicy {
     let x = this.#observed
     for (const stage of this.#stages) x = stage.apply(x)
     this.#forward.run(x)
-    if (seed !== undefined) this.#random = seededRandom(seed, 'policy')
-    this.#taken = this.#choose(deterministic, masked)
-    const row = this.#sampled.length === 0 ? this.#taken : [...this.#taken, ...this.#move(deterministic)]
-    if (trialEpisodes > 0) writeAction(this.#choices, row, this.#observed.fill(0), this.#width)
-    return action.kind === 'discrete' ? row[0]! : Float32Array.from(row)
   }
 
   get sampled(): Float32Array {
@@ -159,7 +203,7 @@ class NetworkPolicy implements TrainedPolicy {
   }
 
   reset(): void {
-    for (const stage of this.#stages) stage.reset?.()
+    for (const stage of this.#stages) stage.state?.fill(0)
     this.#forward.memory?.fill(0)
     this.#observed.fill(0, this.#width)
     this.#episodes = 0

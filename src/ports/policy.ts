@@ -123,6 +123,8 @@ export interface PolicyFacts {
     | { readonly kind: 'discrete'; readonly n: number }
     | { readonly kind: 'box'; readonly size: number; readonly stages: readonly ActionStage[] }
     | { readonly kind: 'composite'; readonly choices: readonly number[]; readonly size: number; readonly stages: readonly ActionStage[] }
+  /** What rewards were divided by in training; absent: nothing, or the file is of a version before 0.3. */
+  readonly rewardScale?: number
   /** Whether its environment says which choices are allowed; absent: it does not. */
   readonly masked?: boolean
   /** Of agents whose own spaces differ; the shape and the action above are then those that they share. */

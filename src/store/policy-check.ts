@@ -8,6 +8,7 @@ export function malformedField(facts: unknown): string | null {
   if (!isObject(facts)) return 'policy'
   const { network, observationShape, observe, action } = facts
   for (const name of ['instances', 'trialEpisodes']) if (facts[name] !== undefined && !isSize(facts[name])) return name
+  if (!isNumber(facts.rewardScale ?? 1)) return 'rewardScale'
   if (!isObject(network)) return 'network'
   if (facts.environment !== undefined && !isEnvironment(facts.environment)) return 'environment'
   if (!isListOf(observationShape, isSize) || observationShape.reduce((total, size) => total * size, 1) > MAX_VALUES)

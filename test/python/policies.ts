@@ -153,7 +153,7 @@ const STEPS = 12
 export async function recorded() {
   const cases = []
   for (const [name, { network, observe = [], masked, ...rest }] of Object.entries(CASES)) {
-    const policy = { facts: { ...facts(network, observe), ...rest }, parameters: someParameters(network, 3) }
+    const policy = { facts: { ...facts(network, observe), ...rest, rewardScale: 2 }, parameters: someParameters(network, 3) }
     const bytes = sealTensors(policyTensors(policy, layout(network).slices))
     const loaded = await loadPolicy(bytes)
     const width = policy.facts.observationShape.reduce((a, b) => a * b, 1)
@@ -165,8 +165,18 @@ export async function recorded() {
         const mask = masked ? [step % 2, 1, step % 3, (step + 1) % 3, 1].map((flag) => Number(flag > 0)) : undefined
         const trial =
           rest.trialEpisodes === undefined ? {} : { episodeStart: step % (STEPS / rest.trialEpisodes) === 0, reward: seed - (step % 3) }
-        const action = loaded.act(observation, { deterministic: true, actionMask: mask, ...trial })
-        return { observation: [...observation], mask, ...trial, action: typeof action === 'number' ? action : [...action] }
+        const options = { actionMask: mask, ...trial }
+        const probabilities = rest.action.kind === 'box' ? undefined : [...loaded.probabilities(observation, options)]
+        const value = network.heads.some((one) => ['value', 'q'].includes(one.name)) ? loaded.value(observation, options) : undefined
+        const action = loaded.act(observation, { deterministic: true, ...options })
+        return {
+          observation: [...observation],
+          mask,
+          ...trial,
+          probabilities,
+          value,
+          action: typeof action === 'number' ? action : [...action],
+        }
       })
     })
     cases.push({ name, bytes, episodes })

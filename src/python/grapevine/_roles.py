@@ -17,7 +17,7 @@ def counts_of(action: Mapping[str, Any]) -> list[int]:
 
 
 class Role:
-    """`width`: numbers of its own observation. `counts`: values of each of its own choices."""
+    """`width`: numbers of its own observation. `counts`: values of each of its own choices. `flags`: their places in a shared mask."""
 
     def __init__(self, facts: Mapping[str, Any], index: int) -> None:
         own = facts["roles"][index]
@@ -29,7 +29,7 @@ class Role:
         self._blank[index - len(facts["roles"])] = 1
         shared = counts_of(facts["action"])
         *firsts, flags = itertools.accumulate(shared, initial=0)
-        self._flags = [first + value for first, count in zip(firsts, self.counts) for value in range(count)]
+        self.flags = [first + value for first, count in zip(firsts, self.counts) for value in range(count)]
         self._unused = np.zeros(flags, bool)
         self._unused[firsts[len(self.counts) :]] = True
         self._columns = [*range(len(self.counts)), *(len(shared) + column for column in own["numbers"])]
@@ -43,7 +43,7 @@ class Role:
     def allowed(self, own: NDArray[np.bool_] | None, rows: int) -> NDArray[np.bool_]:
         """The flags of its own choices (None: all are allowed) among those of all."""
         flags = np.tile(self._unused, (rows, 1))
-        flags[:, self._flags] = True if own is None else own
+        flags[:, self.flags] = True if own is None else own
         return flags
 
     def actions(self, shared: NDArray[Any]) -> NDArray[Any]:

@@ -20,6 +20,7 @@ from typing import Any, Mapping, Sequence
 import numpy as np
 
 from ._inputs import is_plain, without_tables
+from ._inside import probabilities_of, values_of
 from ._masks import allowed_flags
 from ._network import BadPolicy, Network
 from ._roles import Role, counts_of, roles_by_agent
@@ -137,6 +138,43 @@ class Policy:
         its state over so many episodes, which it counts by `episode_start`; `reset` begins a trial.
         `agent`: whose observation it is, among several. Each has its own state, and where their spaces differ the policy needs it.
         """
+        outputs, allowed, single, role, spaces, trial, frames = self._see(observation, state, episode_start, action_masks, reward, agent)
+        actions = self._act(outputs, deterministic, allowed)
+        if trial is not None:
+            frames.append(trial.after(actions))
+        self._states[agent] = tuple(frames) or None
+        if role is not None:
+            actions = role.actions(actions)
+        if spaces is not None:
+            actions = spaces.actions(actions)
+        return (actions[0] if single else actions), self._states[agent]
+
+    def probabilities(
+        self, observation: Any, action_masks: Any = None, *, state: State | None = None, episode_start: Any = None, reward: Any = None, agent: Any = None
+    ) -> np.ndarray:
+        """
+        With which the next `predict` would take each discrete action: [actions], or [batch, actions], in the order of a flat mask. Arguments are as
+        for `predict`, but stacked frames and a recurrent state do not advance.
+        """
+        outputs, allowed, single, role, *_ = self._see(observation, state, episode_start, action_masks, reward, agent)
+        if not (counts_of(self.facts["action"]) if role is None else role.counts):
+            raise ValueError("Continuous actions have no probabilities; draw samples with predict().")
+        rows = probabilities_of(self.facts, outputs, allowed)[:, slice(None) if role is None else role.flags]
+        return rows[0] if single else rows
+
+    def value(
+        self, observation: Any, action_masks: Any = None, *, state: State | None = None, episode_start: Any = None, reward: Any = None, agent: Any = None
+    ) -> Any:
+        """
+        The discounted return that the critic expects, in the units of the rewards: a float, or [batch]. Of DQN it is the best allowed Q value, and SAC
+        has none. Arguments are as for `probabilities`.
+        """
+        outputs, allowed, single, *_ = self._see(observation, state, episode_start, action_masks, reward, agent, warns=False)
+        values = values_of(self.facts, outputs, allowed)
+        return float(values[0]) if single else values
+
+    def _see(self, observation: Any, state: State | None, episode_start: Any, action_masks: Any, reward: Any, agent: Any, warns: bool = True) -> Any:
+        """Runs the network, and keeps no state."""
         role = self._role(agent)
         spaces = self._spaces_for(observation, role)
         if spaces is not None:
@@ -145,7 +183,7 @@ class Policy:
         if not np.isfinite(x).all():
             row, i = np.argwhere(~np.isfinite(x))[0]
             raise ValueError(f"Element {i} of the observation{'' if single else f' in row {row}'} is {x[row, i]}, not a finite number.")
-        allowed = self._flags(observation, action_masks, len(x), single, role, spaces)
+        allowed = self._flags(observation, action_masks, len(x), single, role, spaces, warns)
         if role is not None:
             x, allowed = role.padded(x), role.allowed(allowed, len(x))
         fresh = np.ones(len(x), bool) if episode_start is None else np.asarray(episode_start, bool).reshape(-1)
@@ -171,15 +209,7 @@ class Policy:
             remembered = np.zeros((len(x), self._network.memory)) if state is None else np.where(fresh[:, None], 0, state[-1])
             frames.append(remembered)
         outputs = self._network(x, remembered)
-        actions = self._act(outputs, deterministic, allowed)
-        if trial is not None:
-            frames.append(trial.after(actions))
-        self._states[agent] = tuple(frames) or None
-        if role is not None:
-            actions = role.actions(actions)
-        if spaces is not None:
-            actions = spaces.actions(actions)
-        return (actions[0] if single else actions), self._states[agent]
+        return outputs, allowed, single, role, spaces, trial, frames
 
     def evaluate(
         self,
@@ -252,14 +282,14 @@ class Policy:
             raise ValueError(f"An observation of this policy has the shape {list(expected)}, and this one has {list(x.shape)}.{hint}")
         return x.reshape(-1, width), single
 
-    def _flags(self, observation: Any, masks: Any, rows: int, single: bool, role: Role | None, spaces: Spaces | None) -> np.ndarray | None:
+    def _flags(self, observation: Any, masks: Any, rows: int, single: bool, role: Role | None, spaces: Spaces | None, warns: bool) -> np.ndarray | None:
         """Which choices are allowed [rows, flags]; None: all."""
         counts = counts_of(self.facts["action"]) if role is None else role.counts
         if not counts:
             return None
         if masks is None and spaces is not None:
             masks, single = spaces.masks_in(observation), False
-        if masks is None and role in self._masked:
+        if warns and masks is None and role in self._masked:
             self._masked = ()
             log.warning(
                 "Grapevine: This policy was trained with action masks and got none, so it may take forbidden actions; "
