@@ -2,12 +2,13 @@
  * Seconds from the start of a Python script until it has a good policy: Stable-Baselines3's PPO, and `grapevine.train`. A run that has not reached the
  * threshold after --limit seconds counts as never. It needs idle cores, Stable-Baselines3 and Box2D. train/README.md has the method.
  */
-import { execFileSync } from 'node:child_process'
-import { delimiter, join } from 'node:path'
+
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PeerStatus } from '../../src/observe/events.ts'
 import { askDaemon } from '../../src/platform/node/control.ts'
 import { scratchFolder } from '../../test/support/scratch.ts'
+import { useBuiltPackage } from './python/package.ts'
 import { nextLine, requirePython } from './python/program.ts'
 import type { Run, Study } from './runner/study.ts'
 
@@ -28,7 +29,7 @@ export const study: Study<Run<'env' | 'threshold' | 'limit' | 'python'> & { read
   figure: { name: 'seconds', better: 'lower' },
   async measure({ library, env, threshold, seed, limit, python }) {
     const dataDir = scratchFolder()
-    if (library === 'grapevine') useBuiltPackage(join(scratchFolder(), 'package'))
+    if (library === 'grapevine') useBuiltPackage()
     const beganMs = performance.now()
     const elapsed = () => (performance.now() - beganMs) / 1_000
     const program = await requirePython(python, 'train/run.py', [library, env, threshold, seed, limit, dataDir])
@@ -38,15 +39,6 @@ export const study: Study<Run<'env' | 'threshold' | 'limit' | 'python'> & { read
     if (library === 'grapevine') await firstSteps(dataDir, trained)
     return { figures: { firstStepSeconds: elapsed(), ...(await trained), ...(await nextLine<{ finalReturn: number }>(program)) } }
   },
-}
-
-/** The daemon as the wheel has it, and this tree's Python package. */
-function useBuiltPackage(folder: string): void {
-  execFileSync(process.execPath, [join(ROOT, 'scripts/build.ts'), folder, '--no-types', '--no-prebuild'], {
-    stdio: ['ignore', 'ignore', 'inherit'],
-  })
-  process.env.GRAPEVINE = `"${process.execPath}" "${join(folder, 'lib/cli/grapevine.cjs')}"`
-  process.env.PYTHONPATH = [join(ROOT, 'src/python'), process.env.PYTHONPATH ?? []].flat().join(delimiter)
 }
 
 /** Resolves when the daemon reports steps, or training is over. */

@@ -23,9 +23,9 @@ export async function ownEnvironment(
   if (source === null) return null
   if (source.kind === 'program') return loadOwnModule(env)
   if (source.inPython) return loadOwnModule(env, options).catch(beforeTraining)
-  const { problems, masked, players } = await tryModule(env, false, undefined, options)
+  const { problems, masked, players, goals } = await tryModule(env, false, undefined, options)
   const [problem] = problems
-  if (problem === undefined) return loadOwnModule(env, options, { masked, ...(players && { players }) })
+  if (problem === undefined) return loadOwnModule(env, options, { masked, ...(players && { players }), ...(goals && { goals }) })
   const asOneAgent = isNew ? null : await tryModule(env, false, undefined, { ...options, [ONE_AGENT]: true })
   if (asOneAgent?.problems.length === 0) return loadOwnModule(env, options, { masked: asOneAgent.masked, players: 2 })
   const message = `The module ${env} cannot serve as an environment: ${problem.replace(/\.$/, '')}; \`${commandLine(['envs'], { check: env })}\` lists all problems.`

@@ -21,6 +21,9 @@ export function warnOfEnvironment(
   for (const text of oneAgentTexts(manifest.environment, environment)) warn('no_self_play', text)
   const uncompared = joined ? uncomparedFiles(manifest, environment, settings) : null
   if (uncompared !== null) warn('files_not_compared', uncompared)
+  const hindsightWarning =
+    'newRun' in settings.run && manifest.algorithm.hyperparameters.hindsight !== true && settings.run.newRun.hindsightWarning
+  if (hindsightWarning) warn('no_hindsight', hindsightWarning)
   const survey = 'newRun' in settings.run ? settings.run.newRun.survey : null
   if (survey === null || survey === undefined) return
   const { outside, differs, identical } = survey

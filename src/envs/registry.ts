@@ -209,10 +209,18 @@ export function thresholdOf(id: string, options: Options): number | null {
 /** Whether `id` with `options` is a game of two players in turns. Of a module, an instance may be tried to see: throws `game` as `traitsOf` does. */
 export function takesTurns(id: string, options: Options = {}): boolean {
   const spec = findEnvironment(id, options)
-  if (options[ONE_AGENT] === true) return false
-  const { kind } = sourceOf(id)
+  return options[ONE_AGENT] !== true && knownTraits(spec, options).players === 2
+}
+
+/** Undefined unless `id` with `options` is goal-conditioned. It may try an instance, as `takesTurns` does. */
+export function goalsOf(id: string, options: Options): Traits['goals'] {
+  return knownTraits(findEnvironment(id, options), options).goals
+}
+
+function knownTraits(spec: EnvironmentSpec, options: Options): Pick<EnvironmentSpec, 'players' | 'goals'> {
+  const { kind } = sourceOf(spec.id)
   const isKnown = kind !== 'module' || (spec.players !== undefined && spec.masked !== undefined)
-  return (isKnown ? spec : lookAt(spec, options, () => makeEnv(id, options))).players === 2
+  return isKnown ? spec : lookAt(spec, options, () => makeEnv(spec.id, options))
 }
 
 /** Of an option that the entry tells of. */

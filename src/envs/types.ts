@@ -2,6 +2,7 @@
  * The environment contract: Gymnasium's, in TypeScript, plus a vector form that writes into arrays of the caller and allocates nothing per step.
  * Observations are row-major Float32Array; a discrete action is a number, a continuous one a Float32Array (float32 before use).
  */
+import type { Goals } from '../ports/goals.ts'
 import type { StepCost } from '../ports/machine.ts'
 import type { Role, StoredSpaces } from '../ports/policy.ts'
 import type { Random } from '../ports/random.ts'
@@ -89,6 +90,16 @@ export interface ResetResult {
   readonly team?: Pick<AgentSteps, 'present'>
 }
 
+/** What steps earn that end in a pair's achieved goal while its desired goal holds; [n] each. */
+export interface GoalRewards {
+  readonly rewards: Float32Array
+  /** Whether the goal ends the episode there; null: the environment does not tell. */
+  readonly terminated: Uint8Array | null
+}
+
+/** `pairs`: an achieved and a desired goal each, flat as in observations [n, 2, g]. Needs a reset first. Throws `hindsight`. */
+export type ComputeRewards = (pairs: Float32Array) => GoalRewards
+
 /**
  * One environment. `reset` must come first; stepping a finished episode throws `episode_over`. Where some choices are not allowed, the info of
  * `reset` and `step` has `actionMask`: one flag for each choice, as of ActionMasks.
@@ -107,6 +118,8 @@ export interface Environment {
   step(action: number | Float32Array): StepResult
   saveState?(): Uint8Array
   restoreState?(bytes: Uint8Array): void
+  /** Of a goal-conditioned environment. */
+  readonly computeRewards?: ComputeRewards | undefined
   /** What the environment looks like now; `rasterise` turns it into RGB. */
   render?(): Picture
   close(): void
@@ -217,6 +230,8 @@ export interface VectorEnvironment {
   restart?(flags: Uint8Array, observations: Float32Array): void
   saveState?(): Uint8Array
   restoreState?(bytes: Uint8Array): void
+  /** That of its first instance; not while a step is under way. */
+  readonly computeRewards?: ComputeRewards | undefined
   render?(row: number): Picture
   close(): void
 }
@@ -276,6 +291,8 @@ export interface EnvironmentSpec {
   readonly unconventional?: boolean | undefined
   /** Its agents take turns, but it declares that they act at once, and is no game for self-play. */
   readonly hidesTurns?: true | undefined
+  /** Of a goal-conditioned environment; ask `goalsOf` of the registry. */
+  readonly goals?: Goals | undefined
   /** Whether its infos have action masks; absent: its first episode tells. */
   readonly masked?: boolean
   /** What it calls the choices of a discrete action, from 0 on; absent: nothing. */

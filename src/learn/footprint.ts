@@ -128,7 +128,12 @@ export function footprint(
     bytes: rollouts * ((steps + 2 * environments) * inputSize + steps * STEP_FLOATS) * FLOAT_BYTES,
   }
   if (!isOffPolicy) return { inEngine, beside: [rollout] }
-  const stored = { capacity: replayCapacity, observationSize: inputSize, bytes: byteObservations }
+  const stored = {
+    capacity: replayCapacity,
+    observationSize: inputSize,
+    bytes: byteObservations,
+    hindsight: learner.algorithm.hyperparameters.hindsight,
+  }
   requireReplayFits(stored)
   const capacity = Math.min(replayCapacity, until.steps ?? until.total ?? replayCapacity)
   const replay = {

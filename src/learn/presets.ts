@@ -71,6 +71,12 @@ export function preset(algorithm: string, environment: string, name = DEFAULT_PR
   )
 }
 
+/** `usual`, or with hindsight replay the algorithm's preset for that in the place of its general one. */
+export function forHindsight(algorithm: string, usual: Preset, hindsight: unknown): Preset {
+  const { '*': general, '* goals': ofGoals = usual } = algorithmNamed(algorithm).presets
+  return hindsight === true && usual === general ? ofGoals : usual
+}
+
 /** Agents are one row for their learner, whose rollouts are as long as those of environments that are stepped side by side are together. */
 function inOneRow({ hyperparameters, ...rest }: Preset): Preset {
   const { environments, rolloutLength, workers } = hyperparameters

@@ -33,7 +33,7 @@ import { boardPlan } from './networks/boards.ts'
 import { requireChosen, withActivation, withLogStd } from './networks/chosen.ts'
 import type { NetworkPlan } from './networks/networks.ts'
 import { hasPicture, isConvolutional, withoutPictures } from './networks/pictures.ts'
-import { hasPreset, networkFor, preset } from './presets.ts'
+import { forHindsight, hasPreset, networkFor, preset } from './presets.ts'
 import { presetSubject } from './trial-plan.ts'
 
 /** What a creator may choose instead of what the preset or the task gives. */
@@ -93,7 +93,7 @@ export function planTask(task: Task): TaskPlan {
   const { algorithm, environment, hyperparameters } = task
   const subject = presetSubject(environment, task.environmentOptions)
   const game = takesTurns(environment, task.environmentOptions)
-  const chosen = preset(algorithm, subject, task.preset, game)
+  const chosen = forHindsight(algorithm, preset(algorithm, subject, task.preset, game), hyperparameters.hindsight)
   const inner = makeVectorEnv(environment, 1, task.environmentOptions)
   try {
     if (game !== (inner.movers !== undefined)) {

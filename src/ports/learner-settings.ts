@@ -1,4 +1,5 @@
 /** What a learner is built from: the manifest's choices and this machine's. Structured-cloneable. */
+import type { Goals } from './goals.ts'
 import type { Chosen, MachineUse } from './machine.ts'
 import type { NetworkSpec } from './model.ts'
 import type { MomentsPolicy } from './replica.ts'
@@ -15,6 +16,7 @@ export interface OwnModule {
   readonly masked?: boolean
   /** Of a game in turns; known where `masked` is. */
   readonly players?: 2
+  readonly goals?: Goals
 }
 
 /** What each can do is in engines/capabilities.ts. */

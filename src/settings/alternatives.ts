@@ -7,6 +7,7 @@ import type { NetworkSpec } from '../ports/model.ts'
 import { withoutDefaults } from './averaging.ts'
 import { Faults } from './faults.ts'
 import type { GivenSettings } from './flags.ts'
+import { givenHindsight } from './hindsight-choice.ts'
 import { type NewRun, proposeRun } from './new-run.ts'
 
 /** The run with SAC in place of the general default; null: something that was given rules that out. */
@@ -15,10 +16,19 @@ export function forSlowSteps(newRun: NewRun): NewRun | null {
   return deterministic || initFrom !== undefined ? null : withSac(newRun, 'slow_steps')
 }
 
-/** A policy of SAC, which its user may never have asked for, continues with SAC where the settings allow it. */
+/** A policy of SAC, which its user may never have asked for, continues with SAC where the settings allow it. One of PPO continues with PPO. */
 export function forPolicy(newRun: NewRun, { own, heads }: NetworkSpec): NewRun {
   const isOfSac = own === undefined && heads.some(({ name }) => name === 'logStd')
+  const isOffPolicy = isOfSac || heads.some(({ name }) => name === 'advantage')
+  if (newRun.reason === 'goals') return (!isOffPolicy && newRun.asked.given.algo === undefined && withoutHindsight(newRun)) || newRun
   return (isOfSac && withSac(newRun, 'policy')) || newRun
+}
+
+/** Null unless hindsight replay was chosen by default. */
+function withoutHindsight(newRun: NewRun): NewRun | null {
+  const { given, sets } = newRun.asked
+  if (newRun.reason !== 'goals' || givenHindsight(newRun.asked) !== undefined) return null
+  return proposedWith({ ...newRun, asked: { given, sets: [...sets, { hindsight: false }] } }, {})
 }
 
 function withSac(newRun: NewRun, reason: NewRun['reason']): NewRun | null {
@@ -41,7 +51,9 @@ export function fewestDifferences(newRun: NewRun, algorithm: string, differences
   if (found.length === 0) return found
   const untimed = newRun.reason === 'slow_steps' ? proposedWith(newRun, {}) : forSlowSteps(newRun)
   const classic = withoutDefaults(newRun.asked.given).preset === undefined ? proposedWith(newRun, { preset: CLASSIC_PRESET }) : null
-  const alike = [newRun, untimed, classic].flatMap((other) => (other?.algorithm === algorithm ? [differences(other)] : []))
+  const alike = [newRun, untimed, classic, withoutHindsight(newRun)].flatMap((other) =>
+    other?.algorithm === algorithm ? [differences(other)] : [],
+  )
   return alike.sort((one, other) => one.length - other.length)[0] ?? found
 }
 

@@ -23,6 +23,7 @@ function reasonText({ reason, survey }: NewRun): string {
     general: 'the default for an environment without a preset',
     classic: 'the default of earlier releases',
     settings: 'since the usual algorithm does not accept the given settings',
+    goals: 'with hindsight replay, since the environment has goals and compute_reward',
     policy: 'which trained the initial policy',
     slow_steps: `which needs fewer steps, since each takes ${Math.round(survey?.stepMs ?? 0)} ms (${flag('algo', DEFAULT_ALGORITHM)} uses less CPU time)`,
   }[reason]

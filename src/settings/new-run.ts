@@ -16,7 +16,7 @@ import { requireRolloutFits } from '../learn/footprint.ts'
 import { gameFaults } from '../learn/games-support.ts'
 import { hyperparameterFaults, hyperparameterRules, overPreset } from '../learn/hyperparameters.ts'
 import { hyperparameterMeant } from '../learn/other-names.ts'
-import { hasPreset, preset } from '../learn/presets.ts'
+import { forHindsight, hasPreset, preset } from '../learn/presets.ts'
 import { sharesAll } from '../learn/sharing/sharing.ts'
 import { sharingFault } from '../learn/sharing-support.ts'
 import { hasMemory, planTask, type Task, type TaskChoices } from '../learn/task-plan.ts'
@@ -31,6 +31,8 @@ import { type AveragingChoice, averagingChoice, DEFAULT_RATE_CAP, withoutDefault
 import { type Faults, hint } from './faults.ts'
 import { RUN_FLAGS } from './flag-table.ts'
 import type { GivenSettings } from './flags.ts'
+import type { Asked } from './given.ts'
+import { withHindsight } from './hindsight-choice.ts'
 import { chosenHorizon, endsWithRun, horizonAtEnd } from './horizon.ts'
 import { startingInTime, underOurNames } from './hyperparameters.ts'
 import { SHARING_PERIOD_TIMES } from './limits.ts'
@@ -39,12 +41,6 @@ import { TASK_ASSIGNMENTS } from './readers.ts'
 import { entryFlags } from './sb3/entry.ts'
 import { chosenSpace } from './search/choice.ts'
 import { taskChoices } from './task-choices.ts'
-
-/** What the user gave. `sets`: the `set` of each source, under the names that were typed; later ones win. */
-export interface Asked {
-  readonly given: GivenSettings
-  readonly sets: readonly Assigned[]
-}
 
 /** What `start` chooses for a new run; everything else comes from the preset of the algorithm and environment. */
 export interface NewRun extends Omit<Task, 'horizonSteps'>, AveragingChoice, Horizon {
@@ -55,6 +51,8 @@ export interface NewRun extends Omit<Task, 'horizonSteps'>, AveragingChoice, Hor
   readonly adapts?: true
   /** Of a game: whom its returns are against; absent: the default. */
   readonly opponent?: string
+  /** Why a goal-conditioned environment gets no hindsight replay, as a sentence. */
+  readonly hindsightWarning?: string
   /** Null: timing failed; absent: not timed. */
   readonly times?: TaskTimes | null
 }
@@ -78,6 +76,7 @@ export const EXTRA_ASSIGNMENTS = [
   'n_timesteps',
   'shrink',
   'opponent',
+  'hindsight',
   TRIAL_EPISODES,
   ...AVERAGING_ASSIGNMENTS,
   ...TASK_ASSIGNMENTS,
@@ -89,17 +88,42 @@ export function proposeRun(asked: Asked, randomSeed: number, faults: Faults): { 
   const given = entryFlags(asked.given, sets)
   const environment = given.env ?? DEFAULT_ENVIRONMENT
   const options = newRunOptions(environment, environmentOptions(Object.assign({}, ...sets), sourceOf(environment).inPython))
+  const propose = (into: Faults, forGoals?: string) => proposeFor(asked, { given, environment, options, randomSeed, forGoals }, into).newRun
+  return { newRun: withHindsight({ given, sets }, faults, propose, environment, options) }
+}
+
+interface Proposal {
+  readonly given: GivenSettings
+  readonly environment: string
+  readonly options: Task['environmentOptions']
+  readonly randomSeed: number
+  /** The algorithm of a run with hindsight replay. */
+  readonly forGoals: string | undefined
+}
+
+function proposeFor(
+  asked: Asked,
+  { given, environment, options, randomSeed, forGoals }: Proposal,
+  faults: Faults,
+): { readonly newRun: NewRun } {
+  const { sets } = asked
+  const hindsight = forGoals !== undefined
   const faultsBefore = faults.count
   if (!faults.has('env')) checkOptions(environment, options, faults)
   const isMade = !faults.has('env') && faults.count === faultsBefore
   const subject = presetSubject(environment, options)
   const game = isMade && faults.try(() => takesTurns(environment, options)) === true
-  const { algorithm, reason } = chooseAlgorithm(subject, given, sets.map(hyperparametersIn), game)
-  const usual = faults.has('env') || faults.has('algo') ? undefined : faults.try(() => preset(algorithm, subject, given.preset, game))
+  const { algorithm, reason } = hindsight
+    ? { algorithm: forGoals, reason: 'goals' as const }
+    : chooseAlgorithm(subject, given, sets.map(hyperparametersIn), game)
+  const usual =
+    faults.has('env') || faults.has('algo')
+      ? undefined
+      : faults.try(() => forHindsight(algorithm, preset(algorithm, subject, given.preset, game), hindsight))
   const assigned: Assigned = faults.has('algo')
     ? Object.assign({}, ...sets)
     : underOurNames(algorithm, sets, faults, usual?.hyperparameters)
-  const own = hyperparametersIn(assigned)
+  const own = { ...hyperparametersIn(assigned), ...(hindsight && { hindsight }) }
   // Hyperparameters can only be checked against a known algorithm.
   const isValid = !faults.has('algo') && checkHyperparameters(algorithm, own, faults)
   if (

@@ -11,7 +11,7 @@ import type { Preset } from '../learn/algorithms/definition.ts'
 import { scaledFinals, schedulesOf } from '../learn/algorithms/finals.ts'
 import { ALGORITHMS } from '../learn/algorithms/registry.ts'
 import { hyperparameterRules, resolveHyperparameters } from '../learn/hyperparameters.ts'
-import { CLASSIC_PRESET, DEFAULT_PRESET, MODERN_PRESET, preset, presetNames } from '../learn/presets.ts'
+import { CLASSIC_PRESET, DEFAULT_PRESET, forHindsight, MODERN_PRESET, preset, presetNames } from '../learn/presets.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { type Assigned, earlyOptions } from './assignments.ts'
 import { type Flag, LOCAL_FLAGS, settingOf } from './flag-table.ts'
@@ -158,7 +158,7 @@ function presetOf({ algorithm, environment }: Map, name = DEFAULT_PRESET): Prese
   const known = ALGORITHMS.find((one) => one === mapOf(algorithm).id)
   const { id, players } = mapOf(environment)
   if (known === undefined || !presetNames(known, String(id), players === 2).includes(name)) return undefined
-  const found = preset(known, String(id), name, players === 2)
+  const found = forHindsight(known, preset(known, String(id), name, players === 2), mapOf(mapOf(algorithm).hyperparameters).hindsight)
   return { ...found, hyperparameters: resolveHyperparameters(known, found.hyperparameters) }
 }
 

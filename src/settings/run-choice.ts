@@ -7,8 +7,9 @@ import { assignedName, flag } from '../util/advice.ts'
 import { type Assigned, isOwnAssignment, OWN_ASSIGNMENTS } from './assignments.ts'
 import type { Faults } from './faults.ts'
 import { type GivenSettings, NEW_RUN_NAMES } from './flags.ts'
+import type { Asked } from './given.ts'
 import type { JoinTarget } from './join-words.ts'
-import { type Asked, type NewProgramRun, type NewRun, proposeProgramRun, proposeRun } from './new-run.ts'
+import { type NewProgramRun, type NewRun, proposeProgramRun, proposeRun } from './new-run.ts'
 
 /**
  * A new run to create, one in a data folder to go on with (the last, or the one whose id begins with `runDigits`), or addresses of a run to join; an

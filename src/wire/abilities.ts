@@ -36,6 +36,7 @@ const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'unconventional-games': ({ environment }) => environment?.unconventional === true,
   'environment-data': ({ environment }) => environment?.coversData === 'more',
   'delayed-actor': ({ algorithm }) => algorithm?.hyperparameters?.actorPeriod !== undefined,
+  hindsight: ({ algorithm }) => algorithm?.hyperparameters?.hindsight === true,
   'entropy-per-action': ({ algorithm }) => algorithm?.hyperparameters?.entropyPerAction !== undefined,
   'adaptive-ppo': ({ algorithm: { hyperparameters = {} } = {} }) =>
     hyperparameters.normaliseAdvantages === 'running' ||

@@ -54,6 +54,7 @@ function defaultsOf({ settings, manifest }: Awaited<ReturnType<typeof planned>>)
   }
   const set = {
     ...(algorithm && resolveHyperparameters(algorithm.id, algorithm.hyperparameters)),
+    hindsight: algorithm && false,
     ...{ horizonSteps: algorithm?.horizonSteps, horizonCounts: algorithm?.horizonCounts, opponent: environment?.players && 'random' },
     ...{ rateRule: rate?.rule ?? 'none', rateFrom: rate?.from, rateCap: rate?.cap, shrink, consensusTarget: periodTarget },
     ...{ outerLearningRate: nesterov?.learningRate, outerMomentum: nesterov?.momentum, network, wrappers, memory: network?.memory },

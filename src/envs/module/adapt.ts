@@ -6,6 +6,7 @@
 import { GrapevineError } from '../../util/errors.ts'
 import { noteThrown } from '../../util/thrown.ts'
 import { Team } from '../agents/team.ts'
+import { rewardsOf } from '../goals/module.ts'
 import { packArrays } from '../memory.ts'
 import type { BoxSpace, Environment, ResetOptions, Space, StepResult } from '../types.ts'
 import { type ActionForm, actionForm } from './acting.ts'
@@ -49,6 +50,7 @@ class Adapted implements Environment {
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
   readonly players: 1 | 2
+  readonly computeRewards: Environment['computeRewards']
   /** As declared. An environment that is no game may have a member of that name, too. */
   readonly #players: unknown
   readonly #own: OwnEnvironment
@@ -66,6 +68,7 @@ class Adapted implements Environment {
     this.#acted = acted
     this.observationSpace = seen.space
     this.actionSpace = acted.space
+    this.computeRewards = players === 2 ? undefined : rewardsOf(own, seen.space)
   }
 
   reset(options: ResetOptions = {}): ReturnType<Environment['reset']> {

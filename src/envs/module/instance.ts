@@ -54,12 +54,13 @@ export function anotherOr(make: () => Environment, first: Environment): Environm
   try {
     return make()
   } catch {
-    const { observationSpace, actionSpace, agents = 1, players = 1 } = first
+    const { observationSpace, actionSpace, agents = 1, players = 1, computeRewards } = first
     return {
       observationSpace,
       actionSpace,
       agents,
       players,
+      computeRewards,
       reset: (how) => first.reset(how),
       step: (action) => first.step(action),
       close() {},

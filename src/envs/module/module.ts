@@ -18,7 +18,7 @@ export function registerModule(
   exported: Exported,
   version: string,
   masked?: boolean,
-  known: Pick<EnvironmentEntry, 'files' | 'inThreads' | 'players'> = {},
+  known: Pick<EnvironmentEntry, 'files' | 'inThreads' | 'players' | 'goals'> = {},
 ): string {
   const { makeVector, players, id = idOf(file), description = `from ${file}`, threshold = null, maxEpisodeSteps = null } = factsOf(exported)
   const amiss = (what: string): GrapevineError =>

@@ -3,19 +3,22 @@
  * sends only finite values. If the thread is silent for longer than any of its deadlines, a request throws `bridge_lost`.
  * `close` ends the processes and the thread, and so does an exit without it.
  */
+
 import { writeSync } from 'node:fs'
 import { MessageChannel, type MessagePort, receiveMessageOnPort, type Worker } from 'node:worker_threads'
 import type { EpisodeInfo } from '../../ports/info.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { newWorker } from '../../util/threads/new-worker.ts'
 import { episodeOver } from '../builtin/rows.ts'
+import { goalLayout } from '../goals/layout.ts'
+import { rewardFailure } from '../goals/module.ts'
 import { besideOthers, hasIndex } from '../indexed.ts'
 import { readInfo } from '../infos/read.ts'
 import type { Picture } from '../picture.ts'
-import type { BoxSpace, Space } from '../types.ts'
+import type { BoxSpace, ComputeRewards, GoalRewards, Space } from '../types.ts'
 import { closedError, type LaneRows, type Transport } from '../workers/transport.ts'
 import { WORKER } from './files.ts'
-import { HEADER_BYTES, KIND, newFrame, type RowsLayout, setSequence } from './frames.ts'
+import { decodeRewards, goalsFrame, HEADER_BYTES, KIND, newFrame, type RowsLayout, setSequence } from './frames.ts'
 import { beforeCall, keepOpen } from './life/instances.ts'
 import { CLOSE_TIMEOUT_MS } from './life/limits.ts'
 import { claimIndex, moved, openInProcess, releaseIndex } from './life/threads.ts'
@@ -51,6 +54,8 @@ export class Bridge implements Transport {
   readonly infos: (EpisodeInfo | undefined)[]
   /** Offered if the environment was created with a render mode. Throws `no_picture` if it renders nothing. */
   readonly render?: (row: number) => Picture
+  /** Rewards are NaN while the first lane's process is lost. */
+  readonly computeRewards?: ComputeRewards
   readonly #plan: BridgePlan
   /** In shared memory, where the thread finds them if it has to send a step itself. */
   readonly #actions: Int32Array | Float32Array
@@ -70,6 +75,7 @@ export class Bridge implements Transport {
   #notices = 0
   #drawn: Drawn | null = null
   #moved: Moved | null = null
+  #rewards: Uint8Array | null = null
   /** What every further request throws. */
   #over: GrapevineError | null = null
 
@@ -83,6 +89,8 @@ export class Bridge implements Transport {
     this.lanes = lanes.length
     this.infos = Array(plan.count).fill(undefined)
     if (options.arguments.render_mode === DRAWING) this.render = (row) => this.#render(row)
+    const goals = description.goals && goalLayout(this.observationSpace)
+    if (goals) this.computeRewards = (pairs) => this.#computeRewards(pairs, pairs.length / (2 * goals.size))
     const numbers = (plan.count * actionBytesPerRow) / 4
     this.#actions = description.action.kind === 'discrete' ? new Int32Array(shared, 0, numbers) : new Float32Array(shared, 0, numbers)
     this.#slots = lanes.map(({ layout, slots }) => [rowsAt(plan, layout, slots[0]), rowsAt(plan, layout, slots[1])])
@@ -174,6 +182,19 @@ export class Bridge implements Transport {
     throw new GrapevineError('no_picture', 'local', `${id} renders no frame: it ${drawn.reason}.`, { id })
   }
 
+  #computeRewards(pairs: Float32Array, count: number): GoalRewards {
+    this.#send({ lane: 0, request: { goals: goalsFrame(pairs) } })
+    this.finish([0])
+    if (this.#rewards === null) {
+      // No step would restart the process of an instance that only computes rewards.
+      if (!this.#plan.autoreset) this.reset(null, null)
+      return { rewards: new Float32Array(count).fill(Number.NaN), terminated: null }
+    }
+    const answer = decodeRewards(this.#rewards, count)
+    if (typeof answer === 'string') throw rewardFailure(answer)
+    return answer
+  }
+
   #tryClose(): void {
     this.#closing = true
     try {
@@ -223,6 +244,7 @@ export class Bridge implements Transport {
       if (notice.kind === 'failed') return new GrapevineError(notice.code, 'local', notice.message, notice.data)
       if (notice.kind === 'drawn') this.#drawn = notice.drawn
       else if (notice.kind === 'moved') this.#moved = notice.moved
+      else if (notice.kind === 'rewards') this.#rewards = notice.payload
       else if (notice.kind === 'info') this.infos[notice.row] = readInfo(notice.info)
       else this.#report(notice.message)
     }

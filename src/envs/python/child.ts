@@ -142,6 +142,11 @@ export class PythonChild {
     return { picture: pixelPicture(width, height, content) }
   }
 
+  /** The payload that answers a frame of goals. */
+  rewards(frame: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+    return this.#ask(frame, KIND.rewards, null, timeoutMs)
+  }
+
   /** Sends `frame` and writes the rows that answer it to `into`; resolves with the length of that payload. */
   async rows(frame: Uint8Array, layout: RowsLayout, into: Uint8Array, timeoutMs: number): Promise<number> {
     return (await this.#ask(frame, KIND.rows, { into, layout }, timeoutMs)).length

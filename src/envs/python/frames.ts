@@ -2,13 +2,15 @@
  * The frames between a bridge's worker and one Python child, byte for byte as bridge.py has them: a header of four little-endian 32-bit
  * words (magic, kind, sequence, length of the payload) and the payload. Pure; whatever does not fit is refused, never guessed.
  */
+import type { GoalRewards } from '../types.ts'
 import { type Form, isTeam, numbersOf } from './tasks/description.ts'
 
 const MAGIC = 0x31425647
 export const HEADER_BYTES = 16
 
 /**
- * What a frame is. The child answers `open` with `ready`, `reset` and `step` with `rows`, `render` with `picture`, `move` with `moved`, and anything with `failed`; any
+ * What a frame is. The child answers `open` with `ready`, `reset` and `step` with `rows`, `render` with `picture`, `move` with `moved`,
+ * `goals` with `rewards`, and anything with `failed`; any
  * number of `notice` may come before.
  */
 export const KIND = {
@@ -17,6 +19,7 @@ export const KIND = {
   step: 3,
   render: 4,
   move: 5,
+  goals: 8,
   ready: 16,
   rows: 17,
   failed: 18,
@@ -24,6 +27,7 @@ export const KIND = {
   picture: 20,
   alive: 21,
   moved: 22,
+  rewards: 25,
 } as const
 type Kind = (typeof KIND)[keyof typeof KIND]
 
@@ -52,6 +56,26 @@ export function newFrame(kind: Kind, length: number): Uint8Array {
   view.setUint32(4, kind, true)
   view.setUint32(12, length, true)
   return frame
+}
+
+/** `pairs`: as `ComputeRewards` takes them. */
+export function goalsFrame(pairs: Float32Array): Uint8Array {
+  const frame = newFrame(KIND.goals, pairs.byteLength)
+  new Float32Array(frame.buffer, HEADER_BYTES).set(pairs)
+  return frame
+}
+
+/** The first byte of `rewards` says what follows. */
+const REWARDS_FORM = { plain: 0, withTerminated: 1, failed: 2 }
+
+/** Those of `count` pairs, or why there are none. */
+export function decodeRewards(payload: Uint8Array, count: number): GoalRewards | string {
+  if (payload[0] === REWARDS_FORM.failed) return new TextDecoder().decode(payload.subarray(1))
+  const end = 1 + count * Float32Array.BYTES_PER_ELEMENT
+  return {
+    rewards: new Float32Array(payload.slice(1, end).buffer),
+    terminated: payload[0] === REWARDS_FORM.plain ? null : payload.subarray(end),
+  }
 }
 
 export function setSequence(frame: Uint8Array, sequence: number): void {

@@ -2,14 +2,17 @@
  * Environments in Python under ids such as `gym:CartPole-v1` and `gym:ALE/Pong-v5`. They are stepped in Python children; the children,
  * their lives and deaths are hidden behind the same synchronous calls as everywhere.
  */
+
 import { GrapevineError } from '../../util/errors.ts'
 import { isPettingZooId } from '../pettingzoo-names.ts'
+import { gymnasiumId, sourceOf } from '../source.ts'
 import type { EnvironmentSpec } from '../types.ts'
 import { WorkerVector } from '../workers/vector.ts'
 import { Bridge } from './bridge.ts'
 import { bridgedOpponents } from './opponents.ts'
 import { type BridgePlan, planBridge } from './plan.ts'
 import { BridgeSingle } from './single.ts'
+import { isGame } from './tasks/atari.ts'
 import { type Description, describe, isDescribed, measuredCost } from './tasks/description.ts'
 import { GYMNASIUM_VERSION, taskOf } from './tasks/names.ts'
 import { type BridgeOptions, DRAWING, readBridgeOptions } from './tasks/options.ts'
@@ -66,6 +69,10 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
     },
     get unconventional() {
       return facts().unconventional
+    },
+    get goals() {
+      // Python is not started only for this where the id is that of a built-in environment or an Atari game.
+      return isGame(id) || sourceOf(gymnasiumId(id) ?? id).kind === 'builtin' ? undefined : facts().goals
     },
     get hidesTurns() {
       return facts().hidesTurns

@@ -45,6 +45,8 @@ export type BridgeRequest =
   | 'close'
   | { readonly render: number }
   | { readonly move: Move }
+  /** A whole frame. */
+  | { readonly goals: Uint8Array }
   | {
       /** `seed` null: no new seed; `flags` null: every row; `options`: JSON for the environments' reset, or empty. */
       readonly seed: number | null
@@ -58,6 +60,8 @@ export type BridgeNotice =
   | { readonly kind: 'info'; readonly row: number; readonly info: unknown }
   | { readonly kind: 'drawn'; readonly drawn: Drawn }
   | { readonly kind: 'moved'; readonly moved: Moved }
+  /** `payload` null: the process was lost. */
+  | { readonly kind: 'rewards'; readonly payload: Uint8Array | null }
 
 /** What a row looks like, or why that cannot be seen ("raised ..."). */
 export type Drawn = { readonly picture: Picture } | { readonly reason: string }

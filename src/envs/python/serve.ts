@@ -133,11 +133,12 @@ class Server {
   }
 }
 
-/** Resolves with a move, or with a picture where one was asked for and is this lane's. */
+/** Resolves with a move, with rewards, or with a picture where one was asked for and is this lane's. */
 async function perform(supervisor: Supervisor, request: BridgeRequest): Promise<BridgeNotice | null> {
   if (request === 'step') await supervisor.step()
   else if (request === 'close') await supervisor.close()
   else if ('move' in request) return { kind: 'moved', moved: await supervisor.move(request.move) }
+  else if ('goals' in request) return { kind: 'rewards', payload: await supervisor.rewards(request.goals) }
   else if ('render' in request) return supervisor.render(request.render).then((drawn) => drawn && { kind: 'drawn', drawn })
   else await supervisor.reset(request.seed, request.flags, request.options)
   return null

@@ -15,6 +15,7 @@ export class BridgeSingle implements Environment {
   readonly agents: number
   readonly players: 1 | 2
   readonly render?: () => Picture
+  readonly computeRewards: Environment['computeRewards']
   readonly #bridge: Bridge
   readonly #isTeam: boolean
   readonly #width: number
@@ -30,6 +31,7 @@ export class BridgeSingle implements Environment {
     this.players = plan.description.players ?? 1
     this.#isTeam = isTeam(plan.description)
     this.#width = sizeOf(this.observationSpace)
+    this.computeRewards = this.#bridge.computeRewards
     if (this.#bridge.render) this.render = () => this.#bridge.render!(0)
   }
 

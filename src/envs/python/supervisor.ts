@@ -151,6 +151,15 @@ export class Supervisor {
     }
   }
 
+  /** The answer to a frame of goals; null if the process is lost, which the next step restarts. */
+  async rewards(frame: Uint8Array): Promise<Uint8Array | null> {
+    let payload: Uint8Array | null = null
+    await this.#persist(async () => {
+      payload = (await this.#child?.rewards(frame, this.#plan.options.stepTimeoutMs)) ?? null
+    })
+    return payload
+  }
+
   /** Ends the process; a step in progress rejects. */
   async close(): Promise<void> {
     this.#closed = true

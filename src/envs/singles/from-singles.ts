@@ -27,7 +27,7 @@ export function vectorOfSingles(singles: readonly Environment[], masked = () => 
   const vector: VectorEnvironment = new SinglesVector(singles, masked, asTeam)
   const saves = singles.every(({ saveState, restoreState }) => saveState !== undefined && restoreState !== undefined)
   const draws = singles.every(({ render }) => render !== undefined)
-  const { agents = 1 } = singles[0]!
+  const { agents = 1, computeRewards } = singles[0]!
   return Object.assign(
     vector,
     saves
@@ -39,6 +39,7 @@ export function vectorOfSingles(singles: readonly Environment[], masked = () => 
         }
       : {},
     draws ? { render: (row: number) => singles[Math.floor(row / agents)]!.render!() } : {},
+    computeRewards && { computeRewards },
   )
 }
 

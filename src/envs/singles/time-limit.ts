@@ -10,7 +10,7 @@ const COUNTER_BYTES = 4
 /** `environment` with episodes of at most `maxEpisodeSteps` steps. Offers saved states and pictures where `environment` does. */
 export function limitTime(environment: Environment, maxEpisodeSteps: number): Environment {
   const limited = new TimeLimited(environment, maxEpisodeSteps)
-  const { saveState, restoreState, render } = environment
+  const { saveState, restoreState, render, computeRewards } = environment
   return Object.assign(
     limited,
     saveState !== undefined && restoreState !== undefined
@@ -20,6 +20,7 @@ export function limitTime(environment: Environment, maxEpisodeSteps: number): En
         }
       : {},
     render === undefined ? {} : { render: (): Picture => render.call(environment) },
+    computeRewards && { computeRewards },
   )
 }
 

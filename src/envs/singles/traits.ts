@@ -1,6 +1,9 @@
 /** What an environment's learner must know before the first episode, and only an instance tells. */
+
+import type { Goals } from '../../ports/goals.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
+import { checkGoals } from '../goals/module.ts'
 import { choicesOf, randomActions, sizeOf } from '../spaces.ts'
 import type { Environment } from '../types.ts'
 
@@ -8,6 +11,7 @@ export interface Traits {
   /** Whether it gives action masks. */
   readonly masked: boolean
   readonly players: 1 | 2
+  readonly goals?: Goals
 }
 
 /** Random games that are played before anybody trains, so that both players have won one, and their moves in all at most. */
@@ -21,10 +25,12 @@ const TRIED_MOVES = 500
 export function traitsOf(make: () => Environment): Traits {
   let masked = false
   let players: Traits['players'] = 1
+  let goals: Goals | undefined
   try {
     const environment = make()
     try {
       players = environment.players ?? 1
+      goals = environment.computeRewards && checkGoals(environment)
       masked =
         choicesOf(environment.actionSpace) > 0 && (hasMask(environment.reset()) || hasMask(environment.step(firstAction(environment))))
       if (players === 2) playGames(environment)
@@ -34,7 +40,7 @@ export function traitsOf(make: () => Environment): Traits {
   } catch (error) {
     if (error instanceof GrapevineError && error.code === 'game') throw error
   }
-  return { masked, players }
+  return { masked, players, ...(goals && { goals }) }
 }
 
 function playGames(environment: Environment): void {

@@ -78,7 +78,11 @@ export function varied(
     )
   }
   const varying = new Varied((random) => make(drawn(() => random.uniform())), first, keeps)
-  return Object.assign(varying, first.render === undefined ? {} : { render: (): Picture => varying.inner.render!() })
+  return Object.assign(
+    varying,
+    first.render === undefined ? {} : { render: (): Picture => varying.inner.render!() },
+    first.computeRewards && { computeRewards: (pairs: Float32Array) => varying.inner.computeRewards!(pairs) },
+  )
 }
 
 function sameActions(a: Space, b: Space): boolean {

@@ -17,8 +17,9 @@ export interface LaneRows extends Omit<VectorBuffers, 'observations' | 'finalObs
   readonly movers: Movers | undefined
 }
 
-/** `reset`, `render`, `saveState` and `restoreState` are always preceded by `finish`, so no lane is stepping. */
-export interface Transport extends Pick<VectorEnvironment, 'observationSpace' | 'actionSpace' | 'render' | 'saveState' | 'restoreState'> {
+/** `reset`, `computeRewards`, `render`, `saveState` and `restoreState` are always preceded by `finish`, so no lane is stepping. */
+export interface Transport
+  extends Pick<VectorEnvironment, 'observationSpace' | 'actionSpace' | 'computeRewards' | 'render' | 'saveState' | 'restoreState'> {
   readonly lanes: number
   /** Whether workers send final masks and observations only for the rows that ended, the observations without gaps between them. */
   readonly packsFinals: boolean

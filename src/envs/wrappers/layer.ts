@@ -23,6 +23,8 @@ export interface Scaling {
   deferred: boolean
   /** Scales rows of observations in place. */
   apply(observations: Float32Array): void
+  /** Adds one more observation of each row to the statistics. */
+  count(observations: Float32Array): void
 }
 
 export interface Changes extends Partial<Pick<VectorEnvironment, 'observationSpace' | 'actionSpace'>> {

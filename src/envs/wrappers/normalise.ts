@@ -65,6 +65,7 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
   }
   const scaling: Scaling = {
     deferred: false,
+    count: (observations) => learnFrom(observations, null),
     apply(observations) {
       // A checkpoint or other peers may have changed the moments since the last step.
       readMoments()

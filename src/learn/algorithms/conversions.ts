@@ -42,10 +42,5 @@ export function offPolicyConversions(trainFreq: number): Conversions {
     },
     { names: ['optimize_memory_usage'], about: 'the replay buffer has one layout, so only False is accepted', convert: only(false) },
     { names: ['action_noise', 'noise_type', 'noise_std'], about: 'no noise is added to actions', convert: only(null) },
-    {
-      names: ['replay_buffer_class', 'replay_buffer_kwargs'],
-      about: 'hindsight replay is on by itself for environments with goals',
-      convert: only(null),
-    },
   ]
 }

@@ -82,7 +82,7 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
 
 /**
  * An entry is named after its environment, or `*` for all others; further presets of an environment are "ENVIRONMENT NAME". Where `*` uses abilities
- * that released peers lack, "* classic" does without them. "* game" takes the place of `*` for games in turns.
+ * that released peers lack, "* classic" does without them. "* game" takes the place of `*` for games in turns, and "* goals" with hindsight replay.
  */
 export type Presets = Readonly<Record<string, Preset>> & { readonly '*': Preset }
 

@@ -169,6 +169,12 @@ export const OFF_POLICY = {
     about: 'size of the replay buffer',
   },
   byteObservations: { kind: 'boolean', initial: false, about: 'store observations, whole numbers up to 255, as bytes' },
+  hindsight: {
+    kind: 'boolean',
+    initial: false,
+    added: true,
+    about: 'hindsight experience replay (HER); on by default for goal-conditioned environments',
+  },
 } as const satisfies HyperparameterRules
 
 /** Ranges that several algorithms search. */

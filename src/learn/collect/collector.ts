@@ -252,7 +252,7 @@ function noteHandovers(flags: Uint8Array, { terminated, truncated }: VectorBuffe
 /** Packs the final observations of the rows truncated in this step, and their masks, behind those there are. `first`: the step's row in `into`. */
 function keepFinals({ out }: ExperienceStep, { actionMasks }: WrappedVector, into: Experience, first: number): void {
   for (let row = 0; row < out.truncated.length; row++) {
-    if (out.truncated[row] !== 1) continue
+    if (out.truncated[row] !== 1 && !(into.shape.keepsTerminal && out.terminated[row] === 1)) continue
     const place = into.finalRows.push(first + row) - 1
     copyRow(out.finalObservations, row, into.finalObservations, place, into.shape.observationSize)
     if (into.finalMasks !== null) copyRow(actionMasks!.finalObservations, row, into.finalMasks, place, into.shape.maskSize!)
@@ -272,7 +272,7 @@ function copyRow<T extends Float32Array | Uint8Array>(from: T, row: number, into
 }
 
 /** The shape of rollouts of `steps` steps of `environment`; `network`: whose memory they begin with. */
-export function experienceShape(environment: WrappedVector, steps: number, network?: NetworkSpec): ExperienceShape {
+export function experienceShape(environment: TrainingVector, steps: number, network?: NetworkSpec): ExperienceShape {
   const { actionSpace, count, observationSpace } = environment
   return {
     steps,
@@ -281,6 +281,7 @@ export function experienceShape(environment: WrappedVector, steps: number, netwo
     actionWidth: sizeOf(actionSpace),
     discrete: actionSpace.kind === 'discrete',
     maskSize: maskSize(environment),
+    ...(environment.keepsTerminal && { keepsTerminal: true }),
     ...(environment.team === undefined ? {} : { agents: environment.team.agents }),
     ...(environment.movers === undefined ? {} : { players: 2 }),
     ...(network?.memory === undefined ? {} : { memory: network.memory }),

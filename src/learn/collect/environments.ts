@@ -26,6 +26,8 @@ export function makeEnvironments(
   const made = wrapFor(input, inner, wrappers, moments)
   const { shape } = made.observationSpace
   if (shape.length === input.length && shape.every((size, i) => size === input[i])) {
+    // Hindsight replay calls an instance between rollouts, so no lane may step ahead.
+    if (settings.algorithm.hyperparameters.hindsight === true) return { ...made, computeRewards: inner.computeRewards, keepsTerminal: true }
     // A lane cannot restart single rows, which timeLimit needs, and lanes have no common step at which their state could be saved.
     const inLockStep =
       deterministic || made.begin === undefined || made.saveState !== undefined || wrappers.some((use) => use.id === 'timeLimit')

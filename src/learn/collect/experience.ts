@@ -33,6 +33,8 @@ export interface ExperienceShape {
   readonly qValues?: boolean
   /** Whether the policy records state values as it acts. It then values final observations at once, so only those of one step are kept. */
   readonly values?: boolean
+  /** Whether the final observations of terminated episodes are kept like those of truncated ones. */
+  readonly keepsTerminal?: true
 }
 
 /** Where step t of a rollout is written: what the policy saw and did, and what came of it. Final observations are overwritten by the next step. */

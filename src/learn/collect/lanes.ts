@@ -17,6 +17,8 @@ export interface Split {
 /** What a collector steps: the lanes of `split` where there is one, and then never the vector itself. */
 export interface TrainingVector extends WrappedVector {
   readonly split?: Split
+  /** As in ExperienceShape. */
+  readonly keepsTerminal?: true
 }
 
 /** `whole`: `inner` in its wrappers. `wrap` puts the same around a lane. */

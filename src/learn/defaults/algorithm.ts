@@ -5,7 +5,7 @@ import { hasPicture } from '../networks/pictures.ts'
 import { CLASSIC_PRESET, hasBoundedActions, hasPreset, preset } from '../presets.ts'
 
 /** `settings`: the usual algorithm does not accept what was given. `policy`: it trained the policy that the run starts from. */
-export type AlgorithmReason = 'given' | 'best_result' | 'general' | 'classic' | 'settings' | 'slow_steps' | 'policy'
+export type AlgorithmReason = 'given' | 'best_result' | 'general' | 'classic' | 'settings' | 'slow_steps' | 'policy' | 'goals'
 
 /** Returns tie within this share of the best one: seeds differ by as much. */
 const TIED_WITHIN = 0.05

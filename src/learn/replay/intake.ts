@@ -102,7 +102,8 @@ export class Intake {
   /** Whether there were rewards since the last call that are not finite. */
   hadBadReward(): boolean {
     const before = this.#badRewards
-    this.#badRewards = this.#feed.badRewards + this.#options.replay.refused
+    const { refused, hindsight } = this.#options.replay
+    this.#badRewards = this.#feed.badRewards + refused + (hindsight?.badRewards ?? 0)
     return this.#badRewards > before
   }
 
@@ -120,6 +121,7 @@ export class Intake {
       },
     )
     randomField(fields, 'draws', draws)
+    replay.hindsight?.endings.state(fields)
     if (withReplay) replay.state(fields.under('replay'))
     if (source.state(fields)) {
       if (withReplay) this.#feed.state(fields.under('open'))

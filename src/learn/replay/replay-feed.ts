@@ -36,10 +36,14 @@ export class ReplayFeed {
 
   take({ firstRow, fresh, shape, steps, actions: taken, finalObservations, finalMasks, finalQ }: Experience): void {
     const transitions = this.#transitions
+    const { hindsight } = this.#replay
     const count = shape.environments
     if (fresh) {
       this.#episodes.forget(firstRow, count)
-      for (let i = 0; i < count; i++) transitions.forget(firstRow + i)
+      for (let i = 0; i < count; i++) {
+        transitions.forget(firstRow + i)
+        hindsight?.end(firstRow + i)
+      }
     }
     if (!shape.discrete) this.#episodes.signs.noteActions(taken, SQUASHED)
     let final = 0
@@ -48,21 +52,27 @@ export class ReplayFeed {
       for (let i = 0; i < count; i++) {
         if (team?.absent[i] === 1) continue
         const slot = this.#replay.push(observations, i, masks)
+        hindsight?.follow(firstRow + i, this.#replay.pushed - 1)
         this.#replay.act(slot, actions, i)
         transitions.follow(firstRow + i, slot, bestQ[i] ?? 0)
         transitions.act(firstRow + i, actions[i]!, actionQ[i] ?? 0)
       }
+      hindsight?.countGoals(observations)
       this.#episodes.recordFrom(firstRow, rawRewards, terminated, truncated, team, finalInfo)
       for (let i = 0; i < count; i++) {
         if (team?.absent[i] === 1) continue
         if (!Number.isFinite(rewards[i]!)) this.badRewards++
         transitions.reward(firstRow + i, rewards[i]!)
+        hindsight?.endings.note(rewards[i]!, terminated[i] === 1, truncated[i] === 1)
         if (terminated[i] === 1) transitions.terminate(firstRow + i)
       }
       for (let i = 0; i < count; i++) {
-        if (truncated[i] !== 1) continue
-        if (terminated[i] !== 1) {
+        const isTerminal = terminated[i] === 1
+        if (truncated[i] !== 1 && !(isTerminal && shape.keepsTerminal)) continue
+        if (!isTerminal || hindsight !== null) {
           transitions.truncate(firstRow + i, this.#replay.push(finalObservations, final, finalMasks), finalQ[final] ?? 0)
+          hindsight?.follow(firstRow + i, this.#replay.pushed - 1, isTerminal)
+          hindsight?.end(firstRow + i)
         }
         final++
       }
@@ -72,5 +82,6 @@ export class ReplayFeed {
   /** Steps that are no complete transitions yet, whose observations lie in the memory. */
   state(fields: StateFields): void {
     this.#transitions.state(fields)
+    this.#replay.hindsight?.runningState(fields)
   }
 }

@@ -7,6 +7,7 @@
  * P(i) = p_i / sum p with p = (|td error| + 1e-6)^alpha. Importance weights are (p_i / min_j p_j)^-beta over the batch, which is
  * (N P(i))^-beta divided by the largest of the batch. [Schaul et al. 2016, arXiv 1511.05952, 3.3 and 3.4]
  */
+
 import type { Random } from '../../ports/random.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { allocateShared } from '../../util/memory.ts'
@@ -14,6 +15,7 @@ import { requireLength } from '../../util/shapes.ts'
 import { MAX_PRIORITY_RATIO } from '../limits.ts'
 import type { Actions } from '../networks/heads/head.ts'
 import type { StateFields } from '../state.ts'
+import { Hindsight, type HindsightOptions } from './hindsight.ts'
 import type { TransitionSink } from './n-step.ts'
 import { errorOf, importanceWeights, priorityOf } from './priorities.ts'
 import { requireReplayFits } from './size.ts'
@@ -33,6 +35,8 @@ export interface ReplayOptions {
   readonly actionWidth?: number
   /** Exponent of the priorities: 0 draws uniformly, 1 in proportion to the error. */
   readonly alpha: number
+  /** Absent: transitions keep their goals. */
+  readonly hindsight?: HindsightOptions | undefined
 }
 
 /** n transitions, as drawn; d floats per observation. Arrays of the caller. */
@@ -75,6 +79,7 @@ export class PrioritisedReplay implements TransitionSink {
   /** Size of the largest reward of a transition so far. */
   largestReward = 0
   readonly capacity: number
+  readonly hindsight: Hindsight | null
   readonly #options: ReplayOptions
   readonly #observations: Float32Array | Uint8Array
   /** Of each observation; null: everything may be chosen, always. */
@@ -86,6 +91,8 @@ export class PrioritisedReplay implements TransitionSink {
   readonly #priorities: SumTree | UniformSlots
   /** Priorities of the batch: as drawn, or anew. */
   #drawn = new Float64Array(0)
+  /** Where the transitions that are being copied lead. */
+  #nextSlots = new Int32Array(0)
   #pushed = 0
 
   /** Throws GrapevineError `replay_memory` when it would pass its bound; nothing is allocated then. */
@@ -103,6 +110,7 @@ export class PrioritisedReplay implements TransitionSink {
     this.#discounts = new Float32Array(words())
     this.#next = new Int32Array(words())
     this.#priorities = options.alpha === 0 ? new UniformSlots(capacity) : new SumTree(capacity)
+    this.hindsight = options.hindsight === undefined ? null : new Hindsight(options.hindsight, this.#observations, capacity)
   }
 
   /** Observations held. */
@@ -113,6 +121,11 @@ export class PrioritisedReplay implements TransitionSink {
   /** Observations pushed so far; the number of the last one is one less, its slot that number modulo the capacity. */
   get pushed(): number {
     return this.#pushed
+  }
+
+  /** Observations whose transitions are final and can be shared, if the last `open` may be incomplete. */
+  settled(open: number): number {
+    return this.#pushed - Math.max(open, this.hindsight?.unsettled(this.#pushed) ?? 0)
   }
 
   /** Whether there is a transition to draw. */
@@ -171,17 +184,27 @@ export class PrioritisedReplay implements TransitionSink {
     importanceWeights(this.#drawn, beta, weights)
   }
 
-  /** Copies the transitions in `slots` into the other arrays but the weights. */
+  /** Copies the transitions in `slots` into the other arrays but the weights; with hindsight replay, most of them for another goal. */
   copy(into: Omit<ReplayBatch<Actions>, 'weights'>): void {
     const { slots, observations, actions, rewards, discounts, nextObservations, nextMasks = null } = into
     const width = this.#options.actionWidth || 1
+    if (this.#nextSlots.length < slots.length) this.#nextSlots = new Int32Array(slots.length)
+    const nextSlots = this.#nextSlots
     for (let i = 0; i < slots.length; i++) {
       const slot = slots[i]!
       for (let k = 0; k < width; k++) actions[i * width + k] = this.#actions[slot * width + k]!
       rewards[i] = this.#rewards[slot]!
       discounts[i] = this.#discounts[slot]!
       this.#read(slot, observations, i)
-      this.#read(this.#next[slot]!, nextObservations, i)
+      nextSlots[i] = this.#next[slot]!
+    }
+    this.hindsight?.relabel({ slots, nextSlots, rewards, discounts })
+    for (let i = 0; i < slots.length; i++) this.#read(nextSlots[i]!, nextObservations, i)
+    if (this.hindsight !== null) {
+      this.hindsight.writeGoals(observations, slots.length)
+      this.hindsight.writeGoals(nextObservations, slots.length)
+      // Other peers' rewards are measured against this, and theirs are relabelled too.
+      for (const reward of rewards) this.largestReward = Math.max(this.largestReward, Math.abs(reward))
     }
     if (nextMasks !== null) this.#copyNextMasks(slots, nextMasks)
   }
@@ -234,6 +257,7 @@ export class PrioritisedReplay implements TransitionSink {
     fields.array('discounts', this.#discounts)
     fields.array('next', this.#next)
     this.#priorities.state(fields)
+    this.hindsight?.state(fields)
     fields.numbers(
       'counters',
       () => [this.#pushed, this.refused],
@@ -271,7 +295,7 @@ export class PrioritisedReplay implements TransitionSink {
   #copyNextMasks(slots: Int32Array, into: Uint8Array): void {
     const size = this.#options.maskSize!
     for (let i = 0; i < slots.length; i++) {
-      const from = this.#next[slots[i]!]! * size
+      const from = this.#nextSlots[i]! * size
       for (let k = 0; k < size; k++) into[i * size + k] = this.#masks![from + k]!
     }
   }

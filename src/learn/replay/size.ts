@@ -9,6 +9,8 @@ interface ReplaySize {
   readonly bytes?: boolean
   readonly maskSize?: number
   readonly actionWidth?: number
+  /** Truthy with hindsight replay. */
+  readonly hindsight?: unknown
 }
 
 /** Leaves of a sum tree of this capacity: the next power of two. */
@@ -24,9 +26,9 @@ export function sumTreeBytes(capacity: number): number {
 }
 
 /** Bytes that a replay buffer takes at most: a uniform one has a byte for each slot in the place of the sum tree. */
-export function replayBytes({ capacity, observationSize, bytes, maskSize = 0, actionWidth = 0 }: ReplaySize): number {
-  // Reward, discount, next slot, and each number of an action: 4 bytes.
-  const words = 3 + Math.max(actionWidth, 1)
+export function replayBytes({ capacity, observationSize, bytes, maskSize = 0, actionWidth = 0, hindsight }: ReplaySize): number {
+  // Reward, discount, next slot, hindsight replay's successor, and each number of an action: 4 bytes.
+  const words = (hindsight ? 4 : 3) + Math.max(actionWidth, 1)
   return capacity * (observationSize * (bytes ? 1 : 4) + maskSize + 4 * words) + sumTreeBytes(capacity)
 }
 

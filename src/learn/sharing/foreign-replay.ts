@@ -87,7 +87,7 @@ export class ForeignReplay implements Sharing {
   /** Those of highest priority among what is new since the last offer. */
   offer(most: number): SharedTransitions | null {
     const { own, open, format } = this.#options
-    const to = Math.max(this.#offeredTo, own.pushed - open)
+    const to = Math.max(this.#offeredTo, own.settled(open))
     const slots = own.highest(this.#offeredTo, to, Math.min(most, OFFERED_TRANSITIONS))
     this.#offeredTo = to
     return copiedFrom(own, slots, format)

@@ -68,7 +68,7 @@ export class SharedReplay implements Sharing {
   offer(most: number): SharedTransitions | null {
     const { own, open, format } = this.#options
     const from = Math.max(this.#offeredTo, own.pushed - own.capacity)
-    this.#offeredTo = Math.max(from, Math.min(from + most, own.pushed - open))
+    this.#offeredTo = Math.max(from, Math.min(from + most, own.settled(open)))
     return copiedFrom(own, own.highest(from, this.#offeredTo, this.#offeredTo - from), format)
   }
 

@@ -5,6 +5,16 @@ import { algorithmNamed } from '../../learn/algorithms/registry.ts'
 import { readActivation } from '../task-choices.ts'
 import { layersOf, membersOf } from './policy-kwargs.ts'
 
+export const HER_BUFFER = 'HerReplayBuffer'
+
+const HER_KWARGS: Readonly<Record<string, unknown>> = {
+  goal_selection_strategy: 'future',
+  n_sampled_goal: 4,
+  copy_info_dict: false,
+  handle_timeout_termination: true,
+  online_sampling: true,
+}
+
 /** Of every algorithm. */
 export const COMMON_CONVERSIONS: Conversions = [
   {
@@ -30,6 +40,19 @@ export const COMMON_CONVERSIONS: Conversions = [
       const members = membersOf(value)
       if (members === null || Object.keys(members).some((name) => name !== 'eps')) return null
       return members.eps === undefined ? {} : { optimiserEpsilon: members.eps }
+    },
+  },
+  {
+    names: ['replay_buffer_class'],
+    about: 'it takes HerReplayBuffer, which is hindsight=true',
+    convert: (value) => (value === HER_BUFFER ? { hindsight: true } : value === null ? {} : null),
+  },
+  {
+    names: ['replay_buffer_kwargs'],
+    about: 'hindsight replay has goal_selection_strategy="future", n_sampled_goal=4 and copy_info_dict=False',
+    convert(value) {
+      const members = membersOf(value)
+      return members !== null && Object.entries(members).every(([name, member]) => HER_KWARGS[name] === member) ? {} : null
     },
   },
   {

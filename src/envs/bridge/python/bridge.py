@@ -13,6 +13,8 @@ goes to standard error. A frame is a header of four little-endian 32-bit words (
     STEP   actions i32[n] or f32[n, a]                                                                      -> ROWS
     RENDER row u32                                                                                          -> PICTURE
     MOVE   JSON: name (of an opponent), observation, mask, seed                                             -> MOVED, JSON: action or reason
+    GOALS  achieved and desired goals f32[k, 2, g]                                                          -> REWARDS
+    REWARDS 0 and rewards f32[k]; or 1, rewards and terminated u8[k]; or 2 and why there are none
     ROWS   rewards f64[n], terminated u8[n], truncated u8[n] (2: by a fault, and where it was last seen), with several agents
            present u8[n] and over for all u8[n], in a game who moves u8[n] and whose view the final observation is u8[n],
            action masks u8[n, m] and final ones u8[n, m] where there are masks, padded to 8, observations [n, d], final observations [k, d] of the k rows whose episode ended, in the
@@ -53,6 +55,7 @@ MAGIC = 0x31425647
 HEADER = struct.Struct("<IIII")
 OPEN, RESET, STEP, RENDER, MOVE = 1, 2, 3, 4, 5
 READY, ROWS, FAILED, NOTICE, PICTURE, ALIVE, MOVED = 16, 17, 18, 19, 20, 21, 22
+GOALS, REWARDS = 8, 25
 STREAM_GOES_ON = 2**64 - 1
 
 
@@ -146,6 +149,10 @@ def serve(pipes):
             elif kind == RENDER:
                 width, height, content = rows.render(struct.unpack("<I", payload)[0])
                 pipes.write(HEADER.pack(MAGIC, PICTURE, sequence, 8 + len(content)) + struct.pack("<II", width, height) + content)
+                continue
+            elif kind == GOALS:
+                content = rows.goal_rewards(payload)
+                pipes.write(HEADER.pack(MAGIC, REWARDS, sequence, len(content)) + content)
                 continue
             elif kind == MOVE:
                 pipes.write_json(MOVED, sequence, rows.move(json.loads(payload)))

@@ -2,7 +2,9 @@
  * What Python says of a task, checked, and our spaces of it. It is asked for in a short process of its own, with a deadline, the
  * caller waiting: spaces must be known when an environment is made. Asked once for each task and its options: threads that start later know it, too.
  */
+
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
+import type { Goals } from '../../../ports/goals.ts'
 import type { StepCost } from '../../../ports/machine.ts'
 import type { Role, StoredSpaces } from '../../../ports/policy.ts'
 import { GrapevineError } from '../../../util/errors.ts'
@@ -68,6 +70,7 @@ export interface Description extends Form {
   readonly unconventional?: boolean
   /** Its agents take turns, but it declares that they act at once, and is no game for self-play. */
   readonly hidesTurns?: true
+  readonly goals?: Goals
   /** Whether it gives pictures. */
   readonly draws: boolean
   /** Wrappers inside it that keep running statistics; absent: none. */

@@ -23,6 +23,7 @@ import { forbid, maskSize } from '../../maths/masks.ts'
 import { doubleQTargets, duelingGradient, duelingValues, qLearningLoss } from '../../maths/q-losses.ts'
 import { requireDiscrete } from '../../networks/networks.ts'
 import { requireOutput } from '../../networks/policy-head.ts'
+import { type GoalSource, goalSource } from '../../replay/goal-source.ts'
 import { Intake, requireCapacity, storedGamma, unfinished } from '../../replay/intake.ts'
 import { PrioritisedReplay, type ReplayBatch, replayBatch } from '../../replay/replay.ts'
 import type { ForeignReplayOptions } from '../../sharing/foreign-replay.ts'
@@ -42,6 +43,7 @@ export class ApeX implements Algorithm {
   readonly episodes: Episodes
   readonly #settings: Hyperparameters
   readonly #gradient: Arena
+  readonly #goals: GoalSource | undefined
   readonly #replay: PrioritisedReplay
   readonly sharing: ReturnType<typeof replaySharing> | null
   readonly #draws: SeededRandom
@@ -73,10 +75,13 @@ export class ApeX implements Algorithm {
     const steps = threads === null ? own.rolloutLength : Math.max(own.rolloutLength, THREAD_ROLLOUT_STEPS)
     const shape = { ...experienceShape(environment, steps), qValues: true }
     this.#settings = own
+    const gamma = storedGamma(own.gamma, settings)
+    this.#goals = goalSource(settings, environment, { rows: all, nStep: own.nStep, gamma })
     this.#replay = new PrioritisedReplay({
       capacity: requireCapacity('apex', own.replayCapacity, all, own.nStep),
       observationSize,
       bytes: own.byteObservations,
+      hindsight: this.#goals,
       maskSize: flags,
       alpha: own.priorityExponent,
     })
@@ -105,7 +110,6 @@ export class ApeX implements Algorithm {
     this.episodes = new Episodes(all, settings.threshold, lowestThird(epsilons))
     const draws = seededRandom(settings.actorSeed, 'replay')
     this.#draws = draws
-    const gamma = storedGamma(own.gamma, settings)
     this.#intake = new Intake({ ...own, source: this.#source, replay: this.#replay, episodes: this.episodes, draws, rows: all, gamma })
     const batch = replayBatch(rows, observationSize, flags)
     this.#batch = batch
@@ -166,6 +170,7 @@ export class ApeX implements Algorithm {
 
   dispose(): void {
     this.#source.stop()
+    this.#goals?.close()
     this.network.dispose()
   }
 

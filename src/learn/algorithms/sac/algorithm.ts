@@ -20,6 +20,7 @@ import { squashedPolicy } from '../../collect/squashed-policy.ts'
 import { actorLoss, criticLoss, softTargets, temperatureGradient } from '../../maths/sac-losses.ts'
 import { drawNoise, squashedGradient, squashedSample } from '../../maths/squashed-samples.ts'
 import { requireBounds, requireCritics } from '../../networks/networks.ts'
+import { type GoalSource, goalSource } from '../../replay/goal-source.ts'
 import { Intake, requireCapacity, storedGamma, unfinished } from '../../replay/intake.ts'
 import { PrioritisedReplay, type ReplayBatch, replayBatch } from '../../replay/replay.ts'
 import { replaySharing } from '../../sharing/shared-replay.ts'
@@ -47,6 +48,7 @@ export class SAC implements Algorithm {
   readonly #nextQ1: Float32Array
   readonly #nextQ2: Float32Array
   readonly #gradient: Arena
+  readonly #goals: GoalSource | undefined
   readonly #replay: PrioritisedReplay
   readonly #source: InlineActors
   readonly #intake: Intake
@@ -71,11 +73,14 @@ export class SAC implements Algorithm {
     const rows = own.batchSize
     this.#settings = own
     this.#targetEntropy = own.targetEntropy ?? own.entropyPerAction * width
+    const gamma = storedGamma(own.gamma, settings)
+    this.#goals = goalSource(settings, environment, { rows: count, nStep: 1, gamma })
     this.#replay = new PrioritisedReplay({
       ...{
         capacity: requireCapacity('sac', own.replayCapacity, count, 1),
         observationSize,
         bytes: own.byteObservations,
+        hindsight: this.#goals,
         actionWidth: width,
       },
       // Priorities are all equal.
@@ -93,7 +98,6 @@ export class SAC implements Algorithm {
     this.#source = new InlineActors(collector, experienceShape(environment, own.rolloutLength))
     this.#draws = seededRandom(settings.actorSeed, 'replay')
     const { episodes } = this
-    const gamma = storedGamma(own.gamma, settings)
     this.#intake = new Intake({
       ...own,
       source: this.#source,
@@ -161,6 +165,7 @@ export class SAC implements Algorithm {
 
   dispose(): void {
     this.#source.stop()
+    this.#goals?.close()
     this.network.dispose()
   }
 

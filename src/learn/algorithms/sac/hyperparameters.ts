@@ -10,6 +10,7 @@ export const HYPERPARAMETERS = {
   batchSize: OFF_POLICY.batchSize,
   replayCapacity: { ...OFF_POLICY.replayCapacity, initial: 300_000 },
   byteObservations: OFF_POLICY.byteObservations,
+  hindsight: OFF_POLICY.hindsight,
   gamma: COMMON.gamma,
   targetShare: {
     kind: 'number',

@@ -30,7 +30,7 @@ import { usedFilesOf } from './used-files.ts'
 export async function loadOwnModule(
   path: string,
   options: Readonly<Record<string, unknown>> = {},
-  tried: Pick<OwnModule, 'masked' | 'players'> = {},
+  tried: Pick<OwnModule, 'masked' | 'players' | 'goals'> = {},
 ): Promise<{ readonly id: string; readonly module: OwnModule }> {
   if (namedSource(path)?.inPython) return chooseTask(path, options)
   if (namedSource(path)?.kind === 'program') return readAgentFile(path)
@@ -56,8 +56,11 @@ export async function registerOwnModule(module: OwnModule): Promise<string> {
   return registerModule(file, (await imported(file)).exported, version, masked, knownOf(module))
 }
 
-function knownOf(module: OwnModule): Pick<EnvironmentSpec, 'inThreads' | 'players'> {
-  return { inThreads: (job) => threadedVector(module, job), ...(module.masked === undefined ? {} : { players: module.players ?? 1 }) }
+function knownOf(module: OwnModule): Pick<EnvironmentSpec, 'inThreads' | 'players' | 'goals'> {
+  return {
+    inThreads: (job) => threadedVector(module, job),
+    ...(module.masked === undefined ? {} : { players: module.players ?? 1, goals: module.goals }),
+  }
 }
 
 async function imported(file: string): ReturnType<typeof importOwn> {

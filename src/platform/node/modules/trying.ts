@@ -11,7 +11,7 @@ import { whyFormsDiffer } from '../../../envs/module/forms.ts'
 import { forMs, type Sample, sampleVector } from '../../../envs/module/sample.ts'
 import { type Survey, surveyEnvironment } from '../../../envs/module/survey.ts'
 import { noMoverTexts } from '../../../envs/module/turns.ts'
-import { findEnvironment, makeEnv, makeVectorEnv, takesTurns } from '../../../envs/registry.ts'
+import { findEnvironment, goalsOf, makeEnv, makeVectorEnv, takesTurns } from '../../../envs/registry.ts'
 import { sourceOf } from '../../../envs/source.ts'
 import { choicesOf } from '../../../envs/spaces.ts'
 import { type CallTime, stepCostOf } from '../../../envs/step-cost.ts'
@@ -41,6 +41,7 @@ export function tryOut(id: string, trying: Trying): Preflight {
   try {
     trying.enter('make')
     const isGame = takesTurns(id, trying.options)
+    const goals = goalsOf(id, trying.options)
     if (sourceOf(id).kind === 'module') warmUp()
     // The first moves of a game are slow enough to send it to worker threads, and those of most games then take microseconds.
     const { masked, stepMs, times, saves } = stepped(id, trying, 1, isGame ? CHECK_STEPS : PREFLIGHT_STEPS)
@@ -50,6 +51,7 @@ export function tryOut(id: string, trying: Trying): Preflight {
       problems: [],
       masked,
       ...(isGame ? { players: 2 } : {}),
+      ...(goals && { goals }),
       stepMs,
       saves,
       cost: stepCostOf(times, maxEpisodeSteps, process.platform),
@@ -93,8 +95,10 @@ export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Pre
   const isEndless = problems.length === 0 && seen.sample.lengths.length === 0 && maxEpisodeSteps === null
   const sample = isEndless ? untilAnEnd(id, options) : seen.sample
   const unsaved = unsavedTexts(findEnvironment(id, options))
+  const goalFault = goalsOf(id, options)?.fault
   const notes = [
     ...unsaved,
+    ...(goalFault ? [`Hindsight replay is not possible: ${goalFault}.`] : []),
     ...noMoverTexts(id),
     ...(survey.differs === 'global random' ? [GLOBAL_RANDOM_TEXT] : []),
     ...(outside === null

@@ -1,5 +1,7 @@
 /** What a preflight finds, and the shared words that say how far its thread has come. */
+
 import type { Surveying } from '../../../envs/module/survey.ts'
+import type { Goals } from '../../../ports/goals.ts'
 import type { StepCost } from '../../../ports/machine.ts'
 
 /** How far a preflight has come, as a shared word counts: `load` is ours, the rest the module's. */
@@ -27,6 +29,7 @@ export interface Preflight {
   readonly masked: boolean
   /** Of a game in turns in which nothing is wrong. */
   readonly players?: 2
+  readonly goals?: Goals
   /** Milliseconds of one step, of a preflight that made some and is not full. */
   readonly stepMs?: number
   /** Of the same preflight. */

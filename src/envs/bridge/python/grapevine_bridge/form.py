@@ -18,6 +18,7 @@ from .agents.padding import PaddedActions, PaddedObservations, described_roles
 from .agents.roles import roles_of
 from .agents.turns import TurnTrial
 from .caller import note_spaces
+from .goals import check_goals
 from .mask_sources import MASK, PROBE_STEPS, may_give_masks, says_mask
 from .observations import require_numbers
 from .refusal import Refusal, Trouble, reason_of
@@ -239,5 +240,6 @@ def describe(task, arguments, stopwatch):
         "actionNames": None if form.is_padded else names_of(world.env, form.actions),
         **({"opponents": opponents} if opponents else {}),
         **({"hidesTurns": True} if hides_turns else {}),
+        **check_goals(world, form),
         "draws": "rgb_array" in modes,
     }, form, world

@@ -13,6 +13,7 @@ from .life.chance import seed_globals
 from .agents.games import GameWorld
 from .agents.opponents import move
 from .form import Form, make_world
+from .goals import answer_goals
 from .infos import mean_of, numbers_of
 from .life.instances import instances
 from .life.variants import KeptVariant
@@ -188,6 +189,9 @@ class Rows:
         if picture.ndim != 3 or picture.shape[2] not in (3, 4) or picture.size == 0:
             return 0, 0, f"rendered an array of shape {list(picture.shape)}, which is not an RGB image".encode()
         return picture.shape[1], picture.shape[0], picture[:, :, :3].astype(numpy.uint8).tobytes()
+
+    def goal_rewards(self, payload):
+        return answer_goals(self.worlds[0], self.form, payload)
 
     def move(self, request):
         return move(self.task, self.worlds[0], self.form, request)

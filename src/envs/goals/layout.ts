@@ -1,0 +1,23 @@
+/** Where the goals of a goal-conditioned environment are in its flat observation. */
+import type { BoxSpace } from '../types.ts'
+import { spansOf } from '../wrappers/spans.ts'
+
+/** Gymnasium's keys, and their spelling in TypeScript. */
+export const ACHIEVED_KEYS: readonly unknown[] = ['achieved_goal', 'achievedGoal']
+export const DESIRED_KEYS: readonly unknown[] = ['desired_goal', 'desiredGoal']
+
+export interface GoalLayout {
+  /** Index of each goal's first value. */
+  readonly achieved: number
+  readonly desired: number
+  /** Values of one goal. */
+  readonly size: number
+}
+
+/** Null unless both goals are there, as vectors of the same size. */
+export function goalLayout(space: BoxSpace): GoalLayout | null {
+  const spanOf = (keys: readonly unknown[]) => spansOf(space).find((_, part) => keys.includes(space.parts?.[part]?.name))
+  const [achieved, desired] = [spanOf(ACHIEVED_KEYS), spanOf(DESIRED_KEYS)]
+  if (achieved?.kind !== 'vector' || desired?.kind !== 'vector' || achieved.size !== desired.size) return null
+  return { achieved: achieved.from, desired: desired.from, size: achieved.size }
+}

@@ -1,0 +1,41 @@
+/**
+ * Whether a reward means that the goal ended the episode, for environments without `compute_terminated`. It does if it is higher than every reward
+ * after which a real episode continued, provided that a real episode has terminated with such a reward, or that rewards were constant so far.
+ */
+import type { StateFields } from '../state.ts'
+
+export class GoalEndings {
+  /** Of the steps after which an episode continued. */
+  #lowest = Number.MAX_VALUE
+  #highest = -Number.MAX_VALUE
+  #highestTerminal = -Number.MAX_VALUE
+
+  /** A real step. */
+  note(reward: number, terminated: boolean, truncated: boolean): void {
+    if (!Number.isFinite(reward)) return
+    if (terminated) this.#highestTerminal = Math.max(this.#highestTerminal, reward)
+    if (terminated || truncated) return
+    this.#lowest = Math.min(this.#lowest, reward)
+    this.#highest = Math.max(this.#highest, reward)
+  }
+
+  ends(reward: number): boolean {
+    const above = this.#highest + ROUNDING * Math.abs(this.#highest)
+    return reward > above && (this.#highestTerminal > above || this.#lowest === this.#highest)
+  }
+
+  state(fields: StateFields): void {
+    fields.numbers(
+      'endings',
+      () => [this.#lowest, this.#highest, this.#highestTerminal],
+      ([lowest, highest, highestTerminal]) => {
+        this.#lowest = lowest!
+        this.#highest = highest!
+        this.#highestTerminal = highestTerminal!
+      },
+    )
+  }
+}
+
+/** Relative difference between a step's reward and the same one recomputed in float32. */
+const ROUNDING = 1e-5

@@ -1,0 +1,98 @@
+/**
+ * Whether a new run uses hindsight replay, and with which algorithm. It does wherever it can, unless `hindsight` is false. Where a goal-conditioned
+ * environment cannot have it, that is an error if it was asked for, and otherwise a warning, since earlier releases trained such runs.
+ */
+import { goalsOf, makeVectorEnv } from '../envs/registry.ts'
+import { hasTrials } from '../envs/trials/option.ts'
+import type { BoxSpace } from '../envs/types.ts'
+import { algorithmNamed, algorithmsWith } from '../learn/algorithms/registry.ts'
+import { hasPicture } from '../learn/networks/pictures.ts'
+import { CLASSIC_PRESET, hasBoundedActions } from '../learn/presets.ts'
+import { planTask, type Task } from '../learn/task-plan.ts'
+import { assignedName, assignment } from '../util/advice.ts'
+import { Faults } from './faults.ts'
+import type { Asked } from './given.ts'
+import { HER_BUFFER } from './sb3/conversions.ts'
+
+/** The run that `asked` describes; with hindsight replay if an algorithm is named for it. */
+type Propose<Run = Task> = (faults: Faults, hindsightAlgorithm?: string) => Run
+
+export function withHindsight<Run extends Task>(
+  asked: Asked,
+  faults: Faults,
+  propose: Propose<Run>,
+  id: string,
+  options: Task['environmentOptions'],
+): Run & { readonly hindsightWarning?: string } {
+  const hindsight = givenHindsight(asked)
+  if (hindsight !== undefined && typeof hindsight !== 'boolean')
+    faults.add('hyperparameter', `${assignedName('hindsight')} must be true or false, not ${JSON.stringify(hindsight)}.`)
+  const isWanted = hindsight === true || (hindsight === undefined && asked.given.preset !== CLASSIC_PRESET)
+  if (!isWanted || faults.has('env') || faults.has('algo')) return propose(faults)
+  // An environment that cannot be created is reported by `propose`.
+  const outcome = new Faults([]).try(() => attempt(asked, propose, id, options))
+  if (outcome === undefined || (outcome === null && hindsight !== true)) return propose(faults)
+  const { algorithm, obstacle } = outcome ?? { obstacle: NO_GOALS }
+  if (obstacle === null) return propose(faults, algorithm)
+  // Where no algorithm accepts the settings, the faults of the one for goals are the useful ones.
+  if (algorithm !== undefined && (hindsight === true || !isAccepted(propose))) return propose(faults, algorithm)
+  const off = assignment('hindsight', false)
+  if (hindsight === true) faults.add('hindsight', `Hindsight replay is not possible: ${obstacle}. Change that, or give ${off}.`)
+  return {
+    ...propose(faults),
+    hindsightWarning: `Hindsight replay is off: ${obstacle}. Change that, or give ${off} to train without it silently.`,
+  }
+}
+
+/** Under our name or Stable-Baselines3's; undefined: not given. */
+export function givenHindsight({ sets }: Pick<Asked, 'sets'>): unknown {
+  return sets.map((set) => (set.replay_buffer_class === HER_BUFFER ? true : set.hindsight)).findLast((value) => value !== undefined)
+}
+
+const NO_GOALS = 'it needs a single agent, achieved_goal and desired_goal in a Dict observation, and the method compute_reward'
+
+/** `algorithm`: absent where the obstacle is not one of its own faults. Null: the environment has no goals. */
+function attempt(
+  { given }: Asked,
+  propose: Propose,
+  id: string,
+  options: Task['environmentOptions'],
+): { readonly algorithm?: string; readonly obstacle: string | null } | null {
+  const goals = goalsOf(id, options)
+  if (goals === undefined) return null
+  if (goals.fault !== null) return { obstacle: goals.fault }
+  if (hasTrials(options)) return { obstacle: `it does not work with ${assignedName('trialEpisodes')}` }
+  const one = makeVectorEnv(id, 1, options)
+  one.close()
+  const kind = hasBoundedActions(one.actionSpace) ? 'bounded' : one.actionSpace.kind
+  const [algorithm] = algorithmsWith(({ hyperparameters, actions }) => 'hindsight' in hyperparameters && actions === kind)
+  if (algorithm === undefined) return { obstacle: 'it needs Discrete actions, or continuous ones with finite bounds' }
+  if ((given.algo ?? algorithm) !== algorithm) return { obstacle: `it needs ${algorithm} here, and ${given.algo} was chosen` }
+  if (given.network !== undefined && given.algo === undefined)
+    return { obstacle: `it needs ${algorithm} here, which is not chosen for a custom model unless you name it` }
+  if (!isAccepted(propose, algorithm))
+    return { algorithm, obstacle: `it needs ${algorithm} here, which does not accept the given settings` }
+  const wrapper = changingWrapper(propose(new Faults([]), algorithm), one.observationSpace)
+  return wrapper === undefined
+    ? { algorithm, obstacle: null }
+    : { obstacle: `the wrapper ${wrapper} changes goals or rewards before they are stored` }
+}
+
+function isAccepted(propose: Propose, algorithm?: string): boolean {
+  const faults = new Faults([])
+  propose(faults, algorithm)
+  return faults.count === 0
+}
+
+/** The replay buffer must hold goals and rewards as the environment gave them. */
+function changingWrapper(run: Task, space: BoxSpace): string | undefined {
+  return planTask(run).wrappers.find(
+    ({ id, options }) =>
+      id === 'clipRewards' ||
+      (id === 'normaliseRewards' && !options.deferred) ||
+      (id === 'normaliseObservations' && algorithmNamed(run.algorithm).normalisation !== 'deferred') ||
+      (id === 'grid' && /goal$/i.test(space.parts?.[Number(options.part)]?.name ?? '')) ||
+      // Beside an image, only the image is stacked.
+      (id === 'frameStack' && !hasPicture(space)),
+  )?.id
+}

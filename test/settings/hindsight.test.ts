@@ -1,0 +1,110 @@
+/** Which runs get hindsight replay, and what their learners do with it. */
+import assert from 'node:assert/strict'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { dryRun } from '../../src/cli/dry-run.ts'
+import { createLearner, type LearnerCore } from '../../src/learn/learner.ts'
+import { planRun } from '../../src/peer/joining/create.ts'
+import { requireProposed } from '../../src/peer/joining/proposed.ts'
+import { actorThreads } from '../../src/platform/node/learner/actor-threads.ts'
+import { registerOwnModule } from '../../src/platform/node/modules/own-module.ts'
+import { forPolicy } from '../../src/settings/alternatives.ts'
+import { settingsIn } from '../../src/settings/printed.ts'
+import { resolveSettings } from '../../src/settings/settings.ts'
+import { seededRandom } from '../../src/util/random.ts'
+import { toySettings } from '../learn/toy.ts'
+
+const module = { file: join(import.meta.dirname, '../support/bits.ts'), version: 'test' }
+const env = await registerOwnModule(module)
+const CONTINUOUS = 'env.continuous=true'
+const ZOO_ENTRY = [
+  ...['policy=MultiInputPolicy', 'n_timesteps=20000', 'normalize=true', 'replay_buffer_class=HerReplayBuffer'],
+  "replay_buffer_kwargs=dict(goal_selection_strategy='future', n_sampled_goal=4)",
+]
+
+function planned(set: string[] = [], flags: object = {}, values?: unknown) {
+  const file = values ? { path: 'run.yaml', values } : null
+  const settings = resolveSettings({ command: 'start', addresses: [], flags: { env, set, ...flags }, file, randomSeed: 1 })
+  assert.ok('newRun' in settings.run)
+  const { newRun } = settings.run
+  return { settings, newRun, manifest: { ...planRun(newRun, seededRandom(1), 'self'), initialDigest: '' } }
+}
+
+function learnerOf(set: string[], actors = 0): Promise<LearnerCore> {
+  const { environment, wrappers, algorithm, network } = planned(set).manifest
+  const settings = { ...toySettings('Toy/Choice'), modules: [module], environment, wrappers, algorithm, network, actors }
+  return createLearner(settings, undefined, actorThreads(actors))
+}
+
+function advanced(learner: LearnerCore, updates: number): LearnerCore {
+  while (learner.updates < updates) learner.update()
+  return learner
+}
+
+test('goals select the algorithm and hindsight replay, unless it is turned off, and a printed run is read back', () => {
+  for (const [set, flags, algorithm, isOn] of [
+    [[], {}, 'apex', true],
+    [[CONTINUOUS], {}, 'sac', true],
+    [[CONTINUOUS, ...ZOO_ENTRY], { algo: 'sac' }, 'sac', true],
+    [['hindsight=false'], {}, 'ppo', false],
+    [['hindsight=false'], { algo: 'dqn' }, 'apex', false],
+    [[], { preset: 'classic' }, 'ppo', false],
+  ] as const) {
+    const { settings, newRun, manifest } = planned([...set], flags)
+    assert.deepEqual(
+      [manifest.algorithm.id, manifest.needs?.includes('hindsight') ?? false, newRun.hindsightWarning],
+      [algorithm, isOn, undefined],
+    )
+    assert.deepEqual(planned([], {}, settingsIn(JSON.parse(dryRun(settings, { flags: {}, file: null }, true)), {})).manifest, manifest)
+  }
+  assert.deepEqual(planned(['hindsight=true'], { algo: 'dqn' }).manifest, planned().manifest)
+})
+
+test('an obstacle is a warning, and an error where hindsight replay was asked for', () => {
+  for (const [set, flags, message] of [
+    [['env.penalty=0.5'], {}, /computeReward gives -1 where step 1 gave -1.5/],
+    [[], { algo: 'ppo' }, /it needs apex here, and ppo was chosen/],
+    [['frameStack=2'], {}, /the wrapper frameStack changes goals/],
+  ] as const) {
+    assert.match(planned([...set], flags).newRun.hindsightWarning!, message)
+    assert.throws(() => planned([...set, 'hindsight=true'], flags), { code: 'hindsight', message })
+  }
+  assert.match(planned(['n_epochs=2']).newRun.hindsightWarning!, /apex here, which does not accept the given settings/)
+  assert.throws(() => planned(['nStep=0']), /nStep of apex must be/)
+  assert.throws(() => planned(['hindsight=4']), /must be true or false/)
+  assert.throws(() => planned(['hindsight=true'], { env: 'CartPole-v1' }), /it needs a single agent, achieved_goal and desired_goal/)
+})
+
+test('runs and policies without hindsight replay continue without it', () => {
+  const { newRun, settings } = planned([], { algo: 'dqn' })
+  assert.doesNotThrow(() => requireProposed(planned(['hindsight=false'], { algo: 'dqn' }).manifest, { newRun }, settings))
+  assert.equal(forPolicy(planned().newRun, planned([], { algo: 'ppo' }).manifest.network).algorithm, 'ppo')
+})
+
+test('the defaults learn to flip 10 bits', async () => {
+  const { successRate } = advanced(await learnerOf(['env.bits=10']), 1_200).progress(false, null)
+  assert.ok(successRate! >= 0.9, String(successRate))
+})
+
+test('a learner resumes bit for bit with its replay buffer, and learns again without it', async () => {
+  for (const kind of ['nStep=3', CONTINUOUS]) {
+    const set = [kind, 'learningStarts=100', 'replayCapacity=150', 'batchSize=16', 'layers=8']
+    const [whole, resumed, emptied] = [advanced(await learnerOf(set), 21), await learnerOf(set), await learnerOf(set)]
+    resumed.restoreState(structuredClone(whole.saveState({ replay: true })))
+    emptied.restoreState(structuredClone(whole.saveState({ replay: false })))
+    assert.deepEqual(advanced(resumed, 50).saveState({ replay: true }), advanced(whole, 50).saveState({ replay: true }))
+    assert.ok(advanced(emptied, 50).steps > whole.steps)
+  }
+})
+
+test('a goal that never varies is normalised by the spread of the achieved ones', async () => {
+  const [moments] = advanced(await learnerOf([CONTINUOUS]), 1).normalisers().all
+  assert.ok(moments!.m2.every((sum) => sum / moments!.count > 0.1))
+})
+
+test('actor threads hand over the observations in which episodes terminate', async () => {
+  const learner = advanced(await learnerOf(['env.bits=2'], 1), 5)
+  const { statistics, steps } = learner.progress(false, null)
+  learner.dispose()
+  assert.ok(statistics['replay/size']! >= 1.5 * steps)
+})
