@@ -143,6 +143,6 @@ test('a damaged or foreign folder costs one line', async () => {
 
 test('export plays the given number of episodes, and refuses it where it plays none', async () => {
   const exported = (of: string) => said(['export', both, '--of', of, '--episodes', '2', '--out', join(home, `${of}.safetensors`)])
-  for (const of of ['swarm', 'mean']) assert.match((await exported(of)).out, / over 2 episodes\n$/)
+  for (const replica of ['swarm', 'mean']) assert.match((await exported(replica)).out, / over 2 episodes\n$/)
   assert.match((await exported('self')).err, /--episodes needs --of swarm or --of mean/)
 })

@@ -1,6 +1,6 @@
 /** The processes that torchrun or srun started on this node, and the cores of each. Pure. A variable that is no count is ignored. */
-import { coresOfEach } from './hosts.ts'
-import type { Variables } from './rendezvous.ts'
+
+type Variables = Readonly<Record<string, string | undefined>>
 
 /** This process included. Scripts copy srun's number into torchrun's variable, so the two are not multiplied. */
 export function ranksOnNode(variables: Variables): number {
@@ -11,9 +11,9 @@ export function ranksOnNode(variables: Variables): number {
 export function coresOfRank(available: number, variables: Variables): number | null {
   const tasks = slurmTasks(variables)
   const ranks = ranksOnNode(variables)
-  if (tasks === null) return ranks === 1 ? null : coresOfEach(available, ranks)
-  const ofTask = countOf(variables.SLURM_CPUS_PER_TASK) ?? coresOfEach(countOf(variables.SLURM_CPUS_ON_NODE) ?? available, tasks)
-  return ranks === 1 && ofTask >= available ? null : coresOfEach(Math.min(available, ofTask), ranks / tasks)
+  if (tasks === null) return ranks === 1 ? null : shareOf(available, ranks)
+  const ofTask = countOf(variables.SLURM_CPUS_PER_TASK) ?? shareOf(countOf(variables.SLURM_CPUS_ON_NODE) ?? available, tasks)
+  return ranks === 1 && ofTask >= available ? null : shareOf(Math.min(available, ofTask), ranks / tasks)
 }
 
 /** null: outside of srun. `2(x3),1` means two tasks on each of three nodes, and one on the fourth. */
@@ -24,6 +24,10 @@ function slurmTasks({ SLURM_STEP_TASKS_PER_NODE = '', SLURM_NODEID = '0' }: Vari
     if (Number(SLURM_NODEID) < nodes) return countOf(tasks)
   }
   return null
+}
+
+function shareOf(cores: number, ranks: number): number {
+  return Math.max(1, Math.floor(cores / ranks))
 }
 
 function countOf(text = ''): number | null {
