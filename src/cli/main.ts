@@ -4,7 +4,7 @@
  */
 
 import { readFile } from 'node:fs/promises'
-import { Command, CommanderError } from 'commander'
+import { Command, CommanderError, Help } from 'commander'
 import { harmless } from '../observe/format.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { nearest } from '../util/nearest.ts'
@@ -119,7 +119,11 @@ function buildProgram(context: Context, finish: (code: number) => void): Command
     command.configureHelp({ ...command.configureHelp(), optionDescription: (option) => option.description })
   }
   // One line for each command, so that the list fits a small terminal. Set last: commands that are added later would take it over.
-  program.configureHelp({ subcommandTerm: (command) => command.name(), visibleOptions: () => [] })
+  program.configureHelp({
+    subcommandTerm: (command) => command.name(),
+    visibleOptions: () => [],
+    formatHelp: (command, help) => Help.prototype.formatHelp.call(help, command, help).replace('\n\n', '\n'),
+  })
   return program
 }
 

@@ -7,7 +7,6 @@
 import type { Past } from '../observe/dashboard/history.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { MAX_RECORD_GROWTH_BYTES, STANDING_EVERY_STATS } from '../observe/limits.ts'
-import { addCurves, loadHostRecords, pastOf } from '../observe/reports/host-records.ts'
 import { type Life, type RecordedRun, RunRecord } from '../observe/reports/run-record.ts'
 import { movesSearch } from '../observe/search/history.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -15,6 +14,7 @@ import type { Log } from '../ports/log.ts'
 import type { Storage } from '../ports/storage.ts'
 import { recordOf } from '../store/records.ts'
 import { messageOf } from '../util/errors.ts'
+import { addCurves, loadHostRecords, pastOf } from './host-records.ts'
 import { MAX_EARLY_EVENTS } from './limits.ts'
 
 export interface RecordKeeperOptions {

@@ -5,8 +5,8 @@
 
 import { stat } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
+import { addCurves, loadHostRecords, type PeerRecord } from '../../daemon/host-records.ts'
 import { STATISTICS } from '../../learn/statistics.ts'
-import { addCurves, loadHostRecords, type PeerRecord } from '../../observe/reports/host-records.ts'
 import { RunRecord } from '../../observe/reports/run-record.ts'
 import type { ReplicaFacts, ReportedCheckpoint, RunReport } from '../../observe/reports/run-report.ts'
 import { readTensorFile } from '../../platform/node/bounded-file.ts'

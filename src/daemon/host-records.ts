@@ -1,9 +1,9 @@
 /** The records that were fetched from launched peers, and their curves on the time axis of another record of the run. */
 
-import type { Storage } from '../../ports/storage.ts'
-import { fetchedName, launchedPeers } from '../../store/hosts.ts'
-import type { Past } from '../dashboard/history.ts'
-import { RunRecord } from './run-record.ts'
+import type { Past } from '../observe/dashboard/history.ts'
+import { RunRecord } from '../observe/reports/run-record.ts'
+import type { Storage } from '../ports/storage.ts'
+import { fetchedName, launchedPeers } from '../store/hosts.ts'
 
 export interface PeerRecord {
   readonly id: string
