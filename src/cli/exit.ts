@@ -35,6 +35,7 @@ const USAGE_CODES = [
   'action_space',
   'bad_network',
   'init_from',
+  'demonstrations',
   'option',
   'opponent',
   'swarm_key_file',

@@ -91,7 +91,11 @@ export function watchLearning(
   const startMs = clock.now()
   const situation = {
     until: settings.until,
-    fromScratch: !joined && settings.initFrom === null && manifest.search === undefined && manifest.environment.players === undefined,
+    fromScratch:
+      !joined &&
+      !(settings.initFrom ?? settings.demonstrations) &&
+      manifest.search === undefined &&
+      manifest.environment.players === undefined,
     hasTimeLimit: maxEpisodeSteps !== null,
     hyperparameters: resolveHyperparameters(manifest.algorithm.id, manifest.algorithm.hyperparameters),
   }

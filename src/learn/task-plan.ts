@@ -22,6 +22,7 @@ import { assignedName, assignment } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { AlgorithmDefinition, Preset } from './algorithms/definition.ts'
 import { algorithmNamed } from './algorithms/registry.ts'
+import { withDemonstrations } from './defaults/demonstrated.ts'
 import { inheritedNetwork, inheritedWrappers } from './defaults/inherited.ts'
 import { type Normalisers, withNormalisers } from './defaults/normalisers.ts'
 import { fittedPreset } from './defaults/recipe.ts'
@@ -78,6 +79,8 @@ export interface Task extends TaskChoices {
   readonly survey?: Survey | null
   /** Whether a model of the user's own will replace the planned network. */
   readonly hasOwnModel?: true
+  /** Whether the policy is cloned from demonstrations first. */
+  readonly isCloned?: true
   /** Of the policy that the run starts from, which replaces the defaults. */
   readonly source?: Architecture
 }
@@ -133,7 +136,7 @@ export function planTask(task: Task): TaskPlan {
     return {
       wrappers: fitted === null ? wrappers : discounted(fitted.hyperparameters),
       network: withLogStd(withActivation(network, task.activation), task.logStdInit),
-      hyperparameters: fitted?.hyperparameters ?? (tuned ? hyperparameters : suited(task, wrapped)),
+      hyperparameters: withDemonstrations(fitted?.hyperparameters ?? (tuned ? hyperparameters : suited(task, wrapped)), task, chosen),
     }
   } finally {
     inner.close()

@@ -37,6 +37,8 @@ export interface PeerFlags {
   readonly search?: boolean | string | readonly string[] | Readonly<Record<string, string | true | readonly [low: number, high: number]>>
   /** Initial weights from an export or checkpoint. */
   readonly initFrom?: string
+  /** Episodes to imitate first: .npz, or a Minari dataset. */
+  readonly demonstrations?: string
   /** Name of the run. */
   readonly name?: string
   /** Same command on all machines: meet at HOST:PORT, or auto. */

@@ -73,6 +73,15 @@ export type PeerEvent =
   | SearchEvent
   /** Once, when the system has granted that this machine does not go to sleep for being idle while the peer learns. */
   | { readonly event: 'awake'; readonly message: string }
+  /** Before the first update of a run with `--demonstrations`: their size and mean return, and the cloned policy's greedy one (null: not evaluated). */
+  | {
+      readonly event: 'cloned'
+      readonly episodes: number
+      readonly steps: number
+      readonly demonstrated: number
+      readonly returnMean: number | null
+      readonly message: string
+    }
   | { readonly event: 'refused'; readonly peer: string; readonly code: string }
   /** `traceback`: in lines, of an exception on a host. */
   | { readonly event: 'warning'; readonly code: string; readonly message: string; readonly traceback?: string }

@@ -1,4 +1,5 @@
 /** What a learner is built from: the manifest's choices and this machine's. Structured-cloneable. */
+import type { Demonstration } from './demonstrations.ts'
 import type { Goals } from './goals.ts'
 import type { Chosen, MachineUse } from './machine.ts'
 import type { NetworkSpec } from './model.ts'
@@ -55,6 +56,8 @@ export interface LearnerSettings {
   readonly experienceShare?: number
   /** Every mix makes the optimiser begin anew, or averages its moments as well; absent: they stay as they are. */
   readonly moments?: MomentsPolicy
+  /** For an off-policy learner's batches, as its wrappers would give them; absent: this peer has none. */
+  readonly demonstrations?: readonly Demonstration[]
   /** Absent: the run is no search. */
   readonly search?: SearchSettings
   /** Environment steps a second at most; null or absent: as many as it can. */

@@ -65,6 +65,7 @@ export const RUN_FLAGS = {
   'share-experience': { value: '<x>', type: 'share', help: 'auto, adaptive, all, none, up to 0.2', otherwise: 'auto or none' },
   search: { value: '[ranges]', type: 'search', help: 'tune hyperparameters: default ranges, or NAME=LOW..HIGH,...' },
   'init-from': { value: '<file>', type: 'file', help: 'initial weights from an export or checkpoint' },
+  demonstrations: { value: '<file>', type: 'file', help: 'episodes to imitate first: .npz, or a Minari dataset' },
   name: { value: '<text>', type: 'name', help: 'name of the run' },
 } as const satisfies Flags
 

@@ -167,6 +167,7 @@ function proposeFor(
   const task: Task = {
     ...{ environment, environmentOptions: options, algorithm },
     ...(given.preset === undefined ? {} : { preset: given.preset }),
+    ...(given.demonstrations !== undefined && { isCloned: true }),
     ...choices,
     hyperparameters,
     given: Object.keys(own),
@@ -252,7 +253,7 @@ export function proposeProgramRun(
   randomSeed: number,
   faults: Faults,
 ): { readonly program: NewProgramRun } {
-  for (const name of ['env', 'algo', 'preset', 'moments', 'share-experience', 'init-from'] as const)
+  for (const name of ['env', 'algo', 'preset', 'moments', 'share-experience', 'init-from', 'demonstrations'] as const)
     if (name in withoutDefaults(given, { 'share-experience': 'auto' }))
       faults.add('usage', `${flag(name)} is for the built-in learners, and your training loop trains this run; leave it out.`)
   if (given.search)

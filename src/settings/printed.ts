@@ -185,6 +185,7 @@ export function localOf(settings: Map, inPython: boolean) {
     rendezvous: mapOf(settings.rendezvous).address,
     'no-http': settings.http === null || null,
     'init-from': settings.initFrom,
+    demonstrations: settings.demonstrations ?? null,
   })
   const checkpointSeconds = typeof checkpointMs === 'number' ? checkpointMs / 1_000 : undefined
   return {

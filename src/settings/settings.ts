@@ -74,6 +74,8 @@ export interface PeerSettings extends CopiedSettings {
   readonly checkpointMs: number
   /** The file with a new run's initial weights; null: they are drawn from its seed. */
   readonly initFrom: string | null
+  /** The file or Minari dataset from which a new run's policy is cloned. */
+  readonly demonstrations?: string
   /** The most that a run may need here; checked before joining. */
   readonly maxMemoryBytes: number
   /** The flags as they were typed, for the commands that this peer suggests. */
@@ -248,6 +250,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
       maxStepsPerSecond,
       checkpointMs: 1_000 * checkpointSeconds,
       initFrom: given['init-from'] ?? null,
+      ...(given.demonstrations !== undefined && { demonstrations: given.demonstrations }),
       maxMemoryBytes: given['max-memory'] ?? DEFAULT_MAX_MEMORY_BYTES,
       typed: typedFlags(withSearchText(sources.typed ?? sources.flags)),
     }),

@@ -106,7 +106,7 @@ export const simulationSchema = z.strictObject(shape)
 type Given = z.output<typeof simulationSchema>
 
 /** Of `start`, what decides a run, and how it learns. */
-const OF_START: readonly string[] = [...NEW_RUN_NAMES, 'set', 'threshold']
+const OF_START: readonly string[] = [...NEW_RUN_NAMES.filter((name) => name !== 'demonstrations'), 'set', 'threshold']
 
 function simulateFlagNames(): readonly string[] {
   return [...Object.keys(shape), ...OF_START]

@@ -41,6 +41,8 @@ const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'adaptive-ppo': ({ algorithm: { hyperparameters = {} } = {} }) =>
     hyperparameters.normaliseAdvantages === 'running' ||
     ['adaptiveKl', 'explorationSteps', 'endlessGamma', 'endlessLambda', 'optimiserMomentum'].some((name) => name in hyperparameters),
+  demonstrations: ({ algorithm: { hyperparameters = {} } = {} }) =>
+    'criticWarmupSteps' in hyperparameters || 'demonstrationShare' in hyperparameters,
   'deferred-rewards': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'normaliseRewards' && 'deferred' in options),
   grids: ({ wrappers = [] }) => wrappers.some(({ id }) => id === 'grid'),
   trials: ({ environment: { options = {} } = {} }) => 'trialEpisodes' in options,

@@ -45,14 +45,7 @@ export async function measure(run: SuiteRun): Promise<Result> {
     const { first } = await requirePython('python3', 'suite/sb3.py', [env.replace(/^gym:/, ''), steps, seed, episodes])
     return { figures: JSON.parse(first) }
   }
-  const { flags, modules } = await flagsOf(run)
-  const simulation = run.peers === undefined ? null : resolveSimulation({ ...flags, nodes: run.peers, rounds: MAX_ROUNDS })
-  const start = { command: 'start', addresses: [], file: null, modules, randomSeed: 0 } as const
-  const peer = await withSurvey(
-    simulation ? { ...simulation.peer, modules } : resolveSettings({ ...start, flags: { ...flags, until: `steps=${steps}` } }),
-  )
-  const { experience: _, ...plan } = planRun((peer.run as { newRun: NewRun }).newRun, seededRandom(seed), 'suite')
-  const settings = { ...learnerSettings(plan, peer, 'suite', false), deterministic: true }
+  const { simulation, peer, settings } = await planned(run)
   const { id, options } = settings.environment
   const played = { id, options: { ...options, ...(maxEpisodeSteps && { maxEpisodeSteps }) } }
   if (player === 'random' || player === 'heuristic') return play(run, played)
@@ -61,6 +54,19 @@ export async function measure(run: SuiteRun): Promise<Result> {
   const figures = await (simulation ? simulate({ ...simulation, peer }, curve) : train(settings, curve))
   vector.close()
   return { figures: { greedy: curve.points.at(-1)![1], ...figures }, curve: curve.points }
+}
+
+export async function planned(run: SuiteRun) {
+  const { steps, seed } = run
+  const { flags, modules } = await flagsOf(run)
+  const simulation = run.peers === undefined ? null : resolveSimulation({ ...flags, nodes: run.peers, rounds: MAX_ROUNDS })
+  const start = { command: 'start', addresses: [], file: null, modules, randomSeed: 0 } as const
+  const peer = await withSurvey(
+    simulation ? { ...simulation.peer, modules } : resolveSettings({ ...start, flags: { ...flags, until: `steps=${steps}` } }),
+  )
+  const { experience: _, ...plan } = planRun((peer.run as { newRun: NewRun }).newRun, seededRandom(seed), 'suite')
+  const settings = { ...learnerSettings(plan, peer, 'suite', false), deterministic: true }
+  return { simulation, peer, settings }
 }
 
 async function flagsOf({ env, steps, seed, flags, player }: SuiteRun) {

@@ -138,6 +138,14 @@ export const COMMON = {
 
 /** The same for algorithms with a replay buffer. */
 export const OFF_POLICY = {
+  demonstrationShare: {
+    kind: 'number',
+    initial: 0,
+    min: 0,
+    max: 0.9,
+    added: true,
+    about: 'share of each batch that is demonstrations, on the peer that has them; 0.25 with demonstrations',
+  },
   rolloutLength: { kind: 'integer', initial: 1, min: 1, max: 65_536, about: 'steps of each environment between rounds of updates' },
   updatesPerStep: { kind: 'number', initial: 1, min: 1e-6, max: 64, mutable: true, about: 'gradient steps per environment step' },
   learningStarts: {

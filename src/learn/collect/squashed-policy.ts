@@ -5,7 +5,8 @@ import { SquashedHead } from '../networks/heads/squashed.ts'
 import { requireBounds } from '../networks/networks.ts'
 import type { CollectorOptions, RolloutPolicy } from './collector.ts'
 
-export function squashedPolicy({ environment: all, network, random }: CollectorOptions): RolloutPolicy {
+/** `isTrained`: the policy is worth following from the first step. */
+export function squashedPolicy({ environment: all, network, random }: CollectorOptions, isTrained = false): RolloutPolicy {
   const { actionSpace, count, observationSpace, scaling } = all
   const { low, high } = requireBounds(actionSpace)
   const head = new SquashedHead(network, low, high)
@@ -14,7 +15,7 @@ export function squashedPolicy({ environment: all, network, random }: CollectorO
   return {
     act({ observations, actions }, { environment, into, parameters }) {
       if (environment.taken !== undefined) environment.taken(actions)
-      else if (into.version === 0) for (let i = 0; i < actions.length; i++) actions[i] = 2 * random.uniform() - 1
+      else if (into.version === 0 && !isTrained) for (let i = 0; i < actions.length; i++) actions[i] = 2 * random.uniform() - 1
       else {
         const scaled = prefix(room, observations.length)
         scaled.set(observations)

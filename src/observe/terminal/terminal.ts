@@ -207,6 +207,7 @@ export function eventLine(event: PeerEvent, nameOf: (peer: string) => string | u
         .map(harmless)
         .join('\n')}`
     case 'awake':
+    case 'cloned':
       return event.message
     case 'warning':
       return `warning: ${harmless(event.message)}${event.traceback === undefined ? '' : `\n${harmlessLines(event.traceback)}`}`

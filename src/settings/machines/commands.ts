@@ -65,7 +65,7 @@ export function exportCommand(
 
 /** Creates a run like this one that begins with the weights in `folder`. A launcher keeps its folder, and so replaces the run on its hosts. */
 export function successorCommand(settings: CommandSettings, manifest: Manifest, folder: string, more: Flags = {}): string {
-  const folders = { 'init-from': folder, 'data-dir': nextFolder(settings, folder) }
+  const folders = { 'init-from': folder, demonstrations: undefined, 'data-dir': nextFolder(settings, folder) }
   return caller() === 'train' ? flagsText({ ...more, ...folders }) : similarRun(settings, manifest, { ...more, ...folders })
 }
 

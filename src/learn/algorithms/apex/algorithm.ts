@@ -21,6 +21,7 @@ import { THREAD_ROLLOUT_STEPS } from '../../limits.ts'
 import { ladder, lowestThird } from '../../maths/epsilon.ts'
 import { forbid, maskSize } from '../../maths/masks.ts'
 import { doubleQTargets, duelingGradient, duelingValues, qLearningLoss } from '../../maths/q-losses.ts'
+import { type Actions, prefix } from '../../networks/heads/head.ts'
 import { requireDiscrete } from '../../networks/networks.ts'
 import { requireOutput } from '../../networks/policy-head.ts'
 import { type GoalSource, goalSource } from '../../replay/goal-source.ts'
@@ -31,6 +32,7 @@ import { replaySharing } from '../../sharing/shared-replay.ts'
 import { requireSharedScale } from '../../sharing/sharing.ts'
 import type { StateFields } from '../../state.ts'
 import type { Algorithm, AlgorithmContext } from '../algorithm.ts'
+import { DemonstratedRows } from '../demonstrated-rows.ts'
 import { withDefaults } from '../rules.ts'
 import type { Iteration, UpdateStep } from '../update.ts'
 import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
@@ -49,6 +51,9 @@ export class ApeX implements Algorithm {
   readonly #draws: SeededRandom
   readonly #source: ExperienceSource
   readonly #intake: Intake
+  readonly #demonstrated: DemonstratedRows | null
+  /** The rows of the batch that come from replay buffers. */
+  readonly #replayed: ReplayBatch<Actions>
   /** Of each environment, and how they follow from the hyperparameters. */
   readonly #epsilons: Float64Array
   readonly #ladder: () => Float64Array
@@ -113,9 +118,11 @@ export class ApeX implements Algorithm {
     this.#intake = new Intake({ ...own, source: this.#source, replay: this.#replay, episodes: this.episodes, draws, rows: all, gamma })
     const batch = replayBatch(rows, observationSize, flags)
     this.#batch = batch
+    this.#demonstrated = DemonstratedRows.of(settings, batch, { ...own, gamma })
+    this.#replayed = this.#demonstrated?.rest ?? batch
     this.sharing = foreignReplay(settings.experienceShare ?? 0, own, environment, {
       own: this.#replay,
-      batch,
+      batch: this.#replayed,
       open: unfinished(all, own.nStep),
     })
     this.#q = new Float32Array(rows * actions)
@@ -149,7 +156,7 @@ export class ApeX implements Algorithm {
 
   statistics(): Record<string, number> {
     const last = this.#last
-    const slots = this.sharing?.ownSlots ?? this.#batch.slots
+    const slots = this.sharing?.ownSlots ?? this.#replayed.slots
     const statistics: Record<string, number> = {
       'train/loss': last.loss,
       'losses/q_values': mean(this.#q),
@@ -180,8 +187,9 @@ export class ApeX implements Algorithm {
     const { observations, actions, rewards, discounts, nextObservations, nextMasks = null, weights } = this.#batch
     const last = this.#last
 
-    if (this.sharing === null) this.#replay.sample(this.#draws, importanceExponent, this.#batch)
+    if (this.sharing === null) this.#replay.sample(this.#draws, importanceExponent, this.#replayed)
     else this.sharing.sample(this.#draws, importanceExponent)
+    this.#demonstrated?.sample(this.#draws)
     this.#intake.rediscount(discounts)
     network.forward(this.target, nextObservations, rows)
     duelingValues(network.output('value'), network.output('advantage'), this.#targetQ)
@@ -194,6 +202,7 @@ export class ApeX implements Algorithm {
     duelingValues(network.output('value'), network.output('advantage'), this.#q)
     last.loss = qLearningLoss(this.#q, actions, this.#targets, weights, huberThreshold, this.#tdErrors, this.#dQ)
     if (this.update.accepts(last.loss)) {
+      this.#demonstrated?.imitateChoices(this.#q, this.#tdErrors, this.#dQ, this.update.scheduleSteps)
       duelingGradient(this.#dQ, network.outputGradient('value'), network.outputGradient('advantage'))
       network.backward(parameters, observations, rows, this.#gradient)
       this.update.apply(this.#gradient)
@@ -212,8 +221,10 @@ export class ApeX implements Algorithm {
 
   /** By the errors of the batch. */
   #prioritise(): void {
-    if (this.sharing === null) this.#replay.update(this.#batch.slots, this.#tdErrors)
-    else this.sharing.update(this.#tdErrors)
+    const { slots } = this.#replayed
+    const errors = prefix(this.#tdErrors, slots.length)
+    if (this.sharing === null) this.#replay.update(slots, errors)
+    else this.sharing.update(errors)
   }
 }
 

@@ -10,6 +10,7 @@ export const HYPERPARAMETERS = {
   batchSize: { ...OFF_POLICY.batchSize, initial: 64 },
   replayCapacity: OFF_POLICY.replayCapacity,
   byteObservations: OFF_POLICY.byteObservations,
+  demonstrationShare: OFF_POLICY.demonstrationShare,
   hindsight: OFF_POLICY.hindsight,
   nStep: { kind: 'integer', initial: 3, min: 1, max: 1_000, sb3: 'n_steps', about: 'steps of the n-step return' },
   gamma: COMMON.gamma,

@@ -39,7 +39,7 @@ export interface Observed {
 
 type Settings = Pick<
   Hyperparameters,
-  'adaptiveKl' | 'explorationSteps' | 'endlessGamma' | 'endlessLambda' | 'gamma' | 'lambda' | 'normaliseAdvantages'
+  'adaptiveKl' | 'explorationSteps' | 'endlessGamma' | 'endlessLambda' | 'gamma' | 'lambda' | 'normaliseAdvantages' | 'criticWarmupSteps'
 >
 
 export class Adaptation {
@@ -76,6 +76,12 @@ export class Adaptation {
     return this.#hasTerminated ? lambda : (endlessLambda ?? lambda)
   }
 
+  /** Factor of the policy's steps with so many steps behind the replica: 0 during the critic's warm-up, then rising to 1 over as long again. */
+  warmth(steps: number): number {
+    const { criticWarmupSteps: warmUp } = this.#settings
+    return warmUp === 0 ? 1 : within(steps / warmUp - 1, { least: 0, most: 1 })
+  }
+
   /** The variance by which a rollout's advantages are standardised. One in which little happened then moves the policy little. */
   atLeastRecent(variance: number): number {
     if (Number.isFinite(variance)) this.#variance = VARIANCE_DECAY * this.#variance + (1 - VARIANCE_DECAY) * variance
@@ -87,7 +93,7 @@ export class Adaptation {
     const { adaptiveKl, explorationSteps } = this.#settings
     this.#hasTerminated ||= terminated
     if (!Number.isFinite(kl) || !Number.isFinite(entropy)) return
-    if (adaptiveKl !== null)
+    if (adaptiveKl !== null && this.warmth(stepsBefore) > 0)
       this.policyRate = within(
         this.policyRate * within(1 + (RATE_CHANGE.most - 1) * (1 - kl / (adaptiveKl * rateShare)), RATE_CHANGE),
         POLICY_RATE,

@@ -65,7 +65,9 @@ export class PPO implements Algorithm {
   readonly #loss: PpoLoss
   readonly #coefficients: PpoCoefficients
   readonly #adaptation: Adaptation
-  /** Null: the learning rate is not adapted. */
+  /** Of this iteration: see `Adaptation.warmth`. */
+  #warmth = 1
+  /** Null: the policy has the critic's learning rate. */
   readonly #policyRate: PolicyRate | null
   readonly #sums = new Sums()
   /** Approximate KL of a minibatch at which the updates on this rollout end. */
@@ -121,7 +123,7 @@ export class PPO implements Algorithm {
     }
     this.#loss = new PpoLoss(this.network, this.#policy, batchRows)
     this.#adaptation = new Adaptation(own, actionSpace.kind === 'discrete' ? 0 : actionSpace.low.length)
-    this.#policyRate = own.adaptiveKl === null ? null : new PolicyRate(this.network, this.parameters)
+    this.#policyRate = own.adaptiveKl === null && own.criticWarmupSteps === 0 ? null : new PolicyRate(this.network, this.parameters)
     const { clipRange, valueClipRange, valueCoefficient, entropyCoefficient } = own
     this.#coefficients = { clipRange, valueClipRange, valueCoefficient, entropyCoefficient }
     const updates = own.epochs * batches
@@ -136,6 +138,7 @@ export class PPO implements Algorithm {
   *#iterate(steps: number, rateFactor: number, share: Share | null): Together<Iteration> {
     const { clipRange, finalClipRange, learningRate, entropyCoefficient, targetKl, normaliseAdvantages } = this.#settings
     const adaptation = this.#adaptation
+    this.#warmth = adaptation.warmth(steps)
     this.#resize(share)
     const { rollout, samples, minibatches } = this.#at
     const { advantages, returns, absent } = samples
@@ -191,7 +194,7 @@ export class PPO implements Algorithm {
     }
     const { isOn, policyRate, gamma, lambda, entropyBonus } = this.#adaptation
     if (isOn) {
-      statistics['train/policy_learning_rate'] = policyRate * this.update.learningRate
+      statistics['train/policy_learning_rate'] = this.#warmth * policyRate * this.update.learningRate
       statistics['train/gamma'] = gamma
       statistics['train/gae_lambda'] = lambda
       statistics['train/entropy_bonus'] = entropyBonus
@@ -315,7 +318,8 @@ export class PPO implements Algorithm {
     this.#sums.addKl(terms.surrogate.approximateKl)
     if (terms.surrogate.approximateKl > this.#mostKl) return false
     const step = () => this.update.apply(this.#gradient)
-    if (this.#policyRate?.scaled(this.#adaptation.policyRate, step) ?? step()) this.#sums.addUpdate(terms, this.update.gradientNorm)
+    const adapted = this.#settings.adaptiveKl === null ? null : this.#adaptation.policyRate
+    if (this.#policyRate?.scaled(adapted, this.#warmth, step) ?? step()) this.#sums.addUpdate(terms, this.update.gradientNorm)
     return true
   }
 }

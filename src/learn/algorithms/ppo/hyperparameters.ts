@@ -87,6 +87,14 @@ export const HYPERPARAMETERS = {
     added: true,
     about: 'steps over which a floor under the entropy falls away; those in which all episodes have the same return do not count',
   },
+  criticWarmupSteps: {
+    kind: 'integer',
+    initial: 0,
+    min: 0,
+    max: 1e12,
+    added: true,
+    about: "steps in which only the critic learns; the policy's learning rate then rises over as many. Set by demonstrations",
+  },
   endlessGamma: {
     kind: 'optional',
     initial: null,

@@ -19,6 +19,7 @@ import { InlineActors } from '../../collect/inline-actors.ts'
 import { squashedPolicy } from '../../collect/squashed-policy.ts'
 import { actorLoss, criticLoss, softTargets, temperatureGradient } from '../../maths/sac-losses.ts'
 import { drawNoise, squashedGradient, squashedSample } from '../../maths/squashed-samples.ts'
+import type { Actions } from '../../networks/heads/head.ts'
 import { requireBounds, requireCritics } from '../../networks/networks.ts'
 import { type GoalSource, goalSource } from '../../replay/goal-source.ts'
 import { Intake, requireCapacity, storedGamma, unfinished } from '../../replay/intake.ts'
@@ -26,6 +27,7 @@ import { PrioritisedReplay, type ReplayBatch, replayBatch } from '../../replay/r
 import { replaySharing } from '../../sharing/shared-replay.ts'
 import type { StateFields } from '../../state.ts'
 import type { Algorithm, AlgorithmContext } from '../algorithm.ts'
+import { DemonstratedRows } from '../demonstrated-rows.ts'
 import { withDefaults } from '../rules.ts'
 import type { Iteration, UpdateStep } from '../update.ts'
 import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
@@ -52,6 +54,9 @@ export class SAC implements Algorithm {
   readonly #replay: PrioritisedReplay
   readonly #source: InlineActors
   readonly #intake: Intake
+  readonly #demonstrated: DemonstratedRows | null
+  /** The rows of the batch that come from replay buffers. */
+  readonly #replayed: ReplayBatch<Actions>
   readonly #draws: SeededRandom
   readonly #batch: ReplayBatch<Float32Array>
   /** The batch's observations, then its next ones, where actor and critics read them without a copy [2 n, d]. */
@@ -94,7 +99,9 @@ export class SAC implements Algorithm {
     this.update = makeUpdateStep(this.network, this.parameters)
     this.episodes = new Episodes(count, settings.threshold)
     const random = seededRandom(settings.actorSeed, 'actions')
-    const collector = new Collector({ environment, network: this.network, random, seed: settings.actorSeed }, squashedPolicy)
+    const collector = new Collector({ environment, network: this.network, random, seed: settings.actorSeed }, (options) =>
+      squashedPolicy(options, own.criticWarmupSteps > 0),
+    )
     this.#source = new InlineActors(collector, experienceShape(environment, own.rolloutLength))
     this.#draws = seededRandom(settings.actorSeed, 'replay')
     const { episodes } = this
@@ -115,6 +122,8 @@ export class SAC implements Algorithm {
       nextObservations: this.#bothObservations.subarray(rows * observationSize),
       actions: new Float32Array(rows * width),
     }
+    this.#demonstrated = DemonstratedRows.of(settings, this.#batch, { ...own, nStep: 1, gamma })
+    this.#replayed = this.#demonstrated?.rest ?? this.#batch
     this.sharing = this.#foreignReplay(settings.experienceShare ?? 0, count, { observationSize, actions: null, actionWidth: width })
     this.#noise = new Float32Array(rows * width)
     this.#acted = new Float32Array(rows * width)
@@ -133,7 +142,8 @@ export class SAC implements Algorithm {
     iteration.othersSteps = others
     const isDue = this.#intake.collect(this.parameters)
     if (this.#intake.hadBadReward()) this.update.skip('reward')
-    if (isDue) this.#descend()
+    const { criticWarmupSteps, learningStarts } = this.#settings
+    if (isDue) this.#descend(criticWarmupSteps > 0 && steps < learningStarts + criticWarmupSteps)
     return iteration
   }
 
@@ -145,7 +155,7 @@ export class SAC implements Algorithm {
 
   statistics(): Record<string, number> {
     const last = this.#last
-    const slots = this.sharing?.ownSlots ?? this.#batch.slots
+    const slots = this.sharing?.ownSlots ?? this.#replayed.slots
     const statistics: Record<string, number> = {
       'train/actor_loss': last.actorLoss,
       'train/critic_loss': last.criticLoss,
@@ -177,22 +187,24 @@ export class SAC implements Algorithm {
   ): SAC['sharing'] {
     if (share === 0) return null
     return replaySharing({
-      ...{ own: this.#replay, batch: this.#batch, alpha: 0, share, open: unfinished(rows, 1) },
+      ...{ own: this.#replay, batch: this.#replayed, alpha: 0, share, open: unfinished(rows, 1) },
       format: { kind: 'transitions', bytes: this.#settings.byteObservations, ...actions },
     })
   }
 
-  #descend(): void {
+  /** `criticsOnly`: actor and temperature get no gradient. */
+  #descend(criticsOnly: boolean): void {
     const { network, parameters, target, update } = this
     const { actorPeriod, targetShare } = this.#settings
     const last = this.#last
-    if (this.sharing === null) this.#replay.sample(this.#draws, 0, this.#batch)
+    if (this.sharing === null) this.#replay.sample(this.#draws, 0, this.#replayed)
     else this.sharing.sample(this.#draws, 0)
+    this.#demonstrated?.sample(this.#draws)
     this.#intake.rediscount(this.#batch.discounts)
     this.#scaling?.apply(this.#bothObservations)
     this.#scaleRewards?.(this.#batch.rewards)
-    this.#criticsGradient()
-    const withActor = update.optimiser.count % actorPeriod === 0
+    this.#criticsGradient(criticsOnly)
+    const withActor = !criticsOnly && update.optimiser.count % actorPeriod === 0
     if (withActor) this.#actorGradient()
     if (!update.accepts(last.criticLoss + (withActor ? last.actorLoss : 0)) || !update.apply(this.#gradient)) return
     network.follow(target, parameters, targetShare)
@@ -200,7 +212,7 @@ export class SAC implements Algorithm {
   }
 
   /** Of critics and temperature. Critics that normalise batches see (s, a) and (s', a') together, so that both have the same statistics. */
-  #criticsGradient(): void {
+  #criticsGradient(holdsTemperature: boolean): void {
     const { observations, actions, rewards, discounts, nextObservations } = this.#batch
     const critics = this.#critics
     const last = this.#last
@@ -227,7 +239,7 @@ export class SAC implements Algorithm {
       last.criticLoss += criticLoss(critics.output(name).subarray(0, rows), this.#targets, dQ.subarray(0, rows))
     }
     const temperatureSlope = temperatureGradient(this.#logProbs, this.#targetEntropy)
-    critics.outputGradient('logTemperature')[0] = temperatureSlope
+    critics.outputGradient('logTemperature')[0] = holdsTemperature ? 0 : temperatureSlope
     critics.backward(this.parameters, inputs, batch, this.#gradient)
     last.logProb = -temperatureSlope - this.#targetEntropy
   }
@@ -247,6 +259,7 @@ export class SAC implements Algorithm {
     const dActions = critics.actionGradient(parameters, rows)
     const [dMean, dLogStd] = [network.outputGradient('mean'), network.outputGradient('logStd')]
     squashedGradient(network.output('mean'), network.output('logStd'), this.#noise, dActions, temperature / rows, dMean, dLogStd)
+    this.#demonstrated?.imitateActions(network.output('mean'), dActions, dMean, this.update.scheduleSteps)
     network.backward(parameters, observations, rows, this.#gradient)
   }
 

@@ -10,6 +10,15 @@ export const HYPERPARAMETERS = {
   batchSize: OFF_POLICY.batchSize,
   replayCapacity: { ...OFF_POLICY.replayCapacity, initial: 300_000 },
   byteObservations: OFF_POLICY.byteObservations,
+  demonstrationShare: OFF_POLICY.demonstrationShare,
+  criticWarmupSteps: {
+    kind: 'integer',
+    initial: 0,
+    min: 0,
+    max: 1e12,
+    added: true,
+    about: 'steps after learningStarts in which only the critics learn; above 0, the first actions are not random. Set by demonstrations',
+  },
   hindsight: OFF_POLICY.hindsight,
   gamma: COMMON.gamma,
   targetShare: {

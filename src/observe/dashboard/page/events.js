@@ -97,6 +97,7 @@ function describe(event) {
     case 'refused':
       return `${peerLabel(event.peer)}: ${event.code}`
     case 'awake':
+    case 'cloned':
     case 'host':
     case 'warning':
     case 'error':

@@ -1,0 +1,173 @@
+/**
+ * `--demonstrations` in a daemon. The creator of a run checks them before its learner is built, clones the policy before anybody can join, and
+ * keeps a copy in its data folder, from which an off-policy learner gets them again after a resume. Fails with `demonstrations`.
+ */
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
+import { sourceOf } from '../envs/source.ts'
+import { hasTrials } from '../envs/trials/option.ts'
+import { algorithmNamed } from '../learn/algorithms/registry.ts'
+import { elementsOf } from '../learn/demonstrations/columns.ts'
+import { stepsOf } from '../learn/demonstrations/items.ts'
+import { MAX_FILE_BYTES } from '../learn/demonstrations/limits.ts'
+import { readEpisodes, type Spaces } from '../learn/demonstrations/read.ts'
+import { wrapEpisodes } from '../learn/demonstrations/wrapped.ts'
+import type { PeerEvent } from '../observe/events.ts'
+import { mean, plural } from '../observe/format.ts'
+import type { PeerPorts, Run } from '../peer/run/run.ts'
+import { registerOwn } from '../platform/node/modules/own-network.ts'
+import { readDemonstrations } from '../policies/files/demonstrations.ts'
+import type { Demonstration } from '../ports/demonstrations.ts'
+import type { LearnerSettings } from '../ports/learner-settings.ts'
+import type { Replica } from '../ports/replica.ts'
+import type { PeerSettings } from '../settings/settings.ts'
+import { decodeNpz } from '../store/formats/npz.ts'
+import { digitsOf } from '../store/numbered-files.ts'
+import { byCaller, flag } from '../util/advice.ts'
+import { equalBytes } from '../util/bytes.ts'
+import { GrapevineError, messageOf } from '../util/errors.ts'
+
+/** Without a time limit, an episode of the cloned policy is cut at so many times the longest demonstration. */
+const LONGEST_EPISODE_TIMES = 10
+
+const copyName = (run: string) => `demonstrations/${digitsOf(run)}.npz`
+
+interface Context {
+  readonly settings: PeerSettings
+  readonly ports: Pick<PeerPorts, 'storage' | 'workers'>
+  readonly signal: AbortSignal
+  readonly warn: (code: string, message: string) => void
+}
+
+interface Checked {
+  readonly bytes: Uint8Array
+  readonly episodes: readonly Demonstration[]
+  readonly spaces: Spaces
+  readonly settings: LearnerSettings
+}
+
+export class Demonstrations {
+  readonly #context: Context
+  /** Of a new run, until it is cloned. */
+  #pending: Checked | null = null
+
+  constructor(context: Context) {
+    this.#context = context
+  }
+
+  /** As `PeerPorts.withDemonstrations`. */
+  readonly forLearner = async (settings: LearnerSettings, run: string | null): Promise<LearnerSettings> => {
+    const source = this.#context.settings.demonstrations
+    const replays = Number(settings.algorithm.hyperparameters.demonstrationShare) > 0
+    if (source === undefined && (run === null || !replays)) return settings
+    try {
+      const given =
+        source === undefined ? null : await readDemonstrations(source, settings.environment.options.python, this.#context.signal)
+      const bytes = run === null ? given : await this.#kept(run, given)
+      if (bytes === null) return settings
+      const spaces = spacesOf(settings)
+      const episodes = readEpisodes(decodeNpz(bytes, MAX_FILE_BYTES), spaces, elementsOf(settings.network.input))
+      if (run === null) this.#pending = { bytes, episodes, spaces, settings }
+      return replays ? withReplayed(settings, episodes, spaces) : settings
+    } catch (error) {
+      this.#context.signal.throwIfAborted()
+      if (error instanceof GrapevineError) throw error
+      // Python's own come through a temporary file.
+      const where = source === undefined ? ` in ${copyName(run!)} of the data folder` : byCaller({ shell: ` in ${source}`, train: '' })
+      throw new GrapevineError('demonstrations', 'local', `Cannot learn from the demonstrations${where}: ${messageOf(error)}.`)
+    }
+  }
+
+  /** Gives a new run's learner the cloned policy. Returns what to report of it; null: there was nothing to clone. */
+  async clone({ id, learner }: Run): Promise<PeerEvent | null> {
+    const checked = this.#pending
+    if (checked === null) return null
+    this.#pending = null
+    const replica = await this.#fit(checked, (await learner.snapshot()).parameters)
+    await learner.adopt(replica)
+    await this.#context.ports.storage.write(copyName(id), checked.bytes)
+    const { episodes } = checked
+    const demonstrated = episodes.reduce((sum, { rewards }) => rewards.reduce((a, b) => a + b, sum), 0) / episodes.length
+    const returnMean = await this.#evaluate(checked, replica)
+    const reached = returnMean === null ? '' : `; its own is ${mean(returnMean)}`
+    const message = `Cloned the policy from ${plural(episodes.length, 'episode')} with a mean return of ${mean(demonstrated)}${reached}.`
+    return { event: 'cloned', episodes: episodes.length, steps: stepsOf(episodes), demonstrated, returnMean, message }
+  }
+
+  /** Those with which an existing run was created. */
+  async #kept(run: string, given: Uint8Array | null): Promise<Uint8Array | null> {
+    const kept = await this.#context.ports.storage.read(copyName(run))
+    if (given !== null && (kept === null || !equalBytes(kept, given))) {
+      const began = kept === null ? 'has none' : 'began with others'
+      throw new Error(
+        `the run in this data folder ${began}; leave ${flag('demonstrations')} out to continue it, or give another ${flag('data-dir')}`,
+      )
+    }
+    if (kept === null)
+      this.#context.warn(
+        'demonstrations',
+        `${copyName(run)} is missing in the data folder, so this run continues without its demonstrations.`,
+      )
+    return kept
+  }
+
+  /** In this thread, which has nothing else to do yet. */
+  async #fit(checked: Checked, initial: Float32Array): Promise<Replica> {
+    const [{ clonePolicy }, { createEngine }] = await Promise.all([
+      import('../learn/demonstrations/clone.ts'),
+      import('../engines/create.ts'),
+    ])
+    const { run } = this.#context.settings
+    await registerOwn({ ...checked.settings, modules: [] })
+    const engine = await createEngine(checked.settings.engine, { deterministic: checked.settings.deterministic })
+    const cloning = clonePolicy({ ...checked, engine, initial, keepsLogStd: 'newRun' in run && run.newRun.logStdInit !== undefined })
+    for (;;) {
+      const { done, value } = cloning.next()
+      if (done) return value
+      await nextTurn()
+      this.#context.signal.throwIfAborted()
+    }
+  }
+
+  /** The greedy return; null where the environment fails, for example because it allows no further instances. */
+  async #evaluate({ settings, episodes }: Checked, replica: Replica): Promise<number | null> {
+    const { ports, signal, warn } = this.#context
+    const { id, options } = settings.environment
+    const { maxEpisodeSteps: limit = findEnvironment(id, options).maxEpisodeSteps } = options
+    const longest = episodes.reduce((most, { rewards }) => Math.max(most, rewards.length), 0)
+    const limited = limit === null ? { ...options, maxEpisodeSteps: LONGEST_EPISODE_TIMES * longest } : options
+    const evaluator = ports.workers.evaluator({ ...settings, environment: { id, options: limited } })
+    const stop = () => void evaluator.stop()
+    signal.addEventListener('abort', stop)
+    try {
+      return (await evaluator.evaluate(replica, settings.weightsSeed)).deterministic
+    } catch (error) {
+      signal.throwIfAborted()
+      warn('demonstrations', `The cloned policy could not be evaluated, and training begins all the same: ${messageOf(error)}`)
+      return null
+    } finally {
+      signal.removeEventListener('abort', stop)
+      await evaluator.stop()
+    }
+  }
+}
+
+/** Of the learner's environment. Throws where its episodes cannot be demonstrated. */
+export function spacesOf({ environment: { id, options } }: LearnerSettings): Spaces {
+  const one = sourceOf(id).kind === 'program' || hasTrials(options) ? null : makeVectorEnv(id, 1, options)
+  one?.close()
+  if (one === null || one.count > 1 || one.movers !== undefined)
+    throw new Error(
+      `they are not supported with several agents, games, trials or agents that a program drives; leave ${flag('demonstrations')} out`,
+    )
+  const { observationSpace, actionSpace, actionMasks } = one
+  return { observationSpace, actionSpace, masked: actionMasks !== undefined, stored: findEnvironment(id, options).storedSpaces?.[0] }
+}
+
+/** The settings of an off-policy learner that keeps these in its batches. */
+export function withReplayed(settings: LearnerSettings, episodes: readonly Demonstration[], spaces: Spaces): LearnerSettings {
+  const { id, normalisation } = algorithmNamed(settings.algorithm.id)
+  if (spaces.masked && episodes[0]!.masks === null)
+    throw new Error(`this environment has action masks, which ${id} needs for each step; add the array "action_masks"`)
+  return { ...settings, demonstrations: wrapEpisodes(episodes, spaces, settings, normalisation === 'deferred').episodes }
+}

@@ -1,0 +1,84 @@
+"""Episodes as the arrays of an .npz file for `--demonstrations`. Raises ValueErrors whose text follows a colon."""
+
+from __future__ import annotations
+
+import os
+from collections import defaultdict
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+import numpy
+from gymnasium import spaces
+from numpy.typing import NDArray
+
+from .actions import mask_layout
+from .mask_sources import MASK, has_mask
+from .masks import BadMask
+
+# As MAX_FILE_BYTES in learn/demonstrations/limits.ts.
+BYTES_MAX = 512 * 2**20
+TOO_LARGE = f"the episodes take more than the limit of {BYTES_MAX >> 20} MiB; use fewer"
+
+
+class Arrays:
+    """Each grows by rows."""
+
+    def __init__(self) -> None:
+        self._rows: dict[str, list[NDArray[Any]]] = defaultdict(list)
+        self._bytes = 0
+
+    def add(self, name: str, rows: Any) -> None:
+        """Keeps a copy, since environments write into what they have returned."""
+        self._rows[name].append(numpy.array(rows))
+        self._bytes += self._rows[name][-1].nbytes
+        if self._bytes > BYTES_MAX:
+            raise ValueError(TOO_LARGE)
+
+    def joined(self) -> dict[str, Any]:
+        return {name: numpy.concatenate(rows) for name, rows in self._rows.items()}
+
+    def save(self, path: str | os.PathLike[str]) -> None:
+        numpy.savez(path, **self.joined())
+
+
+def leaves(name: str, space: Any, value: Any) -> Iterator[tuple[str, Any, Any]]:
+    """The name, space and value of each array in a value of `space`. Text is left out."""
+    if not isinstance(space, (spaces.Dict, spaces.Tuple)):
+        if space.shape is not None:
+            yield name, space, value
+        return
+    for key, part in space.items() if isinstance(space, spaces.Dict) else enumerate(space):
+        try:
+            inner = value[key]
+        except (KeyError, IndexError, TypeError):
+            raise ValueError(f'"{name}" lacks the part {key!r} of its space') from None
+        yield from leaves(f"{name}/{key}", part, inner)
+
+
+def of_minari(dataset: Any) -> Arrays:
+    """Masks come from the observations, or from infos that were recorded."""
+    seen, done = dataset.observation_space, dataset.action_space
+    if dataset.total_steps * sum(numpy.asarray(value).nbytes for *_, value in leaves("", seen, seen.sample())) > BYTES_MAX:
+        raise ValueError(TOO_LARGE)
+    arrays, layout = Arrays(), mask_layout(done)
+    for number, episode in enumerate(dataset.iterate_episodes()):
+        for name, _, rows in (*leaves("observations", seen, episode.observations), *leaves("actions", done, episode.actions)):
+            arrays.add(name, rows)
+        steps = len(episode.rewards)
+        is_last = numpy.arange(steps) == steps - 1
+        terminated = is_last & numpy.asarray(episode.terminations, bool)
+        for name, rows in {"rewards": episode.rewards, "terminations": terminated, "truncations": is_last & ~terminated}.items():
+            arrays.add(name, rows)
+        masks = (episode.observations if has_mask(seen, layout) else episode.infos or {}).get(MASK)
+        for step in range(0 if masks is None else steps + 1):
+            try:
+                arrays.add("action_masks", [layout.allowed(_row(masks, step), step == steps)])
+            except (BadMask, IndexError):
+                raise ValueError(f"in episode {number}, step {step}, the action mask is missing or does not fit {done}") from None
+    return arrays
+
+
+def _row(rows: Any, i: int) -> Any:
+    if isinstance(rows, Mapping):
+        return {key: _row(part, i) for key, part in rows.items()}
+    return tuple(_row(part, i) for part in rows) if isinstance(rows, tuple) else rows[i]

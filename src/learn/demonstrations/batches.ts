@@ -1,0 +1,69 @@
+/** Minibatches of demonstrated steps: drawn uniformly, or for a recurrent layer as sequences that go on from one minibatch to the next. */
+import type { Memory } from '../../engines/engine.ts'
+import { allocateActions } from '../../envs/buffers.ts'
+import type { Space } from '../../envs/types.ts'
+import type { Demonstration } from '../../ports/demonstrations.ts'
+import type { SeededRandom } from '../../util/random.ts'
+import type { Actions } from '../networks/heads/head.ts'
+
+export const BATCH_ROWS = 128
+
+/** Side by side in a recurrent minibatch, which leaves 16 steps to each. */
+const SEQUENCES = 8
+
+export class Batches {
+  readonly observations: Float32Array
+  readonly actions: Actions
+  readonly masks: Uint8Array | null
+  readonly memory: Memory | null = null
+  readonly #random: SeededRandom
+  readonly #episodes: readonly Demonstration[]
+  /** The episode of each step, so that long ones are drawn more often. */
+  readonly #owners: Int32Array
+  readonly #cursors: { readonly episode: Demonstration; step: number }[] = []
+
+  /** `units`: of the recurrent layer. */
+  constructor(episodes: readonly Demonstration[], space: Space, units: number | undefined, random: SeededRandom) {
+    const { observations, masks, rewards } = episodes[0]!
+    const lengthOf = (values: ArrayLike<number>) => (BATCH_ROWS * values.length) / (rewards.length + 1)
+    this.observations = new Float32Array(lengthOf(observations))
+    this.actions = allocateActions(space, BATCH_ROWS)
+    this.masks = masks && new Uint8Array(lengthOf(masks))
+    this.#random = random
+    this.#episodes = episodes
+    this.#owners = Int32Array.from(episodes.flatMap((episode, i) => Array.from(episode.rewards, () => i)))
+    if (units === undefined) return
+    const states = new Float32Array(SEQUENCES * units)
+    this.memory = { states, after: states.slice(), begins: new Uint8Array(BATCH_ROWS) }
+  }
+
+  /** Fills its arrays. */
+  draw(): void {
+    const { memory } = this
+    memory?.states.set(memory.after!)
+    for (let row = 0; row < BATCH_ROWS; row++) {
+      const { episode, step } = memory === null ? this.#any() : this.#following(row % SEQUENCES)
+      if (memory !== null) memory.begins![row] = Number(step === 0)
+      copyRow(episode.observations, step, this.observations, row)
+      copyRow(episode.actions, step, this.actions, row)
+      if (this.masks !== null) copyRow(episode.masks!, step, this.masks, row)
+    }
+  }
+
+  #any() {
+    const episode = this.#episodes[this.#owners[this.#random.below(this.#owners.length)]!]!
+    return { episode, step: this.#random.below(episode.rewards.length) }
+  }
+
+  #following(sequence: number) {
+    const cursor = this.#cursors[sequence]
+    if (cursor !== undefined && ++cursor.step < cursor.episode.rewards.length) return cursor
+    this.#cursors[sequence] = { episode: this.#episodes[this.#random.below(this.#episodes.length)]!, step: 0 }
+    return this.#cursors[sequence]
+  }
+}
+
+function copyRow(from: ArrayLike<number>, step: number, into: Actions | Uint8Array, row: number): void {
+  const width = into.length / BATCH_ROWS
+  for (let k = 0; k < width; k++) into[row * width + k] = from[step * width + k]!
+}

@@ -1,0 +1,69 @@
+/** Which arrays of a file hold an environment's observations and actions, and how each becomes columns of our flat rows. Pure. */
+import { sizeOf } from '../../envs/spaces.ts'
+import type { BoxSpace, Space } from '../../envs/types.ts'
+
+export interface Column {
+  /** What follows the array's name: empty, or "/KEY" for each level of a Dict or Tuple. */
+  readonly path: string
+  /** Of one step. */
+  readonly shape: readonly number[]
+  /** Of discrete values: how many each element has, and its first. */
+  readonly choices?: { readonly counts: readonly number[]; readonly starts: readonly number[] }
+  /** An image whose channels come first in the file. */
+  readonly channelsFirst?: boolean
+}
+
+/** As the Python bridge's stored_spaces.py writes a space of Gymnasium. */
+interface Stored {
+  readonly kind: string
+  readonly keys?: readonly (string | number)[]
+  readonly parts?: readonly Stored[]
+  readonly shape?: readonly number[]
+  readonly n?: unknown
+  readonly start?: unknown
+  readonly dtype?: string
+  readonly low?: readonly string[]
+  readonly high?: readonly string[]
+}
+
+/** As in the Python bridge's actions.py: a Box of integers with more values is continuous. */
+const CHOICES_MAX = 1_024
+
+export const elementsOf = (shape: readonly number[]) => shape.reduce((product, size) => product * size, 1)
+
+/** `stored`: Gymnasium's space; undefined: the environment is not in Python, and its observations are one array. */
+export function observationColumns(space: BoxSpace, stored: unknown): Column[] {
+  if (stored === undefined) return [{ path: '', shape: space.axes ?? space.shape }]
+  const all = leavesOf(stored as Stored).map(([path, leaf]) => columnOf(path, leaf))
+  const width = all.reduce((sum, { shape, choices }) => sum + (choices?.counts.reduce((a, b) => a + b, 0) ?? elementsOf(shape)), 0)
+  const seen = all.filter(({ path, shape }) => elementsOf(shape) > 0 && (path !== '/action_mask' || width === sizeOf(space)))
+  return seen.map((column, i) => {
+    const part = space.parts?.[i]
+    const channelsFirst = part?.kind === 'picture' && column.shape.length === 3 && String(part.shape) !== String(column.shape)
+    return { ...column, channelsFirst }
+  })
+}
+
+/** In the order of a row: discrete parts first. */
+export function actionColumns(space: Space, stored: unknown): Column[] {
+  if (stored === undefined) return [{ path: '', shape: space.kind === 'discrete' ? [] : [sizeOf(space)] }]
+  const all = leavesOf(stored as Stored).map(([path, leaf]): Column => {
+    const column = columnOf(path, leaf)
+    if (column.choices !== undefined || leaf.dtype?.startsWith('float')) return column
+    const starts = leaf.low?.map(Number) ?? new Array<number>(elementsOf(column.shape)).fill(0)
+    const counts = starts.map((low, i) => Number(leaf.high?.[i] ?? 1) - low + 1)
+    return counts.every((count) => count <= CHOICES_MAX) ? { ...column, choices: { counts, starts } } : column
+  })
+  return [...all.filter(({ choices }) => choices), ...all.filter(({ choices }) => !choices)]
+}
+
+function leavesOf(space: Stored, path = ''): [string, Stored][] {
+  return space.parts?.flatMap((part, i) => leavesOf(part, `${path}/${space.keys?.[i] ?? i}`)) ?? [[path, space]]
+}
+
+function columnOf(path: string, { shape, n, start }: Stored): Column {
+  if (shape !== undefined) return { path, shape }
+  const shapeOf = (value: unknown): number[] => (Array.isArray(value) ? [value.length, ...shapeOf(value[0])] : [])
+  const [counts, starts] = [n, start].map((value) => [value].flat(Infinity) as number[])
+  return { path, shape: shapeOf(n), choices: { counts: counts!, starts: starts! } }
+}

@@ -1,0 +1,61 @@
+/**
+ * Where a discrete action picks one of n items (jobs, machines, orders) and the observation describes each, their order may not matter, and one
+ * episode then stands for many. These are the guesses that the spaces allow; clone.ts keeps one only if it predicts held-out episodes better.
+ */
+import { sizeOf } from '../../envs/spaces.ts'
+import { spansOf } from '../../envs/wrappers/spans.ts'
+import type { Demonstration } from '../../ports/demonstrations.ts'
+import type { SeededRandom } from '../../util/random.ts'
+import type { Spaces } from './read.ts'
+
+/** For each item, the elements of an observation that describe it. */
+export type Items = readonly (readonly number[])[]
+
+/** Fewer have too few orders to gain from. */
+const LEAST_ITEMS = 3
+
+/** Shuffled copies are made up to so many steps, and floats of observations. */
+const COPIES = { steps: 30_000, floats: 8_000_000 }
+
+/** Each vector part as a table with a row for each item, or with a column; values that are left over come last. None where no copy would be made. */
+export function itemGuesses({ observationSpace, actionSpace }: Spaces, episodes: readonly Demonstration[]): Items[] {
+  if (actionSpace.kind !== 'discrete' || actionSpace.n < LEAST_ITEMS || copiesOf(episodes, sizeOf(observationSpace)) < 2) return []
+  const { n } = actionSpace
+  const tables = spansOf(observationSpace).filter(({ kind, size }) => kind === 'vector' && size >= n)
+  const guess = (place: (item: number, feature: number, features: number) => number): Items =>
+    Array.from({ length: n }, (_, item) =>
+      tables.flatMap(({ from, size }) => {
+        const length = Math.floor(size / n)
+        return Array.from({ length }, (_, feature) => from + place(item, feature, length))
+      }),
+    )
+  const [rows, columns] = [guess((item, feature, features) => item * features + feature), guess((item, feature) => feature * n + item)]
+  return tables.length === 0 ? [] : String(rows) === String(columns) ? [rows] : [rows, columns]
+}
+
+/** Copies of the episodes, each with its items in a random order. */
+export function shuffledCopies(episodes: readonly Demonstration[], items: Items, random: SeededRandom): Demonstration[] {
+  const size = episodes[0]!.observations.length / (episodes[0]!.rewards.length + 1)
+  const n = items.length
+  const shuffled = (episode: Demonstration): Demonstration => {
+    const order: number[] = []
+    for (let item = 0; item < n; item++) order.splice(random.below(item + 1), 0, item)
+    const source = Array.from({ length: size }, (_, i) => i)
+    for (const [place, item] of order.entries()) for (const [k, i] of items[place]!.entries()) source[i] = items[item]![k]!
+    return {
+      ...episode,
+      observations: episode.observations.map((_, i, all) => all[i - (i % size) + source[i % size]!]!),
+      actions: episode.actions.map((action) => order.indexOf(action)),
+      masks: episode.masks?.map((_, i, all) => all[i - (i % n) + order[i % n]!]!) ?? null,
+    }
+  }
+  return Array.from({ length: copiesOf(episodes, size) }, () => episodes.map(shuffled)).flat()
+}
+
+export function stepsOf(episodes: readonly Demonstration[]): number {
+  return episodes.reduce((sum, { rewards }) => sum + rewards.length, 0)
+}
+
+function copiesOf(episodes: readonly Demonstration[], size: number): number {
+  return Math.floor(Math.min(COPIES.steps, COPIES.floats / size) / stepsOf(episodes))
+}

@@ -1,0 +1,49 @@
+/** The loss of behaviour cloning for each kind of policy. It needs a forward pass over a minibatch, and leaves the gradients of the policy's outputs. */
+import type { EngineNetwork } from '../../engines/engine.ts'
+import type { Space } from '../../envs/types.ts'
+import { tanh } from '../../util/maths.ts'
+import { CategoricalHead } from '../networks/heads/categorical.ts'
+import type { Outputs } from '../networks/heads/head.ts'
+import { createPolicyHead, forbidChoices, isSquashed } from '../networks/policy-head.ts'
+import { BATCH_ROWS, type Batches } from './batches.ts'
+
+/** Of cloned continuous actions. A heuristic has no noise to imitate, and training needs some. */
+export const CLONED_LOG_STD = -1.2
+
+/** Of the entropy bonus, without which a cloned discrete policy would never try another action. */
+const ENTROPY_COEFFICIENT = 0.2
+
+/** The function returns the mean loss. */
+export function cloningLoss(network: EngineNetwork, space: Space): (batch: Batches) => number {
+  if (isSquashed(network)) return ({ actions }) => squashedLoss(network, actions)
+  const has = (output: string) => network.outputs.some(({ name }) => name === output)
+  // Q values are cloned as if their advantages were logits.
+  const asLogits = { output: () => network.output('advantage'), outputGradient: () => network.outputGradient('advantage') }
+  const isDueling = space.kind === 'discrete' && has('advantage')
+  const head = isDueling ? new CategoricalHead(asLogits, space.n, BATCH_ROWS) : createPolicyHead(network, space, BATCH_ROWS)
+  const [logProbs, dLogProbs] = [new Float32Array(BATCH_ROWS), new Float32Array(BATCH_ROWS).fill(-1 / BATCH_ROWS)]
+  return ({ actions, masks }) => {
+    forbidChoices(isDueling ? asLogits : network, masks)
+    head.evaluate(actions, logProbs)
+    head.backward(actions, dLogProbs, -ENTROPY_COEFFICIENT / BATCH_ROWS)
+    if (has('logStd')) network.outputGradient('logStd').fill(0)
+    return -logProbs.reduce((sum, value) => sum + value, 0) / BATCH_ROWS
+  }
+}
+
+/** Of an action at a bound, which tanh never reaches. */
+const MOST_SQUASHED = 0.98
+
+/** The squared error of tanh(mean). Its gradient leaves out the slope of tanh, so that a saturated mean can come back. */
+function squashedLoss(network: Outputs, actions: ArrayLike<number>): number {
+  const [mean, logStd] = [network.output('mean'), network.output('logStd')]
+  const [dMean, dLogStd] = [network.outputGradient('mean'), network.outputGradient('logStd')]
+  let sum = 0
+  for (let i = 0; i < mean.length; i++) {
+    const error = tanh(mean[i]!) - Math.max(-MOST_SQUASHED, Math.min(MOST_SQUASHED, actions[i]!))
+    dMean[i] = error / BATCH_ROWS
+    dLogStd[i] = (logStd[i]! - CLONED_LOG_STD) / BATCH_ROWS
+    sum += error * error
+  }
+  return sum / BATCH_ROWS
+}

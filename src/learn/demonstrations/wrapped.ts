@@ -1,0 +1,70 @@
+/** Episodes as a learner would have seen them: played back through the run's own wrappers. */
+import { allocateActions, allocateBuffers } from '../../envs/buffers.ts'
+import { sizeOf } from '../../envs/spaces.ts'
+import type { Space, VectorEnvironment } from '../../envs/types.ts'
+import { actionBounds } from '../../envs/wrappers/actions.ts'
+import { wrapFor } from '../../envs/wrappers/channels-first.ts'
+import type { Demonstration } from '../../ports/demonstrations.ts'
+import type { LearnerSettings } from '../../ports/learner-settings.ts'
+import type { Normaliser } from '../../ports/replica.ts'
+import type { Spaces } from './read.ts'
+
+/** They decide what happens in an episode, and these have happened. */
+const LEFT_OUT = ['timeLimit', 'stickyActions', 'clipAction']
+
+export interface Wrapped {
+  readonly episodes: readonly Demonstration[]
+  /** Of all the episodes, each of which is scaled by them. */
+  readonly normalisers: readonly Normaliser[]
+}
+
+/** `deferred`: observations are left for the learner to normalise. */
+export function wrapEpisodes(
+  episodes: readonly Demonstration[],
+  { observationSpace, actionSpace }: Spaces,
+  { wrappers, network }: Pick<LearnerSettings, 'wrappers' | 'network'>,
+  deferred = false,
+): Wrapped {
+  const size = sizeOf(observationSpace)
+  let [playing, at] = [episodes[0]!, 0]
+  // An episode never ends here, so that its final observation comes like any other.
+  const playback: VectorEnvironment = {
+    ...{ count: 1, observationSpace, actionSpace, close: () => undefined },
+    reset: (_, observations) => observations.set(playing.observations.subarray(0, size)),
+    step(_, { observations, rewards }) {
+      observations.set(playing.observations.subarray((at + 1) * size, (at + 2) * size))
+      rewards[0] = playing.rewards[at]!
+    },
+  }
+  const used = wrappers.filter(({ id }) => !LEFT_OUT.includes(id))
+  const wrapped = wrapFor(network.input, playback, used)
+  if (wrapped.scaling !== null) wrapped.scaling.deferred = deferred
+  const [out, unread] = [allocateBuffers(wrapped), allocateActions(actionSpace, 1)]
+  const rescale = rescaling(actionSpace, network.critics === undefined ? wrapped.actionSpace : null)
+  const play = (episode: Demonstration): Demonstration => {
+    const rewards = new Float32Array(episode.rewards.length)
+    const observations = new Float32Array((rewards.length + 1) * out.observations.length)
+    playing = episode
+    wrapped.reset(null, out.observations)
+    observations.set(out.observations)
+    for (at = 0; at < rewards.length; at++) {
+      wrapped.step(unread, out)
+      observations.set(out.observations, (at + 1) * out.observations.length)
+      rewards[at] = out.rewards[0]!
+    }
+    return { ...episode, observations, rewards, actions: episode.actions.map(rescale) }
+  }
+  if (wrapped.moments.length > 0) for (const episode of episodes) play(episode)
+  for (const moments of wrapped.moments) moments.frozen = true
+  return { episodes: episodes.map(play), normalisers: wrapped.moments.map((moments) => moments.all()) }
+}
+
+/** From the environment's continuous actions to the policy's. `to` null: those from -1 to 1 of a squashed policy. */
+function rescaling(from: Space, to: Space | null): (value: number, index: number) => number {
+  const [own, theirs, width] = [actionBounds(from), to && actionBounds(to), sizeOf(from)]
+  return (value, index) => {
+    const i = (index % width) - (width - own.length)
+    const [bounds, [low, high]] = [own[i], theirs?.[i] ?? [-1, 1]]
+    return bounds ? low + ((high - low) * (value - bounds[0])) / (bounds[1] - bounds[0] || 1) : value
+  }
+}

@@ -1,0 +1,35 @@
+/** What `--demonstrations` names, as the bytes of an .npz file. A local Minari dataset, by its folder or id, is converted by Python. */
+import { execFile } from 'node:child_process'
+import { mkdtemp, rm, stat } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { promisify } from 'node:util'
+import { defaultPython } from '../../envs/python/command.ts'
+import { SCRIPT } from '../../envs/python/files.ts'
+import { MAX_FILE_BYTES } from '../../learn/demonstrations/limits.ts'
+import { readBounded } from '../../platform/node/bounded-file.ts'
+
+/** As in "D4RL/door/human-v2". */
+const MINARI_ID = /^[\w-]+(\/[\w-]+)*-v\d+$/
+
+/** `python`: the user's choice. Throws Errors whose message follows "Cannot learn from ...: ". */
+export async function readDemonstrations(source: string, python: unknown, signal: AbortSignal): Promise<Uint8Array> {
+  const found = await stat(source).catch(() => null)
+  if (found?.isDirectory() === false) return readBounded(source, MAX_FILE_BYTES)
+  if (found === null && !MINARI_ID.test(source))
+    throw new Error(`there is no file ${source}; give an .npz file, or the folder or id of a local Minari dataset`)
+  const folder = await mkdtemp(join(tmpdir(), 'grapevine-'))
+  const [command, out] = [String(python ?? defaultPython()), join(folder, 'minari.npz')]
+  try {
+    await promisify(execFile)(command, [join(dirname(SCRIPT), 'from_minari.py'), source, out], { signal, windowsHide: true }).catch(
+      ({ stderr = '', code }: { stderr?: string; code?: unknown }) => {
+        throw new Error(
+          stderr.trim().split('\n').at(-1) || `a Minari dataset is read by Python, and ${command} failed (${code}); install it with minari`,
+        )
+      },
+    )
+    return await readBounded(out, MAX_FILE_BYTES)
+  } finally {
+    await rm(folder, { recursive: true, force: true })
+  }
+}

@@ -1,0 +1,118 @@
+/**
+ * Reads NumPy's .npz, a zip file of .npy arrays, compressed or not. Only arrays of numbers are read, so nothing is ever unpickled. Throws Errors
+ * whose message follows "Cannot read ...: ".
+ */
+import { crc32, inflateRawSync } from 'node:zlib'
+import type { NamedArrays, NumericArray } from '../../ports/demonstrations.ts'
+import { byteSize } from '../../util/byte-size.ts'
+import { readHalves } from '../../wire/floats.ts'
+
+const END_SIGNATURE = Buffer.from('PK\x05\x06', 'latin1')
+const ENTRY_SIGNATURE = 0x02014b50
+const STORED = 0
+
+interface Entry {
+  readonly name: string
+  readonly method: number
+  readonly checksum: number
+  readonly size: number
+  readonly packedSize: number
+  readonly offset: number
+}
+
+/** `maxBytes`: of all arrays, unpacked; checked before any is. */
+export function decodeNpz(bytes: Uint8Array, maxBytes: number): NamedArrays {
+  const file = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  const entries = attempt(() => entriesOf(file), 'it is no .npz file, or it is cut short; write one with numpy.savez')
+  const size = entries.reduce((sum, entry) => sum + entry.size, 0)
+  if (size > maxBytes) throw new Error(`its arrays have ${byteSize(size)} when unpacked, over the limit of ${byteSize(maxBytes)}`)
+  return new Map(entries.map((entry) => [entry.name, () => arrayOf(entry.name, unpacked(file, entry))]))
+}
+
+function attempt<T>(read: () => T, problem: string): T {
+  try {
+    return read()
+  } catch (cause) {
+    throw new Error(problem, { cause })
+  }
+}
+
+function entriesOf(file: Buffer): Entry[] {
+  const end = file.lastIndexOf(END_SIGNATURE)
+  if (end < 0) throw new RangeError('no directory')
+  let next = file.readUInt32LE(end + 16)
+  return Array.from({ length: file.readUInt16LE(end + 10) }, () => {
+    const at = next
+    const [short, long] = [(offset: number) => file.readUInt16LE(at + offset), (offset: number) => file.readUInt32LE(at + offset)]
+    if (long(0) !== ENTRY_SIGNATURE) throw new RangeError('no entry')
+    next += 46 + short(28) + short(30) + short(32)
+    const name = file.toString('utf8', at + 46, at + 46 + short(28)).replace(/\.npy$/, '')
+    return { name, method: short(10), checksum: long(16), packedSize: long(20), size: long(24), offset: long(42) }
+  })
+}
+
+function unpacked(file: Buffer, { name, method, checksum, size, packedSize, offset }: Entry): Buffer {
+  return attempt(() => {
+    const from = offset + 30 + file.readUInt16LE(offset + 26) + file.readUInt16LE(offset + 28)
+    const packed = file.subarray(from, from + packedSize)
+    const bytes = method === STORED ? packed : inflateRawSync(packed, { maxOutputLength: size })
+    if (crc32(bytes) !== checksum) throw new RangeError('wrong checksum')
+    return bytes
+  }, damaged(name))
+}
+
+const damaged = (name: string) => `its array "${name}" is damaged; save the file again`
+
+/** By NumPy's kind and bytes. */
+const ELEMENTS: Readonly<Record<string, (view: DataView, at: number, little: boolean) => number>> = {
+  b1: (view, at) => view.getUint8(at),
+  u1: (view, at) => view.getUint8(at),
+  i1: (view, at) => view.getInt8(at),
+  u2: (view, at, little) => view.getUint16(at, little),
+  i2: (view, at, little) => view.getInt16(at, little),
+  u4: (view, at, little) => view.getUint32(at, little),
+  i4: (view, at, little) => view.getInt32(at, little),
+  u8: (view, at, little) => Number(view.getBigUint64(at, little)),
+  i8: (view, at, little) => Number(view.getBigInt64(at, little)),
+  f2: (view, at, little) => halfToFloat(view.getUint16(at, little)),
+  f4: (view, at, little) => view.getFloat32(at, little),
+  f8: (view, at, little) => view.getFloat64(at, little),
+}
+
+const [halfBytes, halfValue] = [Buffer.alloc(2), new Float32Array(1)]
+
+function halfToFloat(bits: number): number {
+  halfBytes.writeUInt16LE(bits)
+  readHalves(halfBytes, halfValue)
+  return halfValue[0]!
+}
+
+function arrayOf(name: string, bytes: Buffer): NumericArray {
+  if (bytes.length < 12 || bytes.toString('latin1', 0, 6) !== '\x93NUMPY') throw new Error(damaged(name))
+  const start = bytes[6] === 1 ? 10 + bytes.readUInt16LE(8) : 12 + bytes.readUInt32LE(8)
+  const header = bytes.toString('latin1', 10, start)
+  const [, order, type = ''] = /'descr': *'([<>|=])([a-z]\d)'/.exec(header) ?? []
+  const element = ELEMENTS[type]
+  if (element === undefined)
+    throw new Error(
+      `its array "${name}" holds Python objects or text, and files are never unpickled; save arrays of numbers, with the episodes concatenated and one array for each key of a Dict, such as "${name}/KEY"`,
+    )
+  const shape = (/'shape': *\(([\d, ]*)\)/.exec(header)?.[1]?.match(/\d+/g) ?? []).map(Number)
+  const [length, width] = [shape.reduce((product, size) => product * size, 1), Number(type[1])]
+  if (start + length * width !== bytes.length) throw new Error(damaged(name))
+  const view = new DataView(bytes.buffer, bytes.byteOffset + start)
+  const isColumnMajor = /'fortran_order': *True/.test(header)
+  const data = new (type === 'u1' || type === 'b1' ? Uint8Array : Float32Array)(length)
+  for (let i = 0; i < length; i++) data[i] = element(view, width * (isColumnMajor ? columnMajor(i, shape) : i), order !== '>')
+  return { shape, data }
+}
+
+/** Where the element with this row-major index lies. */
+function columnMajor(index: number, shape: readonly number[]): number {
+  let [rest, place] = [index, 0]
+  for (let axis = shape.length - 1; axis >= 0; axis--) {
+    place = place * shape[axis]! + (rest % shape[axis]!)
+    rest = Math.floor(rest / shape[axis]!)
+  }
+  return place
+}

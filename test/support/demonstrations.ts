@@ -1,0 +1,42 @@
+/** Demonstrations without Python. */
+import type { Environment } from '../../src/envs/types.ts'
+import type { Demonstration } from '../../src/ports/demonstrations.ts'
+
+export type Player = (observation: Float32Array, mask?: Uint8Array) => number | Float32Array
+
+/** Episode i has the seed `seed` + i, like row i of a vector. */
+export function recorded(environment: Environment, player: Player, episodes: number, seed: number): Demonstration[] {
+  return Array.from({ length: episodes }, (_, i) => {
+    const rows: Record<'observations' | 'actions' | 'rewards' | 'masks', number[]> = {
+      observations: [],
+      actions: [],
+      rewards: [],
+      masks: [],
+    }
+    let now = { ...environment.reset({ seed: seed + i }), reward: 0, terminated: false, truncated: false }
+    for (;;) {
+      const mask = now.info.actionMask as Uint8Array | undefined
+      rows.observations.push(...now.observation)
+      rows.masks.push(...(mask ?? []))
+      if (now.terminated || now.truncated) break
+      const action = player(now.observation, mask)
+      now = environment.step(action)
+      rows.actions.push(...(typeof action === 'number' ? [action] : action))
+      rows.rewards.push(now.reward)
+    }
+    return {
+      observations: Float32Array.from(rows.observations),
+      actions: Float32Array.from(rows.actions),
+      rewards: Float32Array.from(rows.rewards),
+      masks: rows.masks.length === 0 ? null : Uint8Array.from(rows.masks),
+      terminated: now.terminated,
+    }
+  })
+}
+
+export function finished<T>(work: Generator<undefined, T>): T {
+  for (;;) {
+    const { done, value } = work.next()
+    if (done) return value
+  }
+}
