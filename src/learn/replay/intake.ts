@@ -115,7 +115,8 @@ export class Intake {
       'counters',
       () => [this.#due, this.updates, this.#emptyAtSteps],
       ([due, updates, emptyAtSteps]) => {
-        this.#due = due!
+        // Whole updates that were due cannot be made from an empty buffer.
+        this.#due = withReplay ? due! : due! % 1
         this.updates = updates!
         this.#emptyAtSteps = withReplay ? emptyAtSteps! : episodes.steps
       },

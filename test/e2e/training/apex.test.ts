@@ -92,6 +92,15 @@ test('Ape-X finds the action that pays, counts, and reports it by the usual name
   learner.dispose()
 })
 
+test('a state without its replay buffer resumes in the middle of a round of updates', async () => {
+  const [first, second] = await Promise.all([0, 1].map(() => createLearner(settings('Toy/Choice', { rolloutLength: 8 }))))
+  update(first!, 1)
+  second!.restoreState(first!.saveState({ replay: false }))
+  update(second!, 1)
+  assert.equal(second!.updates, 2)
+  for (const learner of [first, second]) learner!.dispose()
+})
+
 test('a truncated episode bootstraps from its final observation, a terminated one does not, and termination wins', async () => {
   const value = async (options: Readonly<Record<string, boolean>>) => {
     const environment = { id: 'Toy/Once', options }
