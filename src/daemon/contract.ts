@@ -21,6 +21,8 @@ export interface PeerDaemon {
   readonly finished: Promise<{ readonly reason: string }>
   /** The folder in use; null before it is open. */
   readonly dataDir: string | null
+  /** The file there that `set_attr` writes, once there is a run. */
+  readonly attributesName?: string | undefined
   /** null without one. */
   readonly dashboard: Dashboard | null
   /** The link with which a browser takes part, with the key of a private swarm; absent or null: none can. */

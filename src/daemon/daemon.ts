@@ -14,7 +14,7 @@ import { obtainRun } from '../peer/joining/obtain.ts'
 import { storeOnceConfirmed } from '../peer/joining/secret.ts'
 import { Keeper } from '../peer/keeper.ts'
 import { Peer } from '../peer/peer.ts'
-import { learnerSettings, type Run } from '../peer/run/run.ts'
+import { attributesName, learnerSettings, type Run } from '../peer/run/run.ts'
 import { peerStatus } from '../peer/status.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { systemLog } from '../platform/node/log.ts'
@@ -100,6 +100,10 @@ class Daemon implements PeerDaemon {
 
   get finished(): Promise<{ readonly reason: string }> {
     return this.#life.finished
+  }
+
+  get attributesName(): string | undefined {
+    return this.#peer ? attributesName(this.#peer.run.manifest) : undefined
   }
 
   get dataDir(): string | null {

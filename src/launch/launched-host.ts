@@ -17,6 +17,7 @@ import { byCaller } from '../util/advice.ts'
 import { within } from '../util/deadline.ts'
 import { messageOf } from '../util/errors.ts'
 import type { HostsWatch } from './asking/watch.ts'
+import { followAttributes } from './attributes.ts'
 import type { HostAgent, HostNews, Started } from './host/host.ts'
 import type { Admission } from './host/process.ts'
 import { CHUNK_BYTES, HOST_STOP_MS, MEET_ATTEMPTS } from './limits.ts'
@@ -51,6 +52,8 @@ export interface Joining {
   readonly admission: Omit<Admission, 'address'>
   /** Of the launcher. */
   readonly addresses: readonly string[]
+  /** The file of `set_attr` in a data folder. */
+  readonly attributesName: string
   /** Has the launcher dial a peer. */
   readonly meet: (address: string) => Promise<unknown>
   /** Addresses of each peer that is up on any host, in the order in which they came. */
@@ -143,6 +146,7 @@ export class LaunchedHost {
       this.#leaving.signal.throwIfAborted()
       await record.add(host)
       await this.#context.watch?.starting(host)
+      await this.#followAttributes(link, joining)
       this.#leaving.signal.throwIfAborted()
       const settings = this.#peers.map((_, i) => this.#flags(task, i))
       const { peers, replaced } = await link.call(
@@ -168,6 +172,16 @@ export class LaunchedHost {
       await this.#forgetIfIdle()
       return peers.some((peer) => 'id' in peer || peer.cause === null)
     })
+  }
+
+  #followAttributes(link: Link, { attributesName: name, admission }: Joining): Promise<void> {
+    const { folder, record } = this.#context
+    return followAttributes(
+      resolve(folder, name),
+      (text) => link.call('store', record.ownerOn(this.host), admission.run, this.#peers.length, name, text),
+      (error) => this.#tell('disconnected', `set_attr does not reach its peers (${messageOf(error)}); ${AGAIN} sends the values again`),
+      this.#leaving.signal,
+    )
   }
 
   get isConnected(): boolean {

@@ -91,6 +91,10 @@ export class Launcher implements PeerDaemon {
     return this.#hosts.flatMap(({ rows }) => rows)
   }
 
+  get attributesName(): string | undefined {
+    return this.#daemon?.attributesName
+  }
+
   get dataDir(): string | null {
     return this.#daemon?.dataDir ?? null
   }
@@ -261,7 +265,7 @@ export class Launcher implements PeerDaemon {
     const meet = (address: string) => askDaemon(folder, 'meet', { address })
     const secret = await loadRunSecret(folderStorage(folder), run)
     const admission = { run, swarmKey, secret: secret === null ? null : Buffer.from(secret).toString('hex') }
-    return { admission, addresses, meet, others: [] }
+    return { admission, addresses, meet, attributesName: daemon.attributesName!, others: [] }
   }
 
   async #stop(reason: string): Promise<void> {

@@ -44,6 +44,8 @@ export interface LearnerSettings {
   readonly cores?: number
   /** `--max-memory`, within which workers are planned. */
   readonly memoryLimitBytes?: number | null | undefined
+  /** The path of what a callback sets in training instances of a Python environment. */
+  readonly attributesFile?: string
   readonly chosen?: readonly Chosen[]
   /** How it uses them, which the Workers port of a daemon plans; absent: environments are stepped as their options say. */
   readonly machine?: MachineUse

@@ -24,6 +24,8 @@ test('policies, continued runs and errors', { skip }, () => runPython('test_trai
 
 test('steps over several calls and peers', { skip }, () => runPython('test_steps'))
 
+test('a callback sets attributes', { skip }, () => runPython('test_curriculum'))
+
 test('agents with different spaces, and games in turns', { skip }, () => runPython('test_agents'))
 
 /** Without a main guard. Its class imports one module at once and one late, and reads a file beside it. It ends once `PEERS` others were seen. */
@@ -35,17 +37,21 @@ from coins import Coin
 PRIZE = pathlib.Path(__file__).parent / "prize.txt"
 
 class Late(Coin):
+    fault = None
+
     def __init__(self):
         super().__init__((float(PRIZE.read_text()), 0.0))
 
     def step(self, action):
         import late
-        self.calls = getattr(self, "calls", 0) + 1
+        self.calls = getattr(self, "calls", 0) + bool(self.fault)
         if self.calls == 15 and "/homes/" in os.environ["HOME"]:
-            raise KeyError("tariff")
+            raise KeyError(self.fault)
         return super().step(action + late.SHIFT)
 
 def watch(now):
+    if now.peers == 2:
+        now.set_attr("fault", "tariff")
     print(json.dumps({"peers": now.peers, "invitation": now.invitation}), flush=True)
     return not os.path.exists("enough")
 
@@ -80,7 +86,7 @@ function runScript(context: TestContext, cwd: string, keywords: object, env: Nod
   return { child, until, result }
 }
 
-test("a script's class trains on hosts, their exceptions arrive, and a killed Python leaves no process", {
+test("a script's class trains on hosts, set_attr reaches them, their exceptions arrive, and a killed Python leaves no process", {
   skip: onLinux,
 }, async (context) => {
   const hosts = new FakeHosts(context)

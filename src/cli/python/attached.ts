@@ -144,7 +144,7 @@ class Reporter {
   }
 
   #ready(): void {
-    const { dataDir, dashboard, invitation = null, tabLink = null } = this.#daemon
+    const { dataDir, attributesName, dashboard, invitation = null, tabLink = null } = this.#daemon
     const { environment, algorithm, steps, search, choice } = this.#daemon.status()
     const plain = (id: string) => id.replace(/^gym:/, '').toLowerCase()
     if (this.#named !== null && plain(this.#named) !== plain(environment)) {
@@ -156,7 +156,18 @@ class Reporter {
     this.folder = dataDir
     this.searches = search !== undefined
     const joining = invitation && flagsText({ join: invitation, ...admissionFlags(this.#daemon.settings ?? this.#settings) })
-    this.#say({ event: 'ready', environment, algorithm, steps, dataDir, dashboard: dashboard?.url ?? null, invitation, joining, tabLink })
+    this.#say({
+      event: 'ready',
+      environment,
+      algorithm,
+      steps,
+      dataDir,
+      attributesName,
+      dashboard: dashboard?.url ?? null,
+      invitation,
+      joining,
+      tabLink,
+    })
     if (choice !== undefined) this.#say({ event: 'line', text: `Using ${choice.algorithm}: ${choice.settings}.` })
     const tick = () => {
       this.#progress()

@@ -3,6 +3,7 @@
  * their last observations. The new episodes get other seeds, so that the crash does not simply repeat. After FAILURES_MAX failures without recovery it
  * throws `environment_failed`. A "world" is one instance with all its agents; a direct step is one that the caller wrote to the process itself.
  */
+import { resolve } from 'node:path'
 import { GrapevineError } from '../../util/errors.ts'
 import { indexedOptions, withIndex } from '../indexed.ts'
 import {
@@ -213,6 +214,7 @@ export class Supervisor {
       seeds: this.#freshSeeds(true),
       separateRandom: options.separateRandom,
       keepsVariant: options.keepsVariant,
+      attributes: options.attributesFile && resolve(options.attributesFile),
       mask,
       players,
       faults: {

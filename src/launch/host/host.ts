@@ -7,7 +7,7 @@
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync } from 'node:fs'
-import { readdir } from 'node:fs/promises'
+import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { delimiter, dirname, join, resolve } from 'node:path'
 import { askDaemon } from '../../platform/node/control.ts'
@@ -139,7 +139,7 @@ export class HostAgent {
     peers: readonly object[],
     scripts: readonly ScriptPeer[] = [],
   ): Promise<{ readonly replaced: number; readonly peers: Started[] }> {
-    const folders = peers.map((_, i) => join(this.#base, owner, `${admission.run.slice(0, RUN_DIGITS)}-${i + 1}`))
+    const folders = this.#foldersOf(owner, admission.run, peers.length)
     this.#folders = folders
     const stopping = this.#stopBut(owner, folders)
     const spawning = folders.map((folder, i) => stopping.then(() => ensurePeer(folder, this.#command!, admission, peers[i]!, scripts[i])))
@@ -152,6 +152,23 @@ export class HostAgent {
       return { id: status.peer, addresses: status.addresses, adopted: peer.adopted }
     })
     return { peers: await Promise.all(started), replaced: await stopping }
+  }
+
+  /** Replaces a file in the data folders of a run's `peers`, whether they have started or not. Null removes it. */
+  async store(owner: string, run: string, peers: number, name: string, text: string | null): Promise<void> {
+    for (const folder of this.#foldersOf(owner, run, peers)) {
+      const path = join(folder, name)
+      if (text === null) await rm(path, { force: true })
+      else {
+        await mkdir(folder, { recursive: true, mode: 0o700 })
+        await writeFile(`${path}.draft`, text)
+        await rename(`${path}.draft`, path)
+      }
+    }
+  }
+
+  #foldersOf(owner: string, run: string, length: number): string[] {
+    return Array.from({ length }, (_, i) => join(this.#base, owner, `${run.slice(0, RUN_DIGITS)}-${i + 1}`))
   }
 
   /** Introduces a peer of the last `start` to another one, if one of its addresses leads there. Resolves with whether one does. */

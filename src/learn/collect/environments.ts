@@ -1,6 +1,8 @@
 /** The environments that a learner's settings name, in their wrappers. */
 
+import { ATTRIBUTES_FILE } from '../../envs/python/tasks/options.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
+import { sourceOf } from '../../envs/source.ts'
 import type { FaultTeller } from '../../envs/types.ts'
 import { wrapFor } from '../../envs/wrappers/channels-first.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
@@ -20,9 +22,9 @@ export function makeEnvironments(
   moments?: WrappedVector['moments'],
 ): TrainingVector {
   const { environment, network, wrappers, machine, deterministic } = settings
-  const { id, options } = environment
+  const { id } = environment
   const { input } = network
-  const inner = makeVectorEnv(id, count, options, faults, machine?.workers)
+  const inner = makeVectorEnv(id, count, trainingOptions(settings), faults, machine?.workers)
   const made = wrapFor(input, inner, wrappers, moments)
   const { shape } = made.observationSpace
   if (shape.length === input.length && shape.every((size, i) => size === input[i])) {
@@ -43,7 +45,14 @@ export function makeEnvironments(
   )
 }
 
-/** The same for an actor thread: each step is a sign of life. `first`: number of the first of them in their thread. */
+/** Those of the environment, for instances that follow `set_attr`. */
+export function trainingOptions({ environment, attributesFile }: LearnerSettings): Readonly<Record<string, unknown>> {
+  return attributesFile && sourceOf(environment.id).inPython
+    ? { ...environment.options, [ATTRIBUTES_FILE]: attributesFile }
+    : environment.options
+}
+
+/** `makeEnvironments` for an actor thread: each step is a sign of life. `first`: number of the first of them in their thread. */
 export function livingEnvironments(settings: LearnerSettings, count: number, life: ActorLife): TrainingVector {
   const environment = makeEnvironments(settings, count, { first: 0, tell: (message) => life.tell(message) })
   return watchedEnvironments(environment, { begin: () => undefined, end: () => life.beat() })

@@ -1,9 +1,11 @@
 /** Connects hindsight replay to a learner's environment. */
+
 import { goalLayout } from '../../envs/goals/layout.ts'
 import { makeEnv } from '../../envs/registry.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
+import { trainingOptions } from '../collect/environments.ts'
 import type { TrainingVector } from '../collect/lanes.ts'
 import type { HindsightOptions } from './hindsight.ts'
 
@@ -16,12 +18,14 @@ export interface GoalSource extends HindsightOptions {
  * are in other threads or in a module's own vector, one more instance does. Throws `hindsight` for an environment without goals.
  */
 export function goalSource(
-  { algorithm, environment: { id, options }, actorSeed, actors }: LearnerSettings,
+  settings: LearnerSettings,
   vector: TrainingVector,
   returns: Pick<HindsightOptions, 'rows' | 'nStep' | 'gamma'>,
 ): GoalSource | undefined {
+  const { algorithm, environment, actorSeed, actors } = settings
+  const { id } = environment
   if (algorithm.hyperparameters.hindsight !== true) return undefined
-  const spare = actors > 0 || vector.computeRewards === undefined ? makeEnv(id, options) : null
+  const spare = actors > 0 || vector.computeRewards === undefined ? makeEnv(id, trainingOptions(settings)) : null
   const { computeRewards } = spare ?? vector
   const layout = goalLayout(vector.observationSpace)
   const close = () => spare?.close()

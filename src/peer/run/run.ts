@@ -81,6 +81,11 @@ export function runOf(
   }
 }
 
+/** The file of a run's `set_attr` in a data folder. It is named by the nonce, since a new run's learner starts before the run has an id. */
+export function attributesName({ nonce }: Pick<Manifest, 'nonce'>): string {
+  return `attributes-${nonce}.json`
+}
+
 /** What this peer's learner is built from: the manifest's choices and the local settings. `joined`: as of Run. Throws `program_learns`. */
 export function learnerSettings(
   run: Omit<Manifest, 'initialDigest'> | ProgramManifest,
@@ -94,6 +99,7 @@ export function learnerSettings(
   return {
     modules: settings.modules,
     environment: { id, options, ...(opponent && { opponent }) },
+    ...(settings.dataDir && { attributesFile: `${settings.dataDir}/${attributesName(manifest)}` }),
     wrappers: manifest.wrappers,
     algorithm: manifest.algorithm,
     network: manifest.network,

@@ -29,7 +29,11 @@ export const COMMON_CONVERSIONS: Conversions = [
     convert: (value) => (readActivation(value) === null ? null : { activation: readActivation(value) }),
   },
   { names: ['log_std_init'], about: 'it is logStdInit', convert: (logStdInit) => ({ logStdInit }) },
-  { names: ['use_sde', 'use_expln', 'squash_output'], about: 'there is no gSDE, so only False is accepted', convert: only(false) },
+  {
+    names: ['use_sde', 'use_sde_at_warmup', 'use_expln', 'squash_output'],
+    about: 'there is no gSDE, so only False is accepted',
+    convert: only(false),
+  },
   { names: ['sde_sample_freq'], about: 'there is no gSDE, so only -1 is accepted', convert: only(-1) },
   { names: ['ortho_init'], about: 'initial weights are orthogonal, so only True is accepted', convert: only(true) },
   { names: ['normalize_images'], about: 'images are scaled, so only True is accepted', convert: only(true) },

@@ -7,7 +7,7 @@
 goes to standard error. A frame is a header of four little-endian 32-bit words (MAGIC, kind, sequence, length of the payload) and the payload:
 
     OPEN   JSON: task, arguments, count (of worlds), indexed (each world's own arguments), seed (of the import), seeds (of each
-           world's constructor), separateRandom, keepsVariant,
+           world's constructor), separateRandom, keepsVariant, attributes (the file of set_attr),
            maxEpisodeSteps (null: none), autoreset, mask, faults (how many are borne)                       -> READY, JSON: the spaces
     RESET  flags u8[w] padded to 8, seeds u64[w] (all ones: the stream goes on), JSON                       -> ROWS
     STEP   actions i32[n] or f32[n, a]                                                                      -> ROWS

@@ -22,6 +22,8 @@ export interface BridgeOptions {
   readonly separateRandom: boolean
   /** Each instance keeps what its `reset` draws through a trial. */
   readonly keepsVariant: boolean
+  /** What `set_attr` writes; absent: these instances do not train. */
+  readonly attributesFile?: string
   /** Keyword arguments of the environment. */
   readonly arguments: Readonly<Record<string, Argument>>
 }
@@ -31,6 +33,9 @@ export const DRAWING = 'rgb_array'
 
 /** The option for `separateRandom`: no keyword argument can have this name. */
 export const SEPARATE_RANDOM = 'separate random'
+
+/** The option for `attributesFile`. It is a symbol, so that no manifest can name a file. */
+export const ATTRIBUTES_FILE = Symbol('attributes file')
 
 /** What JSON can say. */
 export type Argument = string | number | boolean | null | readonly Argument[] | { readonly [name: string]: Argument }
@@ -51,6 +56,7 @@ export function readBridgeOptions(id: string, options: Readonly<Record<string, u
     stepTimeoutMs: whole(id, 'stepTimeoutMs', stepTimeoutMs, 2 ** 31 - 1),
     separateRandom: separateRandom === true,
     keepsVariant: hasTrials(options),
+    ...(ATTRIBUTES_FILE in options && { attributesFile: String(options[ATTRIBUTES_FILE]) }),
     arguments: given as BridgeOptions['arguments'],
   }
 }

@@ -6,6 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from .curriculum import CURRENT
+
 
 def info_metrics(said: Mapping[str, Any]) -> dict[str, Any]:
     """The fields `success_rate` and `info`, from a message of the daemon. JSON writes 1.0 as 1."""
@@ -37,6 +39,17 @@ class Statistics:
     dashboard: str | None
     #: What others give as `join`. It makes them trusted peers, so keep it out of logs.
     invitation: str | None = field(repr=False)
+
+    def set_attr(self, name: str, value: Any) -> None:
+        """
+        Sets an attribute of every training instance of the environment, here and on `hosts`, before that instance's next reset. It also holds for
+        instances that are created later, and when the run is continued. Evaluations keep the environment as it was given.
+        Raises AttributeError for a name that neither the environment nor a wrapper has, and TypeError for a value that is no plain data.
+        """
+        curriculum = CURRENT.get(None)
+        if curriculum is None:
+            raise RuntimeError("No callback is running in this thread; call set_attr inside the callback of train().")
+        curriculum.set(name, value)
 
 
 @dataclass(frozen=True)

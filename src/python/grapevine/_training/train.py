@@ -19,6 +19,7 @@ from ..policy import Policy, policy_of
 from . import saved
 from .check import CopyCheck
 from .command import Command, Message, answer
+from .curriculum import Curriculum
 from .display import Display
 from .environment import Environment, EnvLike, environment_of
 from .errors import Raised, TrainingError, with_class_names
@@ -73,7 +74,8 @@ def train(
     config: a settings file as for `grapevine start --config`, one of rl-zoo3, or a dictionary of the same; keywords override it
     env_kwargs: keyword arguments of the environment
     data_dir: where checkpoints are kept; a run that is there is continued. By default a new folder in ~/.grapevine
-    callback: called with `Statistics` up to four times a second, and at the end. Training ends when it returns False
+    callback: called with `Statistics` up to four times a second, and at the end. Training ends when it returns False, and
+        `now.set_attr(name, value)` changes the environment
     until: an earlier end: "solved" (see `threshold=`) or "success=0.9"; or, without `steps`, "minutes=10"
     hosts: machines that also train, reached by ssh: ["a", "b:4", "c python=~/rl/bin/python"], or a file of such entries
     requirements: a requirements file, which each host installs, with Node, into a virtual environment below ~/.grapevine
@@ -132,6 +134,9 @@ def train(
 class _Call:
     """Follows one daemon."""
 
+    #: Once the daemon is ready.
+    _curriculum: Curriculum
+
     def __init__(
         self,
         command: Command,
@@ -159,6 +164,8 @@ class _Call:
         self._display.close()
         if self._raised and self._ready is not None and not self._environment.restarts:
             kept = f"What was learned is in {self._ready['dataDir']}; with restart_envs=True an exception costs only its episode."
+            if self._curriculum.values:
+                kept += f" If a value of set_attr caused it, delete {self._curriculum.path} before you continue."
             raise self._raised[0].error(f"The environment {self._raised[0].reason}. {kept}")
         if failure := self._command.failure((DONE, UNSOLVED)):
             raise self._explained(failure)
@@ -215,6 +222,9 @@ class _Call:
             name = self._environment.name.removesuffix("-env") if not isinstance(self._environment.source, str) else message["environment"]
             self.check.report(self._display)
             self._display.begin({**message, "name": name})
+            self._curriculum = Curriculum(Path(message["dataDir"], message["attributesName"]), self._command.folder)
+            if self._curriculum.values:
+                self._display.line(f"  set_attr     {', '.join(self._curriculum.values)} as set earlier, in {self._curriculum.path.name}")
         elif event == "steps":
             self._display.steps = message["steps"]
         elif event == "progress":
@@ -259,7 +269,8 @@ class _Call:
             invitation=ready["invitation"],
         )
         self._display.progress(now, latest.get("totalLeft"))
-        goes_on = None if self._callback is None else self._callback(now)
+        with self._curriculum.open():
+            goes_on = None if self._callback is None else self._callback(now)
         if isinstance(goes_on, (bool, np.bool_)) and not goes_on:
             self._stop()
 

@@ -1,6 +1,6 @@
-"""What `grapevine.train` learns from these processes beside the daemon's sentences: the environment's spaces, and its tracebacks.
+"""What `grapevine.train` learns from these processes beside the daemon's sentences: the environment's spaces, attributes and tracebacks.
 
-Both are files in the folder that GRAPEVINE_NOTES names. Without it, or where it cannot be written, nothing is noted.
+They are files in the folder that GRAPEVINE_NOTES names. Without it, or where it cannot be written, nothing is noted.
 """
 
 from __future__ import annotations
@@ -10,11 +10,12 @@ import json
 import os
 import traceback
 import types
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Any
 
 VARIABLE = "GRAPEVINE_NOTES"
 SPACES = "spaces.pickle"
+ATTRIBUTES = "attributes.json"
 FAILURE = "failure-"
 # Of life/rehearsal.py.
 ASKED, ANSWERED = "rehearsal-asked", "rehearsal-answered"
@@ -35,6 +36,13 @@ def note_spaces(names: Sequence[Any], spaces: Sequence[tuple[Any, Any]]) -> None
 
         seen, done = (dict(zip(names, side)) for side in zip(*spaces))
         _write(SPACES, cloudpickle.dumps(types.SimpleNamespace(possible_agents=names, observation_space=seen.get, action_space=done.get)))
+
+
+def note_attributes(names: Iterable[str]) -> None:
+    """Those that `set_attr` may set."""
+    if VARIABLE in os.environ:
+        with contextlib.suppress(OSError):
+            _write(ATTRIBUTES, json.dumps(sorted(set(names))).encode())
 
 
 def note_failure(error: BaseException, reason: str) -> None:

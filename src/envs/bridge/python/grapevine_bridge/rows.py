@@ -12,6 +12,7 @@ import numpy
 from .life.chance import seed_globals
 from .agents.games import GameWorld
 from .agents.opponents import move
+from .attributes import Attributes
 from .form import Form, make_world
 from .goals import answer_goals
 from .infos import mean_of, numbers_of
@@ -82,6 +83,7 @@ class Rows:
         self.indexed = request["indexed"]
         self.keeps_variant = request.get("keepsVariant", False)
         self.in_turns = request.get("players") == 2
+        self.attributes = Attributes(request.get("attributes"))
         self.worlds = [self.made(at) for at in range(request["count"])]
         self.form = form = Form(self.worlds[0], request["mask"])
         self.agents = form.agents
@@ -156,12 +158,15 @@ class Rows:
         actions = self.form.read(payload, self.worlds)
         self.flags[:] = 0
         self.steps += 1
+        overdue = self.attributes.overdue(self.steps, self.worlds)
         self.ended = False
         if self.is_team:
             self.over[:] = 0
         for at in range(len(self.worlds)):
             instances.turn(at)
             try:
+                if at in overdue:
+                    self.attributes.give(at, self.worlds[at].env)
                 self.advance(at, actions)
             except Refusal:
                 raise
@@ -191,6 +196,9 @@ class Rows:
         return picture.shape[1], picture.shape[0], picture[:, :, :3].astype(numpy.uint8).tobytes()
 
     def goal_rewards(self, payload):
+        if self.steps == 0:
+            # An instance that only computes rewards has no episodes.
+            self.attributes.give(0, self.worlds[0].env)
         return answer_goals(self.worlds[0], self.form, payload)
 
     def move(self, request):
@@ -291,6 +299,7 @@ class Rows:
             if seed is not None:
                 seed_globals(seed)
             try:
+                self.attributes.give(at, self.worlds[at].env)
                 observations, infos = self.worlds[at].reset(seed, options)
                 self.see(at, observations, infos)
                 self.require_numbers(at)

@@ -1,0 +1,111 @@
+"""What `now.set_attr` has set: a JSON file of names and values in the data folder, which every training worker follows. It holds data, never code."""
+
+from __future__ import annotations
+
+import inspect
+import json
+import os
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import Any
+
+import numpy
+
+from .caller import note_attributes
+
+# An instance takes new values before its next reset, or after one to two times so many steps of an episode that does not end.
+PATIENCE_STEPS = 1_000
+
+COLLECTIONS: dict[str, Any] = {"list": list, "tuple": tuple, "set": set, "frozenset": frozenset, "dict": dict}
+
+
+def encoded(value: Any) -> Any:
+    """For JSON, with its type. Raises TypeError with the name of a type that is no plain data."""
+    if isinstance(value, (numpy.ndarray, numpy.generic)) and value.dtype.kind in "biufU":
+        return ["array", value.tolist(), value.dtype.str, value.shape]
+    if value is None or type(value) in (bool, int, float, str):
+        return value
+    if type(value) not in COLLECTIONS.values():
+        raise TypeError(type(value).__name__)
+    return [type(value).__name__, [encoded(one) for one in (value.items() if isinstance(value, dict) else value)]]
+
+
+def decoded(value: Any) -> Any:
+    if not isinstance(value, list):
+        return value
+    kind, items, *rest = value
+    return numpy.array(items, rest[0]).reshape(rest[1])[()] if kind == "array" else COLLECTIONS[kind](map(decoded, items))
+
+
+def stored(path: Path) -> dict[str, Any]:
+    """Encoded values by name. Raises ValueError."""
+    try:
+        return dict(json.loads(path.read_bytes()))
+    except FileNotFoundError:
+        return {}
+    except (TypeError, ValueError):
+        raise ValueError(f"The values of set_attr in {path} are damaged; delete that file to continue without them.") from None
+
+
+class Attributes:
+    """`path`: None where the instances do not train."""
+
+    def __init__(self, path: str | None) -> None:
+        self._path = path
+        self._stamp: object = None
+        # By name: the number of the call that set it, and the value.
+        self._values: dict[str, Any] = {}
+        # By the number of a world: its instance, and the values that it has got.
+        self._given: dict[int, tuple[Any, dict[str, Any]]] = {}
+        # What each world had at the last look, if that was not the newest.
+        self._behind: dict[int, dict[str, Any]] = {}
+
+    def give(self, at: int, env: Any) -> None:
+        """What this instance has not got yet. Raises what a setter raises."""
+        self._read()
+        holder, given = self._given.get(at, (None, {}))
+        if holder is env and given is self._values:
+            return
+        for name, (call, value) in self._values.items():
+            if holder is not env or name not in given or given[name][0] != call:
+                layers = list(_layers(env))
+                # One that `reset` creates is not there yet.
+                setattr(next((layer for layer in layers if name in dir(layer)), layers[-1]), name, decoded(value))
+        self._given[at] = (env, self._values)
+
+    def overdue(self, steps: int, worlds: Sequence[Any]) -> Sequence[int]:
+        """Called before each step of all worlds: those that have waited long enough for a reset."""
+        if steps % PATIENCE_STEPS != 1 or self._path is None:
+            return ()
+        if steps == 1:
+            note_attributes(name for layer in _layers(worlds[0].env) for name in dir(layer) if _is_settable(layer, name))
+        self._read()
+        before = self._behind
+        self._behind = {at: given for at, (_, given) in self._given.items() if given is not self._values}
+        return [at for at, given in self._behind.items() if before.get(at) is given]
+
+    def _read(self) -> None:
+        if self._path is None or not os.access(self._path, os.F_OK):
+            return
+        try:
+            status = os.stat(self._path)
+            stamp = (status.st_ino, status.st_mtime_ns, status.st_size)
+            if stamp != self._stamp:
+                self._values, self._stamp = stored(Path(self._path)), stamp
+        except OSError:
+            # Windows and NFS refuse while the file is being replaced. The next reset reads it.
+            return
+
+
+def _layers(env: Any) -> Iterator[Any]:
+    """From the outermost wrapper inwards, as Gymnasium's `set_wrapper_attr` looks."""
+    inner = getattr(env, "unwrapped", env)
+    while env is not None and env is not inner:
+        yield env
+        env = vars(env).get("env", vars(env).get("aec_env"))
+    yield inner
+
+
+def _is_settable(layer: Any, name: str) -> bool:
+    found = inspect.getattr_static(layer, name, None)
+    return found.fset is not None if isinstance(found, property) else not (name.startswith("__") or inspect.isfunction(found))

@@ -1,0 +1,36 @@
+/** Copies what a callback has set with `set_attr` from the launcher's data folder to its hosts. */
+import { unwatchFile, watchFile } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+
+/** Callbacks come up to four times a second. */
+const LOOK_EVERY_MS = 100
+
+/**
+ * Calls `send` with the file's text, or null without one: before it resolves, and after each change until `signal`. A slow host gets the newest text, not
+ * a queue of old ones. `onFailure` hears of the first failure.
+ */
+export function followAttributes(
+  path: string,
+  send: (text: string | null) => Promise<unknown>,
+  onFailure: (error: unknown) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  let sent: string | null = ''
+  let hasFailed = false
+  let sending = Promise.resolve()
+  const sendNewest = async () => {
+    const text = await readFile(path, 'utf8').catch((error) => (error.code === 'ENOENT' ? null : Promise.reject(error)))
+    if (text !== sent && !signal.aborted) await send(text)
+    sent = text
+  }
+  const changed = () => {
+    sending = sending.then(sendNewest).catch((error: unknown) => {
+      if (!hasFailed && !signal.aborted) onFailure(error)
+      hasFailed = true
+    })
+  }
+  watchFile(path, { interval: LOOK_EVERY_MS, persistent: false }, changed)
+  signal.addEventListener('abort', () => unwatchFile(path, changed), { once: true })
+  changed()
+  return sending
+}

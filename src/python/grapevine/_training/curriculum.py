@@ -1,0 +1,63 @@
+"""`now.set_attr`: writes the file that the workers follow (the bridge's attributes.py), and that a launcher copies to its hosts."""
+
+from __future__ import annotations
+
+import contextlib
+import difflib
+import json
+from collections.abc import Iterator
+from contextvars import ContextVar
+from pathlib import Path
+from typing import Any
+
+from .files import write_whole
+from .values import bridge
+
+# Of all values as JSON, which every worker and host reads again after each change.
+MOST_BYTES = 2**20
+
+# Of the callback that is running. Statistics stay plain data, which people log and pickle.
+CURRENT: ContextVar[Curriculum] = ContextVar("curriculum")
+
+
+class Curriculum:
+    """`notes`: the folder of the workers' notes."""
+
+    def __init__(self, path: Path, notes: Path) -> None:
+        self.path, self._notes = path, notes
+        self.values: dict[str, Any] = bridge("attributes").stored(path) if path.exists() else {}
+
+    def set(self, name: str, value: Any) -> None:
+        self._require_known(name)
+        try:
+            plain = bridge("attributes").encoded(value)
+        except TypeError as error:
+            kinds = "numbers, text, None, NumPy arrays, and lists, tuples, sets and dictionaries of them"
+            raise TypeError(f"set_attr takes {kinds}, and the value of {name!r} has a {error}; let the environment build that from plain values.") from None
+        calls = self.values.get(name, [0])[0]
+        # Setters run in the order of the last calls.
+        values = {**{other: kept for other, kept in self.values.items() if other != name}, name: [calls + 1, plain]}
+        if len(json.dumps(values)) > MOST_BYTES:
+            raise ValueError(f"With {name!r}, the values of set_attr are larger than {MOST_BYTES >> 20} MiB; set an index into the environment's own data.")
+        self.values = values
+
+    @contextlib.contextmanager
+    def open(self) -> Iterator[None]:
+        """Around a callback. What it sets is written afterwards, so that an instance gets those values together."""
+        before, token = self.values, CURRENT.set(self)
+        try:
+            yield
+        finally:
+            CURRENT.reset(token)
+        if self.values is not before:
+            write_whole(self.path, json.dumps(self.values).encode())
+
+    def _require_known(self, name: str) -> None:
+        note = self._notes / bridge("caller").ATTRIBUTES
+        if not note.exists():
+            raise TypeError("set_attr needs an environment in Python, and this one is built in or in TypeScript; for an id, give gymnasium.make(ID).")
+        names = json.loads(note.read_bytes())
+        if name not in names:
+            close = difflib.get_close_matches(str(name), names, 1)
+            advice = f"did you mean {close[0]!r}?" if close else "create it in __init__."
+            raise AttributeError(f"The environment and its wrappers have no attribute {name!r} that can be set; {advice}")
