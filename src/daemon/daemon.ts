@@ -41,6 +41,7 @@ import { invitation } from './control/inviting.ts'
 import type { Doorkeeper } from './control/keeping-out.ts'
 import { keepPolicies } from './control/policies.ts'
 import type { Dashboard } from './dashboard.ts'
+import { Demonstrations } from './demonstrations.ts'
 import { watchFolder } from './emptied-folder.ts'
 import { withInitialPolicy } from './initial-policy.ts'
 import { openControl, serveDashboard, writeMetrics } from './interfaces.ts'
@@ -180,15 +181,17 @@ class Daemon implements PeerDaemon {
     const { ports, tabs, link } = await openPorts(opener, storage, bans, swarmKey)
     this.#ports = ports
     const { network } = ports
+    const demonstrations = new Demonstrations({ settings, ports, signal, warn: this.#warn })
     const { run, joined, secret, trust } = await obtainRun({
       settings,
-      ports,
+      ports: { ...ports, withDemonstrations: demonstrations.forLearner },
       folder,
       readWeights: readInitialWeights,
       timeTask,
       signal,
       warn: this.#warn,
     }).catch((error: unknown) => Promise.reject(withSystemAdvice(error)))
+    const cloned = await demonstrations.clone(run)
     signal.throwIfAborted()
     const common = { settings, closers: this.#life.closers, on: opener.on, emit: this.#emit, warn: this.#warn, end: this.#end }
     watchLearner(run, common)
@@ -258,6 +261,7 @@ class Daemon implements PeerDaemon {
     if (joined !== null) {
       this.#emit({ event: 'joined', run: run.id, from: joined.from, version: joined.version, digest: joined.digest })
     }
+    if (cloned !== null) this.#emit(cloned)
     // Nobody can join a run that its creator could not bring back after a power cut.
     if (!run.joined) await keeper.checkpoint()
     this.#life.closers.push(await keepSnapshots(peer, keeper, ports))

@@ -38,7 +38,7 @@ import { callOf, type TrainRequest } from './request.ts'
 const EXPORTS = 'exports'
 
 /** Events that a terminal shows, beside warnings and errors. */
-const SHOWN: readonly PeerEvent['event'][] = ['joined', 'peer', 'evaluation', 'awake', 'copy']
+const SHOWN: readonly PeerEvent['event'][] = ['joined', 'peer', 'evaluation', 'awake', 'cloned', 'copy']
 
 export async function trainAttached({ io, version }: Context): Promise<number> {
   const input = createInterface({ input: process.stdin })

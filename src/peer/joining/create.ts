@@ -96,7 +96,8 @@ export async function createRun(settings: PeerSettings, newRun: NewRun, ports: P
   const random = settings.deterministic ? seededRandom(newRun.seed, 'founding') : ports.random
   const { plan, cooperation } = explainRun(newRun, random, ports.network.id, settings)
   requireFits(plan, settings, ports.workers.memoryBytes)
-  const learner = await ports.workers.learner(learnerSettings(plan, settings, ports.network.id, false))
+  const own = learnerSettings(plan, settings, ports.network.id, false)
+  const learner = await ports.workers.learner(ports.withDemonstrations ? await ports.withDemonstrations(own, null) : own)
   checkExperienceFits(learner)
   const first = await learner.snapshot()
   const initialDigest = encodeText(await ports.workers.compute.digest(first.parameters), 'base16')

@@ -72,7 +72,10 @@ export async function buildRun(
   checkGoal(settings, environment)
   if (manifest.program || environment === null) return programRun(manifestBytes, manifest as ProgramManifest, ports, joined)
   if (!stored) checkFits(manifest, settings, ports)
-  const learner = await ports.workers.learner(learnerSettings(manifest, settings, ports.network.id, joined))
+  const own = learnerSettings(manifest, settings, ports.network.id, joined)
+  const learner = await ports.workers.learner(
+    ports.withDemonstrations && !joined ? await ports.withDemonstrations(own, runId(manifestBytes)) : own,
+  )
   const initial = await learner.snapshot()
   await checkInitial(manifest, initial.parameters, ports)
   return runOf(manifestBytes, manifest, environment, learner, joined, initial)

@@ -32,6 +32,8 @@ export interface PeerPorts {
   readonly log: Log
   readonly storage: Storage
   readonly workers: Workers
+  /** Adds them to the learner's settings of a run that this peer creates (null), or has created. Absent: it can have none. */
+  readonly withDemonstrations?: (settings: LearnerSettings, run: string | null) => Promise<LearnerSettings>
 }
 
 export interface Run {

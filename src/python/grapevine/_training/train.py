@@ -20,6 +20,7 @@ from . import saved
 from .check import CopyCheck
 from .command import Command, Message, answer
 from .curriculum import Curriculum
+from .demonstrations import demonstrations_flag
 from .display import Display
 from .environment import Environment, EnvLike, environment_of
 from .errors import Raised, TrainingError, with_class_names
@@ -47,6 +48,7 @@ def train(
     env_kwargs: Mapping[str, Any] | None = None,
     data_dir: str | os.PathLike[str] | None = None,
     callback: Callable[[Statistics], object] | None = None,
+    demonstrations: Any = None,
     until: str | None = None,
     hosts: str | os.PathLike[str] | Sequence[str] | None = None,
     requirements: str | os.PathLike[str] | None = None,
@@ -76,6 +78,7 @@ def train(
     data_dir: where checkpoints are kept; a run that is there is continued. By default a new folder in ~/.grapevine
     callback: called with `Statistics` up to four times a second, and at the end. Training ends when it returns False, and
         `now.set_attr(name, value)` changes the environment
+    demonstrations: episodes from which the policy is cloned first: those of `grapevine.record`, an .npz file, or a local Minari dataset or its id
     until: an earlier end: "solved" (see `threshold=`) or "success=0.9"; or, without `steps`, "minutes=10"
     hosts: machines that also train, reached by ssh: ["a", "b:4", "c python=~/rl/bin/python"], or a file of such entries
     requirements: a requirements file, which each host installs, with Node, into a virtual environment below ~/.grapevine
@@ -115,6 +118,8 @@ def train(
     display = Display(bool(verbose), request["steps"] or request["totalSteps"])
     # The daemon loads while the environment is pickled.
     with contextlib.closing(display), Command(["start", "--attached"], display.printed) as command, before_termination(command.terminate):
+        if demonstrations is not None:
+            request["keywords"]["demonstrations"] = demonstrations_flag(demonstrations, command.folder)
         environment = dataclasses.replace(environment_of(env, env_kwargs), restarts=restart_envs, processes=_plain("processes", processes))
         folder = _new_folder(environment) if data_dir is None else Path(data_dir).expanduser().absolute()
         environment = environment.stored_in(folder)
