@@ -82,7 +82,7 @@ test('runs and policies without hindsight replay continue without it', () => {
 })
 
 test('the defaults learn to flip 10 bits', async () => {
-  const { successRate } = advanced(await learnerOf(['env.bits=10']), 1_200).progress(false, null)
+  const { successRate } = advanced(await learnerOf(['env.bits=10']), 800).progress(false, null)
   assert.ok(successRate! >= 0.9, String(successRate))
 })
 
