@@ -3,7 +3,7 @@
 import { ENGINES } from '../engines/capabilities.ts'
 import { takesTurns } from '../envs/registry.ts'
 import { algorithmNamed } from '../learn/algorithms/registry.ts'
-import { forPolicy } from '../settings/alternatives.ts'
+import { forGoalPolicy, forPolicy } from '../settings/alternatives.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 
 export async function withInitialPolicy(settings: PeerSettings): Promise<PeerSettings> {
@@ -13,7 +13,7 @@ export async function withInitialPolicy(settings: PeerSettings): Promise<PeerSet
   // A file that cannot be read is reported when the run is created; a run that continues does not need it.
   const source = (await readInitialWeights(initFrom).catch(() => null))?.architecture
   if (source === undefined) return settings
-  const newRun = forPolicy(run.newRun, source.network)
+  const newRun = forGoalPolicy(forPolicy(run.newRun, source.network), source)
   const { memory = source.network.memory, cooperation } = newRun
   const canRecur =
     newRun.network === undefined &&

@@ -4,10 +4,12 @@ import { algorithmNamed, FEWEST_STEPS_ALGORITHM } from '../learn/algorithms/regi
 import { CLASSIC_PRESET } from '../learn/presets.ts'
 import { planTask } from '../learn/task-plan.ts'
 import type { NetworkSpec } from '../ports/model.ts'
+import type { Architecture } from '../ports/tensors.ts'
+import { GrapevineError } from '../util/errors.ts'
 import { withoutDefaults } from './averaging.ts'
 import { Faults } from './faults.ts'
 import type { GivenSettings } from './flags.ts'
-import { givenHindsight } from './hindsight-choice.ts'
+import { givenHindsight, obstacleText, wrapperObstacle } from './hindsight-choice.ts'
 import { type NewRun, proposeRun } from './new-run.ts'
 
 /** The run with SAC in place of the general default; null: something that was given rules that out. */
@@ -16,12 +18,25 @@ export function forSlowSteps(newRun: NewRun): NewRun | null {
   return deterministic || initFrom !== undefined ? null : withSac(newRun, 'slow_steps')
 }
 
-/** A policy of SAC, which its user may never have asked for, continues with SAC where the settings allow it. One of PPO continues with PPO. */
+/** A policy of SAC, which its user may never have asked for, continues with SAC where the settings allow it. */
 export function forPolicy(newRun: NewRun, { own, heads }: NetworkSpec): NewRun {
   const isOfSac = own === undefined && heads.some(({ name }) => name === 'logStd')
-  const isOffPolicy = isOfSac || heads.some(({ name }) => name === 'advantage')
-  if (newRun.reason === 'goals') return (!isOffPolicy && newRun.asked.given.algo === undefined && withoutHindsight(newRun)) || newRun
   return (isOfSac && withSac(newRun, 'policy')) || newRun
+}
+
+/** The run without hindsight replay, where the policy that it starts from rules that out. Throws `hindsight` if it was asked for. */
+export function forGoalPolicy(newRun: NewRun, source: Architecture): NewRun {
+  if (newRun.reason !== 'goals') return newRun
+  const isOffPolicy = source.network.heads.some(({ name }) => name === 'logStd' || name === 'advantage')
+  const isChosen = newRun.asked.given.algo !== undefined || givenHindsight(newRun.asked) === true
+  const obstacle =
+    isOffPolicy || isChosen
+      ? wrapperObstacle({ ...newRun, source })
+      : `it needs ${newRun.algorithm} here, and another algorithm trained the initial policy`
+  if (obstacle === null) return newRun
+  const other = withoutHindsight(newRun)
+  if (other === null) throw new GrapevineError('hindsight', 'local', obstacleText('not possible', obstacle))
+  return { ...forPolicy(other, source.network), hindsightWarning: obstacleText('off', obstacle) }
 }
 
 /** Null unless hindsight replay was chosen by default. */

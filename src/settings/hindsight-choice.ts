@@ -4,7 +4,7 @@
  */
 import { goalsOf, makeVectorEnv } from '../envs/registry.ts'
 import { hasTrials } from '../envs/trials/option.ts'
-import type { BoxSpace } from '../envs/types.ts'
+import type { VectorEnvironment } from '../envs/types.ts'
 import { algorithmNamed, algorithmsWith } from '../learn/algorithms/registry.ts'
 import { hasPicture } from '../learn/networks/pictures.ts'
 import { CLASSIC_PRESET, hasBoundedActions } from '../learn/presets.ts'
@@ -36,12 +36,12 @@ export function withHindsight<Run extends Task>(
   if (obstacle === null) return propose(faults, algorithm)
   // Where no algorithm accepts the settings, the faults of the one for goals are the useful ones.
   if (algorithm !== undefined && (hindsight === true || !isAccepted(propose))) return propose(faults, algorithm)
-  const off = assignment('hindsight', false)
-  if (hindsight === true) faults.add('hindsight', `Hindsight replay is not possible: ${obstacle}. Change that, or give ${off}.`)
-  return {
-    ...propose(faults),
-    hindsightWarning: `Hindsight replay is off: ${obstacle}. Change that, or give ${off} to train without it silently.`,
-  }
+  if (hindsight === true) faults.add('hindsight', obstacleText('not possible', obstacle))
+  return { ...propose(faults), hindsightWarning: obstacleText('off', obstacle) }
+}
+
+export function obstacleText(outcome: 'off' | 'not possible', obstacle: string): string {
+  return `Hindsight replay is ${outcome}: ${obstacle}. Change that, or give ${assignment('hindsight', false)} to train without it.`
 }
 
 /** Under our name or Stable-Baselines3's; undefined: not given. */
@@ -62,9 +62,8 @@ function attempt(
   if (goals === undefined) return null
   if (goals.fault !== null) return { obstacle: goals.fault }
   if (hasTrials(options)) return { obstacle: `it does not work with ${assignedName('trialEpisodes')}` }
-  const one = makeVectorEnv(id, 1, options)
-  one.close()
-  const kind = hasBoundedActions(one.actionSpace) ? 'bounded' : one.actionSpace.kind
+  const { actionSpace } = spacesOf(id, options)
+  const kind = hasBoundedActions(actionSpace) ? 'bounded' : actionSpace.kind
   const [algorithm] = algorithmsWith(({ hyperparameters, actions }) => 'hindsight' in hyperparameters && actions === kind)
   if (algorithm === undefined) return { obstacle: 'it needs Discrete actions, or continuous ones with finite bounds' }
   if ((given.algo ?? algorithm) !== algorithm) return { obstacle: `it needs ${algorithm} here, and ${given.algo} was chosen` }
@@ -72,10 +71,8 @@ function attempt(
     return { obstacle: `it needs ${algorithm} here, which is not chosen for a custom model unless you name it` }
   if (!isAccepted(propose, algorithm))
     return { algorithm, obstacle: `it needs ${algorithm} here, which does not accept the given settings` }
-  const wrapper = changingWrapper(propose(new Faults([]), algorithm), one.observationSpace)
-  return wrapper === undefined
-    ? { algorithm, obstacle: null }
-    : { obstacle: `the wrapper ${wrapper} changes goals or rewards before they are stored` }
+  const obstacle = wrapperObstacle(propose(new Faults([]), algorithm))
+  return obstacle === null ? { algorithm, obstacle } : { obstacle }
 }
 
 function isAccepted(propose: Propose, algorithm?: string): boolean {
@@ -85,8 +82,9 @@ function isAccepted(propose: Propose, algorithm?: string): boolean {
 }
 
 /** The replay buffer must hold goals and rewards as the environment gave them. */
-function changingWrapper(run: Task, space: BoxSpace): string | undefined {
-  return planTask(run).wrappers.find(
+export function wrapperObstacle(run: Task): string | null {
+  const space = spacesOf(run.environment, run.environmentOptions).observationSpace
+  const changing = planTask(run).wrappers.find(
     ({ id, options }) =>
       id === 'clipRewards' ||
       (id === 'normaliseRewards' && !options.deferred) ||
@@ -94,5 +92,12 @@ function changingWrapper(run: Task, space: BoxSpace): string | undefined {
       (id === 'grid' && /goal$/i.test(space.parts?.[Number(options.part)]?.name ?? '')) ||
       // Beside an image, only the image is stacked.
       (id === 'frameStack' && !hasPicture(space)),
-  )?.id
+  )
+  return changing === undefined ? null : `the wrapper ${changing.id} changes goals or rewards before they are stored`
+}
+
+function spacesOf(id: string, options: Task['environmentOptions']): Pick<VectorEnvironment, 'observationSpace' | 'actionSpace'> {
+  const made = makeVectorEnv(id, 1, options)
+  made.close()
+  return made
 }

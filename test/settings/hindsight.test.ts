@@ -8,7 +8,7 @@ import { planRun } from '../../src/peer/joining/create.ts'
 import { requireProposed } from '../../src/peer/joining/proposed.ts'
 import { actorThreads } from '../../src/platform/node/learner/actor-threads.ts'
 import { registerOwnModule } from '../../src/platform/node/modules/own-module.ts'
-import { forPolicy } from '../../src/settings/alternatives.ts'
+import { forGoalPolicy } from '../../src/settings/alternatives.ts'
 import { settingsIn } from '../../src/settings/printed.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
@@ -78,7 +78,11 @@ test('an obstacle is a warning, and an error where hindsight replay was asked fo
 test('runs and policies without hindsight replay continue without it', () => {
   const { newRun, settings } = planned([], { algo: 'dqn' })
   assert.doesNotThrow(() => requireProposed(planned(['hindsight=false'], { algo: 'dqn' }).manifest, { newRun }, settings))
-  assert.equal(forPolicy(planned().newRun, planned([], { algo: 'ppo' }).manifest.network).algorithm, 'ppo')
+  assert.equal(forGoalPolicy(planned().newRun, planned([], { algo: 'ppo' }).manifest).algorithm, 'ppo')
+  assert.equal(forGoalPolicy(newRun, planned().manifest), newRun)
+  const { manifest: stacking } = planned(['frameStack=2'], { algo: 'dqn' })
+  assert.match(forGoalPolicy(newRun, stacking).hindsightWarning!, /the wrapper frameStack/)
+  assert.throws(() => forGoalPolicy(planned(['hindsight=true']).newRun, stacking), { code: 'hindsight' })
 })
 
 test('the defaults learn to flip 10 bits', async () => {
