@@ -7,7 +7,7 @@ import type { Chosen } from '../../ports/machine.ts'
 import { algorithmNamed } from '../algorithms/registry.ts'
 import { rolloutSteps } from '../defaults/recipe.ts'
 import { resolveHyperparameters } from '../hyperparameters.ts'
-import { preset, presetNames } from '../presets.ts'
+import { forHindsight, preset, presetNames } from '../presets.ts'
 import { MIN_SHRUNK_STRETCH_STEPS, MIN_STRETCH_STEPS, WIDENINGS } from './limits.ts'
 
 type Hyperparameters = Readonly<Record<string, HyperValue>>
@@ -35,7 +35,7 @@ function defaultsOf(
   const { id, hyperparameters, horizonSteps } = algorithm
   const rules = algorithmNamed(id).hyperparameters
   return presetNames(id, environment.id).flatMap((each) => {
-    const { adapts, hyperparameters: values } = preset(id, environment.id, each)
+    const { adapts, hyperparameters: values } = forHindsight(id, preset(id, environment.id, each), hyperparameters.hindsight)
     if (!adapts) return Number(resolveHyperparameters(id, values)[name])
     // Runs of other presets name none of the hyperparameters that came with this one.
     if (!Object.keys(values).some((key) => rules[key]?.added && key in hyperparameters)) return []
