@@ -1,7 +1,6 @@
 /** What a person gave, by flags or in a file: the names that are known and belong there, with values that the schema takes. */
 
 import { flag } from '../util/advice.ts'
-import type { Assigned } from './assignments.ts'
 import { settingMeant } from './elsewhere.ts'
 import { type Faults, hint } from './faults.ts'
 import { COMMAND_FLAGS, FLAGS } from './flag-table.ts'
@@ -47,10 +46,4 @@ export function readGiven(values: unknown, command: 'start' | 'join', path: stri
     refuse(String(issue.path[0]), code, issue.message)
   }
   return read.data ?? settingsSchema.parse(given)
-}
-
-/** What the user gave. `sets`: the `set` of each source, under the names that were typed; later ones win. */
-export interface Asked {
-  readonly given: GivenSettings
-  readonly sets: readonly Assigned[]
 }

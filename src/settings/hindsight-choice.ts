@@ -10,8 +10,8 @@ import { hasPicture } from '../learn/networks/pictures.ts'
 import { CLASSIC_PRESET, hasBoundedActions } from '../learn/presets.ts'
 import { planTask, type Task } from '../learn/task-plan.ts'
 import { assignedName, assignment } from '../util/advice.ts'
+import type { Asked } from './asked.ts'
 import { Faults } from './faults.ts'
-import type { Asked } from './given.ts'
 import { HER_BUFFER } from './sb3/conversions.ts'
 
 /** The run that `asked` describes; with hindsight replay if an algorithm is named for it. */
