@@ -32,7 +32,11 @@ export async function readConfigFile(
   { search, env }: Readonly<Record<string, unknown>> = {},
 ): Promise<ConfigFile> {
   try {
-    const parsed: unknown = parse(withIndentedDicts(await readTextFile(path)), { maxAliasCount: 100, merge: true, customTags: [WHOLE_FLOAT] })
+    const parsed: unknown = parse(withIndentedDicts(await readTextFile(path)), {
+      maxAliasCount: 100,
+      merge: true,
+      customTags: [WHOLE_FLOAT],
+    })
     return {
       path,
       values: await withPartnerGraph(settingsIn(fromZoo(parsed, path, env), assigned, search), note),

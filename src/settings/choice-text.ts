@@ -1,10 +1,12 @@
 /** What was chosen for a new run, and why, as `start`, `--dry-run` and `train` say it. */
+
 import { DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
 import { DEFAULT_PRESET, hasPreset } from '../learn/presets.ts'
 import { presetSubject } from '../learn/trial-plan.ts'
 import type { LayerSpec, NetworkSpec } from '../ports/model.ts'
 import { flag } from '../util/advice.ts'
 import type { NewRun } from './new-run.ts'
+import { isEntry } from './sb3/entry.ts'
 
 export interface ChoiceText {
   readonly algorithm: string
@@ -29,7 +31,8 @@ function reasonText({ reason, survey }: NewRun): string {
   }[reason]
 }
 
-function presetText({ algorithm, environment, environmentOptions, preset = DEFAULT_PRESET, adapts, horizonSteps }: NewRun): string {
+function presetText({ algorithm, environment, environmentOptions, preset = DEFAULT_PRESET, adapts, horizonSteps, asked }: NewRun): string {
+  if (asked.sets.some(isEntry)) return "the given entry, over Stable-Baselines3's defaults"
   if (adapts) return `adaptive defaults for ${horizonSteps.toLocaleString('en-US')} steps`
   if (preset !== DEFAULT_PRESET) return `preset ${preset}`
   return hasPreset(algorithm, presetSubject(environment, environmentOptions)) ? 'tuned preset' : 'general defaults'

@@ -1,5 +1,8 @@
 """`now.set_attr`: when an instance gets a value, what is refused, and a continued run."""
 
+import os
+import subprocess
+import sys
 import tempfile
 import types
 import unittest
@@ -41,6 +44,11 @@ class SetAttr(unittest.TestCase):
         for one in (env, later):
             worker.give(0, one)
             self.assertEqual((repr(one.unwrapped.prizes), one._max_episode_steps), (repr(value), 7))
+
+    def test_the_maze_of_the_manual_is_solved(self):
+        page = (Path(__file__).parents[2] / "docs/sparse-rewards.md").read_text()
+        script = page.split("## Curricula")[1].split("```")[1].removeprefix("python")
+        subprocess.run([sys.executable, "-c", script], cwd=self.folder, env={**os.environ, "HOME": str(self.folder)}, check=True)
 
     def test_a_continued_run_keeps_them_and_evaluation_does_not(self):
         def raise_prizes(now):

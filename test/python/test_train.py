@@ -106,8 +106,10 @@ class Ends(InHome):
         self.assertEqual(policy.facts["steps"], 256)
 
     def test_a_wrong_call_says_what_to_write(self):
-        with self.assertRaisesRegex(TypeError, r'(?s)"learning_rat"; did you mean learning_rate\?.*no equivalent.*activation_fn'):
-            train("CartPole-v1", 100, learning_rat=1, policy_kwargs={"activation_fn": object})
+        with self.assertRaisesRegex(TypeError, r'(?s)"learning_rat"; did you mean learning_rate\?.*"device".*CPU'):
+            train("CartPole-v1", 100, learning_rat=1, device="cuda")
+        with self.assertRaisesRegex(ValueError, "no equivalent in ppo.*use_sde.*activation_fn"):
+            train("CartPole-v1", config={"policy": "MlpPolicy", "n_timesteps": 1e3, "use_sde": True}, policy_kwargs={"activation_fn": object})
         with self.assertRaisesRegex(ValueError, "Did you mean: `HalfCheetah`"):
             train("HalfCheeta-v5", 100)
         locked = Coin()
