@@ -1,6 +1,6 @@
 /** The environments that a learner's settings name, in their wrappers. */
 
-import { ATTRIBUTES_FILE } from '../../envs/python/tasks/options.ts'
+import { ATTRIBUTES_FILE } from '../../envs/python/tasks/attributes.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
 import { sourceOf } from '../../envs/source.ts'
 import type { FaultTeller } from '../../envs/types.ts'

@@ -8,6 +8,7 @@ import { rangesOf } from '../../singles/varying.ts'
 import { hasTrials, withoutTrials } from '../../trials/option.ts'
 import { defaultPython } from '../command.ts'
 import { PROCESSES_MAX, START_TIMEOUT_MS, STEP_TIMEOUT_MS } from '../limits.ts'
+import { ATTRIBUTES_FILE } from './attributes.ts'
 
 export interface BridgeOptions {
   /** The command that starts Python 3. Never to be taken from another machine. */
@@ -33,9 +34,6 @@ export const DRAWING = 'rgb_array'
 
 /** The option for `separateRandom`: no keyword argument can have this name. */
 export const SEPARATE_RANDOM = 'separate random'
-
-/** The option for `attributesFile`. It is a symbol, so that no manifest can name a file. */
-export const ATTRIBUTES_FILE = Symbol('attributes file')
 
 /** What JSON can say. */
 export type Argument = string | number | boolean | null | readonly Argument[] | { readonly [name: string]: Argument }
