@@ -185,7 +185,7 @@ export const LOCAL_FLAGS = {
 /** For the command line only: neither a settings file nor a library takes them. */
 export const COMMAND_FLAGS: Flags = {
   config: { value: '<file>', type: 'file', help: 'YAML file of these settings; flags override it' },
-  detach: { type: 'switch', help: 'with --hosts: exit once their peers train', startOnly: true },
+  detach: { type: 'switch', help: "exit once the hosts' peers train", startOnly: true },
   quiet: { type: 'switch', help: 'print only solved, warnings and errors' },
   verbose: { type: 'switch', help: 'log more detail (stderr)' },
   json: { type: 'switch', help: 'events as JSON lines on stdout' },
