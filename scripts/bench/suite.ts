@@ -16,7 +16,7 @@ export const study: Study<SuiteRun> = {
   sides: {
     classic: { flags: { preset: 'classic' } },
     default: {},
-    preset: { player: 'named', flags: { algo: 'ppo' } },
+    preset: { player: 'named', flags: { algo: 'ppo', preset: 'classic' } },
     eight: { peers: 8 },
     sac: { flags: { algo: 'sac' } },
     sb3: { player: 'sb3' },

@@ -94,4 +94,6 @@ test("Atari's games share a preset, and Gymnasium's robots have their own", () =
   assert.equal(preset('ppo', 'gym:ALE/Pong-v5'), preset('ppo', 'gym:BreakoutNoFrameskip-v4'))
   assert.notEqual(preset('ppo', 'gym:ALE/Pong-v5'), preset('ppo', 'None-v9'))
   assert.notEqual(preset('ppo', 'gym:HalfCheetah-v5'), preset('ppo', 'None-v9'))
+  assert.equal(preset('ppo', 'gym:Ant-v5'), preset('ppo', 'gym:None-v9'))
+  assert.notEqual(preset('ppo', 'gym:Ant-v5', 'classic'), preset('ppo', 'gym:None-v9', 'classic'))
 })
