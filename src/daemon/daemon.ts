@@ -271,7 +271,7 @@ class Daemon implements PeerDaemon {
     watchSwarm(running, knownAddresses.length)
     this.#life.closers.push(peer.onEvaluated((evaluated) => keeper.evaluated(evaluated)))
     const ends = { stop: (reason: string) => this.#end(reason, true), fail: (error: unknown) => this.#fail(error, 'failed') }
-    this.#life.closers.push(watchUntil(settings.until, systemClock, peer, { ...ends, warn: this.#warn }))
+    this.#life.closers.push(watchUntil(settings.until, systemClock, peer, keeper, { ...ends, warn: this.#warn }))
   }
 
   /** Returns the link for the `listening` event, without the key of a private swarm. */

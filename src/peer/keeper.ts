@@ -71,6 +71,13 @@ export class Keeper {
     return this.#checkpoint(false)
   }
 
+  /** Saves now where checkpoints hold a replay buffer: `end` has no time to copy a large one. */
+  async saveReplay(): Promise<void> {
+    const { run, settings } = this.#options
+    if (settings.checkpointReplay && run.learner.progress().statistics['replay/size'] && !this.#ending.signal.aborted)
+      await this.checkpoint()
+  }
+
   #checkpoint(isLast: boolean): Promise<void> {
     this.#turn = this.#turn.then(() => this.#save(isLast))
     return this.#turn

@@ -1,3 +1,4 @@
+import { watchUntil } from '../../src/daemon/process/reasons-to-leave.ts'
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { PeerEvent } from '../../src/observe/events.ts'
@@ -23,6 +24,31 @@ function keeperOf(saved: Promise<never>, failed = new Promise<never>(() => undef
     sentences: () => warnings().map(({ message }) => message),
   }
 }
+
+test('a run at its step limit waits for a replay buffer that is slow to copy', async () => {
+  const clock = new VirtualClock()
+  const copied = Promise.withResolvers<never>()
+  const seen: unknown[] = []
+  const learner = {
+    failed: new Promise(() => undefined),
+    progress: () => ({ holding: true, steps: 9, statistics: { 'replay/size': 9 } }),
+    onProgress: () => () => undefined,
+    saveState(options: object, hurry: AbortSignal) {
+      seen.push({ ...options, hurried: hurry.aborted })
+      return copied.promise
+    },
+  }
+  const run = { id: 'a'.repeat(64), learner }
+  const ports = { clock, storage: new MemoryStorage() }
+  const keeper = new Keeper({ run, ports, settings: { checkpointReplay: true }, emit() {} } as never)
+  const ends = { stop: (reason: string) => seen.push(reason) }
+  watchUntil({ kind: 'steps', steps: 9 }, clock, { run, evaluated: async () => undefined } as never, keeper, ends as never)
+  await new Promise(setImmediate)
+  assert.deepEqual(seen.splice(0), [{ replay: true, hurried: false }])
+  copied.reject(new Error('gone'))
+  await new Promise(setImmediate)
+  assert.deepEqual(seen, ['reached 9 steps'])
+})
 
 test('a last checkpoint that nobody can wait for any longer is told', async () => {
   const { promise, reject } = Promise.withResolvers<never>()

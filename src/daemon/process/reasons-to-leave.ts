@@ -1,5 +1,6 @@
 /** Why a daemon ends by itself: it has done what it was started for, or it cannot go on although its learner is well. */
 
+import type { Keeper } from '../../peer/keeper.ts'
 import type { Peer } from '../../peer/peer.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Until } from '../../settings/settings.ts'
@@ -32,7 +33,7 @@ export function isFolderLost(error: unknown): boolean {
 }
 
 /** Calls `stop` at the first that comes: the task is solved, a success rate is reached, some minutes are over, this peer or all together have made some steps. The returned function ends the watch. */
-export function watchUntil(until: Until, clock: Clock, peer: Peer, { stop, ...others }: Ends): () => void {
+export function watchUntil(until: Until, clock: Clock, peer: Peer, keeper: Keeper, { stop, ...others }: Ends): () => void {
   const { learner } = peer.run
   const { steps, total, minutes }: { readonly kind: string; readonly total?: number; readonly steps?: number; readonly minutes?: number } =
     until
@@ -43,10 +44,17 @@ export function watchUntil(until: Until, clock: Clock, peer: Peer, { stop, ...ot
   const watchLimit = (isReached: () => boolean, reason: string) => {
     // In the middle of the last rollout its update is still to come: the learner holds after it.
     const reached = () => learner.progress().holding && isReached()
-    // The evaluation of the last step belongs to it.
-    const leave = () => void peer.evaluated().then(() => stop(reason))
-    ends.push(learner.onProgress(() => reached() && leave()))
-    if (reached()) leave()
+    let isLeaving = false
+    const leave = async () => {
+      if (isLeaving) return
+      isLeaving = true
+      // The evaluation of the last step belongs to it.
+      await peer.evaluated()
+      await keeper.saveReplay()
+      stop(reason)
+    }
+    ends.push(learner.onProgress(() => reached() && void leave()))
+    if (reached()) void leave()
   }
   if (steps !== undefined) watchLimit(() => learner.progress().steps >= steps, `reached ${steps} steps`)
   if (total !== undefined) watchLimit(() => (learner.progress().totalSteps ?? 0) >= total, `reached ${total} steps in total`)
