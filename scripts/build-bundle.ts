@@ -85,6 +85,9 @@ export async function bundle(lib: string, entries: readonly string[]): Promise<v
   copyFileSync(join(dirname(require.resolve('@tensorflow/tfjs-backend-wasm')), TFJS_BINARY), join(lib, TFJS_FOLDER, TFJS_BINARY))
   mkdirSync(join(lib, 'observe/uplot'), { recursive: true })
   for (const name of PLOTS_FILES) copyFileSync(plotsFile(name), join(lib, 'observe/uplot', name))
+  // uPlot publishes its module unminified only.
+  const plots = join(lib, 'observe/uplot/uPlot.esm.js')
+  await build({ entryPoints: [plots], outfile: plots, allowOverwrite: true, minify: true })
   writeFileSync(join(lib, 'LICENSES'), licences([metafile, tfjs.metafile]))
 }
 
