@@ -1,6 +1,6 @@
-import { watchUntil } from '../../src/daemon/process/reasons-to-leave.ts'
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { watchUntil } from '../../src/daemon/process/reasons-to-leave.ts'
 import type { PeerEvent } from '../../src/observe/events.ts'
 import { Keeper, type KeeperOptions } from '../../src/peer/keeper.ts'
 import { MemoryStorage } from '../../src/platform/inline/storage.ts'

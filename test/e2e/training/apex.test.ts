@@ -203,10 +203,10 @@ test('what cannot work is refused in a sentence', async () => {
 })
 
 for (const named of Object.keys(apex)) {
-  // The entry for all others, by an environment that has none of its own.
-  const id = named === '*' ? 'MinAtar/Breakout-v0' : named
+  // The general entries, by an environment that has none of its own.
+  const id = named.startsWith('*') ? 'MinAtar/Breakout-v0' : named
   test(`the preset of apex for ${named} is valid and runs`, async () => {
-    const { hyperparameters, network, horizonSteps, period } = preset('apex', id)
+    const { hyperparameters, network, horizonSteps, period } = preset('apex', named === '*' ? id : named)
     assert.deepEqual(hyperparameterFaults('apex', hyperparameters), [])
     assert.ok(Number.isInteger(horizonSteps) && Number.isInteger(period))
     const algorithm = { id: 'apex', hyperparameters: { ...hyperparameters, learningStarts: 100 }, horizonSteps }
