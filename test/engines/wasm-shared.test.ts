@@ -1,5 +1,6 @@
 /** Arenas shared between threads by address; and what of the wasm engine the contract suite cannot see. */
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { test } from 'node:test'
 import { Worker } from 'node:worker_threads'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
@@ -27,11 +28,7 @@ test('a thread that built the same network on the same memory sees the same aren
     arena.data.fill(0)`
   const workerData = { memory: engine.memory, address: network.address(arena), spec, observations }
   const worker = new Worker(new URL(`data:text/javascript,${encodeURIComponent(code)}`), { workerData })
-  const found = await new Promise((resolve, reject) => {
-    worker.once('message', resolve)
-    worker.once('error', reject)
-  })
-  await new Promise((resolve) => worker.once('exit', resolve))
+  const [[found]] = await Promise.all([once(worker, 'message'), once(worker, 'exit')])
   assert.deepEqual(found, expected)
   assert.ok(arena.data.every((value) => value === 0))
 })
