@@ -1,12 +1,14 @@
 /**
- * `npm run build:kernels`, also npm's prepare step: compiles src/engines/wasm/kernels/assembly into kernels-relaxed.wasm, kernels-deterministic.wasm and
- * kernels-wide.wasm beside it (what sets them apart: assembly/simd.ts). Does nothing when all were made from these sources by this script. Leaves
- * with 1 and the compiler's words when the sources do not compile.
+ * `npm run build:kernels`, also npm's prepare step: compiles src/engines/wasm/kernels/assembly into the builds beside it (what sets them apart:
+ * assembly/simd.ts), and the native kernels where it can. Does nothing when all were made from these sources by this script. Exits with
+ * code 1 and the compiler's message when the WebAssembly does not compile.
  */
 import { existsSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { MEMORY_MAXIMUM_PAGES, RESERVED_BYTES } from '../src/engines/wasm/kernels/limits.ts'
 import { isFrom, sourcesDigest, withSources } from '../src/engines/wasm/kernels/sources.ts'
+import { ADDON_FILE } from '../src/engines/wasm/kernels/native.ts'
+import { compileAddon, HAS_NATIVE_KERNELS } from './build-native.ts'
 
 const root = join(import.meta.dirname, '..')
 const folder = join(root, 'src/engines/wasm/kernels')
@@ -15,9 +17,10 @@ const folder = join(root, 'src/engines/wasm/kernels')
 const MATHS = 'src/engines/wasm/kernels/assembly/maths/index.ts'
 
 const builds = [
-  { file: 'kernels-relaxed.wasm', flags: ['--enable', 'relaxed-simd', '--use', 'RELAXED=1', '--use', 'WIDE=0'] },
-  { file: 'kernels-deterministic.wasm', flags: [MATHS, '--use', 'RELAXED=0', '--use', 'WIDE=0'] },
-  { file: 'kernels-wide.wasm', flags: ['--use', 'RELAXED=0', '--use', 'WIDE=1'] },
+  { file: 'kernels-relaxed.wasm', flags: ['--enable', 'relaxed-simd', ...switchedOn('RELAXED')] },
+  { file: 'kernels-deterministic.wasm', flags: [MATHS, ...switchedOn()] },
+  { file: 'kernels-wide.wasm', flags: switchedOn('WIDE') },
+  ...(HAS_NATIVE_KERNELS ? [{ file: 'kernels-native.wasm', flags: switchedOn('WIDE', 'NATIVE') }] : []),
 ]
 
 const flags = [
@@ -31,6 +34,20 @@ const digest = sourcesDigest()!
 const outdated = builds.filter(({ file }) => !isUpToDate(join(folder, file)))
 for (const { file, flags: own } of outdated) await compile(file, own)
 if (outdated.length > 0) console.log(`kernels: built ${outdated.map(({ file }) => file).join(', ')}`)
+const addon = HAS_NATIVE_KERNELS && !isUpToDate(ADDON_FILE) ? compileAddon() : null
+if (addon !== null) replace(ADDON_FILE, addon)
+// A package does not check what its files were made from.
+else if (!isUpToDate(ADDON_FILE)) rmSync(ADDON_FILE, { force: true })
+
+function switchedOn(...names: string[]): string[] {
+  return ['RELAXED', 'WIDE', 'NATIVE'].flatMap((name) => ['--use', `${name}=${Number(names.includes(name))}`])
+}
+
+/** Written beside its place and moved there, so that another process never reads half a file. */
+function replace(file: string, bytes: Uint8Array): void {
+  writeFileSync(`${file}.${process.pid}`, withSources(bytes, digest))
+  renameSync(`${file}.${process.pid}`, file)
+}
 
 function isUpToDate(file: string): boolean {
   return existsSync(file) && isFrom(readFileSync(file), digest) && modified(file) >= modified(import.meta.filename)
@@ -43,7 +60,6 @@ function modified(file: string): number {
 async function compile(file: string, own: readonly string[]): Promise<void> {
   // Only now: loading the compiler takes longer than finding that there is nothing to do.
   const asc = await import('assemblyscript/asc')
-  // Written beside its place and moved there, so that another process never reads half a file.
   const draft = `src/engines/wasm/kernels/${file}.${process.pid}`
   const { error, stderr } = await asc.main(['src/engines/wasm/kernels/assembly/index.ts', '--baseDir', root, ...flags, ...own, '-o', draft])
   if (error !== null) {
@@ -51,6 +67,5 @@ async function compile(file: string, own: readonly string[]): Promise<void> {
     console.error(`kernels: ${file} does not compile\n${String(stderr)}`)
     process.exit(1)
   }
-  writeFileSync(join(root, draft), withSources(readFileSync(join(root, draft)), digest))
-  renameSync(join(root, draft), join(folder, file))
+  replace(join(folder, file), readFileSync(join(root, draft)))
 }

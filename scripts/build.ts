@@ -41,6 +41,7 @@ await bundle(join(out, 'lib'), [...modules, 'cli/main'])
 const left = [
   'src/python',
   'src/engines/wasm/kernels/assembly',
+  'src/engines/wasm/kernels/native',
   'src/platform/node/strip-cache.cjs',
   'src/platform/node/entries/source-worker.cjs',
 ].map((path) => join(root, path))

@@ -1,7 +1,10 @@
 /**
  * CPU time of Grapevine's training loop and of compiled JAX (rejax and gymnax) on equal work, on one thread each, without compilation. a and b are SAC,
- * c and d PPO. --python needs scripts/bench/vs-jax/requirements.txt. CPU seconds above wall seconds mean that a second thread was at work.
+ * the others PPO. The sides wide and avx2 force that build of the kernels.
+ * --python needs scripts/bench/vs-jax/requirements.txt. CPU seconds above wall seconds mean that a second thread was at work.
  */
+import type { KernelBuild } from '../../src/engines/wasm/kernels/load.ts'
+import { setKernelRanking } from '../../src/engines/wasm/kernels/ranking.ts'
 import { evaluatorFor } from '../../src/learn/evaluate/replica-evaluation.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { CpuWatch } from './measures/cpu.ts'
@@ -10,14 +13,16 @@ import { ask, requirePython } from './python/program.ts'
 import type { Result, Run, Study } from './runner/study.ts'
 import { CASES, type Case, planOf, withSteps } from './vs-jax/cases.ts'
 
-export const study: Study<Run<'episodes' | 'python'> & Case & { readonly isJax?: true }> = {
+export const study: Study<Run<'episodes' | 'python'> & Case & { readonly isJax?: true; readonly kernels?: KernelBuild }> = {
   setup: { episodes: 100, python: 'python3' },
   tasks: CASES,
-  sides: { jax: { isJax: true }, grapevine: {} },
+  sides: { jax: { isJax: true }, grapevine: {}, wide: { kernels: 'wide' }, avx2: { kernels: 'avx2' } },
+  defaultSides: ['jax', 'grapevine'],
   seeds: { first: 1, count: 3 },
   figure: { name: 'cpuSeconds', better: 'lower' },
-  async measure({ isJax, python, seed, episodes, ...given }) {
+  async measure({ isJax, kernels, python, seed, episodes, ...given }) {
     const work = withSteps(given, given.steps)
+    if (kernels !== undefined) setKernelRanking([kernels])
     if (!isJax) return ours(work, seed, episodes)
     return { figures: (await ask(await requirePython(python, 'vs-jax/serve.py'), { work, seed, episodes })) as Result['figures'] }
   },
@@ -43,5 +48,5 @@ async function ours(work: Case, seed: number, episodes: number): Promise<Result>
   learnUntil(first + work.steps)
   const cost = { cpuSeconds: watch.seconds, seconds: (performance.now() - beganMs) / 1_000 }
   const { mean } = (await evaluatorFor(settings)).evaluate(replica, { episodes, deterministic: false, seed: 0 })
-  return { figures: { steps: learner.steps - first, updates: learner.updates - updates, ...cost, returnMean: mean } }
+  return { figures: { steps: learner.steps - first, updates: learner.updates - updates, ...cost, returnMean: mean, megabytes: process.resourceUsage().maxRSS / 1_024 } }
 }

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fastestFirst, rankKernels } from '../../src/engines/wasm/builds.ts'
-import type { KernelBuild } from '../../src/engines/wasm/kernels/load.ts'
 
 const order = (relaxed: number, deterministic: number, wide: number) => {
-  const milliseconds: Readonly<Record<KernelBuild, number>> = { relaxed, deterministic, wide }
+  const milliseconds = { relaxed, deterministic, wide }
   return fastestFirst((['relaxed', 'deterministic', 'wide'] as const).map((build) => ({ build, milliseconds: milliseconds[build] })))
 }
 
@@ -13,6 +12,15 @@ test('the fastest build is taken, and the relaxed one only where it gains more t
   assert.deepEqual(order(0.21, 0.27, 0.4), ['relaxed', 'deterministic', 'wide'])
   assert.deepEqual(order(0.26, 0.27, 0.4), ['deterministic', 'relaxed', 'wide'])
   assert.deepEqual(order(0.2, 0.27, 0.21), ['wide', 'relaxed', 'deterministic'])
+})
+
+test('AVX2 must gain 1.3 times', () => {
+  const best = (milliseconds: number) =>
+    fastestFirst([
+      { build: 'avx2', milliseconds },
+      { build: 'wide', milliseconds: 1 },
+    ])[0]
+  assert.deepEqual([0.7, 0.8].map(best), ['avx2', 'wide'])
 })
 
 test('a machine measures once', () => {

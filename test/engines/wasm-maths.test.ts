@@ -1,4 +1,5 @@
 /** Activations of every build against double precision, over the whole range of floats that matter. */
+import { BUILDS } from '../support/kernel-builds.ts'
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
@@ -13,7 +14,7 @@ const cases: readonly { activation: Activation; exact(x: number): number; bound(
 ]
 
 // One unit per row of eight, so that every lane is seen: output_j = activation(x), read back through an identity head.
-for (const kernels of ['relaxed', 'deterministic', 'wide'] as const) {
+for (const kernels of BUILDS) {
   for (const { activation, exact, bound } of cases) {
     test(`${activation} of the ${kernels} build`, () => {
       const network = createWasmEngine({ deterministic: false, kernels }).build(

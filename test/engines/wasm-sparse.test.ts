@@ -1,4 +1,5 @@
 /** Products leave out the zeros of ReLUs and of grids where there are many: results as if they did not. */
+import { BUILDS } from '../support/kernel-builds.ts'
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { layout } from '../../src/engines/layout/layout.ts'
@@ -9,7 +10,6 @@ import { someParameters, someValues } from '../support/networks.ts'
 import { referencePass } from '../support/reference-network.ts'
 import vectors from '../vectors/dense.json' with { type: 'json' }
 
-const BUILDS = ['relaxed', 'deterministic', 'wide'] as const
 const relu = (units: number) => ({ kind: 'dense', units, activation: 'relu' }) as const
 
 /** Widths with a rest beside whole masks and strips; two layers read the torso, so that one adds to the other's gradient. */

@@ -1,3 +1,4 @@
+import { BUILDS } from '../support/kernel-builds.ts'
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { OptimiserSpec } from '../../src/engines/engine.ts'
@@ -8,7 +9,7 @@ const decaying: readonly OptimiserSpec[] = [
   { kind: 'rmsprop', decay: 0.9, epsilon: 1e-12, epsilonInside: false },
   { kind: 'adam', beta1: 0.9, beta2: 0.9, epsilon: 1e-12 },
 ]
-for (const kernels of ['relaxed', 'deterministic', 'wide'] as const) {
+for (const kernels of BUILDS) {
   for (const spec of decaying) {
     // Denormal numbers would stay for ever, 0.9 of the smallest rounding to itself, and make every later step slow.
     test(`${spec.kind} (${kernels}): moments end at 0 where gradients do, and parameters keep still then`, () => {

@@ -1,4 +1,5 @@
 /** Members with unequal shares make the update of one learner that is handed all their samples. */
+import { NATIVE_BUILDS } from '../support/kernel-builds.ts'
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
@@ -14,7 +15,7 @@ import type { NewRun } from '../../src/settings/new-run.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
 
-const ENGINES = (['deterministic', 'relaxed'] as const).map((kernels) => createWasmEngine({ deterministic: false, kernels }))
+const ENGINES = (['deterministic', 'relaxed', ...NATIVE_BUILDS.toReversed()] as const).map((kernels) => createWasmEngine({ deterministic: false, kernels }))
 /** In sixteenths. */
 const SHARES = [
   [12, 4],
@@ -35,7 +36,7 @@ const RUNS = {
 function learner(flags: Record<string, unknown>, rank: number) {
   const settings = resolveSettings({ command: 'start', addresses: [], flags, file: null, randomSeed: 1 })
   const plan = planRun((settings.run as { newRun: NewRun }).newRun, seededRandom(1), 'peer')
-  return createLearner(learnerSettings(plan, settings, `peer ${rank}`, true), ENGINES[rank % 2])
+  return createLearner(learnerSettings(plan, settings, `peer ${rank}`, true), ENGINES[rank % ENGINES.length])
 }
 
 function stateOf(core: LearnerCore) {

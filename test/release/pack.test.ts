@@ -2,6 +2,7 @@
  * The package as others install it, in empty projects: from a git URL, which npm clones, prepares and packs, from the tarball, and from the folder of a
  * clone, which npm links. What counts is that the installed command trains and that the library has types; sizes and times are told.
  */
+import { withoutNative } from '../support/kernel-builds.ts'
 import assert from 'node:assert/strict'
 import { execFile, execFileSync, spawnSync } from 'node:child_process'
 import {
@@ -139,6 +140,7 @@ test('the tarball holds JavaScript, types and data files, and nothing of develop
     'lib/policy.js',
     'lib/policy.d.ts',
     'lib/engines/wasm/kernels/kernels-wide.wasm',
+    ...(withoutNative ? [] : ['lib/engines/wasm/kernels/kernels-linux-x64.node']),
     'lib/envs/bridge/python/bridge.py',
     'lib/platform/node/entries/learner-worker.js',
     'lib/LICENSES',
@@ -147,7 +149,7 @@ test('the tarball holds JavaScript, types and data files, and nothing of develop
   }
   const strangers = paths.filter(
     (path) =>
-      !/^(package\.json|README\.md|LICENSE|lib\/LICENSES|lib\/.*\.(js|d\.ts|cjs|json|wasm|py)|lib\/observe\/.*\.(html|css|svg))$/.test(
+      !/^(package\.json|README\.md|LICENSE|lib\/LICENSES|lib\/.*\.(js|d\.ts|cjs|json|wasm|node|py)|lib\/observe\/.*\.(html|css|svg))$/.test(
         path,
       ),
   )

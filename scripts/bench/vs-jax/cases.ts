@@ -1,6 +1,8 @@
-/** The work that Grapevine and JAX are compared on. Each case states all its settings, so that no preset or default changes it. */
+/** The work that Grapevine and JAX are compared on. Cases a to d state all their settings, so that no preset or default changes them. */
+import { makeEnv, registerEnv } from '../../../src/envs/registry.ts'
 import type { NetworkPlan } from '../../../src/learn/networks/networks.ts'
-import { presetNetwork } from '../../../src/learn/presets.ts'
+import { preset, presetNetwork } from '../../../src/learn/presets.ts'
+import { planTask } from '../../../src/learn/task-plan.ts'
 import type { HyperValue, LearnerSettings } from '../../../src/ports/learner-settings.ts'
 import type { LayerSpec } from '../../../src/ports/model.ts'
 
@@ -13,6 +15,8 @@ export interface Case {
   readonly steps: number
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
   readonly network: NetworkPlan
+  /** In place of `network` and no wrappers. rejax then normalises observations and rewards as well, but it has no layer norms. */
+  readonly planned?: Pick<LearnerSettings, 'network' | 'wrappers'>
 }
 
 /** Share of a case's steps that our side makes before it is timed, while V8 compiles. */
@@ -34,7 +38,19 @@ const PPO = {
   ...{ valueCoefficient: 0.5, normaliseAdvantages: 'always', targetKl: null },
 }
 
+/** What PPO gets on an environment without a preset. */
+function defaultPpo(environment: string, steps: number): Case {
+  const id = `Renamed${environment}`
+  registerEnv(id, () => makeEnv(environment))
+  const task = { algorithm: 'ppo', environment: id, environmentOptions: {}, given: [], horizonSteps: steps }
+  const { hyperparameters, network, wrappers } = planTask({ ...task, hyperparameters: preset('ppo', id).hyperparameters })
+  const head = network.heads[0]!.layers.filter(({ kind }) => kind === 'dense')
+  const work = { environment, steps, hyperparameters, network: { torso: [], head }, planned: { network, wrappers } }
+  return { title: `PPO, ${environment}, the defaults`, algorithm: 'ppo', ...work }
+}
+
 export const CASES: Readonly<Record<string, Case>> = {
+  default: defaultPpo('Pendulum-v1', 303_104),
   a: {
     title: 'SAC, Pendulum, 2 x 64, batch 100',
     algorithm: 'sac',
@@ -97,6 +113,7 @@ export function planOf(work: Case, seed: number) {
     wrappers: [],
     algorithm: { id: algorithm, hyperparameters, horizonSteps: before + steps },
     network: presetNetwork(algorithm, network, environment, options),
+    ...work.planned,
     weightsSeed: seed,
     actorSeed: 1000 * seed,
     engine: 'wasm',

@@ -32,6 +32,8 @@ def rejax_program(work: dict[str, Any]) -> Program:
         "total_timesteps": steps,
         "eval_freq": steps,
         "skip_initial_evaluation": True,
+        "normalize_observations": "planned" in work,
+        "normalize_rewards": "planned" in work,
     }
     if work["algorithm"] == "sac":
         algo = SAC.create(
@@ -61,9 +63,12 @@ def rejax_program(work: dict[str, Any]) -> Program:
 
     def train(key: jax.Array) -> tuple[Any, jax.Array, jax.Array]:
         state, _ = algo.train(key)
-        return state.actor_ts.params, state.global_step - before, state.actor_ts.step
+        return (state.actor_ts.params, state.obs_rms_state), state.global_step - before, state.actor_ts.step
 
     def act(weights: Any, seen: jax.Array, key: jax.Array) -> jax.Array:
-        return algo.actor.apply(weights, seen[None], key, method="act").squeeze()
+        parameters, moments = weights
+        if algo.normalize_observations:
+            seen = algo.normalize_obs(moments, seen)
+        return algo.actor.apply(parameters, seen[None], key, method="act").squeeze()
 
     return Program(train, act, algo.env, algo.env_params)

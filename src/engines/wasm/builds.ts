@@ -1,7 +1,7 @@
 /**
  * Which build of the kernels a machine gets. The wide build is compiled by an experimental pass of V8, so it is used only where it gives the
- * same bits as the deterministic build on a network that touches every kernel; and any build only where it is the fastest on layers as large as those
- * in which training spends its time. On small ones the builds differ by less than a busy machine does from itself.
+ * same bits as the deterministic build on a network that touches every kernel, and a native build only where it gives nearly the same numbers.
+ * Any build must be the fastest on layers as large as those in which training spends its time. On small ones the builds differ by less than a busy machine does from itself.
  */
 
 import type { NetworkSpec } from '../../ports/model.ts'
@@ -16,15 +16,20 @@ import { KernelNetwork } from './network.ts'
 /** Rows of the probe: full tiles and a rest. */
 const PROBE_ROWS = 21
 
-/** Rows of the layers that are timed: one pass takes 0.2 ms, so that most runs end before another process gets the core. */
-const TIMED_ROWS = 16
+/** Of the probe's results: fused multiply-adds move them by a hundredth of this, and a wrong kernel by far more. */
+const NATIVE_TOLERANCE = 1e-3
+
+/** Rows of the layers that are timed: one pass takes 0.3 ms, so that most runs end before another process gets the core. */
+const TIMED_ROWS = 48
 /** Passes of each build that are timed, in turn: together they take 15 ms. */
-const TIMED_RUNS = 20
+const TIMED_RUNS = 10
 /**
- * What the relaxed build must gain, because its bits are not those of other machines. On x86 with AVX2 the wide build takes 0.75 of its time, without
- * AVX2 1.7; the deterministic one 1.3 with fused multiply-add and 1.0 without. So no measurement lies near the limit, and the choice is steady.
+ * What a build must gain whose bits are not those of other machines. On x86 with AVX2 the wide build takes 0.75 of the relaxed one's time, without
+ * AVX2 1.7; the deterministic one 1.3 with fused multiply-add and 1.0 without. The native builds skip fewer zeros, which the timed layers do not have.
  */
-const RELAXED_HANDICAP = 1.1
+const HANDICAPS: Readonly<Partial<Record<KernelBuild, number>>> = { relaxed: 1.1, avx2: 1.3, avx512: 1.2 }
+
+const fuses = (build: KernelBuild): boolean => build in HANDICAPS
 
 const timed: NetworkSpec = {
   input: [64],
@@ -66,13 +71,13 @@ export function chooseKernels(
   options: { readonly deterministic: boolean; readonly kernels?: KernelBuild },
 ): { readonly kernels: Kernels; readonly relaxed: boolean } {
   const ranking = rankKernels()
-  const allowed = options.deterministic ? ranking.filter((build) => build !== 'relaxed') : ranking
+  const allowed = options.deterministic ? ranking.filter((build) => !fuses(build)) : ranking
   const build = options.kernels ?? allowed[0]
   const kernels = build === undefined ? null : loadKernels(memory, build)
   if (kernels === null) {
     throw new GrapevineError('no_simd', 'local', 'This machine runs no WebAssembly SIMD; use Node 22 or newer on a 64-bit CPU.')
   }
-  return { kernels, relaxed: !options.deterministic && ranking.includes('relaxed') }
+  return { kernels, relaxed: !options.deterministic && ranking.some(fuses) }
 }
 
 /** Measures the builds, unless some thread of this process has. */
@@ -81,20 +86,25 @@ export function rankKernels(): readonly KernelBuild[] {
 }
 
 function rank(): readonly KernelBuild[] {
-  const builds = (['relaxed', 'deterministic', 'wide'] as const)
-    .map((build) => loadKernels(createMemory('fixed'), build))
-    .filter((found) => found !== null)
-  const reference = builds.find(({ build }) => build === 'deterministic')
-  const bits = reference === undefined ? null : everyBit(reference)
-  const right = builds.filter((kernels) => kernels.build !== 'wide' || (bits !== null && equal(everyBit(kernels), bits)))
+  const load = (build: KernelBuild) => loadKernels(createMemory('fixed'), build)
+  const [reference, wide] = [load('deterministic'), load('wide')]
+  if (reference === null) return []
+  const expected = probed(reference)
+  const agrees = (kernels: Kernels | null, tolerance: number) => kernels !== null && areClose(probed(kernels), expected, tolerance)
+  const isWideRight = agrees(wide, 0)
+  // What the addon leaves, the native build computes as the wide one does.
+  const native = isWideRight ? (load('avx512') ?? load('avx2')) : null
+  // Both fuse multiply and add, the addon on wider vectors.
+  const fused = agrees(native, NATIVE_TOLERANCE) ? native : load('relaxed')
+  const right = [fused, reference, isWideRight ? wide : null].filter((kernels) => kernels !== null)
   const milliseconds = fastestOfEach(TIMED_RUNS, right.map(largePass))
   return fastestFirst(right.map(({ build }, i) => ({ build, milliseconds: milliseconds[i]! })))
 }
 
-/** Not only by what was measured: see RELAXED_HANDICAP. */
+/** Not only by what was measured: see HANDICAPS. */
 export function fastestFirst(timings: readonly { readonly build: KernelBuild; readonly milliseconds: number }[]): readonly KernelBuild[] {
   return timings
-    .map(({ build, milliseconds }) => ({ build, cost: milliseconds * (build === 'relaxed' ? RELAXED_HANDICAP : 1) }))
+    .map(({ build, milliseconds }) => ({ build, cost: milliseconds * (HANDICAPS[build] ?? 1) }))
     .sort((a, b) => a.cost - b.cost)
     .map(({ build }) => build)
 }
@@ -115,10 +125,10 @@ function largePass(kernels: Kernels): () => void {
 }
 
 /** All that a pass of `probe` in both directions and optimiser steps compute. */
-function everyBit(kernels: Kernels): readonly Uint32Array[] {
+function probed(kernels: Kernels): readonly Float32Array[] {
   const network = new KernelNetwork(probe, PROBE_ROWS, kernels, new Heap(kernels.memory))
   const random = seededRandom('probe')
-  const numbers = (length: number) => Float32Array.from({ length }, () => 2 * random.uniform() - 1)
+  const numbers = (length: number) => new Float32Array(length).map(() => 2 * random.uniform() - 1)
   const parameters = network.allocate()
   const gradient = network.allocate()
   const values = numbers(network.parameterCount)
@@ -138,9 +148,20 @@ function everyBit(kernels: Kernels): readonly Uint32Array[] {
   const target = network.allocate()
   network.follow(target, parameters, 0.3)
   seen.push(...[parameters, target, ...adam.moments, ...rmsprop.moments, ...sgd.moments].map(({ data }) => new Float32Array(data)))
-  return seen.map((values) => new Uint32Array(values.buffer))
+  return seen
 }
 
-function equal(a: readonly Uint32Array[], b: readonly Uint32Array[]): boolean {
-  return a.every((words, part) => words.every((word, i) => word === b[part]![i]))
+/** `tolerance` is a share of each array's largest magnitude; 0 asks for the same bits. */
+function areClose(found: readonly Float32Array[], expected: readonly Float32Array[], tolerance: number): boolean {
+  return expected.every((values, part) => {
+    const others = found[part]!
+    let largest = 0
+    let error = 0
+    for (let i = 0; i < values.length; i++) {
+      if (tolerance === 0 && !Object.is(values[i], others[i])) return false
+      largest = Math.max(largest, Math.abs(values[i]!))
+      error = Math.max(error, Math.abs(values[i]! - others[i]!))
+    }
+    return error <= tolerance * largest
+  })
 }

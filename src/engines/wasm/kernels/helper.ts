@@ -53,6 +53,7 @@ interface HelperData {
   readonly helper: 'kernels'
   readonly memory: WebAssembly.Memory
   readonly module: WebAssembly.Module
+  readonly build: Kernels['build']
   /** Address of the block of words. */
   readonly control: number
   /** From 1. */
@@ -65,12 +66,12 @@ export class Helpers {
   readonly #payoffs = new WeakMap<object, Payoff>()
   #awaited = false
 
-  constructor({ memory, module, exports }: Kernels, heap: Heap, count: number) {
+  constructor({ memory, module, build, exports }: Kernels, heap: Heap, count: number) {
     const control = heap.allocate((PASS + PASS_WORDS) * 4)
     this.count = count
     this.#taker = new PartTaker(exports, memory, control, 0)
     for (let thread = 1; thread <= count; thread++) {
-      const data: HelperData = { helper: 'kernels', memory, module, control, thread }
+      const data: HelperData = { helper: 'kernels', memory, module, build, control, thread }
       const worker = newWorker(ownEntry('engines/wasm/kernels/helper'), { workerData: data, name: 'kernels', stdout: false, stderr: false })
       // One that does not start takes no parts.
       worker.on('error', () => undefined)
@@ -147,8 +148,8 @@ function awaitWord(words: Int32Array, place: number, good: (value: number) => bo
   }
 }
 
-function serve({ memory, module, control, thread }: HelperData): never {
-  const taker = new PartTaker(instantiate(module, memory), memory, control, thread)
+function serve({ memory, module, build, control, thread }: HelperData): never {
+  const taker = new PartTaker(instantiate(module, memory, build), memory, control, thread)
   Atomics.add(taker.words, READY, 1)
   Atomics.notify(taker.words, READY)
   const isOpen = (open: number) => open > 0

@@ -8,9 +8,10 @@ import { fileURLToPath } from 'node:url'
 import { GrapevineError } from '../../../util/errors.ts'
 import { ownFile } from '../../../util/own-files.ts'
 import { compileEagerly } from './compile.ts'
+import { type NativeBuild, nativeImports, runsNatively } from './native.ts'
 import { isFrom, sourcesDigest } from './sources.ts'
 
-export type KernelBuild = 'relaxed' | 'deterministic' | 'wide'
+export type KernelBuild = 'relaxed' | 'deterministic' | 'wide' | NativeBuild
 
 /** Addresses in bytes, counts in floats. */
 export interface KernelExports {
@@ -46,28 +47,37 @@ export interface Kernels {
   readonly exports: KernelExports
 }
 
-const modules = new Map<KernelBuild, WebAssembly.Module | null>()
+/** The native builds differ only in what they import. */
+type KernelFile = Exclude<KernelBuild, NativeBuild> | 'native'
+
+const modules = new Map<KernelFile, WebAssembly.Module | null>()
 
 /** null: this machine cannot run that build. Throws GrapevineError `kernels_missing` when it was never made, or made from other sources. */
 export function loadKernels(memory: WebAssembly.Memory, build: KernelBuild): Kernels | null {
-  const module = compiled(build)
-  return module === null ? null : { build, memory, module, exports: instantiate(module, memory) }
+  if (isNative(build) && !runsNatively(build)) return null
+  const module = compiled(isNative(build) ? 'native' : build)
+  return module === null ? null : { build, memory, module, exports: instantiate(module, memory, build) }
 }
 
-export function instantiate(module: WebAssembly.Module, memory: WebAssembly.Memory): KernelExports {
-  return new WebAssembly.Instance(module, { env: { memory } }).exports as unknown as KernelExports
+export function instantiate(module: WebAssembly.Module, memory: WebAssembly.Memory, build: KernelBuild): KernelExports {
+  const native = isNative(build) ? nativeImports(build, memory) : {}
+  return new WebAssembly.Instance(module, { env: { memory }, native }).exports as unknown as KernelExports
 }
 
-function compiled(build: KernelBuild): WebAssembly.Module | null {
+function isNative(build: KernelBuild): build is NativeBuild {
+  return build === 'avx2' || build === 'avx512'
+}
+
+function compiled(build: KernelFile): WebAssembly.Module | null {
   const known = modules.get(build)
   if (known !== undefined) return known
   const bytes = read(build)
-  const module = WebAssembly.validate(bytes) ? compileEagerly(bytes, build === 'wide') : null
+  const module = WebAssembly.validate(bytes) ? compileEagerly(bytes, build === 'wide' || build === 'native') : null
   modules.set(build, module)
   return module
 }
 
-function read(build: KernelBuild): Uint8Array<ArrayBuffer> {
+function read(build: KernelFile): Uint8Array<ArrayBuffer> {
   const file = ownFile(`engines/wasm/kernels/kernels-${build}.wasm`)
   if (!existsSync(file)) throw missing(`The compiled kernels are missing at ${fileURLToPath(file)}`)
   const bytes = new Uint8Array(readFileSync(file))

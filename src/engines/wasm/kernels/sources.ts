@@ -11,16 +11,15 @@ import { sha256Hex } from '../../../util/sha256.ts'
 const HEX_DIGITS = 64
 const SECTION = 'sources'
 
-/** Of src/engines/wasm/kernels/assembly and the limits it imports, in hex; null where they are not, in the built package. */
+/** Of the folders assembly and native, and the limits that the first imports, in hex; null where they are not, in the built package. */
 export function sourcesDigest(): string | null {
   const folder = fileURLToPath(ownFile('engines/wasm/kernels/'))
   if (!existsSync(`${folder}assembly`)) return null
-  const files = readdirSync(`${folder}assembly`, { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('.ts'))
+  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' })
     // In one order on every system.
     .map((name) => name.replaceAll('\\', '/'))
     .sort()
-    .map((name) => `assembly/${name}`)
+    .filter((name) => /^(assembly|native)\/.*\.(ts|c|h)$/.test(name))
     .concat('limits.ts')
   return sha256Hex(Buffer.concat(files.map((file) => readFileSync(folder + file))))
 }

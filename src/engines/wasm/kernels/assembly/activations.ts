@@ -7,6 +7,7 @@
  */
 import { BEFORE, high, low, madd, put, zero } from './simd'
 import { one4, sigmoid4, tanh4 } from './maths'
+import { Kernel, call, isNativePass } from './native'
 
 export const LINEAR: i32 = 0
 export const RELU: i32 = 1
@@ -15,6 +16,10 @@ export const SILU: i32 = 3
 
 /** y = activation(x) for tanh and SiLU; y may be x. */
 export function activate(x: usize, y: usize, stride: usize, rows: i32, columns: i32, activation: i32): void {
+  if (NATIVE && isNativePass(rows, columns)) {
+    call(activation == TANH ? Kernel.TANH : Kernel.SILU, x, y, stride, rows, columns, 0, 0, 0, 0, 0)
+    return
+  }
   const width = <usize>columns << 2
   x -= BEFORE
   y -= BEFORE
@@ -32,6 +37,10 @@ function silu4(x: v128): v128 {
 
 /** d *= activation'(x); `saved` is the activation's output for ReLU and tanh, its input for SiLU. */
 export function slope(d: usize, saved: usize, stride: usize, rows: i32, columns: i32, activation: i32): void {
+  if (NATIVE && activation == SILU && isNativePass(rows, columns)) {
+    call(Kernel.SILU_SLOPE, saved, d, stride, rows, columns, 0, 0, 0, 0, 0)
+    return
+  }
   const width = <usize>columns << 2
   d -= BEFORE
   saved -= BEFORE

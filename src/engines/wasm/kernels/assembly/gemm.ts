@@ -7,6 +7,7 @@
  */
 import { NONE } from './epilogue'
 import { gemv } from './gemv'
+import { isWorthCalling, nativeGemm } from './native'
 import { BEFORE, high, low, madd, splat, zero } from './simd'
 import { storeTile } from './tile'
 
@@ -32,6 +33,10 @@ export function gemm(
   epilogue: i32,
   aux: usize,
 ): void {
+  if (NATIVE && isWorthCalling(rows, depth, columns)) {
+    nativeGemm(a, aStride, w, panelRows, bias, c, cStride, rows, depth, columns, accumulate, epilogue, aux)
+    return
+  }
   const panel = <usize>panelRows << 5
   // A single row left over (batch 1, 5, 9, ...) would waste three quarters of a tile: inference of one row would take 2.0 to 2.4 times as long.
   const tiled = (rows & 3) == 1 ? rows - 1 : rows

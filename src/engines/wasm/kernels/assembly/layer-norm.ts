@@ -6,6 +6,7 @@
  * Four lanes at a time, the rest of a run one by one. All one by one takes 3.3 to 3.8 times as long forward and 3.8 to 4.0 backward (runs of 64 and
  * 256); with a norm behind both layers, an update of 320 rows of MLP 4-64-64 1.7 times, of 256 of 17-256-256 1.25.
  */
+import { Kernel, call, isNativePass } from './native'
 import { madd, sum4, zero } from './simd'
 
 export function layerNorm(
@@ -23,6 +24,10 @@ export function layerNorm(
   padded: i32,
   epsilon: f32,
 ): void {
+  if (NATIVE && groups == 1 && xStride == yStride && isNativePass(rows, width)) {
+    call(Kernel.NORM, x, y, xStride, rows, width, gain, bias, statistics, 0, 0)
+    return
+  }
   const whole = <usize>(width & ~3) << 2
   const end = <usize>width << 2
   const xStep = <usize>run << 2
@@ -92,6 +97,10 @@ export function layerNormGradient(
   if (!accumulate) {
     memory.fill(dGain, 0, end)
     memory.fill(dBias, 0, end)
+  }
+  if (NATIVE && groups == 1 && dx && !add && xStride == dStride && isNativePass(rows, width)) {
+    call(Kernel.NORM_GRADIENT, x, d, xStride, rows, width, gain, dBias, statistics, dx, dGain)
+    return
   }
   const whole = <usize>(width & ~3) << 2
   for (let i = 0; i < rows; i++, x += xStride, d += dStride, dx += dxStride) {

@@ -181,8 +181,7 @@ function walk(s: Step, parameters: usize, observations: usize, gradient: usize, 
       keepRows(source, s.sourceStride, s.offsets)
       break
     case DENSE_WEIGHTS:
-      if (!accumulate) memory.fill(gradient + s.weights, 0, <usize>(s.panelRows * s.columns) << 2)
-      sparseWeightGradient(source, s.sourceStride, s.target, s.targetStride, gradient + s.weights, s.panelRows, rows, s.depth, s.columns, s.room)
+      sparseWeightGradient(source, s.sourceStride, s.target, s.targetStride, gradient + s.weights, s.panelRows, rows, s.depth, s.columns, accumulate, s.room)
       if (s.bias) columnSums(s.target, s.targetStride, gradient + s.bias, rows, s.columns, accumulate)
       break
     case DENSE_INPUT:

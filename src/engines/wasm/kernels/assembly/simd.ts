@@ -1,11 +1,12 @@
 /**
- * The few vector operations of which the builds differ, and what every kernel needs besides. scripts/build-kernels.ts makes three builds:
+ * The few vector operations of which the builds differ, and what every kernel needs besides. scripts/build-kernels.ts makes four builds:
  *
  * - relaxed (RELAXED = 1): the processor may fuse multiply and add into one instruction, with one rounding instead of two;
  * - deterministic: only instructions whose result IEEE 754 and the WebAssembly specification fix to the bit;
  * - wide (WIDE = 1): the same arithmetic in the same order as the deterministic build, to the bit, but with tiles of twice the width for machines
  *   where V8's vectoriser turns two neighbouring 128-bit operations into one of 256 bits (see compile.ts one folder up). Without it V8 runs
- *   out of registers on such tiles. The fused multiply-add is not among what that pass of Node 22 knows: with it these tiles take three times as long.
+ *   out of registers on such tiles. The fused multiply-add is not among what that pass of Node 22 knows: with it these tiles take three times as long;
+ * - native (NATIVE = 1): the wide build, which leaves large products, activations and layer norms to an addon (native.ts).
  *
  * Eight floats are loaded and stored as a pair of neighbouring vectors. The vectoriser sees two addresses as neighbours only when both
  * carry a constant offset other than 0; so pairs are addressed by a pointer BEFORE bytes ahead of them. It also does not know constants

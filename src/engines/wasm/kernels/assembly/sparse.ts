@@ -9,6 +9,7 @@
  */
 import { NONE, finish } from './epilogue'
 import { gemm } from './gemm'
+import { isWorthCalling, nativeWeightGradient } from './native'
 import { BEFORE, high, low, madd, put, splat, zero } from './simd'
 import { weightGradient } from './weight-gradient'
 
@@ -22,7 +23,8 @@ const COPY_BYTES: usize = 16_384
 
 // Costs in eighths of what a tile takes for one element of A (2 ns for 64 columns in the wide build). They put the limit where it was measured:
 // gemm gains where half of A is 0 at a depth of 64 and 0.4 at 256, the weights' gradient from 0.3.
-const TILE_COST: i64 = 8
+// The native product is faster until five sixths are.
+const TILE_COST: i64 = NATIVE ? 3 : 8
 /** An element that is not 0 loads a row for itself, where a tile's four share one. */
 const FACTOR_COST: i64 = 11
 /** The same beside the slower tiles of the weights' gradient. */
@@ -75,7 +77,7 @@ export function sparseGemm(
   gemm(a, aStride, w, panelRows, bias, c, cStride, rows, depth, columns, accumulate, epilogue, aux)
 }
 
-/** As weightGradient: a row of dW is the sum of the rows of D whose samples have that input. */
+/** As weightGradient, from 0 unless `accumulate`: a row of dW is the sum of the rows of D whose samples have that input. */
 export function sparseWeightGradient(
   a: usize,
   aStride: usize,
@@ -86,12 +88,20 @@ export function sparseWeightGradient(
   rows: i32,
   depth: i32,
   columns: i32,
+  accumulate: i32,
   room: usize,
 ): void {
   const masks = room + COPY_BYTES
   const panel = <usize>panelRows << 5
   const whole = columns & -BLOCK
-  if (room && whole && rows >= SAMPLE && markColumns(a, aStride, rows, depth, masks) < TILE_COST * rows * depth) {
+  const maySkip = room && whole && rows >= SAMPLE && (!NATIVE || pays(a, aStride, rows, depth, masks))
+  const skips = maySkip && markColumns(a, aStride, rows, depth, masks) < TILE_COST * rows * depth
+  if (NATIVE && !skips && isWorthCalling(rows, depth, columns)) {
+    nativeWeightGradient(a, aStride, d, dStride, dw, panelRows, rows, depth, columns, accumulate)
+    return
+  }
+  if (!accumulate) memory.fill(dw, 0, <usize>(panelRows * columns) << 2)
+  if (skips) {
     for (let j = 0; j < whole; j += STRIP, d += STRIP_BYTES, dw += panel * <usize>(STRIP >> 3)) {
       for (let i: usize = 0; i < <usize>rows; i += BLOCK) {
         addProducts(masks + (i >> 3) * <usize>((depth + 3) & ~3), depth, a + i * aStride, 4, aStride, d + i * dStride, dStride, dw, 32, panel, 1)

@@ -6,6 +6,7 @@
  * Four places at a time: one after another takes 1.5 times as long, 1.07 to 1.09 for an update of 320 rows of MinAtar with a second convolution or of
  * 32 of Nature. D W^T by gemm into a buffer, added from there, takes 1.2 times as long on MinAtar's 8 by 8 and 0.93 on Nature's images.
  */
+import { nativeConvInputGradient } from '../native'
 import { BEFORE, high, low, madd, putSum, splat, zero } from '../simd'
 
 export function convInputGradient(
@@ -22,6 +23,10 @@ export function convInputGradient(
   imageRow: usize,
   filters: i32,
 ): void {
+  if (NATIVE) {
+    nativeConvInputGradient(d, dStride, wt, dx, dxStride, images, places, offsets, kernel, segment, imageRow, filters)
+    return
+  }
   const panel = <usize>filters << 5
   for (let image = 0; image < images; image++, d += dStride, dx += dxStride) {
     let w = wt

@@ -2,6 +2,7 @@
  * The parameter gradients of a convolution. See conv.ts for the layout of images, places and W; D [images][places][filters] is the gradient at
  * its output. Straight on the images, as the convolution itself.
  */
+import { nativeConvWeightGradient } from '../native'
 import { BEFORE, high, low, madd, putSum, splat, zero } from '../simd'
 import { addRows } from '../tile'
 
@@ -36,7 +37,8 @@ export function convWeightGradient(
     const group = min(GROUP, images - begin)
     const xGroup = x + <usize>begin * xStride
     const dGroup = d + <usize>begin * dStride
-    if (segment < 4) shallowGroup(xGroup, xStride, dGroup, dStride, dw, group, places, offsets, kernel, segment, imageRow, filters)
+    if (NATIVE) nativeConvWeightGradient(xGroup, xStride, dGroup, dStride, dw, group, places, offsets, kernel, segment, imageRow, filters)
+    else if (segment < 4) shallowGroup(xGroup, xStride, dGroup, dStride, dw, group, places, offsets, kernel, segment, imageRow, filters)
     else addGroup(xGroup, xStride, dGroup, dStride, dw, group, places, offsets, kernel, segment, imageRow, filters)
     addBiases(dGroup, dStride, db, group, places, filters)
   }

@@ -9,6 +9,7 @@
  * Under a place, each of the `kernel` rows is one run of `segment` = kernel * channels floats; runs are `imageRow` bytes apart.
  * W is packed like a dense layer's with depth = kernel * segment (see gemm). Outputs are [places][filters].
  */
+import { nativeConv } from '../native'
 import { BEFORE, high, low, madd, splat, zero } from '../simd'
 import { storeTile } from '../tile'
 
@@ -28,6 +29,10 @@ export function conv(
   filters: i32,
   epilogue: i32,
 ): void {
+  if (NATIVE) {
+    nativeConv(x, xStride, w, bias, y, yStride, images, places, offsets, kernel, segment, imageRow, filters, epilogue)
+    return
+  }
   const panel = <usize>(kernel * segment) << 5
   for (let image = 0; image < images; image++, x += xStride, y += yStride) {
     let j = 0

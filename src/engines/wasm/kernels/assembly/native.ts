@@ -1,0 +1,114 @@
+/**
+ * Calls of the native kernels. Each product of a dense layer or a convolution is one call of ../native/product.h, with the arguments and layouts
+ * of gemm.ts, weight-gradient.ts and the folder convolution.
+ */
+import { NONE } from './epilogue'
+
+declare function setAxis(axis: i32, step: usize, period: i32, jump: usize, table: usize): void
+/** The fields of the kernel's structure, in their order. */
+export declare function call(kernel: Kernel, a: usize, b: usize, c: usize, d: usize, e: usize, f: usize, g: usize, h: usize, i: usize, j: usize): void
+
+/** As in ../native/kernels.c. */
+export const enum Kernel { PRODUCT, TANH, SILU, SILU_SLOPE, NORM, NORM_GRADIENT }
+
+const A_ROWS = 0, A_DEPTH = 1, B_DEPTH = 2, B_PANELS = 3, C_ROWS = 4, C_PANELS = 5
+
+/** Rows and multiply-adds from which a dense product repays copying W and the call, which takes 0.2 microseconds. */
+const LEAST_ROWS = 8
+const LEAST_WORK: i64 = 24_000
+
+// @ts-ignore: decorator
+@inline
+export function isWorthCalling(rows: i32, depth: i32, columns: i32): bool {
+  return rows >= LEAST_ROWS && <i64>rows * depth * columns >= LEAST_WORK
+}
+
+/** Floats from which a pass over rows repays the call. */
+const LEAST_FLOATS = 512
+/** Of the widest vectors: native passes take only whole ones. */
+const LANES = 16
+
+// @ts-ignore: decorator
+@inline
+export function isNativePass(rows: i32, columns: i32): bool {
+  return columns % LANES == 0 && rows * columns >= LEAST_FLOATS
+}
+
+/** Both axes of a matrix, from `first` on, with even steps. */
+// @ts-ignore: decorator
+@inline
+function strided(first: i32, down: usize, across: usize): void {
+  setAxis(first, down, i32.MAX_VALUE, 0, 0)
+  setAxis(first + 1, across, i32.MAX_VALUE, 0, 0)
+}
+
+/** The same of [images][places][filters], with a row for each place. */
+// @ts-ignore: decorator
+@inline
+function byPlace(first: i32, stride: usize, places: i32, filters: i32, across: usize): void {
+  setAxis(first, <usize>filters << 2, places, stride, 0)
+  setAxis(first + 1, across, i32.MAX_VALUE, 0, 0)
+}
+
+// @ts-ignore: decorator
+@inline
+export function nativeGemm(
+  a: usize, aStride: usize, w: usize, panelRows: i32, bias: usize, c: usize, cStride: usize,
+  rows: i32, depth: i32, columns: i32, accumulate: i32, epilogue: i32, aux: usize,
+): void {
+  strided(A_ROWS, aStride, 4)
+  strided(B_DEPTH, 32, <usize>panelRows << 5)
+  strided(C_ROWS, cStride, 32)
+  call(Kernel.PRODUCT, a, w, c, rows, depth, columns, bias, accumulate, epilogue, aux)
+}
+
+// @ts-ignore: decorator
+@inline
+export function nativeWeightGradient(
+  a: usize, aStride: usize, d: usize, dStride: usize, dw: usize, panelRows: i32,
+  rows: i32, depth: i32, columns: i32, accumulate: i32,
+): void {
+  strided(A_ROWS, 4, aStride)
+  strided(B_DEPTH, dStride, 32)
+  strided(C_ROWS, 32, <usize>panelRows << 5)
+  call(Kernel.PRODUCT, a, d, dw, depth, rows, columns, 0, accumulate, NONE, 0)
+}
+
+// @ts-ignore: decorator
+@inline
+export function nativeConv(
+  x: usize, xStride: usize, w: usize, bias: usize, y: usize, yStride: usize,
+  images: i32, places: i32, offsets: usize, kernel: i32, segment: i32, imageRow: usize, filters: i32, epilogue: i32,
+): void {
+  setAxis(A_ROWS, 0, places, xStride, offsets)
+  setAxis(A_DEPTH, 4, segment, imageRow, 0)
+  strided(B_DEPTH, 32, <usize>(kernel * segment) << 5)
+  byPlace(C_ROWS, yStride, places, filters, 32)
+  call(Kernel.PRODUCT, x, w, y, images * places, kernel * segment, filters, bias, 0, epilogue, 0)
+}
+
+// @ts-ignore: decorator
+@inline
+export function nativeConvWeightGradient(
+  x: usize, xStride: usize, d: usize, dStride: usize, dw: usize,
+  images: i32, places: i32, offsets: usize, kernel: i32, segment: i32, imageRow: usize, filters: i32,
+): void {
+  setAxis(A_ROWS, 4, segment, imageRow, 0)
+  setAxis(A_DEPTH, 0, places, xStride, offsets)
+  byPlace(B_DEPTH, dStride, places, filters, 32)
+  strided(C_ROWS, 32, <usize>(kernel * segment) << 5)
+  call(Kernel.PRODUCT, x, d, dw, kernel * segment, images * places, filters, 0, 1, NONE, 0)
+}
+
+// @ts-ignore: decorator
+@inline
+export function nativeConvInputGradient(
+  d: usize, dStride: usize, wt: usize, dx: usize, dxStride: usize,
+  images: i32, places: i32, offsets: usize, kernel: i32, segment: i32, imageRow: usize, filters: i32,
+): void {
+  byPlace(A_ROWS, dStride, places, filters, 4)
+  strided(B_DEPTH, 32, <usize>filters << 5)
+  setAxis(C_ROWS, 0, places, dxStride, offsets)
+  setAxis(C_PANELS, 32, segment >> 3, imageRow, 0)
+  call(Kernel.PRODUCT, d, wt, dx, images * places, filters, kernel * segment, 0, 1, NONE, 0)
+}

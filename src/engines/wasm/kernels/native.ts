@@ -1,0 +1,60 @@
+/**
+ * The addon with the native kernels (folder native), as imports of the native build. It is optional: where it was not compiled from these sources,
+ * does not load, or the CPU lacks the instructions, the other builds run.
+ */
+import { readFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import { ownFile } from '../../../util/own-files.ts'
+import { isFrom, sourcesDigest } from './sources.ts'
+
+export type NativeBuild = 'avx2' | 'avx512'
+
+type Addon = Partial<Record<NativeBuild, (memory: Uint8Array, call: Uint32Array) => void>>
+
+export const ADDON_FILE: string = fileURLToPath(ownFile(`engines/wasm/kernels/kernels-${process.platform}-${process.arch}.node`))
+
+/** A call has the kernel and ten fields; a product's axes follow them. */
+const CALL_WORDS = 11
+const AXES = 6
+const AXIS_WORDS = 4
+
+let addon: Addon | undefined
+
+export function runsNatively(build: NativeBuild): boolean {
+  addon ??= open()
+  return build in addon
+}
+
+function open(): Addon {
+  const module = { exports: {} }
+  try {
+    const digest = sourcesDigest()
+    if (digest === null || isFrom(readFileSync(ADDON_FILE), digest)) process.dlopen(module, ADDON_FILE)
+  } catch {
+    // Not built for this system, or addons are forbidden: the banner names the kernels that run instead.
+  }
+  return module.exports
+}
+
+/** What assembly/native.ts declares, for one instance. */
+export function nativeImports(build: NativeBuild, memory: WebAssembly.Memory): WebAssembly.ModuleImports {
+  addon ??= open()
+  const run = addon[build]
+  if (run === undefined) return {}
+  // A shared memory grows in place.
+  const start = new Uint8Array(memory.buffer, 0, 1)
+  const words = new Uint32Array(CALL_WORDS + AXES * AXIS_WORDS)
+  return {
+    setAxis(axis: number, step: number, period: number, jump: number, table: number): void {
+      const at = CALL_WORDS + axis * AXIS_WORDS
+      words[at] = step
+      words[at + 1] = period
+      words[at + 2] = jump
+      words[at + 3] = table
+    },
+    call(...given: number[]): void {
+      for (let i = 0; i < CALL_WORDS; i++) words[i] = given[i]!
+      run(start, words)
+    },
+  }
+}

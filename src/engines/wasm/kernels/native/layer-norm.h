@@ -1,0 +1,80 @@
+/*
+ * assembly/layer-norm.ts for rows of one group of whole vectors. Each stage passes over several rows before the next begins: within a row, each would
+ * wait for the sum of the one before.
+ */
+#include "vector.h"
+
+/* LAYER_NORM_EPSILON of src/engines/layout/layout.ts. */
+#define EPSILON 1e-5f
+/* Rows of a stage: with 256 units, those of three matrices fit the first-level cache. */
+#define STAGE_ROWS 8
+
+/* All matrices have one stride. Backward, `y` is the gradient at the output and `bias` that of the bias; both parameters' gradients are added to. */
+typedef struct {
+  uint32_t x, y, stride, rows, width, gain, bias, statistics, dx, dGain;
+} Norm;
+
+typedef struct {
+  float mean, rate;
+} Statistics;
+
+#define ROW(matrix, i) ((Vector *)(memory + p.matrix + (uint64_t)(i) * p.stride))
+
+INLINE void normRows(char *memory, Norm p, uint32_t first, int count) {
+  Statistics *statistics = (Statistics *)(memory + p.statistics) + first;
+  int vectors = p.width / LANES;
+  float inverse = 1.0f / p.width, means[STAGE_ROWS], rates[STAGE_ROWS];
+  Vector sums[STAGE_ROWS] = {0}, squares[STAGE_ROWS] = {0};
+  for (int v = 0; v < vectors; v++) UNROLLED (int i = 0; i < count; i++) sums[i] += ROW(x, first + i)[v];
+  UNROLLED (int i = 0; i < count; i++) means[i] = sumOf(sums[i]) * inverse;
+  for (int v = 0; v < vectors; v++) {
+    UNROLLED (int i = 0; i < count; i++) {
+      Vector centred = ROW(x, first + i)[v] - means[i];
+      squares[i] += centred * centred;
+    }
+  }
+  UNROLLED (int i = 0; i < count; i++) {
+    rates[i] = 1 / __builtin_sqrtf(sumOf(squares[i]) * inverse + EPSILON);
+    statistics[i] = (Statistics){means[i], rates[i]};
+  }
+  for (int v = 0; v < vectors; v++) {
+    Vector gain = ROW(gain, 0)[v], bias = ROW(bias, 0)[v];
+    UNROLLED (int i = 0; i < count; i++) ROW(y, first + i)[v] = (ROW(x, first + i)[v] - means[i]) * rates[i] * gain + bias;
+  }
+}
+
+INLINE void normGradientRows(char *memory, Norm p, uint32_t first, int count) {
+  const Statistics *of = (const Statistics *)(memory + p.statistics) + first;
+  int vectors = p.width / LANES;
+  float inverse = 1.0f / p.width, meanE[STAGE_ROWS], meanEh[STAGE_ROWS];
+  Vector sums[STAGE_ROWS] = {0}, products[STAGE_ROWS] = {0};
+  for (int v = 0; v < vectors; v++) {
+    Vector gain = ROW(gain, 0)[v], dGain = {0}, dBias = {0};
+    UNROLLED (int i = 0; i < count; i++) {
+      Vector d = ROW(y, first + i)[v], dh = d * (ROW(x, first + i)[v] - of[i].mean) * of[i].rate;
+      sums[i] += d * gain;
+      products[i] += dh * gain;
+      dGain += dh;
+      dBias += d;
+    }
+    ROW(dGain, 0)[v] += dGain;
+    ROW(bias, 0)[v] += dBias;
+  }
+  UNROLLED (int i = 0; i < count; i++) {
+    meanE[i] = sumOf(sums[i]) * inverse;
+    meanEh[i] = sumOf(products[i]) * inverse;
+  }
+  for (int v = 0; v < vectors; v++) {
+    Vector gain = ROW(gain, 0)[v];
+    UNROLLED (int i = 0; i < count; i++) {
+      Vector h = (ROW(x, first + i)[v] - of[i].mean) * of[i].rate;
+      ROW(dx, first + i)[v] = of[i].rate * (ROW(y, first + i)[v] * gain - meanE[i] - h * meanEh[i]);
+    }
+  }
+}
+
+INLINE void inStages(char *memory, Norm p, void rows(char *, Norm, uint32_t first, int count)) {
+  uint32_t first = 0;
+  for (; first + STAGE_ROWS <= p.rows; first += STAGE_ROWS) rows(memory, p, first, STAGE_ROWS);
+  for (; first < p.rows; first++) rows(memory, p, first, 1);
+}
