@@ -13,7 +13,17 @@ export const HAS_NATIVE_KERNELS: boolean = process.platform === 'linux' && proce
 const SOURCES = join(import.meta.dirname, '../src/engines/wasm/kernels/native')
 
 /** Without a C library, so that the module loads beside any. */
-const FLAGS = ['-O3', '-std=gnu11', '-Wall', '-Wextra', '-fPIC', '-fvisibility=hidden', '-ffreestanding', '-fno-stack-protector', '-fno-math-errno']
+const FLAGS = [
+  '-O3',
+  '-std=gnu11',
+  '-Wall',
+  '-Wextra',
+  '-fPIC',
+  '-fvisibility=hidden',
+  '-ffreestanding',
+  '-fno-stack-protector',
+  '-fno-math-errno',
+]
 
 const OBJECTS = {
   'avx2.o': ['-DLANES=8', '-DRUN=runAvx2', '-mavx2', '-mfma'],

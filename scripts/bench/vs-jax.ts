@@ -48,5 +48,13 @@ async function ours(work: Case, seed: number, episodes: number): Promise<Result>
   learnUntil(first + work.steps)
   const cost = { cpuSeconds: watch.seconds, seconds: (performance.now() - beganMs) / 1_000 }
   const { mean } = (await evaluatorFor(settings)).evaluate(replica, { episodes, deterministic: false, seed: 0 })
-  return { figures: { steps: learner.steps - first, updates: learner.updates - updates, ...cost, returnMean: mean, megabytes: process.resourceUsage().maxRSS / 1_024 } }
+  return {
+    figures: {
+      steps: learner.steps - first,
+      updates: learner.updates - updates,
+      ...cost,
+      returnMean: mean,
+      megabytes: process.resourceUsage().maxRSS / 1_024,
+    },
+  }
 }

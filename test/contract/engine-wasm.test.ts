@@ -1,9 +1,10 @@
 /** The contract holds for every build of the kernels, so for whichever this machine chooses. */
-import { BUILDS } from '../support/kernel-builds.ts'
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createEngine } from '../../src/engines/create.ts'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
+import { BUILDS } from '../support/kernel-builds.ts'
 import { engineContract } from './engine.ts'
 
 for (const kernels of BUILDS) {

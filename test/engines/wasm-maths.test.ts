@@ -1,9 +1,10 @@
 /** Activations of every build against double precision, over the whole range of floats that matter. */
-import { BUILDS } from '../support/kernel-builds.ts'
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
 import type { Activation } from '../../src/ports/model.ts'
+import { BUILDS } from '../support/kernel-builds.ts'
 
 const POINTS = 40_000
 /** Largest error, absolute for tanh and relative (or of the smallest normal) for SiLU. */
@@ -13,18 +14,18 @@ const cases: readonly { activation: Activation; exact(x: number): number; bound(
   { activation: 'relu', exact: (x) => Math.max(x, 0), bound: () => 0 },
 ]
 
-// One unit per row of eight, so that every lane is seen: output_j = activation(x), read back through an identity head.
+// Sixteen equal units, so that every lane is seen: output_j = activation(x), read back through an identity head.
 for (const kernels of BUILDS) {
   for (const { activation, exact, bound } of cases) {
     test(`${activation} of the ${kernels} build`, () => {
       const network = createWasmEngine({ deterministic: false, kernels }).build(
-        { input: [1], torso: [{ kind: 'dense', units: 8, activation }], heads: [{ name: 'y', layers: [], size: 8, gain: 1 }], vectors: [] },
+        { input: [1], torso: [{ kind: 'dense', units: 16, activation }], heads: [{ name: 'y', layers: [], size: 16, gain: 1 }], vectors: [] },
         POINTS,
       )
       const parameters = new Float32Array(network.parameterCount)
-      for (let i = 0; i < 8; i++) {
+      for (let i = 0; i < 16; i++) {
         parameters[i] = 1
-        parameters[16 + i * 9] = 1
+        parameters[32 + i * 17] = 1
       }
       const arena = network.allocate()
       network.write(arena, parameters)
@@ -33,9 +34,9 @@ for (const kernels of BUILDS) {
       const y = network.output('y')
       for (let i = 0; i < POINTS; i++) {
         const expected = exact(x[i]!)
-        for (let lane = 0; lane < 8; lane++) {
-          const error = Math.abs(y[8 * i + lane]! - expected)
-          assert.ok(error <= bound(expected), `${activation}(${x[i]}) is ${y[8 * i + lane]}, not ${expected}`)
+        for (let lane = 0; lane < 16; lane++) {
+          const error = Math.abs(y[16 * i + lane]! - expected)
+          assert.ok(error <= bound(expected), `${activation}(${x[i]}) is ${y[16 * i + lane]}, not ${expected}`)
         }
       }
     })

@@ -1,11 +1,12 @@
 /** Products leave out the zeros of ReLUs and of grids where there are many: results as if they did not. */
-import { BUILDS } from '../support/kernel-builds.ts'
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { layout } from '../../src/engines/layout/layout.ts'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
 import type { NetworkSpec } from '../../src/ports/model.ts'
 import { assertClose } from '../learn/helpers.ts'
+import { BUILDS } from '../support/kernel-builds.ts'
 import { someParameters, someValues } from '../support/networks.ts'
 import { referencePass } from '../support/reference-network.ts'
 import vectors from '../vectors/dense.json' with { type: 'json' }

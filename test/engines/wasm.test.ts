@@ -1,8 +1,8 @@
-import { BUILDS } from '../support/kernel-builds.ts'
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { OptimiserSpec } from '../../src/engines/engine.ts'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
+import { BUILDS } from '../support/kernel-builds.ts'
 
 const decaying: readonly OptimiserSpec[] = [
   { kind: 'sgd', momentum: 0.9 },

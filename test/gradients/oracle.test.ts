@@ -1,5 +1,5 @@
 /** Members with unequal shares make the update of one learner that is handed all their samples. */
-import { NATIVE_BUILDS } from '../support/kernel-builds.ts'
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
@@ -14,8 +14,11 @@ import type { Part } from '../../src/ports/group.ts'
 import type { NewRun } from '../../src/settings/new-run.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
+import { NATIVE_BUILDS } from '../support/kernel-builds.ts'
 
-const ENGINES = (['deterministic', 'relaxed', ...NATIVE_BUILDS.toReversed()] as const).map((kernels) => createWasmEngine({ deterministic: false, kernels }))
+const ENGINES = (['deterministic', 'relaxed', ...NATIVE_BUILDS.toReversed()] as const).map((kernels) =>
+  createWasmEngine({ deterministic: false, kernels }),
+)
 /** In sixteenths. */
 const SHARES = [
   [12, 4],

@@ -2,7 +2,7 @@
  * The package as others install it, in empty projects: from a git URL, which npm clones, prepares and packs, from the tarball, and from the folder of a
  * clone, which npm links. What counts is that the installed command trains and that the library has types; sizes and times are told.
  */
-import { withoutNative } from '../support/kernel-builds.ts'
+
 import assert from 'node:assert/strict'
 import { execFile, execFileSync, spawnSync } from 'node:child_process'
 import {
@@ -26,6 +26,7 @@ import { promisify } from 'node:util'
 import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { launchBrowser, skipWithoutBrowser } from '../support/browser.ts'
 import { TestDaemon } from '../support/daemon.ts'
+import { withoutNative } from '../support/kernel-builds.ts'
 import { NatNetwork } from '../support/nat.ts'
 import { olderNode } from '../support/older-node.ts'
 import { newerNodes, without } from '../support/platforms.ts'

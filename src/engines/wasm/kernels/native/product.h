@@ -95,6 +95,7 @@ INLINE void storeRow(const Block *restrict block, int row, Vector *sums, int vec
   const char *outputs = block->outputs + block->cRows[row];
   char *c = block->c + block->cRows[row];
   if (block->add) UNROLLED (int v = 0; v < vectors; v++) sums[v] += load(c, panels, v, adjacent);
+  else UNROLLED (int v = 0; v < vectors; v++) sums[v] += block->bias[v];
   if (block->epilogue == RELU) {
     UNROLLED (int v = 0; v < vectors; v++) sums[v] = (Vector)((Bits)sums[v] & ~(sums[v] < 0));
   } else if (block->epilogue == RELU_SLOPE) {
@@ -119,7 +120,7 @@ INLINE void tile(const Block *restrict block, int first, int height, int vectors
     a[r] = block->a + block->aRows[first + r];
     /* Keeps the compiler from adding the row's offset again at every step. */
     __asm__("" : "+r"(a[r]));
-    UNROLLED (int v = 0; v < vectors; v++) sums[r][v] = block->bias[v];
+    UNROLLED (int v = 0; v < vectors; v++) sums[r][v] = (Vector){0};
   }
   const Vector *b = block->b;
   const uint32_t *k = block->aDepth, *end = k + block->depth;
@@ -157,15 +158,13 @@ INLINE void strip(char *memory, const Product *p, Block *restrict block, int fir
     biases[i] = (first + own) * PANEL * 4;
     adjacent &= block->cPanels[i] == block->cPanels[0] + i * PANEL * 4;
   }
+  UNROLLED (int v = 0; v < vectors; v++) block->bias[v] = p->bias ? gather(memory + p->bias, biases + v * PANELS) : (Vector){0};
   for (int k = 0; k < (int)p->depth; k += BLOCK_DEPTH) {
     block->depth = least(BLOCK_DEPTH, p->depth - k);
     block->add = k > 0 || p->add;
     block->epilogue = k + block->depth == (int)p->depth ? p->epilogue : NONE;
     expand(memory, p->aDepth, k, block->depth, block->aDepth);
     expand(memory, p->bDepth, k, block->depth, block->bDepth);
-    UNROLLED (int v = 0; v < vectors; v++) {
-      block->bias[v] = p->bias && !block->add ? gather(memory + p->bias, biases + v * PANELS) : (Vector){0};
-    }
     for (int i = 0; i < block->depth; i++) {
       const char *row = memory + p->b + block->bDepth[i];
       UNROLLED (int v = 0; v < vectors; v++) block->b[i * vectors + v] = gather(row, block->bPanels + v * PANELS);
