@@ -68,6 +68,8 @@ describe('a run on Gymnasium', { skip: withoutGymnasium() }, () => {
     const [child, ...others] = childrenOf(joiner)
     assert.ok(child !== undefined && others.length === 0)
     process.kill(child, 'SIGKILL')
+    // A paced learner may report earlier updates before it next steps, and only then misses the child.
+    await joiner.event('stats', HEAR_DEADLINE_MS, () => childrenOf(joiner).some((pid) => pid !== child), joiner.events.length)
     const since = joiner.events.length
     const { updates } = await joiner.event('stats', HEAR_DEADLINE_MS, () => true, since)
     await joiner.event('stats', HEAR_DEADLINE_MS, (stats) => stats.updates > updates, since)
