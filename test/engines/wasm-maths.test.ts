@@ -19,7 +19,12 @@ for (const kernels of BUILDS) {
   for (const { activation, exact, bound } of cases) {
     test(`${activation} of the ${kernels} build`, () => {
       const network = createWasmEngine({ deterministic: false, kernels }).build(
-        { input: [1], torso: [{ kind: 'dense', units: 16, activation }], heads: [{ name: 'y', layers: [], size: 16, gain: 1 }], vectors: [] },
+        {
+          input: [1],
+          torso: [{ kind: 'dense', units: 16, activation }],
+          heads: [{ name: 'y', layers: [], size: 16, gain: 1 }],
+          vectors: [],
+        },
         POINTS,
       )
       const parameters = new Float32Array(network.parameterCount)
