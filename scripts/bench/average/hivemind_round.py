@@ -7,14 +7,21 @@ import multiprocessing as mp
 import sys
 import time
 
+import torch
+
+# hivemind 1.1.12 decorates layers that averaging never uses with this, and newer PyTorch has none.
+vars(torch.jit).setdefault('script', lambda function: function)
+
+# By default its daemon asks the network's router for a port.
+LOOPBACK = {'host_maddrs': ['/ip4/127.0.0.1/tcp/0'], 'nat_port_map': False, 'auto_nat': False}
+
 
 def peer(index, count, floats, addresses, barrier, answers):
     import hivemind
-    import torch
 
     mp.set_start_method('fork', force=True)
     torch.set_num_threads(1)
-    dht = hivemind.DHT(initial_peers=addresses, start=True, host_maddrs=['/ip4/127.0.0.1/tcp/0'], startup_timeout=60)
+    dht = hivemind.DHT(initial_peers=addresses, start=True, startup_timeout=60, **LOOPBACK)
     random = torch.Generator().manual_seed(index)
     averager = hivemind.averaging.DecentralizedAverager(
         [torch.zeros(floats)], dht, prefix='bench', target_group_size=count, min_matchmaking_time=2.0, start=True
@@ -32,9 +39,8 @@ def main(count, floats):
     spawning = mp.get_context('spawn')
     barrier, answers = spawning.Barrier(count + 1), spawning.Queue()
     import hivemind
-    import torch
 
-    root = hivemind.DHT(start=True, host_maddrs=['/ip4/127.0.0.1/tcp/0'])
+    root = hivemind.DHT(start=True, **LOOPBACK)
     addresses = [str(address) for address in root.get_visible_maddrs()]
     peers = [
         spawning.Process(target=peer, args=(index, count, floats, addresses, barrier, answers), daemon=False) for index in range(count)

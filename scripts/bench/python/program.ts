@@ -33,9 +33,9 @@ export async function startPython(
 }
 
 /** As `startPython`, with `script` relative to scripts/bench. Throws where it does not start. */
-export async function requirePython(python: string, script: string, args: readonly unknown[] = []): Promise<PythonProgram> {
+export async function requirePython(python: string, script: string, args: readonly unknown[] = [], options: { detached?: boolean } = {}): Promise<PythonProgram> {
   const path = join(import.meta.dirname, '..', script)
-  const program = await startPython(python, path, args.map(String))
+  const program = await startPython(python, path, args.map(String), options)
   if (program !== null) return program
   throw new Misuse(`"${[python, path, ...args].join(' ')}" did not start; run it to see what it lacks, or give another --python`)
 }
