@@ -17,7 +17,7 @@ const NEAR_SQUARED = 1e-4
 /** Rounds after which a run has failed. */
 const MOST_ROUNDS = 60
 /** Time for the order to start to reach every process. */
-const NOTICE_MS = 200
+const NOTICE_MS = 100
 /** After this a round of hivemind hangs: its own limit is 60 s. */
 const HANGING_MS = 90_000
 
@@ -69,31 +69,35 @@ async function hivemind({ python, count, floats }: Averaging): Promise<Result> {
 async function grapevine({ count, floats, flags, seed }: Averaging): Promise<Result> {
   const processes = await Promise.all(Array.from({ length: count }, (_, index) => startAveraging({ index, dimension: floats, flags })))
   await meet(processes)
+  // So many give the exact mean; a peer that began another would take CPU time from those that have not finished.
+  const rounds = flags.partner === 'exponential' ? Math.log2(count) : MOST_ROUNDS
   const all: Result['figures'][] = []
-  for (let i = 0; i < REPETITIONS; i++) all.push(await converge(processes, seed * REPETITIONS + i))
+  for (let i = 0; i < REPETITIONS; i++) all.push(await converge(processes, seed * REPETITIONS + i, rounds))
   const megabytes = Math.max(...processes.map(({ child }) => peakMegabytes(child.pid!)))
   await Promise.all(processes.map((process) => process.stop()))
   const medians = Object.keys(all[0]!).map((name) => [name, median(all.map((figures) => figures[name]!))])
   return { figures: { ...Object.fromEntries(medians), megabytes } }
 }
 
-async function converge(processes: readonly AveragingProcess[], seed: number): Promise<Result['figures']> {
+/** `atMost`: rounds that a peer makes before it waits to hear whether more are needed. */
+async function converge(processes: readonly AveragingProcess[], seed: number, atMost: number): Promise<Result['figures']> {
   const reports = await Promise.all(processes.map((process) => process.tell<Report>({ do: 'report' })))
   const rounds = Math.max(...reports.map(({ counters }) => counters.rounds ?? 0))
   for (const process of processes) await process.tell({ do: 'catchUp', rounds })
   const starts = await Promise.all(processes.map((process) => process.tell<string>({ do: 'start', seed })))
   await Promise.all(processes.map((process) => process.tell({ do: 'aim', starts })))
   const reached = near(processes, NEAR_SQUARED)
-  const order = { do: 'rounds', startMs: performance.timeOrigin + performance.now() + NOTICE_MS, atMost: MOST_ROUNDS } as const
-  const tracked = await Promise.all(processes.map((process) => process.tell<{ track: readonly Look[] }>(order)))
-  const atMs = reached()
-  if (Number.isNaN(atMs)) throw new Error(`The peers are not near each other after ${MOST_ROUNDS} rounds.`)
-  const tracks = tracked.map(({ track }) => track.filter((look) => look.atMs <= atMs))
-  return {
-    milliseconds: atMs - Math.min(...tracks.map((track) => track[0]!.atMs)),
-    cpuMs: tracks.reduce((sum, track) => sum + track.at(-1)!.cpuMs, 0) / tracks.length,
-    rounds: Math.max(...tracks.map((track) => track.length - 1)),
+  const startMs = performance.timeOrigin + performance.now() + NOTICE_MS
+  const figures = { cpuMs: 0, rounds: 0 }
+  for (let made = 0; made < MOST_ROUNDS; made += atMost) {
+    const order = { do: 'rounds', startMs, atMost } as const
+    const tracked = await Promise.all(processes.map((process) => process.tell<{ track: readonly Look[] }>(order)))
+    const tracks = tracked.map(({ track }) => track.filter((look, i) => i === 0 || !(look.atMs > reached())))
+    figures.cpuMs += tracks.reduce((sum, track) => sum + track.at(-1)!.cpuMs, 0) / tracks.length
+    figures.rounds += Math.max(...tracks.map((track) => track.length - 1))
+    if (!Number.isNaN(reached())) return { milliseconds: reached() - startMs, ...figures }
   }
+  throw new Error(`The peers are not near each other after ${MOST_ROUNDS} rounds.`)
 }
 
 /** Tells `processes` that it is enough when the sum of squares is `share` of what it was, by each one's latest look; answers when that was, NaN: never. */

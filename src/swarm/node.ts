@@ -1,8 +1,9 @@
 /** The libp2p node with every limit of `limits.ts` in its place. Nothing runs before its `start`. */
+
 import type { GossipSub, GossipSubComponents } from '@chainsafe/libp2p-gossipsub'
 import type { CircuitRelayService, CircuitRelayTransportComponents } from '@libp2p/circuit-relay-v2'
 import { type Identify, identify } from '@libp2p/identify'
-import { type Ed25519PrivateKey, FaultTolerance, type Libp2p, type PeerId, type Transport } from '@libp2p/interface'
+import { type Ed25519PrivateKey, FaultTolerance, type Libp2p, type Logger, type PeerId, type Transport } from '@libp2p/interface'
 import type { MulticastDNSComponents } from '@libp2p/mdns'
 import { type Ping, ping } from '@libp2p/ping'
 import type { TCPComponents } from '@libp2p/tcp'
@@ -16,6 +17,7 @@ import * as limits from './limits.ts'
 import { type Relaying, relayServices, relayTransports } from './links/relaying.ts'
 import { leanNoise } from './streams/encryption.ts'
 import { guarded } from './streams/frame-guard.ts'
+import { skipKnownProtocols } from './streams/known-protocols.ts'
 
 export type Node = Libp2p<{ identify: Identify; ping: Ping; gossip: GossipSub; leftovers: Leftovers; relay?: CircuitRelayService }>
 
@@ -50,6 +52,9 @@ export interface NodeParts extends Relaying {
 /** What libp2p's parts are made of, as far as ours need it. */
 export type Components = MulticastDNSComponents & Pick<CircuitRelayTransportComponents, 'transportManager'>
 
+/** libp2p's own logger prints only with the variable DEBUG, but builds three more loggers for every stream. */
+const SILENT: Logger = Object.assign(() => {}, { enabled: false, error() {}, trace() {}, newScope: () => SILENT })
+
 export async function createNode(parts: NodeParts): Promise<Node> {
   // RSA and other keys cost more to check and have led to attacks; Grapevine has made no others than Ed25519.
   const isOther = (peer: PeerId) => peer.type !== 'Ed25519'
@@ -65,8 +70,9 @@ export async function createNode(parts: NodeParts): Promise<Node> {
     if (!parts.admits(peer.toString())) throw new UnwelcomeError()
     return false
   }
-  return createLibp2p({
+  const node = await createLibp2p({
     start: false,
+    ...(globalThis.process?.env.DEBUG ? {} : { logger: { forComponent: () => SILENT } }),
     privateKey: parts.privateKey,
     nodeInfo: { userAgent: parts.agent },
     addresses: { listen: [...parts.listen], announce: [...parts.announce] },
@@ -133,6 +139,8 @@ export async function createNode(parts: NodeParts): Promise<Node> {
       },
     },
   })
+  skipKnownProtocols(node.peerStore, parts.clock)
+  return node
 }
 
 /** Loaded when it is wanted: most swarms are open. */

@@ -21,6 +21,14 @@ export function copyFloats(values: Float32Array): Float32Array {
   return copy
 }
 
+/**
+ * `into.set(bytes, at)`. V8 copies into shared memory byte by byte unless both sides are aligned alike; `fill` with a pattern of the full length
+ * is one `memcpy`.
+ */
+export function setBytes(into: Uint8Array, bytes: Uint8Array, at: number): void {
+  Buffer.from(into.buffer, into.byteOffset, into.length).fill(bytes, at, at + bytes.length)
+}
+
 function allocateBuffer(bytes: number): ArrayBufferLike {
   return bytes > LARGE_BYTES ? makeShared(bytes) : new ArrayBuffer(bytes)
 }
@@ -31,8 +39,8 @@ function allocateBuffer(bytes: number): ArrayBufferLike {
 /** Sizes are multiples of this, so that a vector and the frame that carries it fit into the same. */
 const REUSED_MULTIPLE_BYTES = 65_536
 
-/** What one exchange has at a time: two frames, a difference, and where the last mix left the replica. */
-const MOST_SPARE = 4
+/** What one exchange has at a time: a snapshot, two frames, a difference, and where the last mix left the replica. */
+const MOST_SPARE = 5
 
 /** Given back, the longest ago first. */
 const spare: SharedArrayBuffer[] = []

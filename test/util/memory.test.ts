@@ -1,7 +1,7 @@
 /** Memory that is used again: only what was given back, only where it fits, and never by two at a time. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { allocateFloats, copyFloats, giveBack, reuseBytes, reuseFloats, takeMadeBytes } from '../../src/util/memory.ts'
+import { allocateFloats, copyFloats, giveBack, reuseBytes, reuseFloats, setBytes, takeMadeBytes } from '../../src/util/memory.ts'
 
 const FLOATS = 300_000
 /** 1,200,000 bytes are 18.3 times 65,536. */
@@ -47,13 +47,13 @@ test('memory of another size, of somebody else, and small memory is not used aga
   assert.notEqual(reuseFloats(10).buffer, small.buffer)
 })
 
-test('of more than four that are given back, those of the longest ago are let go', () => {
-  const many = Array.from({ length: 6 }, () => reuseFloats(FLOATS))
+test('of more than five that are given back, those of the longest ago are let go', () => {
+  const many = Array.from({ length: 7 }, () => reuseFloats(FLOATS))
   for (const each of many) giveBack(each)
   const again = Array.from({ length: 5 }, () => reuseFloats(FLOATS).buffer)
   assert.deepEqual(
     many.map(({ buffer }) => again.includes(buffer)),
-    [false, false, true, true, true, true],
+    [false, false, true, true, true, true, true],
   )
 })
 
@@ -61,4 +61,11 @@ test('small memory is shared where a helper thread writes into it beside a large
   assert.ok(reuseBytes(300_000, 4 * FLOATS).buffer instanceof SharedArrayBuffer)
   assert.ok(reuseFloats(10, 4 * FLOATS).buffer instanceof SharedArrayBuffer)
   assert.ok(reuseBytes(300_000, 300_000).buffer instanceof ArrayBuffer)
+})
+
+test('bytes are copied into shared memory at any offset, and nothing beside them changes', () => {
+  const all = new Uint8Array(new SharedArrayBuffer(8))
+  setBytes(all.subarray(1, 7), Uint8Array.of(9, 1, 2, 3).subarray(1), 2)
+  setBytes(all, new Uint8Array(0), 1)
+  assert.deepEqual([...all], [0, 0, 0, 1, 2, 3, 0, 0])
 })

@@ -2,7 +2,7 @@
 import type { Codec, CodecModel } from '../../average/codecs.ts'
 import { sumOfSquares } from '../../average/distance.ts'
 import { type CodecUse, framePass } from '../../average/threaded-passes.ts'
-import { reuseBytes } from '../../util/memory.ts'
+import { giveBack, reuseBytes } from '../../util/memory.ts'
 import type { PeerContext } from '../membership/context.ts'
 import type { TakenSnapshot } from '../run/snapshots.ts'
 import type { LastMix, OwnMoves } from './own-moves.ts'
@@ -33,6 +33,8 @@ export interface OwnFrame {
   readonly norm: number
   /** Where the last mix had left the replica; null: not known, or a later snapshot was mixed already. */
   lastMix(): Promise<LastMix | null>
+  /** Nothing of it will be read again: its memory is reused. At most once. */
+  release(): void
 }
 
 export class OwnFrames {
@@ -69,6 +71,10 @@ export class OwnFrames {
       mineFor: (draw) => (draws && draw !== epoch ? quantised(codec, parameters, draw) : mine),
       moved: await moves.measure(snapshot),
       lastMix: () => moves.before(snapshot),
+      release() {
+        giveBack(bytes)
+        snapshots.release(snapshot)
+      },
     }
   }
 }

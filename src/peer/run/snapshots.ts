@@ -5,7 +5,7 @@
 import type { Clock } from '../../ports/clock.ts'
 import type { Learner } from '../../ports/learner.ts'
 import type { Snapshot } from '../../ports/replica.ts'
-import { copyFloats } from '../../util/memory.ts'
+import { copyFloats, giveBack, reuseFloats } from '../../util/memory.ts'
 
 export interface TakenSnapshot extends Snapshot {
   readonly takenAtMs: number
@@ -16,14 +16,17 @@ export class Snapshots {
   readonly #clock: Clock
   #turn: Promise<unknown> = Promise.resolve()
   #latest: TakenSnapshot | null = null
+  /** Those that `recent` handed out, to callers that may keep them. */
+  readonly #shared = new WeakSet<TakenSnapshot>()
+  #isLatestReleased = false
 
   constructor(learner: Learner, clock: Clock) {
     this.#learner = learner
     this.#clock = clock
   }
 
-  /** The last one taken, of any age. */
-  get latest(): TakenSnapshot | null {
+  /** Of the last one taken, of any age. */
+  get latest(): Pick<TakenSnapshot, 'version'> | null {
     return this.#latest
   }
 
@@ -31,9 +34,13 @@ export class Snapshots {
   take(): Promise<TakenSnapshot> {
     const next = this.#turn.then(async () => {
       const { moments, ...replica } = await this.#learner.snapshot()
+      if (this.#isLatestReleased) this.#recycle(this.#latest!)
+      this.#isLatestReleased = false
+      const parameters = reuseFloats(replica.parameters.length)
+      parameters.set(replica.parameters)
       const taken: TakenSnapshot = {
         ...replica,
-        parameters: copyFloats(replica.parameters),
+        parameters,
         target: replica.target === null ? null : replica.target.slice(),
         ...(moments === undefined ? {} : { moments: { ...moments, values: copyFloats(moments.values) } }),
         takenAtMs: this.#clock.now(),
@@ -45,6 +52,16 @@ export class Snapshots {
     return next
   }
 
+  /** The caller of `take` will not read these parameters again, so their memory may be reused. At most once for each snapshot. */
+  release(snapshot: TakenSnapshot): void {
+    if (snapshot === this.#latest) this.#isLatestReleased = true
+    else this.#recycle(snapshot)
+  }
+
+  #recycle(snapshot: TakenSnapshot): void {
+    if (!this.#shared.has(snapshot)) giveBack(snapshot.parameters)
+  }
+
   /** Lends the learner's own arrays to `work`, uncopied; no other snapshot is taken before it has settled. */
   lend<T>(work: (snapshot: Snapshot) => Promise<T>): Promise<T> {
     const next = this.#turn.then(async () => work(await this.#learner.snapshot()))
@@ -54,7 +71,8 @@ export class Snapshots {
 
   /** The last copy when it is at most `maxAgeMs` old, else a new one. */
   async recent(maxAgeMs: number): Promise<TakenSnapshot> {
-    if (this.#latest !== null && this.#clock.now() - this.#latest.takenAtMs <= maxAgeMs) return this.#latest
-    return this.take()
+    if (this.#latest === null || this.#clock.now() - this.#latest.takenAtMs > maxAgeMs) return this.take()
+    this.#shared.add(this.#latest)
+    return this.#latest
   }
 }

@@ -2,10 +2,12 @@
  * One body on a libp2p stream: its length in four bytes, big-endian, then its bytes. The reader looks at the length before it keeps anything,
  * holds at most that many bytes, and never throws in a listener (that would be an uncaught exception); the writer waits for room.
  */
+
 import type { Stream, StreamMessageEvent } from '@libp2p/interface'
 import { concat } from 'uint8arrays/concat'
 import type { Body, NetworkErrorCode } from '../../ports/network.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { setBytes } from '../../util/memory.ts'
 import { PROGRESS_BYTES } from '../../wire/limits.ts'
 import { REQUEST_PIECE_BYTES } from '../limits.ts'
 import type { Deadline, Operation } from '../operation.ts'
@@ -143,7 +145,7 @@ class Room {
     while (from < chunk.length && this.#part < this.#parts.length) {
       const part = this.#parts[this.#part]!
       const piece = chunk.subarray(from, from + part.length - this.#at)
-      part.set(piece, this.#at)
+      setBytes(part, piece, this.#at)
       from += piece.length
       this.#at += piece.length
       if (this.#at < part.length) continue

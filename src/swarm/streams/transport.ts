@@ -14,7 +14,7 @@ import type { NetworkCounters } from '../../ports/network.ts'
 import { networkOf } from '../../util/addresses/address-range.ts'
 import { messageOf } from '../../util/errors.ts'
 import { makeInbound, type SocketConnection, socketConnectionOf } from '../libp2p-internals.ts'
-import { LISTEN_BACKLOG, SOCKET_SILENCE_MS } from '../limits.ts'
+import { LISTEN_BACKLOG, SOCKET_SILENCE_MS, STREAM_WINDOW_BYTES } from '../limits.ts'
 import { sharePort, type WebDoor } from './shared-port.ts'
 
 /** A dial that failed. `heard`: bytes that came from the other side; null when there was no connection at all. */
@@ -128,7 +128,8 @@ function gathering(connection: SocketConnection): SocketConnection {
       process.nextTick(() => socket.uncork())
     }
     for (const piece of pieces) socket.write(piece)
-    return { sentBytes: pieces.byteLength, canSendMore: !socket.writableNeedDrain }
+    // By Node's own mark every full frame would pause and resume all streams of the connection.
+    return { sentBytes: pieces.byteLength, canSendMore: !socket.writableNeedDrain || socket.writableLength < STREAM_WINDOW_BYTES }
   }
   return connection
 }

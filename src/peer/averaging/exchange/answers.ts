@@ -136,8 +136,8 @@ export class Answers {
     const exchange = slots.begin({ role: 'responder', partner: peer, id, draw, paired: patient, aside })
     exchange.cancelExpiry = context.clock.after(exchangeTimeoutMs(frameBytes), () => slots.end(exchange))
     // Where an own proposal gives way to this one, its frame can be used again: nothing was applied since.
-    const made = before !== null && before.own?.epoch === draw ? before.own : null
-    const ready = (made === null ? context.ownFrame(draw) : Promise.resolve(made)).then((own) => {
+    exchange.making = (before?.draw === draw ? before.making : null) ?? context.ownFrame(draw)
+    const ready = exchange.making.then((own) => {
       exchange.own = own
       return own
     })

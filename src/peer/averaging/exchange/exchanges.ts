@@ -139,7 +139,8 @@ export class Exchanges {
 
   async #initiate(exchange: Exchange): Promise<Proposal> {
     const { draw, paired } = exchange
-    const own = await this.#context.ownFrame(draw)
+    exchange.making = this.#context.ownFrame(draw)
+    const own = await exchange.making
     if (!this.#slots.holds(exchange)) return this.#crossed(exchange)
     exchange.own = own
     const timeoutMs = exchangeTimeoutMs(own.bytes.length)

@@ -26,6 +26,8 @@ export interface ExchangeName {
 export interface Exchange extends ExchangeName {
   readonly ended: PromiseWithResolvers<void>
   own: OwnFrame | null
+  /** The same from the moment when it is begun. */
+  making: Promise<OwnFrame> | null
   /** Responder: its own frame made, and theirs checked; null where that failed. */
   ready: Promise<unknown>
   theirs: Promise<Theirs | null>
@@ -72,6 +74,7 @@ export class ExchangeSlots {
       ...name,
       ended: Promise.withResolvers(),
       own: null,
+      making: null,
       ready: Promise.resolve(),
       theirs: Promise.resolve(null),
       accepted: false,

@@ -67,7 +67,7 @@ export async function applyHalf(context: StrategyContext, factor: number, own: O
   const delta = factor === 1 ? half : await compute.pass(scalePass, { values: half, weight: factor }, half.byteLength)
   await context.apply(delta, own, [{ ...mixed, ...weighted(moments, own.epoch, factor / 2) }])
   clip.mixed(own, [{ author: mixed.author.id, norm }], [factor])
-  giveBack(own.bytes)
+  own.release()
   if (!keepDeltas) giveBack(half)
   return delta
 }

@@ -16,6 +16,10 @@ export function copyFloats(values: Float32Array): Float32Array {
   return values.slice()
 }
 
+export function setBytes(into: Uint8Array, bytes: Uint8Array, at: number): void {
+  into.set(bytes, at)
+}
+
 export function reuseFloats(count: number): Float32Array {
   return new Float32Array(count)
 }
