@@ -1,6 +1,7 @@
 """The tasks of engine/tasks.ts on PyTorch, one thread. Reads one JSON object per line, {network, kind, batch, variant, milliseconds},
 and answers with {microseconds}: the processor time of one run, over a stretch of about that many milliseconds. Without a variant it answers {variants}."""
 import json
+import resource
 import sys
 import time
 
@@ -106,6 +107,7 @@ def main():
             continue
         key += (ask['variant'],)
         if key not in prepared:
+            prepared.clear()
             run = prepare(*key)
             for _ in range(5):
                 run()
@@ -114,7 +116,8 @@ def main():
         run, count = prepared[key]
         microseconds = measure(run, ask['milliseconds'], count)
         prepared[key] = run, max(1, round(ask['milliseconds'] * 1e3 / microseconds))
-        print(json.dumps(dict(microseconds=microseconds)), flush=True)
+        peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / (2**20 if sys.platform == 'darwin' else 2**10)
+        print(json.dumps(dict(microseconds=microseconds, peakMiB=peak)), flush=True)
 
 
 main()

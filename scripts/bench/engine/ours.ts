@@ -13,11 +13,14 @@ const ENTROPY = 0.01
 const VALUE = 0.5
 
 /** One run of `task`, to be called again and again. */
-export function prepare(engine: Engine, task: Task): { readonly run: () => void; readonly dispose: () => void } {
-  const spec = networks[task.network]
+export function prepare(
+  engine: Engine,
+  task: Task,
+  spec = networks[task.network],
+): { readonly run: () => void; readonly dispose: () => void } {
   const network = engine.build(spec, task.batch)
   const parameters = network.allocate()
-  network.write(parameters, initialParameters(spec, 1))
+  network.write(parameters, network.initial ?? initialParameters(spec, 1))
   const random = seededRandom('bench', task.network)
   const size = spec.input.reduce((product, length) => product * length, 1)
   // Images are sparse in MinAtar and the sum of a product does not depend on it; MLPs see numbers around 0.
