@@ -9,10 +9,16 @@ type Vector = Float32Array | Float64Array
 export function squaredDistance(a: Vector, b: Vector): number {
   checkSameLength(a, b)
   let sum = 0
-  for (let i = 0; i < a.length; i++) {
-    const difference = a[i]! - b[i]!
-    sum += difference * difference
+  let i = 0
+  // Unrolled for speed. The order of the additions is that of a plain loop, on which deterministic runs depend.
+  for (const last = a.length - 4; i <= last; i += 4) {
+    const d0 = a[i]! - b[i]!
+    const d1 = a[i + 1]! - b[i + 1]!
+    const d2 = a[i + 2]! - b[i + 2]!
+    const d3 = a[i + 3]! - b[i + 3]!
+    sum = sum + d0 * d0 + d1 * d1 + d2 * d2 + d3 * d3
   }
+  for (; i < a.length; i++) sum += square(a[i]! - b[i]!)
   return sum
 }
 
@@ -33,12 +39,38 @@ export function relativeDistance(a: Float32Array, b: Float32Array): number | nul
 /** Coordinate-wise mean of at least one replica, each [n], as float64 [n]. */
 export function meanOf(replicas: readonly Vector[]): Float64Array {
   const mean = new Float64Array(replicas[0]!.length)
-  for (const replica of replicas) {
-    checkSameLength(replica, mean)
-    for (let i = 0; i < mean.length; i++) mean[i]! += replica[i]!
-  }
-  return mean.map((sum) => sum / replicas.length)
+  for (const replica of replicas) checkSameLength(replica, mean)
+  let next = 0
+  for (; next + 4 <= replicas.length; next += 4) addFour(mean, replicas.slice(next, next + 4) as Four)
+  for (const replica of replicas.slice(next)) for (let i = 0; i < mean.length; i++) mean[i]! += replica[i]!
+  for (let i = 0; i < mean.length; i++) mean[i]! /= replicas.length
+  return mean
 }
+
+/** Four replicas in one loop take half the time, and give the same bits as one after the other. */
+type Four = [Vector, Vector, Vector, Vector]
+
+function addFour(sums: Float64Array, [a, b, c, d]: Four): void {
+  for (let i = 0; i < sums.length; i++) sums[i] = sums[i]! + a[i]! + b[i]! + c[i]! + d[i]!
+}
+
+/** `sum` plus the squared distance of each from `mean`. */
+function addFourDistances(sum: number, mean: Float64Array, [a, b, c, d]: Four): number {
+  let ofA = 0
+  let ofB = 0
+  let ofC = 0
+  let ofD = 0
+  for (let i = 0; i < mean.length; i++) {
+    const middle = mean[i]!
+    ofA += square(a[i]! - middle)
+    ofB += square(b[i]! - middle)
+    ofC += square(c[i]! - middle)
+    ofD += square(d[i]! - middle)
+  }
+  return sum + ofA + ofB + ofC + ofD
+}
+
+const square = (value: number) => value * value
 
 /**
  * The consensus distance: root mean square over parameters and replicas of (x_i - mean). `relative`: divided by the root mean square of
@@ -48,7 +80,9 @@ export function exactConsensusDistance(replicas: readonly Float32Array[]): { rea
   const mean = meanOf(replicas)
   const norm = sumOfSquares(mean)
   let deviation = 0
-  for (const replica of replicas) deviation += squaredDistance(replica, mean)
+  let next = 0
+  for (; next + 4 <= replicas.length; next += 4) deviation = addFourDistances(deviation, mean, replicas.slice(next, next + 4) as Four)
+  for (const replica of replicas.slice(next)) deviation += squaredDistance(replica, mean)
   const distance = Math.sqrt(deviation / (replicas.length * mean.length))
   return { distance, relative: norm === 0 ? null : distance / Math.sqrt(norm / mean.length) }
 }

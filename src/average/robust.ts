@@ -51,6 +51,10 @@ export function clipRadius(state: ClipState): number {
  * where it hardly differs from the truth. Two halves that meet again are not told apart: one of them is the median.
  */
 export function crowdFactor(norm: number, others: readonly number[], moved: number): number {
+  // Most differences are within the limit, which a count shows without sorting.
+  let majority = 0
+  for (const other of others) if (Number.isFinite(other)) majority += norm <= CROWD_FACTOR * other ? 1 : -1
+  if (majority > 0) return 1
   const limit = crowdLimit(others, moved)
   return norm <= limit ? 1 : (limit * limit) / (norm * norm)
 }

@@ -34,7 +34,7 @@ export interface NodeContext {
   readonly updateMs: number
   readonly makeCore: (settings: LearnerSettings) => Promise<PacedCore>
   readonly network: (node: SimulatedNode) => Network
-  readonly peerOptions: Partial<Pick<PeerOptions, 'pace' | 'view'>>
+  readonly peerOptions: Partial<Pick<PeerOptions, 'pace' | 'view' | 'keepDeltas'>>
   /** Addresses of all that are up, for a node which comes back. */
   readonly addresses: () => readonly string[]
   readonly emit: (node: number, event: PeerEvent) => void
@@ -199,7 +199,6 @@ export class SimulatedNode {
       averageGradients: settings.averageGradients,
       knownAddresses,
       waitForPeers: 0,
-      keepDeltas: true,
       // An attacker takes no part in rounds with a common start, which are for trusted peers.
       trust: this.honest || !hasRounds(run.manifest),
       emit: (event) => emit(this.index, event),
@@ -280,5 +279,7 @@ export class SimulatedNode {
 export function simulatedPeerId(seed: number, index: number): PeerId {
   const random = seededRandom(seed, 'identity', index)
   const key = Uint8Array.from({ length: 32 }, () => random.uint32() & 255)
-  return peerIdText(Uint8Array.of(0x00, 0x24, 0x08, 0x01, 0x12, 0x20, ...key))!
+  const id = peerIdText(Uint8Array.of(0x00, 0x24, 0x08, 0x01, 0x12, 0x20, ...key))!
+  // V8 interns property names, and then compares them by address in every peer's maps.
+  return Object.keys({ [id]: true })[0]!
 }

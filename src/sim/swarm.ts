@@ -56,7 +56,19 @@ export async function populate(context: SwarmContext, { known, ...surroundings }
       nodes.filter((node) => node.honest).map((node) => node.replica(new Float32Array(node.core!.description.parameterCount)))
     return { attack: made, knowledge: { index: place, attackers, honest, random: seededRandom(seed, 'attacker', index) } }
   }
-  const shared: NodeContext = { clock, seed, settings: settings.peer, updateMs: settings.updateMs, makeCore, emit, attack, ...surroundings }
+  // Only `meanDrift` reads the deltas of exchanges, and it is not reported where peers learn.
+  const peerOptions = { ...surroundings.peerOptions, keepDeltas: !settings.learning }
+  const shared: NodeContext = {
+    clock,
+    seed,
+    settings: settings.peer,
+    updateMs: settings.updateMs,
+    makeCore,
+    emit,
+    attack,
+    ...surroundings,
+    peerOptions,
+  }
   // A graph numbers peers by the order of their ids.
   const ids = Array.from({ length: settings.nodes }, (_, index) => simulatedPeerId(seed, index))
   if (settings.graph) ids.sort()

@@ -42,9 +42,13 @@ const REUSED_MULTIPLE_BYTES = 65_536
 /** What one exchange has at a time: a snapshot, two frames, a difference, and where the last mix left the replica. */
 const MOST_SPARE = 5
 
-/** Given back, the longest ago first. */
-const spare: SharedArrayBuffer[] = []
-const reusable = new WeakSet<SharedArrayBuffer>()
+/** The simulator has both sides of an exchange in one thread. */
+const MOST_SPARE_SMALL = 2 * MOST_SPARE
+
+/** Given back, the longest ago first. Small buffers have their own list, so that they never push out a large one. */
+const spareShared: ArrayBufferLike[] = []
+const spareSmall: ArrayBufferLike[] = []
+const reusable = new WeakSet<ArrayBufferLike>()
 
 /**
  * [count], of any content. It takes memory that was given back, where there is some of this size. `beside`: bytes of the largest array of the pass
@@ -61,17 +65,19 @@ export function reuseBytes(length: number, beside = 0): Uint8Array {
 
 /** Takes back an array of `reuseFloats` or `reuseBytes` that will not be read or written again. Any other array is left alone. */
 export function giveBack({ buffer }: Float32Array | Uint8Array): void {
-  if (!(buffer instanceof SharedArrayBuffer) || !reusable.has(buffer) || spare.includes(buffer)) return
+  const spare = buffer instanceof ArrayBuffer ? spareSmall : spareShared
+  if (!reusable.has(buffer) || spare.includes(buffer)) return
   spare.push(buffer)
-  if (spare.length > MOST_SPARE) spare.shift()
+  if (spare.length > (spare === spareSmall ? MOST_SPARE_SMALL : MOST_SPARE)) spare.shift()
 }
 
 function reuseBuffer(bytes: number, beside: number): ArrayBufferLike {
-  if (Math.max(bytes, beside) <= LARGE_BYTES) return new ArrayBuffer(bytes)
-  const length = REUSED_MULTIPLE_BYTES * Math.ceil(bytes / REUSED_MULTIPLE_BYTES)
-  const at = spare.findIndex(({ byteLength }) => byteLength === length)
+  const isSmall = Math.max(bytes, beside) <= LARGE_BYTES
+  const spare = isSmall ? spareSmall : spareShared
+  const length = isSmall ? bytes : REUSED_MULTIPLE_BYTES * Math.ceil(bytes / REUSED_MULTIPLE_BYTES)
+  const at = spare.findLastIndex(({ byteLength }) => byteLength === length)
   if (at >= 0) return spare.splice(at, 1)[0]!
-  const buffer = makeShared(length)
+  const buffer = isSmall ? new ArrayBuffer(length) : makeShared(length)
   reusable.add(buffer)
   return buffer
 }

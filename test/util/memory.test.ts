@@ -32,7 +32,7 @@ test('what is given back twice is lent once', () => {
   assert.notEqual(second.buffer, vector.buffer)
 })
 
-test('memory of another size, of somebody else, and small memory is not used again', () => {
+test('memory of another size or of somebody else is not used again, and small memory only for small arrays', () => {
   giveBack(reuseFloats(2 * FLOATS))
   const own = allocateFloats(FLOATS)
   giveBack(own)
@@ -44,7 +44,7 @@ test('memory of another size, of somebody else, and small memory is not used aga
   const next = reuseFloats(FLOATS)
   assert.notEqual(next.buffer, own.buffer)
   assert.equal(takeMadeBytes(), SHARED_BYTES)
-  assert.notEqual(reuseFloats(10).buffer, small.buffer)
+  assert.equal(reuseFloats(10).buffer, small.buffer)
 })
 
 test('of more than five that are given back, those of the longest ago are let go', () => {

@@ -4,12 +4,13 @@ import type { NetworkSpec, Slice } from '../../ports/model.ts'
 import { requireLength } from '../../util/shapes.ts'
 import type { Arena, EngineNetwork, Memory, NetworkOutput, OptimiserSpec, OptimiserState } from '../engine.ts'
 import { layout } from '../layout/layout.ts'
+import { type Direction, repack } from './canonical.ts'
 import type { Helpers } from './kernels/helper.ts'
 import type { Kernels } from './kernels/load.ts'
 import type { Heap } from './kernels/memory.ts'
 import { partsOf } from './kernels/parts.ts'
 import { COEFFICIENTS, takeStep } from './optimisers.ts'
-import { addPacked, Packing, pack, unpack } from './packing.ts'
+import { Packing } from './packing.ts'
 import { KernelPasses, shape } from './passes.ts'
 import { RecurrentPasses } from './recurrent.ts'
 
@@ -84,18 +85,15 @@ export class KernelNetwork implements WasmNetwork {
   }
 
   read(arena: Arena, canonical: Float32Array): void {
-    this.#checkCanonical(arena, canonical)
-    unpack(this.#packing.blocks, arena.data, canonical)
+    this.#repack('read', arena, canonical)
   }
 
   write(arena: Arena, canonical: Float32Array): void {
-    this.#checkCanonical(arena, canonical)
-    pack(this.#packing.blocks, arena.data, canonical)
+    this.#repack('write', arena, canonical)
   }
 
   add(arena: Arena, canonical: Float32Array): void {
-    this.#checkCanonical(arena, canonical)
-    addPacked(this.#packing.blocks, arena.data, canonical)
+    this.#repack('add', arena, canonical)
   }
 
   get inputs(): Float32Array {
@@ -180,8 +178,8 @@ export class KernelNetwork implements WasmNetwork {
     return address
   }
 
-  #checkCanonical(arena: Arena, canonical: Float32Array): void {
-    this.address(arena)
+  #repack(direction: Direction, arena: Arena, canonical: Float32Array): void {
     requireLength('canonical', canonical, this.parameterCount)
+    repack(this.#kernels, this.#heap, this.#packing.blocks, direction, this.address(arena), canonical)
   }
 }

@@ -1,5 +1,5 @@
 /**
- * How the wasm engine lays out an arena, and the way between that and the canonical order.
+ * How the wasm engine lays out an arena. canonical.ts converts between that and the canonical order.
  *
  * A kernel [rows, columns] is packed in panels of eight columns, [columns / 8][panelRows][8]. Where a layer's input has padding (channels of a
  * convolution, units that are no multiple of 8), the kernel has rows of zeros there. Output layers on one input share a packed kernel, column by
@@ -74,40 +74,3 @@ export class Packing {
 }
 
 const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0)
-
-/** canonical = arena */
-export function unpack(blocks: readonly Block[], arena: Float32Array, canonical: Float32Array): void {
-  walk(blocks, (packed, plain, count) => {
-    for (let i = 0; i < count; i++) canonical[plain + i] = arena[packed + i]!
-  })
-}
-
-/** arena = canonical */
-export function pack(blocks: readonly Block[], arena: Float32Array, canonical: Float32Array): void {
-  walk(blocks, (packed, plain, count) => {
-    for (let i = 0; i < count; i++) arena[packed + i] = canonical[plain + i]!
-  })
-}
-
-/** arena += canonical */
-export function addPacked(blocks: readonly Block[], arena: Float32Array, canonical: Float32Array): void {
-  walk(blocks, (packed, plain, count) => {
-    for (let i = 0; i < count; i++) arena[packed + i]! += canonical[plain + i]!
-  })
-}
-
-/** Calls `visit` for every stretch of at most eight floats that is contiguous on both sides. */
-function walk(blocks: readonly Block[], visit: (packed: number, plain: number, count: number) => void): void {
-  for (const { slice, rows, columns, run, paddedRun, offset, panel, column } of blocks) {
-    for (let row = 0; row < rows; row++) {
-      const packedRow = offset + (Math.floor(row / run) * paddedRun + (row % run)) * 8
-      const plainRow = slice.offset + row * columns
-      for (let c = 0; c < columns; ) {
-        const lane = (column + c) & 7
-        const count = Math.min(8 - lane, columns - c)
-        visit(packedRow + ((column + c) >> 3) * panel + lane, plainRow + c, count)
-        c += count
-      }
-    }
-  }
-}

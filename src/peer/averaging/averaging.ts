@@ -234,6 +234,6 @@ export class Averaging {
   #isThere(id: PeerId): boolean {
     const { authors, clock } = this.#options
     const author = authors.get(id)
-    return author !== undefined && ['connecting', 'alive'].includes(author.state) && !authors.isMuted(author, clock.now())
+    return author !== undefined && (author.state === 'connecting' || author.state === 'alive') && !authors.isMuted(author, clock.now())
   }
 }

@@ -79,7 +79,7 @@ export class SelfCentredClip implements Clip {
   factors(own: Standpoint, differences: readonly Difference[]): readonly number[] {
     const radius = clipRadius(this.#after(own))
     return differences.map(({ author, norm }) => {
-      const beside = own.moved === null ? 1 : crowdFactor(norm, this.#others(author, differences), own.moved)
+      const beside = own.moved === null || norm <= own.moved ? 1 : crowdFactor(norm, this.#others(author, differences), own.moved)
       return Math.min(beside, clipFactor(norm, radius))
     })
   }
@@ -107,15 +107,19 @@ export class SelfCentredClip implements Clip {
   /** How far others than this author are from us: in this mix, and, where those are too few for a crowd, the rest when they were mixed last. */
   #others(author: PeerId, differences: readonly Difference[]): readonly number[] {
     const here = new Map(differences.map((other) => [other.author, other.norm]))
-    const known = here.size > CROWD_LEAST ? here : new Map([...this.#lastNorms, ...here])
-    return [...known].filter(([other]) => other !== author).map(([, norm]) => norm)
+    const norms: number[] = []
+    for (const [other, norm] of here) if (other !== author) norms.push(norm)
+    if (here.size > CROWD_LEAST) return norms
+    this.#lastNorms.forEach((norm, other) => {
+      if (!here.has(other)) norms.push(norm)
+    })
+    return norms
   }
 
   #judge(differences: readonly Difference[], factors: readonly number[]): void {
     for (const [i, { author }] of differences.entries()) setLatest(this.#lastFactors, author, factors[i]!, FAR_AUTHORS)
-    const known = [...this.#lastFactors]
     for (const [i, { author, norm, theirs }] of differences.entries()) {
-      const isFar = factors[i]! <= FAR_FACTOR && isAmongNear(known.filter(([other]) => other !== author))
+      const isFar = factors[i]! <= FAR_FACTOR && isAmongNear([...this.#lastFactors].filter(([other]) => other !== author))
       const strikes = this.#strikes.get(author) ?? 0
       if (!isFar) this.#strike(author, strikes - 1)
       else if (theirs === undefined || this.#laggards?.isLate(author, theirs, norm) !== true) this.#strike(author, strikes + 1)

@@ -53,7 +53,7 @@ export class Outcomes {
 
   /** An initiator with a new incarnation asks for nothing of its earlier ones. */
   dropBefore(initiator: PeerId, incarnation: number): void {
-    for (const outcome of [...this.#byName.values()]) {
+    for (const outcome of this.#byName.values()) {
       if (outcome.initiator === initiator && outcome.id.incarnation < incarnation) this.#drop(outcome)
     }
   }

@@ -1,5 +1,6 @@
 /** What every build exports. */
 export { axpy, dot, follow } from './arrays'
 export { adam, rmsprop, sgd } from './optimisers'
+export { repack } from './packing'
 export { peak } from './peak'
 export { run } from './program'

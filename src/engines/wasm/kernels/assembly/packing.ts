@@ -1,0 +1,31 @@
+/** Between the canonical order and packed panels of eight columns (../../packing.ts). */
+
+/** As in ../../canonical.ts. */
+const enum Direction { READ, WRITE, ADD }
+
+/** `plain`: [rows, columns] without gaps. `packed`: the first of these rows in panel 0, where they begin at `column`. `panel`: floats between panels. */
+export function repack(direction: Direction, packed: usize, plain: usize, rows: i32, columns: i32, column: i32, panel: i32): void {
+  const stride = <usize>columns << 2
+  for (let c = 0; c < columns; ) {
+    const lane = (column + c) & 7
+    const isWhole = lane == 0 && c + 8 <= columns
+    let p = packed + (<usize>(((column + c) >> 3) * panel + lane) << 2)
+    let q = plain + (<usize>c << 2)
+    for (const end = p + (<usize>rows << 5); p < end; p += 32, q += stride) {
+      if (isWhole) {
+        moveFour(direction, p, q)
+        moveFour(direction, p + 16, q + 16)
+      } else if (direction == Direction.READ) store<f32>(q, load<f32>(p))
+      else store<f32>(p, direction == Direction.ADD ? load<f32>(p) + load<f32>(q) : load<f32>(q))
+    }
+    c += isWhole ? 8 : 1
+  }
+}
+
+// @ts-ignore: decorator
+@inline
+function moveFour(direction: Direction, packed: usize, plain: usize): void {
+  if (direction == Direction.READ) v128.store(plain, v128.load(packed))
+  else if (direction == Direction.WRITE) v128.store(packed, v128.load(plain))
+  else v128.store(packed, f32x4.add(v128.load(packed), v128.load(plain)))
+}
