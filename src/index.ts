@@ -1,6 +1,7 @@
 /**
  * Grapevine as a library. Everything here keeps its shape within a major version; what is not exported here may change at any time.
  */
+
 import { randomInt } from 'node:crypto'
 import { broadcastDelta } from './average/broadcast.ts'
 import { codecNamed } from './average/codecs.ts'
@@ -11,6 +12,7 @@ import { matching, ringNeighbours } from './average/partners.ts'
 import { clipFactor } from './average/robust.ts'
 import type { PeerDaemon } from './daemon/contract.ts'
 import { createPeer as createLoneDaemon } from './daemon/daemon.ts'
+import { BACKEND_NAMES } from './engines/capabilities.ts'
 import { Launcher } from './launch/launcher.ts'
 import { COMMON } from './learn/algorithms/rules.ts'
 import { Episodes } from './learn/collect/episodes.ts'
@@ -127,7 +129,8 @@ export function createPeer(choices: PeerChoices = {}): Peer {
         randomSeed,
       }),
     )
-  return new ProgramPeer(create, networkModule?.file ?? null, flags.env !== undefined)
+  const backend = BACKEND_NAMES.find((name) => name === flags.backend)
+  return new ProgramPeer(create, networkModule?.file ?? null, flags.env !== undefined, backend)
 }
 
 function createDaemon(settings: PeerSettings): PeerDaemon {

@@ -3,7 +3,7 @@
  * the engine tfjs on native TensorFlow or its own WebAssembly. The `custom` sides run the same layers as a tf.LayersModel, as `--network` does.
  * A task is NETWORK-WORK-BATCH. `torch` needs a --python with PyTorch, and `tensorflow` needs @tensorflow/tfjs-node.
  */
-import { createTfjsEngine, type TfjsEngineOptions } from '../../src/engines/tfjs/tfjs.ts'
+import { createTfjsEngine } from '../../src/engines/tfjs/tfjs.ts'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
 import { modelLike, ownModel } from '../../test/support/own-model.ts'
 import { prepare, stretch } from './engine/ours.ts'
@@ -20,7 +20,7 @@ const WARM_UP_MS = 400
 
 interface EngineRun extends Run<'python'>, Task {
   readonly library: 'torch' | 'wasm' | 'tfjs'
-  readonly options?: Partial<Parameters<typeof createWasmEngine>[0] & TfjsEngineOptions>
+  readonly options?: Partial<Parameters<typeof createWasmEngine>[0]>
   readonly custom?: true
 }
 

@@ -8,6 +8,7 @@
 
 import { hostname } from 'node:os'
 import { join } from 'node:path'
+import { ENGINES } from '../engines/capabilities.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { withOwnNetwork } from '../peer/joining/create.ts'
 import { obtainRun } from '../peer/joining/obtain.ts'
@@ -34,6 +35,7 @@ import { launchedRows } from '../store/hosts.ts'
 import { nextIncarnation } from '../store/incarnation.ts'
 import { loadSteps } from '../store/steps.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
+import { configureNative } from '../util/tensorflow-installation.ts'
 import type { DaemonOverrides, PeerDaemon } from './contract.ts'
 import { swarmKeyOf } from './control/access-files.ts'
 import { Bans } from './control/bans.ts'
@@ -160,6 +162,7 @@ class Daemon implements PeerDaemon {
 
   async #start(signal: AbortSignal): Promise<void> {
     const given = this.#settings
+    if (ENGINES[given.engine].backends) configureNative(given)
     const planned = 'newRun' in given.run ? await withOwnNetwork(await withInitialPolicy(await withSurvey(given)), tryNetwork) : given
     const settings = await meetAtRendezvous(planned, { clock: systemClock, closers: this.#life.closers, warn: this.#warn, signal })
     this.#settings = settings

@@ -119,7 +119,10 @@ export class Demonstrations {
     ])
     const { run } = this.#context.settings
     await registerOwn({ ...checked.settings, modules: [] })
-    const engine = await createEngine(checked.settings.engine, { deterministic: checked.settings.deterministic })
+    const engine = await createEngine(checked.settings.engine, {
+      backend: checked.settings.backend,
+      deterministic: checked.settings.deterministic,
+    })
     const cloning = clonePolicy({ ...checked, engine, initial, keepsLogStd: 'newRun' in run && run.newRun.logStdInit !== undefined })
     for (;;) {
       const { done, value } = cloning.next()

@@ -107,9 +107,11 @@ export function warnOfReplay({ learner, manifest }: Run, emit: (event: PeerEvent
   emit({ event: 'warning', code: 'replay_empty', message })
 }
 
-/** Tells where the deterministic kernels stand in for the fast ones: results stay right, updates are slower. */
+/** Warns where another backend or the deterministic kernels stand in for the fast ones: results stay right, updates are slower. */
 export function warnOfEngine({ learner }: { readonly learner: Learner }, deterministic: boolean, emit: (event: PeerEvent) => void): void {
-  if (deterministic || learner.describe().engine !== 'wasm deterministic') return
+  const { engine, engineFallback } = learner.describe()
+  if (engineFallback !== undefined) emit({ event: 'warning', code: 'backend_broken', message: engineFallback })
+  if (deterministic || engine !== 'wasm deterministic') return
   const message =
     'This machine has no relaxed SIMD for WebAssembly, so the deterministic kernels are used: results are right, updates may be slower.'
   emit({ event: 'warning', code: 'engine_fallback', message })

@@ -2,7 +2,7 @@
  * What each engine can do beyond the contract of engine.ts. Settings are checked against this before any engine is loaded, and code outside this
  * folder asks here instead of comparing names.
  */
-import type { EngineName } from '../ports/learner-settings.ts'
+import type { BackendName, EngineName } from '../ports/learner-settings.ts'
 import { MEMORY_MAXIMUM_PAGES } from './wasm/kernels/limits.ts'
 import { partsOf } from './wasm/kernels/parts.ts'
 
@@ -15,6 +15,8 @@ interface Features {
   readonly customModels: boolean
   /** Splits large batches over `EngineOptions.threads`. */
   readonly threads: boolean
+  /** Runs on one of `BACKEND_NAMES`. */
+  readonly backends: boolean
 }
 
 export interface EngineCapabilities extends Features {
@@ -24,11 +26,28 @@ export interface EngineCapabilities extends Features {
 
 /** In order of preference. */
 export const ENGINES: Readonly<Record<EngineName, EngineCapabilities>> = {
-  wasm: { recurrent: true, critics: true, customModels: false, threads: true, addressableBytes: MEMORY_MAXIMUM_PAGES * 65_536 },
-  tfjs: { recurrent: false, critics: false, customModels: true, threads: false, addressableBytes: Number.POSITIVE_INFINITY },
+  wasm: {
+    recurrent: true,
+    critics: true,
+    customModels: false,
+    threads: true,
+    backends: false,
+    addressableBytes: MEMORY_MAXIMUM_PAGES * 65_536,
+  },
+  tfjs: {
+    recurrent: false,
+    critics: false,
+    customModels: true,
+    threads: false,
+    backends: true,
+    addressableBytes: Number.POSITIVE_INFINITY,
+  },
 }
 
 export const ENGINE_NAMES = Object.keys(ENGINES) as readonly EngineName[]
+
+/** In order of preference. */
+export const BACKEND_NAMES: readonly BackendName[] = ['tensorflow', 'wasm', 'cpu']
 
 export const DEFAULT_ENGINE: EngineName = 'wasm'
 

@@ -5,11 +5,20 @@
  *
  * One EngineNetwork belongs to one thread; nothing is allocated per call; every length is checked and a wrong one throws GrapevineError `shape`.
  */
+import type { BackendName } from '../ports/learner-settings.ts'
 import type { NetworkSpec, Slice } from '../ports/model.ts'
 
 /** Float32 storage of one parameter-like vector (parameters, gradient, moment) in the engine's own packing. */
 export interface Arena {
+  /** Ask for it again after each call of the network: an engine that keeps the values in tensors copies them here on demand. */
   readonly data: Float32Array
+  /** Such an engine's way to copy without that. */
+  assign?(from: Arena): void
+}
+
+export function copyArena(to: Arena, from: Arena): void {
+  if (to.assign) to.assign(from)
+  else to.data.set(from.data)
 }
 
 export type OptimiserSpec =
@@ -89,6 +98,8 @@ export interface EngineNetwork extends Passes {
   readonly initial?: Float32Array
   /** Null: the spec has none. */
   readonly critics: Critics | null
+  /** [slices] What `step` multiplies each slice's learning rate by, for the caller to write. Absent: the engine has one rate for all. */
+  readonly rateFactors?: Float64Array
   /** A zeroed arena. Arenas of one network may be shared with the same network built in another thread on the same memory. */
   allocate(): Arena
   read(arena: Arena, canonical: Float32Array): void
@@ -116,6 +127,8 @@ export interface EngineNetwork extends Passes {
 export interface EngineOptions {
   /** Kernels without relaxed or platform-dependent instructions. */
   readonly deterministic: boolean
+  /** `tfjs` only. Absent: the first that works here. */
+  readonly backend?: BackendName | undefined
   /** Memory to build in, shared with other threads (`wasm` only); the engine makes its own when absent. */
   readonly memory?: WebAssembly.Memory
   /** Threads that share batches of 1024 rows or more (`wasm` only). The bits are the same for any number. Default 1. */
@@ -123,7 +136,9 @@ export interface EngineOptions {
 }
 
 export interface Engine {
-  /** 'wasm', 'wasm deterministic', 'tfjs tensorflow', 'tfjs wasm', 'tfjs cpu' */
+  /** 'wasm', 'wasm deterministic', 'tfjs tensorflow', 'tfjs tensorflow gpu', 'tfjs wasm', 'tfjs cpu' */
   readonly name: string
+  /** A warning for the user, where something that is installed could not be used. */
+  readonly fallback?: string
   build(spec: NetworkSpec, maxBatch: number): EngineNetwork
 }

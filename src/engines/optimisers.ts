@@ -1,5 +1,5 @@
 /**
- * Optimiser steps over flat vectors in plain TypeScript: the reference for the kernels, and what the tfjs engine runs.
+ * Optimiser steps over flat vectors in plain TypeScript: the reference for the kernels, and what the tfjs engine runs outside native TensorFlow.
  * Arithmetic is float64, rounded to float32 where a value is stored. All vectors of one call have the parameters' length.
  */
 

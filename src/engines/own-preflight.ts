@@ -3,10 +3,11 @@
  * what is wrong.
  */
 import type { NetworkSpec } from '../ports/model.ts'
+import { flag } from '../util/advice.ts'
 import { messageOf } from '../util/errors.ts'
 import { seededRandom } from '../util/random.ts'
 import { networkModuleError } from './own-models.ts'
-import type { TfjsBackend } from './tfjs/backend.ts'
+import { INSTALL_NATIVE, type TfjsBackend } from './tfjs/backend.ts'
 import { TfjsOwnNetwork } from './tfjs/own.ts'
 
 const ROWS = 2
@@ -24,7 +25,7 @@ export function tryOut(backend: TfjsBackend, spec: NetworkSpec, file: string): v
     for (const { name } of network.outputs) network.outputGradient(name).fill(1)
     network.backward(parameters, observations, ROWS, gradient)
   } catch (error) {
-    throw networkModuleError(file, untrainable(backend.name, messageOf(error)))
+    throw networkModuleError(file, untrainable(backend, messageOf(error)))
   }
   const wild = network.outputs.find(({ name }) => !network.output(name).every(Number.isFinite))
   if (wild !== undefined) throw networkModuleError(file, `its output ${wild.name} is not finite for observations between -1 and 1.`)
@@ -40,9 +41,10 @@ export function tryOut(backend: TfjsBackend, spec: NetworkSpec, file: string): v
   }
 }
 
-function untrainable(backend: string, problem: string): string {
+function untrainable({ name, failures }: TfjsBackend, problem: string): string {
   const [, kernel] = /Kernel '(\w+)' not registered/.exec(problem) ?? []
   if (kernel === undefined) return `a pass through its model threw "${problem}".`
-  const advice = 'use other layers, or install the native backend (scripts/setup-tfjs-node.sh)'
-  return `it has a layer that cannot be trained on the backend ${backend} of TensorFlow.js, which lacks ${kernel}; ${advice}.`
+  const native = name === 'tensorflow' ? '' : `, or install the native backend (${INSTALL_NATIVE}) and use ${flag('backend', 'tensorflow')}`
+  const advice = [...failures, `use other layers${native}`].join('; ')
+  return `it has a layer that cannot be trained on the backend ${name} of TensorFlow.js, which lacks ${kernel}; ${advice}.`
 }

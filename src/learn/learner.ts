@@ -78,7 +78,7 @@ export class LearnerCore {
   /** `normalisers`: those of the environments' wrappers; `faults`: what their owner keeps count of as they crash. */
   constructor(
     algorithm: Algorithm,
-    engineName: string,
+    engine: Engine,
     settings: LearnerSettings,
     normalisers: readonly RunningMoments[],
     faults: NonNullable<Progress['actors']>,
@@ -100,7 +100,8 @@ export class LearnerCore {
     this.description = {
       slices: network.slices,
       parameterCount: network.parameterCount,
-      engine: engineName,
+      engine: engine.name,
+      ...(engine.fallback && { engineFallback: engine.fallback }),
       ...(settings.machine && { machine: settings.machine }),
       ...(moments.length === 0 ? {} : { moments }),
       ...(experience === undefined ? {} : { experience }),
@@ -374,7 +375,8 @@ export async function createLearner(
   watch?: StepWatch,
   before: NonNullable<Progress['actors']> = NO_FAULTS,
 ): Promise<LearnerCore> {
-  const used = engine ?? (await createEngine(settings.engine, { deterministic: settings.deterministic, threads: settings.threads }))
+  const { deterministic, backend } = settings
+  const used = engine ?? (await createEngine(settings.engine, { deterministic, backend, threads: settings.threads }))
   const moments: RunningMoments[] = []
   const environments: WrappedVector[] = []
   const faults = { ...before }
@@ -410,7 +412,7 @@ export async function createLearner(
     },
     makeUpdateStep: (network, parameters) => new UpdateStep(network, parameters, optimiser(hyperparameters), complete.algorithm),
   })
-  const core = new LearnerCore(algorithm, used.name, settings, moments, faults)
+  const core = new LearnerCore(algorithm, used, settings, moments, faults)
   const parts = { settings: complete, core, algorithm, engine: used, environments, watch, tell }
   core.selfPlay = game?.begin(parts) ?? null
   core.population = populationOf(parts)

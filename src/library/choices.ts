@@ -79,6 +79,8 @@ export interface PeerFlags {
   readonly noHttp?: boolean
   /** Compute engine: wasm, tfjs (wasm). */
   readonly engine?: 'wasm' | 'tfjs'
+  /** Of tfjs: auto, tensorflow (native), wasm, cpu (auto). */
+  readonly backend?: 'auto' | 'tensorflow' | 'wasm' | 'cpu'
   /** A custom tf.LayersModel: ./my-model.ts (tfjs). */
   readonly network?: string
   /** Cores for environment workers and kernels (all but one). */

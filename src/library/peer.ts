@@ -5,6 +5,7 @@ import { Listeners } from '../daemon/listeners.ts'
 import { choosingPlay, writeSettings } from '../daemon/search-result.ts'
 import { playSwarm } from '../daemon/swarm-best.ts'
 import { createEngine } from '../engines/create.ts'
+import type { EngineOptions } from '../engines/engine.ts'
 import { infoMetrics } from '../envs/infos/metrics.ts'
 import type { DeclaredSpace } from '../envs/module/declared.ts'
 import type { GameResults } from '../learn/evaluate/results.ts'
@@ -22,6 +23,7 @@ import { policyOf } from '../policies/trained-policy.ts'
 import type { Policy } from '../policy.ts'
 import type { EvaluationWarning } from '../ports/evaluator.ts'
 import type { InfoMetrics } from '../ports/info.ts'
+import type { BackendName } from '../ports/learner-settings.ts'
 import { ENVIRONMENT_PREFIX, environmentOptions } from '../settings/assignments.ts'
 import { readAssignments } from '../settings/readers.ts'
 import { wholeNumber } from '../settings/values.ts'
@@ -111,6 +113,8 @@ export class ProgramPeer implements Peer {
   readonly finished: Promise<{ readonly reason: string }>
   readonly #create: (task: AgentTask | null) => PeerDaemon
   readonly #network: string | null
+  /** For evaluations. */
+  readonly #engineOptions: EngineOptions
   readonly #listeners = new Listeners(systemLog({ level: 'warn', json: true }))
   /** What undoes each subscription, by the listener and the event's name ('' for all). */
   readonly #subscribed = new WeakMap<Listener, Map<string, () => void>>()
@@ -124,9 +128,10 @@ export class ProgramPeer implements Peer {
    * `create`: makes the daemon, for the environment of an agent where there is one; `network`: the module of a model of one's own; `hasTask`: whether an
    * environment was named, so that no agent will come.
    */
-  constructor(create: (task: AgentTask | null) => PeerDaemon, network: string | null, hasTask: boolean) {
+  constructor(create: (task: AgentTask | null) => PeerDaemon, network: string | null, hasTask: boolean, backend?: BackendName) {
     this.#create = create
     this.#network = network
+    this.#engineOptions = { deterministic: true, backend }
     this.#made = hasTask ? create(null) : made(create)
     const { promise, resolve } = Promise.withResolvers<{ readonly reason: string }>()
     this.finished = promise
@@ -239,7 +244,7 @@ export class ProgramPeer implements Peer {
     }
     const environment = { id: env, options: optionsOf(set ?? {}) }
     const { played: policy, differences } = playedHere(await this.#saved(choice), environment, true)
-    const engine = await createEngine(await registerSavedNetwork(policy.facts.network, this.#network), { deterministic: true })
+    const engine = await createEngine(await registerSavedNetwork(policy.facts.network, this.#network), this.#engineOptions)
     const opponent = named === undefined ? undefined : await chosenOpponent(String(named), policy.facts, environment, deterministic)
     const { mean, deviation, returns, lengths, games, warnings, ...metrics } = evaluatePolicy(policy, engine, {
       episodes,
@@ -327,7 +332,7 @@ export class ProgramPeer implements Peer {
     const { fetched } = await (await import('../daemon/swarm-policies.ts')).fetchSwarmPolicies(folder)
     const kept = await loadSwarmPolicies(folder, {}, '')
     const { environment } = playedHere(own, {}, true).played.facts
-    const engine = await createEngine(await registerSavedNetwork(own.facts.network, this.#network), { deterministic: true })
+    const engine = await createEngine(await registerSavedNetwork(own.facts.network, this.#network), this.#engineOptions)
     return { ...playSwarm(own, kept, fetched, { environment, engine, how: choosingPlay(kept) }).policy, manifest: kept.manifest }
   }
 

@@ -23,6 +23,9 @@ export interface OwnModule {
 /** What each can do is in engines/capabilities.ts. */
 export type EngineName = 'wasm' | 'tfjs'
 
+/** Of TensorFlow.js; `tensorflow` is the native one. */
+export type BackendName = 'tensorflow' | 'wasm' | 'cpu'
+
 export interface LearnerSettings {
   /** Modules that the learner's thread registers before it builds anything. */
   readonly modules: readonly OwnModule[]
@@ -39,6 +42,8 @@ export interface LearnerSettings {
   /** Seed of this peer's environments and action sampling: different for each peer. */
   readonly actorSeed: number
   readonly engine: EngineName
+  /** Absent: the first that works here. */
+  readonly backend?: BackendName
   readonly deterministic: boolean
   /** `--cores`; absent: nothing is planned. */
   readonly cores?: number

@@ -16,6 +16,8 @@ export interface LearnerDescription {
   readonly slices: readonly Slice[]
   readonly parameterCount: number
   readonly engine: string
+  /** A warning: something that is installed for the engine could not be used. */
+  readonly engineFallback?: string
   readonly machine?: MachineUse
   /** The optimiser's moments that snapshots bring along and mixes average; absent: none. */
   readonly moments?: readonly MomentKind[]

@@ -3,7 +3,7 @@
  * default; a local one also gets its field in `PeerSettings` and `--dry-run`. `node scripts/flags.ts` then updates the library's types and
  * docs/flags.md. This file is data only, because `--help` and the browser tab load it.
  */
-import { DEFAULT_ENGINE, ENGINE_NAMES, usefulThreads } from '../engines/capabilities.ts'
+import { BACKEND_NAMES, DEFAULT_ENGINE, ENGINE_NAMES, usefulThreads } from '../engines/capabilities.ts'
 import { MAX_ACTORS } from '../learn/limits.ts'
 import { flag } from '../util/advice.ts'
 import { MAX_CORES, MAX_EXPECTED_PEERS, MAX_NICENESS, MAX_PERIOD_UPDATES, MAX_SEED, MAX_WAIT_FOR_PEERS } from './limits.ts'
@@ -113,6 +113,14 @@ export const LOCAL_FLAGS = {
     help: 'compute engine: wasm, tfjs',
     default: DEFAULT_ENGINE,
     inherited: true,
+  },
+  backend: {
+    value: '<name>',
+    type: { noun: 'backend', words: ['auto', ...BACKEND_NAMES] },
+    help: 'of tfjs: auto, tensorflow (native), wasm, cpu',
+    default: 'auto',
+    inherited: true,
+    combined: true,
   },
   network: {
     value: '<module>',

@@ -7,7 +7,7 @@
 
 import { DEFAULT_ENGINE, ENGINES, engineWith } from '../engines/capabilities.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
-import type { OwnModule } from '../ports/learner-settings.ts'
+import type { BackendName, OwnModule } from '../ports/learner-settings.ts'
 import type { Chosen } from '../ports/machine.ts'
 import type { ProgramOffer } from '../ports/program.ts'
 import { isLoopback } from '../util/addresses/address.ts'
@@ -52,6 +52,8 @@ export interface PeerSettings extends CopiedSettings {
   /** Where the peers of a scheduler's job meet. */
   readonly rendezvous?: Rendezvous
   readonly peerName?: string
+  /** Absent: the first that works here. */
+  readonly backend?: BackendName
   readonly hosts?: readonly Host[]
   /** The file of the packages that hosts install. */
   readonly requirements?: string
@@ -175,6 +177,12 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   if (actors === 'not deterministic')
     faults.add('usage', `${flag('deterministic', true)} needs ${flag('actors', 0)}: threads differ in their order each time.`)
   const engine = given.engine ?? defaultEngine(given.network !== undefined)
+  const { backend = 'auto' } = given
+  if (backend !== 'auto' && !ENGINES[engine].backends && sources.program == null)
+    faults.add(
+      'usage',
+      `${flag('backend', backend)} is a backend of TensorFlow.js; use ${flag('engine', engineWith('backends'))} with it, or leave it out.`,
+    )
   if (!ENGINES[engine].threads && typeof given.threads === 'number' && given.threads > 1)
     faults.add(
       'usage',
@@ -233,6 +241,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
       listen,
       mdns: lan && given['no-mdns'] !== true,
       engine,
+      ...(backend !== 'auto' && { backend }),
       cores,
       chosen: [...(['actors', 'threads'] as const).filter((name) => typeof given[name] === 'number'), ...sizes],
       threads: engineThreads(given, actors === 'not deterministic' ? 0 : actors, ENGINES[engine].threads ? threadCores : 1),
@@ -281,6 +290,7 @@ const OF_OWN_LEARNERS: Readonly<Record<string, string>> = {
   until: 'end your loop there',
   network: 'the model is made there',
   engine: 'what computes is chosen there',
+  backend: 'what computes is chosen there',
   threads: 'what computes is chosen there',
   actors: 'environments are stepped there',
   cores: 'environments are stepped there',
@@ -291,7 +301,11 @@ const OF_OWN_LEARNERS: Readonly<Record<string, string>> = {
 }
 
 function refuseOwnLearner(given: GivenSettings, assigned: Assigned, faults: Faults): void {
-  const chosen: Readonly<Record<string, unknown>> = { ...given, until: given.until?.kind === 'minutes' ? undefined : given.until }
+  const chosen: Readonly<Record<string, unknown>> = {
+    ...given,
+    backend: given.backend !== 'auto' && given.backend,
+    until: given.until?.kind === 'minutes' ? undefined : given.until,
+  }
   const named = Object.entries(OF_OWN_LEARNERS).filter(([name]) => (chosen[name] ?? false) !== false)
   if ('maxStepsPerSecond' in assigned) named.push(['set maxStepsPerSecond', 'slow your loop down there'])
   for (const [name, instead] of named)

@@ -1,4 +1,5 @@
 /** Models of one's own on the tfjs engine: the same outputs and gradients as our own engines give for the same architecture. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as tf from '@tensorflow/tfjs'
@@ -11,6 +12,7 @@ import type { NetworkSpec } from '../../src/ports/model.ts'
 import { assertClose } from '../learn/helpers.ts'
 import { someParameters, someValues } from '../support/networks.ts'
 import { modelLike, ownModel, reordered } from '../support/own-model.ts'
+import { WITH_TENSORFLOW } from '../support/tensorflow.ts'
 
 const presetOf = (algorithm: string, environment: string) =>
   presetNetwork(algorithm, preset(algorithm, environment).network, environment, {}, preset(algorithm, environment).wrappers)
@@ -21,9 +23,10 @@ const PRESETS: readonly (readonly [string, string])[] = [
   ['apex', 'CartPole-v1'],
   ['apex', 'MinAtar/Breakout-v1'],
 ]
+const BACKENDS = ['wasm', 'cpu', ...(WITH_TENSORFLOW.skip ? [] : (['tensorflow'] as const))] as const
 const BATCH = 9
 
-for (const backend of ['wasm', 'cpu'] as const) {
+for (const backend of BACKENDS) {
   for (const [algorithm, environment] of PRESETS) {
     test(`${backend}: a model like the preset's network of ${algorithm} for ${environment} has the outputs and gradients of the wasm engine`, async () => {
       const spec = presetOf(algorithm, environment)
@@ -126,7 +129,7 @@ test('a log standard deviation may be an output of the model: one vector for all
   assert.equal(gradient.data.filter((value) => value !== 0).length, 1)
 })
 
-for (const backend of ['wasm', 'cpu'] as const) {
+for (const backend of BACKENDS) {
   test(`${backend}: the number of tensors stays the same from update to update`, async () => {
     const spec = presetOf('apex', 'MinAtar/Breakout-v1')
     const own = await ownModel(spec, (tf) => modelLike(tf, spec))
@@ -136,14 +139,18 @@ for (const backend of ['wasm', 'cpu'] as const) {
     const gradient = network.allocate()
     const optimiser = network.createOptimiser({ kind: 'adam', beta1: 0.9, beta2: 0.999, epsilon: 1e-8 })
     const atRest = tf.memory().numTensors
+    const counts = new Set<number>()
     for (const batch of [8, 3, 8, 1]) {
       const observations = someValues(batch * layout(spec).inputSize, -1, 1, batch)
       network.forward(parameters, observations, batch)
       for (const { name } of network.outputs) network.outputGradient(name).fill(1)
       network.backward(parameters, observations, batch, gradient)
       network.step(optimiser, parameters, gradient, 1e-3, 0.5)
-      assert.equal(tf.memory().numTensors, atRest)
+      counts.add(tf.memory().numTensors)
     }
+    assert.equal(counts.size, 1)
+    network.dispose()
+    assert.equal(tf.memory().numTensors, atRest)
   })
 }
 

@@ -5,11 +5,9 @@ import { createEngine } from '../../src/engines/create.ts'
 import { layout } from '../../src/engines/layout/layout.ts'
 import { createTfjsEngine } from '../../src/engines/tfjs/tfjs.ts'
 import { networks, someParameters, someValues } from '../support/networks.ts'
+import { WITH_TENSORFLOW } from '../support/tensorflow.ts'
 
-const native = await import('@tensorflow/tfjs-node').then(
-  () => true,
-  () => false,
-)
+const native = !WITH_TENSORFLOW.skip
 
 test('starting the engine prints nothing and leaves no listener on the process', async (context) => {
   const spies = (['log', 'info', 'warn', 'error'] as const).map((method) => context.mock.method(console, method, () => {}))
@@ -75,7 +73,7 @@ test('networks of two backends take turns in one thread', async () => {
   for (const { network } of built) network.dispose()
 })
 
-test('observations and parameters may lie in shared memory, at any offset', async () => {
+test('observations may lie in shared memory, at any offset', async () => {
   const spec = networks['MLP 4-64-64']!
   const values = someValues(12, -1, 1, 3)
   const shared = new Float32Array(new SharedArrayBuffer(64), 8, 12)
@@ -83,27 +81,14 @@ test('observations and parameters may lie in shared memory, at any offset', asyn
   const network = (await createEngine('tfjs', { deterministic: false })).build(spec, 3)
   const parameters = network.allocate()
   network.write(parameters, someParameters(spec, 3))
-  const sharedParameters = { data: new Float32Array(new SharedArrayBuffer(4 * network.parameterCount)) }
-  network.write(sharedParameters, someParameters(spec, 3))
   network.forward(parameters, values, 3)
   const expected = network.output('logits').slice()
-  network.forward(sharedParameters, shared, 3)
+  network.forward(parameters, shared, 3)
   assert.deepEqual(network.output('logits'), expected)
   network.dispose()
 })
 
-test('the fastest backend that is here is chosen', async () => {
+test('native TensorFlow is chosen where it is installed', async () => {
   const engine = await createEngine('tfjs', { deterministic: false })
   assert.equal(engine.name, native ? 'tfjs tensorflow' : 'tfjs wasm')
 })
-
-// With tfjs-node every backend is here.
-if (!native) {
-  test('a backend that is not here is refused in a sentence', async () => {
-    await assert.rejects(createTfjsEngine({ deterministic: false, backend: 'tensorflow' }), {
-      name: 'GrapevineError',
-      code: 'engine_unavailable',
-      message: /^TensorFlow\.js has no usable backend here \(tensorflow: .*tfjs-node.*\); choose --engine wasm/,
-    })
-  })
-}

@@ -213,6 +213,15 @@ test('threads of the engine: as many as asked for, or at most the cores that act
   ])
 })
 
+test('a backend is a setting of the engine tfjs', () => {
+  const { backend } = resolve({ file: file({ engine: 'tfjs', backend: 'cpu' }) })
+  assert.equal(backend, 'cpu')
+  assert.equal(resolve({ flags: { backend: 'auto' } }).backend, undefined)
+  assert.deepEqual(faults({ flags: { backend: 'tensorflow' } }).lines, [
+    '--backend tensorflow is a backend of TensorFlow.js; use --engine tfjs with it, or leave it out.',
+  ])
+})
+
 test('with --deterministic the seed is not drawn', () => {
   assert.equal(founding(resolve({ flags: { deterministic: true } })).seed, 1)
   assert.equal(founding(resolve({ flags: { deterministic: true, seed: '9' } })).seed, 9)

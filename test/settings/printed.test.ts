@@ -41,6 +41,8 @@ test('it prints the same again', async () => {
     '--env Pendulum-v1 --algo sac --preset modern --set actorPeriod=1',
     '--env Pendulum-v1 --algo sac --swarm-key key --max-memory 1.3GiB',
     '--strategy pairwise --expect 100 --engine tfjs --no-http',
+    '--engine tfjs --backend cpu',
+    '--resume --engine tfjs --backend tensorflow',
     '--env LunarLander-v3',
     '--env LunarLander-v3 --outer none',
     '--set env.length=1.0..2',
@@ -54,6 +56,11 @@ test('it prints the same again', async () => {
   }
 })
 
+test('the backend is no part of the manifest', async () => {
+  const line = '--seed 1 --engine tfjs'
+  assert.deepEqual((await printed(`${line} --backend cpu`)).manifest, (await printed(line)).manifest)
+})
+
 test('trust that came from listening on loopback is not granted elsewhere', async () => {
   const trustsAll = async (line: string) => (await loaded(line)).settings.trust
   await save(SHARING)
@@ -63,6 +70,11 @@ test('trust that came from listening on loopback is not granted elsewhere', asyn
   // As release 6a90513 printed it.
   await save(SHARING, (values) => delete values.derived)
   assert.equal(await trustsAll(OPEN), false)
+})
+
+test('the backend is no part of the manifest', async () => {
+  const line = '--seed 1 --engine tfjs'
+  assert.deepEqual((await printed(`${line} --backend cpu`)).manifest, (await printed(line)).manifest)
 })
 
 test('trust that came from a key goes with the key; trust that was given or written in stays', async () => {

@@ -1,59 +1,82 @@
 /**
- * Finds TensorFlow.js and a backend for it: `tensorflow` (native, the optional package tfjs-node), else `wasm`, else `cpu`.
+ * Finds TensorFlow.js and a backend for it: `tensorflow` (native, from an optional package), else `wasm`, else `cpu`.
  * TensorFlow.js is one per thread and has one current backend; `use` makes ours current before each pass.
  */
 
 import { createRequire } from 'node:module'
 import { dirname, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import util from 'node:util'
+import type { BackendName } from '../../ports/learner-settings.ts'
 import { flag } from '../../util/advice.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { IS_SOURCE, ownFile } from '../../util/own-files.ts'
 import { withoutNewErrorListeners } from '../../util/process-listeners.ts'
-import { completeWasmBackend } from './kernels.ts'
+import { configureNative, nativePackages } from '../../util/tensorflow-installation.ts'
+import { BACKEND_NAMES } from '../capabilities.ts'
+import { completeNativeBackend, completeWasmBackend } from './kernels.ts'
+import { type LoadedNative, loadNative, type NativeOperations } from './native.ts'
 
 export type Tfjs = typeof import('@tensorflow/tfjs')
-export type TfjsBackendName = 'tensorflow' | 'wasm' | 'cpu'
 
 export interface TfjsBackend {
   readonly tf: Tfjs
-  readonly name: TfjsBackendName
+  readonly name: BackendName
+  readonly usesGpu: boolean
+  /** Null on other backends, and in deterministic runs, whose rounding must not change between releases. */
+  readonly native: NativeOperations | null
+  /** Why installed backends that would have been preferred do not work. */
+  readonly failures: readonly string[]
   use(): void
 }
 
-/** Loads `wanted`, or the fastest backend that this machine has. Throws `engine_unavailable` when it cannot be had. */
-export async function loadBackend(wanted: TfjsBackendName | null): Promise<TfjsBackend> {
+export const INSTALL_NATIVE = 'npm install @tensorflow/tfjs-node'
+
+let loaded: LoadedNative = { operations: null, failures: [] }
+
+/** Loads `wanted`, or else the first backend that works here. Throws `engine_unavailable` when it cannot be had. */
+export async function loadBackend(wanted?: BackendName, deterministic = false): Promise<TfjsBackend> {
+  const { default: tf } = await import('@tensorflow/tfjs')
+  // Drops the cpu backend's banner, and the warnings about a second copy of the library.
+  tf.enableProdMode()
   const failures: string[] = []
-  for (const name of wanted === null ? (['tensorflow', 'wasm', 'cpu'] as const) : [wanted]) {
+  for (const name of wanted === undefined ? BACKEND_NAMES : [wanted]) {
     try {
-      const tf = await load(name)
-      if (await withoutNewErrorListeners(() => tf.setBackend(name))) return { tf, name, use: () => use(tf, name) }
-      failures.push(`${name} does not start`)
+      const native = name === 'tensorflow' ? registerNative(tf, deterministic, failures) : null
+      if (name === 'tensorflow' && native === null) continue
+      if (name === 'wasm') await registerWasm(tf)
+      if (await withoutNewErrorListeners(() => tf.setBackend(name)))
+        return { tf, name, usesGpu: native?.usesGpu === true, native: deterministic ? null : native, failures, use: () => use(tf, name) }
+      failures.push(`the backend ${name} does not start`)
     } catch (error) {
-      failures.push(`${name}: ${error instanceof Error ? error.message.split('\n')[0] : String(error)}`)
+      failures.push(`the backend ${name} does not start (${messageOf(error).split('\n')[0]})`)
     }
   }
-  throw new GrapevineError(
-    'engine_unavailable',
-    'local',
-    `TensorFlow.js has no usable backend here (${failures.join('; ')}); choose ${flag('engine', 'wasm')} or install the package that is missing.`,
-  )
+  throw unavailable(wanted, failures)
 }
 
-async function load(name: TfjsBackendName): Promise<Tfjs> {
-  if (name === 'tensorflow') {
-    replaceUtilities()
-    const { default: native } = await import('@tensorflow/tfjs-node')
-    return silent(native)
+function unavailable(wanted: BackendName | undefined, failures: readonly string[]): GrapevineError {
+  const what = wanted === undefined ? flag('engine', 'tfjs') : flag('backend', wanted)
+  const why =
+    failures.length > 0
+      ? `${failures.join('; ')}. Install it again`
+      : `@tensorflow/tfjs-node is not installed in the working folder, beside the network module or Grapevine, or globally. Run "${INSTALL_NATIVE}"`
+  return new GrapevineError('engine_unavailable', 'local', `${what} cannot be used here: ${why}, or leave ${what} out.`)
+}
+
+function registerNative(tf: Tfjs, deterministic: boolean, failures: string[]): NativeOperations | null {
+  if (loaded.operations === null) {
+    configureNative({ deterministic })
+    loaded = loadNative(tf, nativePackages())
+    if (loaded.operations !== null) completeNativeBackend(tf)
   }
-  const { default: tf } = await import('@tensorflow/tfjs')
-  if (name === 'wasm') {
-    const wasm = await import('@tensorflow/tfjs-backend-wasm')
-    wasm.setWasmPaths(binaries() + sep)
-    completeWasmBackend(tf)
-  }
-  return silent(tf)
+  failures.push(...loaded.failures)
+  return loaded.operations
+}
+
+async function registerWasm(tf: Tfjs): Promise<void> {
+  const wasm = await import('@tensorflow/tfjs-backend-wasm')
+  wasm.setWasmPaths(binaries() + sep)
+  completeWasmBackend(tf)
 }
 
 /** The folder of the backend's compiled files: the build puts them beside this module. */
@@ -62,18 +85,7 @@ function binaries(): string {
   return dirname(createRequire(import.meta.url).resolve('@tensorflow/tfjs-backend-wasm'))
 }
 
-/** Production mode drops the banner of the cpu backend and the advice to install another one. */
-function silent(tf: Tfjs): Tfjs {
-  tf.enableProdMode()
-  return tf
-}
-
-/** tfjs-node 4.22 calls two functions of `util` that warn of their end up to Node 22 and are gone since Node 23. */
-function replaceUtilities(): void {
-  Object.assign(util, { isNullOrUndefined: (value: unknown) => value === null || value === undefined, isArray: Array.isArray })
-}
-
 /** A backend that has started before becomes current before `setBackend` returns; its promise says nothing more. */
-function use(tf: Tfjs, name: TfjsBackendName): void {
+function use(tf: Tfjs, name: BackendName): void {
   if (tf.getBackend() !== name) void tf.setBackend(name)
 }

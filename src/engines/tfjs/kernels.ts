@@ -1,7 +1,6 @@
 /**
- * What TensorFlow.js's WASM backend lacks for training models of one's own, as a composition of kernels that it has: the filter gradient of a
- * convolution. And what it does 15 to 20 times too slowly: a matrix product that transposes on the way, as every gradient of a dense layer is,
- * transposes first here.
+ * Kernels that a backend lacks or runs slowly, composed of others. The WASM backend has no filter gradient of a convolution, and takes 15 to 20 times
+ * as long for a matrix product that transposes on the way, as every gradient of a dense layer does.
  */
 import type { KernelFunc, NamedAttrMap, NamedTensorInfoMap, Tensor, Tensor4D } from '@tensorflow/tfjs'
 
@@ -27,6 +26,15 @@ export function completeWasmBackend(tf: Tfjs): void {
   tf.registerKernel({ ...product, kernelFunc })
 }
 
+/** tfjs-node fills an array in JavaScript for each gradient of a ReLU. Once per thread, after it was loaded. */
+export function completeNativeBackend(tf: Tfjs): void {
+  const step = tf.getKernel('Step', 'tensorflow')
+  tf.unregisterKernel('Step', 'tensorflow')
+  const kernelFunc: KernelFunc = (call) =>
+    call.attrs?.alpha === 0 ? tf.tidy(() => tf.sign(tf.relu(call.inputs.x as Tensor))) : step.kernelFunc(call)
+  tf.registerKernel({ ...step, kernelFunc })
+}
+
 function swapped(matrices: Tensor): Tensor {
   const axes = matrices.shape.map((_, i) => i)
   return matrices.transpose([...axes.slice(0, -2), axes.length - 1, axes.length - 2])
@@ -36,7 +44,7 @@ function swapped(matrices: Tensor): Tensor {
  * dL/d(filter)[h, w, c, f]: the convolution of x, with channels as its batch and batch as its channels, by dy as a kernel dilated by the strides;
  * rows that the forward pass left over at the edge give places beyond the filter, which are cut off.
  */
-function filterGradient(tf: Tfjs, x: Tensor4D, dy: Tensor4D, attributes: Readonly<Record<string, unknown>>): Tensor {
+export function filterGradient(tf: Tfjs, x: Tensor4D, dy: Tensor4D, attributes: Readonly<Record<string, unknown>>): Tensor {
   const { strides, pad, dataFormat, dimRoundingMode, filterShape } = attributes as {
     strides: [number, number] | number
     pad: 'valid' | 'same' | number

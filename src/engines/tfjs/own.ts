@@ -1,23 +1,19 @@
 /**
- * A model of the user's own as a network: its variables are set from the arena before each pass, gradients come from the library's own
- * differentiation of the sum of outputs times their gradients, for which the forward pass runs once more. Nothing lives from call to call, so the
- * number of tensors stays the same.
+ * A custom model as a network. Before each pass its variables are pointed at the arena's tensors, which copies nothing. Gradients come from the
+ * library's differentiation of the sum of outputs times their gradients, for which the forward pass runs once more.
  *
  * A model with the output `q` shows `value` = mean(q) and `advantage` = q, of which Ape-X makes q again (value + advantage - mean advantage);
  * its gradient is d advantage + d value / actions, by the chain rule.
  */
 import type { LayersModel, Tensor, Tensor1D, Variable } from '@tensorflow/tfjs'
 import type { NetworkSpec, OwnModelSpec } from '../../ports/model.ts'
-import { CanonicalNetwork, part, unpairedError } from '../canonical-network.ts'
 import type { Arena } from '../engine.ts'
-import { layout, type NetworkLayout } from '../layout/layout.ts'
 import { findOwnModel, outputTensor } from '../own-models.ts'
 import type { Tfjs, TfjsBackend } from './backend.ts'
+import { type BySlice, CanonicalNetwork, unpairedError } from './canonical-network.ts'
 
 export class TfjsOwnNetwork extends CanonicalNetwork {
   readonly initial: Float32Array
-  readonly #backend: TfjsBackend
-  readonly #layout: NetworkLayout
   readonly #model: LayersModel
   readonly #variables: readonly Variable[]
   /** Rows of the last forward pass; null before it. */
@@ -26,37 +22,31 @@ export class TfjsOwnNetwork extends CanonicalNetwork {
   idle: readonly string[] = []
 
   constructor(backend: TfjsBackend, spec: NetworkSpec, own: OwnModelSpec, maxBatch: number) {
-    const laidOut = layout(spec)
-    super(spec, laidOut, maxBatch)
+    super(backend, spec, maxBatch)
     const { model, initial } = findOwnModel(spec)
-    this.#backend = backend
-    this.#layout = laidOut
     this.#model = model
     this.#variables = model.weights.slice(0, own.weights.length).map((weight) => weight.read() as Variable)
     this.initial = initial
   }
 
   forward(parameters: Arena, observations: Float32Array, batch: number): void {
-    const data = this.checked(parameters, observations, batch)
-    this.#backend.use()
-    const { tf } = this.#backend
-    tf.tidy(() => {
-      this.#load(tf, data)
+    const weights = this.checked(parameters, observations, batch)
+    const { tf } = this.backend
+    this.tidy(() => {
+      this.#load(weights)
       const result = this.#apply(tf, observations, batch)
       for (const { name } of this.spec.heads) this.fill(name, batch, this.#values(result, name, batch))
     })
-    for (const { name, slice } of this.#layout.vectors) this.fill(name, batch, part(data, slice))
+    this.fillVectors(weights, batch)
     this.#rows = batch
   }
 
   backward(parameters: Arena, observations: Float32Array, batch: number, gradient: Arena): void {
-    const data = this.checked(parameters, observations, batch)
+    const weights = this.checked(parameters, observations, batch)
     if (this.#rows !== batch) throw unpairedError(batch, this.#rows)
-    const into = this.data(gradient, 'gradient')
-    this.#backend.use()
-    const { tf } = this.#backend
-    tf.tidy(() => {
-      this.#load(tf, data)
+    const { tf } = this.backend
+    this.setGradient(gradient, (into) => {
+      this.#load(weights)
       const slopes = this.#model.outputNames.map((name) => this.#slope(tf, name, batch))
       const weighted = () => {
         const result = this.#apply(tf, observations, batch)
@@ -64,46 +54,33 @@ export class TfjsOwnNetwork extends CanonicalNetwork {
         return tf.addN(terms).asScalar()
       }
       const { grads } = tf.variableGrads(weighted, [...this.#variables])
-      const idle: string[] = []
-      for (const [i, variable] of this.#variables.entries()) {
-        const slice = this.#layout.slices[i]!
-        const found = grads[variable.name]
-        if (found !== undefined) into.set(found.dataSync(), slice.offset)
-        else {
-          into.fill(0, slice.offset, slice.offset + slice.length)
-          idle.push(slice.name)
-        }
-      }
-      this.idle = idle
+      for (const [i, variable] of this.#variables.entries()) into.set(this.slices[i]!, grads[variable.name] ?? tf.zerosLike(variable))
+      this.idle = this.#variables.flatMap(({ name }, i) => (name in grads ? [] : this.slices[i]!.name))
     })
-    this.vectorGradients(this.#layout, into)
   }
 
   /** Whether the output logStd of the model, where it has one, is that of the first row in every row. */
   sameForAllRows(parameters: Arena, observations: Float32Array, batch: number): boolean {
     if (!this.#model.outputNames.includes('logStd')) return true
-    const data = this.checked(parameters, observations, batch)
-    this.#backend.use()
-    const { tf } = this.#backend
-    return tf.tidy(() => {
-      this.#load(tf, data)
+    const weights = this.checked(parameters, observations, batch)
+    const { tf } = this.backend
+    return this.tidy(() => {
+      this.#load(weights)
       const rows = outputTensor(this.#model, this.#apply(tf, observations, batch), 'logStd').dataSync()
       return rows.every((value, i) => value === rows[i % this.#size('logStd')])
     })
   }
 
-  /** The model is the thread's, and others may use it. */
-  dispose(): void {}
-
-  #load(tf: Tfjs, data: Float32Array): void {
+  /** The model is the thread's, and other networks may have used it since. */
+  #load(weights: BySlice): void {
     for (const [i, variable] of this.#variables.entries()) {
-      // A copy: a backend may keep the array it is given.
-      variable.assign(tf.tensor(part(data, this.#layout.slices[i]!).slice(), variable.shape, 'float32'))
+      const tensor = weights.get(this.slices[i]!)!
+      if (variable.dataId !== tensor.dataId) variable.assign(tensor)
     }
   }
 
   #apply(tf: Tfjs, observations: Float32Array, batch: number): Tensor | Tensor[] {
-    const rows = tf.tensor(observations.slice(), [batch, ...this.spec.input], 'float32')
+    const rows = tf.tensor(observations, [batch, ...this.spec.input], 'float32')
     return this.#model.apply(rows, { training: false }) as Tensor | Tensor[]
   }
 

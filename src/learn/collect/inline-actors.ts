@@ -3,7 +3,7 @@
  * ago, which reproduces the policy lag of actor threads deterministically.
  */
 
-import type { Arena, EngineNetwork } from '../../engines/engine.ts'
+import { type Arena, copyArena, type EngineNetwork } from '../../engines/engine.ts'
 import { AHEAD_STEPS } from '../limits.ts'
 import { arenaField, type StateFields } from '../state.ts'
 import type { Collector } from './collector.ts'
@@ -32,7 +32,7 @@ export class InlineActors implements ExperienceSource {
     if (this.#network === null) this.#policies[0] = parameters
     else {
       this.#first ??= version
-      this.#policy(version).data.set(parameters.data)
+      copyArena(this.#policy(version), parameters)
     }
   }
 

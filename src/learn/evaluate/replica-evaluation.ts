@@ -16,8 +16,8 @@ import { Evaluator } from './evaluate.ts'
 
 /** An evaluator of the replicas that a learner with these settings makes. Throws what its environments and engine throw. */
 export async function evaluatorFor(settings: LearnerSettings): Promise<Evaluator> {
-  const { network, engine, deterministic } = settings
-  return new Evaluator(evaluationEnvironments(settings), network, await createEngine(engine, { deterministic, threads: 1 }))
+  const { network, engine, backend, deterministic } = settings
+  return new Evaluator(evaluationEnvironments(settings), network, await createEngine(engine, { backend, deterministic, threads: 1 }))
 }
 
 /** One evaluation; pauses after each step of its environments. */

@@ -4,7 +4,7 @@
  * this replica's have moved. What remains of the ratio is the difference between the replicas, by which the clip keeps them together.
  * [The proximal policy of Hilton et al. 2021, arXiv 2110.00641, without its importance weights]
  */
-import type { Arena, EngineNetwork } from '../../engines/engine.ts'
+import { type Arena, copyArena, type EngineNetwork } from '../../engines/engine.ts'
 import type { Actions, PolicyHead } from '../networks/heads/head.ts'
 import { forbidChoices } from '../networks/policy-head.ts'
 import type { Part } from './parts.ts'
@@ -37,7 +37,7 @@ export class LateParts {
       for (let row = 0; row < now.length; row++) logProbs[i * now.length + row]! += now[row]! - before[row]!
     }
     const kept = this.#earlier.length < this.#maxLag ? this.#network.allocate() : this.#earlier.shift()!.parameters
-    kept.data.set(parameters.data)
+    copyArena(kept, parameters)
     this.#earlier.push({ steps, parameters: kept })
   }
 

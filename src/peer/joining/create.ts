@@ -171,7 +171,7 @@ export function takenWeights(
 /** Builds the model for the inputs and outputs of `like` and tries it, or, with a job of null, loads its module only; throws what is wrong with it. */
 export type NetworkPreflight = (
   module: OwnModule,
-  job: { readonly like: NetworkSpec; readonly seed: number } | null,
+  job: ({ readonly like: NetworkSpec; readonly seed: number } & Pick<PeerSettings, 'backend' | 'deterministic' | 'cores'>) | null,
 ) => Promise<NetworkSpec | null>
 
 /**
@@ -179,9 +179,10 @@ export type NetworkPreflight = (
  * its network already, so there the module is only loaded. The same settings where nothing of this is asked for, or the network is there.
  */
 export async function withOwnNetwork(settings: PeerSettings, attempt: NetworkPreflight): Promise<PeerSettings> {
-  const { networkModule, run } = settings
+  const { networkModule, run, backend, deterministic, cores } = settings
   if (networkModule === null || ('newRun' in run && run.newRun.network !== undefined)) return settings
-  const job = 'newRun' in run ? { like: planTask({ ...run.newRun, hasOwnModel: true }).network, seed: run.newRun.seed } : null
+  const local = { deterministic, cores, ...(backend && { backend }) }
+  const job = 'newRun' in run ? { like: planTask({ ...run.newRun, hasOwnModel: true }).network, seed: run.newRun.seed, ...local } : null
   const network = await attempt(networkModule, job)
   return 'newRun' in run && network !== null ? { ...settings, run: { newRun: { ...run.newRun, network } } } : settings
 }

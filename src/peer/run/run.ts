@@ -111,6 +111,7 @@ export function learnerSettings(
     // folder as well; a joiner would be its double.
     actorSeed: seededRandom(manifest.seed, 'actor', settings.deterministic && !joined ? 'deterministic' : self).uint32(),
     engine: settings.engine,
+    ...(settings.backend && { backend: settings.backend }),
     deterministic: settings.deterministic,
     // An observer steps no environment.
     ...(settings.observe ? {} : { cores: settings.cores, chosen: settings.chosen, memoryLimitBytes: settings.memoryLimitBytes }),

@@ -149,16 +149,9 @@ const REFUSED: readonly (readonly [string, string, RegExp])[] = [
   ],
 ]
 
-const native = await import('@tensorflow/tfjs-node').then(
-  () => true,
-  () => false,
-)
-
 for (const [title, text, message] of REFUSED) {
-  // The native backend trains it.
-  if (native && title === 'a layer that cannot be trained here') continue
   test(`refused: ${title}`, async (context) => {
-    await assert.rejects(tryNetwork(await moduleOf(context, text), { like: CARTPOLE, seed: 1 }), (error: Error) => {
+    await assert.rejects(tryNetwork(await moduleOf(context, text), { like: CARTPOLE, seed: 1, backend: 'wasm' }), (error: Error) => {
       assert.match(error.message, message)
       assert.match(error.message, /^The module \S+net\.mjs cannot serve as a network \(--network\): [^\n]*$/)
       assert.equal(exitCodeOf(error), 2)

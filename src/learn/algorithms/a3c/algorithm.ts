@@ -8,7 +8,7 @@
  * is there, and the same seeds give the same curve.
  */
 
-import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
+import { type Arena, copyArena, type EngineNetwork } from '../../../engines/engine.ts'
 import type { WrappedVector } from '../../../envs/wrappers/wrap.ts'
 import type { Progress } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
@@ -178,7 +178,7 @@ class InlineWorkers implements A3CWorkers {
     const { update, parameters } = this.#shared
     const { worker, copy } = turn
     if (turn.pending && update.apply(worker.gradient)) this.#lags.add(this.#updates++ - turn.version)
-    copy.data.set(parameters.data)
+    copyArena(copy, parameters)
     turn.version = this.#updates
     worker.rollout.collect(copy, 0)
     turn.pending = worker.differentiate(copy)

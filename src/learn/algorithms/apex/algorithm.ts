@@ -5,7 +5,7 @@
  * named; a transition whose reward is not is left out and named as "reward".
  */
 
-import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
+import { type Arena, copyArena, type EngineNetwork } from '../../../engines/engine.ts'
 import type { WrappedVector } from '../../../envs/wrappers/wrap.ts'
 import type { TransitionFormat } from '../../../ports/experience.ts'
 import type { Progress } from '../../../ports/learner.ts'
@@ -210,7 +210,7 @@ export class ApeX implements Algorithm {
     const isTaken = this.update.iteration.updates > 0
     if (!isTaken) this.#forgetAbsurd()
     this.#prioritise()
-    if (isTaken && ++this.#intake.updates % targetPeriod === 0) this.target.data.set(parameters.data)
+    if (isTaken && ++this.#intake.updates % targetPeriod === 0) copyArena(this.target, parameters)
   }
 
   /** After a skipped update. Transitions whose errors have no finite square are hardly drawn again, so that one absurd reward ends no run. */

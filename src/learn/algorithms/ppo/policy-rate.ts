@@ -10,13 +10,17 @@ const [VALUE, POLICY, LOG_STD] = [0, 1, 2]
 export class PolicyRate {
   readonly #parameters: Arena
   readonly #before: Arena
+  /** Of each slice. */
+  readonly #owners: readonly number[]
+  readonly #rateFactors: Float64Array | undefined
   /** Of the floats that are scaled. */
   readonly #ranges: { readonly owner: number; readonly from: number; to: number }[] = []
 
   constructor(network: EngineNetwork, parameters: Arena) {
     const owners = new Float32Array(network.parameterCount)
-    for (const { name, offset, length } of network.slices)
-      owners.fill(name === 'logStd' ? LOG_STD : name.startsWith('value/') ? VALUE : POLICY, offset, offset + length)
+    this.#owners = network.slices.map(({ name }) => (name === 'logStd' ? LOG_STD : name.startsWith('value/') ? VALUE : POLICY))
+    this.#rateFactors = network.rateFactors
+    for (const [i, { offset, length }] of network.slices.entries()) owners.fill(this.#owners[i]!, offset, offset + length)
     this.#parameters = parameters
     this.#before = network.allocate()
     network.write(this.#before, owners)
@@ -29,11 +33,18 @@ export class PolicyRate {
 
   /** Scales what `step` changes of the policy by `warmth` and an `adapted` factor (null: none), and returns its answer. */
   scaled(adapted: number | null, warmth: number, step: () => boolean): boolean {
+    const factorOf = (owner: number) => (owner === VALUE ? 1 : warmth * (adapted === null ? 1 : owner === LOG_STD ? LOG_STD_RATE : adapted))
+    if (this.#rateFactors !== undefined) {
+      this.#rateFactors.set(this.#owners.map(factorOf))
+      const isTaken = step()
+      this.#rateFactors.fill(1)
+      return isTaken
+    }
     this.#before.data.set(this.#parameters.data)
     if (!step()) return false
     const [now, before] = [this.#parameters.data, this.#before.data]
     for (const { owner, from, to } of this.#ranges) {
-      const factor = warmth * (adapted === null ? 1 : owner === LOG_STD ? LOG_STD_RATE : adapted)
+      const factor = factorOf(owner)
       for (let i = from; i < to; i++) now[i] = before[i]! + factor * (now[i]! - before[i]!)
     }
     return true

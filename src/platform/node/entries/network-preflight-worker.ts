@@ -2,7 +2,7 @@
 import { workerData } from 'node:worker_threads'
 import { tryOut } from '../../../engines/own-preflight.ts'
 import { loadBackend } from '../../../engines/tfjs/backend.ts'
-import type { OwnModule } from '../../../ports/learner-settings.ts'
+import type { BackendName, OwnModule } from '../../../ports/learner-settings.ts'
 import type { NetworkSpec } from '../../../ports/model.ts'
 import { buildOwnNetwork, importNetworkModule } from '../modules/own-network.ts'
 import { enter } from '../threads/preflight-protocol.ts'
@@ -16,10 +16,10 @@ const calls = {
     await importNetworkModule(module)
     return null
   },
-  async build(module: OwnModule, like: NetworkSpec, seed: number): Promise<NetworkSpec> {
+  async build(module: OwnModule, like: NetworkSpec, seed: number, wanted: BackendName | undefined): Promise<NetworkSpec> {
     const network = await buildOwnNetwork(module, like, seed, (name) => enter(stage, name))
     enter(stage, 'load')
-    const backend = await loadBackend(null)
+    const backend = await loadBackend(wanted)
     enter(stage, 'pass')
     tryOut(backend, network, module.file)
     return network

@@ -22,7 +22,7 @@ async function prepare(settings: LearnerSettings) {
   standBehind(PLAY_NICENESS)
   inheritKernelRanking()
   await registerOwn(settings)
-  const engine = await createEngine(settings.engine, { deterministic: settings.deterministic })
+  const engine = await createEngine(settings.engine, { backend: settings.backend, deterministic: settings.deterministic })
   const { id, options } = settings.environment
   const { drawn, actionNames } = findEnvironment(id, options)
   const seen = playedVector(settings, makeVectorEnv(id, 1, { ...options, ...drawn }))

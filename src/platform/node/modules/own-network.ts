@@ -21,6 +21,7 @@ import type { NetworkSpec } from '../../../ports/model.ts'
 import { flag } from '../../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
 import { seededRandom } from '../../../util/random.ts'
+import { searchBeside } from '../../../util/tensorflow-installation.ts'
 import { registerOwnModule } from './own-module.ts'
 
 /** Reads the file at once: its digest is part of the settings. Throws `network_module`. */
@@ -89,6 +90,7 @@ export async function buildOwnNetwork(
   seed: number,
   onStage: (stage: 'import' | 'build') => void = () => undefined,
 ): Promise<NetworkSpec> {
+  searchBeside(module.file)
   const { tf } = await loadBackend('cpu')
   onStage('import')
   const build = await importNetworkModule(module)

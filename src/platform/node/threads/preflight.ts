@@ -5,10 +5,11 @@
 
 import { resolve as absolute } from 'node:path'
 import type { Survey } from '../../../envs/module/survey.ts'
-import type { OwnModule } from '../../../ports/learner-settings.ts'
+import type { LearnerSettings, OwnModule } from '../../../ports/learner-settings.ts'
 import type { NetworkSpec } from '../../../ports/model.ts'
 import { flag } from '../../../util/advice.ts'
 import { GrapevineError } from '../../../util/errors.ts'
+import { configureNative } from '../../../util/tensorflow-installation.ts'
 import type { NetworkPreflightCalls } from '../entries/network-preflight-worker.ts'
 import type { PreflightCalls } from '../entries/preflight-worker.ts'
 import { closeOnSignals } from '../interrupts.ts'
@@ -96,12 +97,15 @@ function nameOf(path: string, options: Readonly<Record<string, unknown>>): strin
  */
 export function tryNetwork(
   module: OwnModule,
-  job: { readonly like: NetworkSpec; readonly seed: number } | null,
+  job:
+    | ({ readonly like: NetworkSpec; readonly seed: number } & Partial<Pick<LearnerSettings, 'backend' | 'deterministic' | 'cores'>>)
+    | null,
   limitMs = PREFLIGHT_MS,
 ): Promise<NetworkSpec | null> {
+  if (job !== null) configureNative(job)
   const what = `The module ${module.file} cannot serve as a network (${flag('network')})`
   return tried<NetworkPreflightCalls, NetworkSpec | null>('network-preflight-worker', 'network_module', what, limitMs, (thread, watched) =>
-    job === null ? thread.call('load', [module], watched) : thread.call('build', [module, job.like, job.seed], watched),
+    job === null ? thread.call('load', [module], watched) : thread.call('build', [module, job.like, job.seed, job.backend], watched),
   )
 }
 

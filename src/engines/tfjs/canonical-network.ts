@@ -1,0 +1,230 @@
+/**
+ * What the networks of TensorFlow.js share: arenas of tensors, buffers for outputs and their gradients that are views of the last
+ * forward's batch, and optimiser steps. Passes are the subclass's.
+ */
+
+import type { Tensor, TensorContainer } from '@tensorflow/tfjs'
+import type { NetworkSpec, Slice } from '../../ports/model.ts'
+import { flag } from '../../util/advice.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { requireLength } from '../../util/shapes.ts'
+import type { Arena, EngineNetwork, NetworkOutput, OptimiserSpec, OptimiserState } from '../engine.ts'
+import { layout, type NetworkLayout } from '../layout/layout.ts'
+import { clipGlobalNorm, momentKinds, optimiserStep } from '../optimisers.ts'
+import { part, TensorArena } from './arena.ts'
+import type { TfjsBackend } from './backend.ts'
+import { clipTensors, hasNativeStep, stepVariables } from './native-step.ts'
+
+/** Weights, or their gradients. */
+export type BySlice = Map<Slice, Tensor>
+
+/** One output: values and where its gradient is written, whole and as views of the last forward's batch. */
+interface OutputBuffers {
+  readonly output: NetworkOutput
+  readonly values: Float32Array
+  readonly gradients: Float32Array
+  value: Float32Array
+  gradient: Float32Array
+}
+
+export abstract class CanonicalNetwork implements EngineNetwork {
+  readonly spec: NetworkSpec
+  readonly maxBatch: number
+  readonly slices: readonly Slice[]
+  readonly parameterCount: number
+  readonly outputs: readonly NetworkOutput[]
+  readonly critics = null
+  readonly inputs: Float32Array
+  readonly rateFactors: Float64Array
+  protected readonly backend: TfjsBackend
+  protected readonly layout: NetworkLayout
+  readonly #arenas: TensorArena[] = []
+  /** TensorFlow's RMSProp needs a place for its momentum, even of 0. */
+  #momentum: TensorArena | null = null
+  readonly #buffers: ReadonlyMap<string, OutputBuffers>
+
+  constructor(backend: TfjsBackend, spec: NetworkSpec, maxBatch: number) {
+    this.backend = backend
+    this.layout = layout(spec)
+    const { slices, parameterCount, outputs, inputSize } = this.layout
+    if (spec.critics !== undefined) {
+      throw new GrapevineError(
+        'bad_network',
+        'local',
+        `Critics of actions, as sac has them, run on the engine wasm only; use ${flag('engine', 'wasm')}.`,
+      )
+    }
+    if (spec.memory !== undefined) {
+      throw new GrapevineError(
+        'bad_network',
+        'local',
+        `A recurrent layer (GRU) runs on the engine wasm only; use ${flag('engine', 'wasm')}.`,
+      )
+    }
+    if (!Number.isSafeInteger(maxBatch) || maxBatch < 1) {
+      throw shapeError(`The largest batch is ${maxBatch}, and it must be a whole number of at least 1.`)
+    }
+    this.spec = spec
+    this.maxBatch = maxBatch
+    this.slices = slices
+    this.parameterCount = parameterCount
+    this.outputs = outputs
+    this.rateFactors = new Float64Array(slices.length).fill(1)
+    this.inputs = new Float32Array(maxBatch * inputSize)
+    this.#buffers = new Map(
+      outputs.map((output) => {
+        const length = output.kind === 'head' ? maxBatch * output.size : output.size
+        const values = new Float32Array(length)
+        const gradients = new Float32Array(length)
+        return [output.name, { output, values, gradients, value: values, gradient: gradients }]
+      }),
+    )
+  }
+
+  abstract forward(parameters: Arena, observations: Float32Array, batch: number): void
+  abstract backward(parameters: Arena, observations: Float32Array, batch: number, gradient: Arena): void
+
+  /** Its arenas keep their values, as arrays. */
+  dispose(): void {
+    for (const arena of this.#arenas) {
+      arena.values()
+      arena.dropTensors()
+    }
+  }
+
+  allocate(): TensorArena {
+    const arena = new TensorArena(this.backend, this.slices, this.parameterCount)
+    this.#arenas.push(arena)
+    return arena
+  }
+
+  read(arena: Arena, canonical: Float32Array): void {
+    canonical.set(this.#arena(arena, 'arena', canonical).values())
+  }
+
+  write(arena: Arena, canonical: Float32Array): void {
+    this.#arena(arena, 'arena', canonical).setValues(canonical)
+  }
+
+  add(arena: Arena, canonical: Float32Array): void {
+    const { data } = this.#arena(arena, 'arena', canonical)
+    for (let i = 0; i < data.length; i++) data[i]! += canonical[i]!
+  }
+
+  follow(target: Arena, parameters: Arena, share: number): void {
+    const to = this.#arena(target, 'target').data
+    const from = this.#arena(parameters, 'parameters').values()
+    for (let i = 0; i < to.length; i++) to[i]! += share * (from[i]! - to[i]!)
+  }
+
+  output(name: string): Float32Array {
+    return this.#buffer(name).value
+  }
+
+  outputGradient(name: string): Float32Array {
+    return this.#buffer(name).gradient
+  }
+
+  createOptimiser(spec: OptimiserSpec): OptimiserState {
+    return { spec, moments: momentKinds(spec).map(() => this.allocate()), count: 0 }
+  }
+
+  /**
+   * A gradient that native TensorFlow holds is applied there. Any other step runs in plain TypeScript, whose bits are the same on every machine and
+   * backend. Peers that average gradients rely on that: they `write` the mean before each step.
+   */
+  step(optimiser: OptimiserState, parameters: Arena, gradient: Arena, learningRate: number, maxNorm: number | null): number {
+    const { spec } = optimiser
+    const weights = this.#arena(parameters, 'parameters')
+    const slope = this.#arena(gradient, 'gradient')
+    const moments = optimiser.moments.map((moment) => this.#arena(moment, 'moment'))
+    const rates = this.rateFactors.map((factor) => factor * learningRate)
+    const isNative = this.backend.native !== null && !slope.isInArray && hasNativeStep(spec)
+    const norm = isNative ? this.tidy(() => clipTensors(this.backend, slope, maxNorm)) : clipGlobalNorm(slope.data, maxNorm)
+    if (!Number.isFinite(norm)) return norm
+    const count = ++optimiser.count
+    if (isNative) {
+      if (moments.length === 1) this.#momentum ??= this.allocate()
+      this.tidy(() => stepVariables(this.backend, spec, count, [weights, moments[0]!, moments[1] ?? this.#momentum!], slope, rates))
+      return norm
+    }
+    const arrays = [weights, slope, ...moments].map(({ data }) => data)
+    for (const [i, slice] of this.slices.entries()) {
+      const [ofWeights, ofSlope, ...ofMoments] = arrays.map((array) => part(array, slice))
+      optimiserStep(spec, ofMoments, count, ofWeights!, ofSlope!, rates[i]!)
+    }
+    return norm
+  }
+
+  /** Runs `work` on this network's backend, and frees the tensors that it does not keep. */
+  protected tidy<T extends TensorContainer>(work: () => T): T {
+    this.backend.use()
+    return this.backend.tf.tidy(work)
+  }
+
+  /** The parameters of a pass, after a look at its shapes. */
+  protected checked(parameters: Arena, observations: Float32Array, batch: number): BySlice {
+    if (!Number.isSafeInteger(batch) || batch < 1 || batch > this.maxBatch) {
+      throw shapeError(`A batch of ${batch} rows was given to a network built for 1 to ${this.maxBatch}.`)
+    }
+    const tensors = this.#arena(parameters, 'parameters').tensors()
+    requireLength('observations', observations, batch * this.layout.inputSize)
+    return new Map(this.slices.map((slice, i) => [slice, tensors[i]!]))
+  }
+
+  /** Sets the views of an output to `batch` rows and its values to the first of `values`. */
+  protected fill(name: string, batch: number, values: Float32Array): void {
+    const buffers = this.#buffer(name)
+    const { kind, size } = buffers.output
+    const length = kind === 'head' ? batch * size : size
+    buffers.value = sized(buffers.value, buffers.values, length)
+    buffers.gradient = sized(buffers.gradient, buffers.gradients, length)
+    buffers.value.set(values.length === length ? values : values.subarray(0, length))
+  }
+
+  /** A free vector is its own output. */
+  protected fillVectors(weights: BySlice, batch: number): void {
+    for (const { name, slice } of this.layout.vectors) this.fill(name, batch, weights.get(slice)!.dataSync() as Float32Array)
+  }
+
+  /** Replaces `gradient` by what `differentiate` finds for all slices but the free vectors. */
+  protected setGradient(gradient: Arena, differentiate: (into: BySlice) => void): void {
+    const arena = this.#arena(gradient, 'gradient')
+    arena.dropTensors()
+    this.tidy(() => {
+      const found: BySlice = new Map()
+      differentiate(found)
+      for (const { name, slice } of this.layout.vectors) found.set(slice, this.backend.tf.tensor(this.outputGradient(name).slice()))
+      arena.setTensors(this.slices.map((slice) => found.get(slice)!))
+    })
+  }
+
+  #arena(arena: Arena, name: string, canonical?: Float32Array): TensorArena {
+    if (!(arena instanceof TensorArena) || arena.length !== this.parameterCount)
+      throw shapeError(`The ${name} must be allocated by a network of the engine tfjs with ${this.parameterCount} parameters.`)
+    if (canonical !== undefined) requireLength('canonical', canonical, this.parameterCount)
+    return arena
+  }
+
+  #buffer(name: string): OutputBuffers {
+    const buffers = this.#buffers.get(name)
+    if (buffers === undefined) {
+      throw shapeError(`The network has no output '${name}'; it has ${this.outputs.map((output) => output.name).join(', ')}.`)
+    }
+    return buffers
+  }
+}
+
+/** The old view when it fits, so that calls with the same batch allocate nothing. */
+function sized(view: Float32Array, whole: Float32Array, length: number): Float32Array {
+  return view.length === length ? view : whole.subarray(0, length)
+}
+
+/** Of a backward pass that does not follow a forward pass of as many rows; `last`: rows of the one before it, null: there was none. */
+export function unpairedError(batch: number, last: number | null): GrapevineError<'shape'> {
+  return shapeError(`A backward pass of ${batch} rows needs a forward pass of as many before it; the last had ${last ?? 'none'}.`)
+}
+
+function shapeError(message: string): GrapevineError<'shape'> {
+  return new GrapevineError('shape', 'local', message)
+}

@@ -1,0 +1,48 @@
+/** Where native TensorFlow is installed, and the variables that configure it. Nothing here loads it. */
+import { existsSync, realpathSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { delimiter, dirname, isAbsolute, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { ownFile } from './own-files.ts'
+
+/** In order of preference. Both register the backend `tensorflow`. */
+const PACKAGES = ['@tensorflow/tfjs-node-gpu', '@tensorflow/tfjs-node']
+
+const moduleFolders = new Set<string>()
+
+/** Makes this thread look first where the user's network module would find its own imports. */
+export function searchBeside(file: string): void {
+  moduleFolders.add(dirname(file))
+}
+
+/**
+ * The folders from which packages are resolved, in order. npm's global packages lie beside a folder of commands; the wheel and a clone bring their
+ * own Node, so PATH is searched too.
+ */
+export function searchedFolders({ PATH = '', npm_config_prefix, NPM_CONFIG_PREFIX } = process.env): readonly string[] {
+  const isWindows = process.platform === 'win32'
+  const commands = [dirname(process.execPath), ...PATH.split(delimiter)]
+  const prefixes = [npm_config_prefix ?? NPM_CONFIG_PREFIX ?? '', ...(isWindows ? commands : commands.map(dirname))]
+  const global = prefixes.filter(isAbsolute).map((prefix) => (isWindows ? prefix : join(prefix, 'lib')))
+  return [...moduleFolders, process.cwd(), fileURLToPath(ownFile('')), ...global]
+}
+
+/** The folders of all installed native packages, in the order in which to try them. */
+export function nativePackages(folders = searchedFolders()): readonly string[] {
+  const places = folders.flatMap((folder) => createRequire(join(folder, 'index.js')).resolve.paths(PACKAGES[0]!) ?? [])
+  const found = PACKAGES.flatMap((name) => places.map((place) => join(place, name))).filter((folder) => existsSync(folder))
+  return [...new Set(found.map((folder) => realpathSync(folder)))]
+}
+
+/**
+ * TensorFlow reads these variables once, when it is loaded, and sees only what the main thread has set. The user's own values stay. Threads and
+ * oneDNN change the rounding, so a deterministic run keeps TensorFlow's defaults.
+ */
+export function configureNative({ deterministic, cores }: { readonly deterministic?: boolean; readonly cores?: number }): void {
+  // Keeps warnings and errors.
+  process.env.TF_CPP_MIN_LOG_LEVEL ??= '1'
+  if (deterministic) return
+  // TensorFlow enables oneDNN on some CPUs only; without it, strided convolutions take three times as long.
+  if (process.platform === 'linux' && process.arch === 'x64') process.env.TF_ENABLE_ONEDNN_OPTS ??= '1'
+  if (cores !== undefined) process.env.TF_NUM_INTRAOP_THREADS ??= String(cores)
+}
