@@ -3,9 +3,8 @@
  * and holds nothing of the run: what a tab needs to join stands in its link, behind the `#`, which browsers keep to themselves. A WebSocket is opened to
  * those alone who know which run this is, so that no other page can reach the swarm through a visitor's browser.
  */
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import { WebSocketServer } from 'ws'
 import { readTabPage, type TabFile } from '../platform/browser/files.ts'
 import { tabPath } from '../platform/browser/path.ts'
 import { TabSocket } from '../platform/node/tab-socket.ts'
@@ -45,7 +44,8 @@ export function tabLink(door: Doorkeeper, swarmKey: Uint8Array | null): string |
 
 /** Throws GrapevineError `page_missing` where the page was never built. */
 export async function serveTabs(): Promise<Tabs> {
-  const files = await readTabPage()
+  // Loaded here: most daemons take no browsers.
+  const [files, { createServer }, { WebSocketServer }] = await Promise.all([readTabPage(), import('node:http'), import('ws')])
   const accepted = new WeakMap<Socket, (inside: Socket) => void>()
   const sockets = new Set<Socket>()
   let path: string | null = null

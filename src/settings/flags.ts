@@ -2,7 +2,7 @@
  * Reads the values of the flags in flag-table.ts, which come as text from the command line or as YAML parses them. Each message completes a
  * sentence that begins with the name of the flag or field.
  */
-import { z } from 'zod'
+import * as z from 'zod'
 import { ROBUST_RULES } from '../average/combine.ts'
 import { PARTNER_RULES } from '../average/partners.ts'
 import { environmentMeant, listEnvironments } from '../envs/registry.ts'

@@ -1,6 +1,6 @@
 /** The values that a peer's settings have forms of their own for: sizes, shares, names, addresses, ends, assignments. */
 
-import { z } from 'zod'
+import * as z from 'zod'
 import { isGraph, nameOfGraph } from '../average/partners/graph.ts'
 import { readGraph } from '../average/partners/graph-text.ts'
 import { PARTNER_RULES } from '../average/partners.ts'

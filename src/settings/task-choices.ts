@@ -15,7 +15,7 @@
  * `network` may be the whole network that it prints.
  */
 
-import { z } from 'zod'
+import * as z from 'zod'
 import { wrapperIds } from '../envs/wrappers/wrap.ts'
 import type { TaskChoices } from '../learn/task-plan.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'

@@ -2,7 +2,7 @@
  * How the value of a setting is read: it is the value, or what is wrong with it, as the rest of a sentence that begins with the name of the flag or
  * field. A simulation's options are read so, too.
  */
-import { z } from 'zod'
+import * as z from 'zod'
 import { nearest } from '../util/nearest.ts'
 
 export type Read<T> = { readonly value: T } | { readonly fault: string; readonly code?: string }

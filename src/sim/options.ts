@@ -7,7 +7,7 @@
  */
 
 import { stringify } from 'yaml'
-import { z } from 'zod'
+import * as z from 'zod'
 import { graphNamed } from '../average/partners/graph.ts'
 import { chooseCooperation } from '../cooperation/choose.ts'
 import type { TaskTimes } from '../cooperation/types.ts'

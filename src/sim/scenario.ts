@@ -8,7 +8,7 @@
  * All faults of a file are reported at once, each with its line (code `scenario`, fault local).
  */
 import { isAlias, isMap, isSeq, LineCounter, type Node, parseDocument } from 'yaml'
-import { z } from 'zod'
+import * as z from 'zod'
 import { field, oneOf, type Read, shown } from '../settings/values.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { nearest } from '../util/nearest.ts'

@@ -2,7 +2,7 @@
  * Peers that are kept out, in `bans.json`, so that a restart does not let them in again. A file that cannot be understood is an error (`bad_bans`),
  * because taking it for empty would let every banned peer in.
  */
-import { z } from 'zod'
+import * as z from 'zod'
 import type { PeerId } from '../ports/network.ts'
 import type { Storage } from '../ports/storage.ts'
 import { GrapevineError } from '../util/errors.ts'

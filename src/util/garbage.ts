@@ -7,7 +7,8 @@ import { setFlag, withFlags } from './threads/v8-flags.ts'
 
 type Collect = (options: { type: 'minor' | 'major' }) => void
 
-const gc = (withFlags(['--expose-gc'], () => runInNewContext('globalThis.gc')) as Collect | undefined) ?? collectWithoutFlag
+/** Made at first use: that takes a new context, and waits for a thread that compiles kernels. */
+let gc: Collect | null = null
 
 /** The inspector collects everything or nothing; young objects are left to V8. */
 function collectWithoutFlag({ type }: Parameters<Collect>[0]): void {
@@ -45,6 +46,7 @@ export class Garbage {
     setImmediate(() => {
       this.#due = false
       this.#bytes = 0
+      gc ??= (withFlags(['--expose-gc'], () => runInNewContext('globalThis.gc')) as Collect | undefined) ?? collectWithoutFlag
       gc({ type: this.#type })
     })
   }

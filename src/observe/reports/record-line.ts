@@ -1,5 +1,5 @@
 /** One line of a record on disk. Only what reading relies on is checked; a line that fails counts as damaged. */
-import { z } from 'zod'
+import * as z from 'zod'
 
 const statisticsSchema = z.record(z.string(), z.number().nullable())
 

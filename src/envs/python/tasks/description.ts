@@ -88,7 +88,12 @@ type Bound = number | string | readonly (number | string)[]
 /** Of threads that start later: they begin with what is known by then. */
 const SHARED = 'grapevine: described tasks'
 
-function known(): Readonly<Record<string, Description>> {
+/** Takes over those that another thread has got since it started this one. */
+export function inheritDescriptions(descriptions: Readonly<Record<string, Description>>): void {
+  setEnvironmentData(SHARED, descriptions)
+}
+
+export function knownDescriptions(): Readonly<Record<string, Description>> {
   return (getEnvironmentData(SHARED) ?? {}) as Readonly<Record<string, Description>>
 }
 
@@ -105,13 +110,13 @@ export function timeDescribedTasks(): void {
 
 /** Whether Python was asked already. */
 export function isDescribed(task: PythonTask, options: BridgeOptions): boolean {
-  return keyOf(task, options) in known()
+  return keyOf(task, options) in knownDescriptions()
 }
 
 /** `id`: how the person named the task, for messages. Throws `python_missing`, `python_package_missing`, `unknown_environment`, `unsupported_space`, `option` or `environment_failed`. */
 export function describe(task: PythonTask, options: BridgeOptions, id = wordsOf(task)): Description {
   const key = keyOf(task, options)
-  const found = known()[key]
+  const found = knownDescriptions()[key]
   if (found !== undefined && (!timed || found.times !== undefined)) return found
   const index = claimIndex()
   let ran: ReturnType<typeof runDescribe>
@@ -135,7 +140,7 @@ export function describe(task: PythonTask, options: BridgeOptions, id = wordsOf(
   if (answer === null) throw badAnswer(id, options.python, status, signal, stderr)
   if ('refusal' in answer) throw refused(id, options.python, answer.refusal)
   const description = { ...readDescription(id, answer.description), ...(timed ? { times: timesIn(second) } : {}) }
-  setEnvironmentData(SHARED, { ...known(), [key]: description })
+  setEnvironmentData(SHARED, { ...knownDescriptions(), [key]: description })
   return description
 }
 

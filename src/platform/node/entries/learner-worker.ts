@@ -8,6 +8,7 @@
  * thread was told is in what it finds there, and else every LEAVE_EVERY_MS, or as often as its size allows.
  */
 
+import { inheritDescriptions } from '../../../envs/python/tasks/description.ts'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { receiveMessageOnPort, workerData } from 'node:worker_threads'
 import { rankKernels } from '../../../engines/wasm/builds.ts'
@@ -286,7 +287,8 @@ try {
   // Nearly every run uses the kernels, so they are measured while the settings are not known yet.
   if (Atomics.load(mailbox, MESSAGES) === 0) rankKernels()
   Atomics.wait(mailbox, MESSAGES, 0)
-  const { settings, before } = receiveMessageOnPort(port)!.message as Extract<LearnerMessage, { kind: 'build' }>
+  const { settings, before, descriptions } = receiveMessageOnPort(port)!.message as Extract<LearnerMessage, { kind: 'build' }>
+  inheritDescriptions(descriptions)
   await registerOwn(settings)
   // Only environments of one's own can hang without anybody noticing.
   const watch = new RolloutWatch(settings.modules.length === 0 ? null : mailbox)

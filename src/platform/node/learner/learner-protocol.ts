@@ -2,6 +2,7 @@
  * What the main thread and the learner thread say to each other. Messages travel over a message port; a shared Int32 mailbox counts them, so that
  * the learner sees with one atomic load per update whether there is any, and sleeps on it while it holds. Snapshots lie in shared memory.
  */
+import type { knownDescriptions } from '../../../envs/python/tasks/description.ts'
 import type { MessagePort } from 'node:worker_threads'
 import type { KernelBuild } from '../../../engines/wasm/kernels/load.ts'
 import type { Learner, LearnerCalls, LearnerDescription, Progress } from '../../../ports/learner.ts'
@@ -32,7 +33,7 @@ export type ThreadCall = { readonly [Name in ThreadCallName]: { readonly name: N
 
 export type LearnerMessage =
   /** The first one. Answered by `ready` or `failed`. `before`: what happened to the environments in threads that this one replaces. */
-  | { readonly kind: 'build'; readonly settings: LearnerSettings; readonly before: NonNullable<Progress['actors']> }
+  | { readonly kind: 'build'; readonly settings: LearnerSettings; readonly before: NonNullable<Progress['actors']>; readonly descriptions: ReturnType<typeof knownDescriptions> }
   /** Answered by `answer` or `refused` with the same id. */
   | { readonly kind: 'call'; readonly id: number; readonly call: ThreadCall }
   | { readonly kind: 'stop' }

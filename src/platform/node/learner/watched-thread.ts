@@ -3,6 +3,7 @@
  * lost when it crashes, ends by itself, or hangs: one step of its environments that does not end for `hangMs`. Its owner is told of a loss once,
  * and never after `leave`.
  */
+import { knownDescriptions } from '../../../envs/python/tasks/description.ts'
 import { MessageChannel, type MessagePort, receiveMessageOnPort, type Worker } from 'node:worker_threads'
 import { endThread } from '../../../envs/python/life/threads.ts'
 import type { Progress } from '../../../ports/learner.ts'
@@ -104,7 +105,7 @@ export class WatchedThread {
       lose(crashed(crash?.message ?? 'it ended by itself'))
     })
     this.#watch = this.#watchSteps(hangMs)
-    this.post({ kind: 'build', settings, before })
+    this.post({ kind: 'build', settings, before, descriptions: knownDescriptions() })
   }
 
   post(message: LearnerMessage): void {

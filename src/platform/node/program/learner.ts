@@ -3,7 +3,7 @@
  * from then on its replica is what it left plus what it was handed. In between, the replica is that of the last boundary plus the mixes since, so that
  * neither side waits for the other, except in rounds with a common start (rounds.ts).
  */
-import { z } from 'zod'
+import * as z from 'zod'
 import { programSlices } from '../../../engines/layout/slices.ts'
 import { infoStatistics } from '../../../envs/infos/metrics.ts'
 import { readInfo } from '../../../envs/infos/read.ts'

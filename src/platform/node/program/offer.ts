@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { z } from 'zod'
+import * as z from 'zod'
 import { programSlices } from '../../../engines/layout/slices.ts'
 import type { Slice } from '../../../ports/model.ts'
 import type { ProgramOffer } from '../../../ports/program.ts'
