@@ -3,12 +3,14 @@
  * `shared/`, and the libraries they use inside, so that the package depends on no other. TensorFlow.js is a file of its own, because it is seldom
  * loaded and CommonJS.
  */
+
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
 import { PLOTS_FILES, plotsFile } from '../src/observe/plots-file.ts'
+import { fewerChunks } from './build-chunks.ts'
 
 const root = join(import.meta.dirname, '..')
 const src = join(root, 'src')
@@ -56,15 +58,17 @@ const AGENT = 'launch/host/agent'
 export async function bundle(lib: string, entries: readonly string[]): Promise<void> {
   const threads = readdirSync(join(src, THREAD_ENTRIES)).filter((name) => name.endsWith('-worker.ts'))
   const all = [...entries, ...threads.map((name) => `${THREAD_ENTRIES}/${name.slice(0, -3)}`), ...BY_URL]
-  const { outputFiles, metafile } = await bundled({
-    entryPoints: Object.fromEntries(all.map((entry) => [entry, join(src, `${entry}.ts`)])),
+  const entryPoints = Object.fromEntries(all.map((entry) => [entry, join(src, `${entry}.ts`)]))
+  const options: BuildOptions = {
+    entryPoints,
     splitting: true,
     format: 'esm',
     outdir: lib,
     chunkNames: 'shared/[hash]',
     external: ['@tensorflow/tfjs-node'],
-    plugins: [tfjsApart],
-  })
+  }
+  const { inputs } = (await bundled({ ...options, plugins: [tfjsApart] })).metafile
+  const { outputFiles, metafile } = await bundled({ ...options, plugins: [tfjsApart, fewerChunks(inputs, Object.values(entryPoints))] })
   const [locator = ''] =
     Object.entries(metafile.outputs).find(([, { inputs }]) => Object.keys(inputs).some((path) => path.endsWith(LOCATOR))) ?? []
   if (!/shared\/[^/]+$/.test(locator)) throw new Error(`${LOCATOR} must be bundled into shared/, not into "${locator}".`)

@@ -95,8 +95,6 @@ async function resolveAndRun(
   })
   // Threads take over the priority of the one that starts them.
   if (resolved.nice !== null && !flags.dryRun) setPriority(resolved.nice)
-  // The learner's thread loads and ranks its kernels while this one loads libp2p and connects.
-  if (command === 'join' && !flags.dryRun && own === null && program === null && availableCores() > 1) raiseAhead()
   // This thread is idle while Python is surveyed, whose steps are timed already.
   const loadsMeanwhile = !flags.dryRun && own !== null && sourceOf(own.id).inPython
   const [surveyed] = await Promise.all([withSurvey(resolved), loadsMeanwhile && prepare(creates && resolved.modules.length > 0)])

@@ -4,7 +4,8 @@
  * It reads from `Observed` and changes nothing but by its commands. Every request passes `judge` first. `close` ends all connections.
  */
 
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import type { IncomingMessage, Server, ServerResponse } from 'node:http'
+import { createRequire } from 'node:module'
 import { isIPv6 } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { renderSVG } from 'uqr'
@@ -17,6 +18,9 @@ import { Recorder } from './recorder.ts'
 import { SearchRecorder } from './search.ts'
 import { COMMANDS, type CommandName, type Observed } from './source.ts'
 import { Streams } from './streams.ts'
+
+// An `import` reads every export of node:http, and its WebSocket loads Node's whole HTTP client: 30 ms of every start.
+const { createServer } = createRequire(process.execPath)('node:http') as typeof import('node:http')
 
 export interface HttpAddress {
   /** An IP address; `0.0.0.0` and `::` are all interfaces. */
