@@ -72,7 +72,7 @@ async function grapevine({ count, floats, flags, seed }: Averaging): Promise<Res
   // So many give the exact mean; a peer that began another would take CPU time from those that have not finished.
   const rounds = flags.partner === 'exponential' ? Math.log2(count) : MOST_ROUNDS
   const all: Result['figures'][] = []
-  for (let i = 0; i < REPETITIONS; i++) all.push(await converge(processes, seed * REPETITIONS + i, rounds))
+  for (let i = 0; i < REPETITIONS; i++) all.push(await converge(processes, seed, rounds))
   const megabytes = Math.max(...processes.map(({ child }) => peakMegabytes(child.pid!)))
   await Promise.all(processes.map((process) => process.stop()))
   const medians = Object.keys(all[0]!).map((name) => [name, median(all.map((figures) => figures[name]!))])

@@ -86,8 +86,10 @@ const peer = new Peer(run, ports, {
 })
 await peer.start()
 let values = new Float32Array(0)
+let valuesSeed: number | null = null
 const adopt = async (seed: number) => {
-  values = startValues(seed, index, dimension)
+  if (seed !== valuesSeed) values = startValues(seed, index, dimension)
+  valuesSeed = seed
   await run.learner.adopt({ parameters: values, target: null, version: 0, steps: 0, normalisers: [] })
 }
 await adopt(0)
