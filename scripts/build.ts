@@ -75,16 +75,12 @@ function readJson(path: string): Record<string, unknown> {
 }
 
 function writePackage(): void {
-  const { name, version, description, license, type } = readJson(join(root, 'package.json'))
+  const { name, version, description, license, type, peerDependencies, peerDependenciesMeta } = readJson(join(root, 'package.json'))
   const exports = Object.fromEntries(
     ENTRIES.map(([path, module]) => [path, { types: `./lib/${module}.d.ts`, default: `./lib/${module}.js` }]),
   )
   const bin = { grapevine: 'lib/cli/grapevine.cjs' }
   const engines = { node: NODE_RANGE }
-  // The native engine, for who installs it. (Named in our own package.json, npm would not install it for setup-tfjs-node.sh.)
-  const native = '@tensorflow/tfjs-node'
-  const peerDependencies = { [native]: readJson(createRequire(import.meta.url).resolve('@tensorflow/tfjs/package.json')).version }
-  const peerDependenciesMeta = { [native]: { optional: true } }
   const manifest = { name, version, description, license, type, bin, exports, engines, peerDependencies, peerDependenciesMeta }
   writeFileSync(join(out, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
 }

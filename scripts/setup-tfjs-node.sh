@@ -35,7 +35,8 @@ done
 if works 2> /dev/null; then exit 0; fi
 
 # 1. The package without its install script, which would download the library from elsewhere and be removed again when that fails.
-npm install --no-save --no-audit --no-fund --ignore-scripts "@tensorflow/tfjs-node@$tfjs_version" node-api-headers
+# Without --save-dev, npm leaves out what package.json names as an optional peer dependency.
+npm install --no-save --save-dev --no-audit --no-fund --ignore-scripts "@tensorflow/tfjs-node@$tfjs_version" node-api-headers
 
 # 2. The C library: it sits in the wheel's libtensorflow_cc and libtensorflow_framework, next to the headers.
 wheels=${WHEELS:-$(mktemp -d)}

@@ -31,6 +31,7 @@ import { NatNetwork } from '../support/nat.ts'
 import { olderNode } from '../support/older-node.ts'
 import { newerNodes, without } from '../support/platforms.ts'
 import { readmeCommands, typeCommand } from '../support/readme.ts'
+import { WITH_TENSORFLOW } from '../support/tensorflow.ts'
 
 const root = join(import.meta.dirname, '../..')
 const folder = mkdtempSync(join(tmpdir(), 'grapevine-pack-'))
@@ -288,11 +289,17 @@ test('every command of the README works with the installed package', { skip: wit
 test('the installed package runs what it seldom loads: TensorFlow.js and pages', async (context) => {
   const launcher = join(installed, 'lib/cli/grapevine.cjs')
   const network = join(root, 'scripts/examples/my-model.ts')
-  const daemon = TestDaemon.spawn(context, ['start', '--network', network, '--until', 'steps=100'], { launcher })
+  const daemon = TestDaemon.spawn(context, ['start', '--network', network, '--backend', 'wasm', '--until', 'steps=100'], { launcher })
   assert.deepEqual(await daemon.ended, { code: 0, signal: null })
   const page = join(folder, 'simulation.html')
   run(process.execPath, [launcher, 'simulate', '--nodes', '2', '--rounds', '2', '--report', page], folder)
   assert.match(readFileSync(page, 'utf8'), /uPlot/)
+})
+
+test('the installed package trains on the native TensorFlow of the working folder', WITH_TENSORFLOW, async (context) => {
+  const args = ['start', '--algo', 'a2c', '--engine', 'tfjs', '--backend', 'tensorflow', '--until', 'steps=200']
+  const daemon = TestDaemon.spawn(context, args, { launcher: join(installed, 'lib/cli/grapevine.cjs'), cwd: root })
+  assert.deepEqual(await daemon.ended, { code: 0, signal: null })
 })
 
 const snippets = [

@@ -29,7 +29,8 @@ export interface TfjsBackend {
   use(): void
 }
 
-export const INSTALL_NATIVE = 'npm install @tensorflow/tfjs-node'
+/** In a clone, npm leaves out an optional peer dependency unless it is asked for as another kind. */
+export const INSTALL_NATIVE = `npm install ${IS_SOURCE ? '--no-save --save-dev ' : ''}@tensorflow/tfjs-node`
 
 let loaded: LoadedNative = { operations: null, failures: [] }
 
