@@ -65,7 +65,6 @@ export async function bundle(lib: string, entries: readonly string[]): Promise<v
     format: 'esm',
     outdir: lib,
     chunkNames: 'shared/[hash]',
-    external: ['@tensorflow/tfjs-node'],
   }
   const { inputs } = (await bundled({ ...options, plugins: [tfjsApart] })).metafile
   const { outputFiles, metafile } = await bundled({ ...options, plugins: [tfjsApart, fewerChunks(inputs, Object.values(entryPoints))] })
@@ -82,6 +81,9 @@ export async function bundle(lib: string, entries: readonly string[]): Promise<v
   const tfjs = await bundled({
     stdin: { contents: TFJS, resolveDir: root },
     format: 'cjs',
+    // Layers know their class by a string, so names can go. Lines stay short enough for Node to print one.
+    minify: true,
+    lineLimit: 500,
     outfile: join(lib, TFJS_FOLDER, 'tfjs.cjs'),
   })
   const agent = await bundled({ entryPoints: [join(src, `${AGENT}.ts`)], format: 'cjs', outfile: join(lib, `${AGENT}.cjs`) })
