@@ -16,20 +16,20 @@ export function searchBeside(file: string): void {
 }
 
 /**
- * The folders from which packages are resolved, in order. npm's global packages lie beside a folder of commands; the wheel and a clone bring their
+ * The node_modules folders to look in, in order. npm's global packages lie beside a folder of commands; the wheel and a clone bring their
  * own Node, so PATH is searched too.
  */
 export function searchedFolders({ PATH = '', npm_config_prefix, NPM_CONFIG_PREFIX } = process.env): readonly string[] {
   const isWindows = process.platform === 'win32'
   const commands = [dirname(process.execPath), ...PATH.split(delimiter)]
   const prefixes = [npm_config_prefix ?? NPM_CONFIG_PREFIX ?? '', ...(isWindows ? commands : commands.map(dirname))]
-  const global = prefixes.filter(isAbsolute).map((prefix) => (isWindows ? prefix : join(prefix, 'lib')))
-  return [...moduleFolders, process.cwd(), fileURLToPath(ownFile('')), ...global]
+  const global = prefixes.filter(isAbsolute).map((prefix) => join(prefix, isWindows ? '' : 'lib', 'node_modules'))
+  const above = (folder: string) => createRequire(join(folder, 'index.js')).resolve.paths(PACKAGES[0]!) ?? []
+  return [...[...moduleFolders, process.cwd(), fileURLToPath(ownFile(''))].flatMap(above), ...global]
 }
 
 /** The folders of all installed native packages, in the order in which to try them. */
-export function nativePackages(folders = searchedFolders()): readonly string[] {
-  const places = folders.flatMap((folder) => createRequire(join(folder, 'index.js')).resolve.paths(PACKAGES[0]!) ?? [])
+export function nativePackages(places = searchedFolders()): readonly string[] {
   const found = PACKAGES.flatMap((name) => places.map((place) => join(place, name))).filter((folder) => existsSync(folder))
   return [...new Set(found.map((folder) => realpathSync(folder)))]
 }
