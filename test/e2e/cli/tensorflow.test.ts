@@ -29,11 +29,11 @@ test(
     const spawn = (...args: string[]) =>
       TestDaemon.spawn(context, ['start', '--no-http', ...args], { env: { NODE_OPTIONS: '--no-addons' } })
     const [asked, automatic] = [spawn(...NATIVE), spawn('--engine', 'tfjs')]
-      const { code, message } = await asked.event('error', DEADLINE_MS)
+    const { code, message } = await asked.event('error', DEADLINE_MS)
     assert.equal(code, 'engine_unavailable')
     assert.match(message, /^--backend tensorflow cannot be used here: .*tfjs-node cannot be loaded \(.*addon.*\)\. Install it again/)
     assert.notEqual((await asked.ended).code, 0)
-  const warning = await automatic.event('warning', DEADLINE_MS, (event) => event.code === 'backend_broken')
+    const warning = await automatic.event('warning', DEADLINE_MS, (event) => event.code === 'backend_broken')
     assert.match(warning.message, /tfjs-node cannot be loaded \(.*addon.*\)\. TensorFlow\.js uses the backend wasm instead/)
   },
 )
