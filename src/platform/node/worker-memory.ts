@@ -2,6 +2,7 @@
  * The memory of this process's Python workers and of what they started, from Linux's /proc; 0 elsewhere. Other children, such as launched peers, have
  * limits of their own. Mapped files are left out, because the system takes them back before it ends a process.
  */
+import { readFileSync } from 'node:fs'
 import { readdir, readFile } from 'node:fs/promises'
 
 const KIB = 1_024
@@ -27,7 +28,15 @@ async function sum(pids: Iterable<string>, file: string, sizes: RegExp): Promise
 
 async function childrenOf(pid: string): Promise<string[]> {
   const threads = await readdir(`/proc/${pid}/task`).catch(() => [])
-  const lists = await Promise.all(threads.map((thread) => read(pid, `task/${thread}/children`)))
+  // These files never block, and there is one for each thread: through the thread pool each would cost four wake-ups.
+  const lists = threads.map((thread) => {
+    try {
+      return readFileSync(`/proc/${pid}/task/${thread}/children`, 'utf8')
+    } catch {
+      // The thread has ended meanwhile.
+      return ''
+    }
+  })
   return lists.join(' ').match(/\d+/g) ?? []
 }
 

@@ -78,6 +78,13 @@ class Integers(Test):
         return np.full((2, 3), self.steps - 2, np.int32)
 
 
+class Narrow(Test):
+    action_space = Box(-0.1, 0.1, (1,), np.float64)
+
+    def step(self, action):
+        return self.show(), float(action in self.action_space), False, False, {}
+
+
 class Scalar(Test):
     observation_space = Box(0, 9, (), np.float32)
 
@@ -85,5 +92,5 @@ class Scalar(Test):
         return np.float32(self.steps)
 
 
-for entry in (Test, Loud, Greedy, Raises, Broadcasts, Nothing, Speaks, Integers, Scalar):
+for entry in (Test, Loud, Greedy, Raises, Broadcasts, Nothing, Speaks, Integers, Narrow, Scalar):
     gymnasium.register(f"{entry.__name__}-v0", entry_point=entry, reward_threshold=1.5, max_episode_steps=50)

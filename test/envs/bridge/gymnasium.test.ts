@@ -184,6 +184,12 @@ describe('Gymnasium', { skip: withoutGymnasium() }, () => {
     assert.deepEqual([...scalar.out.observations], [1, 1])
   })
 
+  test('actions at float64 bounds that float32 rounds outwards stay in the space', (context) => {
+    const { env, out } = makeOwn(context, 'Narrow')
+    env.step(Float32Array.of(-0.1, 0.1), out)
+    assert.deepEqual([...out.rewards], [1, 1])
+  })
+
   test('environments that print or read do not touch the frames', (context) => {
     for (const name of ['Loud', 'Greedy']) {
       const { env, out } = makeOwn(context, name)

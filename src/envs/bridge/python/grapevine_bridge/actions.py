@@ -45,7 +45,7 @@ class Numbers:
         self.low, self.high = (side.reshape(-1).astype(numpy.float64) for side in (space.low, space.high))
         reach = ROUNDING * numpy.maximum(numpy.abs(self.low), numpy.abs(self.high))
         self.near = numpy.where(numpy.isfinite(reach), reach, 0)
-        # Between these lies what is inside for sure, which two quick looks tell.
+        # Between these lies what is inside for sure, which two quick looks tell: on a few numbers argmin is several times as fast as min.
         self.inside = float(self.low.max(initial=-numpy.inf)), float(self.high.min(initial=numpy.inf))
 
     def read(self, choices, numbers):
@@ -55,7 +55,7 @@ class Numbers:
         """The numbers [rows, size] as actions [rows, ...]."""
         if self.space.dtype.kind != "f":
             own = numpy.clip(numpy.rint(own), self.low, self.high)
-        elif own.min() < self.inside[0] or own.max() > self.inside[1]:
+        elif own.item(own.argmin()) < self.inside[0] or own.item(own.argmax()) > self.inside[1]:
             # What is clearly outside is the environment's to judge.
             own = own.astype(numpy.float64)
             own = numpy.where((own > self.high) & (own <= self.high + self.near), self.high, own)

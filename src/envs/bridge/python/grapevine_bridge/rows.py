@@ -156,7 +156,8 @@ class Rows:
 
     def step(self, payload):
         actions = self.form.read(payload, self.worlds)
-        self.flags[:] = 0
+        if self.ended:
+            self.flags[:] = 0
         self.steps += 1
         overdue = self.attributes.overdue(self.steps, self.worlds)
         self.ended = False
@@ -221,7 +222,7 @@ class Rows:
         self.writers[0](at, observation)
         self.rewards[at] = reward_of(reward)
         self.infos[at] = info
-        if self.form.mask or (info and not self.told_of_masks):
+        if self.form.mask or (self.form.choices and info and not self.told_of_masks):
             self.write_mask(at, world, 0, observation, info, terminated or truncated)
         life_lost = self.form.lives and info.pop(LIFE_LOST, False)
         if terminated or truncated or life_lost:
