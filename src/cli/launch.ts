@@ -16,7 +16,7 @@ import { withTimes } from '../peer/joining/timed.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { availableCores } from '../platform/node/cores.ts'
 import { defaultFolders } from '../platform/node/data-folder.ts'
-import { raiseAhead } from '../platform/node/learner/watched-thread.ts'
+import { allowKernels, raiseAhead } from '../platform/node/learner/watched-thread.ts'
 import { readNetworkModule } from '../platform/node/modules/own-network.ts'
 import { systemRandom } from '../platform/node/random.ts'
 import { tryNetwork } from '../platform/node/threads/preflight.ts'
@@ -131,7 +131,9 @@ async function prepare(withThread: boolean): Promise<void> {
 
 /** Loaded only where it is needed: libp2p and its parts take longer than everything else here. */
 async function loadDaemon(): Promise<CreateDaemon> {
-  return (await import('../daemon/daemon.ts')).createPeer
+  const { createPeer } = await import('../daemon/daemon.ts')
+  allowKernels()
+  return createPeer
 }
 
 async function launcher(io: Io): Promise<CreateDaemon> {

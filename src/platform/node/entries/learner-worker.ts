@@ -8,11 +8,11 @@
  * thread was told is in what it finds there, and else every LEAVE_EVERY_MS, or as often as its size allows.
  */
 
-import { inheritDescriptions } from '../../../envs/python/tasks/description.ts'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { receiveMessageOnPort, workerData } from 'node:worker_threads'
 import { rankKernels } from '../../../engines/wasm/builds.ts'
 import { watchCalls } from '../../../envs/python/life/instances.ts'
+import { inheritDescriptions } from '../../../envs/python/tasks/description.ts'
 import { type Answers, answer, answersOf } from '../../../learn/calls.ts'
 import { CollectingTime } from '../../../learn/collecting-time.ts'
 import { createLearner, type LearnerCore } from '../../../learn/learner.ts'
@@ -29,6 +29,7 @@ import {
   type LearnerMessage,
   type LearnerReply,
   type LearnerThreadData,
+  MAY_COMPILE,
   MESSAGES,
   type ThreadCall,
   type ThreadCallName,
@@ -284,6 +285,7 @@ function sharedVector(length: number): Float32Array {
 
 try {
   inheritKernelRanking()
+  Atomics.wait(mailbox, MAY_COMPILE, 0)
   // Nearly every run uses the kernels, so they are measured while the settings are not known yet.
   if (Atomics.load(mailbox, MESSAGES) === 0) rankKernels()
   Atomics.wait(mailbox, MESSAGES, 0)

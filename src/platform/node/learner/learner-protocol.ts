@@ -2,9 +2,10 @@
  * What the main thread and the learner thread say to each other. Messages travel over a message port; a shared Int32 mailbox counts them, so that
  * the learner sees with one atomic load per update whether there is any, and sleeps on it while it holds. Snapshots lie in shared memory.
  */
-import type { knownDescriptions } from '../../../envs/python/tasks/description.ts'
+
 import type { MessagePort } from 'node:worker_threads'
 import type { KernelBuild } from '../../../engines/wasm/kernels/load.ts'
+import type { knownDescriptions } from '../../../envs/python/tasks/description.ts'
 import type { Learner, LearnerCalls, LearnerDescription, Progress } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { PlainError } from '../threads/thread-errors.ts'
@@ -13,7 +14,12 @@ import type { SharedState } from './shared-state.ts'
 /** Words of the mailbox: messages posted so far, modulo 2^32; beginnings and ends of environment steps so far, so odd while one is being made. */
 export const MESSAGES = 0
 export const STEPPING = 1
-export const MAILBOX_WORDS = 2
+/**
+ * 1 once the thread may compile kernels, which must wait until libp2p is loaded. V8's flags are shared by all threads, and Node 26 aborts if
+ * Noise's WebAssembly is compiled with those of the wide kernels.
+ */
+export const MAY_COMPILE = 2
+export const MAILBOX_WORDS = 3
 
 export interface LearnerThreadData {
   readonly port: MessagePort
@@ -33,7 +39,12 @@ export type ThreadCall = { readonly [Name in ThreadCallName]: { readonly name: N
 
 export type LearnerMessage =
   /** The first one. Answered by `ready` or `failed`. `before`: what happened to the environments in threads that this one replaces. */
-  | { readonly kind: 'build'; readonly settings: LearnerSettings; readonly before: NonNullable<Progress['actors']>; readonly descriptions: ReturnType<typeof knownDescriptions> }
+  | {
+      readonly kind: 'build'
+      readonly settings: LearnerSettings
+      readonly before: NonNullable<Progress['actors']>
+      readonly descriptions: ReturnType<typeof knownDescriptions>
+    }
   /** Answered by `answer` or `refused` with the same id. */
   | { readonly kind: 'call'; readonly id: number; readonly call: ThreadCall }
   | { readonly kind: 'stop' }

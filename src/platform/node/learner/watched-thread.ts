@@ -3,9 +3,10 @@
  * lost when it crashes, ends by itself, or hangs: one step of its environments that does not end for `hangMs`. Its owner is told of a loss once,
  * and never after `leave`.
  */
-import { knownDescriptions } from '../../../envs/python/tasks/description.ts'
+
 import { MessageChannel, type MessagePort, receiveMessageOnPort, type Worker } from 'node:worker_threads'
 import { endThread } from '../../../envs/python/life/threads.ts'
+import { knownDescriptions } from '../../../envs/python/tasks/description.ts'
 import type { Progress } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { GrapevineError } from '../../../util/errors.ts'
@@ -14,7 +15,15 @@ import { startWorker } from '../entries/start-worker.ts'
 import { LEARNER_WATCH_MS } from '../limits.ts'
 import { shareKernelRanking } from '../threads/kernel-ranking.ts'
 import { crashed, restoredError } from '../threads/thread-errors.ts'
-import { type LearnerMessage, type LearnerReply, type LearnerThreadData, MAILBOX_WORDS, MESSAGES, STEPPING } from './learner-protocol.ts'
+import {
+  type LearnerMessage,
+  type LearnerReply,
+  type LearnerThreadData,
+  MAILBOX_WORDS,
+  MAY_COMPILE,
+  MESSAGES,
+  STEPPING,
+} from './learner-protocol.ts'
 
 type Ready = Extract<LearnerReply, { kind: 'ready' }>
 type Failed = Extract<LearnerReply, { kind: 'failed' }>
@@ -40,8 +49,15 @@ let ahead: RaisedThread | null = null
 
 /** Lets the thread of the next `raiseLearnerThread` load now. Until then it keeps no process alive. */
 export function raiseAhead(): void {
-  ahead = raiseLearnerThread()
+  ahead ??= startThread()
   ahead.worker.unref()
+}
+
+/** Lets a thread rank its kernels, by default the one that was raised ahead. Not before libp2p is loaded: see MAY_COMPILE. */
+export function allowKernels(thread: RaisedThread | null = ahead): void {
+  if (thread === null) return
+  Atomics.store(thread.mailbox, MAY_COMPILE, 1)
+  Atomics.notify(thread.mailbox, MAY_COMPILE)
 }
 
 /** May come long before the settings are known: a third of a learner's start is done meanwhile. Who gives it up terminates its worker. */
@@ -49,6 +65,7 @@ export function raiseLearnerThread(): RaisedThread {
   const thread = ahead ?? startThread()
   ahead = null
   thread.worker.ref()
+  allowKernels(thread)
   return thread
 }
 
