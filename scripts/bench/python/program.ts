@@ -33,7 +33,12 @@ export async function startPython(
 }
 
 /** As `startPython`, with `script` relative to scripts/bench. Throws where it does not start. */
-export async function requirePython(python: string, script: string, args: readonly unknown[] = [], options: { detached?: boolean } = {}): Promise<PythonProgram> {
+export async function requirePython(
+  python: string,
+  script: string,
+  args: readonly unknown[] = [],
+  options: { detached?: boolean } = {},
+): Promise<PythonProgram> {
   const path = join(import.meta.dirname, '..', script)
   const program = await startPython(python, path, args.map(String), options)
   if (program !== null) return program
