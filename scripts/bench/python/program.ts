@@ -14,7 +14,7 @@ export interface PythonProgram {
 }
 
 /** null: it ended before it said a word, or there is no such Python. `detached`: in a group of processes of its own. */
-export async function startPython(
+async function startPython(
   python: string,
   script: string,
   args: readonly string[] = [],
