@@ -36,8 +36,6 @@ export interface KernelExports {
   rmsprop(parameters: number, gradient: number, square: number, count: number, coefficients: number): void
   adam(parameters: number, gradient: number, first: number, second: number, count: number, coefficients: number): void
   repack(direction: number, packed: number, plain: number, rows: number, columns: number, column: number, panel: number): void
-  /** Multiply-adds in registers, 64 operations a round: the machine's peak. */
-  peak(rounds: number): number
 }
 
 export interface Kernels {

@@ -31,7 +31,7 @@ function open(): Addon {
     const digest = sourcesDigest()
     if (digest === null || isFrom(readFileSync(ADDON_FILE), digest)) process.dlopen(module, ADDON_FILE)
   } catch {
-    // Not built for this system, or addons are forbidden: the banner names the kernels that run instead.
+    // Not built for this system, or addons are forbidden.
   }
   return module.exports
 }

@@ -2,5 +2,4 @@
 export { axpy, dot, follow } from './arrays'
 export { adam, rmsprop, sgd } from './optimisers'
 export { repack } from './packing'
-export { peak } from './peak'
 export { run } from './program'
