@@ -42,6 +42,14 @@ test('a key stays one short line of text', () => {
   assert.deepEqual(readInfo(info), info)
 })
 
+test('success stands in for a missing is_success, and stays a metric of its own', () => {
+  assert.deepEqual(readInfo({ success: true }), { success: 1, is_success: 1 })
+  assert.deepEqual(readInfo({ success: true, is_success: false }), { success: 1, is_success: 0 })
+  assert.deepEqual(readInfo({ success: 7 }), { success: 7 })
+  const many = Object.fromEntries(Array.from({ length: 100 }, (_, i) => [`key${i}`, i]))
+  assert.equal(readInfo({ ...many, success: 0 })?.is_success, 0)
+})
+
 test('32 names at most, the first that came, and is_success among them whenever it comes', () => {
   const episodes = recorded([keys(1_000), keys(5, 'later')])
   assert.deepEqual(episodes.infos, { info: keys(32) })
@@ -122,6 +130,7 @@ test('until success waits for a whole window, and counts episodes without the ke
   assert.deepEqual(watched(times(120, won)), ['100 success'])
   assert.deepEqual(watched([...times(50, lost), ...times(120, won)]), ['140 success'])
   assert.deepEqual(watched([...times(50, {}), ...times(120, won)]), ['1 no_success', '100 success_unreported', '140 success'])
-  assert.deepEqual(watched(times(120, { success: 1 })), ['1 no_success', '100 failed no_success'])
+  assert.deepEqual(watched(times(120, { success: 1 })), ['100 success'])
+  assert.deepEqual(watched(times(120, { won: 1 })), ['1 no_success', '100 failed no_success'])
   assert.deepEqual(watched(times(120, won), recorded(times(500, {}))), ['501 success_unreported', '590 success'])
 })

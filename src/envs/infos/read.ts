@@ -5,6 +5,9 @@ import { INFO_NAME_CHARACTERS_MAX, INFO_NAMES_MAX, NUMBER_MAX } from '../limits.
 /** The key of the success rate, as in Gymnasium-Robotics and Stable-Baselines3. */
 export const SUCCESS = 'is_success'
 
+/** The key in PointMaze, AntMaze and Meta-World. It stands in for a missing `is_success` where it is from 0 to 1, and so is no count. */
+const OTHER_SUCCESS = 'success'
+
 /** A copy of `is_success` and of the first INFO_NAMES_MAX other finite numbers and booleans; undefined where there are none. Reading it again changes nothing. */
 export function readInfo(info: unknown): EpisodeInfo | undefined {
   if (typeof info !== 'object' || info === null || Array.isArray(info) || ArrayBuffer.isView(info)) return undefined
@@ -14,7 +17,8 @@ export function readInfo(info: unknown): EpisodeInfo | undefined {
     if (value !== null) found.set(nameOf(key), value)
     if (found.size === INFO_NAMES_MAX) break
   }
-  const success = numberAt(info, SUCCESS)
+  const other = numberAt(info, OTHER_SUCCESS)
+  const success = numberAt(info, SUCCESS) ?? (other !== null && other >= 0 && other <= 1 ? other : null)
   if (success !== null) found.set(SUCCESS, success)
   return found.size === 0 ? undefined : Object.fromEntries(found)
 }

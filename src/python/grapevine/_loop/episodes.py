@@ -7,7 +7,8 @@ from collections import deque
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-SUCCESS = "is_success"
+#: The keys that the daemon may take the success rate from.
+SUCCESS = ("is_success", "success")
 #: Episodes whose infos are told: the daemon averages over as many.
 WINDOW = 100
 #: Names beside `is_success` that are told of one: the daemon keeps as many.
@@ -42,10 +43,10 @@ class Episodes:
 
 
 def numbers_of(info: object) -> dict[str, float]:
-    """A copy of `is_success` and of the first other finite numbers and booleans."""
+    """A copy of `is_success`, of `success` and of the first other finite numbers and booleans."""
     found: dict[str, float] = {}
     for key, value in info.items() if isinstance(info, Mapping) else ():
-        number = _number(value) if key == SUCCESS or (isinstance(key, str) and len(found) <= NAMES_MAX) else None
+        number = _number(value) if key in SUCCESS or (isinstance(key, str) and len(found) <= NAMES_MAX) else None
         if number is not None:
             found[key if len(key) <= 2 * KEY_END_CHARACTERS else key[:KEY_END_CHARACTERS] + key[-KEY_END_CHARACTERS:]] = number
     return found

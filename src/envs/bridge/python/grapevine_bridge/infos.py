@@ -9,6 +9,8 @@ from typing import Any
 from .observations import NUMBER_MAX
 
 SUCCESS = "is_success"
+#: Always sent too, since it may stand in for `is_success`: envs/infos/read.ts.
+OTHER_SUCCESS = "success"
 #: Names beside `is_success` that are sent: as many as the other side keeps (INFO_NAMES_MAX).
 NAMES_MAX = 32
 #: Characters that are sent of each end of a long key; the other side keeps fewer.
@@ -16,7 +18,7 @@ KEY_END_CHARACTERS = 64
 
 
 def numbers_of(info: Any) -> dict[str, float]:
-    """A copy of `is_success` and of the first others that are finite."""
+    """A copy of `is_success`, of `success` and of the first others that are finite."""
     found: dict[str, float] = {}
     if not isinstance(info, Mapping):
         return found
@@ -27,9 +29,10 @@ def numbers_of(info: Any) -> dict[str, float]:
         found[key if len(key) <= 2 * KEY_END_CHARACTERS else key[:KEY_END_CHARACTERS] + key[-KEY_END_CHARACTERS:]] = number
         if len(found) == NAMES_MAX:
             break
-    success = _number(info[SUCCESS]) if SUCCESS in info else None
-    if success is not None:
-        found[SUCCESS] = success
+    for key in (OTHER_SUCCESS, SUCCESS):
+        success = _number(info[key]) if key in info else None
+        if success is not None:
+            found[key] = success
     return found
 
 
