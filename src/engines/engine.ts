@@ -78,6 +78,8 @@ export interface Critics extends Passes {
   readonly actions: Float32Array
   /** Whether layers normalise over the batch of a `forward`, so that a row's output depends on the other rows. */
   readonly normalisesBatches: boolean
+  /** Views of what the last `forward` measured: for each such layer, the means [units] and then 1 / standard deviation [units]. */
+  readonly batchStatistics: readonly Float32Array[]
   /** As `forward`, but those layers keep the statistics of the last one. */
   forwardHeld(parameters: Arena, observations: Float32Array, batch: number): void
   /**

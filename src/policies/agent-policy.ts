@@ -4,7 +4,7 @@ import { ownAction, paddedMask, paddedObservation } from '../envs/agents/roles.t
 import { allowedFlags, maskLayout } from '../envs/module/masks.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { requireLength } from '../util/shapes.ts'
-import { batched, requireChoices } from './inside.ts'
+import { batched, requireChoices, requireContinuous } from './inside.ts'
 import { type ActOptions, type LookOptions, type Policy, warnOfMask } from './trained-policy.ts'
 
 /**
@@ -41,6 +41,14 @@ export function forAgent(policy: Policy, agent: string | number): Policy {
       requireChoices(role.choices)
       return policy.probabilities(...padded(observation, options)).filter((_, i) => isOwn[i])
     }),
+    meanAndStd: batched((observation, options: LookOptions) => {
+      requireContinuous(role.numbers.length)
+      const { mean, std } = policy.meanAndStd(...padded(observation, options, false))
+      return { mean: Float32Array.from(role.numbers, (i) => mean[i]!), std: Float32Array.from(role.numbers, (i) => std[i]!) }
+    }),
+    qValues: batched((observation, options: LookOptions) =>
+      policy.qValues(...padded(observation, options, false)).filter((_, i) => isOwn[i]),
+    ),
     value: batched((observation, options: LookOptions) => policy.value(...padded(observation, options, false))),
   }
 }

@@ -1,7 +1,8 @@
-/** Action probabilities and values from the outputs of a policy's network; python/grapevine/_inside.py does the same. */
-import type { PolicyFacts } from '../ports/policy.ts'
+/** Action distributions and values from the outputs of a policy's network; python/grapevine/_inside.py does the same. */
+import type { ForwardPass } from '../learn/networks/forward.ts'
+import type { ActionStage, PolicyFacts } from '../ports/policy.ts'
 import { GrapevineError } from '../util/errors.ts'
-import { exp } from '../util/maths.ts'
+import { exp, tanh } from '../util/maths.ts'
 import { requireLength } from '../util/shapes.ts'
 import { choicesIn } from './observing.ts'
 
@@ -10,7 +11,17 @@ export interface Seen {
   readonly facts: PolicyFacts
   /** 1 for each discrete action that is allowed. */
   readonly mask: Uint8Array
+  /** What the network read. */
+  readonly input: Float32Array
+  /** Of SAC, where its file holds them. */
+  readonly critics: ForwardPass | undefined
   output(name: string): Float32Array | null
+}
+
+/** A diagonal Gaussian, with one element for each continuous action. */
+export interface MeanAndStd {
+  readonly mean: Float32Array
+  readonly std: Float32Array
 }
 
 /** A function of one observation, or of an array of them with an array of masks. */
@@ -36,7 +47,7 @@ export function batched<Options extends { readonly actionMask?: unknown }, Resul
 
 /** Throws `usage` where there are no discrete actions. */
 export function requireChoices(choices: readonly number[]): void {
-  if (choices.length === 0) throw new GrapevineError('usage', 'local', 'Continuous actions have no probabilities; draw samples with act.')
+  if (choices.length === 0) throw new GrapevineError('usage', 'local', 'Continuous actions have no probabilities; call meanAndStd.')
 }
 
 /** In the order of a flat mask. */
@@ -56,25 +67,69 @@ export function probabilitiesIn({ facts, mask, output }: Seen): Float32Array {
   return Float32Array.from(parts)
 }
 
+/** Throws `usage` where there are no continuous actions. */
+export function requireContinuous(size: number): void {
+  if (size === 0) throw new GrapevineError('usage', 'local', 'Discrete actions have no mean and standard deviation; call probabilities.')
+}
+
+export function gaussianIn({ facts: { action }, output }: Seen): MeanAndStd {
+  requireContinuous(action.kind === 'discrete' ? 0 : action.size)
+  const { stages } = action as { readonly stages: readonly ActionStage[] }
+  let [mean, std] = [output('mean')!.slice(), output('logStd')!.map(exp)]
+  for (const stage of stages) {
+    if (stage.kind === 'squash')
+      return { mean, std: std.map((value) => Math.min(Math.max(value, exp(stage.logStd[0])), exp(stage.logStd[1]))) }
+    if (stage.kind !== 'rescale') continue
+    const { from, low, high } = stage
+    const slope = (i: number) => (high[i]! - low[i]!) / (from[1] - from[0])
+    mean = mean.map((value, i) => low[i]! + slope(i) * (value - from[0]))
+    std = std.map((value, i) => Math.abs(slope(i)) * value)
+  }
+  return { mean, std }
+}
+
 /** In the units of the environment's rewards. Throws `usage` where the file does not hold it. */
-export function valueIn({ facts, mask, output }: Seen): number {
+export function valueIn(seen: Seen): number {
+  const q = learnedQ(seen)
+  return inRewardUnits(seen.facts, q === null ? (seen.output('value')?.[0] ?? softValue(seen)) : largest(q))
+}
+
+/** In the units of the environment's rewards. Throws `usage` unless the policy is a DQN. */
+export function qValuesIn(seen: Seen): Float32Array {
+  const q = learnedQ(seen)
+  if (q !== null) return Float32Array.from(q, (value) => inRewardUnits(seen.facts, value))
+  const message = `A policy of ${seen.facts.algorithm} has no Q value for each action, as DQN (apex) has; call value for its expected return.`
+  throw new GrapevineError('usage', 'local', message)
+}
+
+/** Minus infinity for a forbidden action; null: the policy is no DQN. */
+function learnedQ({ mask, output }: Seen): number[] | null {
   const [value, advantages] = [output('value')?.[0], output('advantage')]
   const mean = advantages === null ? 0 : advantages.reduce((a, b) => a + b) / advantages.length
   const q = advantages?.map((advantage) => value! + advantage - mean) ?? output('q')
-  const best = q === null ? value : largest(masked(q, mask))
-  if (best === undefined)
-    throw new GrapevineError(
-      'usage',
-      'local',
-      `A policy of ${facts.algorithm} has no value function, since its critics stay in training; grapevine eval measures its return.`,
-    )
-  if (facts.rewardScale === undefined && facts.wrappers.some(({ id }) => id === 'normaliseRewards'))
+  return q === null ? null : masked(q, mask)
+}
+
+/** Of SAC: the smaller of the two critics' Q values for the deterministic action. */
+function softValue({ input, critics, output }: Seen): number {
+  if (critics === undefined) {
+    const message =
+      'This policy was saved without its critics, so it has no value. Take it from a checkpoint of the peer that trained it; a run of version 0.3 or earlier must first train a little further.'
+    throw new GrapevineError('usage', 'local', message)
+  }
+  critics.run(Float32Array.from([...input, ...output('mean')!.map(tanh)]))
+  return Math.min(critics.output('q1')![0]!, critics.output('q2')![0]!)
+}
+
+/** The one place where the output of a critic becomes a return in the environment's units. */
+function inRewardUnits({ rewardScale, wrappers }: PolicyFacts, learned: number): number {
+  if (rewardScale === undefined && wrappers.some(({ id }) => id === 'normaliseRewards'))
     throw new GrapevineError(
       'usage',
       'local',
       "This policy's file is of an earlier version, without the scale of its values; export it again.",
     )
-  return best * (facts.rewardScale ?? 1)
+  return learned * (rewardScale ?? 1)
 }
 
 function masked(scores: Float32Array, mask: Uint8Array): number[] {

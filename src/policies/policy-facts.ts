@@ -8,6 +8,7 @@ import { actionBounds } from '../envs/wrappers/actions.ts'
 import { wrapFor } from '../envs/wrappers/channels-first.ts'
 import { gridOf } from '../envs/wrappers/grid.ts'
 import type { Moments } from '../envs/wrappers/moments.ts'
+import { MOST_MEAN_RETURN } from '../envs/wrappers/normalise.ts'
 import { brightnesses } from '../envs/wrappers/pictures.ts'
 import { normalisedSpans } from '../envs/wrappers/spans.ts'
 import { stackedRuns } from '../envs/wrappers/time.ts'
@@ -50,7 +51,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
     const planes = wrapper.id === 'grid' ? gridOf(inner.observationSpace, wrapper.options).planes : null
     if (planes !== null) observe.push({ kind: 'transpose', ...planes })
     if (wrapper.id === 'frameStack') observe.push(stacking(wrapper, inner.observationSpace))
-    if (wrapper.id === 'normaliseRewards' && !wrapper.options.deferred) rewardScale = deviation(wrapper, normalisers[moments])
+    if (wrapper.id === 'normaliseRewards') rewardScale = deviation(wrapper, normalisers[moments])
     if (wrapper.id.startsWith('normalise')) moments++
     if (wrapper.id === 'clipAction') act.unshift(clipping(inner.actionSpace))
     if (wrapper.id === 'rescaleAction') act.unshift(rescaling(wrapper, inner.actionSpace))
@@ -96,8 +97,11 @@ function normalisation({ options }: WrapperUse, space: BoxSpace, moments: Moment
   return { kind: 'normalise', ...runs, clip, epsilon, mean: [...mean], variance }
 }
 
-function deviation({ options: { epsilon = 1e-8 } }: WrapperUse, moments: Moments | undefined): number {
-  return moments?.count ? Math.sqrt(moments.m2[0]! / moments.count + Number(epsilon)) : 1
+/** What the wrapper normaliseRewards divides rewards by. */
+function deviation({ options: { epsilon = 1e-8, deferred } }: WrapperUse, moments: Moments | undefined): number {
+  if (!moments?.count) return 1
+  const least = deferred ? moments.mean[0]! / MOST_MEAN_RETURN : 0
+  return Math.sqrt(Math.max(moments.m2[0]! / moments.count, least * least) + Number(epsilon))
 }
 
 function stacking({ options }: WrapperUse, space: BoxSpace): ObservationStage {

@@ -12,7 +12,7 @@ import { GrapevineError } from '../util/errors.ts'
 import { tanh } from '../util/maths.ts'
 import { type SeededRandom, seededRandom } from '../util/random.ts'
 import { requireLength } from '../util/shapes.ts'
-import { type Batched, batched, probabilitiesIn, type Seen, valueIn } from './inside.ts'
+import { type Batched, batched, gaussianIn, type MeanAndStd, probabilitiesIn, qValuesIn, type Seen, valueIn } from './inside.ts'
 import { choicesIn, observedWidth, type Stage, stagesOf } from './observing.ts'
 
 /** How an action is chosen. */
@@ -33,7 +33,7 @@ export interface ActOptions {
   readonly reward?: number | undefined
 }
 
-/** Of `probabilities` and `value`. */
+/** Of `probabilities`, `meanAndStd`, `value` and `qValues`. */
 export type LookOptions = Pick<ActOptions, 'actionMask' | 'episodeStart' | 'reward'>
 
 /** A trained policy that plays one episode at a time. */
@@ -44,8 +44,15 @@ export interface Policy {
   act(observation: ArrayLike<number>, options?: ActOptions): number | Float32Array
   /** With which the next `act` would take each discrete action, in the order of a flat mask. Stacked frames and a recurrent state do not advance. */
   readonly probabilities: Batched<LookOptions, Float32Array>
-  /** The discounted return that the critic expects, in the units of the rewards; of DQN, the best allowed Q value. No state advances. SAC has none. */
+  /** The Gaussian that continuous actions are drawn from: in the environment's units and before clipping, or for SAC before tanh. No state advances. */
+  readonly meanAndStd: Batched<LookOptions, MeanAndStd>
+  /**
+   * The discounted return that the critic expects, in the units of the rewards. For DQN it is the best allowed Q value, and for SAC the smaller Q value
+   * of the deterministic action. No state advances.
+   */
   readonly value: Batched<LookOptions, number>
+  /** Of DQN: the Q value of each action in the units of the rewards, and minus infinity for a forbidden one. No state advances. */
+  readonly qValues: Batched<LookOptions, Float32Array>
   /** An episode begins, or with `trialEpisodes` a trial: what was seen before is forgotten. */
   reset(): void
 }
@@ -75,10 +82,10 @@ interface Acting {
 }
 
 /** The policy of a file that was read. */
-export function policyOf({ facts, parameters }: PolicyFile, { pass, random, after }: Acting = {}): TrainedPolicy {
+export function policyOf(file: PolicyFile, { pass, random, after }: Acting = {}): TrainedPolicy {
   const made = new NetworkPolicy(
-    { facts, parameters },
-    pass ?? new ForwardPass(facts, parameters, ACTING_OUTPUTS),
+    file,
+    pass ?? new ForwardPass(file.facts, file.parameters, ACTING_OUTPUTS),
     random ?? seededRandom(0, 'policy'),
   )
   if (after instanceof NetworkPolicy) made.continueFrom(after)
@@ -114,9 +121,10 @@ class NetworkPolicy implements TrainedPolicy {
   #taken: readonly number[] = []
   /** Episodes since the last reset in which it has acted. */
   #episodes = 0
-  readonly #parameters: Float32Array
+  readonly #file: PolicyFile
   /** A copy that computes the value too, and whose state may be overwritten. */
   #probe: NetworkPolicy | undefined
+  #critics: ForwardPass | undefined
 
   readonly probabilities = batched((observation, options: LookOptions) => {
     if (options.actionMask === undefined && this.facts.masked) warnOfMask(this)
@@ -125,8 +133,13 @@ class NetworkPolicy implements TrainedPolicy {
 
   readonly value = batched((observation, options: LookOptions) => valueIn(this.#look(observation, options)))
 
-  constructor({ facts, parameters }: PolicyFile, forward: Pass, random: SeededRandom) {
-    this.#parameters = parameters
+  readonly qValues = batched((observation, options: LookOptions) => qValuesIn(this.#look(observation, options)))
+
+  readonly meanAndStd = batched((observation, options: LookOptions) => gaussianIn(this.#look(observation, options)))
+
+  constructor(file: PolicyFile, forward: Pass, random: SeededRandom) {
+    const { facts } = file
+    this.#file = file
     this.facts = facts
     this.#random = random
     this.#forward = forward
@@ -161,19 +174,20 @@ class NetworkPolicy implements TrainedPolicy {
   }
 
   #look(observation: ArrayLike<number>, options: LookOptions): Seen {
-    const [facts, parameters] = [this.facts, this.#parameters]
+    const { facts, parameters, critics } = this.#file
+    this.#critics ??= critics && new ForwardPass(critics, critics.parameters)
     this.#probe ??= new NetworkPolicy({ facts, parameters }, new ForwardPass(facts, parameters), this.#random)
     const probe = this.#probe
     probe.continueFrom(this)
     probe.#observed.set(this.#observed)
     probe.#episodes = this.#episodes
     probe.#mask.fill(1)
-    probe.#see(observation, options)
-    return { facts, mask: probe.#mask, output: (name) => probe.#forward.output(name) }
+    const input = probe.#see(observation, options)
+    return { facts, input, critics: this.#critics, mask: probe.#mask, output: (name) => probe.#forward.output(name) }
   }
 
-  /** Runs the network on the next observation. */
-  #see(observation: ArrayLike<number>, { actionMask, episodeStart = false, reward }: LookOptions): void {
+  /** Runs the network on the next observation, and returns the network's input. */
+  #see(observation: ArrayLike<number>, { actionMask, episodeStart = false, reward }: LookOptions): Float32Array {
     if (typeof observation !== 'object' || observation === null) {
       throw new GrapevineError('shape', 'local', `act takes an observation of ${this.#width} numbers, not ${observation}.`)
     }
@@ -196,6 +210,7 @@ class NetworkPolicy implements TrainedPolicy {
     let x = this.#observed
     for (const stage of this.#stages) x = stage.apply(x)
     this.#forward.run(x)
+    return x
   }
 
   get sampled(): Float32Array {

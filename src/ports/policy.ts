@@ -1,6 +1,6 @@
 /** A trained policy as plain values: all that acting needs, and where it came from. JSON but for the arrays. */
 import type { StatedEnvironment } from './files.ts'
-import type { Activation, NetworkSpec } from './model.ts'
+import type { Activation, NetworkSpec, Slice } from './model.ts'
 
 /** What happens to an observation before the network sees it, in this order. */
 export type ObservationStage =
@@ -147,3 +147,5 @@ export interface PolicyFile {
   /** Canonical [parameterCount]. */
   readonly parameters: Float32Array
 }
+  /** Of SAC, for `value`: a network with the outputs `q1` and `q2`, whose input is that of the actor followed by an action from -1 to 1. */
+  readonly critics?: { readonly network: NetworkSpec; readonly slices: readonly Slice[]; readonly parameters: Float32Array }

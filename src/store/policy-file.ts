@@ -2,7 +2,7 @@
  * A trained policy as a safetensors file: one tensor for each named slice of its network, and in the metadata, as JSON, what acting needs.
  * Reading runs in Node and in a browser. Throws `bad_policy` where a file is none.
  */
-import type { Slice } from '../ports/model.ts'
+import type { NetworkSpec, Slice } from '../ports/model.ts'
 import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
 import type { TensorFile } from '../ports/tensors.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -11,12 +11,21 @@ import { malformedField } from './policy-check.ts'
 
 const FORMAT = 'grapevine policy 1'
 
+/** Before the names of the tensors of `PolicyFile.critics`. It differs from a replica's `critics/`, so that no run takes them as initial weights. */
+export const CRITICS_PREFIX = 'soft-q/'
+
 /** To be sealed. `slices`: of the network, whose parameters are canonical. */
-export function policyTensors({ facts, parameters }: PolicyFile, slices: readonly Slice[]): TensorFile {
-  const tensors = Object.fromEntries(
-    slices.map(({ name, shape, offset, length }) => [name, { shape, data: parameters.slice(offset, offset + length) }]),
+export function policyTensors({ facts, parameters, critics }: PolicyFile, slices: readonly Slice[]): TensorFile {
+  return {
+    tensors: { ...tensorsOf(parameters, slices, ''), ...(critics && tensorsOf(critics.parameters, critics.slices, CRITICS_PREFIX)) },
+    metadata: { format: FORMAT, policy: JSON.stringify(facts), ...(critics && { critics: JSON.stringify(critics.network) }) },
+  }
+}
+
+function tensorsOf(parameters: Float32Array, slices: readonly Slice[], prefix: string): TensorFile['tensors'] {
+  return Object.fromEntries(
+    slices.map(({ name, shape, offset, length }) => [prefix + name, { shape, data: parameters.slice(offset, offset + length) }]),
   )
-  return { tensors, metadata: { format: FORMAT, policy: JSON.stringify(facts) } }
 }
 
 export function isPolicy({ metadata }: TensorFile): boolean {
@@ -30,19 +39,26 @@ export function requireDigest(carried: string, actual: string): void {
 }
 
 /** `slicesOf`: the slices of a network, with which its tensors must agree. */
-export function decodePolicy(bytes: Uint8Array, slicesOf: (network: PolicyFacts['network']) => readonly Slice[]): PolicyFile {
+export function decodePolicy(bytes: Uint8Array, slicesOf: (network: NetworkSpec) => readonly Slice[]): PolicyFile {
   const file = opened(bytes)
   if (!isPolicy(file)) throw bad(`it is "${file.metadata.format ?? 'of another program'}" where "${FORMAT}" is read`)
-  const facts = parsed(file.metadata.policy ?? '')
-  const slices = slicesIn(facts, slicesOf)
+  const facts = checked(parsed(file.metadata.policy ?? ''))
+  const parameters = parametersIn(file, slicesIn(facts.network, slicesOf), '')
+  if (file.metadata.critics === undefined) return { facts, parameters }
+  const network = parsed(file.metadata.critics) as NetworkSpec
+  const slices = slicesIn(network, slicesOf)
+  return { facts, parameters, critics: { network, slices, parameters: parametersIn(file, slices, CRITICS_PREFIX) } }
+}
+
+function parametersIn({ tensors }: TensorFile, slices: readonly Slice[], prefix: string): Float32Array {
   const parameters = new Float32Array(slices.reduce((sum, { length }) => sum + length, 0))
   for (const { name, shape, offset } of slices) {
-    const tensor = file.tensors[name]
+    const tensor = tensors[prefix + name]
     if (!(tensor?.data instanceof Float32Array) || String(tensor.shape) !== String(shape))
-      throw bad(`its tensor "${name}" is missing or has another shape`)
+      throw bad(`its tensor "${prefix}${name}" is missing or has another shape`)
     parameters.set(tensor.data, offset)
   }
-  return { facts, parameters }
+  return parameters
 }
 
 function opened(bytes: Uint8Array): TensorFile {
@@ -53,20 +69,22 @@ function opened(bytes: Uint8Array): TensorFile {
   }
 }
 
-function parsed(text: string): PolicyFacts {
-  let facts: unknown
+function parsed(text: string): unknown {
   try {
-    facts = JSON.parse(text)
+    return JSON.parse(text)
   } catch {
     throw bad('its description of the policy is no JSON')
   }
+}
+
+function checked(facts: unknown): PolicyFacts {
   const malformed = malformedField(facts)
   if (malformed !== null) throw bad(`its description of the policy has a malformed ${malformed}`)
   return facts as PolicyFacts
 }
 
 /** Throws `bad_network` of a network that cannot be, and `bad_policy` of what is none. */
-function slicesIn({ network }: PolicyFacts, slicesOf: (network: PolicyFacts['network']) => readonly Slice[]): readonly Slice[] {
+function slicesIn(network: NetworkSpec, slicesOf: (network: NetworkSpec) => readonly Slice[]): readonly Slice[] {
   try {
     return slicesOf(network)
   } catch (error) {

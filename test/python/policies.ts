@@ -14,6 +14,7 @@ interface Case {
   readonly action: PolicyFacts['action']
   readonly observationShape?: readonly number[]
   readonly graph?: NetworkGraph
+  readonly critics?: NetworkSpec
   readonly masked?: boolean
   readonly trialEpisodes?: number
 }
@@ -92,6 +93,8 @@ const CASES: Readonly<Record<string, Case>> = {
   },
   'numbers that tanh squashes': {
     network: plain(5, head('mean', 2), head('logStd', 2)),
+    critics: plain(7, head('q1', 1), head('q2', 1)),
+    observe: [normalise(5)],
     action: {
       ...{ kind: 'box', size: 2 },
       stages: [
@@ -152,9 +155,10 @@ const STEPS = 12
 /** For each case its file, and two episodes with what was seen, allowed and done. */
 export async function recorded() {
   const cases = []
-  for (const [name, { network, observe = [], masked, ...rest }] of Object.entries(CASES)) {
+  for (const [name, { network, observe = [], masked, critics, ...rest }] of Object.entries(CASES)) {
     const policy = { facts: { ...facts(network, observe), ...rest, rewardScale: 2 }, parameters: someParameters(network, 3) }
-    const bytes = sealTensors(policyTensors(policy, layout(network).slices))
+    const ofSac = critics && { critics: { network: critics, slices: layout(critics).slices, parameters: someParameters(critics, 4) } }
+    const bytes = sealTensors(policyTensors({ ...policy, ...ofSac }, layout(network).slices))
     const loaded = await loadPolicy(bytes)
     const width = policy.facts.observationShape.reduce((a, b) => a * b, 1)
     const episodes = [1, 2].map((seed) => {
@@ -167,7 +171,10 @@ export async function recorded() {
           rest.trialEpisodes === undefined ? {} : { episodeStart: step % (STEPS / rest.trialEpisodes) === 0, reward: seed - (step % 3) }
         const options = { actionMask: mask, ...trial }
         const probabilities = rest.action.kind === 'box' ? undefined : [...loaded.probabilities(observation, options)]
-        const value = network.heads.some((one) => ['value', 'q'].includes(one.name)) ? loaded.value(observation, options) : undefined
+        const has = (...names: string[]) => network.heads.some((one) => names.includes(one.name))
+        const value = has('value', 'q') || critics ? loaded.value(observation, options) : undefined
+        const qValues = has('advantage', 'q') ? [...loaded.qValues(observation, options)] : undefined
+        const gaussian = has('mean') ? loaded.meanAndStd(observation, options) : undefined
         const action = loaded.act(observation, { deterministic: true, ...options })
         return {
           observation: [...observation],
@@ -175,6 +182,8 @@ export async function recorded() {
           ...trial,
           probabilities,
           value,
+          q_values: qValues,
+          mean_and_std: gaussian && [[...gaussian.mean], [...gaussian.std]],
           action: typeof action === 'number' ? action : [...action],
         }
       })

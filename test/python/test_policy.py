@@ -13,6 +13,7 @@ from grapevine.policy import BadPolicy, load_policy
 
 FOLDER = Path(os.environ["GRAPEVINE_POLICIES"])
 CASES = json.loads((FOLDER / "cases.json").read_text())
+LOOKS = {"probabilities", "mean_and_std", "value", "q_values"}
 
 
 def column(steps, name):
@@ -30,7 +31,7 @@ class SameActions(unittest.TestCase):
             for episode in each["episodes"]:
                 policy.reset()
                 for step in episode:
-                    for name in step.keys() & {"probabilities", "value"}:
+                    for name in step.keys() & LOOKS:
                         found = getattr(policy, name)(step["observation"], step.get("mask"), episode_start=step.get("episodeStart"), reward=step.get("reward"))
                         np.testing.assert_allclose(found, step[name], rtol=1e-4, atol=1e-5, err_msg=each["name"])
                     action, _ = policy.predict(step["observation"], None, step.get("episodeStart"), True, step.get("mask"), step.get("reward"))
@@ -43,8 +44,9 @@ class SameActions(unittest.TestCase):
             for steps in [*zip(*each["episodes"]), *zip(*each["episodes"])]:
                 observations = column(steps, "observation").reshape(2, *policy.facts["observationShape"])
                 starts = column(steps, "episodeStart") if "reward" in steps[0] else starts
-                for name in steps[0].keys() & {"probabilities", "value"}:
+                for name in steps[0].keys() & LOOKS:
                     found = getattr(policy, name)(observations, column(steps, "mask"), state=state, episode_start=starts, reward=column(steps, "reward"))
+                    found = np.stack(found, axis=1) if name == "mean_and_std" else found
                     np.testing.assert_allclose(found, column(steps, name), rtol=1e-4, atol=1e-5, err_msg=each["name"])
                 actions, state = policy.predict(observations, state, starts, True, column(steps, "mask"), column(steps, "reward"))
                 np.testing.assert_allclose(actions, column(steps, "action"), rtol=1e-5, atol=1e-5, err_msg=each["name"])

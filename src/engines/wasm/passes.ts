@@ -62,6 +62,7 @@ export class KernelPasses implements Critics {
   /** Where the parameters of these passes begin in an arena, in floats. */
   readonly from: number
   readonly normalisesBatches: boolean
+  readonly batchStatistics: readonly Float32Array[]
   readonly #options: PassOptions
   readonly #inputSize: number
   readonly #chunk: number
@@ -99,6 +100,7 @@ export class KernelPasses implements Critics {
     // Statistics are of all rows, so such a batch is not cut into parts.
     const isWhole = made.afterStep.length > 0
     this.normalisesBatches = isWhole
+    this.batchStatistics = made.batchStatistics.map(({ address, length }) => options.heap.floats(address, length))
     const ofHelpers = isWhole ? null : Array.from({ length: helpers?.count ?? 0 }, made.forHelper)
     this.#forward = this.#pass(made.forward, ofHelpers)
     const held = made.forward.perChunk.filter(({ kind }) => kind !== 'batchStatistics')

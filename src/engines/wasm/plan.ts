@@ -23,6 +23,8 @@ export interface Plan {
   readonly backward: Program
   /** What follows an optimiser's step: weights below a batch normalisation go back to unit length. Empty: there is no such layer. */
   readonly afterStep: readonly Step[]
+  /** Where the arrays of `Critics.batchStatistics` lie. */
+  readonly batchStatistics: readonly { readonly address: number; readonly length: number }[]
   /** What makes steps those of one more thread. */
   forHelper(): (step: Step) => Step
   readonly outputs: readonly HeadBuffers[]
@@ -51,6 +53,7 @@ class Planner {
   readonly #backwardOnce: Step[] = []
   readonly #reverse: Reverse[] = []
   readonly #afterStep: Step[] = []
+  readonly #batchStatistics: Plan['batchStatistics'][number][] = []
   /** How many of them lie below where the parts of an input come together. */
   #below = 0
   /** The parts side by side, where none has a layer: only the way to the actions needs the gradient there. */
@@ -94,6 +97,7 @@ class Planner {
       forward: { once: this.#forwardOnce, perChunk: this.#forward },
       backward: { once, perChunk },
       afterStep: this.#afterStep,
+      batchStatistics: this.#batchStatistics,
       forHelper: () => this.#matrices.forHelper(),
       outputs: this.#layout.outputs.map(({ name }) => this.#outputs.get(name)!),
       toActions: by === null ? null : toActions(above, this.#backwardOnce, input, parts.at(-1)!.outputSize, this.#matrices),
@@ -156,6 +160,7 @@ class Planner {
       ...{ ...read(product), columns, saved: this.#matrices.floats(2 * columns) },
       ...{ weights: this.#packing.flat([gain]) * 4, bias: this.#packing.flat([bias]) * 4 },
     }
+    this.#batchStatistics.push({ address: shared.saved, length: units }, { address: shared.saved + columns * 4, length: units })
     this.#forward.push({ kind: 'batchStatistics', ...shared }, { kind: 'batchNorm', ...shared, ...this.#target(output) })
     this.#activate(output)
     this.#reverse.push(() => [{ kind: 'batchNormGradient', ...shared, target: output.gradient, targetStride: output.stride * 4 }])

@@ -11,7 +11,7 @@ import { RunningMoments } from './moments.ts'
 import { normalisedSpans } from './spans.ts'
 
 /** With deferred scaling, the mean return that critics are left to learn at most: returns that hardly vary would else grow without bound. [SimbaV2, arXiv 2502.15280] */
-const MOST_MEAN_RETURN = 5
+export const MOST_MEAN_RETURN = 5
 
 type Options = Readonly<Record<string, unknown>>
 

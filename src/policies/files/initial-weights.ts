@@ -13,7 +13,7 @@ import type { Normaliser } from '../../ports/replica.ts'
 import type { InitialWeights } from '../../ports/tensors.ts'
 import type { Checkpoint } from '../../store/checkpoint-file.ts'
 import { decodeSafetensors } from '../../store/formats/safetensors.ts'
-import { decodePolicy, isPolicy } from '../../store/policy-file.ts'
+import { CRITICS_PREFIX, decodePolicy, isPolicy } from '../../store/policy-file.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest, requireOwn } from '../../wire/manifest.ts'
@@ -32,7 +32,7 @@ export async function readInitialWeights(path: string): Promise<InitialWeights> 
     const { facts } = decodePolicy(bytes, (network) => layout(network).slices)
     const { environment, network, wrappers } = facts
     return {
-      tensors: file.tensors,
+      tensors: Object.fromEntries(Object.entries(file.tensors).filter(([name]) => !name.startsWith(CRITICS_PREFIX))),
       normalisers: exportedNormalisers(facts),
       environment,
       ...(Array.isArray(wrappers) && { architecture: { network, wrappers } }),

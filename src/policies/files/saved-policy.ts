@@ -8,6 +8,7 @@ import { resolve } from 'node:path'
 import { layout } from '../../engines/layout/layout.ts'
 import { RunningMoments } from '../../envs/wrappers/moments.ts'
 import { trainedInstances } from '../../learn/collect/instances.ts'
+import { savedCriticStatistics } from '../../learn/networks/critic-statistics.ts'
 import { savedMembers } from '../../learn/search/saved.ts'
 import { withinSpace } from '../../learn/search/space.ts'
 import { replicaState } from '../../learn/state.ts'
@@ -23,11 +24,12 @@ import { sealIn } from '../../store/formats/seal.ts'
 import { fetchedName, launchedPeers, leadingFetched } from '../../store/hosts.ts'
 import { type MemberPolicy, membersIn } from '../../store/member-policies.ts'
 import { decodePolicy, isPolicy, requireDigest } from '../../store/policy-file.ts'
-import { checkedPolicy, type KnownPeer, loadRoster, policyName, shapeOf } from '../../store/swarm-policies.ts'
+import { actingState, checkedPolicy, type KnownPeer, loadRoster, policyName, shapeOf } from '../../store/swarm-policies.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { sha256Hex } from '../../util/sha256.ts'
 import { decodeManifest, type Manifest, requireOwn } from '../../wire/manifest.ts'
 import { policyFacts } from '../policy-facts.ts'
+import { criticsOf } from '../saved-critics.ts'
 import { type EnvironmentChoice, playedEnvironment } from './played-environment.ts'
 
 /** Which replica of a data folder is meant: the best one, the newest, or the mean of those kept. */
@@ -192,7 +194,9 @@ async function meanOf(storage: Storage, newest: Checkpoint): Promise<Checkpoint>
     if (state?.parameters instanceof Float32Array) parameters.push(state.parameters)
   }
   const mean = parameters[0]!.map((_, i) => parameters.reduce((sum, vector) => sum + vector[i]!, 0) / parameters.length)
-  return { ...newest, facts: { ...newest.facts, returnMean: null, evaluation: null }, state: { ...newest.state, parameters: mean } }
+  // The rest of the newest state, such as its critics' statistics, does not describe the mean.
+  const state = { ...actingState(newest.state), parameters: mean }
+  return { ...newest, facts: { ...newest.facts, returnMean: null, evaluation: null }, state }
 }
 
 function wholeState(bytes: Uint8Array): LearnerState | null {
@@ -231,6 +235,7 @@ export function fromCheckpoint(
     facts: { ...described, environment },
     // Critics lie behind what acts.
     parameters: parameters.slice(0, layout(described.network).parameterCount),
+    ...criticsOf(network, parameters, savedCriticStatistics(state)),
     from,
     checkpoint: facts,
     damaged,

@@ -1,4 +1,4 @@
-"""Action probabilities and values from the outputs of a policy's network; policies/inside.ts does the same. `allowed`: flags [rows, actions], or None."""
+"""Action distributions and values from the outputs of a policy's network; policies/inside.ts does the same. `allowed`: flags [rows, actions], or None."""
 
 from __future__ import annotations
 
@@ -8,9 +8,13 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
+from ._network import Network
 from ._roles import counts_of
 
 Outputs = Mapping[str, NDArray[Any]]
+
+#: The key, among the outputs, of the rows that the network read. No output can have this name.
+INPUT = "(input)"
 
 
 def probabilities_of(facts: Mapping[str, Any], outputs: Outputs, allowed: NDArray[np.bool_] | None) -> NDArray[Any]:
@@ -24,17 +28,61 @@ def probabilities_of(facts: Mapping[str, Any], outputs: Outputs, allowed: NDArra
     return np.concatenate([part / part.sum(axis=1, keepdims=True) for part in weights], axis=1)
 
 
-def values_of(facts: Mapping[str, Any], outputs: Outputs, allowed: NDArray[np.bool_] | None) -> NDArray[Any]:
+def gaussian_of(facts: Mapping[str, Any], outputs: Outputs) -> tuple[NDArray[Any], NDArray[Any]]:
+    """Means and standard deviations, both [rows, continuous actions]: in the environment's units and before clipping, or for SAC before tanh."""
+    mean = outputs["mean"].astype(np.float64)
+    std = np.exp(outputs["logStd"].astype(np.float64)) * np.ones_like(mean)
+    for stage in facts["action"]["stages"]:
+        if stage["kind"] == "squash":
+            return mean, std.clip(*np.exp(stage["logStd"]))
+        if stage["kind"] == "rescale":
+            start, end = stage["from"]
+            slope = np.subtract(stage["high"], stage["low"]) / (end - start)
+            mean, std = stage["low"] + slope * (mean - start), np.abs(slope) * std
+    return mean, std
+
+
+def values_of(facts: Mapping[str, Any], outputs: Outputs, allowed: NDArray[np.bool_] | None, critics: Network | None) -> NDArray[Any]:
     """[rows], in the units of the environment's rewards."""
+    q = _learned_q(outputs, allowed)
+    if q is not None:
+        return _in_reward_units(facts, q.max(axis=1))
+    return _in_reward_units(facts, outputs["value"][:, 0] if "value" in outputs else _soft_values(outputs, critics))
+
+
+def q_values_of(facts: Mapping[str, Any], outputs: Outputs, allowed: NDArray[np.bool_] | None) -> NDArray[Any]:
+    """[rows, actions], in the units of the environment's rewards."""
+    q = _learned_q(outputs, allowed)
+    if q is None:
+        raise ValueError(f"A policy of {facts['algorithm']} has no Q value for each action, as DQN (apex) has; call value() for its expected return.")
+    return _in_reward_units(facts, q)
+
+
+def _learned_q(outputs: Outputs, allowed: NDArray[np.bool_] | None) -> NDArray[Any] | None:
+    """Minus infinity for a forbidden action; None: the policy is no DQN."""
     q = outputs.get("q")
     if "advantage" in outputs:
         q = outputs["value"] + outputs["advantage"] - outputs["advantage"].mean(axis=1, keepdims=True)
-    if q is None and "value" not in outputs:
-        raise ValueError(f"A policy of {facts['algorithm']} has no value function, since its critics stay in training; evaluate() measures its return.")
+    return None if q is None else _masked(q, allowed)
+
+
+def _soft_values(outputs: Outputs, critics: Network | None) -> NDArray[Any]:
+    """Of SAC: the smaller of the two critics' Q values for the deterministic action."""
+    if critics is None:
+        raise ValueError(
+            "This policy was saved without its critics, so it has no value. Take it from a checkpoint of the peer that trained it; "
+            "a run of version 0.3 or earlier must first train a little further."
+        )
+    q = critics(np.concatenate([outputs[INPUT], np.tanh(outputs["mean"])], axis=1))
+    smaller: NDArray[Any] = np.minimum(q["q1"], q["q2"])[:, 0]
+    return smaller
+
+
+def _in_reward_units(facts: Mapping[str, Any], learned: NDArray[Any]) -> NDArray[Any]:
+    """The one place where the output of a critic becomes a return in the environment's units."""
     if "rewardScale" not in facts and any(wrapper["id"] == "normaliseRewards" for wrapper in facts["wrappers"]):
         raise ValueError("This policy's file is of an earlier version, without the scale of its values; export it again with `grapevine export`.")
-    values = outputs["value"][:, 0] if q is None else _masked(q, allowed).max(axis=1)
-    return np.asarray(values * facts.get("rewardScale", 1), np.float64)
+    return np.asarray(learned * facts.get("rewardScale", 1), np.float64)
 
 
 def _masked(scores: NDArray[Any], allowed: NDArray[np.bool_] | None) -> NDArray[Any]:

@@ -17,12 +17,13 @@ def counts_of(action: Mapping[str, Any]) -> list[int]:
 
 
 class Role:
-    """`width`: numbers of its own observation. `counts`: values of each of its own choices. `flags`: their places in a shared mask."""
+    """`width`: numbers of its own observation. `counts`: values of each of its own choices. `flags`: their places in a shared mask. `numbers`: the places of its continuous actions."""
 
     def __init__(self, facts: Mapping[str, Any], index: int) -> None:
         own = facts["roles"][index]
         self.agents: list[str] = own["agents"]
         self.counts: list[int] = own["choices"]
+        self.numbers: list[int] = own["numbers"]
         self._inputs = np.concatenate([np.arange(part["from"], part["from"] + part["size"]) for part in own["inputs"]])
         self.width = len(self._inputs)
         self._blank = np.zeros(math.prod(facts["observationShape"]), np.float32)
@@ -32,7 +33,7 @@ class Role:
         self.flags = [first + value for first, count in zip(firsts, self.counts) for value in range(count)]
         self._unused = np.zeros(flags, bool)
         self._unused[firsts[len(self.counts) :]] = True
-        self._columns = [*range(len(self.counts)), *(len(shared) + column for column in own["numbers"])]
+        self._columns = [*range(len(self.counts)), *(len(shared) + column for column in self.numbers)]
 
     def padded(self, observations: NDArray[np.float32]) -> NDArray[np.float32]:
         """Its own [rows, width] as rows of the network."""

@@ -20,7 +20,7 @@ from typing import Any, Mapping, Sequence
 import numpy as np
 
 from ._inputs import is_plain, without_tables
-from ._inside import probabilities_of, values_of
+from ._inside import INPUT, gaussian_of, probabilities_of, q_values_of, values_of
 from ._masks import allowed_flags
 from ._network import BadPolicy, Network
 from ._roles import Role, counts_of, roles_by_agent
@@ -32,6 +32,8 @@ from ._training.statistics import Evaluation
 from ._trial import Trial
 
 FORMAT = "grapevine policy 1"
+# As CRITICS_PREFIX in store/policy-file.ts.
+CRITICS_PREFIX = "soft-q/"
 LOWEST = np.finfo(np.float32).min
 
 log = logging.getLogger("grapevine")
@@ -64,7 +66,11 @@ def policy_of(data: bytes, seed: int | None = None) -> Policy:
     if metadata.get("format") != FORMAT:
         raise _bad(f'it is "{metadata.get("format", "of another program")}" where "{FORMAT}" is read')
     try:
+        of_critics = {name.removeprefix(CRITICS_PREFIX): tensors.pop(name) for name in list(tensors) if name.startswith(CRITICS_PREFIX)}
         policy = Policy(json.loads(metadata["policy"]), tensors, seed)
+        if "critics" in metadata:
+            policy._critics = Network(json.loads(metadata["critics"]), None, of_critics)
+            policy.value(np.zeros(policy.facts["observationShape"]))
         # What does not fit together shows on the first observation.
         policy.predict(np.zeros(policy.facts["observationShape"]), deterministic=True)
         policy._read_spaces()
@@ -86,6 +92,8 @@ class Policy:
     _masked: Sequence[Role | None] = ()
     # The seeds of the environments in each evaluation so far.
     _seeds: frozenset[range] = frozenset()
+    # Of SAC, where its file holds them.
+    _critics: Network | None = None
 
     def __init__(self, facts: Mapping[str, Any], tensors: Mapping[str, np.ndarray], seed: int | None = None) -> None:
         self.facts = facts
@@ -158,7 +166,7 @@ class Policy:
         """
         outputs, allowed, single, role, *_ = self._see(observation, state, episode_start, action_masks, reward, agent)
         if not (counts_of(self.facts["action"]) if role is None else role.counts):
-            raise ValueError("Continuous actions have no probabilities; draw samples with predict().")
+            raise ValueError("Continuous actions have no probabilities; call mean_and_std().")
         rows = probabilities_of(self.facts, outputs, allowed)[:, slice(None) if role is None else role.flags]
         return rows[0] if single else rows
 
@@ -166,12 +174,37 @@ class Policy:
         self, observation: Any, action_masks: Any = None, *, state: State | None = None, episode_start: Any = None, reward: Any = None, agent: Any = None
     ) -> Any:
         """
-        The discounted return that the critic expects, in the units of the rewards: a float, or [batch]. Of DQN it is the best allowed Q value, and SAC
-        has none. Arguments are as for `probabilities`.
+        The discounted return that the critic expects, in the units of the rewards: a float, or [batch]. For DQN it is the best allowed Q value, and for
+        SAC the smaller Q value of the deterministic action. Arguments are as for `probabilities`.
         """
         outputs, allowed, single, *_ = self._see(observation, state, episode_start, action_masks, reward, agent, warns=False)
-        values = values_of(self.facts, outputs, allowed)
+        values = values_of(self.facts, outputs, allowed, self._critics)
         return float(values[0]) if single else values
+
+    def q_values(
+        self, observation: Any, action_masks: Any = None, *, state: State | None = None, episode_start: Any = None, reward: Any = None, agent: Any = None
+    ) -> np.ndarray:
+        """
+        Of DQN: the Q value of each action in the units of the rewards, [actions] or [batch, actions], and minus infinity for a forbidden one. Arguments
+        are as for `probabilities`.
+        """
+        outputs, allowed, single, role, *_ = self._see(observation, state, episode_start, action_masks, reward, agent, warns=False)
+        rows = q_values_of(self.facts, outputs, allowed)[:, slice(None) if role is None else role.flags]
+        return rows[0] if single else rows
+
+    def mean_and_std(
+        self, observation: Any, action_masks: Any = None, *, state: State | None = None, episode_start: Any = None, reward: Any = None, agent: Any = None
+    ) -> tuple[np.ndarray, np.ndarray]:
+        """
+        The Gaussian that the next `predict` would draw continuous actions from, as two arrays [actions] or [batch, actions]. They are in the units of the
+        environment and before clipping; for SAC they are before tanh, as in Stable-Baselines3. Arguments are as for `probabilities`.
+        """
+        outputs, _, single, role, *_ = self._see(observation, state, episode_start, action_masks, reward, agent, warns=False)
+        columns = list(range(self.facts["action"].get("size", 0))) if role is None else role.numbers
+        if not columns:
+            raise ValueError("Discrete actions have no mean and standard deviation; call probabilities().")
+        mean, std = (rows[0, columns] if single else rows[:, columns] for rows in gaussian_of(self.facts, outputs))
+        return mean, std
 
     def _see(self, observation: Any, state: State | None, episode_start: Any, action_masks: Any, reward: Any, agent: Any, warns: bool = True) -> Any:
         """Runs the network, and keeps no state."""
@@ -208,7 +241,7 @@ class Policy:
         if self._network.memory > 0:
             remembered = np.zeros((len(x), self._network.memory)) if state is None else np.where(fresh[:, None], 0, state[-1])
             frames.append(remembered)
-        outputs = self._network(x, remembered)
+        outputs = {**self._network(x, remembered), INPUT: x}
         return outputs, allowed, single, role, spaces, trial, frames
 
     def evaluate(

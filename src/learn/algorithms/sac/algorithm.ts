@@ -19,6 +19,7 @@ import { InlineActors } from '../../collect/inline-actors.ts'
 import { squashedPolicy } from '../../collect/squashed-policy.ts'
 import { actorLoss, criticLoss, softTargets, temperatureGradient } from '../../maths/sac-losses.ts'
 import { drawNoise, squashedGradient, squashedSample } from '../../maths/squashed-samples.ts'
+import { CriticStatistics } from '../../networks/critic-statistics.ts'
 import type { Actions } from '../../networks/heads/head.ts'
 import { requireBounds, requireCritics } from '../../networks/networks.ts'
 import { type GoalSource, goalSource } from '../../replay/goal-source.ts'
@@ -47,6 +48,7 @@ export class SAC implements Algorithm {
   readonly #scaling: Scaling | null
   readonly #scaleRewards: WrappedVector['scaleRewards']
   readonly #critics: Critics
+  readonly #criticStatistics: CriticStatistics
   readonly #nextQ1: Float32Array
   readonly #nextQ2: Float32Array
   readonly #gradient: Arena
@@ -93,6 +95,7 @@ export class SAC implements Algorithm {
     })
     this.network = engine.build(settings.network, Math.max(2 * rows, count))
     this.#critics = requireCritics(this.network, observationSize, width)
+    this.#criticStatistics = new CriticStatistics(this.#critics)
     this.parameters = this.network.allocate()
     this.target = this.network.allocate()
     this.#gradient = this.network.allocate()
@@ -171,6 +174,7 @@ export class SAC implements Algorithm {
 
   state(fields: StateFields, replay: boolean): void {
     this.#intake.state(fields, replay)
+    this.#criticStatistics.state(fields)
   }
 
   dispose(): void {
@@ -208,6 +212,7 @@ export class SAC implements Algorithm {
     if (withActor) this.#actorGradient()
     if (!update.accepts(last.criticLoss + (withActor ? last.actorLoss : 0)) || !update.apply(this.#gradient)) return
     network.follow(target, parameters, targetShare)
+    this.#criticStatistics.track()
     this.#intake.updates++
   }
 

@@ -1,0 +1,44 @@
+/** The critics of a SAC replica as a network of plain layers, which both loaders can run on one observation. */
+
+import type { Layer } from '../engines/layout/layers.ts'
+import { layout } from '../engines/layout/layout.ts'
+import type { LayerSpec, NetworkSpec, Slice } from '../ports/model.ts'
+import type { PolicyFile } from '../ports/policy.ts'
+
+/**
+ * `parameters`: of the whole replica. `statistics`: as `savedCriticStatistics` gives them; batch normalisation is folded into the kernel and bias of
+ * its layer. The result is empty where there are no critics, or their batch normalisation lacks statistics.
+ */
+export function criticsOf(spec: NetworkSpec, parameters: Float32Array, statistics: Float32Array | null): Pick<PolicyFile, 'critics'> {
+  const trained = layout(spec).critics
+  if (spec.critics === undefined || trained === null) return {}
+  const layers = [...trained.parts, { layers: trained.torso }, ...trained.heads].flatMap((chain) => chain.layers)
+  const normalised = layers.flatMap((layer) => (layer.kind === 'dense' && layer.gain !== undefined ? { ...layer, gain: layer.gain } : []))
+  if (normalised.reduce((sum, { units }) => sum + 2 * units, 0) !== (statistics?.length ?? 0)) return {}
+
+  const folded = parameters.slice()
+  const view = ({ offset, length }: Slice) => folded.subarray(offset, offset + length)
+  let at = 0
+  for (const { units, kernel, gain, bias } of normalised) {
+    const scales = view(gain).map((value, unit) => value * statistics![at + units + unit]!)
+    view(kernel).set(view(kernel).map((weight, i) => weight * scales[i % units]!))
+    view(bias).set(view(bias).map((value, unit) => value - scales[unit]! * statistics![at + unit]!))
+    at += 2 * units
+  }
+
+  const heads = spec.critics.heads.map((head) => ({ ...head, layers: head.layers.map(withoutBatchNorm) }))
+  const network = { ...spec.critics, heads, vectors: [] }
+  const { slices, parameterCount } = layout(network)
+  const plain = new Float32Array(parameterCount)
+  for (const [i, slice] of layers.flatMap(plainSlices).entries()) plain.set(view(slice), slices[i]!.offset)
+  return { critics: { network, slices, parameters: plain } }
+}
+
+function withoutBatchNorm(layer: LayerSpec): LayerSpec {
+  return layer.kind === 'dense' ? { kind: 'dense', units: layer.units, activation: layer.activation } : layer
+}
+
+/** In canonical order, without the gain of batch normalisation. */
+function plainSlices(layer: Layer): Slice[] {
+  return [layer.kind === 'layerNorm' ? layer.gain : layer.kernel, layer.bias]
+}
