@@ -112,6 +112,8 @@ export interface PolicyFacts {
   readonly graph?: NetworkGraph
   /** Of one observation as the environment gives it. */
   readonly observationShape: readonly number[]
+  /** Images among several parts that the environment gives with their channels first. `observe` takes them with channels last; ONNX moves them itself. */
+  readonly channelsFirst?: readonly { readonly from: number; readonly size: number; readonly channels: number }[]
   /** Episodes of a trial, in which the feedback of envs/trials/feedback.ts follows each observation before `observe` sees it; absent: it has no trials. */
   readonly trialEpisodes?: number
   readonly observe: readonly ObservationStage[]
@@ -146,6 +148,6 @@ export interface PolicyFile {
   readonly facts: PolicyFacts
   /** Canonical [parameterCount]. */
   readonly parameters: Float32Array
-}
   /** Of SAC, for `value`: a network with the outputs `q1` and `q2`, whose input is that of the actor followed by an action from -1 to 1. */
   readonly critics?: { readonly network: NetworkSpec; readonly slices: readonly Slice[]; readonly parameters: Float32Array }
+}
