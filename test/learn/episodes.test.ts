@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Episodes, savedReturnMean } from '../../src/learn/collect/episodes.ts'
+import { restoreFields, saveFields } from '../../src/learn/state.ts'
 
 const none = Uint8Array.of(0, 0)
 
@@ -72,4 +73,22 @@ test('the return of a saved learner leaves absurd episodes out, and needs a full
   assert.equal(savedReturnMean({}, null), null)
   const eight = returns.map((value, i) => (i < 8 ? 1e9 : value))
   assert.equal(savedReturnMean(saved(120, eight), 50), 20)
+})
+
+test('a solved run that is continued with a higher threshold is judged again', () => {
+  const first = new Episodes(0, 60)
+  for (let i = 0; i < 100; i++) first.recordFinished(70, 1)
+  const saved = saveFields((fields) => first.state(fields))
+  const continued = (threshold: number | null) => {
+    const episodes = new Episodes(0, threshold)
+    restoreFields(saved, (fields) => episodes.state(fields))
+    return episodes
+  }
+  for (const threshold of [null, 50, 60]) assert.equal(continued(threshold).solved?.returnMean, 70)
+  const higher = continued(400)
+  // 24 returns of 70 and 76 of 500 have a mean of 396.8.
+  for (let i = 0; i < 76; i++) higher.recordFinished(500, 1)
+  assert.deepEqual([higher.solved], [null])
+  higher.recordFinished(500, 1)
+  assert.equal(higher.solved?.returnMean, 401.1)
 })

@@ -112,7 +112,9 @@ export class Episodes {
         this.steps = steps!
         this.finished = finished!
         this.#recorded = recorded!
-        this.solved = solvedSteps === -1 ? null : { steps: solvedSteps!, returnMean: returnMean! }
+        // A run may be continued with a higher threshold than the one that it reached.
+        const isSolved = solvedSteps !== -1 && returnMean! >= (this.#threshold ?? Number.NEGATIVE_INFINITY)
+        this.solved = isSolved ? { steps: solvedSteps!, returnMean: returnMean! } : null
       },
     )
   }

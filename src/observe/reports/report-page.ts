@@ -91,7 +91,7 @@ export function resultsOf({ record, replica, checkpoints }: RunReport) {
   const evaluated = [record?.best?.event.deterministic, ...checkpoints.map(({ facts }) => facts?.evaluation?.mean)].flatMap(
     (value) => value ?? [],
   )
-  const solved = record?.outcomes.find(({ event }) => event.event === 'solved')?.event
+  const solved = record?.outcomes.findLast(({ event }) => event.event === 'solved')?.event
   const status = record?.standing?.status
   const last = record?.returns.points.at(-1)
   // The standing is the later one, except while the peer runs or after a crash.
