@@ -8,10 +8,12 @@ An environment is complete or absent. Hosts that share a home folder take turns,
 from __future__ import annotations
 
 import base64
+import configparser
 import contextlib
 import errno
 import fcntl
 import hashlib
+import importlib.util
 import json
 import os
 import platform
@@ -34,6 +36,19 @@ PIP_WITH_PYTHON = (22, 3)
 
 # With these, pip would install elsewhere, or skip packages that it finds elsewhere.
 IGNORED_VARIABLES = ("PYTHONPATH", "PIP_TARGET", "PIP_PREFIX", "PIP_ROOT")
+
+# The settings of pip that say where packages come from, each with the variable of uv that means the same, and the separator of its list.
+# uv reads neither pip.conf nor the PIP_ variables (docs.astral.sh/uv/pip/compatibility).
+SOURCE_SETTINGS = {
+    "index-url": ("UV_INDEX_URL", " "),
+    "extra-index-url": ("UV_EXTRA_INDEX_URL", " "),
+    "find-links": ("UV_FIND_LINKS", ","),
+    "trusted-host": ("UV_INSECURE_HOST", " "),
+    "constraint": ("UV_CONSTRAINT", " "),
+    "cert": ("SSL_CERT_FILE", " "),
+    "client-cert": ("SSL_CLIENT_CERT", " "),
+    "proxy": ("ALL_PROXY", " "),
+}
 
 
 class InstallError(Exception):
@@ -99,15 +114,50 @@ def has_recent_pip() -> bool:
         return False
 
 
+def pip_files() -> list[str]:
+    """The configuration files that pip reads. A later file overrides an earlier one."""
+    named, home = os.environ.get("PIP_CONFIG_FILE", ""), os.path.expanduser("~")
+    if named == os.devnull:
+        return []
+    shared = [*(f"{one}/pip" for one in (os.environ.get("XDG_CONFIG_DIRS") or "/etc/xdg").split(":")), "/etc", "/Library/Application Support/pip"]
+    own = [f"{home}/.pip", f"{os.environ.get('XDG_CONFIG_HOME') or f'{home}/.config'}/pip", f"{home}/Library/Application Support/pip"]
+    return [*(f"{folder}/pip.conf" for folder in [*shared, *([] if os.path.exists(named) else own)]), named]
+
+
+def pip_sources() -> dict[str, str]:
+    """This host's values of SOURCE_SETTINGS, and `no-index` if that is on."""
+    parser = configparser.RawConfigParser()
+    try:
+        parser.read(pip_files())
+    except (configparser.Error, UnicodeError) as error:
+        raise InstallError(f"A configuration file of pip cannot be read; correct it: {error}") from None
+    in_files = [item for section in ("global", "install") if parser.has_section(section) for item in parser.items(section)]
+    in_variables = [(name[len("PIP_") :], value) for name, value in os.environ.items() if name.startswith("PIP_")]
+    settings = {name.lower().replace("_", "-"): value for name, value in [*in_files, *in_variables] if value}
+    is_offline = settings.get("no-index", "").lower() in ("1", "y", "yes", "t", "true", "on")
+    return {name: value for name, value in settings.items() if name in SOURCE_SETTINGS or (name == "no-index" and is_offline)}
+
+
+def uv_arguments(sources: dict[str, str]) -> list[str]:
+    """Passes pip's settings to uv, through variables where it has them: a URL may hold a password, and other users can see arguments."""
+    for name, (variable, separator) in SOURCE_SETTINGS.items():
+        if name in sources:
+            os.environ.setdefault(variable, separator.join(sources[name].split()))
+    return ["--no-index"] if "no-index" in sources else []
+
+
 def create(venv: Path) -> list[str]:
-    """Makes an empty environment, and returns the command that installs into it."""
+    """Makes an empty environment, and returns the command that installs into it. uv is faster, but only pip follows all of pip's settings."""
     python = str(venv / "bin/python")
     uv = shutil.which("uv") or shutil.which(os.path.abspath(".local/bin/uv"))
+    sources = {} if uv is None else pip_sources()
+    if sources and (has_recent_pip() or importlib.util.find_spec("ensurepip") is not None):
+        uv = None
     # Debian's Python cannot put pip into an environment without the package python3-venv.
     is_bare = uv is not None or has_recent_pip()
     run([sys.executable, "-m", "venv", *(["--without-pip"] if is_bare else []), str(venv)], venv)
     if uv is not None:
-        return [uv, "pip", "install", "--python", python]
+        return [uv, "pip", "install", "--python", python, *uv_arguments(sources)]
     pip = [sys.executable, "-m", "pip", "--python", python] if is_bare else [python, "-m", "pip"]
     return [*pip, "install", "--no-input", "--no-user", "--no-compile", "--disable-pip-version-check", "--progress-bar=off"]
 

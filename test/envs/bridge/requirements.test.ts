@@ -1,6 +1,7 @@
 /** Hosts that have only Python: they install `--requirements`, or use the launcher's virtual environment in a home folder that they share. */
 import assert from 'node:assert/strict'
-import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { appendFileSync, cpSync, existsSync, readdirSync, readFileSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { readRequirements } from '../../../src/launch/setup/requirements.ts'
@@ -12,11 +13,12 @@ import { withoutGymnasium } from './support.ts'
 
 const DEADLINE_MS = 120_000
 const NO_NEWS = { ended: () => undefined, carry: () => undefined }
+const PIP_VARIABLES = ['PIP_CONFIG_FILE', ...Object.keys(process.env).filter((name) => name.startsWith('PIP_'))]
 const skip = process.platform === 'linux' ? withoutGymnasium() : 'looks at processes as Linux shows them'
 
 function bareHost(context: TestContext) {
   const hosts = new FakeHosts(context)
-  const home = hosts.add('a', 'PATH=$HOME/bin')
+  const home = hosts.add('a', `PATH=$HOME/bin; unset ${PIP_VARIABLES.join(' ')}; export PIP_CONFIG_FILE=/dev/null`)
   pathWithOnlyPython(home)
   const installs: string[] = []
   /** Resolves with the Python of the virtual environment. */
@@ -91,4 +93,24 @@ test('a failed install shows its last lines as text, and leaves as little as a c
     readdirSync(join(home, '.grapevine/hosts/venvs')).filter((name) => /^[0-9a-f]{12}$/.test(name)),
     [],
   )
+})
+
+test('a host with uv installs from where its pip settings say', { skip }, async (context) => {
+  const { hosts, home, install } = bareHost(context)
+  writeRequirements(join(home, 'mirror'), { 'private-1.0': { 'private.py': '' } })
+  hosts.add('a', `PATH=$HOME/bin; unset XDG_CONFIG_HOME ${PIP_VARIABLES.join(' ')}; export PIP_FIND_LINKS=../../../../../mirror/wheels`)
+  program(join(home, '.config/pip/pip.conf'), '[global]\nno-index = true\n')
+  program(join(home, 'bin/uv'), '#!/bin/sh\necho "uv $* from $UV_FIND_LINKS"; exit 1\n')
+  const file = join(hosts.root, 'r.txt')
+  const cwd = process.cwd()
+  process.chdir(hosts.root)
+  context.after(() => process.chdir(cwd))
+  program(file, 'private')
+  assert.match(execFileSync(await install(file), ['-c', 'import private; print(private)'], { encoding: 'utf8' }), /venvs.*private\.py/)
+
+  // A Python without pip and ensurepip, as Debian's is.
+  program(join(home, 'no-pip/sitecustomize.py'), 'import sys\nsys.modules["pip"] = sys.modules["ensurepip"] = None\n')
+  appendFileSync(join(home, 'profile'), 'export PYTHONPATH=$HOME/no-pip\n')
+  program(file, 'private==1.0')
+  await assert.rejects(install(file), { message: /uv pip install .* --no-index .* from \S+mirror\/wheels$/ })
 })
