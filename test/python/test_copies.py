@@ -116,6 +116,17 @@ class Reported(InHome):
         self.assertRegex(logs.output[0], r"differs from yours: .* first observation\[0\] in episode 1 is 0.99\d+ here and 0.65\d+ there.*make_env")
         self.assertFalse(hasattr(env, "state"))
 
+    def test_an_id_whose_class_this_process_changed(self):
+        for env_id in ("Pendulum-v1", "gym:Pendulum-v1"):
+            with self.subTest(env_id), mock.patch.object(pendulum, "DEFAULT_X", 0.1), self.assertLogs("grapevine") as logs:
+                grapevine.train(env_id, **{**SHORT, "processes": None})
+                self.assertRegex(logs.output[0], r"copy of Pendulum-v1 differs from yours: .* first observation\[0\] in episode 1")
+
+    def test_an_unchanged_id(self):
+        with self.assertNoLogs("grapevine"):
+            grapevine.train("Pendulum-v1", **{**SHORT, "processes": None})
+            grapevine.train("Pendulum-v1", env_kwargs={"g": 9.5, "max_episode_steps": 5}, **SHORT)
+
     def test_copies_with_identical_episodes(self):
         class Fixed(shop.Shop):
             def __init__(self):

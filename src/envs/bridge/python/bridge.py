@@ -185,7 +185,7 @@ def describe_once(pipes):
     watch = FileWatch()
     try:
         task, form, _, timing, rehearsal = open_task(request)
-        rehearsal.answer_caller(lambda: task.make(request["arguments"], None))
+        rehearsal.answer_caller(lambda: task.make(rehearsal.of_constructor(request["arguments"]), None))
         stopwatch = timing.Stopwatch()
         description, found, world = form.describe(task, request["arguments"], stopwatch)
         answer = {"description": description}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pickle
+import sys
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
@@ -10,11 +11,15 @@ from typing import Any
 import numpy as np
 
 from .display import Display
-from .environment import OF_DAEMON, Environment
+from .environment import OF_DAEMON, SAME_BUILT_IN, Environment
+from .pickling import Original
 from .values import bridge
 
 # Workers compute with one thread, so sums may be rounded differently.
 TOLERANCE = 1e-5
+
+# Where Gymnasium has the environments of SAME_BUILT_IN.
+BUILT_IN_PACKAGE = "gymnasium.envs.classic_control"
 
 
 class CopyCheck:
@@ -22,7 +27,7 @@ class CopyCheck:
 
     def __init__(self, environment: Environment, notes: Path) -> None:
         self._environment, self._notes = environment, notes
-        self._original = None if isinstance(environment.source, str) else environment.source.original
+        self._original = _of_id(environment.source) if isinstance(environment.source, str) else environment.source.original
         self._own: Any = None
 
     def begin(self) -> None:
@@ -39,6 +44,9 @@ class CopyCheck:
         name, own = self._environment.name.removesuffix("-env"), self._own
         path = self._notes / bridge("caller").ANSWERED
         copy = pickle.loads(path.read_bytes()) if path.exists() else None
+        # A built-in environment has no Python worker, and plays as Gymnasium's unchanged code does.
+        if self._environment.source in SAME_BUILT_IN and own and not isinstance(own, str):
+            copy = self._play(self._lengths(), unchanged=True)
         skipped = next((one for one in (own, copy) if isinstance(one, str)), None)
         if not skipped and own and copy and (difference := _difference(own, copy)):
             again = self._play(self._lengths())
@@ -56,12 +64,18 @@ class CopyCheck:
     def _lengths(self) -> tuple[int, int]:
         return len(self._own.steps), len(self._own.episodes)
 
-    def _play(self, lengths: tuple[int, int] | None) -> Any:
+    def _play(self, lengths: tuple[int, int] | None, unchanged: bool = False) -> Any:
+        """`unchanged`: the fork imports Gymnasium's environments again, without what this process did to them."""
         original = self._original
         assert original is not None
-        arguments = {name: value for name, value in self._environment.options.items() if name not in OF_DAEMON}
+        options = bridge("life.rehearsal").of_constructor(self._environment.options)
+        arguments = {name: value for name, value in options.items() if name not in OF_DAEMON}
 
         def create() -> Any:
+            if unchanged:
+                for module in [name for name in sys.modules if name.startswith(BUILT_IN_PACKAGE)]:
+                    del sys.modules[module]
+                vars(sys.modules["gymnasium.envs"]).pop(BUILT_IN_PACKAGE.rpartition(".")[2], None)
             chance = bridge("life.chance")
             chance.copied.clear()
             chance.copied[None] = dict(enumerate(original.generators))
@@ -70,6 +84,19 @@ class CopyCheck:
 
         played = bridge("life.rehearsal").rehearse(create, 0, lengths, not original.has_instance)
         return played if isinstance(played, str) or played.steps else f"another instance {played.failure}"
+
+
+def _of_id(source: str) -> Original | None:
+    """What `make` gives for an id in this process. None where the environment's package is not imported, so that nothing can have changed it."""
+    gymnasium = sys.modules.get("gymnasium")
+    if gymnasium is None or not (source.startswith("gym:") or source in SAME_BUILT_IN):
+        return None
+    tasks, env_id = bridge("tasks"), source.removeprefix("gym:")
+    spec = gymnasium.registry.get(env_id) or bridge("agents.zoo").find(env_id)
+    module = "" if spec is None else tasks.maker_of(spec)
+    if module not in sys.modules and module.rpartition(".")[0] not in sys.modules:
+        return None
+    return Original(lambda **arguments: tasks.by_id(gymnasium, env_id, None).make(arguments, None), [], False)
 
 
 def _all_steps(played: Any) -> Sequence[dict[str, Any]]:

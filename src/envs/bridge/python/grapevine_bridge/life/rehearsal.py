@@ -23,7 +23,8 @@ import numpy
 
 from ..agents.random_play import random_actions
 from ..caller import ANSWERED, ASKED, VARIABLE
-from ..form import Form, found_mask
+from ..form import ATARI, Form, found_mask
+from ..lives import SWITCHES
 from ..refusal import reason_of
 from ..timing import queued_s
 from ..worlds import SharedWorld, SoloWorld, world_of
@@ -47,6 +48,11 @@ class Played(NamedTuple):
     steps: list[dict[str, Any]]
     episodes: list[list[dict[str, Any]]]
     failure: str | None = None
+
+
+def of_constructor(arguments: Mapping[str, Any]) -> dict[str, Any]:
+    """Without the options of Atari's preprocessing, which the bridge applies around the environment."""
+    return {name: value for name, value in arguments.items() if name not in (ATARI, *SWITCHES)}
 
 
 def answer_caller(create: Callable[[], Any]) -> None:
