@@ -45,11 +45,10 @@ export class Keeper {
   #loop: Promise<void> | null = null
   #known = ''
   /** Updates and steps behind the last checkpoint. */
-  #saved = ''
+  #saved = { version: -1, steps: -1 }
   #turn: Promise<void> = Promise.resolve()
   /** Is a last checkpoint due, and neither done nor said to be missing? */
   #owesLast = false
-  /** The learner is lost, and what it held with it. */
   #learnerFailed = false
   #replayFits = true
 
@@ -161,13 +160,14 @@ export class Keeper {
         savedReturnMean(state, run.environment?.threshold ?? null) ?? run.learner.progress().returnMean,
         null,
       )
-      const standing = `${facts.version} ${facts.steps}`
-      if (standing === this.#saved) return
+      const { version, steps } = facts
+      // The state that a failed learner left behind may be older than the last checkpoint.
+      if (steps < this.#saved.steps || (steps === this.#saved.steps && version === this.#saved.version)) return
       // Before sealing, which takes the state's buffers to another thread.
       const returns = isMostlyLuck(run.manifest) ? savedReturns(state) : null
       const bytes = await ports.workers.compute.sealTensors(checkpointFile({ facts, manifestBytes: run.manifestBytes, state }))
       const name = await this.#writer.write(bytes, facts, returns === null ? 0 : EQUAL_WITHIN_ERRORS * meanAndError(returns).error)
-      this.#saved = standing
+      this.#saved = { version, steps }
       emit({ event: 'checkpoint', path: pathOf(name) })
       await saveSteps(ports.storage, run.id, othersSteps?.() ?? {})
     } catch (error) {
@@ -191,14 +191,13 @@ export class Keeper {
 
   /** A learner that is lost ends the run, which its owner tells. What fails while the peer leaves is followed by a last checkpoint, if one is due. */
   #saveFailed(reason: string, isLast: boolean): void {
-    if (this.#learnerFailed) return
     if (isLast && this.#owesLast) {
       this.#owesLast = false
       this.#warn(
         'checkpoint_failed',
         `No last checkpoint could be written; ${resuming()} continues from the one before, if there is one. ${reason}`,
       )
-    } else if (!this.#ending.signal.aborted) {
+    } else if (!this.#ending.signal.aborted && !this.#learnerFailed) {
       this.#warn(
         'checkpoint_failed',
         `No checkpoint could be written; training continues, and the next one is tried when it is due. ${reason}`,

@@ -1,5 +1,6 @@
 /** Why a daemon ends by itself: it has done what it was started for, or it cannot go on although its learner is well. */
 
+import { isEnvironmentGivenUp } from '../../envs/singles/patience.ts'
 import type { Keeper } from '../../peer/keeper.ts'
 import type { Peer } from '../../peer/peer.ts'
 import type { Clock } from '../../ports/clock.ts'
@@ -22,8 +23,9 @@ export function identityInUse(): GrapevineError {
   return new GrapevineError('identity_in_use', 'local', message)
 }
 
-/** Then what the learner knows is worth a last checkpoint. */
+/** Whether the failure left the policy intact, so that a last checkpoint is written. */
 export function learnerIsWell(error: unknown): boolean {
+  if (isEnvironmentGivenUp(error)) return true
   return error instanceof GrapevineError && ['out_of_memory', 'identity_in_use', 'no_success'].includes(error.code)
 }
 

@@ -43,3 +43,8 @@ export class Patience {
     return (seed + this.#faults * SEED_STRIDE) % SEEDS
   }
 }
+
+/** Whether `error` says that an environment failed or hung too often in a row. */
+export function isEnvironmentGivenUp(error: unknown): boolean {
+  return error instanceof GrapevineError && (error.code === 'environment_failed' || error.code === 'environment_hung')
+}

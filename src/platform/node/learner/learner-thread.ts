@@ -5,10 +5,12 @@
  *
  * An environment of one's own that hangs in the learner's thread takes that thread with it. It is replaced by another one, which goes on from the
  * state that the first one left last, with new episodes and other draws, and with the calls that were not answered yet. An environment that hangs
- * again and again without ENVIRONMENT_RECOVERED_STEPS steps in between is given up.
+ * again and again without ENVIRONMENT_RECOVERED_STEPS steps in between is given up. After an environment was given up, `saveState` still answers,
+ * with the state that was left last and new episodes.
  */
 
 import { ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../../../envs/limits.ts'
+import { isEnvironmentGivenUp } from '../../../envs/singles/patience.ts'
 import { stepPatienceMs } from '../../../envs/source.ts'
 import { type CallAnswer, type CallArguments, CalledByName, type CallName } from '../../../learn/calls.ts'
 import { begunAnew } from '../../../learn/state.ts'
@@ -94,7 +96,12 @@ class ThreadLearner extends CalledByName implements Learner {
   }
 
   override readonly snapshot: Learner['snapshot'] = () => this.#state.snapshot(this.#ready.description)
-  override readonly saveState: Learner['saveState'] = (options, hurry) => this.#state.saveState(options, hurry)
+  override readonly saveState: Learner['saveState'] = (options, hurry) =>
+    this.#state.saveState(options, hurry).catch((error: unknown) => {
+      const left = isEnvironmentGivenUp(error) ? this.#state.last() : null
+      if (left === null) throw error
+      return begunAnew(left, this.#restarts + 1)
+    })
 
   reach(updates: number, signal?: AbortSignal): Promise<Progress> {
     return this.#calls.make('reach', [updates], signal)
