@@ -44,6 +44,8 @@ export interface DaemonOverrides {
   readonly link?: ProgramLink | undefined
   /** Called in the place of `stop` when a goal is reached or a command asks for it. `all`: peers that were launched are meant too. */
   readonly end?: (reason: string, all: boolean) => void
+  /** For a launcher: each launched peer makes this many steps beyond its own checkpoint, in place of the launcher's limit of steps. */
+  readonly moreSteps?: number | undefined
   /** Is given a function that adds the owner's own events to the run's record. */
   readonly shown?: (record: (event: PeerEvent) => void) => void
 }

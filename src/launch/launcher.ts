@@ -27,6 +27,7 @@ import type { ProgramOffer } from '../ports/program.ts'
 import type { Host } from '../settings/machines/hosts.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { loadRunSecret } from '../store/run-secret.ts'
+import { loadSteps } from '../store/steps.ts'
 import { flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { RunHosts } from './asking/run-hosts.ts'
@@ -264,7 +265,8 @@ export class Launcher implements PeerDaemon {
     const { run, addresses } = daemon.status()
     const meet = (address: string) => askDaemon(folder, 'meet', { address })
     const secret = await loadRunSecret(folderStorage(folder), run)
-    const admission = { run, swarmKey, secret: secret === null ? null : Buffer.from(secret).toString('hex') }
+    const steps = { known: await loadSteps(folderStorage(folder), run), more: this.#overrides.moreSteps ?? null }
+    const admission = { run, swarmKey, secret: secret === null ? null : Buffer.from(secret).toString('hex'), steps }
     return { admission, addresses, meet, attributesName: daemon.attributesName!, others: [] }
   }
 

@@ -53,7 +53,10 @@ export class Stats {
 
   swarm(): SwarmTotals {
     const { learner, authors, clock } = this.#options
-    return swarmTotals({ steps: learner.progress().steps, stepsPerSecond: this.stepsPerSecond }, authors, clock.now())
+    const { steps, totalSteps = 0 } = learner.progress()
+    const heard = swarmTotals({ steps, stepsPerSecond: this.stepsPerSecond }, authors, clock.now())
+    // The total that ends the run also has the steps of peers that left before a resume, and those that a crashed peer's own counter lost.
+    return { ...heard, steps: Math.max(heard.steps, totalSteps) }
   }
 
   /** Where steps come seldom, and many at once, an event without new ones does not mean that nothing goes on. */

@@ -3,6 +3,7 @@
 import json
 import urllib.request
 
+import grapevine
 import gymnasium as gym
 from test_train import InHome, train
 
@@ -18,7 +19,21 @@ class Aim(gym.Env):
         return 0, -abs(float(action[0]) - 0.5), True, False, {}
 
 
+class Breaks(Aim):
+    steps = 0
+
+    def step(self, action):
+        Breaks.steps += 1
+        return 0, float("nan") if Breaks.steps > 200 else 1.0, True, False, {}
+
+
 class Steps(InHome):
+    def test_a_run_whose_environment_is_given_up_keeps_its_steps(self):
+        folder = self.folder / "run"
+        with self.assertRaisesRegex(grapevine.TrainingError, "is given up"):
+            train(Breaks, 10_000, n_envs=1, n_steps=32, max_steps_per_second=400, restart_envs=True, data_dir=folder)
+        self.assertGreaterEqual(grapevine.load_policy(folder, env=Breaks).facts["steps"], 96)
+
     def test_sac_learns_on_from_the_replay_buffer_of_the_call_before(self):
         seen = []
         call = {"algo": "sac", "layers": [8], "learning_starts": 200, "n_envs": 1, "data_dir": self.folder / "run", "callback": seen.append}
@@ -27,6 +42,13 @@ class Steps(InHome):
         self.assertEqual((seen[-1].steps, seen[-1].updates), (400, 201))
         with self.assertRaisesRegex(TypeError, "either steps="):
             train(Aim, 200, total_steps=200)
+
+    def test_a_host_that_is_added_makes_the_steps_of_this_call(self):
+        call = {"n_envs": 1, "n_steps": 32, "horizon_steps": 10_000, "data_dir": self.folder / "run"}
+        train(Aim, 640, **call)
+        train(Aim, 50_000, hosts=["localhost"], max_steps_per_second=400, callback=lambda now: now.swarm_steps == now.steps, **call)
+        (of_host,) = (self.folder / "run").glob("hosts/*/*/settings.json")
+        self.assertEqual(json.loads(of_host.read_text())["until"], "steps=50000")
 
     def test_the_steps_of_a_host_do_not_shorten_the_schedule(self):
         points = []

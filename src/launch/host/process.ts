@@ -21,6 +21,7 @@ import { remove } from '../../platform/node/system/busy-files.ts'
 import { saveRunSecret } from '../../store/run-secret.ts'
 import { KEPT_OUTPUT_CHARACTERS, PEER_STOP_MS, POLL_MS, SCRIPT_DAEMON_STOP_MS, WATCH_MS } from '../limits.ts'
 import { type ScriptPeer, scriptVariables } from '../script/variables.ts'
+import { keepKnownSteps, type RunSteps, withOwnLimit } from './steps.ts'
 
 /** How Grapevine is started on this host. */
 export interface Command {
@@ -41,6 +42,7 @@ export interface Admission {
   readonly swarmKey: string | null
   /** In hex; null: the run has none. */
   readonly secret: string | null
+  readonly steps: RunSteps
 }
 
 interface Launched extends ProcessName {
@@ -79,7 +81,11 @@ export async function ensurePeer(
     return join(folder, name)
   }
   const key = job.swarmKey === null ? {} : { 'swarm-key': await privateFile('swarm.key', job.swarmKey) }
-  const settings = await privateFile('settings.json', JSON.stringify({ ...flags, ...key }, null, 2))
+  const settings = await privateFile(
+    'settings.json',
+    JSON.stringify({ ...(await withOwnLimit(folder, flags, job.steps)), ...key }, null, 2),
+  )
+  await keepKnownSteps(folder, job.run, job.steps)
   if (job.secret !== null) await saveRunSecret(folderStorage(folder), job.run, Buffer.from(job.secret, 'hex'))
   await remove(notesIn(folder), { recursive: true })
   mkdirSync(notesIn(folder))

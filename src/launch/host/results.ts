@@ -2,17 +2,17 @@
 import { open, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { PeerStatus } from '../../observe/events.ts'
-import { readTensorMetadata } from '../../platform/node/bounded-file.ts'
 import { askDaemon } from '../../platform/node/control.ts'
 import { readOutcome } from '../../platform/node/notes.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { HostPeer } from '../../ports/hosts.ts'
-import { type CheckpointFacts, checkpointFile, checkpointHeader } from '../../store/checkpoint-file.ts'
+import { checkpointFile } from '../../store/checkpoint-file.ts'
 import { listCheckpoints, loadBest, loadCheckpoint } from '../../store/checkpoints.ts'
 import { sealTensors } from '../../store/formats/sealed-tensors.ts'
 import { listRecords } from '../../store/records.ts'
 import { CHUNK_BYTES } from '../limits.ts'
 import { LOG_FILE, processIn } from './process.ts'
+import { savedFacts } from './steps.ts'
 
 export type Packed = 'newest' | 'best' | 'record'
 
@@ -43,16 +43,6 @@ async function peerIn(folder: string): Promise<HostPeer> {
     cause: isAlive ? null : (failure ?? reason),
     exceptions,
   }
-}
-
-async function savedFacts(folder: string): Promise<CheckpointFacts | null> {
-  for (const { name } of await listCheckpoints(folderStorage(folder))) {
-    const header = await readTensorMetadata(join(folder, name))
-      .then(checkpointHeader)
-      .catch(() => null)
-    if (header !== null) return header.facts
-  }
-  return null
 }
 
 /** Empty where the peer has no such file. For `newest`, a running peer saves first. Throws `bad_checkpoint` where none is whole. */

@@ -14,6 +14,8 @@ export class SwarmSteps {
   constructor(context: PeerContext, stored: StepsByPeer = {}) {
     this.#context = context
     this.#byPeer = new Map(Object.entries(stored))
+    // A launcher gives every peer the same list.
+    this.#byPeer.delete(context.network.id)
   }
 
   byPeer(): StepsByPeer {

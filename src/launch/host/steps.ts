@@ -1,0 +1,38 @@
+/** How far a launched peer and its run have come before the peer starts, so that its limits count the same steps as the launcher's. */
+import { join } from 'node:path'
+import { readTensorMetadata } from '../../platform/node/bounded-file.ts'
+import { folderStorage } from '../../platform/node/storage.ts'
+import { type CheckpointFacts, checkpointHeader } from '../../store/checkpoint-file.ts'
+import { listCheckpoints } from '../../store/checkpoints.ts'
+import { loadSteps, type StepsByPeer, saveSteps } from '../../store/steps.ts'
+
+export interface RunSteps {
+  /** The steps of the run's other peers as the launcher knows them, including peers that no longer run. */
+  readonly known: StepsByPeer
+  /** Steps that each peer makes beyond its own checkpoint; null: the limit in its settings stands. */
+  readonly more: number | null
+}
+
+/** The header of the newest readable checkpoint in `folder`; null: there is none. */
+export async function savedFacts(folder: string): Promise<CheckpointFacts | null> {
+  for (const { name } of await listCheckpoints(folderStorage(folder))) {
+    const header = await readTensorMetadata(join(folder, name))
+      .then(checkpointHeader)
+      .catch(() => null)
+    if (header !== null) return header.facts
+  }
+  return null
+}
+
+/** The settings of the peer in `folder`, with a limit of steps that counts from its own checkpoint. */
+export async function withOwnLimit(folder: string, flags: { readonly until?: unknown }, { more }: RunSteps): Promise<object> {
+  if (more === null || typeof flags.until !== 'string') return flags
+  const { steps = 0 } = (await savedFacts(folder)) ?? {}
+  return { ...flags, until: flags.until.replace(/steps=\d+/, `steps=${steps + more}`) }
+}
+
+/** A peer that is new to the run would otherwise leave the steps of departed peers out of the run's total. */
+export async function keepKnownSteps(folder: string, run: string, { known }: RunSteps): Promise<void> {
+  const storage = folderStorage(folder)
+  await saveSteps(storage, run, { ...(await loadSteps(storage, run)), ...known })
+}
