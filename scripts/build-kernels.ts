@@ -6,9 +6,9 @@
 import { existsSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { MEMORY_MAXIMUM_PAGES, RESERVED_BYTES } from '../src/engines/wasm/kernels/limits.ts'
-import { ADDON_FILE } from '../src/engines/wasm/kernels/native.ts'
+import { ADDON_FILE, HAS_NATIVE_KERNELS } from '../src/engines/wasm/kernels/native.ts'
 import { isFrom, sourcesDigest, withSources } from '../src/engines/wasm/kernels/sources.ts'
-import { compileAddon, HAS_NATIVE_KERNELS } from './build-native.ts'
+import { compileAddon } from './build-native.ts'
 
 const root = join(import.meta.dirname, '..')
 const folder = join(root, 'src/engines/wasm/kernels')

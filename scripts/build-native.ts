@@ -8,8 +8,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { messageOf } from '../src/util/errors.ts'
 
-export const HAS_NATIVE_KERNELS: boolean = process.platform === 'linux' && process.arch === 'x64'
-
 const SOURCES = join(import.meta.dirname, '../src/engines/wasm/kernels/native')
 
 /** Without a C library, so that the module loads beside any. */

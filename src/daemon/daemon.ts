@@ -9,6 +9,8 @@
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { ENGINES } from '../engines/capabilities.ts'
+import type { KernelBuild } from '../engines/wasm/kernels/load.ts'
+import { nativeObstacle } from '../engines/wasm/kernels/native.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { withOwnNetwork } from '../peer/joining/create.ts'
 import { obtainRun } from '../peer/joining/obtain.ts'
@@ -47,6 +49,7 @@ import { Demonstrations } from './demonstrations.ts'
 import { watchFolder } from './emptied-folder.ts'
 import { withInitialPolicy } from './initial-policy.ts'
 import { openControl, serveDashboard, writeMetrics } from './interfaces.ts'
+import { kernelsInUse } from './kernels.ts'
 import { Listeners } from './listeners.ts'
 import { shownSettings } from './observed.ts'
 import { Life } from './process/life.ts'
@@ -78,6 +81,7 @@ class Daemon implements PeerDaemon {
   #tabLink: string | null = null
   #invite: (() => string) | null = null
   #peer: Peer | null = null
+  #kernels: Pick<PeerStatus, 'kernels'> = {}
   /** As the data folder had them at the start. */
   #launched: readonly HostRow[] = []
   #ports: Opened['ports'] | null = null
@@ -155,6 +159,7 @@ class Daemon implements PeerDaemon {
     const launched = this.#overrides.launched?.() ?? this.#launched
     return {
       ...status,
+      ...this.#kernels,
       ...(launched.length === 0 ? {} : { launched }),
       counters: { ...status.counters, memoryBytes, eventLoopLagMs: lagMs(), stalledMs: stalledMs() },
     }
@@ -227,6 +232,8 @@ class Daemon implements PeerDaemon {
       emit: this.#emit,
     })
     this.#peer = peer
+    const { machine, kernels } = run.learner.describe()
+    if (kernels !== undefined) this.#kernels = { kernels: kernelsInUse(kernels as KernelBuild, nativeObstacle(), settings.deterministic) }
     this.#life.closers.push(storeOnceConfirmed(settings.run, run.id, peer.trusted, storage, this.#warn))
     const keeper = new Keeper({
       run,
@@ -242,22 +249,30 @@ class Daemon implements PeerDaemon {
     const policies = await keepPolicies({ peer, ports, secret, keeper }, name, settings.swarmKey)
     this.#life.closers.push(() => keeper.giveUp())
     this.#life.closers.push(async () => {
-      // A failed learner's state is not saved. Saving and the goodbye do not wait for each other: time is short.
+      // The state of a learner that diverged or crashed is not saved. Saving and the goodbye do not wait for each other: time is short.
       const isWell = this.#life.failure === null || learnerIsWell(this.#life.failure.error)
       await Promise.all([keeper.end(isWell), policies.stop(), peer.stop()])
     })
     await this.#beginRecord(peer, storage, incarnation)
     const running: Running = { ...common, peer, network, bans, ports, keeper, dataDir: folder, status: () => this.status() }
     this.#invite = () => invitation(running, settings.swarmKey !== null && 'hex' in settings.swarmKey, swarmKey, secret)
-    await openControl(running, { swarmKey, secret }, policies)
+    await openControl(running, { swarmKey, secret }, policies, () => this.#dashboard)
     signal.throwIfAborted()
     writeMetrics(running)
     this.#dashboard = await serveDashboard(running, this.#record.past)
     signal.throwIfAborted()
     const http = this.#dashboard?.url ?? null
     const browsers = this.#openTabs(tabs, running, swarmKey)
-    const { machine } = run.learner.describe()
-    this.#emit({ event: 'listening', addresses: network.addresses(), peer: network.id, run: run.id, http, ...browsers, machine })
+    this.#emit({
+      event: 'listening',
+      addresses: network.addresses(),
+      peer: network.id,
+      run: run.id,
+      http,
+      ...browsers,
+      machine,
+      ...this.#kernels,
+    })
     link?.say({
       ready: { run: run.id, addresses: network.addresses(), invitation: this.invitation, dashboard: http, dataDir: folder },
     })

@@ -12,9 +12,11 @@ import { meet } from './control/meeting.ts'
 import type { PolicyKeeping } from './control/policies.ts'
 import { type Dashboard, openDashboard } from './dashboard.ts'
 import { observedPeer } from './observed.ts'
+import { heldPorts } from './process/free-port.ts'
 import type { Running } from './running.ts'
 
-export async function openControl(running: Running, keys: Keys, policies: PolicyKeeping): Promise<void> {
+/** `dashboard` returns null until the dashboard is served. */
+export async function openControl(running: Running, keys: Keys, policies: PolicyKeeping, dashboard: () => Dashboard | null): Promise<void> {
   const { peer, ports, keeper, settings, status, end } = running
   const commands = controlCommands(running, keys, {
     status,
@@ -23,7 +25,12 @@ export async function openControl(running: Running, keys: Keys, policies: Policy
     meet: (address) => meet(peer.run, ports, address),
     checkpoint: () => keeper.checkpoint(),
   })
-  const control = await serveControl(running.dataDir, { ...commands, policies: policies.command, ...agentCommands(settings.modules) })
+  const control = await serveControl(running.dataDir, {
+    ...commands,
+    policies: policies.command,
+    ports: () => heldPorts(settings.listen, ports.network.addresses(), dashboard()?.url),
+    ...agentCommands(settings.modules),
+  })
   running.closers.push(() => control.close())
 }
 

@@ -5,20 +5,24 @@ import { requireFits } from '../learn/footprint.ts'
 import { checkCompatible } from '../peer/joining/compatible.ts'
 import { planRun, takenWeights } from '../peer/joining/create.ts'
 import { checkGoal } from '../peer/joining/join.ts'
+import { askDaemon } from '../platform/node/control.ts'
 import { defaultMemoryLimit } from '../platform/node/memory-watchdog.ts'
 import { systemRandom } from '../platform/node/random.ts'
 import { folderStorage } from '../platform/node/storage.ts'
 import { readInitialWeights } from '../policies/files/initial-weights.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { loadCheckpoint } from '../store/checkpoints.ts'
+import { cannotListen } from '../swarm/node.ts'
 import { decodeManifest } from '../wire/manifest.ts'
 import { swarmKeyOf } from './control/access-files.ts'
 import { withInitialPolicy } from './initial-policy.ts'
+import { listenError, tcpOf } from './process/free-port.ts'
 
 /** `folder` holds a run. Throws what the daemon would. */
 export async function requireStartable(settings: PeerSettings, folder: string): Promise<void> {
   const { run, continues, initFrom } = await withInitialPolicy(settings)
   await swarmKeyOf(settings.swarmKey)
+  await requirePorts(settings, folder)
   const { manifestBytes, facts } = await loadCheckpoint(folderStorage(folder), folder, 'resume' in run ? run.runDigits : undefined)
   if (continues || 'resume' in run)
     return checkGoal(settings, checkCompatible(decodeManifest(manifestBytes), { ...settings, dataDir: settings.dataDir ?? folder }, true))
@@ -30,4 +34,20 @@ export async function requireStartable(settings: PeerSettings, folder: string): 
   if (settings.networkModule !== null && plan.network.own === undefined) return
   const { slices, parameterCount } = layout(plan.network)
   takenWeights(slices, new Float32Array(parameterCount), inheritedWeights(weights, plan.wrappers, run.newRun.logStdInit).tensors, initFrom)
+}
+
+/** A port that the daemon in `folder` holds counts as free, since that daemon is stopped first. */
+async function requirePorts({ listen, http }: PeerSettings, folder: string): Promise<void> {
+  // Daemons up to version 0.3.0 do not know this command, so any port in use may be theirs.
+  const held = (await askDaemon(folder, 'ports').catch(() => null)) as readonly number[] | null
+  const obstacle = async (at: ReturnType<typeof tcpOf>) => {
+    const error = at && (await listenError(at.host, at.port))
+    return error?.code === 'EADDRINUSE' && (held?.includes(at!.port) ?? true) ? null : error
+  }
+  for (const address of listen) {
+    const error = await obstacle(tcpOf(address))
+    if (error !== null) throw cannotListen(error, [address])
+  }
+  const error = await obstacle(http)
+  if (error !== null) throw (await import('../observe/dashboard/server.ts')).cannotServe(error, http!)
 }

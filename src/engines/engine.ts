@@ -140,6 +140,8 @@ export interface EngineOptions {
 export interface Engine {
   /** 'wasm', 'wasm deterministic', 'tfjs tensorflow', 'tfjs tensorflow gpu', 'tfjs wasm', 'tfjs cpu' */
   readonly name: string
+  /** Which build of Grapevine's kernels computes the networks; absent: another library does. */
+  readonly kernels?: string
   /** A warning for the user, where something that is installed could not be used. */
   readonly fallback?: string
   build(spec: NetworkSpec, maxBatch: number): EngineNetwork

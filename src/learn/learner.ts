@@ -101,6 +101,7 @@ export class LearnerCore {
       slices: network.slices,
       parameterCount: network.parameterCount,
       engine: engine.name,
+      ...(engine.kernels && { kernels: engine.kernels }),
       ...(engine.fallback && { engineFallback: engine.fallback }),
       ...(settings.machine && { machine: settings.machine }),
       ...(moments.length === 0 ? {} : { moments }),

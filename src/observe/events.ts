@@ -17,6 +17,15 @@ export interface SwarmTotals {
   readonly stepsPerSecond: number | null
 }
 
+/** The kernels of the engine `wasm`. */
+export interface KernelsInUse {
+  /** `avx512` and `avx2` are native; `wide`, `relaxed` and `deterministic` are WebAssembly. */
+  readonly build: string
+  readonly native: boolean
+  /** In words, with what would enable the native kernels. */
+  readonly summary: string
+}
+
 /** Told to listeners of a peer, by `event`. */
 export type PeerEvent =
   /** Ready: addresses others can dial, own peer id, run id (hex), HTTP address or null. */
@@ -30,6 +39,7 @@ export type PeerEvent =
       readonly browsers?: string
       /** As of PeerStatus. */
       readonly machine?: MachineUse | undefined
+      readonly kernels?: KernelsInUse | undefined
     }
   /** Holds the swarm's weights now. `digest`: SHA-256 (hex) of the parameters, equal to the source peer's `served`. */
   | { readonly event: 'joined'; readonly run: string; readonly from: string; readonly version: number; readonly digest: string }
@@ -117,6 +127,8 @@ export interface PeerStatus extends InfoMetrics {
   /** Size of the graph that peers average along, as in "4 peers and 4 edges"; absent: they use none. */
   readonly graph?: string
   readonly engine: string
+  /** Absent: another engine or a training loop computes, or a released daemon answers. */
+  readonly kernels?: KernelsInUse | undefined
   /** What it uses of its machine, and what limits its speed; absent: it steps no environments. */
   readonly machine?: MachineUse | undefined
   readonly steps: number

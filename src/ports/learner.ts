@@ -16,6 +16,8 @@ export interface LearnerDescription {
   readonly slices: readonly Slice[]
   readonly parameterCount: number
   readonly engine: string
+  /** The build of the engine's kernels; absent: the engine has none of Grapevine's. */
+  readonly kernels?: string
   /** A warning: something that is installed for the engine could not be used. */
   readonly engineFallback?: string
   readonly machine?: MachineUse

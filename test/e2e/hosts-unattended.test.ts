@@ -1,7 +1,9 @@
 /** A run on hosts without its launcher, on hosts that are folders of this machine. With a real sshd and `--detach`: test/release/hosts.test.ts. */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
+import { once } from 'node:events'
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
@@ -73,6 +75,15 @@ test('the data folder speaks for hosts that train on and finish after the launch
       errors.map(({ code }) => code),
       ['cannot_join', 'init_from'],
     )
+    const other = createServer().listen(0, '127.0.0.1')
+    await once(other, 'listening')
+    const taken = `127.0.0.1:${(other.address() as AddressInfo).port}`
+    const flags = ['start', '--env', walk, ...command, '--continue', ...here]
+    assert.match((await grapevine(...flags, '--listen', taken)).err, /is in use by another program/)
+    assert.match((await grapevine(...flags, '--listen', '127.0.0.1:0', '--http', taken)).err, /another program listens there/)
+    other.close()
+    const own = Number(/tcp\/(\d+)/.exec(launcher.all('listening')[0]!.addresses[0]!)![1])
+    assert.ok(((await askDaemon(dataDir, 'ports')) as number[]).includes(own))
     assert.deepEqual(launcher.all('stopped'), [])
     assert.equal(launcher.all('warning').filter(({ code }) => code === 'host_exception').length, 1)
   })

@@ -85,7 +85,7 @@ async function train(request: TrainRequest, context: Context): Promise<number> {
     (settings, overrides) => {
       if (continued !== null && 'newRun' in settings.run) requireSameRun(continued, settings.run.newRun, settings)
       const message = continued === null ? null : endedSchedule(continued)
-      const daemon = create(settings, overrides)
+      const daemon = create(settings, { ...overrides, moreSteps: continued === null ? undefined : (steps ?? undefined) })
       resolved = settings
       if (message !== null) daemon.on(({ event }) => event === 'listening' && say({ event: 'warning', code: 'schedule_ended', message }))
       reporter = new Reporter(daemon, settings, request.join === null ? null : namedId(request, settings), say)
@@ -145,7 +145,7 @@ class Reporter {
 
   #ready(): void {
     const { dataDir, attributesName, dashboard, invitation = null, tabLink = null } = this.#daemon
-    const { environment, algorithm, steps, search, choice } = this.#daemon.status()
+    const { environment, algorithm, steps, search, choice, kernels } = this.#daemon.status()
     const plain = (id: string) => id.replace(/^gym:/, '').toLowerCase()
     if (this.#named !== null && plain(this.#named) !== plain(environment)) {
       const message = `Cannot take part in this run: it trains ${environment}, and the environment here is ${this.#named}; give the run's.`
@@ -169,6 +169,7 @@ class Reporter {
       tabLink,
     })
     if (choice !== undefined) this.#say({ event: 'line', text: `Using ${choice.algorithm}: ${choice.settings}.` })
+    if (kernels?.native === false) this.#say({ event: 'line', text: `Kernels: ${kernels.summary}.` })
     const tick = () => {
       this.#progress()
       this.#cancel = systemClock.after(LIVE_PERIOD_MS, tick)

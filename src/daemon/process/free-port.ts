@@ -1,7 +1,10 @@
-/** Where any free port will do, the one of before is as good and better known. */
+/** Which ports are free on this machine, and which ones a daemon holds. */
 import { createServer } from 'node:net'
 
-/** `listen`, with `port` in the place of port 0 where it is free on every host that is named. */
+/** The port that a URL leaves out. */
+const DEFAULT_HTTP_PORT = 80
+
+/** `listen`, with `port` in the place of port 0 where it is free on every host that is named: other peers know the port of the last start. */
 export async function withPort(listen: readonly string[], port: number | null): Promise<readonly string[]> {
   const hosts = listen.flatMap((address) => /^\/ip[46]\/([^/]+)\/tcp\/0$/.exec(address)?.[1] ?? [])
   if (port === null || hosts.length === 0) return listen
@@ -9,10 +12,27 @@ export async function withPort(listen: readonly string[], port: number | null): 
   return listen.map((address) => address.replace(/\/tcp\/0$/, `/tcp/${port}`))
 }
 
-export function isFree(host: string, port: number): Promise<boolean> {
+export async function isFree(host: string, port: number): Promise<boolean> {
+  return (await listenError(host, port)) === null
+}
+
+/** The error with which listening on that address fails; null: it works. */
+export function listenError(host: string, port: number): Promise<NodeJS.ErrnoException | null> {
   return new Promise((resolve) => {
     const server = createServer()
-    server.once('error', () => resolve(false))
-    server.listen({ host, port, exclusive: true, ipv6Only: host.includes(':') }, () => server.close(() => resolve(true)))
+    server.once('error', resolve)
+    server.listen({ host, port, exclusive: true, ipv6Only: host.includes(':') }, () => server.close(() => resolve(null)))
   })
+}
+
+/** Null for a multiaddress that names no IP address with a TCP port. */
+export function tcpOf(address: string): { readonly host: string; readonly port: number } | null {
+  const [, host, port] = /^\/ip[46]\/([^/]+)\/tcp\/(\d+)/.exec(address) ?? []
+  return host === undefined || address.includes('/p2p-circuit') ? null : { host, port: Number(port) }
+}
+
+/** The TCP ports of a daemon. `addresses` has those that the system chose for port 0 in `listen`. */
+export function heldPorts(listen: readonly string[], addresses: readonly string[], dashboardUrl: string | undefined): number[] {
+  const ofDashboard = dashboardUrl === undefined ? [] : [Number(new URL(dashboardUrl).port || DEFAULT_HTTP_PORT)]
+  return [...[...listen, ...addresses].flatMap((address) => tcpOf(address)?.port ?? []), ...ofDashboard]
 }

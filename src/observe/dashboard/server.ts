@@ -252,13 +252,16 @@ function one(header: string | string[] | undefined): string | undefined {
   return Array.isArray(header) ? header[0] : header
 }
 
+/** What a failure to listen on the dashboard's address means. */
+export function cannotServe(error: NodeJS.ErrnoException, { host, port }: HttpAddress): GrapevineError {
+  const why = error.code === 'EADDRINUSE' ? 'another program listens there' : error.message
+  const message = `Cannot serve the dashboard on ${authority(host, port)}: ${why}; choose another address with ${flag('http', 'ADDR:PORT')}, or ${flag('no-http', true)}.`
+  return new GrapevineError('http_address', 'local', message)
+}
+
 function listen(server: Server, { host, port }: HttpAddress): Promise<void> {
   return new Promise((done, fail) => {
-    server.once('error', (error: NodeJS.ErrnoException) => {
-      const why = error.code === 'EADDRINUSE' ? 'another program listens there' : error.message
-      const message = `Cannot serve the dashboard on ${authority(host, port)}: ${why}; choose another address with ${flag('http', 'ADDR:PORT')}, or ${flag('no-http', true)}.`
-      fail(new GrapevineError('http_address', 'local', message))
-    })
+    server.once('error', (error) => fail(cannotServe(error, { host, port })))
     server.listen({ host, port }, () => {
       server.removeAllListeners('error')
       // A failed accept (no file handles left) must not end the daemon.

@@ -48,6 +48,7 @@ export function statusText(status: PeerStatus): string[] {
     ...reach(status),
     ['up', duration(status.uptimeSeconds)],
     ...row('machine', status.machine?.summary),
+    ...row('kernels', status.kernels?.summary),
     ...row('forecast', status.forecast),
     ['others', `${count(alive)} alive of ${count(status.peers.length)} known`],
   ]

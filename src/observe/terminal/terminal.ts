@@ -51,6 +51,7 @@ export interface Greeting {
   readonly sharing?: string | undefined
   /** What it uses of this machine, and what limits its speed; absent: not known. */
   readonly machine?: PeerStatus['machine']
+  readonly kernels?: PeerStatus['kernels']
   /** How to use the cores that it leaves idle; absent: there are none. */
   readonly idleCores?: string | undefined
   /** Episodes of a trial; absent: the run has no trials, or it is not known. */
@@ -79,6 +80,7 @@ export function greeting(facts: Greeting): string[] {
     `  open to      ${reach}`,
     ...(facts.trusts === undefined ? [] : [`  trusts       ${trustsText(facts.trusts, facts.search)}`]),
     ...(facts.machine === undefined ? [] : [`  machine      ${facts.machine.summary}`]),
+    ...(facts.kernels === undefined ? [] : [`  kernels      ${facts.kernels.summary}`]),
     ...(facts.idleCores === undefined ? [] : [`  idle cores   ${facts.idleCores}`]),
     ...(facts.trialEpisodes === undefined
       ? []

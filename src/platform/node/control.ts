@@ -39,6 +39,7 @@ export type ControlCommand =
   | 'unban'
   | 'checkpoint'
   | 'policies'
+  | 'ports'
 
 /** A whole request: the command and what it takes, not judged yet. */
 export type ControlRequest = Readonly<Record<string, unknown>>

@@ -374,6 +374,7 @@ test('an environment that hangs again and again is given up by name', async () =
   await assert.rejects(learner.failed, error)
   await assert.rejects(waiting, error)
   await assert.rejects(learner.snapshot(), error)
+  assert.equal((await learner.saveState({ replay: true })).parameters!.length, learner.describe().parameterCount)
   assert.equal(learner.progress().holding, true)
   await learner.stop()
   assert.equal(started.at(-1)!.threadId, -1)

@@ -2,7 +2,7 @@
  * The addon with the native kernels (folder native), as imports of the native build. It is optional: where it was not compiled from these sources,
  * does not load, or the CPU lacks the instructions, the other builds run.
  */
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { ownFile } from '../../../util/own-files.ts'
 import { isFrom, sourcesDigest } from './sources.ts'
@@ -18,28 +18,44 @@ const CALL_WORDS = 11
 const AXES = 6
 const AXIS_WORDS = 4
 
-let addon: Addon | undefined
+/** Why no native build can run here. */
+export type NativeObstacle = 'platform' | 'not in package' | 'not compiled' | 'forbidden' | 'unloadable' | 'cpu'
+
+/** Whether the addon can be compiled for this system. */
+export const HAS_NATIVE_KERNELS: boolean = process.platform === 'linux' && process.arch === 'x64'
+
+let opened: { readonly addon: Addon; readonly obstacle: NativeObstacle | null } | undefined
 
 export function runsNatively(build: NativeBuild): boolean {
-  addon ??= open()
-  return build in addon
+  opened ??= open()
+  return build in opened.addon
 }
 
-function open(): Addon {
+/** Null: a native build runs here. */
+export function nativeObstacle(): NativeObstacle | null {
+  opened ??= open()
+  return opened.obstacle
+}
+
+function open(): NonNullable<typeof opened> {
+  const without = (obstacle: NativeObstacle) => ({ addon: {}, obstacle })
+  if (!HAS_NATIVE_KERNELS) return without('platform')
   const module = { exports: {} }
   try {
     const digest = sourcesDigest()
-    if (digest === null || isFrom(readFileSync(ADDON_FILE), digest)) process.dlopen(module, ADDON_FILE)
-  } catch {
-    // Not built for this system, or addons are forbidden.
+    if (!existsSync(ADDON_FILE)) return without(digest === null ? 'not in package' : 'not compiled')
+    if (digest !== null && !isFrom(readFileSync(ADDON_FILE), digest)) return without('not compiled')
+    process.dlopen(module, ADDON_FILE)
+  } catch (error) {
+    return without((error as NodeJS.ErrnoException).code === 'ERR_DLOPEN_DISABLED' ? 'forbidden' : 'unloadable')
   }
-  return module.exports
+  return { addon: module.exports, obstacle: 'avx2' in module.exports ? null : 'cpu' }
 }
 
 /** What assembly/native.ts declares, for one instance. */
 export function nativeImports(build: NativeBuild, memory: WebAssembly.Memory): WebAssembly.ModuleImports {
-  addon ??= open()
-  const run = addon[build]
+  opened ??= open()
+  const run = opened.addon[build]
   if (run === undefined) return {}
   // A shared memory grows in place.
   const start = new Uint8Array(memory.buffer, 0, 1)
