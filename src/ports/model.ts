@@ -6,7 +6,15 @@ export type Activation = 'tanh' | 'relu' | 'silu' | 'linear'
 export type LayerSpec =
   /** `batchNorm`, in critics only: the product is normalised over the batch before a gain and the bias, and each unit's weights keep length 1. */
   | { readonly kind: 'dense'; readonly units: number; readonly activation: Activation; readonly batchNorm?: true }
-  | { readonly kind: 'conv'; readonly filters: number; readonly kernel: number; readonly stride: number; readonly activation: Activation }
+  /** `kernel` is the kernel's height, and also its width unless `kernelWidth` is given. */
+  | {
+      readonly kind: 'conv'
+      readonly filters: number
+      readonly kernel: number
+      readonly kernelWidth?: number
+      readonly stride: number
+      readonly activation: Activation
+    }
   | { readonly kind: 'layerNorm' }
 
 /** A linear output of `size` units on top of its own hidden `layers`, which start from the torso's output. */

@@ -8,7 +8,7 @@
  * A new run names the lowest one that can describe it.
  */
 import type { StatedEnvironment } from '../ports/files.ts'
-import type { NetworkSpec } from '../ports/model.ts'
+import type { LayerSpec, NetworkSpec } from '../ports/model.ts'
 import { PROTOCOL_VERSION } from './protocol.ts'
 
 /** Stored runs rely on this number. */
@@ -47,7 +47,13 @@ const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   grids: ({ wrappers = [] }) => wrappers.some(({ id }) => id === 'grid'),
   trials: ({ environment: { options = {} } = {} }) => 'trialEpisodes' in options,
   search: ({ search }) => search !== undefined,
+  'rectangular-kernels': ({ network }) => [network, network?.critics].flatMap(layersIn).some((layer) => 'kernelWidth' in layer),
   'batch-norm': ({ network }) => network?.critics?.heads.some(({ layers }) => layers.some((layer) => 'batchNorm' in layer)) === true,
+}
+
+function layersIn(network: NetworkSpec | undefined): LayerSpec[] {
+  const { parts = [], torso = [], heads = [] } = network ?? {}
+  return [...torso, ...[...parts, ...heads].flatMap(({ layers }) => layers)]
 }
 
 /** The plan of a new run with its `protocol` and, where it uses an ability, its `needs`. */

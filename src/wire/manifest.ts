@@ -139,7 +139,14 @@ const MAX_WEIGHT_AXES = 6
 const activation = z.enum(['tanh', 'relu', 'silu', 'linear'])
 const dense = { kind: z.literal('dense'), units: count, activation }
 const otherLayers = [
-  z.strictObject({ kind: z.literal('conv'), filters: count, kernel: count, stride: count, activation }),
+  z.strictObject({
+    kind: z.literal('conv'),
+    filters: count,
+    kernel: count,
+    kernelWidth: z.exactOptional(count),
+    stride: count,
+    activation,
+  }),
   z.strictObject({ kind: z.literal('layerNorm') }),
 ] as const
 const layer = z.discriminatedUnion('kind', [z.strictObject(dense), ...otherLayers])

@@ -59,6 +59,16 @@ export const networks: Readonly<Record<string, NetworkSpec>> = {
     heads: [head('q', 3, conv(3, 1, 1, 'relu'), dense(9, 'tanh')), head('value', 1)],
     vectors: [],
   },
+  'rectangular kernels': {
+    input: [13, 14, 2],
+    torso: [
+      { kind: 'conv', filters: 16, kernel: 5, kernelWidth: 4, stride: 2, activation: 'relu' },
+      { kind: 'conv', filters: 16, kernel: 2, kernelWidth: 3, stride: 1, activation: 'tanh' },
+      { kind: 'conv', filters: 5, kernel: 2, kernelWidth: 4, stride: 2, activation: 'tanh' },
+    ],
+    heads: [head('q', 3)],
+    vectors: [],
+  },
   'oblong convolution without torso': {
     input: [7, 12, 1],
     torso: [],

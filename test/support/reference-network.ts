@@ -141,12 +141,12 @@ function eachProduct(layer: DenseLayer | ConvLayer, batch: number, visit: (from:
       const { size, stride } = layer
       for (let y = 0; y < outHeight; y++) {
         for (let x = 0; x < outWidth; x++) {
-          for (let dy = 0; dy < size; dy++) {
-            for (let dx = 0; dx < size; dx++) {
+          for (let dy = 0; dy < size[0]; dy++) {
+            for (let dx = 0; dx < size[1]; dx++) {
               for (let c = 0; c < channels; c++) {
                 const source = from + ((y * stride + dy) * width + x * stride + dx) * channels + c
                 for (let f = 0; f < filters; f++)
-                  visit(source, ((dy * size + dx) * channels + c) * filters + f, to + (y * outWidth + x) * filters + f)
+                  visit(source, ((dy * size[1] + dx) * channels + c) * filters + f, to + (y * outWidth + x) * filters + f)
               }
             }
           }

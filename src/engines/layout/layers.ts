@@ -15,13 +15,14 @@ export interface DenseLayer {
   readonly gain?: Slice
 }
 
-/** Valid padding, NHWC; kernel [size, size, channels, filters]. `input` and `output` are [height, width, channels] of one row. */
+/** Valid padding, NHWC; kernel [...size, channels, filters]. `input` and `output` are [height, width, channels] of one row. */
 export interface ConvLayer {
   readonly kind: 'conv'
   readonly name: string
   readonly input: readonly [number, number, number]
   readonly output: readonly [number, number, number]
-  readonly size: number
+  /** Height and width of the kernel. */
+  readonly size: readonly [number, number]
   readonly stride: number
   readonly activation: Activation
   readonly kernel: Slice
@@ -106,19 +107,20 @@ function conv(name: string, spec: Extract<LayerSpec, { kind: 'conv' }>, shape: r
     )
   }
   positive(spec.filters, name)
-  positive(spec.kernel, `the kernel of ${name}`)
+  const size = [spec.kernel, spec.kernelWidth ?? spec.kernel] as const
+  for (const side of size) positive(side, `the kernel of ${name}`)
   positive(spec.stride, `the stride of ${name}`)
-  if (spec.kernel > height || spec.kernel > width) {
-    throw bad(`the ${spec.kernel}x${spec.kernel} kernel of ${name} is larger than its ${height}x${width} input; make it smaller`)
+  if (size[0] > height || size[1] > width) {
+    throw bad(`the ${size.join('x')} kernel of ${name} is larger than its ${height}x${width} input; make it smaller`)
   }
-  const places = (length: number) => Math.floor((length - spec.kernel) / spec.stride) + 1
-  const kernel = slices.add(`${name}/kernel`, [spec.kernel, spec.kernel, channels, spec.filters])
+  const places = (length: number, side: number) => Math.floor((length - side) / spec.stride) + 1
+  const kernel = slices.add(`${name}/kernel`, [...size, channels, spec.filters])
   return {
     kind: 'conv',
     name,
     input: [height, width, channels],
-    output: [places(height), places(width), spec.filters],
-    size: spec.kernel,
+    output: [places(height, size[0]), places(width, size[1]), spec.filters],
+    size,
     stride: spec.stride,
     activation: spec.activation,
     kernel,

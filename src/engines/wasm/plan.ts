@@ -244,8 +244,8 @@ class Planner {
     const packed = this.#packing.kernel([layer.kernel], input.run, input.paddedRun)
     const geometry = {
       ...{ weights: packed.offset * 4, bias: this.#packing.flat([layer.bias]) * 4, columns: packed.columns, places },
-      ...{ offsets: this.#matrices.placeOffsets(layer, input.paddedRun), kernel: layer.size },
-      ...{ segment: layer.size * input.paddedRun, imageRow: width * input.paddedRun * 4 },
+      ...{ offsets: this.#matrices.placeOffsets(layer, input.paddedRun), kernel: layer.size[0] },
+      ...{ segment: layer.size[1] * input.paddedRun, imageRow: width * input.paddedRun * 4 },
     }
     const from = read(input)
     this.#forward.push({ kind: 'conv', ...from, ...this.#target(output), ...geometry })

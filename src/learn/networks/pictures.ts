@@ -24,21 +24,25 @@ const FIRST: readonly { readonly from: number; readonly layers: readonly Conv[] 
 /** More of them until few places are left. */
 const FURTHER = conv(32, 4, 2)
 
-/** The layers that a picture [height, width, channels] passes before anything else. */
+/** The layers that a picture [height, width, channels] passes before anything else. They read every pixel. */
 export function pictureLayers([height = 1, width = 1]: readonly number[]): readonly LayerSpec[] {
-  let side = Math.min(height, width)
-  const layers = [...FIRST.find(({ from }) => side >= from)!.layers]
-  let places = [height, width]
-  const pass = ({ kernel, stride }: Conv) => {
-    places = places.map((length) => Math.floor((length - kernel) / stride) + 1)
-    side = Math.min(...places)
+  const layers: Conv[] = []
+  let [rows, columns] = [height, width]
+  const add = (layer: Conv) => {
+    const [kernel, kernelWidth] = [coveringSide(rows, layer), coveringSide(columns, layer)]
+    layers.push({ ...layer, kernel, ...(kernelWidth !== kernel && { kernelWidth }) })
+    rows = (rows - kernel) / layer.stride + 1
+    columns = (columns - kernelWidth) / layer.stride + 1
   }
-  for (const layer of layers) pass(layer)
-  while (places[0]! * places[1]! > MOST_PLACES && side >= FURTHER.kernel) {
-    layers.push(FURTHER)
-    pass(FURTHER)
-  }
+  for (const layer of FIRST.find(({ from }) => Math.min(height, width) >= from)!.layers) add(layer)
+  while (rows * columns > MOST_PLACES && Math.min(rows, columns) >= FURTHER.kernel) add(FURTHER)
   return [...layers, ...SUMMARY]
+}
+
+/** The side nearest to `kernel` whose last stride ends at the edge of an input of `length`. Convolutions have no padding, so any other side crops the input. */
+function coveringSide(length: number, { kernel, stride }: Conv): number {
+  const leftOver = (length - kernel) % stride
+  return kernel + (leftOver > stride / 2 ? leftOver - stride : leftOver)
 }
 
 /** MinAtar's network. A larger grid gets a second convolution, if there is one whose stride leaves out no row or column. */

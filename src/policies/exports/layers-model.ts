@@ -106,7 +106,7 @@ function layerOf(tf: Tfjs, layer: Layer, name: string) {
   const activation = layer.activation === 'silu' ? 'swish' : layer.activation
   if (layer.kind === 'dense') return tf.layers.dense({ name, units: layer.units, activation })
   const [, , filters] = layer.output
-  return tf.layers.conv2d({ name, filters, kernelSize: layer.size, strides: layer.stride, padding: 'valid', activation })
+  return tf.layers.conv2d({ name, filters, kernelSize: [...layer.size], strides: layer.stride, padding: 'valid', activation })
 }
 
 async function filesOf(tf: Tfjs, model: LayersModel, metadata: object): Promise<LayersModelFiles> {
