@@ -32,6 +32,8 @@ export interface ObservationPart {
   readonly shape: readonly number[]
   /** Of a vector: the shape that the environment gives it, where that is not `shape`. */
   readonly axes?: readonly number[]
+  /** Of a picture that the environment gives as [channels, height, width]. */
+  readonly channelsFirst?: true
   /** Of a picture that the wrapper `grid` made. */
   readonly isGrid?: true
 }

@@ -6,11 +6,11 @@ import { hasTrials, TRIAL_EPISODES, withoutTrials } from '../envs/trials/option.
 import type { BoxSpace, Space } from '../envs/types.ts'
 import { actionBounds } from '../envs/wrappers/actions.ts'
 import { wrapFor } from '../envs/wrappers/channels-first.ts'
-import { gridOf } from '../envs/wrappers/grid.ts'
+import { gridOf, type Planes } from '../envs/wrappers/grid.ts'
 import type { Moments } from '../envs/wrappers/moments.ts'
 import { MOST_MEAN_RETURN } from '../envs/wrappers/normalise.ts'
 import { brightnesses } from '../envs/wrappers/pictures.ts'
-import { normalisedSpans } from '../envs/wrappers/spans.ts'
+import { normalisedSpans, spansOf } from '../envs/wrappers/spans.ts'
 import { stackedRuns } from '../envs/wrappers/time.ts'
 import type { WrapperUse } from '../envs/wrappers/wrap.ts'
 import { LOG_STD_BOUNDS } from '../learn/maths/squashed.ts'
@@ -58,6 +58,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
   }
   const { actionSpace } = whole
   const inner = hasTrials(options) ? spacesWith(id, withoutTrials(options), [], input) : (spaces[0] ?? whole)
+  const channelsFirst = turnedImages((spaces[0] ?? whole).observationSpace)
   const { version, storedSpaces } = findEnvironment(id, options)
   return {
     environment: { id, version, options, ...(whole.isGame ? { players: 2 } : {}) },
@@ -65,6 +66,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
     algorithm: replica.algorithm,
     network: actingPart(replica.network),
     observationShape: inner.observationSpace.shape,
+    ...(channelsFirst.length > 0 && { channelsFirst }),
     ...(hasTrials(options) ? { trialEpisodes: Number(options[TRIAL_EPISODES]) } : {}),
     observe,
     action: actionFacts(actionSpace, act, replica.network.critics !== undefined),
@@ -85,6 +87,11 @@ function spacesWith(id: string, options: Readonly<Record<string, unknown>>, wrap
   const { observationSpace, actionSpace, actionMasks, movers } = environment
   environment.close()
   return { observationSpace, actionSpace, masked: actionMasks !== undefined, isGame: movers !== undefined }
+}
+
+function turnedImages(space: BoxSpace): Planes[] {
+  if (space.shape.length > 1) return []
+  return spansOf(space).flatMap(({ from, size, shape }, i) => (space.parts?.[i]?.channelsFirst ? { from, size, channels: shape[2]! } : []))
 }
 
 function normalisation({ options }: WrapperUse, space: BoxSpace, moments: Moments | undefined): ObservationStage {

@@ -14,6 +14,7 @@ export function malformedField(facts: unknown): string | null {
   if (!isListOf(observationShape, isSize) || observationShape.reduce((total, size) => total * size, 1) > MAX_VALUES)
     return 'observationShape'
   if (!isListOf(observe, isObservationStage)) return 'observe'
+  if (!isListOf(facts.channelsFirst ?? [], (planes) => isObservationStage({ ...Object(planes), kind: 'transpose' }))) return 'channelsFirst'
   if (!isObject(action)) return 'action'
   return isAction(action) ? null : 'action'
 }

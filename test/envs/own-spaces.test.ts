@@ -51,7 +51,7 @@ for (const [name, space, value, { shape, row, parts = [] }] of SEEN) {
 test('a picture is found by its bytes and size, and laid out with its channels last', () => {
   const { space, row } = observationForm({ kind: 'box', shape: [3, 8, 9], low: 0, high: 255 })
   assert.deepEqual(space.shape, [8, 9, 3])
-  assert.deepEqual(space.parts, [{ name: 'observation', kind: 'picture', shape: [8, 9, 3] }])
+  assert.deepEqual(space.parts, [{ name: 'observation', kind: 'picture', shape: [8, 9, 3], channelsFirst: true }])
   const seen = row(planes)
   assert.deepEqual([...seen.subarray(0, 6)], [0, 100, 200, 1, 101, 201])
   assert.deepEqual([...seen.subarray(-3)], [78, 178, 278 % 256])

@@ -35,7 +35,9 @@ export function agentForms({ observationSpace, actionSpace }: OwnEnvironment, ag
   const own = seen.map((form, i) => ({ seen: form, acted: acted[i]! }))
   if (!Array.isArray(observationSpace) && !Array.isArray(actionSpace)) return { each: own, needsMasks: false }
   const keys = own.map((form) =>
-    JSON.stringify([form.seen.space, form.acted.space], (key, value) => (key === 'axes' ? undefined : textOf(value))),
+    JSON.stringify([form.seen.space, form.acted.space], (key, value) =>
+      key === 'axes' || key === 'channelsFirst' ? undefined : textOf(value),
+    ),
   )
   const kinds = [...new Set(keys)]
   if (kinds.length === 1) return { each: own, needsMasks: false }
@@ -118,6 +120,7 @@ function boundedParts(space: BoxSpace): readonly BoundedPart[] {
     kind,
     shape: kind === 'picture' ? shape : [size],
     ...(kind === 'vector' && axesOf(space, i).length > 1 && { axes: axesOf(space, i) }),
+    ...(space.parts?.[i]?.channelsFirst && { channelsFirst: true }),
     low: space.low.subarray(from, from + size),
     high: space.high.subarray(from, from + size),
   }))

@@ -139,7 +139,7 @@ function numbersPiece(name: string, leaf: NumbersLeaf): Piece {
   }
   const planes = new Float32Array(size)
   return {
-    part,
+    part: { ...part, channelsFirst: true },
     size,
     low: turnedBounds(low),
     high: turnedBounds(high),

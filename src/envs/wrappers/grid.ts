@@ -22,7 +22,7 @@ export function interleave({ from, size, channels }: Planes, source: ArrayLike<n
 
 /**
  * `part` counts from 0; `channelsFirst` is 0 or 1; `scale` is the value that scalePictures makes 1, and 0 leaves that to the bounds. `planes` is null
- * where no value moves. Throws `option`.
+ * where the channels are last already. Throws `option`.
  */
 export function gridOf(inner: BoxSpace, options: Options): { readonly space: BoxSpace; readonly planes: Planes | null } {
   const { part, height, width, channelsFirst, scale } = readOptions('grid', options, {
@@ -41,7 +41,7 @@ export function gridOf(inner: BoxSpace, options: Options): { readonly space: Box
   if (!shape.every((length) => Number.isInteger(length) && length >= 1))
     throw refuse(`a height and a width that divide the ${size} values of part ${part}, not ${height} and ${width}`)
   if (scale < 0 || ![0, 1].includes(channelsFirst)) throw refuse('a scale of at least 0, and 0 or 1 for channelsFirst')
-  const planes = channelsFirst === 1 && channels > 1 ? { from, size, channels } : null
+  const planes = channelsFirst === 1 ? { from, size, channels } : null
   const bounds = (own: Float32Array, scaled: number) => {
     const moved = own.slice()
     if (planes !== null) interleave(planes, own, moved)
@@ -57,7 +57,7 @@ export function gridOf(inner: BoxSpace, options: Options): { readonly space: Box
 
 export function asGrid(inner: VectorEnvironment, options: Options): Layer {
   const { space: observationSpace, planes } = gridOf(inner.observationSpace, options)
-  if (planes === null) return { environment: overlay(inner, { observationSpace }) }
+  if (planes === null || planes.channels === 1) return { environment: overlay(inner, { observationSpace }) }
   const source = new Float32Array(observationSpace.low.length)
   const transpose = (values: Float32Array, row: number): void => {
     const target = values.subarray(row * source.length, (row + 1) * source.length)

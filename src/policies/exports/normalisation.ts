@@ -1,6 +1,8 @@
 /** What moves and scales the input of a policy's network, in the network's own shape: for formats whose files hold nothing but a graph. */
-import { interleave } from '../../envs/wrappers/grid.ts'
+import { interleave, type Planes } from '../../envs/wrappers/grid.ts'
+import type { StackedRun } from '../../envs/wrappers/time.ts'
 import type { ObservationStage, PolicyFacts } from '../../ports/policy.ts'
+import { GrapevineError } from '../../util/errors.ts'
 import { observedWidth } from '../observing.ts'
 
 /** (x - mean) scale, clipped to +-clip; an infinite one is none. */
@@ -22,6 +24,34 @@ export function inputNormalisations(facts: PolicyFacts): InputNormalisation[] {
     } else found.push(stage.kind === 'scale' ? scaling(stage, width) : normalisation(stage, width))
   }
   return found
+}
+
+/**
+ * The images and grids in a flat input that the caller gives with their channels first, in the order of their places. Stacked frames count as further
+ * channels. An input of three dimensions has none: its shape says that the channels are last.
+ */
+export function inputPlanes({ network, channelsFirst = [], observe }: PolicyFacts): Planes[] {
+  if (network.input.length > 1) return []
+  let found = [...channelsFirst]
+  for (const stage of observe) {
+    if (stage.kind === 'transpose') found.push(stage)
+    if (stage.kind === 'stack' && 'runs' in stage) found = found.map((planes) => stackedPlanes(planes, stage.runs))
+  }
+  return found.sort((one, other) => one.from - other.from)
+}
+
+function stackedPlanes({ from, size, channels }: Planes, runs: readonly StackedRun[]): Planes {
+  let [before, after] = [0, 0]
+  for (const { cells, depth, frames } of runs) {
+    if (before === from) return { from: after, size: size * frames, channels: channels * frames }
+    before += cells * depth
+    after += cells * depth * frames
+  }
+  throw new GrapevineError(
+    'bad_policy',
+    'local',
+    'This policy cannot be exported: its frame stack does not fit the parts of its observation.',
+  )
 }
 
 type StageOf<K extends ObservationStage['kind']> = Extract<ObservationStage, { kind: K }>

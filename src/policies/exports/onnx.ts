@@ -1,15 +1,16 @@
 /**
  * A policy's network as an ONNX model (opset 17, float32): input `observation` [batch, ...network input], outputs under the names that the network
  * gives them, for dueling networks `q` [batch, actions], and for those of SAC `action` [batch, a], the best one, from -1 to 1. Where the environment says which choices are allowed, there is a second input,
- * `action_mask` [batch, choices], and what stands for a forbidden one is minus infinity. Normalising the observation is part of the graph; stacking
+ * `action_mask` [batch, choices], and what stands for a forbidden one is minus infinity. Normalising the observation, and moving the channels of a flat input's images last, are part of the graph; stacking
  * frames, what a memory holds (input `memory`, zeros where an episode begins, and output `next_memory`, both [batch, units]), sampling, and moving actions into their bounds are the caller's.
  */
 
 import { layout } from '../../engines/layout/layout.ts'
+import type { Planes } from '../../envs/wrappers/grid.ts'
 import { graphOf, type ResolvedLayer, resolveGraph, type Shape, span, type WindowedLayer } from '../../learn/networks/graph.ts'
 import type { Slice } from '../../ports/model.ts'
 import type { GraphActivation, GraphLayer, PolicyFile } from '../../ports/policy.ts'
-import { inputNormalisations } from './normalisation.ts'
+import { inputNormalisations, inputPlanes } from './normalisation.ts'
 import { Message } from './protobuf.ts'
 
 const FLOAT = 1
@@ -28,7 +29,7 @@ export function encodeOnnx({ facts, parameters }: PolicyFile): Uint8Array {
   const layers = resolveGraph(described, network.input, slices)
   const graph = new Graph(parameters)
   graph.input('observation', FLOAT, network.input)
-  let start = 'observation'
+  let start = graph.withChannelsLast('observation', network.input[0]!, inputPlanes(facts))
   for (const { mean, scale, clip } of inputNormalisations(facts)) {
     // One number does for all where they are the same, as with pictures.
     const isSame = (values: readonly number[]) => values.every((value) => value === values[0])
@@ -130,6 +131,21 @@ class Graph {
     return this.constant(this.#parameters.slice(offset, offset + length), shape)
   }
 
+  /** `x`: flat rows of `width` values. `all`: in the order of their places. */
+  withChannelsLast(x: string, width: number, all: readonly Planes[]): string {
+    if (all.length === 0) return x
+    const pieces: string[] = []
+    let end = 0
+    for (const { from, size, channels } of all) {
+      if (from > end) pieces.push(this.#columns(x, end, from))
+      end = from + size
+      const planes = this.#reshaped(this.#columns(x, from, end), [channels, size / channels])
+      pieces.push(this.#reshaped(this.node('Transpose', [planes], [ints('perm', [0, 2, 1])]), [size]))
+    }
+    if (end < width) pieces.push(this.#columns(x, end, width))
+    return this.node('Concat', pieces, [int('axis', 1)])
+  }
+
   /** `inputs`: names of its inputs; returns that of its value. */
   layer({ layer, from, shape }: ResolvedLayer, inputs: readonly string[]): string {
     const [x] = inputs as [string]
@@ -159,12 +175,9 @@ class Graph {
       case 'activation':
         return this.#activate(layer.activation, x)
       case 'reshape':
-        // 0: as many as there are.
-        return this.node('Reshape', [x, this.constant(BigInt64Array.from([0, ...shape], BigInt), [shape.length + 1])])
-      case 'slice': {
-        const bound = (value: number) => this.constant(BigInt64Array.of(BigInt(value)), [1])
-        return this.node('Slice', [x, bound(layer.start), bound(layer.start + layer.size), bound(1)])
-      }
+        return this.#reshaped(x, shape)
+      case 'slice':
+        return this.#columns(x, layer.start, layer.start + layer.size)
       case 'concatenate':
         return this.node('Concat', inputs, [int('axis', layer.axis + 1)])
       case 'add':
@@ -182,13 +195,21 @@ class Graph {
     return graph
   }
 
+  #columns(x: string, start: number, end: number): string {
+    return this.node('Slice', [x, ...[start, end, 1].map((value) => this.constant(BigInt64Array.of(BigInt(value)), [1]))])
+  }
+
+  #reshaped(x: string, shape: Shape): string {
+    // A length of 0 keeps the batch size.
+    return this.node('Reshape', [x, this.constant(BigInt64Array.from([0, ...shape], BigInt), [shape.length + 1])])
+  }
+
   /** As maths/gru.ts. */
   #remember({ kernel, bias, stateKernel, stateBias }: Extract<GraphLayer<Slice>, { kind: 'memory' }>, x: string, units: number): string {
     this.input('memory', FLOAT, [units])
     const seen = this.node('Add', [this.node('MatMul', [x, this.slice(kernel)]), this.slice(bias)])
     const recalled = this.node('Add', [this.node('MatMul', ['memory', this.slice(stateKernel)]), this.slice(stateBias)])
-    const bound = (value: number) => this.constant(BigInt64Array.of(BigInt(value)), [1])
-    const gate = (value: string, i: number) => this.node('Slice', [value, bound(i * units), bound((i + 1) * units), bound(1)])
+    const gate = (value: string, i: number) => this.#columns(value, i * units, (i + 1) * units)
     const [reset, keep] = [0, 1].map((i) => this.node('Sigmoid', [this.node('Add', [gate(seen, i), gate(recalled, i)])])) as [
       string,
       string,

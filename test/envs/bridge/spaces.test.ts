@@ -66,7 +66,7 @@ describe('spaces of Gymnasium', { skip: withoutGymnasium() }, () => {
     const env = makeVectorEnv(id, 2, options)
     context.after(() => env.close())
     assert.deepEqual(env.observationSpace.parts, [
-      { name: 'eye', kind: 'picture', shape: [9, 8, 2] },
+      { name: 'eye', kind: 'picture', shape: [9, 8, 2], channelsFirst: true },
       { name: 'robot.arm', kind: 'vector', shape: [4], axes: [2, 2] },
       { name: 'robot.grip', kind: 'vector', shape: [3] },
       { name: 'switches.0', kind: 'vector', shape: [2] },

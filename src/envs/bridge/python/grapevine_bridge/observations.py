@@ -98,7 +98,8 @@ class BoxPart:
             axes = {"axes": [int(length) for length in self.shape]} if len(self.shape) > 1 else {}
             return {"kind": "vector", "shape": [self.size], **axes, **bounds(low, high)}
         shape = [self.shape[axis] for axis in self.axes]
-        return {"kind": "picture", "shape": shape if len(shape) == 3 else [*shape, 1], **bounds(low, high)}
+        turned = {"channelsFirst": True} if self.axes[0] == 1 else {}
+        return {"kind": "picture", "shape": shape if len(shape) == 3 else [*shape, 1], **turned, **bounds(low, high)}
 
     def writer(self, array):
         """`array`: [rows, size]."""
