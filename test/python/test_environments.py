@@ -134,3 +134,4 @@ class Sentences(unittest.TestCase):
     def test_a_pickle_is_called_by_its_class_but_not_in_a_command(self):
         file = "run/environments/0123456789abcdef/Coin-env.py"
         self.assertEqual(with_class_names(f"gym:Coin-env-v0 of {file}: grapevine eval --env {file}"), f"Coin of Coin: grapevine eval --env {file}")
+        self.assertEqual(with_class_names(f'name it with env="/data/{file}".'), 'name it with env="Coin".')

@@ -3,6 +3,7 @@
 import functools
 import os
 import pickle
+import shutil
 import signal
 import sys
 import tempfile
@@ -12,6 +13,7 @@ from pathlib import Path
 from unittest import mock
 
 import grapevine
+import gymnasium
 import numpy as np
 from coins import Coin
 
@@ -71,6 +73,36 @@ class Policies(InHome):
         with self.assertRaisesRegex(ValueError, r"give an instance: load_policy\(path, env\)"):
             grapevine.load_policy(run)
         self.assertEqual(grapevine.load_policy(run, Coin()).facts, more.facts)
+
+    def test_the_best_checkpoint_opens_without_its_environment(self):
+        run = self.folder / "run"
+        train(Coin, 512, data_dir=run, seed=1, n_steps=32, num_envs=4, eval_every=256)
+        (best,) = run.glob("checkpoints/best-*")
+        self.assertEqual(grapevine.load_policy(best)._data, grapevine.load_policy(shutil.copy(best, self.folder), Coin())._data)
+        # As if a later run of the command line had replaced it.
+        shutil.copy(min(run.glob("checkpoints/0*")), best)
+        with self.assertRaisesRegex(ValueError, r"give an instance: load_policy\(path, env\)"):
+            grapevine.load_policy(best)
+
+    def test_the_value_of_sac_is_in_the_units_of_the_rewards(self):
+        class Paid(gymnasium.Env):
+            observation_space, action_space = gymnasium.spaces.Box(-1, 1, (1,)), gymnasium.spaces.Box(0, 4, (1,))
+
+            def reset(self, *, seed=None, options=None):
+                super().reset(seed=seed)
+                self.seen = np.float32(self.np_random.uniform(-1, 1, 1))
+                return self.seen, {}
+
+            def step(self, action):
+                return self.seen, float(50 + 20 * self.seen[0] - 5 * (action[0] - 3) ** 2), True, False, {"success": np.True_}
+
+        seen = []
+        policy = train(Paid, 2_500, algo="sac", learning_starts=200, layers=[32, 32], seed=1, callback=seen.append)
+        observations = np.float32([[-0.5], [0], [0.5]])
+        actions, _ = policy.predict(observations, deterministic=True)
+        np.testing.assert_allclose(policy.value(observations), (50 + 20 * observations - 5 * (actions - 3) ** 2)[:, 0], atol=3)
+        np.testing.assert_allclose(2 + 2 * np.tanh(policy.mean_and_std(observations)[0]), actions, rtol=1e-5)
+        self.assertEqual(seen[-1].success_rate, 1)
 
     def test_a_search_returns_its_winner(self):
         run = self.folder / "run"

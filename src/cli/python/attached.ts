@@ -4,8 +4,8 @@
  *   1. The first line of stdin is the request. The end of stdin, also where Python was killed, counts as Ctrl-C.
  *   2. stdout has the events of `--json`, and these: `steps`, if settings give them; `ready`, once; `progress`, with the status, as often as a terminal's line changes; `line`, for
  *      what a terminal would print.
- *   3. The last checkpoint is exported to `exports/` under its own name, so that Python loads the policy without starting the environment again.
- *      Of a search, the best member takes its place.
+ *   3. The last checkpoint and the best one are exported to `exports/` under their own names, so that Python loads their policies without starting the
+ *      environment again. Of a search, the best member takes the place of the last checkpoint.
  */
 
 import { readdir, rm } from 'node:fs/promises'
@@ -216,6 +216,9 @@ async function keepExport(folder: string, { set, keywords }: TrainRequest, winne
     const earlier = (await readdir(join(folder, EXPORTS))).filter((other) => other !== name && /^\d+-[0-9a-f]+\.safetensors$/.test(other))
     // One that a program has open is removed with the next export.
     await Promise.allSettled(earlier.map((other) => rm(join(folder, EXPORTS, other))))
+    const best = await loadSavedPolicy(folder, 'own best', choice)
+    if (basename(best.from).startsWith('best-'))
+      await exportPolicy(best, 'safetensors', join(folder, EXPORTS, basename(best.from)), { engine: null, played: null })
   } catch (error) {
     if (!(error instanceof GrapevineError)) throw error
   }

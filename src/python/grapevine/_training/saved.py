@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import statistics
 from collections.abc import Collection, Mapping
@@ -9,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from .._spaces import Spaces
+from .._tensors import read
 from .command import answer, log
 from .environment import Environment, environment_of
 from .files import write_whole
@@ -31,6 +33,8 @@ def export_at(path: Path, env: Any) -> bytes:
         data = path.read_bytes()
         if CHECKPOINT not in data[: 8 + int.from_bytes(data[:8], "little")]:
             return data
+        if kept := _export_of_checkpoint(path, data):
+            return kept
     try:
         return exported(path, None if env is None else _with_spaces_of(env))
     except ValueError as error:
@@ -54,6 +58,17 @@ def kept_export(folder: Path) -> bytes | None:
     newest = max((path.name for path in folder.glob("checkpoints/[0-9]*.safetensors")), default=None)
     path = folder / "exports" / str(newest)
     return path.read_bytes() if path.exists() else None
+
+
+def _export_of_checkpoint(path: Path, checkpoint: bytes) -> bytes | None:
+    """What `train` left of its last or best checkpoint. The best one keeps its name when it is replaced, so the export may be of an earlier state."""
+    try:
+        export = (path.resolve().parent.parent / "exports" / path.resolve().name).read_bytes()
+        saved, exported_from = json.loads(read(checkpoint)[1]["header"]), json.loads(read(export)[1]["policy"])
+        return export if all(saved[name] == exported_from[name] for name in ("run", "version", "steps")) else None
+    except (OSError, ValueError, KeyError):
+        # The command `export` says what is wrong with the checkpoint.
+        return None
 
 
 def exported(path: Path, environment: Environment | None) -> bytes:
