@@ -6,8 +6,9 @@ import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { mean, peerLabel } from '../observe/format.ts'
 import type { Run } from '../peer/run/run.ts'
 import type { Clock } from '../ports/clock.ts'
+import type { GoalWarning } from '../ports/goals.ts'
 import type { Learner, Progress } from '../ports/learner.ts'
-import { byCaller, flag } from '../util/advice.ts'
+import { assignment, byCaller, flag } from '../util/advice.ts'
 import { kindOf } from '../util/thrown.ts'
 import { algorithmOf } from '../wire/manifest.ts'
 import { COMPARABLE_EPSILONS } from './limits.ts'
@@ -18,8 +19,8 @@ const MAX_CAUSES = 20
 
 /**
  * Tells that an algorithm has no use for actor threads, and of the crashes and hangs after which one of them, or an environment, was replaced: each cause
- * when it is new, and their number whenever it is ten times as large. `actors`: how many threads this peer was told to use. The returned function ends
- * the watch.
+ * when it is new, and their number whenever it is ten times as large. `actors`: how many threads this peer was told to use. Also reports what hindsight
+ * replay finds wrong with the rewards. The returned function ends the watch.
  */
 export function watchActors(
   { learner, manifest, environment }: Pick<Run, 'learner' | 'manifest'> & Partial<Pick<Run, 'environment'>>,
@@ -36,7 +37,12 @@ export function watchActors(
   let known = 0
   let nextCount = 0
   const causes = new Set<string>()
-  return learner.onProgress(({ actors: threads }: Progress) => {
+  let toldOfGoals: GoalWarning | undefined
+  return learner.onProgress(({ actors: threads, goalWarning }: Progress) => {
+    if (goalWarning !== undefined && goalWarning.stopped !== toldOfGoals?.stopped) {
+      toldOfGoals = goalWarning
+      emit({ event: 'warning', ...goalWarningText(goalWarning) })
+    }
     if (threads === null || threads.restarts === known) return
     known = threads.restarts
     const cause = kindOf(String(threads.lastFault))
@@ -45,6 +51,16 @@ export function watchActors(
     nextCount = 10 * known
     emit({ event: 'warning', code: 'actor_restarted', message: `${threads.lastFault} Restarts so far: ${known}.` })
   })
+}
+
+function goalWarningText({ stopped, reason }: GoalWarning): { code: string; message: string } {
+  const off = assignment('hindsight', false)
+  if (stopped) {
+    const message = `Hindsight replay has stopped, and training continues with the real goals: ${reason}. Change that, or start the next run with ${off}.`
+    return { code: 'no_hindsight', message }
+  }
+  const message = `The environment's ${reason}. Hindsight replay keeps such differences under other goals, which is right for a penalty that does not depend on the goal. If they do depend on it, add them to compute_reward, or start a new run with ${off}.`
+  return { code: 'rewards_differ', message }
 }
 
 interface Compared {

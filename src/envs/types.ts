@@ -70,6 +70,8 @@ export interface StepResult {
   readonly info: Readonly<Record<string, unknown>>
   /** With several agents, or one with lives: the step of each. `reward` is then the sum of theirs, and the flags above say that the episode is over for all. */
   readonly team?: AgentSteps
+  /** Of a goal-conditioned environment: the info as its `computeRewards` takes it (goals/infos.ts). */
+  readonly goalInfo?: string | undefined
 }
 
 /** One step of the agents of one environment; [agents] each, flags 0 or 1. */
@@ -97,10 +99,15 @@ export interface GoalRewards {
   readonly rewards: Float32Array
   /** Whether the goal ends the episode there; null: the environment does not tell. */
   readonly terminated: Uint8Array | null
+  /** Whether `set_attr` has changed the instance since its last answer. */
+  readonly hasNewAttributes?: boolean
 }
 
-/** `pairs`: an achieved and a desired goal each, flat as in observations [n, 2, g]. Needs a reset first. Throws `hindsight`. */
-export type ComputeRewards = (pairs: Float32Array) => GoalRewards
+/**
+ * `pairs`: an achieved and a desired goal each, flat as in observations [n, 2, g]. `infos`: the `goalInfo` of each pair's step, in UTF-8. Needs a
+ * reset first. Throws `hindsight`.
+ */
+export type ComputeRewards = (pairs: Float32Array, infos: readonly Uint8Array[]) => GoalRewards
 
 /**
  * One environment. `reset` must come first; stepping a finished episode throws `episode_over`. Where some choices are not allowed, the info of
@@ -232,8 +239,8 @@ export interface VectorEnvironment {
   restart?(flags: Uint8Array, observations: Float32Array): void
   saveState?(): Uint8Array
   restoreState?(bytes: Uint8Array): void
-  /** That of its first instance; not while a step is under way. */
-  readonly computeRewards?: ComputeRewards | undefined
+  /** That of the last step in `row`, as in StepResult. */
+  goalInfo?(row: number): string | undefined
   render?(row: number): Picture
   close(): void
 }

@@ -204,6 +204,7 @@ export class LearnerCore {
     if (lengthMean !== null) statistics['rollout/ep_len_mean'] = lengthMean
     const { restarts } = this.#faults
     if (restarts > 0) statistics['environment/restarts'] = restarts
+    const { goalWarning } = this.#algorithm
     const lateSteps = this.#algorithm.sharing?.lateSteps
     return {
       steps: within === null ? this.steps : Math.max(this.steps, this.#stepsBefore + within),
@@ -219,6 +220,7 @@ export class LearnerCore {
       statistics,
       actors: copyOf(this.#algorithm.actors ?? (this.#faults.restarts > 0 ? this.#faults : null)),
       cpuMs,
+      ...(goalWarning && { goalWarning }),
       ...(lateSteps === undefined ? {} : { lateSteps }),
       ...(this.population && { search: this.population.progress() }),
     }

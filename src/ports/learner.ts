@@ -5,6 +5,7 @@
  */
 
 import type { ExperienceFormat, SharedExperience } from './experience.ts'
+import type { GoalWarning } from './goals.ts'
 import type { GroupAnswer, GroupDescription, GroupOrder } from './group.ts'
 import type { TrainingInfo } from './info.ts'
 import type { MachineUse } from './machine.ts'
@@ -51,6 +52,7 @@ export interface Progress extends TrainingInfo {
   readonly collecting?: number
   /** Steps of pooled rollouts that were too old when their turn came, so far; absent: none can be. */
   readonly lateSteps?: number
+  readonly goalWarning?: GoalWarning | undefined
   /** Absent: the run is no search. */
   readonly search?: SearchProgress
   /** Absent: a training loop learns. */

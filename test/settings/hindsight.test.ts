@@ -16,6 +16,8 @@ import { toySettings } from '../learn/toy.ts'
 
 const module = { file: join(import.meta.dirname, '../support/bits.ts'), version: 'test' }
 const env = await registerOwnModule(module)
+const tollModule = { file: join(import.meta.dirname, '../support/toll-bits.ts'), version: 'test' }
+const tollEnv = await registerOwnModule(tollModule)
 const CONTINUOUS = 'env.continuous=true'
 const ZOO_ENTRY = [
   ...['policy=MultiInputPolicy', 'n_timesteps=20000', 'normalize=true', 'replay_buffer_class=HerReplayBuffer'],
@@ -30,9 +32,9 @@ function planned(set: string[] = [], flags: object = {}, values?: unknown) {
   return { settings, newRun, manifest: { ...planRun(newRun, seededRandom(1), 'self'), initialDigest: '' } }
 }
 
-function learnerOf(set: string[], actors = 0): Promise<LearnerCore> {
-  const { environment, wrappers, algorithm, network } = planned(set).manifest
-  const settings = { ...toySettings('Toy/Choice'), modules: [module], environment, wrappers, algorithm, network, actors }
+function learnerOf(set: string[], actors = 0, flags: object = {}): Promise<LearnerCore> {
+  const { environment, wrappers, algorithm, network } = planned(set, flags).manifest
+  const settings = { ...toySettings('Toy/Choice'), modules: [module, tollModule], environment, wrappers, algorithm, network, actors }
   return createLearner(settings, undefined, actorThreads(actors))
 }
 
@@ -111,4 +113,18 @@ test('actor threads hand over the observations in which episodes terminate', asy
   const { statistics, steps } = learner.progress(false, null)
   learner.dispose()
   assert.ok(statistics['replay/size']! >= 1.5 * steps)
+})
+
+test('computeReward gets the infos of training, also from actor threads, in an instance that does not train', async () => {
+  for (const actors of [0, 1]) {
+    const learner = advanced(await learnerOf(['hindsight=true'], actors, { env: tollEnv }), 20)
+    const { goalWarning, statistics } = learner.progress(false, null)
+    learner.dispose()
+    assert.deepEqual([goalWarning, statistics['train/skipped_updates']], [undefined, 0])
+  }
+})
+
+test('a penalty that only appears during training is reported', async () => {
+  const { goalWarning } = advanced(await learnerOf(['env.lateToll=20'], 0, { env: tollEnv }), 20).progress(false, null)
+  assert.equal(goalWarning?.stopped, false)
 })

@@ -6,6 +6,7 @@
 import { GrapevineError } from '../../util/errors.ts'
 import { noteThrown } from '../../util/thrown.ts'
 import { Team } from '../agents/team.ts'
+import { encodeGoalInfo } from '../goals/infos.ts'
 import { rewardsOf } from '../goals/module.ts'
 import { packArrays } from '../memory.ts'
 import type { BoxSpace, Environment, ResetOptions, Space, StepResult } from '../types.ts'
@@ -84,6 +85,7 @@ class Adapted implements Environment {
     const observation = this.#seen.row(result.observation)
     const reward = this.players === 2 ? moverReward(result, this.#mover) : requireReward(result.reward)
     const info = this.#masked(result, terminated || truncated)
+    if (this.computeRewards) return { observation, reward, terminated, truncated, info, goalInfo: encodeGoalInfo(result.info) }
     if (this.players === 1) return { observation, reward, terminated, truncated, info }
     this.#mover = playerIn(info, terminated ? this.#mover : undefined)
     return { observation, reward, terminated, truncated, info: { ...info, player: this.#mover } }

@@ -49,7 +49,7 @@ export interface OwnEnvironment {
   }
   /** The action mask of now, where neither `info` nor the observation has one as `actionMask`. */
   actionMasks?(): unknown
-  /** For hindsight replay: the reward of a step that ends in `achievedGoal`. Goals come as flat arrays, or as numbers of a discrete space. */
+  /** For hindsight replay: the reward of a step that ends in `achievedGoal`. Goals come as flat arrays, or as numbers of a discrete space; `info` is a copy of that step's. */
   computeReward?(achievedGoal: never, desiredGoal: never, info: never): number
   /** Whether that step terminates the episode; absent: it is inferred from the rewards. */
   computeTerminated?(achievedGoal: never, desiredGoal: never, info: never): boolean

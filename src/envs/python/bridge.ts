@@ -52,6 +52,7 @@ export class Bridge implements Transport {
   readonly packsFinals = true
   /** Without autoreset, the info of every step. */
   readonly infos: (EpisodeInfo | undefined)[]
+  readonly goalInfos: (string | undefined)[]
   /** Offered if the environment was created with a render mode. Throws `no_picture` if it renders nothing. */
   readonly render?: (row: number) => Picture
   /** Rewards are NaN while the first lane's process is lost. */
@@ -88,9 +89,9 @@ export class Bridge implements Transport {
     this.actionSpace = actionSpaceOf(description)
     this.lanes = lanes.length
     this.infos = Array(plan.count).fill(undefined)
+    this.goalInfos = Array(plan.count).fill(undefined)
     if (options.arguments.render_mode === DRAWING) this.render = (row) => this.#render(row)
-    const goals = description.goals && goalLayout(this.observationSpace)
-    if (goals) this.computeRewards = (pairs) => this.#computeRewards(pairs, pairs.length / (2 * goals.size))
+    if (description.goals && goalLayout(this.observationSpace)) this.computeRewards = (pairs, infos) => this.#computeRewards(pairs, infos)
     const numbers = (plan.count * actionBytesPerRow) / 4
     this.#actions = description.action.kind === 'discrete' ? new Int32Array(shared, 0, numbers) : new Float32Array(shared, 0, numbers)
     this.#slots = lanes.map(({ layout, slots }) => [rowsAt(plan, layout, slots[0]), rowsAt(plan, layout, slots[1])])
@@ -121,6 +122,7 @@ export class Bridge implements Transport {
     const { first, layout, words } = this.#plan.lanes[lane]!
     this.#actions.set(actions, (first * actions.length) / layout.count)
     this.infos.fill(undefined, first, first + layout.count)
+    this.goalInfos.fill(undefined, first, first + layout.count)
     Atomics.store(words, WRITING, 1)
     const isReady = this.#over === null && Atomics.compareExchange(words, STATE, READY, BUSY) === READY
     if (isReady) {
@@ -182,12 +184,13 @@ export class Bridge implements Transport {
     throw new GrapevineError('no_picture', 'local', `${id} renders no frame: it ${drawn.reason}.`, { id })
   }
 
-  #computeRewards(pairs: Float32Array, count: number): GoalRewards {
-    this.#send({ lane: 0, request: { goals: goalsFrame(pairs) } })
+  #computeRewards(pairs: Float32Array, infos: readonly Uint8Array[]): GoalRewards {
+    const count = infos.length
+    this.#send({ lane: 0, request: { goals: goalsFrame(pairs, infos) } })
     this.finish([0])
     if (this.#rewards === null) {
       // No step would restart the process of an instance that only computes rewards.
-      if (!this.#plan.autoreset) this.reset(null, null)
+      this.reset(null, null)
       return { rewards: new Float32Array(count).fill(Number.NaN), terminated: null }
     }
     const answer = decodeRewards(this.#rewards, count)
@@ -246,6 +249,7 @@ export class Bridge implements Transport {
       else if (notice.kind === 'moved') this.#moved = notice.moved
       else if (notice.kind === 'rewards') this.#rewards = notice.payload
       else if (notice.kind === 'info') this.infos[notice.row] = readInfo(notice.info)
+      else if (notice.kind === 'goalInfos') this.goalInfos.splice(notice.row, notice.texts.length, ...notice.texts)
       else this.#report(notice.message)
     }
     return null

@@ -30,7 +30,11 @@ export class ChildFailure extends Error {
 }
 
 /** An episode that was lost, and the environment made anew (`reason` continues "it ..."), or one that ended with an `info`. `row` counts from the first of the child. */
-export type RowNotice = { readonly row: number } & ({ readonly reason: string } | { readonly info: unknown })
+export type RowNotice = { readonly row: number } & (
+  | { readonly reason: string }
+  | { readonly info: unknown }
+  | { readonly goalInfos: readonly string[] }
+)
 
 /** Rows that answer a step which the caller wrote to the child itself. */
 export interface Steps {

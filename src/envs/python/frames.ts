@@ -58,23 +58,35 @@ export function newFrame(kind: Kind, length: number): Uint8Array {
   return frame
 }
 
-/** `pairs`: as `ComputeRewards` takes them. */
-export function goalsFrame(pairs: Float32Array): Uint8Array {
-  const frame = newFrame(KIND.goals, pairs.byteLength)
-  new Float32Array(frame.buffer, HEADER_BYTES).set(pairs)
+const NEWLINE = 10
+
+/** The arguments are those of `ComputeRewards`. */
+export function goalsFrame(pairs: Float32Array, infos: readonly Uint8Array[]): Uint8Array {
+  const infoBytes = infos.reduce((sum, { length }) => sum + length + 1, 0)
+  const frame = newFrame(KIND.goals, 4 + pairs.byteLength + infoBytes)
+  new DataView(frame.buffer).setUint32(HEADER_BYTES, infos.length, true)
+  new Float32Array(frame.buffer, HEADER_BYTES + 4, pairs.length).set(pairs)
+  let at = frame.length - infoBytes
+  for (const info of infos) {
+    frame.set(info, at)
+    at += info.length
+    frame[at++] = NEWLINE
+  }
   return frame
 }
 
-/** The first byte of `rewards` says what follows. */
-const REWARDS_FORM = { plain: 0, withTerminated: 1, failed: 2 }
+/** Flags in the first byte of `rewards`. */
+const REWARDS_FLAGS = { withTerminated: 1, failed: 2, newAttributes: 4 }
 
 /** Those of `count` pairs, or why there are none. */
 export function decodeRewards(payload: Uint8Array, count: number): GoalRewards | string {
-  if (payload[0] === REWARDS_FORM.failed) return new TextDecoder().decode(payload.subarray(1))
+  const flags = payload[0]!
+  if (flags & REWARDS_FLAGS.failed) return new TextDecoder().decode(payload.subarray(1))
   const end = 1 + count * Float32Array.BYTES_PER_ELEMENT
   return {
     rewards: new Float32Array(payload.slice(1, end).buffer),
-    terminated: payload[0] === REWARDS_FORM.plain ? null : payload.subarray(end),
+    terminated: flags & REWARDS_FLAGS.withTerminated ? payload.subarray(end) : null,
+    ...(flags & REWARDS_FLAGS.newAttributes ? { hasNewAttributes: true } : {}),
   }
 }
 

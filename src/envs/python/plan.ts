@@ -58,6 +58,8 @@ export type BridgeNotice =
   | { readonly kind: 'failed'; readonly code: string; readonly message: string; readonly data: Readonly<Record<string, unknown>> }
   | { readonly kind: 'lost'; readonly message: string }
   | { readonly kind: 'info'; readonly row: number; readonly info: unknown }
+  /** Of the rows from `row` on. */
+  | { readonly kind: 'goalInfos'; readonly row: number; readonly texts: readonly string[] }
   | { readonly kind: 'drawn'; readonly drawn: Drawn }
   | { readonly kind: 'moved'; readonly moved: Moved }
   /** `payload` null: the process was lost. */

@@ -60,6 +60,7 @@ class Server {
         pulse(plan)
       },
       info: (row, info) => this.#notify({ kind: 'info', row, info }),
+      goalInfos: (row, texts) => this.#notify({ kind: 'goalInfos', row, texts }),
       stepped: () => this.#settle(),
       broken: (error) => void this.#mend(error),
       alive: () => {

@@ -52,7 +52,15 @@ export class BridgeSingle implements Environment {
     const truncated = answer.truncated[0] === 1
     if (terminated || truncated) this.#phase = 'over'
     const { observation, info } = this.#seen()
-    return { observation, reward: answer.rewards[0]!, terminated, truncated, info: { ...this.#bridge.infos[0], ...info } }
+    const [goalInfo] = this.#bridge.goalInfos
+    return {
+      observation,
+      reward: answer.rewards[0]!,
+      terminated,
+      truncated,
+      info: { ...this.#bridge.infos[0], ...info },
+      ...(goalInfo && { goalInfo }),
+    }
   }
 
   close(): void {

@@ -32,6 +32,8 @@ export interface SupervisorOwner {
   lost(message: string): void
   /** The last info of an episode in a row of the vector. */
   info(row: number, info: unknown): void
+  /** The encoded infos of a step, for the rows from `row` on. */
+  goalInfos(row: number, texts: readonly string[]): void
   /** The direct step is answered. */
   stepped(): void
   /** The process failed in a direct step or while idle. */
@@ -235,6 +237,7 @@ export class Supervisor {
   #pass(notice: RowNotice): void {
     const row = this.#lane.first + notice.row
     if ('info' in notice) this.#owner.info(row, notice.info)
+    else if ('goalInfos' in notice) this.#owner.goalInfos(row, notice.goalInfos)
     else this.#owner.lost(`Environment ${row} of ${this.#plan.id} ${notice.reason}; it was recreated and its episode was cut.`)
   }
 

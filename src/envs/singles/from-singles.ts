@@ -27,7 +27,7 @@ export function vectorOfSingles(singles: readonly Environment[], masked = () => 
   const vector: VectorEnvironment = new SinglesVector(singles, masked, asTeam)
   const saves = singles.every(({ saveState, restoreState }) => saveState !== undefined && restoreState !== undefined)
   const draws = singles.every(({ render }) => render !== undefined)
-  const { agents = 1, computeRewards } = singles[0]!
+  const { agents = 1 } = singles[0]!
   return Object.assign(
     vector,
     saves
@@ -39,7 +39,6 @@ export function vectorOfSingles(singles: readonly Environment[], masked = () => 
         }
       : {},
     draws ? { render: (row: number) => singles[Math.floor(row / agents)]!.render!() } : {},
-    computeRewards && { computeRewards },
   )
 }
 
@@ -58,6 +57,7 @@ class SinglesVector implements VectorEnvironment {
   /** Of each single: the info of its last step, and a copy of that with which its last episode ended, because `reset` may write into it. */
   readonly #infos: (StepResult['info'] | undefined)[]
   readonly #finalInfos: (EpisodeInfo | undefined)[]
+  readonly #goalInfos: (string | undefined)[] = []
   #masks: ActionMasks | undefined
   #begun = false
   /** Whether somebody was told that there are no masks. */
@@ -99,6 +99,7 @@ class SinglesVector implements VectorEnvironment {
       const result = single.step(this.#actionOf(actions, i))
       const over = result.terminated || result.truncated
       this.#infos[i] = result.info
+      this.#goalInfos[i] = result.goalInfo
       if (team === undefined) {
         out.rewards[i] = result.reward
         out.terminated[i] = result.terminated ? 1 : 0
@@ -117,6 +118,10 @@ class SinglesVector implements VectorEnvironment {
 
   finalInfo(row: number): EpisodeInfo | undefined {
     return this.#finalInfos[row / this.#agents]
+  }
+
+  goalInfo(row: number): string | undefined {
+    return this.#goalInfos[row]
   }
 
   close(): void {

@@ -21,7 +21,6 @@ export function mended(make: () => Environment, id: string, number: number, tell
       ? { saveState: () => mending.inner.saveState!(), restoreState: (bytes: Uint8Array) => mending.restore(bytes) }
       : {},
     first.render === undefined ? {} : { render: (): Picture => mending.inner.render!() },
-    first.computeRewards && { computeRewards: (pairs: Float32Array) => mending.inner.computeRewards!(pairs) },
   )
 }
 

@@ -81,7 +81,9 @@ export function varied(
   return Object.assign(
     varying,
     first.render === undefined ? {} : { render: (): Picture => varying.inner.render!() },
-    first.computeRewards && { computeRewards: (pairs: Float32Array) => varying.inner.computeRewards!(pairs) },
+    first.computeRewards && {
+      computeRewards: (pairs: Float32Array, infos: readonly Uint8Array[]) => varying.inner.computeRewards!(pairs, infos),
+    },
   )
 }
 

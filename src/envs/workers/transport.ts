@@ -17,14 +17,15 @@ export interface LaneRows extends Omit<VectorBuffers, 'observations' | 'finalObs
   readonly movers: Movers | undefined
 }
 
-/** `reset`, `computeRewards`, `render`, `saveState` and `restoreState` are always preceded by `finish`, so no lane is stepping. */
-export interface Transport
-  extends Pick<VectorEnvironment, 'observationSpace' | 'actionSpace' | 'computeRewards' | 'render' | 'saveState' | 'restoreState'> {
+/** `reset`, `render`, `saveState` and `restoreState` are always preceded by `finish`, so no lane is stepping. */
+export interface Transport extends Pick<VectorEnvironment, 'observationSpace' | 'actionSpace' | 'render' | 'saveState' | 'restoreState'> {
   readonly lanes: number
   /** Whether workers send final masks and observations only for the rows that ended, the observations without gaps between them. */
   readonly packsFinals: boolean
   /** By row of the vector: the last info of the episode that its last step or restart ended. */
   readonly infos: readonly (EpisodeInfo | undefined)[]
+  /** By row of the vector: the `goalInfo` of its last step. */
+  readonly goalInfos: readonly (string | undefined)[]
   rows(lane: number): LaneRows
   /** Resets the environments whose first row is flagged (null: all); environment i gets `seed` + i (null: no new seed). */
   reset(seed: number | null, flags: Uint8Array | null): void

@@ -27,7 +27,6 @@ export class WorkerVector implements VectorEnvironment {
   readonly saveState?: () => Uint8Array
   readonly restoreState?: (bytes: Uint8Array) => void
   readonly render?: (row: number) => Picture
-  readonly computeRewards?: VectorEnvironment['computeRewards']
   readonly #transport: Transport
   readonly #lanes: Lane[] = []
   /** Lengths of one row's observation and action mask. */
@@ -51,7 +50,6 @@ export class WorkerVector implements VectorEnvironment {
     if (masks) this.actionMasks = allocateMasks(this.actionSpace, this.count)
     if (team) this.team = teamRows(team.agents, this.count)
     if (movers) this.movers = allocateMovers(this.count)
-    if (transport.computeRewards) this.computeRewards = (pairs) => this.#settled().computeRewards!(pairs)
     if (transport.render) this.render = (row) => this.#settled().render!(row)
     if (transport.saveState) this.saveState = () => this.#settled().saveState!()
     if (transport.restoreState) this.restoreState = (bytes) => this.#settled().restoreState!(bytes)
@@ -96,6 +94,10 @@ export class WorkerVector implements VectorEnvironment {
 
   finalInfo(row: number): EpisodeInfo | undefined {
     return this.#transport.infos[row]
+  }
+
+  goalInfo(row: number): string | undefined {
+    return this.#transport.goalInfos[row]
   }
 
   close(): void {

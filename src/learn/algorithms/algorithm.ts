@@ -48,6 +48,8 @@ export interface Algorithm {
   readonly group?: GroupAlgorithm | null
   /** Crashes and hangs of its actor threads; null without threads. */
   readonly actors?: Progress['actors']
+  /** What hindsight replay has found wrong with the rewards. */
+  readonly goalWarning?: Progress['goalWarning']
   /** Collects what the next updates need and takes them; a bad update changes nothing. `steps`: environment steps behind the schedules; `rateFactor`: of the learning rate. */
   iterate(steps: number, rateFactor: number): Iteration
   /** Makes its rollouts and batches so many times smaller than its hyper-parameters say, from the next one on; absent: it cannot. */

@@ -8,6 +8,7 @@
 
 import type { Arena, EngineNetwork } from '../../engines/engine.ts'
 import type { FinalInfo } from '../../envs/agents/running-episodes.ts'
+import { writeGoalInfo } from '../../envs/goals/infos.ts'
 import { readInfo } from '../../envs/infos/read.ts'
 import { sizeOf } from '../../envs/spaces.ts'
 import type { Movers, TeamStep, VectorBuffers } from '../../envs/types.ts'
@@ -231,6 +232,8 @@ export class Collector {
     const row = (part.at % steps) * environments + first
     keepFinals(step, environment, into, row)
     if (environment.finalInfo !== undefined) keepInfos(step, environment, into, row)
+    if (into.shape.keepsTerminal)
+      for (let i = 0; i < environment.count; i++) writeGoalInfo(step.goalInfos, i, environment.goalInfo?.(i) ?? '')
     if (into.finalRows.length > before) {
       this.#policy.bootstrap?.(step, part, before, into.finalRows.length)
       if (values === true) into.finalRows.length = 0

@@ -28,8 +28,9 @@ export function makeEnvironments(
   const made = wrapFor(input, inner, wrappers, moments)
   const { shape } = made.observationSpace
   if (shape.length === input.length && shape.every((size, i) => size === input[i])) {
-    // Hindsight replay calls an instance between rollouts, so no lane may step ahead.
-    if (settings.algorithm.hyperparameters.hindsight === true) return { ...made, computeRewards: inner.computeRewards, keepsTerminal: true }
+    // Hindsight replay reads each step's infos from the whole vector, which is therefore not split into lanes.
+    if (settings.algorithm.hyperparameters.hindsight === true)
+      return { ...made, goalInfo: (row) => inner.goalInfo?.(row), keepsTerminal: true }
     // A lane cannot restart single rows, which timeLimit needs, and lanes have no common step at which their state could be saved.
     const inLockStep =
       deterministic || made.begin === undefined || made.saveState !== undefined || wrappers.some((use) => use.id === 'timeLimit')

@@ -5,6 +5,7 @@
 
 import type { Arena } from '../../engines/engine.ts'
 import type { FinalInfo } from '../../envs/agents/running-episodes.ts'
+import { MAX_GOAL_INFO_BYTES } from '../../envs/goals/infos.ts'
 import type { TeamStep, VectorBuffers } from '../../envs/types.ts'
 import type { EpisodeInfo } from '../../ports/info.ts'
 import type { Progress } from '../../ports/learner.ts'
@@ -33,7 +34,7 @@ export interface ExperienceShape {
   readonly qValues?: boolean
   /** Whether the policy records state values as it acts. It then values final observations at once, so only those of one step are kept. */
   readonly values?: boolean
-  /** Whether the final observations of terminated episodes are kept like those of truncated ones. */
+  /** For hindsight replay: the final observations of terminated episodes are kept like those of truncated ones, and so is each step's info. */
   readonly keepsTerminal?: true
 }
 
@@ -54,6 +55,8 @@ export interface ExperienceStep {
   readonly absent: Uint8Array | null
   readonly handedOver: Uint8Array | null
   readonly finalInfo: FinalInfo
+  /** As `writeGoalInfo` fills it; empty without `keepsTerminal`. */
+  readonly goalInfos: Uint8Array
 }
 
 /** Floats of the head, two doubles: version of the policy, and whether its environments begin here. */
@@ -106,6 +109,7 @@ export class Experience {
   readonly #head: Float64Array
   /** As of TeamStep [T * B]. */
   readonly #over: Uint8Array | null
+  readonly #goalInfos: Uint8Array
   /** Of all steps: observations [(T + 1) * B, d], Q values, and where environments write final observations [B, d]. */
   readonly #views: Readonly<Record<'observations' | 'bestQ' | 'actionQ' | 'finalObservations', Float32Array>>
   /** Steps of some rows, by the first of them. */
@@ -151,6 +155,7 @@ export class Experience {
     if (hasSeveral(shape)) at += 2 * rows
     this.masks = maskSize === 0 ? null : new Uint8Array(buffer, at, rows * maskSize)
     this.finalMasks = maskSize === 0 || !qValues ? null : new Uint8Array(buffer, at + rows * maskSize, rows * maskSize)
+    this.#goalInfos = this.bytes.subarray(this.bytes.length - goalInfoBytes(shape))
     this.#views = { observations, bestQ, actionQ, finalObservations: new Float32Array(count * width) }
     this.steps = this.rows(0, count)
   }
@@ -178,6 +183,7 @@ export class Experience {
         absent: this.handedOver && perStep(this.absent!),
         handedOver: this.handedOver && perStep(this.handedOver),
         finalInfo: (row: number) => this.finalInfos.get(from + row),
+        goalInfos: perStep(this.#goalInfos, MAX_GOAL_INFO_BYTES),
         out: {
           observations: observations.subarray((from + environments) * width, (from + environments + count) * width),
           rewards: perStep(this.rewards),
@@ -234,6 +240,10 @@ function hasSeveral({ agents, players }: ExperienceShape): boolean {
   return (agents ?? players) !== undefined
 }
 
+function goalInfoBytes({ keepsTerminal, steps, environments }: ExperienceShape): number {
+  return keepsTerminal ? steps * environments * MAX_GOAL_INFO_BYTES : 0
+}
+
 /** Bytes of one rollout, a multiple of 8. */
 export function experienceBytes(shape: ExperienceShape): number {
   const { steps, environments, observationSize, actionWidth, maskSize = 0, memory = 0, qValues = false } = shape
@@ -242,7 +252,7 @@ export function experienceBytes(shape: ExperienceShape): number {
   const perRow = actionWidth + 3 + (qValues ? 3 : 0) + (shape.values ? 2 : 0)
   const floats = HEAD_FLOATS + observations * observationSize + rows * perRow + environments * memory
   const flags = rows * ((hasSeveral(shape) ? 4 : 2) + maskSize * (qValues ? 2 : 1))
-  return Math.ceil((floats * Float32Array.BYTES_PER_ELEMENT + flags) / 8) * 8
+  return Math.ceil((floats * Float32Array.BYTES_PER_ELEMENT + flags) / 8) * 8 + goalInfoBytes(shape)
 }
 
 /** Where a learner gets rollouts from: actors in its own thread, or in others. */

@@ -1,9 +1,10 @@
-/** Connects hindsight replay to a learner's environment. */
+/** Connects hindsight replay to an instance of the environment that does not train, because goal functions may change their instance. */
 
 import { goalLayout } from '../../envs/goals/layout.ts'
 import { makeEnv } from '../../envs/registry.ts'
+import type { ComputeRewards, Environment } from '../../envs/types.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { trainingOptions } from '../collect/environments.ts'
 import type { TrainingVector } from '../collect/lanes.ts'
@@ -14,26 +15,34 @@ export interface GoalSource extends HindsightOptions {
 }
 
 /**
- * Undefined for a run without hindsight replay. A training instance computes the rewards, so that they follow changes of its attributes. Where those
- * are in other threads or in a module's own vector, one more instance does. Throws `hindsight` for an environment without goals.
+ * Undefined for a run without hindsight replay. The instance follows `set_attr`. It is created at its first use, after those that train, so that an
+ * environment that allows no further instance still trains. Throws `hindsight` for an environment without goals.
  */
 export function goalSource(
   settings: LearnerSettings,
   vector: TrainingVector,
   returns: Pick<HindsightOptions, 'rows' | 'nStep' | 'gamma'>,
 ): GoalSource | undefined {
-  const { algorithm, environment, actorSeed, actors } = settings
+  const { algorithm, environment, actorSeed } = settings
   const { id } = environment
   if (algorithm.hyperparameters.hindsight !== true) return undefined
-  const spare = actors > 0 || vector.computeRewards === undefined ? makeEnv(id, trainingOptions(settings)) : null
-  const { computeRewards } = spare ?? vector
   const layout = goalLayout(vector.observationSpace)
-  const close = () => spare?.close()
-  if (layout === null || computeRewards === undefined) {
-    close()
-    const message = `This run uses hindsight replay, but ${id} lacks achieved_goal, desired_goal or compute_reward here; use the environment that the run was created with.`
-    throw new GrapevineError('hindsight', 'local', message)
+  if (layout === null) throw withoutGoals(id)
+  let spare: Environment | undefined
+  const connect = (): ComputeRewards | string => {
+    try {
+      spare = makeEnv(id, trainingOptions(settings))
+      spare.reset({ seed: actorSeed })
+    } catch (error) {
+      return `compute_reward needs an instance that does not train, and creating one failed (${messageOf(error).replace(/\.$/, '')})`
+    }
+    if (spare.computeRewards === undefined) throw withoutGoals(id)
+    return spare.computeRewards
   }
-  spare?.reset({ seed: actorSeed })
-  return { ...returns, layout, computeRewards, scaling: vector.scaling, random: seededRandom(actorSeed, 'goals'), close }
+  return { ...returns, layout, connect, scaling: vector.scaling, random: seededRandom(actorSeed, 'goals'), close: () => spare?.close() }
+}
+
+function withoutGoals(id: string): GrapevineError {
+  const message = `This run uses hindsight replay, but ${id} lacks achieved_goal, desired_goal or compute_reward here; use the environment that the run was created with.`
+  return new GrapevineError('hindsight', 'local', message)
 }

@@ -122,7 +122,7 @@ export class Intake {
       },
     )
     randomField(fields, 'draws', draws)
-    replay.hindsight?.endings.state(fields)
+    replay.hindsight?.realSteps.findingsState(fields)
     if (withReplay) replay.state(fields.under('replay'))
     if (source.state(fields)) {
       if (withReplay) this.#feed.state(fields.under('open'))

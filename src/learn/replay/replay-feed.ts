@@ -1,7 +1,8 @@
 /**
  * From rollouts of actors to the replay memory: their n-step transitions with the first priorities that the actors' own Q values give, or, where they
- * have none and priorities are all equal, with any. Steps of absent agents are left out. Counts steps and episodes on the way. Nothing is allocated.
+ * have none and priorities are all equal, with any. Steps of absent agents are left out. Counts steps and episodes on the way.
  */
+import { readGoalInfo } from '../../envs/goals/infos.ts'
 import { boxSpace } from '../../envs/spaces.ts'
 import type { Episodes } from '../collect/episodes.ts'
 import type { Experience } from '../collect/experience.ts'
@@ -47,7 +48,7 @@ export class ReplayFeed {
     }
     if (!shape.discrete) this.#episodes.signs.noteActions(taken, SQUASHED)
     let final = 0
-    for (const { observations, actions, masks, rawRewards, bestQ, actionQ, out, team, finalInfo } of steps) {
+    for (const { observations, actions, masks, rawRewards, bestQ, actionQ, out, team, finalInfo, goalInfos } of steps) {
       const { rewards, terminated, truncated } = out
       for (let i = 0; i < count; i++) {
         if (team?.absent[i] === 1) continue
@@ -63,7 +64,7 @@ export class ReplayFeed {
         if (team?.absent[i] === 1) continue
         if (!Number.isFinite(rewards[i]!)) this.badRewards++
         transitions.reward(firstRow + i, rewards[i]!)
-        hindsight?.endings.note(rewards[i]!, terminated[i] === 1, truncated[i] === 1)
+        hindsight?.step(firstRow + i, { reward: rewards[i]!, truncated: truncated[i] === 1, info: readGoalInfo(goalInfos, i) })
         if (terminated[i] === 1) transitions.terminate(firstRow + i)
       }
       for (let i = 0; i < count; i++) {
@@ -77,6 +78,7 @@ export class ReplayFeed {
         final++
       }
     }
+    hindsight?.realSteps.compare()
   }
 
   /** Steps that are no complete transitions yet, whose observations lie in the memory. */

@@ -27,8 +27,8 @@ export function sumTreeBytes(capacity: number): number {
 
 /** Bytes that a replay buffer takes at most: a uniform one has a byte for each slot in the place of the sum tree. */
 export function replayBytes({ capacity, observationSize, bytes, maskSize = 0, actionWidth = 0, hindsight }: ReplaySize): number {
-  // Reward, discount, next slot, hindsight replay's successor, and each number of an action: 4 bytes.
-  const words = (hindsight ? 4 : 3) + Math.max(actionWidth, 1)
+  // Reward, discount, next slot, hindsight replay's successor and reward difference, and each number of an action: 4 bytes.
+  const words = (hindsight ? 5 : 3) + Math.max(actionWidth, 1)
   return capacity * (observationSize * (bytes ? 1 : 4) + maskSize + 4 * words) + sumTreeBytes(capacity)
 }
 

@@ -10,7 +10,6 @@ export const HER_BUFFER = 'HerReplayBuffer'
 const HER_KWARGS: Readonly<Record<string, unknown>> = {
   goal_selection_strategy: 'future',
   n_sampled_goal: 4,
-  copy_info_dict: false,
   handle_timeout_termination: true,
   online_sampling: true,
 }
@@ -53,10 +52,12 @@ export const COMMON_CONVERSIONS: Conversions = [
   },
   {
     names: ['replay_buffer_kwargs'],
-    about: 'hindsight replay has goal_selection_strategy="future", n_sampled_goal=4 and copy_info_dict=False',
+    about: 'hindsight replay has goal_selection_strategy="future" and n_sampled_goal=4, and always passes infos',
     convert(value) {
       const members = membersOf(value)
-      return members !== null && Object.entries(members).every(([name, member]) => HER_KWARGS[name] === member) ? {} : null
+      return members !== null && Object.entries(members).every(([name, member]) => name === 'copy_info_dict' || HER_KWARGS[name] === member)
+        ? {}
+        : null
     },
   },
   {

@@ -13,14 +13,14 @@ goes to standard error. A frame is a header of four little-endian 32-bit words (
     STEP   actions i32[n] or f32[n, a]                                                                      -> ROWS
     RENDER row u32                                                                                          -> PICTURE
     MOVE   JSON: name (of an opponent), observation, mask, seed                                             -> MOVED, JSON: action or reason
-    GOALS  achieved and desired goals f32[k, 2, g]                                                          -> REWARDS
-    REWARDS 0 and rewards f32[k]; or 1, rewards and terminated u8[k]; or 2 and why there are none
+    GOALS  k u32, achieved and desired goals f32[k, 2, g], a line with the info of each                      -> REWARDS
+    REWARDS flags u8 (goals.py), then rewards f32[k] and perhaps terminated u8[k], or why there are none
     ROWS   rewards f64[n], terminated u8[n], truncated u8[n] (2: by a fault, and where it was last seen), with several agents
            present u8[n] and over for all u8[n], in a game who moves u8[n] and whose view the final observation is u8[n],
            action masks u8[n, m] and final ones u8[n, m] where there are masks, padded to 8, observations [n, d], final observations [k, d] of the k rows whose episode ended, in the
            order of the rows (none without autoreset); u8 or f32 as the description says
     PICTURE width u32, height u32, RGB bytes; both 0 and, in the place of the bytes, why there is none
-    NOTICE JSON: what befell a row, or the numbers in the last info of its episode (without autoreset: of its step); any number of them come before an answer
+    NOTICE JSON: what befell a row, or the numbers in the last info of its episode (without autoreset: of its step), or a step's infos for compute_reward; any number of them come before an answer
     ALIVE  one byte: another call of an instance begins, and has the whole deadline; any number of them come before an answer, and while closing
     FAILED JSON: why a request could not be answered; the child ends after it
 

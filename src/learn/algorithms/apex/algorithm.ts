@@ -154,6 +154,10 @@ export class ApeX implements Algorithm {
     this.#epsilons.set(this.#ladder())
   }
 
+  get goalWarning(): Algorithm['goalWarning'] {
+    return this.#replay.hindsight?.realSteps.warning
+  }
+
   statistics(): Record<string, number> {
     const last = this.#last
     const slots = this.sharing?.ownSlots ?? this.#replayed.slots

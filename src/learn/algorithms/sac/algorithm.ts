@@ -156,6 +156,10 @@ export class SAC implements Algorithm {
     this.#intake.tune(own)
   }
 
+  get goalWarning(): Algorithm['goalWarning'] {
+    return this.#replay.hindsight?.realSteps.warning
+  }
+
   statistics(): Record<string, number> {
     const last = this.#last
     const slots = this.sharing?.ownSlots ?? this.#replayed.slots

@@ -78,12 +78,13 @@ function serve(request: Request | undefined): unknown {
   }
 }
 
-/** Of the rows whose flag is 1; undefined, which needs no message, where they have none. */
+/** Of the rows whose flag is 1, and the `goalInfo` of every row; undefined, which needs no message, where there are none. */
 function finalInfos(flagOf: (row: number) => number): FinalInfos | undefined {
   const found: FinalInfos[number][] = []
   for (let row = 0; row < vector.count; row += team?.agents ?? 1) {
     const info = flagOf(row) === 1 ? readInfo(vector.finalInfo!(row)) : undefined
-    if (info !== undefined) found.push([row, info])
+    const goalInfo = vector.goalInfo!(row) || undefined
+    if ((info ?? goalInfo) !== undefined) found.push([row, info, goalInfo])
   }
   return found.length === 0 ? undefined : found
 }

@@ -57,6 +57,7 @@ class Attributes:
         self._values: dict[str, Any] = {}
         # By the number of a world: its instance, and the values that it has got.
         self._given: dict[int, tuple[Any, dict[str, Any]]] = {}
+        self._noted: dict[str, Any] = {}
         # What each world had at the last look, if that was not the newest.
         self._behind: dict[int, dict[str, Any]] = {}
 
@@ -72,6 +73,11 @@ class Attributes:
                 # One that `reset` creates is not there yet.
                 setattr(next((layer for layer in layers if name in dir(layer)), layers[-1]), name, decoded(value))
         self._given[at] = (env, self._values)
+
+    def have_changed(self) -> bool:
+        """Whether the values that `give` read last differ from those at the last call of this method."""
+        before, self._noted = self._noted, {name: value for name, (_, value) in self._values.items()}
+        return before != self._noted
 
     def overdue(self, steps: int, worlds: Sequence[Any]) -> Sequence[int]:
         """Called before each step of all worlds: those that have waited long enough for a reset."""

@@ -14,7 +14,7 @@ from .agents.games import GameWorld
 from .agents.opponents import move
 from .attributes import Attributes
 from .form import Form, make_world
-from .goals import answer_goals
+from .goals import answer_goals, encoded_info, reads_info
 from .infos import mean_of, numbers_of
 from .life.instances import instances
 from .life.variants import KeptVariant
@@ -96,6 +96,8 @@ class Rows:
         self.infos = [None] * count
         # Whether the episode of any row ended in this step.
         self.ended = False
+        # Of each row: its last step's info for compute_reward. None where that takes no notice of infos.
+        self.goal_infos = [""] * count if reads_info(self.worlds[0]) else None
         self.told_of_masks = False
         self.steps = 0
         self.faults = [Faults(request["faults"], at) for at in range(len(self.worlds))]
@@ -180,6 +182,9 @@ class Rows:
                 except Trouble as trouble:
                     self.lose(at, str(trouble))
         self.returns += self.rewards
+        if self.goal_infos is not None:
+            self.notices.append({"row": 0, "goalInfos": self.goal_infos})
+            self.goal_infos = [""] * self.count
         if not self.autoreset:
             # Any step may be the last: the time limit is the other side's.
             self.report(0)
@@ -197,10 +202,9 @@ class Rows:
         return picture.shape[1], picture.shape[0], picture[:, :, :3].astype(numpy.uint8).tobytes()
 
     def goal_rewards(self, payload):
-        if self.steps == 0:
-            # An instance that only computes rewards has no episodes.
-            self.attributes.give(0, self.worlds[0].env)
-        return answer_goals(self.worlds[0], self.form, payload)
+        # An instance that computes rewards never steps, so no reset would bring it new attributes.
+        self.attributes.give(0, self.worlds[0].env)
+        return answer_goals(self.worlds[0], self.form, payload, self.attributes.have_changed())
 
     def move(self, request):
         return move(self.task, self.worlds[0], self.form, request)
@@ -222,6 +226,8 @@ class Rows:
         self.writers[0](at, observation)
         self.rewards[at] = reward_of(reward)
         self.infos[at] = info
+        if self.goal_infos is not None:
+            self.goal_infos[at] = encoded_info(info)
         if self.form.mask or (self.form.choices and info and not self.told_of_masks):
             self.write_mask(at, world, 0, observation, info, terminated or truncated)
         life_lost = self.form.lives and info.pop(LIFE_LOST, False)
@@ -317,6 +323,8 @@ class Rows:
         self.ended = True
         self.over[rows] = 1
         self.forget_infos(at)
+        if self.goal_infos is not None:
+            self.goal_infos[at] = ""
         faults.count_episode(1)
         self.replace(at, reason)
         over = faults.of_task

@@ -52,7 +52,7 @@ export interface Created {
 }
 
 /** The answer to a step or a restart that ended episodes with infos, by the worker's rows. */
-export type FinalInfos = readonly (readonly [row: number, info: EpisodeInfo])[]
+export type FinalInfos = readonly (readonly [row: number, info: EpisodeInfo | undefined, goalInfo: string | undefined])[]
 
 export type Request =
   | { readonly kind: 'share'; readonly rows: SharedRows }

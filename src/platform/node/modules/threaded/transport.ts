@@ -72,6 +72,7 @@ class Threads implements Transport {
   readonly actionSpace: Space
   readonly lanes: number
   readonly packsFinals = false
+  readonly goalInfos: (string | undefined)[]
   readonly infos: (EpisodeInfo | undefined)[]
   readonly saveState?: () => Uint8Array
   readonly restoreState?: (bytes: Uint8Array) => void
@@ -94,6 +95,7 @@ class Threads implements Transport {
       return { ...share, first, end, rows: sharedRows(end - first, facts, masked) }
     })
     this.infos = Array(this.#lanes.at(-1)!.end).fill(undefined)
+    this.goalInfos = Array(this.infos.length).fill(undefined)
     if (facts.saves) this.saveState = () => this.#save()
     if (facts.saves) this.restoreState = (bytes) => this.#restore(bytes)
     if (facts.draws) this.render = (row) => this.#render(row)
@@ -162,7 +164,13 @@ class Threads implements Transport {
   }
 
   #keepInfos(lanes: readonly Lane[], answers: readonly unknown[]): void {
-    for (const [i, { first }] of lanes.entries()) for (const [row, info] of (answers[i] ?? []) as FinalInfos) this.infos[first + row] = info
+    for (const [i, { first, end }] of lanes.entries()) {
+      this.goalInfos.fill(undefined, first, end)
+      for (const [row, info, goalInfo] of (answers[i] ?? []) as FinalInfos) {
+        if (info !== undefined) this.infos[first + row] = info
+        this.goalInfos[first + row] = goalInfo
+      }
+    }
   }
 }
 

@@ -1,0 +1,52 @@
+/** The pairs of goals for one call of `compute_reward`, gathered from a replay buffer's observations, each with the info of its step. */
+import type { GoalLayout } from '../../envs/goals/layout.ts'
+import type { ComputeRewards, GoalRewards } from '../../envs/types.ts'
+
+/** Values of goals after which a batch is split into another call of the environment: 1 MiB. */
+const CALL_VALUES = 262_144
+
+export class GoalQuestions {
+  readonly #layout: GoalLayout
+  /** [capacity, width] */
+  readonly #observations: Float32Array | Uint8Array
+  readonly #width: number
+  /** [pairs, 2, goal] */
+  readonly #pairs: Float32Array
+  #infos: Uint8Array[] = []
+
+  /** `further`: pairs that may still be added once `isFull`. */
+  constructor(layout: GoalLayout, observations: Float32Array | Uint8Array, width: number, further: number) {
+    this.#layout = layout
+    this.#observations = observations
+    this.#width = width
+    this.#pairs = new Float32Array(CALL_VALUES + 2 * layout.size * further)
+  }
+
+  get count(): number {
+    return this.#infos.length
+  }
+
+  get isFull(): boolean {
+    return 2 * this.#layout.size * this.count >= CALL_VALUES
+  }
+
+  /** Pairs the goal achieved in `slot` with the achieved or the desired goal of `goalSlot`. */
+  add(slot: number, goalSlot: number, kind: 'achieved' | 'desired', info: Uint8Array): void {
+    const at = 2 * this.#layout.size * this.count
+    this.copyGoal(slot, 'achieved', this.#pairs, at)
+    this.copyGoal(goalSlot, kind, this.#pairs, at + this.#layout.size)
+    this.#infos.push(info)
+  }
+
+  /** Asks about the pairs added since the last call. */
+  ask(computeRewards: ComputeRewards): GoalRewards {
+    const infos = this.#infos
+    this.#infos = []
+    return computeRewards(this.#pairs.subarray(0, 2 * this.#layout.size * infos.length), infos)
+  }
+
+  copyGoal(slot: number, kind: 'achieved' | 'desired', into: Float32Array, to: number): void {
+    const from = slot * this.#width + this.#layout[kind]
+    for (let k = 0; k < this.#layout.size; k++) into[to + k] = this.#observations[from + k]!
+  }
+}

@@ -1,0 +1,169 @@
+/**
+ * What hindsight replay must know of each real step to give it another goal: its info, and how far its reward differed from `compute_reward`. The
+ * differences are measured in batches, soon after the steps are stored. This is also the only caller of the environment's goal functions.
+ */
+import { isSameReward } from '../../envs/goals/module.ts'
+import type { ComputeRewards, GoalRewards } from '../../envs/types.ts'
+import type { GoalWarning } from '../../ports/goals.ts'
+import { allocateShared } from '../../util/memory.ts'
+import type { StateFields } from '../state.ts'
+import { GoalEndings } from './goal-endings.ts'
+import type { GoalQuestions } from './goal-questions.ts'
+import { RewardDifferences } from './reward-differences.ts'
+import { StepInfos } from './step-infos.ts'
+
+/** Steps whose real rewards are compared in one call of the environment: enough to make the call cheap, and a tiny part of a buffer. */
+const COMPARED_AT_ONCE = 64
+
+/** Steps that a training instance may take before it follows `set_attr`: twice PATIENCE_STEPS of the bridge's attributes.py. */
+const ATTRIBUTE_DELAY_STEPS = 2_000
+
+/** Pairs for the comparison of one step: with the goal before it, the goal after it, and the goal that it achieved. */
+export const PAIRS_COMPARED = 3
+
+export interface RealStepsOptions {
+  /** Environments of all actors. */
+  readonly rows: number
+  /** Called once, after the environments have begun to step. A string says why there is no `compute_reward`, as a clause. */
+  connect(): ComputeRewards | string
+}
+
+/** What an action led to. `info` is encoded. */
+export interface RealStep {
+  readonly reward: number
+  readonly truncated: boolean
+  readonly info: Uint8Array
+}
+
+/** A step that awaits its comparison. Observations have their numbers, as the buffer's `pushed` counts; flags are 0 or 1. */
+type Waiting = readonly [from: number, to: number, reward: number, terminated: number, truncated: number]
+const WAITING_NUMBERS = 5
+
+export class RealSteps {
+  /** By slot: the real reward of the step from there, less that of `compute_reward`. NaN: unknown. */
+  readonly differences: Float32Array
+  readonly infos: StepInfos
+  readonly #options: RealStepsOptions
+  readonly #questions: GoalQuestions
+  readonly #endings = new GoalEndings()
+  readonly #judge = new RewardDifferences()
+  /** By environment: the reward of its last step, and whether that step was truncated. */
+  readonly #lastSteps: Float64Array
+  #computeRewards: ComputeRewards | string | undefined
+  #waiting: Waiting[] = []
+  #newest = 0
+  /** Steps before this observation number may come from instances that had not followed `set_attr` yet. */
+  #attributesSettleAt = 0
+
+  constructor(options: RealStepsOptions, questions: GoalQuestions, capacity: number) {
+    this.#options = options
+    this.#questions = questions
+    this.differences = new Float32Array(allocateShared(capacity * Float32Array.BYTES_PER_ELEMENT))
+    this.infos = new StepInfos(capacity)
+    this.#lastSteps = new Float64Array(2 * options.rows).fill(Number.NaN)
+  }
+
+  get warning(): GoalWarning | undefined {
+    return typeof this.#computeRewards === 'string' ? { stopped: true, reason: this.#computeRewards } : this.#judge.warning
+  }
+
+  /** Whether transitions may get other goals. */
+  allowsRelabelling(): boolean {
+    if (this.#judge.stopsRelabelling) return false
+    this.#computeRewards ??= this.#options.connect()
+    return typeof this.#computeRewards !== 'string'
+  }
+
+  /** The number of the oldest observation whose step awaits its comparison; Infinity if there is none. */
+  get oldestWaiting(): number {
+    return this.#waiting.reduce((least, [from]) => Math.min(least, from), Number.POSITIVE_INFINITY)
+  }
+
+  /** Environment `row` has made a step from the observation in `slot`. */
+  note(row: number, slot: number, { reward, truncated, info }: RealStep): void {
+    this.#lastSteps[2 * row] = reward
+    this.#lastSteps[2 * row + 1] = Number(truncated)
+    this.infos.set(slot, info)
+  }
+
+  /** Observation number `to` is stored. The last step of environment `row` led there from number `from`; null: an episode begins there. */
+  arrive(row: number, from: number | null, to: number, isTerminal: boolean): void {
+    this.differences[to % this.differences.length] = Number.NaN
+    this.#newest = to
+    if (from !== null) this.#waiting.push([from, to, this.#lastSteps[2 * row]!, Number(isTerminal), this.#lastSteps[2 * row + 1]!])
+  }
+
+  /** Compares the rewards of the waiting steps with `compute_reward`, once there are enough. Throws what the environment throws. */
+  compare(): void {
+    const [questions, capacity] = [this.#questions, this.differences.length]
+    if (this.#waiting.length < Math.min(COMPARED_AT_ONCE, capacity / 4)) return
+    const steps = this.#waiting.filter(([from, , reward]) => this.#newest - from < capacity && Number.isFinite(reward))
+    this.#waiting = []
+    if (!this.allowsRelabelling()) return
+    for (let first = 0, end = 0; first < steps.length; first = end) {
+      for (; end < steps.length && !questions.isFull; end++) {
+        const [slot, next] = [steps[end]![0] % capacity, steps[end]![1] % capacity]
+        const info = this.infos.get(slot) ?? new Uint8Array(0)
+        questions.add(next, slot, 'desired', info)
+        // A step that reaches the goal may already show the next one.
+        questions.add(next, next, 'desired', info)
+        questions.add(next, next, 'achieved', info)
+      }
+      const answers = this.ask()
+      for (let i = first; i < end; i++) this.#noteDifference(steps[i]!, answers, PAIRS_COMPARED * (i - first))
+    }
+  }
+
+  /** The answers to the questions gathered so far. `allowsRelabelling` must have been true. */
+  ask(): GoalRewards {
+    const answers = this.#questions.ask(this.#computeRewards as ComputeRewards)
+    if (answers.hasNewAttributes) this.#attributesSettleAt = this.#newest + ATTRIBUTE_DELAY_STEPS * this.#options.rows
+    return answers
+  }
+
+  /** Whether the goal of a pair ends the episode. */
+  ends({ rewards, terminated }: GoalRewards, pair: number): boolean {
+    return terminated === null ? this.#endings.ends(rewards[pair]!) : terminated[pair] === 1
+  }
+
+  /** What has been learned about the environment's rewards, which is kept without the buffer too. */
+  findingsState(fields: StateFields): void {
+    this.#endings.state(fields)
+    this.#judge.state(fields)
+  }
+
+  /** What goes with the buffer. */
+  state(fields: StateFields): void {
+    // A buffer of 0.3.0 lacks the rewards of single steps, so its steps keep their real goals.
+    if (fields.restoring && !fields.has('differences')) {
+      this.differences.fill(Number.NaN)
+      return
+    }
+    fields.array('differences', this.differences)
+    this.infos.state(fields.under('infos'))
+    fields.bytes(
+      'waiting',
+      () => new Uint8Array(Float64Array.from(this.#waiting.flat()).buffer),
+      (bytes) => {
+        const numbers = [...new Float64Array(Uint8Array.from(bytes).buffer)]
+        this.#waiting = []
+        while (numbers.length > 0) this.#waiting.push(numbers.splice(0, WAITING_NUMBERS) as [...Waiting])
+      },
+    )
+  }
+
+  /** What goes with the buffer where the environments continue their episodes. */
+  runningState(fields: StateFields): void {
+    if (!fields.restoring || fields.has('lastSteps')) fields.array('lastSteps', this.#lastSteps)
+  }
+
+  /** `pair`: the first of the step's pairs in `answers`. */
+  #noteDifference([from, , reward, terminated, truncated]: Waiting, answers: GoalRewards, pair: number): void {
+    const [before, after, atGoal] = [answers.rewards[pair]!, answers.rewards[pair + 1]!, answers.rewards[pair + 2]!]
+    const computed = isSameReward(before, reward) || isSameReward(after, reward) ? reward : before
+    if (computed !== reward && from < this.#attributesSettleAt) return
+    this.differences[from % this.differences.length] = reward - computed
+    this.#endings.note(computed, terminated === 1, truncated === 1)
+    this.#judge.note(reward, computed, isSameReward(before, atGoal) || (terminated === 1 && this.ends(answers, pair)))
+  }
+}
