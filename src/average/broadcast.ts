@@ -1,13 +1,14 @@
 /**
- * The `broadcast` strategy: every peer publishes a snapshot, and each mixes the newest unused one of every author that it heard. With full delivery
- * in lock step the swarm's mean is kept, and all replicas equal it after one round. On a graph it is the walk with equal weights 1/(k + 1).
+ * The `broadcast` strategy: every peer publishes a parameter snapshot, and averages with the newest unused snapshot from each other peer.
+ * If all peers run in lock step and no message is lost, the swarm's mean is preserved, and every replica equals that mean after one round.
+ * On a graph, a peer gives the weight 1/(k + 1) to itself and to each of its k neighbours.
  */
 import { GrapevineError } from '../util/errors.ts'
 
 /**
- * out = sum_j c_j (theirs_j - mine) / (k + 1), all [n], k = theirs.length >= 1. `theirs` are decoded payloads Q(theirs_j), `mine` is the
- * decoded payload of the own last published snapshot, Q(mine); `factors` c [k] come from clipping (robust.ts), 1 without it. `out` is
- * overwritten and may be `mine` or one of `theirs`. Throws `shape` (fault local).
+ * Computes out = sum_j c_j (theirs_j - mine) / (k + 1), where all vectors are [n] and k = theirs.length >= 1. `theirs` are the other peers'
+ * decoded snapshots, and `mine` is this peer's last published snapshot, encoded and decoded in the same way. `factors` are the clip factors
+ * c [k] (robust.ts), 1 without clipping. `out` is overwritten, and may be `mine` or one of `theirs`. Throws `shape` (fault local).
  */
 export function broadcastDelta(
   theirs: readonly Float32Array[],
@@ -24,7 +25,7 @@ export function broadcastDelta(
       `A round of broadcast needs snapshots of ${n} values each, at least one; this is a bug of ours.`,
     )
   }
-  // A factor of 0 stands for values that are not finite; multiplied by 0 they would still not be finite.
+  // A factor of 0 marks a snapshot with non-finite values. Such a snapshot must be skipped, because 0 times NaN or infinity is NaN.
   const used = theirs.filter((_, j) => factors[j] !== 0)
   const weights = Float64Array.from(
     factors.filter((factor) => factor !== 0),

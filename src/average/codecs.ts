@@ -1,10 +1,12 @@
 /**
- * Codecs: how parameters become the payload of a frame. Q(x) = decode(encode(x)) is what every peer, the author included, takes the payload for.
- * Strategies use differences of Q(theirs) and Q(mine) of the same draw, so that quantisation cancels in the swarm's mean. A codec that sends only
- * some coordinates decodes the others to 0, so their difference is 0 and they stay as they are.
+ * Codecs turn parameters into the payload of a parameter frame and back. Every peer, including the sender, treats a payload as the
+ * quantised vector Q(x) = decode(encode(x)).
+ * Averaging strategies use the difference Q(theirs) - Q(mine), so that quantisation errors cancel in the swarm's mean. Some codecs send
+ * only a subset of the coordinates, selected by a number called the draw; both sides of a difference use the same draw. The other
+ * coordinates decode to 0, so their difference is 0 and averaging leaves them unchanged.
  *
- * Both directions check lengths (`shape`, fault local). A value that is not finite decodes to one that is not finite, which the receiver's gate
- * refuses.
+ * Encoding and decoding both check lengths, and throw `shape` (fault local). A non-finite value decodes to a non-finite value, which the
+ * receiver then rejects.
  */
 import type { MomentKind } from '../ports/replica.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -13,38 +15,41 @@ import { coordinatesOf } from './coordinates.ts'
 import { FORMATS } from './formats.ts'
 import { type MomentCodec, momentCodec } from './moments.ts'
 
-/** What a codec must know of the model and its run. */
+/** What a codec needs to know about the model and its run. */
 export interface CodecModel {
-  /** Run id: coordinates are drawn from it. */
+  /** The run id, which seeds the choice of coordinates. */
   readonly run: string
-  /** Lengths of the model's slices in canonical order: each has a scale of its own where there are scales. */
+  /** The lengths of the model's slices (tensors) in canonical order. The int8 format has one scale per slice. */
   readonly slices: readonly number[]
-  /** The optimiser's moments that travel behind the parameters; absent: none. */
+  /** The optimiser moments that are sent after the parameters. If absent, none are sent. */
   readonly moments?: readonly MomentKind[]
 }
 
 export interface Codec {
-  /** As manifests name it. */
+  /** The codec's name in a manifest. */
   readonly name: string
-  /** As frames name it. */
+  /** The codec's name in a frame header. */
   readonly id: CodecName
-  /** How moments travel behind what this codec encodes; null: none do. */
+  /** The codec for the optimiser moments that follow the parameters in a payload, or null if no moments are sent. */
   readonly moments: MomentCodec | null
-  /** Exact length of `count` parameters. */
+  /** The exact encoded size of `count` parameters, in bytes. */
   bytesFor(count: number): number
-  /** Share of the coordinates in one payload, in (0, 1]. */
+  /** The fraction of the coordinates that one payload contains, in (0, 1]. */
   shareOf(count: number): number
-  /** Indices of the coordinates in a payload, ascending, to be read before the next call of this codec; null: all. */
+  /** The ascending indices of the coordinates in a payload, or null for all. The next call of this codec may overwrite the array. */
   coordinates(count: number, draw?: number): Uint32Array | null
-  /** values [n], into [bytesFor(n)]. `draw` chooses the coordinates, where not all travel. */
+  /** Encodes `values` [n] into `into` [bytesFor(n)]. If the codec sends only some coordinates, `draw` selects them. */
   encode(values: Float32Array, into: Uint8Array, draw?: number): void
-  /** bytes [bytesFor(n)], into [n], of the same draw */
+  /** Decodes `bytes` [bytesFor(n)] into `into` [n]. `draw` must be the one used for encoding. */
   decode(bytes: Uint8Array, into: Float32Array, draw?: number): void
-  /** Largest |Q(x) - x| of the coordinates that travel, for vectors of finite values of at most this magnitude. */
+  /** The largest quantisation error |Q(x) - x| of a sent coordinate, if all values are finite and at most `magnitude` in size. */
   errorBound(magnitude: number): number
 }
 
-/** Without `model` a vector is one slice. Throws `unknown_codec` (fault local): settings are checked when a run is created or joined. */
+/**
+ * Returns the codec with this name. Without `model`, a whole vector is treated as one slice. Throws `unknown_codec` (fault local, because
+ * the name is validated when a run is created or joined).
+ */
 export function codecNamed(name: string, model?: CodecModel): Codec {
   const choice = readCodecName(name)
   if (choice === null) {
@@ -58,7 +63,7 @@ export function codecNamed(name: string, model?: CodecModel): Codec {
   return { ...parameters, moments }
 }
 
-/** Exact length of a frame's payload: `count` parameters, and moments where they travel. */
+/** The exact size of a frame's payload in bytes: `count` parameters, plus the optimiser moments if the codec sends them. */
 export function payloadBytes(codec: Codec, count: number): number {
   return codec.bytesFor(count) + (codec.moments?.bytesFor(count) ?? 0)
 }

@@ -1,9 +1,12 @@
 /**
- * Robust rules: how the differences of one mix become the own move. The own parameters always count as one vote, a difference of 0.
+ * Robust aggregation rules, which combine the differences (theirs - mine) of one averaging step into this peer's parameter change. This
+ * peer's own parameters always count as one vote, with a difference of 0.
+ * - `none`, `clip`: the mean. With `clip`, the differences are first scaled by their clip factors (robust.ts).
+ * - `trimmed`: the coordinate-wise mean without the lowest and the highest quarter of the votes.
+ * - `median`: the coordinate-wise median.
  *
- * none, clip: the mean (clipping has scaled the differences before: robust.ts). trimmed: the mean without a quarter of the votes at either
- * end, coordinate by coordinate. median: the coordinate-wise median. The last two keep the swarm's mean only roughly, and need more than
- * two neighbours to differ from the mean. [coordinate median and trimmed mean: Yin et al., arXiv 1803.01498]
+ * The last two preserve the swarm's mean only approximately. `median` differs from the mean with two or more neighbours, `trimmed` with
+ * three or more. [coordinate median and trimmed mean: Yin et al., arXiv 1803.01498]
  */
 import { GrapevineError } from '../util/errors.ts'
 import { broadcastDelta } from './broadcast.ts'
@@ -13,7 +16,7 @@ export const ROBUST_RULES = ['clip', 'none', 'median', 'trimmed'] as const
 
 export type RobustRule = (typeof ROBUST_RULES)[number]
 
-/** Throws `unknown_robust_rule` (fault local): settings are checked when a run is created or joined. */
+/** Throws `unknown_robust_rule` (fault local, because the name is validated when a run is created or joined). */
 export function robustRule(name: string): RobustRule {
   const rule = ROBUST_RULES.find((known) => known === name)
   if (rule !== undefined) return rule
@@ -22,8 +25,9 @@ export function robustRule(name: string): RobustRule {
 }
 
 /**
- * out = the move that `rule` makes of c_j (theirs_j - mine), all [n]. `factors` c [k]: 0 stands for values that are not finite, which vote
- * like ourselves. `out` is overwritten and may be `mine` or one of `theirs`. Throws `shape` (fault local).
+ * Combines the differences c_j (theirs_j - mine) by `rule` and writes the result to `out`; all vectors are [n]. `factors` are the clip
+ * factors c [k]. A factor of 0 marks a non-finite snapshot, which counts as a difference of 0. `out` may be `mine` or one of `theirs`.
+ * Throws `shape` (fault local).
  */
 export function robustDelta(
   rule: RobustRule,
@@ -41,7 +45,7 @@ export function robustDelta(
     throw new GrapevineError('shape', 'local', `A mix needs at least one vector of ${n} values; this is a bug of ours.`)
   }
   const votes = theirs.length + 1
-  // A median keeps the two middle votes of an even number.
+  // With an even number of votes, the median is the mean of the two middle ones.
   const dropped = rule === 'median' ? Math.floor((votes - 1) / 2) : Math.floor(TRIMMED_SHARE * votes)
   const kept = votes - 2 * dropped
   const sorted = new Float64Array(votes)

@@ -1,15 +1,16 @@
 /**
- * Which coordinates of a model travel in one payload. Both sides of a difference must mean the same ones, and so must all peers of a round for the
- * swarm's mean to stay. The coordinates follow from the run id and the draw, a number that a frame carries as its epoch. Peers whose rounds have the
- * same number therefore choose alike; both frames of an exchange carry the initiator's number.
+ * Selects which coordinates of a model are sent in one payload. Both vectors of a difference must cover the same coordinates, and so must
+ * all peers in a round, or averaging would shift the swarm's mean. The selection depends only on the run id and the draw, a number that a
+ * frame carries in its `epoch` field. Peers with the same round number therefore select the same coordinates. In a pairwise exchange, both
+ * frames carry the initiator's draw.
  */
 import { seededRandom } from '../util/random.ts'
 import type { CodecChoice } from '../wire/codec-names.ts'
 
 export interface Coordinates {
-  /** How many of `count` travel: always the same number. */
+  /** How many of `count` coordinates are sent. The number is the same for every draw. */
   chosen(count: number): number
-  /** Their indices [chosen(count)], ascending; null: all. The array is the caller's to read until the next call. */
+  /** The ascending indices [chosen(count)] of the sent coordinates, or null for all. The next call may overwrite the array. */
   indices(count: number, draw: number): Uint32Array | null
 }
 
@@ -20,9 +21,9 @@ export function coordinatesOf(choice: CodecChoice['coordinates'], run: string): 
 }
 
 /**
- * A random fraction: the model is cut into as many blocks as coordinates travel, and each block gives one. The first coordinate of a block is drawn
- * from the run id, and each draw takes the next one. After a pass through the longest block the first one is drawn anew. Within a pass every
- * coordinate travels.
+ * Sends a random fraction of the coordinates. The model is divided into blocks, and each payload contains one coordinate per block. Each
+ * block starts at a random offset, seeded by the run id, and each successive draw takes the block's next coordinate. A pass has as many
+ * draws as the longest block has coordinates, so every coordinate is sent in every pass. Each pass gets new offsets.
  */
 class Subset implements Coordinates {
   readonly #fraction: number
@@ -73,7 +74,8 @@ class Subset implements Coordinates {
 }
 
 /**
- * One stretch of the model after the other, all of one length. Where that length does not divide the model, the last stretch overlaps the one before.
+ * Sends contiguous fragments of equal length in turn. If that length does not divide the model's, the last fragment overlaps the previous
+ * one.
  */
 class Fragments implements Coordinates {
   readonly #fragments: number

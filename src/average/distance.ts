@@ -1,5 +1,6 @@
 /**
- * How far replicas are apart, exactly and in float64: for small swarms in one process (tests, the simulator) and for one pair.
+ * Exact distances between replicas, in float64. They are used for a pair of replicas, and for small swarms in one process (tests, the
+ * simulator).
  */
 import { GrapevineError } from '../util/errors.ts'
 
@@ -10,7 +11,7 @@ export function squaredDistance(a: Vector, b: Vector): number {
   checkSameLength(a, b)
   let sum = 0
   let i = 0
-  // Unrolled for speed. The order of the additions is that of a plain loop, on which deterministic runs depend.
+  // Unrolled for speed. The additions keep the order of a plain loop, because deterministic runs depend on that order.
   for (const last = a.length - 4; i <= last; i += 4) {
     const d0 = a[i]! - b[i]!
     const d1 = a[i + 1]! - b[i + 1]!
@@ -47,14 +48,14 @@ export function meanOf(replicas: readonly Vector[]): Float64Array {
   return mean
 }
 
-/** Four replicas in one loop take half the time, and give the same bits as one after the other. */
+/** Four replicas. Processing four in one loop takes half the time of four loops, and gives bit-identical results. */
 type Four = [Vector, Vector, Vector, Vector]
 
 function addFour(sums: Float64Array, [a, b, c, d]: Four): void {
   for (let i = 0; i < sums.length; i++) sums[i] = sums[i]! + a[i]! + b[i]! + c[i]! + d[i]!
 }
 
-/** `sum` plus the squared distance of each from `mean`. */
+/** Returns `sum` plus the squared distances of the four replicas from `mean`. */
 function addFourDistances(sum: number, mean: Float64Array, [a, b, c, d]: Four): number {
   let ofA = 0
   let ofB = 0
@@ -73,8 +74,8 @@ function addFourDistances(sum: number, mean: Float64Array, [a, b, c, d]: Four): 
 const square = (value: number) => value * value
 
 /**
- * The consensus distance: root mean square over parameters and replicas of (x_i - mean). `relative`: divided by the root mean square of
- * the mean; null when the mean is all zero.
+ * The consensus distance: the root mean square of (x_i - mean) over all parameters and replicas. `relative` is that distance divided by the
+ * root mean square of the mean replica, or null if the mean is all zero.
  */
 export function exactConsensusDistance(replicas: readonly Float32Array[]): { readonly distance: number; readonly relative: number | null } {
   const mean = meanOf(replicas)

@@ -1,6 +1,6 @@
 /**
- * Formats: how the values of a payload are written. All check nothing and allocate nothing that grows with the model; codecs.ts calls them
- * with lengths that fit. Rounding a second time changes nothing: decoded values survive encoding bit for bit.
+ * Number formats for the values in a payload. They do not check lengths (codecs.ts does), and allocate nothing that grows with the model.
+ * Quantisation is idempotent: encoding and decoding an already decoded vector reproduces it bit for bit.
  */
 import { arrayMaths } from '../engines/wasm/kernels/arrays.ts'
 import { LITTLE_ENDIAN } from '../util/bytes.ts'
@@ -10,13 +10,13 @@ import { int8Bytes, int8Values, readScales, writeScales } from '../wire/int8.ts'
 
 export interface Format {
   bytesFor(count: number, slices: number): number
-  /** `lengths`: values of each slice, in order, which together are all. */
+  /** `lengths` gives the number of values in each slice, in order, and sums to `values.length`. */
   encode(values: Float32Array, lengths: readonly number[], into: Uint8Array): void
   decode(bytes: Uint8Array, lengths: readonly number[], into: Float32Array): void
   errorBound(magnitude: number): number
 }
 
-/** 4 bytes a value, exact. */
+/** 4 bytes per value, lossless. */
 const f32: Format = {
   bytesFor: (count) => 4 * count,
   encode: (values, _, into) => writeFloats(values, into),
@@ -24,12 +24,14 @@ const f32: Format = {
   errorBound: () => 0,
 }
 
-/** Relative rounding error of half precision: half a unit in the last of 11 bits. */
+/** The relative rounding error of half precision: half a unit in the last place of an 11-bit significand. */
 const HALF_RELATIVE_ERROR = 1 / 2048
-/** Half the spacing of the subnormal halves, 2^-24. */
+/** 2^-25, which is half the spacing of subnormal half-precision numbers. */
 const HALF_ABSOLUTE_ERROR = 1 / 33_554_432
 
-/** 2 bytes a value: half precision, to 2^-11 of the value or 2^-25, whichever is more; beyond 65,504 the value becomes 65,504. */
+/**
+ * Half precision, 2 bytes per value. The error is at most 2^-11 of the value or 2^-25, whichever is larger. Values are clamped to ±65,504.
+ */
 const f16: Format = {
   bytesFor: (count) => 2 * count,
   encode(values, _, into) {
@@ -45,21 +47,24 @@ const f16: Format = {
   errorBound: (magnitude) => Math.max(HALF_RELATIVE_ERROR * magnitude, HALF_ABSOLUTE_ERROR, magnitude - MAX_HALF),
 }
 
-/** A view, where this machine and the place of the bytes allow one. */
+/** A 16-bit view of `bytes`, or null if this machine is big-endian or the bytes are not aligned. */
 function halvesIn(bytes: Uint8Array): Uint16Array | null {
   return LITTLE_ENDIAN && bytes.byteOffset % 2 === 0 ? new Uint16Array(bytes.buffer, bytes.byteOffset, bytes.length / 2) : null
 }
 
-/** Largest byte in magnitude: -128 is not used, so that ranges are symmetric. */
+/** The largest magnitude of an int8 value. -128 is not used, so that the range is symmetric. */
 const LARGEST_BYTE = 127
-/** Half a step of a scale that was rounded up to 17 bits, and the float32 rounding of x / scale. */
+/** Half a quantisation step, plus a margin for rounding the scale up to 17 bits and for the float32 rounding of x / scale. */
 const INT8_RELATIVE_ERROR = 0.50004 / LARGEST_BYTE
-/** Slices of smaller values become zero: a scale below 2^-126, the smallest normal float32, has no finite inverse. */
+/**
+ * A slice whose values are all smaller than this is encoded as zeros. Its scale would be below 2^-126, the smallest normal float32, and the
+ * inverse of such a scale can overflow.
+ */
 const INT8_SMALLEST = LARGEST_BYTE * 1.1754943508222875e-38
-/** Bits at the end of a scale that are zero, so that scale times any byte is a float32 exactly. */
+/** Mask of the low bits that are zero in every scale, so that the product of a scale and any int8 value is exact in float32. */
 const SPARE_BITS = 0x7f
 
-/** 1 byte a value and 4 a slice: to about 1/254 of the slice's largest magnitude. */
+/** 1 byte per value, plus a 4-byte scale per slice. The error is at most about 1/254 of the slice's largest magnitude. */
 const int8: Format = {
   bytesFor: int8Bytes,
   encode(values, lengths, into) {
@@ -88,7 +93,7 @@ export const FORMATS: Readonly<Record<FormatName, Format>> = { f32, f16, int8 }
 const scaleValue = new Float32Array(1)
 const scaleBits = new Uint32Array(scaleValue.buffer)
 
-/** NaN for a slice that is not finite, so that decoding it gives NaN. */
+/** The int8 scale of a slice. It is NaN if the slice has a non-finite value, so that the slice decodes to NaN. */
 function scaleOf(values: Float32Array): number {
   const maths = arrayMaths()
   if (!maths.allFinite(values)) return Number.NaN
@@ -96,7 +101,7 @@ function scaleOf(values: Float32Array): number {
   if (largest < INT8_SMALLEST) return 0
   scaleValue[0] = largest / LARGEST_BYTE
   scaleBits[0] = (scaleBits[0]! + SPARE_BITS) & ~SPARE_BITS
-  // The last step before the end of float32's range would take 127 scales beyond it.
+  // Near the largest float32, rounding the scale up can make 127 times the scale overflow. Round down in that case.
   if (!Number.isFinite(Math.fround(LARGEST_BYTE * scaleValue[0]!))) scaleBits[0]! -= SPARE_BITS + 1
   return scaleValue[0]!
 }

@@ -1,32 +1,39 @@
 /**
- * Compares a snapshot that has waited with the reader as it was when the snapshot came.
+ * Compensates for the time that a received snapshot waits before it is averaged.
  *
- * Peers that run freely publish at moments of their own, and a snapshot waits for its reader's next round while both go on learning. The plain
- * difference to the reader's present replica would take back what the reader learned meanwhile: with k others whose snapshots are half a round old,
- * every peer advances by 1 / (1 + k / (2 (k + 1))) of what it learns, which is 0.70 with seven others. The reader's replica of that earlier moment is
- * taken from the straight line between its last mix and now.
+ * Asynchronous peers publish at different times, so a snapshot waits for the receiver's next round while both peers keep learning.
+ * Averaging it with the receiver's current parameters would undo part of what the receiver learned meanwhile. With k other peers whose
+ * snapshots are half a round old, each peer would keep only 1 / (1 + k / (2 (k + 1))) of its progress, which is 0.70 for k = 7. The
+ * snapshot is therefore compared with the receiver's parameters at the time of arrival, interpolated linearly between its last averaging
+ * step and now.
  *
- * That line is right only where rounds come evenly. A peer that makes all updates of an iteration in a burst, with several rounds in it, is ahead of
- * its mean pace when it sends and behind it when it reads, and bringing its snapshot forward would overshoot.
+ * The interpolation is valid only if rounds are evenly spaced. A peer that makes all updates of an iteration in one burst, spanning several
+ * rounds, is ahead of its average pace when it sends and behind it when it receives. Extrapolating its snapshot would overshoot.
  */
 import { arrayMaths } from '../engines/wasm/kernels/arrays.ts'
 import { EVEN_FACTOR, EVEN_ROUNDS } from './limits.ts'
 
-/** Whether these rounds [ms, the latest last], EVEN_ROUNDS or more, came at about the same distance from each other. */
+/** Whether there are at least EVEN_ROUNDS rounds and they are roughly evenly spaced. `roundsAtMs` is in ascending order. */
 export function cameEvenly(roundsAtMs: readonly number[]): boolean {
   if (roundsAtMs.length < EVEN_ROUNDS) return false
   const spans = roundsAtMs.slice(1).map((atMs, i) => atMs - roundsAtMs[i]!)
   return Math.max(...spans) <= EVEN_FACTOR * Math.min(...spans)
 }
 
-/** Of the time between `fromMs` and `toMs`, the share after `atMs`, in [0, 1]; 0 where they are not apart, or `fromMs` is not known (-Infinity). */
+/**
+ * The fraction of the interval from `fromMs` to `toMs` that lies after `atMs`, in [0, 1]. It is 0 if the interval is empty or `fromMs` is
+ * unknown (-Infinity).
+ */
 export function shareAfter(atMs: number, fromMs: number, toMs: number): number {
   const span = toMs - fromMs
   if (!Number.isFinite(span) || span <= 0) return 0
   return Math.min(1, Math.max(0, (toMs - atMs) / span))
 }
 
-/** theirs + share (to - from), all [n]: where `theirs` would be, had it moved for the last `share` of our way as we have. `theirs` itself for 0. */
+/**
+ * Extrapolates a snapshot by `share` of this peer's own movement: returns theirs + share (to - from), all [n]. If `share` is 0, `theirs` is
+ * returned without a copy.
+ */
 export function broughtForward(theirs: Float32Array, share: number, from: Float32Array, to: Float32Array): Float32Array {
   if (share === 0) return theirs
   const there = theirs.slice()

@@ -1,147 +1,184 @@
-/** Limits of averaging: each with its unit and the reason for its value. */
+/** Limits of parameter averaging, each with its unit and the reason for its value. A "mix" is one averaging step. */
 
 import type { ConsensusLevels } from '../ports/learner.ts'
 
-/** Edges of a graph that peers average along: as text they take half of a manifest at most. */
+/** The most edges in a partner graph. Written as text, this many edges fill at most half of a manifest. */
 export const MAX_GRAPH_EDGES = 2_500
 
 /**
- * Most peers that each send their snapshots to all others, where the creator says how many there will be: a line at home carries no more. From there on
- * rounds get longer.
+ * The most peers that should all broadcast snapshots to each other at the full rate; a home Internet connection cannot carry more. If the
+ * run's creator gives an expected number of peers, `broadcast` rounds get longer once the swarm exceeds this size.
  */
 export const BROADCAST_PEERS = 8
 
-/** Peers whose snapshots, at five rounds a second, fill a processor core: with more, `broadcast` leaves no time to learn. */
+/**
+ * With this many peers at five rounds a second, processing snapshots fills one CPU core. With more, `broadcast` leaves no time to learn.
+ */
 export const MOST_BROADCAST_PEERS = 27
 
-/** Peers among which one that is gone is missed within half a minute by its beacons alone, as with every partner rule but `groups`. */
+/**
+ * The largest swarm in which missing heartbeats reveal a lost peer within half a minute. Every partner rule except `groups` relies on
+ * heartbeats alone for that.
+ */
 export const MOST_PEERS_WITHOUT_GROUPS = 200
 
 /**
- * Rounds in which a group of the rule `groups` comes to its mean; it has 2 to this power of peers. Groups of 8 leave of the distance what pairs drawn
- * in every round would, and peers that know different others lose more partners in larger ones.
+ * The rounds that a partner set of the rule `groups` needs to reach its mean. A set has 2^ROUNDS_OF_GROUP peers. Sets of 8 reduce the
+ * consensus distance as much as new random pairs in every round do. In larger sets, peers with different peer lists disagree about their
+ * partners more often.
  */
 export const ROUNDS_OF_GROUP = 3
 
 /**
- * A sketch farther from the swarm's median than this multiple of the median distance is left out of swarm estimates. Honest replicas of
- * one run lie within it; a fifth of invented ones just inside raise the estimate by at most two thirds.
+ * A sketch is left out of swarm estimates if its distance from the median sketch exceeds this multiple of the median distance. Honest
+ * replicas of one run stay within the limit. If a fifth of the sketches are forged to lie just inside it, the estimate rises by at most two
+ * thirds.
  */
 export const OUTLIER_RATIO = 3
 
 /**
- * How many times farther from the swarm's median than the swarm is wide, or than it has come from the initial weights, a source peer's snapshot may
- * be. Beacons are up to four seconds older than a snapshot, in which a young swarm can double its way.
+ * A source peer's snapshot is implausible if its distance from the swarm's median exceeds this multiple of both the swarm's spread and the
+ * swarm's distance from the initial weights. The margin is needed because heartbeats are up to four seconds older than the snapshot, and in
+ * that time a young swarm can double its distance from the initial weights.
  */
 export const FAR_RATIO = 3
 
-/** A snapshot of more updates than the beacons tell of may have come farther in proportion, up to this factor: its version is its source peer's claim. */
+/**
+ * A snapshot with more updates than the heartbeats report may be proportionally farther from the initial weights, up to this factor. The
+ * factor is capped because the source peer's update count cannot be verified.
+ */
 export const MOST_HEAD_START = 4
 
-/** Share of the initial weights' norm below which nothing is far: of a swarm that has hardly moved there is nothing to be far from. */
+/**
+ * A lower bound on the distance that FAR_RATIO multiplies, as a fraction of the initial weights' norm. Without it, every snapshot would
+ * look far from a swarm that has hardly moved.
+ */
 export const LEAST_FAR = 0.1
 
 /**
- * Radius of clipping, in own moves between mixes. Replicas that moved independently since they were equal are root 2 moves apart, and snapshots of
- * different moments a little more. A wider radius would only give liars room.
+ * The clip radius, as a multiple of the distance that this peer's own updates cover between two averaging steps. Two replicas that start
+ * equal and train independently end up sqrt(2) such distances apart, and slightly more if their snapshots are taken at different times. A
+ * wider radius would only help dishonest peers.
  */
 export const CLIP_FACTOR = 2
 
-/** An author is far when its difference is clipped to this share or less, while FAR_MAJORITY of the others mixed lately are not clipped at all. */
+/**
+ * A sender counts as far if its clip factor is at most FAR_FACTOR, while a fraction FAR_MAJORITY of the other recent senders are not
+ * clipped at all.
+ */
 export const FAR_FACTOR = 0.35
 export const FAR_MAJORITY = 2 / 3
 
-/** Mixes in which an author was far, less those in which it was not, that tell a liar from an honest peer whose last updates were long. */
+/**
+ * A sender is reported as suspicious at this many strikes. It gains a strike for each averaging step in which it is far, and loses one for
+ * each in which it is not. Several are required because an honest peer can be far after a few large updates.
+ */
 export const FAR_STRIKES = 5
 
-/** Other authors that must have been mixed lately before one of them is called far. */
+/** A sender can count as far only if this peer has recently averaged with at least this many other senders. */
 export const FAR_LEAST_OTHERS = 2
 
-/** Authors whose last factors are remembered for that. */
+/** The most senders for which the history of clip factors and strikes is kept. */
 export const FAR_AUTHORS = 64
 
 /**
- * Earlier places of the own replica that are kept: those less than PLACE_DENSITY times their stride of mixes ago, for strides of 1, 2, 4, ...
- * MAX_PLACE_STRIDE. That makes 28 places, 256 mixes back.
+ * Which sketches of this peer's past parameters are kept. The sketch from averaging step m is kept for PLACE_DENSITY times its stride in
+ * steps, where the stride is the largest power of two that divides m, at most MAX_PLACE_STRIDE. That keeps 28 sketches, reaching 256 steps
+ * back.
  */
 export const PLACE_DENSITY = 8
 export const MAX_PLACE_STRIDE = 32
 
 /**
- * A peer that may only be late is compared with where it was this many mixes ago, or up to twice as many. It is late, and no liar, if since then it
- * was part of at most LATE_PACE of our mixes and has come at least LATE_WAY of our way. Peers that are less than four times slower are hardly ever
- * far. Noise moves the nearest place by up to 25 mixes. A peer that lags farther back every time still comes 0.35 of the way; a replayed snapshot
- * comes 0.25 of it at most, because the oldest places are forgotten.
+ * These limits tell a slow peer from a dishonest one. A far peer is compared with its own state of LATE_MIXES to 2 LATE_MIXES averaging
+ * steps ago. It counts as merely slow if, since then, it took part in at most the fraction LATE_PACE of this peer's averaging steps, and
+ * advanced along this peer's past trajectory by at least the fraction LATE_WAY of those steps.
+ *
+ * A peer that is less than four times slower is rarely far at all. Noise shifts the nearest point of the trajectory by up to 25 steps. A
+ * peer that falls steadily further behind still advances by 0.35. A replayed snapshot appears to advance by at most 0.25, as the oldest
+ * points are discarded.
  */
 export const LATE_MIXES = 64
 export const LATE_PACE = 0.25
 export const LATE_WAY = 0.3
 
 /**
- * A far peer is also late, and no liar, if it has come nearer: to this share of the distance that it had then. A laggard whose own radius holds it
- * back still comes a fifth of the way with each mix.
+ * A far peer also counts as slow rather than dishonest if its distance has shrunk to this fraction of its earlier distance. Even a slow
+ * peer that is held back by its own clip radius closes a fifth of the gap in each averaging step.
  */
 export const NEARER = 0.9
 
 /**
- * Own moves whose median is taken as the typical one, unless the latest is longer. The long moves of the first updates are forgotten after three
- * mixes.
+ * How many of this peer's recent update distances set the clip radius. Their median is used, or the latest if that is larger. The large
+ * distances at the start of training therefore stop counting after three averaging steps.
  */
 export const CLIP_MEMORY = 5
 
 /**
- * Beside at least CROWD_LEAST others a difference counts for less where it is beyond this many times their median, and beyond our own last move. The
- * differences of honest peers that mixed with the same others vary by a factor of two. The median of three is right where one of them lies.
+ * With at least CROWD_LEAST other senders, a difference is scaled down if its norm exceeds both CROWD_FACTOR times their median norm and
+ * this peer's last update distance. The differences of honest peers that average with the same partners vary by a factor of two. Three is
+ * the smallest number whose median withstands one dishonest peer.
  */
 export const CROWD_FACTOR = 3
 export const CROWD_LEAST = 3
 
-/** The radius doubles after this many mixes in a row clipped whole, from this many authors: one stranger alone cannot widen it. */
+/**
+ * The clip radius doubles after CLIP_PATIENCE_MIXES consecutive averaging steps in which every difference was clipped. The differences must
+ * come from at least CLIP_PATIENCE_AUTHORS senders, so that one untrusted peer cannot widen the radius.
+ */
 export const CLIP_PATIENCE_MIXES = 10
 export const CLIP_PATIENCE_AUTHORS = 2
 
-/** Widest radius in units of the patient one: 2^10, which a healed partition reaches after 100 mixes. */
+/**
+ * The largest factor by which repeated doubling can widen the clip radius. After a partition heals, 2^10 is reached in 100 averaging steps.
+ */
 export const MAX_CLIP_BOOST = 1_024
 
 /**
- * Share of the votes that a trimmed mean drops at either end. That covers a fifth of hostile neighbours, and one more where chance brings it among
- * four.
+ * The fraction of the votes that a trimmed mean drops at each end. It tolerates a swarm in which a fifth of the peers are hostile, with a
+ * margin for one hostile vote among four.
  */
 export const TRIMMED_SHARE = 0.25
 
-/** Exponent of consensus control. The distance grows about in proportion to the period, so a half closes half of the gap (as ratios) each time. */
+/**
+ * The exponent in the controller of the averaging period. The consensus distance is roughly proportional to the period, so 0.5 closes half
+ * of the gap to the target, on a log scale, with each adjustment.
+ */
 export const CONTROL_GAIN = 0.5
 
-/** Largest factor by which the period changes at once: one odd estimate does not throw it off. */
+/** The largest factor by which one adjustment changes the averaging period, so that a single bad estimate does little harm. */
 export const CONTROL_MAX_STEP = 1.5
 
-/** Rounds that peers which begin together may be apart. They meet by single steps; jumps would make two of them change places. */
+/**
+ * The largest gap in round numbers that a newly arrived peer closes one round at a time; beyond it, the peer jumps. Peers that start
+ * together can be this far apart, and if two of them both jumped they would only swap round numbers.
+ */
 export const FAR_SHIFT = 8
 
 /**
- * The learning rate's factor rises at most by this from mix to mix, so that a crowd which comes and goes moves it by a quarter. Twice the rate takes
- * four mixes. A slower rise by a tenth costs A2C with 8 peers 2k of its 13k steps on CartPole.
+ * The largest factor by which the learning-rate multiplier rises per averaging step. Peers that join only briefly thus raise it by a
+ * quarter, and doubling it takes four steps. A limit of 1.1 costs A2C with 8 peers 2k of its 13k steps on CartPole.
  */
 export const RATE_RISE = 1.25
 
-/** For algorithms that were not measured: the levels of A2C, the most sensitive one that was. */
+/** The consensus levels for algorithms that were not measured. They are those of A2C, the most sensitive algorithm that was. */
 export const OTHER_CONSENSUS_LEVELS: ConsensusLevels = { target: 0.03, danger: 0.1 }
 
 /**
- * In a run that programs of the users' train, whose algorithm is not known, replicas are too far apart from so many times what this peer moves by
- * itself between two mixes. Peers that learn independently and exchange with one other are apart by 1.4 times that. What the most sensitive
- * algorithms bear well is never too far.
+ * With a custom training loop the algorithm is unknown. Replicas then count as too far apart beyond this multiple of the distance that this
+ * peer's own updates cover between two averaging steps. Peers that learn independently and average in pairs are 1.4 times that distance
+ * apart. A distance below OTHER_CONSENSUS_LEVELS.target never counts as too far.
  */
 export const BEARABLE_MOVES = 5
 
-/** Mixes over which the distance is smoothed, and after which the period may change again. */
+/** The number of averaging steps over which the consensus distance is smoothed, and between two adjustments of the period. */
 export const CONSENSUS_MEMORY_MIXES = 5
 
-/** Rounds that are looked at to tell whether they come evenly. */
+/** The number of recent rounds that are checked for even spacing. */
 export const EVEN_ROUNDS = 4
 
 /**
- * Rounds are even while the longest time between two is at most this many times the shortest. A busy machine stretches even rounds this far; bursts
- * of updates differ more.
+ * Rounds count as evenly spaced if the longest interval is at most this multiple of the shortest. A busy machine causes this much jitter;
+ * bursts of updates cause more.
  */
 export const EVEN_FACTOR = 2

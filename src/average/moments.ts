@@ -1,9 +1,10 @@
 /**
- * Optimiser moments that travel behind the parameters: a second payload of float32, whatever the codec of the parameters. A mean of squares
- * spans many orders of magnitude and divides the step by its root, so that its small values matter in proportion: int8 rounds them to 0, and
- * half precision ends at 3e-8. Where a codec sends some coordinates, moments of the same ones travel.
+ * Encodes and averages optimiser moments, which follow the parameters in a frame's payload. Moments are always float32, whatever the
+ * parameters' codec. The second moment spans many orders of magnitude and the optimiser divides by its square root, so small values need
+ * full relative precision: int8 would round them to 0, and so would half precision below 3e-8. If a codec sends only some coordinates, the
+ * moments of the same coordinates are sent.
  *
- * Layout: the steps behind them (float64, little-endian), then the travelling values of one moment after the other.
+ * Layout: the optimiser's step count (float64, little-endian), then the sent values of each moment in turn.
  */
 import type { MomentKind, Moments } from '../ports/replica.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -11,7 +12,7 @@ import { allocateFloats } from '../util/memory.ts'
 
 const STEPS_BYTES = 8
 
-/** How one vector travels (codecs.ts). */
+/** The part of `Codec` (codecs.ts) that encodes one vector. */
 interface VectorCodec {
   bytesFor(count: number): number
   encode(values: Float32Array, into: Uint8Array, draw?: number): void
@@ -21,17 +22,20 @@ interface VectorCodec {
 
 export interface MomentCodec {
   readonly kinds: readonly MomentKind[]
-  /** Exact length of the moments of a model of `count` parameters. */
+  /** The exact encoded size of the moments of a model with `count` parameters, in bytes. */
   bytesFor(count: number): number
-  /** `moments.values` [k count], into [bytesFor(count)], of the coordinates that `draw` chooses. */
+  /** Encodes `moments.values` [kinds.length * count] into `into` [bytesFor(count)]. `draw` selects the coordinates. */
   encode(moments: Moments, into: Uint8Array, draw?: number): void
-  /** bytes [bytesFor(count)] of the same draw; values that did not travel are 0. null: these bytes cannot be moments. */
+  /**
+   * Decodes `bytes` [bytesFor(count)], using the draw that they were encoded with. Coordinates that were not sent are 0. Returns null if
+   * the step count is invalid, a value is not finite, or a second moment is negative.
+   */
   decode(bytes: Uint8Array, count: number, draw?: number): Moments | null
-  /** Indices of the coordinates that travel, to be read before the next call; null: all. */
+  /** The indices of the sent coordinates, or null for all. The next call may overwrite the array. */
   coordinates(count: number, draw?: number): Uint32Array | null
 }
 
-/** `exact`: a codec of float32 values that sends the same coordinates as the parameters'. */
+/** `exact` must be a float32 codec that selects the same coordinates as the parameters' codec. */
 export function momentCodec(kinds: readonly MomentKind[], exact: VectorCodec): MomentCodec {
   const bytesFor = (count: number) => STEPS_BYTES + kinds.length * exact.bytesFor(count)
   return {
@@ -59,17 +63,17 @@ export function momentCodec(kinds: readonly MomentKind[], exact: VectorCodec): M
   }
 }
 
-/** Another peer's moments in a mix. */
+/** Another peer's optimiser moments in an averaging step. */
 export interface MixedMoments extends Moments {
-  /** Chooses the coordinates that travelled. */
+  /** Selects the coordinates that were sent. */
   readonly draw: number
-  /** The weight of its author's parameters. */
+  /** The weight that the sender's parameters have in the averaging step. */
   readonly weight: number
 }
 
 /**
- * sum_j w_j (theirs_j - own) where theirs_j travelled, [k n]. The difference of each moment counts for at most `reach` times the norm of the own
- * moment (Infinity: without a limit).
+ * Returns the change to this peer's moments, sum_j w_j (theirs_j - own), over the coordinates that each peer j sent. The result has the
+ * length of `own`. Each moment's difference is clipped to `reach` times the norm of this peer's moment; Infinity disables clipping.
  */
 export function averagedMoments(codec: MomentCodec, own: Float32Array, others: readonly MixedMoments[], reach: number): Float32Array {
   const delta = allocateFloats(own.length)
@@ -85,7 +89,7 @@ export function averagedMoments(codec: MomentCodec, own: Float32Array, others: r
   return delta
 }
 
-/** into += weight (theirs - mine) at the chosen places, or everywhere. */
+/** into += weight (theirs - mine) at the `chosen` indices, or at all indices if `chosen` is null. */
 function add(into: Float32Array, theirs: Float32Array, mine: Float32Array, chosen: Uint32Array | null, weight: number): void {
   const length = chosen?.length ?? mine.length
   for (let at = 0; at < length; at++) {
@@ -94,7 +98,10 @@ function add(into: Float32Array, theirs: Float32Array, mine: Float32Array, chose
   }
 }
 
-/** The factor, at most 1, that makes the difference at the chosen places no longer than `reach` times the own part of them. */
+/**
+ * The clip factor, at most 1, that limits the norm of theirs - mine to `reach` times the norm of `mine`. Both norms cover only the `chosen`
+ * indices.
+ */
 function shortened(theirs: Float32Array, mine: Float32Array, chosen: Uint32Array | null, reach: number): number {
   if (reach === Number.POSITIVE_INFINITY) return 1
   let difference = 0
@@ -113,7 +120,7 @@ function vector(values: Float32Array, i: number, count: number): Float32Array {
   return values.subarray(i * count, (i + 1) * count)
 }
 
-/** The bytes of vector `i`, of `length` bytes each. */
+/** The bytes of moment `i` in a payload in which each moment takes `length` bytes. */
 function part(bytes: Uint8Array, i: number, length: number): Uint8Array {
   return bytes.subarray(STEPS_BYTES + i * length, STEPS_BYTES + (i + 1) * length)
 }

@@ -1,10 +1,8 @@
 /**
- * The outer step: momentum from mix to mix. Between two mixes a peer's replica goes from `before` to `after`, by its own updates and by what it took
- * from others. That difference is taken as a gradient g:
- *
+ * The outer optimiser: Nesterov momentum across averaging steps. Between two averaging steps, a peer's parameters move from `before` to
+ * `after`, through its own updates and through averaging. That change is treated as a gradient g:
  *   g = before - after    v = momentum v + g    x = before - learningRate (g + momentum v)
- *
- * Learning rate 1 without momentum is plain averaging. [DiLoCo, arXiv 2311.08105; without a centre: NoLoCo, arXiv 2506.10911]
+ * A learning rate of 1 without momentum is plain averaging. [DiLoCo, arXiv 2311.08105; decentralised: NoLoCo, arXiv 2506.10911]
  */
 import { GrapevineError } from '../util/errors.ts'
 
@@ -17,14 +15,15 @@ export interface OuterSettings {
 
 export const NO_OUTER_STEP: OuterSettings = { learningRate: 1, momentum: 0 }
 
-/** Whether these settings do anything that averaging alone does not. */
+/** True if these settings add nothing to plain averaging. */
 export function isPlainAveraging({ learningRate, momentum }: OuterSettings): boolean {
   return learningRate === 1 && momentum === 0
 }
 
 /**
- * Adds to `delta` what the outer step goes beyond it: delta += x - after, where after = replica + delta and `replica` is what delta will be added
- * to. `velocity` v is updated. All [n]. Throws `shape` (fault local).
+ * Adds the outer step's correction to `delta`: delta += x - after, where after = replica + delta, and x is the outer optimiser's result.
+ * `replica` holds the parameters that `delta` will be added to. `velocity` is updated in place. All vectors are [n]. Throws `shape` (fault
+ * local).
  */
 export function outerStep(
   settings: OuterSettings,

@@ -1,8 +1,7 @@
 /**
- * Partner rules: the peer with which a peer proposes to average in its round `epoch`. They are pure functions of a sorted view of the peers, this
- * peer included. Every rule but `random` gives all peers with one view and one epoch the same pairs. null: no partner this round.
- *
- * [`exponential`: one-peer exponential graphs, arXiv 2110.13363]
+ * Partner rules choose the peer that this peer proposes to average with in round `epoch`, or null for no partner in that round. They are
+ * pure functions of the view: the sorted list of known peers, including this one. With every rule except `random`, peers that have the same
+ * view and epoch compute the same pairs. [`exponential`: one-peer exponential graphs, arXiv 2110.13363]
  */
 import type { PeerId } from '../ports/network.ts'
 import type { Random } from '../ports/random.ts'
@@ -12,22 +11,22 @@ import { graphNamed, matchedAlong } from './partners/graph.ts'
 import type { Graph } from './partners/graph-text.ts'
 import { groupPartner } from './partners/groups.ts'
 
-/** Rules of strategies that average pair by pair. */
+/** The partner rules for pairwise averaging. */
 export const PAIR_RULES = ['random', 'matching', 'exponential', 'ring', 'groups'] as const
 
-/** All rules. `all` is broadcast's: it hears every peer. */
+/** All partner rules. `all` is for the `broadcast` strategy, and averages with every peer. */
 export const PARTNER_RULES: readonly string[] = ['all', ...PAIR_RULES]
 
 export type PairRule = (typeof PAIR_RULES)[number] | Graph
 
-/** The pair rule of this name; another name (a rule that is no pair's, a peer) leaves the choice to chance. */
+/** The pairwise rule with this name. Any other name, such as `all` or a peer id, gives `random`. */
 export function pairRuleNamed(name: string): PairRule {
   return graphNamed(name) ?? PAIR_RULES.find((rule) => rule === name) ?? 'random'
 }
 
 export interface PartnerContext {
   readonly self: PeerId
-  /** Sorted, without repetition, `self` among them. */
+  /** The known peers, including `self`, sorted and without duplicates. */
   readonly view: readonly PeerId[]
   /** Run id. */
   readonly run: string
@@ -54,7 +53,7 @@ export function partnerBy(rule: PairRule, context: PartnerContext): PeerId | nul
   }
 }
 
-/** Whether the partner that `rule` names has this peer for its partner, given one view and one epoch. */
+/** Whether the partner that `rule` gives this peer also gets this peer as its partner, assuming that both have the same view and epoch. */
 export function isMutual(rule: PairRule, context: PartnerContext): boolean {
   const { view, self } = context
   if (rule === 'random') return false
@@ -63,13 +62,16 @@ export function isMutual(rule: PairRule, context: PartnerContext): boolean {
   return rule !== 'exponential' || view.indexOf(self) < 1 << (31 - Math.clz32(view.length))
 }
 
-/** Drawn uniformly from the others. */
+/** A peer other than `self`, drawn uniformly from the view. */
 export function randomPartner(view: readonly PeerId[], self: PeerId, random: Random): PeerId | null {
   const others = view.filter((id) => id !== self)
   return others[Math.floor(random.uniform() * others.length)] ?? null
 }
 
-/** Pseudo-random pairs from run id, epoch and view, the same for all peers. Of an odd number of peers one stays alone. */
+/**
+ * Pseudo-random pairs that depend only on the run id, epoch and view, so that all peers compute the same ones. With an odd number of peers,
+ * one is left unpaired.
+ */
 export function matching(view: readonly PeerId[], run: string, epoch: number): readonly (readonly [PeerId, PeerId])[] {
   const shuffled = [...view]
   const random = seededRandom('matching', run, epoch)
@@ -88,7 +90,10 @@ function matchedPartner({ view, run, epoch, self }: PartnerContext): PeerId | nu
   return pair[0] === self ? pair[1] : pair[0]
 }
 
-/** rank XOR 2^(epoch mod k), 2^k the largest power of two within the view. A peer that ranks above that draws at random. */
+/**
+ * The partner has the rank `rank XOR 2^(epoch mod k)`, where 2^k is the largest power of two that does not exceed the number of peers. A
+ * peer of rank 2^k or higher picks a random partner.
+ */
 function exponentialPartner({ view, self, epoch, random }: PartnerContext): PeerId | null {
   const rank = view.indexOf(self)
   const k = 31 - Math.clz32(view.length)
@@ -97,18 +102,18 @@ function exponentialPartner({ view, self, epoch, random }: PartnerContext): Peer
   return view[rank ^ (1 << (epoch % k))]!
 }
 
-/** Even and odd edges of the ring in turn. Of an odd number of peers one stays alone. */
+/** Alternates between the even and the odd edges of the ring. With an odd number of peers, one is left unpaired. */
 function ringPartner({ view, self, epoch }: PartnerContext): PeerId | null {
   const n = view.length
   const rank = view.indexOf(self)
   if (n < 2 || rank < 0) return null
-  // Edge e joins ranks e and e + 1; in odd rounds the edges begin one further.
+  // Edge e joins ranks e and e + 1. In odd rounds, the pairing starts one rank later.
   const place = (rank - (epoch % 2) + n) % n
   if (n % 2 === 1 && place === n - 1) return null
   return view[(rank + (place % 2 === 0 ? 1 : n - 1)) % n]!
 }
 
-/** Both neighbours on the ring (one where there are two peers), which `broadcast` hears under `ring`. */
+/** This peer's two neighbours on the ring, or one if there are only two peers. `broadcast` with the rule `ring` averages with these. */
 export function ringNeighbours(view: readonly PeerId[], self: PeerId): readonly PeerId[] {
   const n = view.length
   const rank = view.indexOf(self)
@@ -117,9 +122,10 @@ export function ringNeighbours(view: readonly PeerId[], self: PeerId): readonly 
 }
 
 /**
- * Epoch = own rounds + shift. The shift moves by at most one in each own round towards the median of the others' shifts; without others it stays.
- * Another peer's shift is its epoch less our own rounds, both of the moment when it was heard. `arriving`: this peer has just come, and goes to a
- * median that is far in one step. By single steps it would find its partners only after as many rounds as the swarm is old.
+ * Keeps the peers' round numbers aligned. A peer's epoch is its own round count plus its shift. In each round the shift moves by at most 1
+ * towards the median of `others`, and stays if there are none. Each entry of `others` is another peer's epoch minus this peer's round
+ * count, both taken when that peer's message arrived. If this peer is `arriving` (it has just joined), it jumps straight to a distant
+ * median. Otherwise it would need as many rounds as the swarm has already run before it found its partners.
  */
 export function nextShift(shift: number, others: readonly number[], arriving = false): number {
   if (others.length === 0) return shift

@@ -1,7 +1,7 @@
 /**
- * Consensus control: the period between rounds follows how far replicas are apart, measured as the relative consensus distance just before a mix,
- * which grows with the period. Below its target, rounds can be rarer, which saves bytes; above it, they come more often. From the dangerous level on
- * learning suffers. An algorithm's definition has both levels.
+ * Adapts the averaging period to how far the replicas are apart. The measure is the relative consensus distance just before an averaging
+ * step, which grows with the period. Below the target distance, rounds become less frequent, which saves bandwidth; above it, they become
+ * more frequent. Beyond the danger level, learning suffers. Each algorithm's definition gives both levels.
  */
 
 import { findAlgorithm } from '../learn/algorithms/registry.ts'
@@ -10,20 +10,19 @@ import { pow } from '../util/maths.ts'
 import { CONTROL_GAIN, CONTROL_MAX_STEP, OTHER_CONSENSUS_LEVELS } from './limits.ts'
 
 export interface PeriodBounds {
-  /** Updates between rounds, at least and at most. */
+  /** The minimum and maximum number of updates between rounds. */
   readonly least: number
   readonly most: number
 }
 
-/** Where the relative consensus distance of this algorithm should be, and from where on it hurts. */
+/** This algorithm's target for the relative consensus distance, and the level at which learning starts to suffer. */
 export function consensusLevels(algorithm: string): ConsensusLevels {
   return findAlgorithm(algorithm)?.consensus ?? OTHER_CONSENSUS_LEVELS
 }
 
 /**
- * The next period after one of `period` updates, within `bounds`: period (target / distance)^CONTROL_GAIN, by at most a factor of
- * CONTROL_MAX_STEP at once. It need not be whole: rounding is the caller's, so that small corrections add up. A distance of 0 or one that is
- * not finite says nothing, and nothing changes.
+ * Returns period (target / distance)^CONTROL_GAIN, limited to a change by a factor of CONTROL_MAX_STEP and to `bounds`. The result is not
+ * rounded, so that small corrections accumulate; the caller rounds it. A distance that is 0 or not finite leaves the period unchanged.
  */
 export function nextPeriod(period: number, distance: number, target: number, bounds: PeriodBounds): number {
   if (!(distance > 0) || !Number.isFinite(distance)) return period

@@ -1,13 +1,14 @@
 /**
- * Self-centred clipping: how far a stranger may move us. A difference from our own parameters is scaled so that its norm is at most a radius. We
- * learn the radius from how far we move by ourselves between mixes, never from what peers claim, so one author moves us by at most weight times
- * radius a round, whatever it sends. A far but honest swarm (a healed partition) keeps being clipped whole; then the radius doubles, so that the
- * swarm is reached in the end. [Clipped gossip, arXiv 2202.01545]
+ * Self-centred clipping limits how far an untrusted peer can move this peer's parameters. Each difference (theirs - mine) is scaled so that
+ * its norm is at most a radius. The radius is derived from how far this peer's own updates move it between averaging steps (mixes), never
+ * from what other peers claim. So one sender can move this peer by at most its weight times the radius per round, whatever it sends. If the
+ * swarm is honest but far away, as after a network partition, every difference is clipped. The radius then doubles repeatedly until this
+ * peer can catch up. [Clipped gossip, arXiv 2202.01545]
  *
- * Where several others are known, a difference several times farther than their median counts for less again (crowdFactor). That protects the first
- * rounds, in which we move farthest and the radius is widest. What others send can only shorten a difference.
+ * With several senders, a difference that is several times larger than their median is scaled down further (`crowdFactor`). That protects
+ * the first rounds, in which updates are largest and the radius is widest. This comparison can only shorten a difference.
  *
- * States are values: every function returns the next one.
+ * `ClipState` is immutable: each function returns the next state.
  */
 import {
   CLIP_FACTOR,
@@ -22,33 +23,34 @@ import {
 import { median } from './sketch.ts'
 
 export interface ClipState {
-  /** Norms of our own updates between two mixes, of the last CLIP_MEMORY, the latest last. */
+  /** How far this peer's own updates moved it between averaging steps: the last CLIP_MEMORY norms, oldest first. */
   readonly moves: readonly number[]
-  /** Power of two by which patience has widened the radius. */
+  /** The power of two by which the radius has been widened because all differences kept being clipped. */
   readonly boost: number
-  /** Mixes in a row of which every difference was clipped, and whose they were. */
+  /** The number of consecutive averaging steps in which every difference was clipped. `authors` are the senders of those differences. */
   readonly clippedMixes: number
   readonly authors: readonly string[]
 }
 
 export const NEW_CLIP_STATE: ClipState = { moves: [], boost: 1, clippedMixes: 0, authors: [] }
 
-/** In [0, 1]: what a difference of this norm is multiplied by. 0 when the norm is not finite. */
+/** The factor in [0, 1] that scales a difference of this norm to at most `radius`. It is 0 if the norm is not finite. */
 export function clipFactor(norm: number, radius: number): number {
   if (!Number.isFinite(norm)) return 0
   return norm <= radius ? 1 : radius / norm
 }
 
-/** The radius; infinite before our first move, when nothing is known of what is far. */
+/** The current clip radius. It is infinite until this peer has made an update, because there is no distance to derive it from. */
 export function clipRadius(state: ClipState): number {
   const latest = state.moves.at(-1)
   return latest === undefined ? Number.POSITIVE_INFINITY : CLIP_FACTOR * state.boost * Math.max(latest, median(state.moves))
 }
 
 /**
- * In [0, 1]: what a difference of this norm is multiplied by beside others of these norms; 1 where they are too few to be a crowd. `moved`: our own
- * last move. A difference beyond CROWD_FACTOR medians, and beyond that move, counts the less the farther it is, so that a lie has the most effect
- * where it hardly differs from the truth. Two halves that meet again are not told apart: one of them is the median.
+ * The factor in [0, 1] that scales down a difference which is an outlier among the norms `others`. It is 1 if there are fewer than
+ * CROWD_LEAST others. `moved` is this peer's last update distance. Beyond both CROWD_FACTOR times the median and `moved`, a larger
+ * difference has less effect, so a forged snapshot achieves most when it is close to the honest ones. When two halves of a partitioned
+ * swarm meet again, the distant half can set the median, and is then not treated as an outlier.
  */
 export function crowdFactor(norm: number, others: readonly number[], moved: number): number {
   // Most differences are within the limit, which a count shows without sorting.
@@ -59,33 +61,37 @@ export function crowdFactor(norm: number, others: readonly number[], moved: numb
   return norm <= limit ? 1 : (limit * limit) / (norm * norm)
 }
 
-/** The norm beyond which a difference is shortened to FAR_FACTOR or less, by the radius or beside others of these norms. */
+/**
+ * The norm beyond which a difference is scaled by FAR_FACTOR or less, either by the clip radius or as an outlier among the norms `others`.
+ */
 export function farReach(radius: number, others: readonly number[], moved: number): number {
   return Math.min(radius / FAR_FACTOR, crowdLimit(others, moved) / Math.sqrt(FAR_FACTOR))
 }
 
-/** Infinite where the others are too few. */
+/** The norm beyond which a difference is an outlier among `others`. It is infinite if there are too few others. */
 function crowdLimit(others: readonly number[], moved: number): number {
   const finite = others.filter(Number.isFinite)
   return finite.length < CROWD_LEAST ? Number.POSITIVE_INFINITY : Math.max(moved, CROWD_FACTOR * median(finite))
 }
 
-/** Takes in how far our own updates moved us since the last mix. A peer that did not move (it holds) learns nothing of distances. */
+/**
+ * Records how far this peer's own updates moved it since the last averaging step. A distance of 0, as when training is paused, is ignored.
+ */
 export function afterUpdates(state: ClipState, norm: number): ClipState {
   if (!Number.isFinite(norm) || norm <= 0) return state
   return { ...state, moves: [...state.moves, norm].slice(-CLIP_MEMORY) }
 }
 
-/** Takes in one mix: whose differences it mixed, and by which factors. */
+/** Records the senders and the clip factors of one averaging step, and widens or narrows the radius if needed. */
 export function afterMix(state: ClipState, authors: readonly string[], factors: readonly number[]): ClipState {
-  // Others are within reach again, so the wide radius is no longer needed.
+  // At least one peer is within the radius again, so the radius can shrink back.
   if (factors.some((factor) => factor === 1)) return { ...state, boost: Math.max(1, state.boost / 2), clippedMixes: 0, authors: [] }
   const next = { ...state, clippedMixes: state.clippedMixes + 1, authors: distinct([...state.authors, ...authors]) }
   if (next.clippedMixes < CLIP_PATIENCE_MIXES || next.authors.length < CLIP_PATIENCE_AUTHORS) return next
   return { ...state, boost: Math.min(MAX_CLIP_BOOST, 2 * state.boost), clippedMixes: 0, authors: [] }
 }
 
-/** The first distinct authors, as many as patience asks for. */
+/** The first CLIP_PATIENCE_AUTHORS distinct senders. */
 function distinct(authors: readonly string[]): readonly string[] {
   return [...new Set(authors)].slice(0, CLIP_PATIENCE_AUTHORS)
 }

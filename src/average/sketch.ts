@@ -1,8 +1,8 @@
 /**
- * Count-sketches: SKETCH_BUCKETS numbers that stand for a whole replica, small enough for every beacon. Each coordinate is added to one
- * bucket with one sign, both drawn from the run id, so that all peers of a run sketch alike. Sketching is linear, and
- * E ||sketch(x)||^2 = ||x||^2 with variance at most 2/256 ||x||^4: the norm of a difference is known to about 4.4 %.
- * [Charikar, Chen, Farach-Colton 2002; AMS for the second moment]
+ * Count sketches: a summary of a whole replica in SKETCH_BUCKETS numbers, small enough to send in every heartbeat. Each coordinate is added
+ * to one bucket with one sign. Both are pseudo-random and seeded by the run id, so all peers of a run use the same projection. Sketching is
+ * linear, and E ||sketch(x)||^2 = ||x||^2 with a variance of at most 2/256 ||x||^4, so the norm of a difference is estimated to about 4.4
+ * %. [Charikar, Chen, Farach-Colton 2002; AMS for the second moment]
  */
 import { GrapevineError } from '../util/errors.ts'
 import { seededRandom } from '../util/random.ts'
@@ -10,13 +10,19 @@ import { SKETCH_BUCKETS } from '../wire/limits.ts'
 import { squaredDistance, sumOfSquares } from './distance.ts'
 import { FAR_RATIO, LEAST_FAR, MOST_HEAD_START, OUTLIER_RATIO } from './limits.ts'
 
-/** Sketches of parameters minus the initial ones, alike for all that have the key: a run id, or a secret. Holds 2 bytes per parameter. */
+/**
+ * Sketches the difference between given parameters and the initial ones. Sketchers with the same key (a run id or a secret) use the same
+ * projection. A sketcher uses 2 bytes of memory per parameter.
+ */
 export class Sketcher {
   readonly dimension: number
   /** Sum of squares of the initial parameters, and their sketch. */
   readonly #originSquares: number
   readonly #origin: Float64Array
-  /** Bucket in the low 8 bits, sign in the ninth: an index into sums of the positive, then of the negative coordinates. */
+  /**
+   * For each coordinate, the bucket in the low 8 bits and the sign in the ninth. The value indexes an array of positive sums followed by
+   * negative sums.
+   */
   readonly #table: Uint16Array
 
   constructor(key: string, initial: Float32Array) {
@@ -28,7 +34,7 @@ export class Sketcher {
     this.#originSquares = sumOfSquares(initial)
   }
 
-  /** [dimension] -> [SKETCH_BUCKETS]. One pass; sums in float64. Throws `shape` (fault local). */
+  /** Maps `parameters` [dimension] to a sketch [SKETCH_BUCKETS], in one pass with float64 sums. Throws `shape` (fault local). */
   sketch(parameters: Float32Array): Float32Array {
     if (parameters.length !== this.dimension) {
       throw new GrapevineError(
@@ -43,8 +49,8 @@ export class Sketcher {
   }
 
   /**
-   * Estimated consensus distance divided by the root mean square of the mean replica; null when that is zero. The mean's norm is that of
-   * the initial parameters, known exactly, plus what the sketches say of the way since.
+   * The estimated consensus distance divided by the root mean square of the mean replica, or null if that is zero. The mean's norm is
+   * estimated from the exact norm of the initial parameters and the sketched change since then.
    */
   relativeConsensusDistance(sketches: readonly Float32Array[]): number | null {
     const kept = withoutOutliers(sketches)
@@ -64,15 +70,16 @@ export class Sketcher {
 }
 
 /**
- * Estimate from at least one sketch, each [SKETCH_BUCKETS], of the root mean square over `dimension` parameters and all peers of
- * (x_i - mean). Sketches far from the coordinate-wise median (OUTLIER_RATIO) do not count, so that invented peers do not move it.
+ * Estimates the consensus distance, which is the root mean square of (x_i - mean) over `dimension` parameters and all peers. It needs at
+ * least one sketch [SKETCH_BUCKETS]. Sketches far from the coordinate-wise median (OUTLIER_RATIO) are ignored, so that fake peers cannot
+ * distort the estimate.
  */
 export function consensusDistance(sketches: readonly Float32Array[], dimension: number): number {
   const kept = withoutOutliers(sketches)
   return spread(kept, meanSketch(kept)) / Math.sqrt(dimension)
 }
 
-/** The middle of `values`, the mean of the two middle ones of an even number; NaN of none. */
+/** The median of `values`: the mean of the two middle values if their number is even, and NaN if there are none. */
 export function median(values: readonly number[]): number {
   return middleOf([...values].sort((a, b) => a - b))
 }
@@ -94,13 +101,14 @@ export function medianSketch(sketches: readonly Float32Array[]): Float64Array {
 
 interface Stand {
   readonly sketch: Float32Array
-  /** Updates behind it. */
+  /** The number of updates that produced the sketched parameters. */
   readonly version: number
 }
 
 /**
- * Whether `one` lies farther from the median of `others` (at least one) than a replica of the same run can: FAR_RATIO times how far these are
- * from it themselves, or how far it has come from the `initial` parameters, in proportion to the updates made.
+ * Whether `one` is too far from the median of `others` (at least one) to be a replica of the same run. The limit is FAR_RATIO times the
+ * largest of three distances: the spread of `others`; their median's distance from the `initial` parameters, scaled up if `one` has more
+ * updates; and LEAST_FAR times the norm of `initial`.
  */
 export function isFarFrom(one: Stand, others: readonly Stand[], initial: Float32Array): boolean {
   const centre = medianSketch(others.map(({ sketch }) => sketch))

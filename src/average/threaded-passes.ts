@@ -1,6 +1,6 @@
 /**
- * The passes that averaging makes over whole models, as named functions, so that large ones can run in a helper thread (Compute.pass):
- * arguments and results are cloneable, and large arrays among the results lie in shared memory.
+ * The operations that averaging performs on whole models ("passes"). Each has a name, so that `Compute.pass` can run it in a helper thread
+ * if the model is large. Arguments and results can be structured-cloned, and large result arrays are in shared memory.
  */
 import { arrayMaths } from '../engines/wasm/kernels/arrays.ts'
 import type { Moments } from '../ports/replica.ts'
@@ -14,21 +14,24 @@ import { squaredDistance } from './distance.ts'
 import { averagedMoments, type MixedMoments } from './moments.ts'
 import { type OuterSettings, outerStep } from './outer.ts'
 
-/** A codec in words. */
+/** A cloneable description of a codec, from which a helper thread can build it. */
 export interface CodecUse {
   readonly name: string
   readonly model: CodecModel
   readonly draw: number
 }
 
-/** Encodes `values` [n], and moments where they travel, as the frame `into`. `mine` [n] = Q(values), the same array where the codec is exact; `norm` of it. */
+/**
+ * Encodes `values` [n], and the optimiser moments if the codec sends them, as a frame in `into`. Returns `mine` [n], the values as a
+ * receiver will decode them, and their norm. With a lossless codec, `mine` is the array `values` itself.
+ */
 export const framePass: Pass<
   {
     readonly header: Omit<Frame, 'payload' | 'payloadBytes' | 'digest' | 'count' | 'codec'>
     readonly codec: CodecUse
     readonly values: Float32Array
     readonly moments?: Moments | undefined
-    /** Of the frame's length. */
+    /** Must have exactly the frame's length. */
     readonly into: Uint8Array
   },
   { readonly mine: Float32Array; readonly norm: number }
@@ -53,8 +56,8 @@ export const framePass: Pass<
 }
 
 /**
- * `inspectPayload` in a helper thread, with the parameters in `into` [n]. With `mine` [n] they become half the difference from it,
- * (theirs - mine) / 2, and `distance` is the norm of the whole.
+ * Runs `inspectPayload`, which decodes the parameters into `into` [n]. If `mine` [n] is given, `into` receives (theirs - mine) / 2 instead,
+ * and `distance` is the norm of theirs - mine.
  */
 export const payloadPass: Pass<
   {
@@ -75,17 +78,19 @@ export const payloadPass: Pass<
   },
 }
 
-/** What is in a payload. */
+/** The decoded contents of a payload. */
 export interface InspectedPayload {
-  /** [count]; null where the digest is another. */
+  /** The parameters [count], or null if the payload does not match its digest. */
   readonly parameters: Float32Array | null
-  /** Of the parameters: finite exactly when all of them are. */
+  /** The norm of the parameters. It is finite if and only if all parameters are. */
   readonly norm: number
-  /** null: none travel, or no moments can be such. */
+  /** The optimiser moments, or null if none were sent or they are invalid. */
   readonly moments: Moments | null
 }
 
-/** Checks a payload, of the codec's length for `parameters`, against its SHA-256 and decodes it into them. */
+/**
+ * Checks a payload against its SHA-256 digest and decodes it into `parameters`. The payload must have the length that the codec expects.
+ */
 export function inspectPayload(
   payload: Uint8Array,
   digest: Uint8Array,
@@ -115,7 +120,10 @@ export const momentsPass: Pass<
   run: ({ codec, own, others, reach }) => averagedMoments(codecNamed(codec.name, codec.model).moments!, own, others, reach),
 }
 
-/** weight (theirs - mine), both [n], and the norm of theirs - mine: exactly the negative of what the other side computes. */
+/**
+ * Computes weight (theirs - mine), both [n], and the norm of theirs - mine. The difference is exactly the negative of the one that the
+ * partner computes.
+ */
 export const differencePass: Pass<
   { readonly theirs: Float32Array; readonly mine: Float32Array; readonly weight: number },
   { readonly difference: Float32Array; readonly norm: number }
@@ -127,7 +135,7 @@ export const differencePass: Pass<
   },
 }
 
-/** weight * values [n], in their memory. */
+/** Multiplies `values` [n] by `weight`, in place. */
 export const scalePass: Pass<{ readonly values: Float32Array; readonly weight: number }, Float32Array> = {
   name: 'scale',
   run({ values, weight }) {
@@ -151,7 +159,7 @@ export const addPass: Pass<{ readonly to: Float32Array; readonly delta: Float32A
   },
 }
 
-/** `outerStep` on copies: the delta with what the step goes beyond it, and the next velocity. */
+/** Runs `outerStep` on copies, and returns the corrected delta and the next velocity. */
 export const outerPass: Pass<
   {
     readonly settings: OuterSettings
@@ -174,7 +182,7 @@ export const outerPass: Pass<
 
 const PASSES = [framePass, payloadPass, momentsPass, differencePass, scalePass, distancePass, addPass, outerPass] as const
 
-/** For the helper thread: runs the pass of this name. */
+/** Runs the pass with this name. The helper thread calls this function. */
 export function runPass(name: string, input: unknown): unknown {
   const pass = PASSES.find((candidate) => candidate.name === name) as Pass<unknown, unknown>
   return pass.run(input)

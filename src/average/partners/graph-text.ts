@@ -1,32 +1,30 @@
 /**
- * Graphs as people and programs write them; `#` begins a comment. Two forms:
- *
- *   neighbours   each line a peer and those that it averages with: `0 1`, `0-1`, `0 1 2` or `0: 1 2`
- *   weighted     each line an edge and its weight, as networkx writes them: `0 1 3`, `0 1 0.5` or `0 1 {'weight': 3}`
- *
- * Lines of three whole numbers can be either. They are read in the form that makes sense of the whole file, and refused where both do.
+ * Parses a partner graph from text. `#` begins a comment. There are two forms:
+ *   adjacency list   each line has a peer and its neighbours: `0 1`, `0-1`, `0 1 2` or `0: 1 2`
+ *   weighted edges   each line has an edge and its weight, as networkx writes them: `0 1 3`, `0 1 0.5` or `0 1 {'weight': 3}`
+ * A line of three integers fits both forms. The form that makes sense for the whole file is used, and the file is rejected if both do.
  */
 import { MAX_GRAPH_EDGES } from '../limits.ts'
 
 export interface Graph {
-  /** How many it names: 0 to `peers` - 1. */
+  /** The number of peers in the graph. They are numbered from 0 to `peers` - 1. */
   readonly peers: number
   readonly edges: readonly (readonly [number, number])[]
 }
 
-/** `weighted`: the text has weights, which the graph leaves out. A fault goes on a sentence. */
+/** `weighted` is set if the text has edge weights, which are ignored. `fault` is a clause to be inserted into an error message. */
 export type ReadGraph = { readonly graph: Graph; readonly weighted?: true } | { readonly fault: string }
 
 interface Line {
-  /** From 1. */
+  /** The line number, starting at 1. */
   readonly number: number
   readonly text: string
 }
 
-/** Two peers, and a number or the attributes of networkx. */
+/** Matches two peers followed by a weight or by a networkx attribute dictionary. */
 const WEIGHTED_EDGE = /^(\d+)[\s,;]+(\d+)[\s,;]+(-?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?|\{.*\})$/i
 
-/** The first line of an edge list that pandas or Gephi wrote. */
+/** Matches the header line of an edge list written by pandas or Gephi. */
 const HEADER = /^(?:source|from)[\s,;]+(?:target|to)([\s,;]+weight)?$/i
 
 export function readGraph(text: string): ReadGraph {
@@ -43,13 +41,13 @@ export function readGraph(text: string): ReadGraph {
   return lines.length === 0 || weights.includes(undefined) ? graphOf(lines) : eitherForm(lines, graphOf(lines), weighted())
 }
 
-/** Of lines of three whole numbers, which were read in both forms. */
+/** Chooses between the two readings of a file in which every line has three integers. */
 function eitherForm(lines: readonly Line[], neighbours: ReadGraph, weighted: ReadGraph): ReadGraph {
   if ('fault' in neighbours)
     return 'fault' in weighted ? { fault: `${weighted.fault} (with the third numbers taken for weights)` } : weighted
-  // An edge list has each edge once.
+  // A weighted edge list would not repeat an edge.
   if ('fault' in weighted || weighted.graph.edges.length < lines.length) return neighbours
-  // Lists of neighbours have one line for a peer, and each edge at both of its ends or at one.
+  // An adjacency list has one line per peer, and lists every edge either at both of its ends or at only one.
   const isOneLineEach = new Set(lines.map(({ text }) => Number.parseInt(text, 10))).size === lines.length
   const { length } = neighbours.graph.edges
   if (isOneLineEach && length === lines.length) return neighbours
@@ -80,7 +78,7 @@ function graphOf(lines: readonly Line[]): ReadGraph {
   return lost === null ? { graph } : { fault: `nothing leads from peer 0 to peer ${lost}, so the two would never learn from each other` }
 }
 
-/** The first peer that no way leads to from peer 0; null: none. */
+/** The first peer that cannot be reached from peer 0, or null if the graph is connected. */
 function unreached({ peers, edges }: Graph): number | null {
   const neighbours = new Map<number, number[]>()
   for (const [one, other] of edges) {
@@ -93,7 +91,7 @@ function unreached({ peers, edges }: Graph): number | null {
   return null
 }
 
-/** As in "4 peers and 4 edges". */
+/** Describes the graph's size, for example "4 peers and 4 edges". */
 export function sizeOfGraph({ peers, edges }: Graph): string {
   return `${peers} peers and ${counted(edges.length, 'edge')}`
 }

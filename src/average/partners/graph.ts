@@ -1,13 +1,14 @@
 /**
- * Any graph as a partner rule: peers average along its edges only. A manifest names it by its edges, as `graph:0-1 1-2 2-0`, whose numbers are ranks in
- * the sorted view. Each round takes a matching of the graph that all peers with one view and one epoch draw alike. Peers that the graph does not name
- * average with any peer.
+ * An arbitrary graph as a partner rule: peers average only along its edges. A manifest stores the graph as a list of edges, such as
+ * `graph:0-1 1-2 2-0`, in which the numbers are ranks in the sorted list of known peers (the view). Each round uses a random matching of
+ * the graph, which is the same for all peers with the same view and round number (epoch). A peer whose rank is not in the graph averages
+ * with any peer.
  */
 import type { PeerId } from '../../ports/network.ts'
 import { seededRandom } from '../../util/random.ts'
 import { type Graph, readGraph } from './graph-text.ts'
 
-/** What strategies call the rule that they go by. */
+/** The name that stands for any graph in a strategy's list of supported partner rules. */
 export const GRAPH_RULE = 'graph:FILE'
 
 const PREFIX = 'graph:'
@@ -16,7 +17,7 @@ export function isGraph(rule: unknown): rule is string {
   return typeof rule === 'string' && rule.startsWith(PREFIX)
 }
 
-/** The graph of such a rule; null where it is none, or one that `readGraph` refuses. */
+/** Parses a rule of the form `graph:0-1 1-2`. Returns null if the rule is not a graph, or if `readGraph` rejects it. */
 export function graphNamed(rule: string): Graph | null {
   if (!isGraph(rule)) return null
   const read = readGraph(rule.slice(PREFIX.length).replaceAll(' ', '\n'))
@@ -27,7 +28,7 @@ export function nameOfGraph({ edges }: Graph): string {
   return `${PREFIX}${edges.map(([one, other]) => `${one}-${other}`).join(' ')}`
 }
 
-/** The peers of `view` with which `self` may average, itself not among them. */
+/** The other peers in `view` that `self` may average with. */
 export function graphNeighbours({ peers, edges }: Graph, view: readonly PeerId[], self: PeerId): readonly PeerId[] {
   const rank = view.indexOf(self)
   if (rank < 0 || rank >= peers) return view.filter((id) => id !== self)
@@ -35,7 +36,10 @@ export function graphNeighbours({ peers, edges }: Graph, view: readonly PeerId[]
   return ranks.flatMap((neighbour) => view[neighbour] ?? [])
 }
 
-/** The partner of `self` in the matching of this epoch: edges in a drawn order, each taken whose peers are both there and free; null: none. */
+/**
+ * The partner of `self` in this epoch's matching, or null if it has none. The matching visits the edges in a seeded random order, and takes
+ * each edge whose two peers are present and still unmatched.
+ */
 export function matchedAlong(
   { edges }: Graph,
   { view, run, epoch, self }: { readonly view: readonly PeerId[]; readonly run: string; readonly epoch: number; readonly self: PeerId },

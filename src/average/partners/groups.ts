@@ -1,12 +1,14 @@
 /**
- * Small groups that change: the partner rule `groups`. Every ROUNDS_OF_GROUP rounds all peers are drawn anew into groups of 2^ROUNDS_OF_GROUP. In the
- * first of these rounds a peer averages within a pair, then across two pairs, then across two fours. After that all of a group hold its mean.
+ * The partner rule `groups`: small partner sets that change regularly. Every ROUNDS_OF_GROUP rounds, all peers are randomly divided into
+ * sets of 2^ROUNDS_OF_GROUP. In the first of these rounds a peer averages within a pair, in the second across two pairs, and in the third
+ * across two sets of four. Every peer then holds the mean of its set.
  *
- * With G groups of n peers, (G - 1) / (n - 1) of the squared distance to the mean is left on average: of n - 1 independent differences between
- * replicas, G - 1 are between groups, and the draw prefers none.
+ * With n peers in G sets, the expected squared distance to the swarm's mean shrinks by the factor (G - 1) / (n - 1). Of the n - 1
+ * independent differences between replicas, only the G - 1 between sets remain, and the random division favours none of them.
  *
- * Groups grow where drawn numbers are close, so that each depends on few peers. Where two peers know different others, most partners stay the same;
- * rules that count places in the whole list lose every pair behind the first difference. [Moshpit SGD, arXiv 2103.03239]
+ * Each peer id is hashed, and peers with nearby hashes form a set, so a set depends on only a few peers. If two peers have slightly
+ * different peer lists, they still agree on most partners. Rules based on rank in the whole list would disagree on every pair after the
+ * first difference. [Moshpit SGD, arXiv 2103.03239]
  */
 import type { PeerId } from '../../ports/network.ts'
 import { hash32, seededRandom } from '../../util/random.ts'
@@ -14,20 +16,26 @@ import { ROUNDS_OF_GROUP } from '../limits.ts'
 
 type Group = readonly PeerId[]
 
-/** More than a view has. */
+/** An upper bound on the number of peers in a view. */
 const PLACES = 1_048_576
 
-/** The groups of the rounds around `epoch`, of 2^ROUNDS_OF_GROUP peers each; those left over are in at most one of each smaller power of two. */
+/**
+ * The partner sets in use at round `epoch`, each of 2^ROUNDS_OF_GROUP peers. The remaining peers form at most one set of each smaller power
+ * of two.
+ */
 export function groups(view: readonly PeerId[], run: string, epoch: number): readonly Group[] {
   // The first round of a run is 1.
   const key = seededRandom('groups', run, Math.ceil(epoch / ROUNDS_OF_GROUP)).uint32()
-  // A drawn number and its place in the view make one number, which is exact and sorts quickly.
+  // Pack each peer's hash and its index in the view into one float64, which holds both exactly and sorts quickly.
   const drawn = new Float64Array(view.length)
   for (let place = 0; place < view.length; place++) drawn[place] = (hash32(view[place]!, key) >>> 0) * PLACES + place
   drawn.sort()
   const numberAt = (i: number) => Math.floor(drawn[i]! / PLACES)
   const whole: Group[] = []
-  /** Of those drawn from `from` to `to`, which share all bits above `bit`: the unfinished groups, at most one of each size, by its logarithm. */
+  /**
+   * Forms sets from the entries `from` to `to` of `drawn`, whose hashes agree in all bits above `bit`. Complete sets go into `whole`.
+   * Returns the incomplete sets, at most one of each size, indexed by log2 of the size.
+   */
   const gather = (from: number, to: number, bit: number): readonly (Group | undefined)[] => {
     if (to - from <= 1) return from === to ? [] : [[view[drawn[from]! % PLACES]!]]
     let middle = from
@@ -39,7 +47,10 @@ export function groups(view: readonly PeerId[], run: string, epoch: number): rea
   return [...whole, ...left.flatMap((group) => (group === undefined ? [] : [group]))]
 }
 
-/** Adds like binary numbers: two groups of one size become one of twice the size. */
+/**
+ * Merges two lists of incomplete sets like binary addition: two sets of one size become one of twice the size. A complete set goes into
+ * `whole`.
+ */
 function join(one: readonly (Group | undefined)[], other: readonly (Group | undefined)[], whole: Group[]): readonly (Group | undefined)[] {
   if (one.length === 0) return other
   if (other.length === 0) return one
@@ -63,7 +74,7 @@ function join(one: readonly (Group | undefined)[], other: readonly (Group | unde
   return joined
 }
 
-/** What was last drawn from a view: a round asks several times, and all rounds of a group are drawn as one. */
+/** Caches the latest partner sets of each view. They are requested several times per round, and last for ROUNDS_OF_GROUP rounds. */
 const lastDrawn = new WeakMap<readonly PeerId[], { readonly draw: string; readonly groups: readonly Group[] }>()
 
 function drawnOnce(view: readonly PeerId[], run: string, epoch: number): readonly Group[] {
@@ -76,7 +87,7 @@ function drawnOnce(view: readonly PeerId[], run: string, epoch: number): readonl
   return last.groups
 }
 
-/** The partner of `self` in this round; null: of an odd number of peers one is in no group, for as long as the groups last. */
+/** The partner of `self` in this round. With an odd number of peers, one peer gets null until the sets are formed again. */
 export function groupPartner({
   view,
   self,
@@ -91,6 +102,6 @@ export function groupPartner({
   const group = drawnOnce(view, run, epoch).find((members) => members.includes(self))
   if (group === undefined || group.length === 1) return null
   const round = (epoch + ROUNDS_OF_GROUP - 1) % ROUNDS_OF_GROUP
-  // A smaller group begins again when all of it have met.
+  // A smaller set reaches its mean in fewer rounds, and then repeats its sequence of pairs.
   return group[group.indexOf(self) ^ (1 << (round % (31 - Math.clz32(group.length))))]!
 }

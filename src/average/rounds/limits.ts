@@ -1,10 +1,13 @@
-/** Limits of the common step: each with its unit and the reason for its value. */
+/** Limits of the step that all peers apply in a round with a common start, each with its unit and the reason for its value. */
 
-/** A change is refused if it is so many times as long as the median one. Honest changes differ less, by the peers' speeds. */
+/**
+ * A peer's parameter change is rejected if its norm exceeds this multiple of the median change's norm. Honest changes vary with the peers'
+ * speeds, but by less than this.
+ */
 export const MAX_CHANGE_OVER_MEDIAN = 30
 
 /**
- * A change is refused if it is so many times as long as the parameters, each taken as 1 at least. No iteration does that, and the bound holds where
- * most changes are too long.
+ * A peer's parameter change is rejected if its norm exceeds this multiple of sqrt(n + |parameters|^2), for n parameters. No real iteration
+ * changes the parameters that much. Unlike a comparison with the median, this bound also works if most changes are too large.
  */
 export const MAX_CHANGE_OVER_PARAMETERS = 10

@@ -1,17 +1,18 @@
 /**
- * The common step of a round: from the parameters that N peers began with and their contributions, the parameters that all go on with.
- * For each group of parameters, with the peers' changes d_i:
+ * The common step of a synchronous round. From the parameters that all peers started with and each peer's change, it computes the
+ * parameters that all peers continue with.
  *
+ * For each parameter group, with the peers' changes d_i:
  *   r = mean |d_i|^2 / |mean d|^2    next = start + sqrt(r) mean d
+ * The step therefore has the direction of the mean change, and the typical length of a single peer's change.
  *
- * So the step has the direction of the mean change, and the length of one peer's own.
- *
- * It is a pure function of +, -, *, / and square roots in a fixed order, so peers with the same contributions in the same order get the same bits.
+ * Only +, -, *, / and square roots are used, in a fixed order, so peers with the same contributions in the same order get bit-identical
+ * results.
  */
 import type { Slice } from '../../ports/model.ts'
 import { MAX_CHANGE_OVER_MEDIAN, MAX_CHANGE_OVER_PARAMETERS } from './limits.ts'
 
-/** Parameters that share a step factor: a head, a free vector, or a layer. */
+/** Parameters that share one step factor: a network head, a standalone parameter vector, or a layer. */
 export interface ParameterGroup {
   readonly name: string
   readonly slices: readonly Slice[]
@@ -19,34 +20,40 @@ export interface ParameterGroup {
 
 /** What a peer publishes in a round. */
 export interface Contribution {
-  /** [parameterCount] */
+  /** How the peer's parameters changed in this round, [parameterCount]. */
   readonly change: Float32Array
-  /** Environment steps that it was learned from. They do not weigh it: fewer steps have made a shorter change already. */
+  /**
+   * The environment steps that the change was learned from. They are not used as a weight, because fewer steps already give a smaller
+   * change.
+   */
   readonly steps: number
 }
 
 export interface GroupStep {
   readonly name: string
-  /** Mean squared length of the changes over that of their mean: near 1 where all peers learned the same, near their number where changes differ. */
+  /**
+   * The mean squared norm of the changes, divided by the squared norm of their mean. It is near 1 if all peers made the same change, and
+   * near the number of peers if the changes are unrelated.
+   */
   readonly r: number
-  /** The common step over the mean change. */
+  /** The factor by which the mean change is multiplied: sqrt(r). */
   readonly factor: number
 }
 
 export interface CommonStep {
-  /** Contributions that counted. */
+  /** The number of accepted contributions. */
   readonly peers: number
-  /** Places in the list of those that did not: without steps, not finite, or far too long. */
+  /** The indices of the rejected contributions: those without steps, with non-finite values, or with far too large a norm. */
   readonly refused: readonly number[]
   /** Environment steps by which every peer's schedules advance. */
   readonly steps: number
-  /** Of the policy: means over its parameters. */
+  /** `r` and `factor` averaged over the policy's parameters. */
   readonly r: number
   readonly factor: number
   readonly groups: readonly GroupStep[]
 }
 
-/** By their names: `value/dense1/kernel` belongs to `value`, and PyTorch's `actor.0.weight` to `actor.0`. */
+/** Groups slices by name: `value/dense1/kernel` belongs to `value`, and PyTorch's `actor.0.weight` to `actor.0`. */
 export function parameterGroups(slices: readonly Slice[]): readonly ParameterGroup[] {
   const grouped = Map.groupBy(slices, ({ name }) => name.replace(/\/.*|\.[^./]*$/, ''))
   return [...grouped].map(([name, members]) => ({ name, slices: members }))
@@ -79,17 +86,24 @@ export function commonStep(
   return { peers, refused, steps: sum(counted.map(({ steps }) => steps)), ...ofPolicy(groups, stepped), groups: stepped }
 }
 
-/** `square`: the squared length of a change; `scale`: that of the parameters. */
+/**
+ * Keeps the contributions of plausible size. `square` is a change's squared norm, and `scale` is the parameters' count plus their squared
+ * norm.
+ */
 function plausible<T extends { readonly square: number; readonly steps: number }>(all: readonly T[], scale: number): readonly T[] {
   const within = (square: number, times: number, other: number) => square <= times * times * other
   const finite = all.filter(({ square, steps }) => steps > 0 && Number.isFinite(steps) && within(square, MAX_CHANGE_OVER_PARAMETERS, scale))
-  // A peer whose updates were all skipped says nothing about the others. Of two in the middle the shorter counts, so that one of two can be refused.
+  // A zero change (all updates were skipped) is left out of the median. The lower median is used, so that one of only two changes can be
+  // rejected.
   const moved = finite.flatMap(({ square }) => (square > 0 ? [square] : [])).sort((a, b) => a - b)
   const median = moved[(moved.length - 1) >> 1] ?? 0
   return finite.filter(({ square }) => within(square, MAX_CHANGE_OVER_MEDIAN, median))
 }
 
-/** What value functions are called here, in Stable-Baselines3 and in CleanRL. It decides which groups sum up a step, and nothing of the step itself. */
+/**
+ * Matches the names of value networks in Grapevine, Stable-Baselines3 and CleanRL. It affects only the reported `r` and `factor`, not the
+ * step.
+ */
 const OF_CRITIC = /value|critic/i
 
 function ofPolicy(groups: readonly ParameterGroup[], stepped: readonly GroupStep[]): Pick<CommonStep, 'r' | 'factor'> {
