@@ -1,23 +1,23 @@
 /**
- * Which protocol a manifest names, and what each minor version means.
+ * Chooses the protocol version that a manifest declares. The minor versions mean:
  *
- *   1.0  A field that the reader does not know is refused.
- *   1.1  The same, and a PPO run shares rollouts while that pays without a field for it, so that peers of 1.0 can join and only average.
- *   1.2  And later: unknown fields are skipped, `needs` lists the abilities that a joiner must have, and the number implies nothing else.
+ *   1.0  A reader rejects a manifest with a field that it does not know.
+ *   1.1  As 1.0, and a PPO run shares rollouts while that is faster. No field says so, so that 1.0 peers can join and only average.
+ *   1.2  From here on, unknown fields are skipped, and `needs` lists the abilities (features) that a joining peer must have.
  *
- * A new run names the lowest one that can describe it.
+ * From 1.2 on, the version number implies no setting. A new run declares the lowest version that can describe it.
  */
 import type { StatedEnvironment } from '../ports/files.ts'
 import type { LayerSpec, NetworkSpec } from '../ports/model.ts'
 import { PROTOCOL_VERSION } from './protocol.ts'
 
-/** Stored runs rely on this number. */
+/** The minor version that implies shared rollouts for PPO. Stored runs depend on this number. */
 const SHARING_MINOR = 1
 
-/** The first minor whose manifests can grow. */
+/** The first minor version in which readers skip unknown manifest fields. */
 const GROWING_MINOR = 2
 
-/** What is looked at of a manifest; that of a program has no environment and no algorithm. */
+/** The manifest fields that this module reads. The manifest of a custom training loop has no environment and no algorithm. */
 interface Plan {
   readonly protocol: readonly [number, number]
   readonly environment?: Partial<StatedEnvironment>
@@ -28,7 +28,10 @@ interface Plan {
   readonly experience?: { readonly share: number; readonly auto?: true | undefined } | undefined
 }
 
-/** The abilities of this version, and whether a run uses each. A new field that a peer must not skip gets an entry here. Names never change. */
+/**
+ * The abilities that this version supports, each with a test of whether a run uses it. Add an entry for any new manifest field that a peer
+ * must not skip. Never rename an entry.
+ */
 const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'atari-lives': ({ environment: { options = {} } = {} }) => 'episodicLife' in options || 'fireReset' in options,
   'environment-files': ({ environment }) => environment?.files !== undefined,
@@ -56,32 +59,32 @@ function layersIn(network: NetworkSpec | undefined): LayerSpec[] {
   return [...torso, ...[...parts, ...heads].flatMap(({ layers }) => layers)]
 }
 
-/** The plan of a new run with its `protocol` and, where it uses an ability, its `needs`. */
+/** Adds `protocol` to the plan of a new run, and `needs` if the run uses any abilities. */
 export function withProtocol<Planned extends Plan>(plan: Planned): Planned {
   const [major] = PROTOCOL_VERSION
   const needs = Object.keys(ABILITIES).filter((name) => ABILITIES[name]!(plan))
   if (needs.length > 0) return { ...plan, protocol: [major, GROWING_MINOR], needs: needs.sort() }
-  // Version 0.2.0 may skip this field.
+  // Version 0.2.0 can safely skip `coversData`, so the field needs protocol 1.2 but no ability.
   if (plan.environment?.coversData !== undefined) return { ...plan, protocol: [major, GROWING_MINOR] }
   return { ...plan, protocol: isPpo(plan) && sharesWhilePaying(plan) ? [major, SHARING_MINOR] : PROTOCOL_VERSION }
 }
 
-/** Whether readers skip the fields that they do not know in a manifest of this minor. */
+/** Whether readers skip unknown fields in a manifest of this minor version. */
 export function canGrow(minor: number): boolean {
   return minor >= GROWING_MINOR
 }
 
-/** Those of `needs` that this version lacks. */
+/** The abilities in `needs` that this version does not support. */
 export function lackedAbilities(needs: readonly string[]): string[] {
   return needs.filter((name) => !Object.hasOwn(ABILITIES, name))
 }
 
-/** As it is read: with the sharing that 1.1 implies, where no field says otherwise. */
+/** For decoding: adds the shared rollouts that protocol 1.1 implies, unless the manifest has its own `experience` field. */
 export function withImplied<Manifest extends Plan>(manifest: Manifest): Manifest {
   return impliesSharing(manifest) ? { ...manifest, experience: manifest.experience ?? { share: 1, auto: true } } : manifest
 }
 
-/** As it is written: without that. */
+/** For encoding: removes the `experience` field if protocol 1.1 already implies its value. */
 export function withoutImplied(manifest: Plan): Plan {
   const { experience: _, ...written } = manifest
   return impliesSharing(manifest) && sharesWhilePaying(manifest) ? written : manifest

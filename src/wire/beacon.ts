@@ -1,9 +1,11 @@
 /**
- * The beacon: a peer says with it that it is there and how it stands. It has at most MAX_BEACON_BYTES; its author is the signer of the message.
+ * The beacon is a peer's heartbeat: it shows that the peer is alive, and reports its status. It has at most MAX_BEACON_BYTES. It has no
+ * sender field, because the sender is the peer that signed the message.
  *
- * Layout, little-endian: magic GVBN, major, minor, flags, number of addresses (8 bytes); incarnation, sequence, epoch, version, steps (8 each); mean
- * return as float64; parameter digest (32); scale of the sketch as float32 and 256 halves of it; then the end that all addresses share (usually
- * /p2p/<id>) and the rest of each address, every one behind a byte with its length.
+ * Layout, little-endian: magic GVBN, major, minor, flags, number of addresses (8 bytes in all); incarnation, sequence, epoch, version,
+ * steps (8 each); mean return as float64; parameter digest (32); the sketch's scale as float32, and its 256 values as float16; then the
+ * suffix that all addresses share (usually /p2p/<id>), and each address without that suffix. A length byte precedes the suffix and each
+ * address.
  */
 import { fromString } from 'uint8arrays/from-string'
 import { byReach } from '../util/addresses/address-reach.ts'
@@ -17,9 +19,9 @@ import { PROTOCOL_VERSION } from './protocol.ts'
 export interface Beacon {
   readonly incarnation: number
   readonly sequence: number
-  /** Own rounds so far. */
+  /** The number of averaging rounds that the sender has reached. */
   readonly epoch: number
-  /** Updates behind the parameters that digest and sketch were made of. */
+  /** The number of updates that produced the parameters which `digest` and `sketch` describe. */
   readonly version: number
   /** Environment steps of this peer. */
   readonly steps: number
@@ -27,12 +29,16 @@ export interface Beacon {
   readonly returnMean: number | null
   /** SHA-256 of the parameters. */
   readonly digest: Uint8Array
-  /** [SKETCH_BUCKETS] Count-sketch of the parameters minus the initial ones; each value arrives exact to 2^-11 of itself plus 2^-25 of the largest. */
+  /**
+   * A count sketch [SKETCH_BUCKETS] of the parameters minus the initial ones. Encoding changes each value by at most 2^-11 of itself plus
+   * 2^-25 of the largest value.
+   */
   readonly sketch: Float32Array
   readonly holding: boolean
   readonly leaving: boolean
   /**
-   * It follows the swarm and neither learns nor averages. Others do not average with it, and leave its sketch out of their estimates of the swarm.
+   * True if the sender only watches the swarm, without learning or averaging. Other peers do not average with it, and leave its sketch out
+   * of their swarm estimates.
    */
   readonly observing: boolean
   readonly addresses: readonly string[]
@@ -46,7 +52,7 @@ const OBSERVING = 8
 
 const FIXED_BYTES = 8 + 5 * 8 + 8 + SHA256_BYTES + 4 + 2 * SKETCH_BUCKETS
 
-/** Addresses that reach furthest come first; what does not fit behind them is left out. */
+/** Addresses are sorted with the most widely reachable first. Those that do not fit are left out. */
 export function encodeBeacon(beacon: Beacon): Uint8Array {
   const { suffix, stems } = fit(beacon.addresses)
   const writer = new Writer(FIXED_BYTES + stems.reduce((sum, stem) => sum + 1 + stem.length, 1 + suffix.length))
@@ -65,7 +71,10 @@ export function encodeBeacon(beacon: Beacon): Uint8Array {
   return writer.bytes
 }
 
-/** Simulated peers are all given the same array: a thousand of them would otherwise hold a million beacons. */
+/**
+ * Caches decoded heartbeats. Simulated peers all receive the same byte array; without the cache, a thousand peers would hold a million
+ * copies.
+ */
 const decoded = new WeakMap<Uint8Array, Beacon>()
 
 /** Throws `protocol_version` or `bad_beacon` (fault peer). `bytes` must not change afterwards. */
@@ -123,16 +132,16 @@ function read(bytes: Uint8Array): Beacon {
     holding: (flags & HOLDING) !== 0,
     leaving: (flags & LEAVING) !== 0,
     observing: (flags & OBSERVING) !== 0,
-    // Released peers tell them in another order.
+    // Released versions send the addresses in a different order.
     addresses: byReach(addresses),
   }
 }
 
-/** As halves, scaled by the largest magnitude, so that the range of half precision does not matter. */
+/** Writes the sketch as float16, divided by its largest magnitude so that the limited range of float16 does not matter. */
 function writeSketch(writer: Writer, sketch: Float32Array): void {
   let scale = 0
   for (const value of sketch) scale = Math.max(scale, Math.abs(value))
-  // A replica that is not finite is its learner's to report; a beacon still has to go out.
+  // The learner reports non-finite parameters. The heartbeat must still be sent, so it carries a zero sketch.
   if (!Number.isFinite(scale)) scale = 0
   writer.f32(scale)
   writeHalves(scale === 0 ? new Float32Array(SKETCH_BUCKETS) : sketch.map((value) => value / scale), writer.reserve(2 * SKETCH_BUCKETS))
@@ -150,7 +159,7 @@ function readSketch(reader: Reader): Float32Array {
   return sketch
 }
 
-/** The longest common end of the addresses and what precedes it in each, as many of them as fit. */
+/** Splits as many addresses as fit in a heartbeat into their longest common suffix and the remaining stems. */
 function fit(addresses: readonly string[]): { suffix: string; stems: string[] } {
   const usable = addresses.filter((address) => /^[\x21-\x7e]+$/.test(address) && address.length <= MAX_ADDRESS_CHARACTERS)
   let kept = byReach(usable).slice(0, MAX_BEACON_ADDRESSES)

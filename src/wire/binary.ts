@@ -1,12 +1,12 @@
 /**
- * Reading and writing fixed layouts, little-endian. A reader checks every length against the bytes that are there before it makes a view; its owner
- * chooses the error. A writer fills exactly the bytes it was made for.
+ * Reads and writes fixed little-endian layouts. A `Reader` checks every length against the available bytes before it reads, and throws an
+ * error supplied by its caller. A `Writer` fills a buffer whose exact size is known in advance.
  */
 import { GrapevineError } from '../util/errors.ts'
 
 const TWO_32 = 4_294_967_296
 
-/** The error for a problem said as part of a sentence; `truncated`: the bytes end too early. */
+/** Builds the error for malformed input. `problem` is a clause for the message, and `truncated` is true if the input ended too early. */
 export type Refusal = (problem: string, truncated: boolean) => GrapevineError
 
 export class Reader {
@@ -55,14 +55,14 @@ export class Reader {
     return this.#bytes.subarray(offset, offset + length)
   }
 
-  /** The next `length` bytes as printable ASCII without spaces: what addresses and codes are made of. */
+  /** Reads `length` bytes as printable ASCII without spaces, the character set of addresses and codes. */
   ascii(length: number): string {
     const bytes = this.bytes(length)
     for (const byte of bytes) if (byte <= 0x20 || byte >= 0x7f) throw this.#refuse('a text has characters that do not belong there', false)
     return String.fromCharCode(...bytes)
   }
 
-  /** Refuses bytes that are left unread. */
+  /** Throws if any bytes remain unread. */
   end(): void {
     if (this.remaining > 0) throw this.#refuse(`${this.remaining} bytes follow after its end`, false)
   }
@@ -80,7 +80,7 @@ export class Writer {
   readonly #view: DataView
   #offset = 0
 
-  /** `bytes`: memory to write into, instead of new. */
+  /** Writes into `bytes` if given, and otherwise allocates `length` bytes. */
   constructor(length: number, bytes: Uint8Array = new Uint8Array(length)) {
     this.bytes = bytes
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)

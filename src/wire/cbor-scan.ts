@@ -1,9 +1,12 @@
 /**
- * A look at the structure of CBOR bytes before anything is decoded: nesting and lengths, without recursion and without allocation.
- * Decoders recurse on nested input; a few thousand bytes of nested arrays would exhaust the stack.
+ * Checks the nesting and lengths of CBOR bytes before they are decoded, without recursion and without building any values. CBOR decoders
+ * are recursive, so a few thousand bytes of nested arrays would overflow the stack.
  */
 
-/** What is wrong with `bytes` as one CBOR item of definite lengths, nested at most `maxDepth` deep; null when nothing is. */
+/**
+ * Returns null if `bytes` is one CBOR item with definite lengths, no tags and at most `maxDepth` levels. Otherwise it describes the
+ * problem.
+ */
 export function faultOfCbor(bytes: Uint8Array, maxDepth: number): string | null {
   /** Items still to come in each open array or map, outermost first. */
   const open: number[] = []
@@ -41,7 +44,10 @@ function argumentBytes(info: number): number | null {
   return info < 28 ? 1 << (info - 24) : null
 }
 
-/** The argument of the head at `offset`, big-endian; exact up to 2^53 and never too small above. */
+/**
+ * The big-endian argument of the CBOR head at `offset`. It is exact up to 2^53; a larger one is rounded, but still exceeds any valid
+ * length.
+ */
 function argument(bytes: Uint8Array, offset: number, size: number): number {
   if (size === 0) return bytes[offset]! & 31
   let value = 0

@@ -1,24 +1,24 @@
 /**
- * Codecs by name: as manifests write them, as frames number them. Definitions are in average/codecs.ts.
+ * The names of codecs in manifests, and their numbers in frame headers. The codecs are implemented in average/codecs.ts.
  *
- * A manifest's name says which coordinates travel and in which format: `f32`, `f16` and `int8` send all; `subset:0.1:int8` a tenth of them,
- * drawn anew for each round; `fragment:8:f16` an eighth, one stretch after the other. Without a format after it, it is f32.
+ * A name says which coordinates are sent, and in which number format. `f32`, `f16` and `int8` send all coordinates. `subset:0.1:int8` sends
+ * a different random tenth in each round. `fragment:8:f16` sends one contiguous eighth after another. The format defaults to f32.
  */
 import { MAX_FRAGMENTS, MIN_SUBSET_FRACTION } from './limits.ts'
 
 const FORMATS = ['f32', 'f16', 'int8'] as const
 
-/** How one value is written. */
+/** The number format of the values in a payload. */
 export type FormatName = (typeof FORMATS)[number]
 
-/** A name's place is its number on the wire: append only. */
+/** A name's index is its number on the wire, so only append to this list. */
 const NAMES = ['f32', 'f16', 'int8', 'subset:f32', 'subset:f16', 'subset:int8', 'fragment:f32', 'fragment:f16', 'fragment:int8'] as const
 
-/** A codec as frames name it; the fraction, or the number of fragments, is the manifest's. */
+/** A codec as a frame header identifies it. The subset fraction or the number of fragments comes from the manifest. */
 export type CodecName = (typeof NAMES)[number]
 
 export interface CodecChoice {
-  /** The one way to write it: what a manifest carries. */
+  /** The canonical spelling of the codec's name, as stored in a manifest. */
   readonly name: string
   readonly id: CodecName
   readonly format: FormatName
@@ -32,15 +32,15 @@ export function codecNumber(name: CodecName): number {
   return NAMES.indexOf(name)
 }
 
-/** undefined: no codec of this version. */
+/** Returns undefined if this version has no codec with that number. */
 export function codecName(number: number): CodecName | undefined {
   return NAMES[number]
 }
 
-/** How codecs may be named, for messages. */
+/** The accepted forms of a codec name, for error messages. */
 export const CODEC_FORMS: readonly string[] = [...FORMATS, 'subset:FRACTION[:FORMAT]', 'fragment:COUNT[:FORMAT]']
 
-/** null: no codec of this version. */
+/** Parses a codec name. Returns null if this version has no such codec. */
 export function readCodecName(text: string): CodecChoice | null {
   const whole = FORMATS.find((format) => format === text)
   if (whole !== undefined) return { name: whole, id: whole, format: whole, coordinates: { kind: 'all' } }

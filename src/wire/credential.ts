@@ -1,11 +1,13 @@
 /**
- * The credential: with it a peer proves that it has the run's secret, without revealing it, and gives its name. Its author is the signer of the message.
+ * With a credential, a peer proves that it has the run's secret without revealing it, and gives its display name. The credential's author
+ * is the peer that signed the message.
  *
- * The proof is an HMAC-SHA-256 under the secret of the run id, the author's peer id and all fields, so it is worth nothing to another peer or in
- * another run. The name is encrypted with a key stream derived from secret and proof (the SIV construction of RFC 5297), unless its author trusts all.
+ * The proof is an HMAC-SHA-256, keyed with the secret, over the run id, the author's peer id and all fields. It therefore cannot be reused
+ * by another peer or in another run. Unless the author trusts all peers, the name is encrypted with a key stream derived from the secret
+ * and the proof (the SIV construction of RFC 5297).
  *
  * Layout, little-endian: flags (1 byte), incarnation (8), proof (32), name (PEER_NAME_BYTES of UTF-8, padded with zeros). Unknown flags and
- * bytes that follow are skipped.
+ * trailing bytes are ignored.
  */
 import { hkdf } from '@noble/hashes/hkdf.js'
 import { hmac } from '@noble/hashes/hmac.js'
@@ -18,16 +20,18 @@ import { MAX_PEER_NAME_LENGTH, PEER_NAME_BYTES } from './limits.ts'
 
 export interface Credential {
   readonly incarnation: number
-  /** Its author trusts every peer, whatever that proves. */
+  /** True if the author trusts every peer, with or without a proof. */
   readonly trustsAll: boolean
-  /** At most MAX_PEER_NAME_LENGTH printable characters; null: it has none, or none that the reader may see. */
+  /** At most MAX_PEER_NAME_LENGTH printable characters. Null if the author has no name, or the reader is not allowed to see it. */
   readonly name: string | null
 }
 
-/** `wrong`: the author has another secret than the reader. `none`: one of the two has no secret. */
+/**
+ * The result of checking a proof. `wrong`: the author and the reader have different secrets. `none`: at least one of them has no secret.
+ */
 export type Proof = 'right' | 'wrong' | 'none'
 
-/** Whose credential it is, and the secret of the peer that writes or reads it. */
+/** The run and the author that a credential belongs to, and the secret of the peer that encodes or decodes it. */
 export interface CredentialScope {
   /** Run id, hex. */
   readonly run: string
@@ -66,7 +70,7 @@ export function decodeCredential(bytes: Uint8Array, scope: CredentialScope): Cre
   return { incarnation, trustsAll, name, proof: isRight ? 'right' : secret === null ? 'none' : 'wrong' }
 }
 
-/** Bounded, and without what moves a cursor, breaks a line or reverses text; null where nothing is left. */
+/** Truncates a name, and removes characters that could move the cursor, break a line or reverse text. Returns null if nothing remains. */
 export function printableName(text: string): string | null {
   const name = text.slice(0, MAX_PEER_NAME_LENGTH).replace(/[\p{C}\s]+/gu, ' ')
   return name.trim() || null
@@ -76,12 +80,12 @@ function proofOf(secret: Uint8Array, { run, author }: CredentialScope, head: Uin
   return hmac(sha256, secret, joined([utf8(`grapevine credential ${run} ${author} `), head, name]))
 }
 
-/** Encrypts and decrypts. */
+/** XORs the name with a key stream, which both encrypts and decrypts it. */
 function crypt(secret: Uint8Array, proof: Uint8Array, name: Uint8Array): Uint8Array {
   return hkdf(sha256, secret, proof, utf8('grapevine peer name'), name.length).map((key, i) => key ^ name[i]!)
 }
 
-/** In a time that does not depend on where the two differ. */
+/** Compares in constant time. */
 function isSame(one: Uint8Array, other: Uint8Array): boolean {
   return one.reduce((differing, byte, i) => differing | (byte ^ other[i]!), 0) === 0
 }

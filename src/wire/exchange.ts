@@ -1,17 +1,18 @@
 /**
- * Messages of /grapevine/exchange/1: how two peers swap parameter frames and both apply half the difference, or neither does. There is one answer per
- * request, of at most MAX_RESPONSE_BYTES. Larger frames are pulled in ranges of up to EXCHANGE_RANGE_BYTES by the side that wants them.
+ * Messages of /grapevine/exchange/1, by which two peers swap parameter frames. Either both apply half the difference, or neither does. Each
+ * request gets one response. A message carries at most RANGE_BYTES of a frame at first; the receiver of a larger frame fetches the rest in
+ * ranges of up to EXCHANGE_RANGE_BYTES.
  *
- *   1. `open` offers the initiator's frame, with its first range; `accept` offers the responder's.
- *   2. Each side pulls the rest of the other's frame (`range`).
- *   3. `commit` carries the initiator's clip factor; `done` carries the factor that counts, once the responder has applied its half.
+ * 1. `open` offers the initiator's frame and carries its first range. `accept` does the same for the responder's frame.
+ * 2. Each side fetches the rest of the other's frame with `range`.
+ * 3. `commit` carries the initiator's clip factor. The responder applies its half, and replies `done` with the factor that both must use.
  *
- * `outcome` asks what became of an exchange whose `done` was lost, and ends it where nothing was committed. `settled` lets the responder forget
- * outcomes. `abort` ends an exchange that was not committed. `push` carries one message of push-sum, and `done` says that it was taken. `wait` says:
- * not yet, ask the same again. Every request may be answered by `error`.
+ * If `done` is lost, `outcome` asks for the result, and cancels the exchange if it was never committed. `settled` lets the responder forget
+ * results. `abort` cancels an uncommitted exchange. `push` carries one push-sum message, which `done` acknowledges. `wait` tells the
+ * requester to repeat its request. Any request may be answered by `error`.
  *
- * An exchange is named by its initiator's incarnation and a number that the initiator never uses twice in it; the connection tells which peer the
- * initiator is. First byte: the kind; then fields, little-endian, in the order of the types below.
+ * An exchange is identified by the initiator's incarnation (a number that rises with each restart) and a number that is unique within that
+ * incarnation. The connection identifies the initiator. A message is one byte for its kind, followed by its fields in little-endian order.
  */
 import { GrapevineError } from '../util/errors.ts'
 import { Reader, Writer } from './binary.ts'
@@ -34,14 +35,14 @@ export type ExchangeRequest =
   | {
       readonly kind: 'open'
       readonly id: ExchangeId
-      /** Chooses the coordinates that both frames carry, where not all travel. */
+      /** Selects the coordinates in both frames, if the codec sends only some. */
       readonly draw: number
-      /** The partner rule brings the two together in the round `draw`: the responder keeps this until it has come to that round. */
+      /** True if the partner rule pairs the two peers in round `draw`. The responder then holds the request until it reaches that round. */
       readonly patient: boolean
       readonly frameBytes: number
       /** The frame's first range. */
       readonly head: Uint8Array
-      /** Earlier exchanges whose outcome the responder need not keep. */
+      /** Earlier exchanges whose results the responder may forget. */
       readonly settled: readonly ExchangeId[]
     }
   | { readonly kind: 'range'; readonly id: ExchangeId; readonly offset: number; readonly length: number }
@@ -58,8 +59,12 @@ export type ExchangeRequest =
     }
 
 /**
- * busy: in an exchange already. gone: not known here; if the incarnation is the one that accepted it, it was never applied. forgotten: perhaps
- * applied, no longer known. refused: not for this peer, not valid or out of range. unknown_request: newer than the responder.
+ * Why a request was refused:
+ * - `busy`: the responder is already in an exchange.
+ * - `gone`: the responder does not know this exchange. If it has not restarted since accepting the exchange, it never applied it.
+ * - `forgotten`: the exchange may have been applied, but its result is no longer stored.
+ * - `refused`: the request is not allowed for this peer, invalid, or out of range.
+ * - `unknown_request`: the responder's version does not know this kind of request.
  */
 export type ExchangeRefusal = 'busy' | 'gone' | 'forgotten' | 'refused' | 'unknown_request'
 
@@ -69,7 +74,7 @@ export type ExchangeResponse =
   | { readonly kind: 'done'; readonly factor: number }
   | { readonly kind: 'ok' }
   | { readonly kind: 'wait' }
-  /** `incarnation` of the responder. */
+  /** `incarnation` is the responder's. */
   | { readonly kind: 'error'; readonly code: ExchangeRefusal; readonly incarnation: number }
 
 const OPEN = 1
@@ -135,7 +140,10 @@ export function encodeExchangeRequest(request: ExchangeRequest): Uint8Array {
   }
 }
 
-/** Throws `unknown_request` for a kind of a later version, else `bad_message` (fault peer). A head is all of a frame of at most RANGE_BYTES, else its first RANGE_BYTES. */
+/**
+ * Throws `unknown_request` for a request kind from a later version, and `bad_message` (fault peer) for anything malformed. `head` must be
+ * the first RANGE_BYTES of the frame, or the whole frame if that is shorter.
+ */
 export function decodeExchangeRequest(bytes: Uint8Array): ExchangeRequest {
   if (bytes.length > MAX_RESPONSE_BYTES) throw badMessage(`a request of ${bytes.length} bytes is over the limit of ${MAX_RESPONSE_BYTES}`)
   const reader = new Reader(bytes, badMessage)
@@ -218,15 +226,15 @@ export function encodeExchangeResponse(response: ExchangeResponse): Uint8Array {
   }
 }
 
-/** The same as parts, of which the bytes of a range are one, uncopied. */
+/** Encodes a response as a list of buffers, so that the bytes of a range need not be copied. */
 export function exchangeResponseParts(response: ExchangeResponse): readonly Uint8Array[] {
   return response.kind === 'range' ? [Uint8Array.of(RANGE), response.bytes] : [encodeExchangeResponse(response)]
 }
 
-/** Bytes of an answer before the bytes of a range. */
+/** The number of bytes that precede the data in a `range` response. */
 export const RANGE_HEAD_BYTES = 1
 
-/** Throws `bad_message` (fault peer). Bytes in it are views. */
+/** Throws `bad_message` (fault peer). Byte arrays in the result are views of `bytes`, not copies. */
 export function decodeExchangeResponse(bytes: Uint8Array): ExchangeResponse {
   if (bytes.length > MAX_EXCHANGE_RESPONSE_BYTES)
     throw badMessage(`an answer of ${bytes.length} bytes is over the limit of ${MAX_EXCHANGE_RESPONSE_BYTES}`)
@@ -251,7 +259,7 @@ function readResponse(kind: number, reader: Reader): ExchangeResponse {
     case WAIT:
       return { kind: 'wait' }
     case ERROR: {
-      // A code of a later version is a refusal, whatever its reason.
+      // An unknown error code, from a later version, is treated as `refused`.
       const code = REFUSALS[reader.u8()] ?? 'refused'
       return { kind: 'error', code, incarnation: reader.u53() }
     }
@@ -286,7 +294,7 @@ function readFactor(reader: Reader): number {
   return factor
 }
 
-/** What remains: a view. */
+/** Reads the rest of the message as the frame's first range. The result is a view, not a copy. */
 function readHead(reader: Reader, frameBytes: number): Uint8Array {
   if (frameBytes > MAX_FRAME_BYTES) throw badMessage(`a frame of ${frameBytes} bytes is over the limit of ${MAX_FRAME_BYTES}`)
   const expected = Math.min(frameBytes, RANGE_BYTES)

@@ -1,15 +1,18 @@
 /**
- * Messages of /grapevine/experience/1, and with action masks of /grapevine/experience/1/masked: what a peer experienced, for others to learn from.
- * The receiver pulls: it names the last offer that it has of this peer, and gets a newer one whole, of at most MAX_EXPERIENCE_BYTES, or hears that there
- * is none. It may ask for all newer ones, and gets as many as fit; released peers answer that with `unknown_request`.
+ * Messages by which peers share transitions or rollouts, over /grapevine/experience/1, or /grapevine/experience/1/masked with action masks.
  *
- * What arrives is checked against the run's format before anything is allocated (the length must be exact), and then number by number: finite,
- * actions within the space and allowed by their mask, flags 0 or 1, log-probabilities at most 0 where actions are discrete, discounts in [0, 1],
- * errors at least 0. The learner judges whether rewards are plausible.
+ * The receiver pulls. It names the last batch (offer) that it has from the sender, and gets either a whole newer batch of at most
+ * MAX_EXPERIENCE_BYTES, or `nothing`. It can also ask for all newer batches, and gets as many as fit; released versions answer that request
+ * with `unknown_request`.
  *
- * First byte: the kind; then fields, little-endian, in the order of the types below; arrays as float32, actions as uint32, observations of `bytes`
- * formats as bytes. Masked formats end with the masks, a byte for each flag. In a format with agents, the flag `terminated` of an
- * absent agent's step is ABSENT; in that of a game, ABSENT and HANDED_OVER are added to it. A format with parts begins with where the part belongs.
+ * Before anything is allocated, a response must have exactly the length that the run's format implies. Then every value is checked: numbers
+ * must be finite, actions within the action space and allowed by their mask, flags 0 or 1, log-probabilities of discrete actions at most 0,
+ * discounts in [0, 1], and TD errors at least 0. The learner decides whether rewards are plausible.
+ *
+ * Layout: one byte for the kind, then the fields, little-endian. Arrays are float32, discrete actions uint32, and observations bytes if the
+ * format sets `bytes`. Masks come last, with one byte per entry. In a multi-agent format, the `terminated` byte is ABSENT for a step of an
+ * absent agent. In a two-player game, ABSENT and HANDED_OVER are bits added to that byte. With shared rollouts (a format with `parts`), the
+ * rollout begins with its `RolloutPart`.
  */
 import type {
   ExperienceFormat,
@@ -27,20 +30,23 @@ import { RUN_PREFIX_BYTES } from './frame.ts'
 import { MAX_EXPERIENCE_BYTES, MAX_EXPERIENCE_VALUE, MAX_REQUEST_BYTES } from './limits.ts'
 import { normaliserBytes, readNormalisers, writeNormalisers } from './normaliser.ts'
 
-/** Which offer of a peer: neither number is ever reused by it. */
+/** Identifies one batch that a peer offers. A peer never uses the same pair of numbers twice. */
 export interface OfferNumber {
   readonly incarnation: number
   readonly sequence: number
 }
 
-/** A newer offer than `after` is asked for; zeros: any. */
+/** Asks for a batch newer than `after`. Zeros ask for any batch. */
 export interface ExperienceRequest {
   readonly after: OfferNumber
-  /** All newer ones, in an answer that `splitAnswers` takes apart. */
+  /** Asks for all newer batches, in one response that `splitAnswers` separates. */
   readonly all?: boolean
 }
 
-/** refused: not for you, or too often; unknown_request: newer than the peer that was asked. */
+/**
+ * `refused`: the requester is not allowed, or asks too often. `unknown_request`: the responder's version does not know this kind of
+ * request.
+ */
 export type ExperienceRefusal = 'refused' | 'unknown_request'
 
 export type ExperienceResponse =
@@ -52,29 +58,29 @@ const PULL = 1
 const PULL_ALL = 2
 const EXPERIENCE = 1
 const NOTHING = 2
-/** Whole answers follow, each behind its length. */
+/** The response kind that contains several complete responses, each preceded by its length. */
 const SEVERAL = 3
 const ERROR = 255
 
-/** In the place of the flag `terminated`. */
+/** ABSENT and HANDED_OVER are stored in a step's `terminated` byte. */
 const ABSENT = 2
 const HANDED_OVER = 4
 
 const REFUSALS: readonly ExperienceRefusal[] = ['refused', 'unknown_request']
 
 const REQUEST_BYTES = 1 + 16
-/** Kind, run, number of the offer, count. */
+/** A response's header: kind, run id prefix, offer number and count. */
 const HEADER_BYTES = 1 + RUN_PREFIX_BYTES + 16 + 4
 
-/** Collector, number and steps of a part. */
+/** The `collector`, `number` and `steps` fields of a `RolloutPart`. */
 const PART_BYTES = 4 + 8 + 8
 
-/** Bytes of an answer with so many transitions, or with a rollout of which so many steps were truncated. */
+/** The size of a response in bytes. `count` is the number of transitions, or for a rollout the number of truncated steps. */
 export function experienceBytes(format: ExperienceFormat, count: number): number {
   return HEADER_BYTES + (format.kind === 'transitions' ? count * transitionBytes(format) : rolloutBytes(format, count))
 }
 
-/** Transitions that fit into one answer. */
+/** The most transitions that fit into one response. */
 export function mostTransitions(format: TransitionFormat): number {
   return Math.floor((MAX_EXPERIENCE_BYTES - HEADER_BYTES) / transitionBytes(format))
 }
@@ -90,12 +96,12 @@ function rolloutBytes(format: RolloutFormat, finals: number): number {
   return part + 4 * ((rows + environments + finals) * observationSize + rows * (actionWidth + 2)) + rows * (2 + maskBytes(format))
 }
 
-/** Of one mask. */
+/** The size of one action mask in bytes, or 0 if the format has no masks. */
 function maskBytes(format: ExperienceFormat): number {
   return format.masked === true ? choicesOf(format).reduce((sum, n) => sum + n, 0) : 0
 }
 
-/** How many there are to choose from in each choice of an action; empty: it is made of numbers. */
+/** The number of options in each discrete component of an action. It is empty for purely continuous actions. */
 function choicesOf(format: ExperienceFormat): readonly number[] {
   if (format.actions !== null) return [format.actions]
   return (format.kind === 'rollout' ? format.choices : undefined) ?? []
@@ -109,7 +115,7 @@ export function encodeExperienceRequest({ after, all }: ExperienceRequest): Uint
   return writer.bytes
 }
 
-/** Throws `unknown_request` for a kind of a later version, else `bad_message` (fault peer). */
+/** Throws `unknown_request` for a request kind from a later version, and `bad_message` (fault peer) for anything malformed. */
 export function decodeExperienceRequest(bytes: Uint8Array): ExperienceRequest {
   if (bytes.length > MAX_REQUEST_BYTES) throw badMessage(`a request of ${bytes.length} bytes is over the limit of ${MAX_REQUEST_BYTES}`)
   const reader = new Reader(bytes, badMessage)
@@ -122,7 +128,7 @@ export function decodeExperienceRequest(bytes: Uint8Array): ExperienceRequest {
   return kind === PULL ? { after } : { after, all: true }
 }
 
-/** The first `count` of these answers as one: as many as fit into MAX_EXPERIENCE_BYTES, and one at least. */
+/** Combines as many leading responses as fit into MAX_EXPERIENCE_BYTES, and at least one. `count` says how many were combined. */
 export function joinAnswers(answers: readonly Uint8Array[]): { readonly bytes: Uint8Array; readonly count: number } {
   let [length, count] = [1, 0]
   while (count < answers.length && length + 4 + answers[count]!.length <= MAX_EXPERIENCE_BYTES) length += 4 + answers[count++]!.length
@@ -136,7 +142,10 @@ export function joinAnswers(answers: readonly Uint8Array[]): { readonly bytes: U
   return { bytes: writer.bytes, count }
 }
 
-/** The answers that `bytes` is made of, as views. Throws `bad_message` (fault peer) where their lengths do not fit, or there are more than `most`. */
+/**
+ * Splits a combined response into views of its responses. Throws `bad_message` (fault peer) if the lengths are inconsistent or there are
+ * more than `most`.
+ */
 export function splitAnswers(bytes: Uint8Array, most: number): Uint8Array[] {
   const reader = new Reader(bytes, badMessage)
   if (reader.u8() !== SEVERAL) return [bytes]
@@ -147,7 +156,7 @@ export function splitAnswers(bytes: Uint8Array, most: number): Uint8Array[] {
   return answers
 }
 
-/** The answer's bytes. Throws `bad_value` (fault local) for what is over the limit. */
+/** Throws `bad_value` (fault local) if the response would exceed MAX_EXPERIENCE_BYTES. */
 export function encodeExperienceResponse(response: ExperienceResponse, format: ExperienceFormat): Uint8Array {
   if (response.kind === 'nothing') return Uint8Array.of(NOTHING)
   if (response.kind === 'error') return Uint8Array.of(ERROR, REFUSALS.indexOf(response.code))
@@ -209,7 +218,7 @@ function writeActions(writer: Writer, actions: Int32Array): void {
   for (const action of actions) writer.u32(action)
 }
 
-/** Throws `bad_message` (fault peer) for anything but a whole answer in this format. */
+/** Throws `bad_message` (fault peer) unless `bytes` is one complete, valid response in this format. */
 export function decodeExperienceResponse(bytes: Uint8Array, format: ExperienceFormat): ExperienceResponse {
   if (bytes.length > MAX_EXPERIENCE_BYTES)
     throw badMessage(`an answer of ${bytes.length} bytes is over the limit of ${MAX_EXPERIENCE_BYTES}`)
@@ -222,7 +231,7 @@ export function decodeExperienceResponse(bytes: Uint8Array, format: ExperienceFo
 function readResponse(reader: Reader, length: number, format: ExperienceFormat): ExperienceResponse {
   const kind = reader.u8()
   if (kind === NOTHING) return { kind: 'nothing' }
-  // A code of a later version is a refusal, whatever its reason.
+  // An unknown error code, from a later version, is treated as `refused`.
   if (kind === ERROR) return { kind: 'error', code: REFUSALS[reader.u8()] ?? 'refused' }
   if (kind !== EXPERIENCE) throw badMessage(`an answer of kind ${kind} is not known here`)
   const runPrefix = reader.bytes(RUN_PREFIX_BYTES).slice()
@@ -262,7 +271,7 @@ function readRollout(reader: Reader, format: RolloutFormat, finals: number): Sha
     lastObservations: readObservations(reader, environments * observationSize),
     finalObservations: readObservations(reader, finals * observationSize),
     actions: choices === null ? readVector(reader, rows * actionWidth, 'an action', isOrdinary) : readActions(reader, rows, choices),
-    // Densities of continuous actions may pass 1.
+    // The probability density of a continuous action can exceed 1, so its logarithm can be positive.
     logProbs: readVector(reader, rows, 'a log-probability', (value) => Number.isFinite(value) && (choices === null || value <= 0)),
     rewards: readVector(reader, rows, 'a reward', Number.isFinite),
     ...readTerminated(reader, rows, format),
@@ -284,7 +293,10 @@ function readPart(reader: Reader, sizes: readonly number[]): RolloutPart {
   return { ...place, normalisers }
 }
 
-/** Of a composite space the first numbers of an action are choices; each choice is one that there is, and that the mask allows. */
+/**
+ * Checks that each discrete component of every action is in range and allowed by its mask. In a composite action, the discrete components
+ * come first.
+ */
 function requireChoices({ actions, masks }: SharedRollout, format: RolloutFormat): void {
   const choices = choicesOf(format)
   const flags = maskBytes(format)
@@ -348,7 +360,7 @@ function readFlags(reader: Reader, length: number, largest = 1): Uint8Array {
   return flags
 }
 
-/** Each allows something of each choice. */
+/** Reads action masks, and checks that each allows at least one option in every discrete component. */
 function readMasks(reader: Reader, rows: number, format: ExperienceFormat): Uint8Array {
   const masks = readFlags(reader, rows * maskBytes(format))
   for (let first = 0; first < masks.length; ) {

@@ -1,9 +1,10 @@
 /**
- * Float32 vectors as little-endian bytes of 4 or 2 per value. Bytes may lie at any offset; lengths are the caller's to check.
+ * Converts float32 vectors to and from little-endian bytes, with 4 or 2 bytes per value. The bytes need no alignment. The caller checks
+ * lengths.
  */
 import { LITTLE_ENDIAN } from '../util/bytes.ts'
 
-/** 2^112: float32 has a bias of 127, half precision of 15. */
+/** 2^112, which corrects for the different exponent biases of float32 (127) and half precision (15). */
 const HALF_TO_FLOAT = 5.192296858534828e33
 
 /** Largest finite half-precision value. */
@@ -21,7 +22,10 @@ export function readFloats(bytes: Uint8Array, into: Float32Array): void {
   if (!LITTLE_ENDIAN) swap4(target)
 }
 
-/** Writes 2 bytes per value: IEEE 754 half precision, ties to even. Finite values beyond MAX_HALF become MAX_HALF; NaN and infinities stay. */
+/**
+ * Writes 2 bytes per value in IEEE 754 half precision, rounding ties to even. Finite values are clamped to ±MAX_HALF; NaN and infinities
+ * are preserved.
+ */
 export function writeHalves(values: Float32Array, into: Uint8Array): void {
   const bits = new Uint32Array(values.buffer, values.byteOffset, values.length)
   for (let i = 0; i < bits.length; i++) {
@@ -31,7 +35,7 @@ export function writeHalves(values: Float32Array, into: Uint8Array): void {
   }
 }
 
-/** Exact: every half is a float32. */
+/** Reads half-precision values. This is exact, because float32 can represent all of them. */
 export function readHalves(bytes: Uint8Array, into: Float32Array): void {
   const bits = new Uint32Array(into.buffer, into.byteOffset, into.length)
   for (let i = 0; i < bits.length; i++) {
@@ -41,21 +45,22 @@ export function readHalves(bytes: Uint8Array, into: Float32Array): void {
     if (magnitude >= 0x7c00) {
       bits[i] = sign | 0x7f800000 | (magnitude << 13)
     } else {
-      // The half's bits moved into a float32 are 2^112 times too small, subnormals included.
+      // Shifting the 16 bits into a float32 gives a value that is 2^112 times too small, also for subnormals.
       bits[i] = sign | (magnitude << 13)
       into[i]! *= HALF_TO_FLOAT
     }
   }
 }
 
-/** Bits of the half nearest to the float32 with these bits. */
+/** Rounds the float32 with these bits to the nearest half-precision value, and returns that value's bits. */
 function halfBits(bits: number): number {
   const sign = (bits >>> 16) & 0x8000
   const magnitude = bits & 0x7fffffff
   if (magnitude >= 0x7f800000) return sign | (magnitude === 0x7f800000 ? 0x7c00 : 0x7e00)
   // 65,520 and more would round to infinity.
   if (magnitude >= 0x477ff000) return sign | 0x7bff
-  // From 2^-14 on: drop 13 bits of the mantissa, a carry runs into the exponent as it should, and shift the exponent's bias by 112.
+  // Normal range, from 2^-14 up: round away 13 mantissa bits (a carry correctly increments the exponent), and reduce the exponent bias by
+  // 112.
   if (magnitude >= 0x38800000) return sign | ((magnitude + 0xfff + ((magnitude >>> 13) & 1) - 0x38000000) >>> 13)
   const shift = 126 - (magnitude >>> 23)
   if (shift > 24) return sign

@@ -1,9 +1,12 @@
 /**
- * The parameter frame: one replica's encoded parameters, their author and time, and its normalisers.
+ * The parameter frame: a message with one replica's encoded parameters and normalisers, its sender (`author`), and the sender's progress
+ * counters.
  *
- * Layout, little-endian: magic GVPF, major, minor, codec, zero (8 bytes); element count, payload length (4 each); run id prefix (16); author (38);
- * zero (2); incarnation, sequence, version, epoch (8 each); SHA-256 of the payload (32); then the payload and the normaliser section (normaliser.ts).
- * Nothing is allocated for what a header claims: the payload is a view, made after its length was checked.
+ * Layout, little-endian: magic GVPF, major, minor, codec, zero (8 bytes in all); element count, payload length (4 each); run id prefix
+ * (16); author (38); zero (2); incarnation, sequence, version, epoch (8 each); SHA-256 of the payload (32); then the payload and the
+ * normaliser section (normaliser.ts).
+ *
+ * The sizes in a header never cause an allocation: the payload is a view of the message, created after its length is checked.
  */
 
 import type { PeerId } from '../ports/network.ts'
@@ -18,7 +21,7 @@ import { MAX_PARAMETERS, MAX_PAYLOAD_BYTES_EACH } from './limits.ts'
 import { normaliserBytes, readNormalisers, writeNormalisers } from './normaliser.ts'
 import { PROTOCOL_VERSION } from './protocol.ts'
 
-/** Leading bytes of the run id in a frame. */
+/** How many leading bytes of the run id a frame carries. */
 export const RUN_PREFIX_BYTES = 16
 
 export interface FrameHeader {
@@ -26,12 +29,12 @@ export interface FrameHeader {
   readonly author: PeerId
   readonly incarnation: number
   readonly sequence: number
-  /** Updates behind the parameters. */
+  /** The number of updates that produced the parameters. */
   readonly version: number
-  /** The author's own rounds. */
+  /** The sender's round number. It also selects the coordinates if the codec sends only some. */
   readonly epoch: number
   readonly codec: CodecName
-  /** Parameters of the model. */
+  /** The number of parameters in the model. */
   readonly count: number
   readonly payloadBytes: number
   /** SHA-256 of the payload. */
@@ -59,17 +62,19 @@ export type FrameErrorCode =
 const MAGIC = [0x47, 0x56, 0x50, 0x46]
 const HEADER_BYTES = 16 + RUN_PREFIX_BYTES + PEER_ID_BYTES + 2 + 32 + SHA256_BYTES
 
-/** Bytes of a whole frame; `normaliserSizes`: values of each normaliser. */
+/** The size of a whole frame in bytes. `normaliserSizes` gives the number of values in each normaliser. */
 export function encodedFrameBytes(payloadBytes: number, normaliserSizes: readonly number[] = []): number {
   return HEADER_BYTES + payloadBytes + normaliserBytes(normaliserSizes)
 }
 
-/** Payload length and digest are computed. Throws `bad_author` (fault local) when the author is no Ed25519 peer id. */
+/**
+ * Encodes a frame, and computes its payload length and digest. Throws `bad_author` (fault local) if the author is not an Ed25519 peer id.
+ */
 export function encodeFrame({ payload, ...frame }: Omit<Frame, 'payloadBytes' | 'digest'>): Uint8Array {
   return encodeFrameWith(frame, payload.length, (into) => into.set(payload))
 }
 
-/** The same with a payload that `write` makes where it belongs, in memory of `allocate`. */
+/** Like `encodeFrame`, but `write` fills in the payload in place, and `allocate` provides the frame's buffer. */
 export function encodeFrameWith(
   frame: Omit<Frame, 'payload' | 'payloadBytes' | 'digest'>,
   payloadBytes: number,
@@ -99,7 +104,7 @@ export function encodeFrameWith(
   return writer.bytes
 }
 
-/** Reads the header at the start of `bytes` alone: what its lengths promise is not looked at. Throws a FrameErrorCode (fault peer). */
+/** Decodes only the header, without checking that `bytes` contains the payload that it announces. Throws a FrameErrorCode (fault peer). */
 export function decodeFrameHeader(bytes: Uint8Array): FrameHeader {
   const reader = new Reader(bytes, (problem, truncated) => badFrame(truncated ? 'truncated' : 'bad_header', problem))
   for (const byte of MAGIC) if (reader.u8() !== byte) throw badFrame('bad_magic', 'it does not begin like one')
@@ -127,7 +132,7 @@ export function decodeFrameHeader(bytes: Uint8Array): FrameHeader {
   return { runPrefix, author, incarnation, sequence, version, epoch, codec, count, payloadBytes, digest }
 }
 
-/** Everything but the payload's digest, which `checkDigest` looks at. Throws a FrameErrorCode (fault peer). */
+/** Decodes and validates a frame, except for the payload's digest (see `checkDigest`). Throws a FrameErrorCode (fault peer). */
 export function decodeFrame(bytes: Uint8Array): Frame {
   const header = decodeFrameHeader(bytes)
   if (header.payloadBytes > bytes.length - HEADER_BYTES) {
@@ -141,7 +146,7 @@ export function decodeFrame(bytes: Uint8Array): Frame {
   return { ...header, payload: bytes.subarray(HEADER_BYTES, end), normalisers }
 }
 
-/** Throws `bad_digest` (fault peer) unless the payload is what the header says. One pass over the payload. */
+/** Throws `bad_digest` (fault peer) unless the payload matches the header's digest. This hashes the whole payload. */
 export function checkDigest(frame: Frame): void {
   if (!equalBytes(sha256(frame.payload), frame.digest)) throw badFrame('bad_digest', 'its payload is not what its header says')
 }

@@ -1,4 +1,4 @@
-/** A replica as a joiner downloads it: one body, named by the digests of its chunks. Making it takes several passes over the parameters. */
+/** Serialises a replica for download by a joining peer, with a digest for each chunk. This takes several passes over the parameters. */
 import type { Replica } from '../ports/replica.ts'
 import type { FrozenReplica } from '../ports/workers.ts'
 import { parameterDigest, sha256 } from '../util/sha256.ts'
@@ -10,7 +10,7 @@ export function freezeReplica(replica: Replica): FrozenReplica {
   return { body, chunks: chunkDigests(body, chunkBytes(body.length)), parameterDigest: parameterDigest(replica.parameters) }
 }
 
-/** SHA-256 of each piece of `pieceBytes` bytes; the last piece may be shorter, and no bytes have no pieces. */
+/** The SHA-256 of each piece of `pieceBytes` bytes. The last piece may be shorter, and empty input gives no digests. */
 export function chunkDigests(bytes: Uint8Array, pieceBytes: number): readonly Uint8Array[] {
   const digests: Uint8Array[] = []
   for (let at = 0; at < bytes.length; at += pieceBytes) digests.push(sha256(bytes.subarray(at, at + pieceBytes)))

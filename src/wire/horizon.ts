@@ -1,13 +1,14 @@
 /**
- * How a manifest holds `algorithm.horizonCounts`. From protocol 1.2 on it is a field, which older peers skip. Before, peers refuse a field that they
- * do not know, so it is written as the first half of the nonce: they can still join, and count their own schedules as they always did.
+ * Stores `algorithm.horizonCounts` in a manifest. From protocol 1.2 on it is an ordinary field, which older peers skip. In earlier
+ * protocols, peers reject unknown fields, so the value is encoded in the first half of the nonce instead. Older peers can then still join,
+ * and compute their schedules as before.
  */
 import type { HorizonCounts } from '../ports/learner-settings.ts'
 import { canGrow } from './abilities.ts'
 
 export const HORIZON_COUNTS = ['peer', 'total'] as const satisfies readonly HorizonCounts[]
 
-/** "hz:peer " and "hz:total" in hex. Stored runs rely on them; a random nonce begins so once in 2^63 runs. */
+/** "hz:peer " and "hz:total" in hex. Stored runs depend on these values. A random nonce starts with one of them once in 2^63 runs. */
 const MARKS: Readonly<Record<HorizonCounts, string>> = { peer: '687a3a7065657220', total: '687a3a746f74616c' }
 
 interface Marked {

@@ -1,6 +1,6 @@
 /**
- * Payloads of 8-bit integers: first one float32 scale per slice (little-endian), then one signed byte per value, slice after slice. A value
- * is its byte times its slice's scale. Lengths are the caller's to check.
+ * The int8 payload layout: one little-endian float32 scale per slice (tensor), then one signed byte per value, slice by slice. A value is
+ * its byte times its slice's scale. The caller checks lengths.
  */
 import { readFloats, writeFloats } from './floats.ts'
 
@@ -18,7 +18,7 @@ export function readScales(bytes: Uint8Array, slices: number): Float32Array {
   return scales
 }
 
-/** The bytes behind the scales, as integers: a view. */
+/** A view of the signed bytes that follow the scales. */
 export function int8Values(bytes: Uint8Array, slices: number): Int8Array {
   return new Int8Array(bytes.buffer, bytes.byteOffset + 4 * slices, bytes.length - 4 * slices)
 }

@@ -1,8 +1,10 @@
 /**
- * An invitation: all that a joiner needs, as one word that fits into a chat message. `grapevine:` and, in base64url: version, flags, run id
- * (32 bytes), perhaps the swarm key (32), in version 2 the run's secret (16), the public keys of the peers named, their addresses, and the first four
- * bytes of the SHA-256 of all that, so that a paste that lost or changed a character is noticed. One without a secret has version 1, which released
- * peers read; of version 2 they say that it is newer.
+ * The invite token: everything that a peer needs to join a run, in one string that fits into a chat message.
+ *
+ * It is `grapevine:` followed by base64url of: version, flags, run id (32 bytes), an optional swarm key (32), in version 2 the run's secret
+ * (16), the public keys of the listed peers, their addresses, and a checksum. The checksum is the first four bytes of the SHA-256 of all
+ * the rest, and detects characters lost or changed in pasting. A token without a secret uses version 1, so that older versions of Grapevine
+ * can read it; they report version 2 as too new.
  */
 import { fromString } from 'uint8arrays/from-string'
 import { toString as asText } from 'uint8arrays/to-string'
@@ -26,9 +28,9 @@ export interface Invitation {
   readonly run: string
   /** Multiaddrs, with or without a peer id, best first. */
   readonly addresses: readonly string[]
-  /** The key of a private swarm. A peer that has it may enter. */
+  /** The pre-shared key of a private swarm, which a peer needs in order to connect. */
   readonly swarmKey: Uint8Array | null
-  /** The run's secret. A peer that has it is trusted; absent: it joins as an untrusted one. */
+  /** The run's secret, which makes the joining peer trusted. If absent, the peer joins as an untrusted peer. */
   readonly secret?: Uint8Array | undefined
 }
 
@@ -39,18 +41,18 @@ const HAS_KEY = 1
 const RUN_BYTES = 32
 const KEY_BYTES = 32
 
-/** Four bytes and a port. */
+/** Address kind: a four-byte IPv4 address and a TCP port. */
 const IP4 = 1
-/** The multiaddr as text, behind its length. */
+/** Address kind: a length byte, then the multiaddr as text. */
 const TEXT = 2
 
-/** Whether this is meant to be an invitation, perhaps one that lost a part of itself. */
+/** Whether `text` seems intended as an invite token, even if it is incomplete. */
 export function looksLikeInvitation(text: string): boolean {
   const word = text.replace(/\s/g, '')
   return /^grapevine:/i.test(word) || /^([a-z]{0,9}:)?[A-Za-z0-9_-]{64,}$/.test(word)
 }
 
-/** For a message that quotes what was typed: a token in it may carry secrets. */
+/** Redacts invite tokens, which may contain secrets, from user input that a message quotes. */
 export function withoutTokens(text: string): string {
   return text.replace(/grapevine:[\w-]{16,}/gi, `${PREFIX}...`)
 }
@@ -75,7 +77,7 @@ export function encodeInvitation({ run, addresses, swarmKey, secret }: Invitatio
   if (swarmKey !== null) writer.set(swarmKey)
   if (secret !== undefined) writer.set(secret)
   writer.u8(peers.length)
-  // The constant beginning of every Ed25519 peer id is left out.
+  // All Ed25519 peer ids start with the same bytes, which are left out.
   for (const peer of peers) writer.set(peerIdBytes(peer)!.subarray(PEER_ID_BYTES - KEY_BYTES))
   writer.u8(kept.length)
   for (const [i, { peer }] of kept.entries()) {
@@ -86,7 +88,7 @@ export function encodeInvitation({ run, addresses, swarmKey, secret }: Invitatio
   return PREFIX + asText(joined([writer.bytes, check]), 'base64url')
 }
 
-/** Throws `bad_invitation` (fault local), saying what to do about it. White space is ignored. */
+/** Throws `bad_invitation` (fault local), with advice for the user. White space is ignored. */
 export function decodeInvitation(text: string): Invitation {
   const word = text.replace(/\s/g, '')
   if (word.length > MAX_INVITATION_CHARACTERS)
@@ -162,14 +164,14 @@ function readList<T>(reader: Reader, one: () => T): T[] {
   return Array.from({ length }, one)
 }
 
-/** One invitation has one text: none with bits left over. */
+/** Accepts only canonical base64url, without stray trailing bits, so that each token has exactly one spelling. */
 function decodeBase64(text: string): Uint8Array {
   if (!/^[A-Za-z0-9_-]*$/.test(text)) throw mangled('it has characters that do not belong there')
   try {
     const bytes = fromString(text, 'base64url')
     if (asText(bytes, 'base64url') === text) return bytes
   } catch {
-    // Said below.
+    // Falls through to the error below.
   }
   throw mangled('some of its characters are lost or changed')
 }

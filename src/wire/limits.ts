@@ -1,110 +1,136 @@
 /** Limits of the wire formats: each with its unit and the reason for its value. */
 
-/** A manifest, in bytes. It is settings, not data: presets encode to about 1 KiB. */
+/** The largest manifest, in bytes. A manifest holds only settings: a preset encodes to about 1 KiB. */
 export const MAX_MANIFEST_BYTES = 65_536
 
-/** The manifest of a training loop, in bytes. It lists every tensor, in about 100 bytes: room for 5,000. */
+/** The largest manifest of a custom training loop, in bytes. It lists every tensor in about 100 bytes, so there is room for 5,000. */
 export const MAX_PROGRAM_MANIFEST_BYTES = 524_288
 
-/** Nesting of a manifest. The network reaches 6; environment options get the rest. Bounds the decoder's recursion. */
+/**
+ * The deepest nesting in a manifest, which bounds the decoder's recursion. The network needs 6 levels; the rest is for environment options.
+ */
 export const MAX_MANIFEST_DEPTH = 8
 
-/** Characters of a name or id in a manifest: they are printed on one terminal line. */
+/** The longest name or id in a manifest, in characters. Each is printed on one terminal line. */
 export const MAX_MANIFEST_TEXT = 200
 
-/** Abilities that a manifest may ask for: far more than any version has, and few enough to be named in one message. */
+/** The most abilities that a manifest may require: far more than any version has, but few enough to list in one message. */
 export const MAX_MANIFEST_ABILITIES = 64
 
-/** Characters of a graph that peers average along: half of a manifest. */
+/** The longest partner graph as text, in characters. It is half of the manifest's limit. */
 export const MAX_MANIFEST_EDGES = 32_768
 
-/** A beacon, in bytes: 604 of fixed fields (512 of them the sketch) and about ten addresses. Every peer sends one every few seconds. */
+/**
+ * The largest heartbeat, in bytes: 604 of fixed fields (512 of them the sketch) and about ten addresses. It is small because every peer
+ * sends one every few seconds.
+ */
 export const MAX_BEACON_BYTES = 1_024
 
-/** Addresses in a beacon, and characters of one: a multiaddr with a DNS name and a peer id stays below. */
+/** The most addresses in a heartbeat, and the longest address in characters. A multiaddr with a DNS name and a peer id fits. */
 export const MAX_BEACON_ADDRESSES = 16
 export const MAX_ADDRESS_CHARACTERS = 255
 
-/** Values of a beacon's sketch: 256 buckets estimate a distance with a standard error of about 4 %. */
+/** The number of values in a heartbeat's sketch. 256 buckets estimate a distance with a standard error of about 4 %. */
 export const SKETCH_BUCKETS = 256
 
-/** Parameters of a model: 256 MiB of float32, because wasm32 must hold moments and policy slots beside them. */
+/**
+ * The most parameters in a model: 256 MiB of float32. The 32-bit WebAssembly memory must also hold optimiser moments and copies of the
+ * policy.
+ */
 export const MAX_PARAMETERS = 67_108_864
 
-/** Normalisers in a frame or snapshot (observations and rewards, with room), and values of one: Atari's 84 x 84 x 4 is 28,224. */
+/**
+ * The most normalisers in a frame or snapshot (observations and rewards, with room to spare), and the most values in one normaliser.
+ * Atari's 84 x 84 x 4 observation has 28,224.
+ */
 export const MAX_NORMALISERS = 8
 export const MAX_NORMALISER_VALUES = 65_536
 
-/** One answer of a request protocol, header included: fits one noise message of 65,535 bytes with what encryption and framing add. */
+/**
+ * The largest response of a request protocol, in bytes, including its header. With encryption and framing, it fits in one Noise message of
+ * 65,535 bytes.
+ */
 export const MAX_RESPONSE_BYTES = 65_000
 
-/** One request: the longest is a digest, an offset and a length. */
+/** The largest request, in bytes. The longest one holds a digest, an offset and a length. */
 export const MAX_REQUEST_BYTES = 256
 
-/** Bytes of a body asked for at once: 63 KiB, so that an answer stays below MAX_RESPONSE_BYTES. */
+/** The most bytes of a download that are requested at once: 63 KiB, so that the response stays below MAX_RESPONSE_BYTES. */
 export const RANGE_BYTES = 64_512
 
 /**
- * Bytes of a frame that an exchange asks for at once, and of the answer: 1 MiB. Opening a stream costs both sides about as much as 64 KiB on it,
- * and only the partner of the exchange under way may ask.
+ * The most bytes of a frame that a pairwise exchange requests at once (1 MiB), and the size of the response. Ranges are large because
+ * opening a stream costs both sides about as much as sending 64 KiB. That is safe, since only the current exchange partner may request
+ * them.
  */
 export const EXCHANGE_RANGE_BYTES = 1_048_576
 export const MAX_EXCHANGE_RESPONSE_BYTES = EXCHANGE_RANGE_BYTES + 64
 
-/** A body makes progress while so many bytes of it come in every so many milliseconds: 64 KiB/s. What is left at the end may be less. */
+/** A download counts as progressing while PROGRESS_BYTES arrive every PROGRESS_MS, which is 64 KiB/s. The final piece may be smaller. */
 export const PROGRESS_BYTES = 327_680
 export const PROGRESS_MS = 5_000
 
-/** Chunk digests of one offer: 1024 of 32 bytes fill half an answer. Larger bodies have larger chunks. */
+/** The most chunk digests in a snapshot offer: 1,024 digests of 32 bytes fill half a response. Larger snapshots use larger chunks. */
 export const MAX_CHUNKS = 1_024
 
-/** Least fraction of the coordinates that a subset may carry: below a thousandth the mean comes round too seldom to hold replicas together. */
+/**
+ * The smallest fraction of the coordinates that a `subset` codec may send. Below this, each coordinate is averaged too rarely to keep
+ * replicas together.
+ */
 export const MIN_SUBSET_FRACTION = 0.001
 
-/** Fragments of a model: the largest, in frames of 64 KiB, has 4096. */
+/** The most fragments of a `fragment` codec. The largest model needs 4,096 to fit in frames of 64 KiB. */
 export const MAX_FRAGMENTS = 4_096
 
-/** Addresses in an invitation: a few of the inviting peer and of two others, so that the invitation still works when one peer is gone. */
+/**
+ * The most addresses in an invite token: a few each for the inviting peer and two others, so that the token still works if one peer leaves.
+ */
 export const MAX_INVITATION_ADDRESSES = 8
 
-/** An invitation as text: eight addresses of names with eight peers are 2,100 characters; most have below 200. */
+/** The longest invite token, in characters. Eight DNS addresses of eight peers take 2,100; most tokens have fewer than 200. */
 export const MAX_INVITATION_CHARACTERS = 4_096
 
-/** Bytes that tell a mangled invitation: one in four billion passes. */
+/** The length of an invite token's checksum, in bytes. It misses one corrupted token in four billion. */
 export const INVITATION_CHECK_BYTES = 4
 
 /** The pre-shared key of a private swarm, in bytes. [libp2p specs, pnet] */
 export const SWARM_KEY_BYTES = 32
 
-/** Header of a safetensors file, in bytes: a manifest in base64 and a hundred bytes for each tensor. */
+/** The largest header of a safetensors file, in bytes. It holds a manifest in base64, and about 100 bytes per tensor. */
 export const MAX_TENSOR_HEADER_BYTES = 4_194_304
 
-/** Tensors of one file: a network has some dozen slices, a saved learner some hundred fields. */
+/** The most tensors in one file. A network has a few dozen, and a saved learner a few hundred. */
 export const MAX_TENSORS = 16_384
 
 /**
- * Bytes of a payload for each parameter: no codec needs more than float32 does, plus a scale per slice, of which there are never more than
- * values; two moments in float32; and the steps behind them, where there is one parameter.
+ * The most payload bytes per parameter. 5 covers any codec: int8 needs 1 per value and a 4-byte scale per slice, and a slice has at least
+ * one value. 2 * 4 covers two float32 optimiser moments. 8 covers the optimiser's step count, even in a model with a single parameter.
  */
 export const MAX_PAYLOAD_BYTES_EACH = 5 + 2 * 4 + 8
 
-/** A whole parameter frame: its payload, a header, and the normalisers. */
+/** The largest parameter frame, in bytes: payload, normalisers and header. */
 export const MAX_FRAME_BYTES = MAX_PAYLOAD_BYTES_EACH * MAX_PARAMETERS + MAX_NORMALISERS * (16 * MAX_NORMALISER_VALUES + 16) + 1_024
 
-/** Exchanges called settled in one message. A message that brings a frame has room for a few. */
+/** The most exchange ids in a `settled` message, and in an `open` message, which has less room because it also carries a frame. */
 export const MAX_SETTLED = 256
 export const MAX_SETTLED_WITH_OPEN = 16
 
-/** One answer with experience, in bytes: a rollout of a small task or some hundred transitions; larger ones would hold up beacons behind them. */
+/**
+ * The largest response with experience, in bytes: a rollout of a small environment, or a few hundred transitions. Larger responses would
+ * delay the heartbeats queued behind them.
+ */
 export const MAX_EXPERIENCE_BYTES = 262_144
 
-/** Largest size of an observation's or a continuous action's number: normalised ones are below 100, raw ones of every known task below 10,000. */
+/**
+ * The largest magnitude of a value in a shared observation or continuous action. Normalised values are below 100, and raw ones are below
+ * 10,000 in every known environment.
+ */
 export const MAX_EXPERIENCE_VALUE = 1e6
 
 /** The secret of a run, in bytes: 128 bits cannot be guessed, and add 22 characters to an invite token. */
 export const RUN_SECRET_BYTES = 16
 
-/** A peer's name in UTF-16 code units, as long as a host's may be, and the bytes that hold any such name in UTF-8. */
+/** The longest peer name in UTF-16 code units, which is enough for a host name, and the bytes that any such name needs in UTF-8. */
 export const MAX_PEER_NAME_LENGTH = 64
 export const PEER_NAME_BYTES = 3 * MAX_PEER_NAME_LENGTH
 

@@ -1,8 +1,9 @@
 /**
- * The manifest: what every peer of a run must agree on. Deterministic CBOR, at most 64 KiB (512 KiB for a training loop) and 8 levels deep; its
- * SHA-256 is the run id.
- * It carries ids, digests and names that are compared, never code or a path to load. Its schema is made of the small form of zod,
- * a fifth of the other one, because browser tabs load it.
+ * The manifest holds the settings that every peer of a run must agree on. It is deterministic CBOR of at most 64 KiB (512 KiB for a custom
+ * training loop) and 8 levels. Its SHA-256 is the run id.
+ *
+ * A manifest contains ids, digests and names to compare, never code or a path to load. The schema uses zod/mini, which is a fifth of the
+ * size of zod, because browser tabs load it.
  */
 import { decode, encode } from 'cborg'
 import * as z from 'zod/mini'
@@ -38,77 +39,85 @@ export interface RateRule {
   readonly cap: number
 }
 
-/** What the manifests of all runs have. */
+/** The fields that every kind of manifest has. */
 interface Agreed {
-  /** [major, minor]; equal majors join. */
+  /** [major, minor]. A peer can join only a run with its own major version. */
   readonly protocol: readonly [number, number]
-  /** The abilities that a joiner must have (abilities.ts); when absent: none. */
+  /** The abilities that a joining peer must have (abilities.ts). If absent, none are required. */
   readonly needs?: readonly string[] | undefined
   readonly name: string
   readonly averaging: {
     readonly strategy: string
-    /** Updates between rounds. */
+    /** The number of updates between averaging rounds. */
     readonly period: number
-    /** Relative consensus distance that peers keep by changing their periods; when absent the period stays. */
+    /** The relative consensus distance that peers aim for by adapting their periods. If absent, the period is fixed. */
     readonly periodTarget?: number | undefined
     readonly codec: string
     readonly partner: string
     readonly robust: string
-    /** How the learning rate rises with the number of peers; when absent it does not. */
+    /** How the learning rate rises with the number of peers. If absent, it does not depend on them. */
     readonly rate?: RateRule | undefined
-    /** How many times smaller rollouts and batches get at most as the swarm grows; when absent they stay. */
+    /** The largest factor by which rollouts and batches shrink as the swarm grows. If absent, they keep their size. */
     readonly shrink?: number | undefined
-    /** Peers, this one included, beyond which rounds get longer in proportion; when absent they do not. */
+    /** The number of peers, including this one, above which rounds get proportionally longer. If absent, rounds do not get longer. */
     readonly stretch?: number | undefined
-    /** What a mix does to the optimiser's moments; when absent: nothing. */
+    /** What an averaging step does to the optimiser's moments. If absent, they are left unchanged. */
     readonly moments?: MomentsPolicy | undefined
-    /** Nesterov momentum on what happens between mixes; when absent: none. */
+    /** Nesterov momentum on the parameter change between averaging steps. If absent, there is none. */
     readonly outer?: { readonly learningRate: number; readonly momentum: number } | undefined
   }
   readonly seed: number
-  /** 16 random bytes, hex: two runs with the same settings differ. See also horizon.ts. */
+  /** 16 random bytes in hex, so that two runs with the same settings get different ids. horizon.ts may store a marker in the first half. */
   readonly nonce: string
 }
 
-/** Of a run that learners of Grapevine's own train. */
+/** The manifest of a run that uses Grapevine's own learners. */
 export interface Manifest extends Agreed {
   readonly program?: never
   readonly environment: StatedEnvironment
   readonly wrappers: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
   readonly algorithm: { readonly id: string; readonly hyperparameters: Readonly<Record<string, HyperValue>> } & Horizon
   readonly network: NetworkSpec
-  /** Share of what a learner learns from that may be others' experience; 1: peers collect rollouts together; when absent: none is shared. */
+  /**
+   * Experience sharing; if absent, none is shared. `share` is the fraction of a learner's data that may come from other peers, and 1 means
+   * shared rollouts.
+   */
   readonly experience?:
     | {
         readonly share: number
-        /** Each peer collects together with others only while that pays; `averaging` holds for the time in which it does not. */
+        /** If set, a peer shares rollouts only while that is faster, and otherwise averages parameters as `averaging` specifies. */
         readonly auto?: true | undefined
       }
     | undefined
-  /** What its peers vary, each for itself, in place of averaging; when absent: nothing. */
+  /**
+   * The hyperparameter ranges of a search, in which peers try different values instead of averaging. If absent, the run is not a search.
+   */
   readonly search?: SearchSpace
   /** SHA-256 (hex) of the initial parameters in canonical order, little-endian float32. */
   readonly initialDigest: string
 }
 
-/** Of a run that the users' training loops train. The other kind's fields read as undefined, so code asks for the field that it needs. */
+/**
+ * The manifest of a run that custom training loops train. The fields that only `Manifest` has are typed as undefined here, so code can test
+ * directly for the field that it needs.
+ */
 export interface ProgramManifest extends Agreed, Readonly<Partial<Record<Exclude<keyof Manifest, keyof Agreed | 'program'>, never>>> {
   readonly program: ProgramSpec
 }
 
 export type RunManifest = Manifest | ProgramManifest
 
-/** What is learned, for people. */
+/** The name of the environment or task, for display. */
 export function taskOf(manifest: RunManifest): string {
   return manifest.program ? manifest.program.task : manifest.environment.id
 }
 
-/** What learns it, for people. */
+/** The name of the algorithm, for display. */
 export function algorithmOf(manifest: RunManifest): string {
   return manifest.algorithm?.id ?? 'a program'
 }
 
-/** For what needs an environment or a policy that Grapevine can run. Throws `program_learns` where there is none. */
+/** Returns the manifest if Grapevine can run its environment and policy. Throws `program_learns` for the run of a custom training loop. */
 export function requireOwn<T extends Omit<Manifest, 'initialDigest'>>(manifest: T | ProgramManifest): T {
   if (!manifest.program) return manifest
   const message = `A custom training loop trains this run (${manifest.program.task}), so Grapevine has no environment and no policy of it to run; do that in the training loop.`
@@ -117,10 +126,10 @@ export function requireOwn<T extends Omit<Manifest, 'initialDigest'>>(manifest: 
 
 z.config(english())
 
-/** Printed on terminals: no control or direction-changing characters, no broken surrogates. */
+/** Text that is safe to print on a terminal: no control or direction-changing characters, and no unpaired surrogates. */
 const text = z.string().check(z.maxLength(MAX_MANIFEST_TEXT), z.regex(/^[^\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]*$/u, 'has control characters'))
 const id = text.check(z.minLength(1))
-/** A partner rule may be a graph, written out. */
+/** A partner rule that is a graph, written as a list of edges. */
 const edges = z.string().check(z.maxLength(MAX_MANIFEST_EDGES), z.regex(/^graph:[\d -]+$/))
 const hex = (bytes: number) => z.string().check(z.regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`), `is not ${bytes} bytes in lower-case hex`))
 const count = z.int().check(z.positive())
@@ -274,9 +283,10 @@ export function encodeManifest(manifest: RunManifest): Uint8Array {
 }
 
 /**
- * Throws `protocol_version` when the major differs from ours or the run needs an ability that we lack, `bad_manifest` naming the field otherwise
- * (fault peer). Unknown fields are refused before protocol 1.2 and skipped from then on; they stay in `bytes`, and so in the run id. Any encoding but
- * the deterministic one is refused: one manifest has one run id.
+ * Decodes a manifest from another peer. Throws `protocol_version` if its major version differs from ours or the run needs an ability that
+ * we lack. For any other problem it throws `bad_manifest` (fault peer), naming the field. Unknown fields are rejected before protocol 1.2
+ * and skipped from then on; they stay in `bytes`, and so affect the run id. Only the deterministic encoding is accepted, so that a manifest
+ * has exactly one run id.
  */
 export function decodeManifest(bytes: Uint8Array): RunManifest {
   const fault = overLimit(bytes, MAX_PROGRAM_MANIFEST_BYTES) ?? faultOfCbor(bytes, MAX_MANIFEST_DEPTH)
@@ -320,7 +330,10 @@ function decodeStrictly(bytes: Uint8Array): unknown {
   }
 }
 
-/** Looked at before the fields: another major version, or an ability, may bring other fields, and the user has to hear of the version. */
+/**
+ * Checks the major version and the required abilities, and returns the minor version. This runs before the fields are validated, so that
+ * the user is told about an incompatible version rather than about the unknown fields that it brings.
+ */
 function supportedMinor(value: unknown): number {
   const version = z.object({ protocol: z.tuple([z.int(), z.int()]) }).safeParse(value)
   if (!version.success) return 0
@@ -371,7 +384,7 @@ function badManifest(fault: Fault, field: string, problem: string): GrapevineErr
   return new GrapevineError('bad_manifest', fault, `${subject} cannot be used: ${printable(problem)}; ${advice}.`, { field })
 }
 
-/** Field names come from strangers and go to terminals. */
+/** Makes text safe to print on a terminal. Field names can come from untrusted peers. */
 function printable(value: string): string {
   return value.replace(/[\p{C}\p{Z}]/gu, ' ').slice(0, MAX_MANIFEST_TEXT)
 }

@@ -1,7 +1,8 @@
 /**
- * Word of a peer that does not answer, in the beacon topic of runs whose partner rule is `groups`. Its author is the signer of the message.
+ * A notice that a peer is not responding. It is gossiped on the heartbeat topic of runs with the partner rule `groups`. The notice's sender
+ * is the peer that signed the message.
  *
- * Layout, little-endian: magic GVMI, major, minor (6 bytes); incarnation that the peer was last heard in (8); its id (38).
+ * Layout, little-endian: magic GVMI, major, minor (6 bytes in all); the missing peer's last known incarnation (8); its id (38).
  */
 import type { PeerId } from '../ports/network.ts'
 import { PEER_ID_BYTES, peerIdBytes, peerIdText } from '../util/addresses/peer-id.ts'
@@ -17,12 +18,12 @@ export interface Missing {
 const MAGIC = [0x47, 0x56, 0x4d, 0x49]
 const BYTES = MAGIC.length + PROTOCOL_VERSION.length + 8 + PEER_ID_BYTES
 
-/** Is this no beacon, but word of a missing peer? */
+/** Whether a message on the heartbeat topic is a missing-peer notice rather than a heartbeat. */
 export function isMissing(bytes: Uint8Array): boolean {
   return bytes.length === BYTES && MAGIC.every((byte, i) => bytes[i] === byte)
 }
 
-/** `id` is that of an Ed25519 key. */
+/** `id` must be an Ed25519 peer id. */
 export function encodeMissing({ id, incarnation }: Missing): Uint8Array {
   const writer = new Writer(BYTES)
   for (const byte of [...MAGIC, ...PROTOCOL_VERSION]) writer.u8(byte)

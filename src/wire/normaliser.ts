@@ -1,12 +1,12 @@
 /**
- * Running moments of observations or rewards as they travel behind parameters: one byte with their number, then for each the count of
- * samples (8 bytes), the number of values (4), and mean and M2 (sum of squared deviations) as float64.
+ * Encodes the running statistics of observations or rewards that follow the parameters in a message. Layout: the number of normalisers (1
+ * byte), then for each the sample count (8 bytes), the number of values (4), and the mean and M2 (sum of squared deviations) as float64.
  */
 import type { Normaliser } from '../ports/replica.ts'
 import type { Reader, Refusal, Writer } from './binary.ts'
 import { MAX_NORMALISER_VALUES, MAX_NORMALISERS } from './limits.ts'
 
-/** Bytes of the section for normalisers of these numbers of values. */
+/** The size of the normaliser section in bytes. `sizes` gives the number of values in each normaliser. */
 export function normaliserBytes(sizes: readonly number[]): number {
   return sizes.reduce((sum, size) => sum + 12 + 16 * size, 1)
 }
@@ -21,7 +21,7 @@ export function writeNormalisers(writer: Writer, normalisers: readonly Normalise
   }
 }
 
-/** Refuses more than the limits, values that are not finite, and negative M2. */
+/** Rejects too many normalisers or values, non-finite values, and a negative M2. */
 export function readNormalisers(reader: Reader, refuse: Refusal): readonly Normaliser[] {
   const length = reader.u8()
   if (length > MAX_NORMALISERS) throw refuse(`it has ${length} normalisers, over the limit of ${MAX_NORMALISERS}`, false)

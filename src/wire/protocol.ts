@@ -1,18 +1,23 @@
 /**
- * Names under which peers of this version meet. Equal majors join; a minor adds request kinds and settings that older peers answer with
- * "unknown", and never changes a layout.
+ * The protocol names and gossip topics of this version. Peers with the same major version can train together. A minor version adds request
+ * kinds and settings, which older peers answer with "unknown", and never changes a message layout.
  */
 
 /** [major, minor] of the wire formats. A manifest may name a later minor: see abilities.ts. */
 export const PROTOCOL_VERSION: readonly [number, number] = [1, 0]
 
-/** The identify agent version: anything that does not begin with `grapevine/` is another network. */
+/**
+ * The agent version for libp2p's identify protocol. A peer whose agent version does not begin with `grapevine/` belongs to another network.
+ */
 export const AGENT_VERSION = `grapevine/${PROTOCOL_VERSION[0]}.${PROTOCOL_VERSION[1]}`
 
 /** Manifest and snapshots: see state.ts. */
 export const STATE_PROTOCOL = `/grapevine/state/${PROTOCOL_VERSION[0]}`
 
-/** The request is the asker's credential, or one byte while it takes no part yet; the answer is the other's: see credential.ts. */
+/**
+ * The request is the requester's credential, or one byte if it has not joined the run yet. The response is the responder's credential
+ * (credential.ts).
+ */
 export const CREDENTIAL_PROTOCOL = `/grapevine/credential/${PROTOCOL_VERSION[0]}`
 
 /** Exchanges of parameters: see exchange.ts. */
@@ -21,10 +26,16 @@ export const EXCHANGE_PROTOCOL = `/grapevine/exchange/${PROTOCOL_VERSION[0]}`
 /** Experience: see experience.ts. */
 export const EXPERIENCE_PROTOCOL = `/grapevine/experience/${PROTOCOL_VERSION[0]}`
 
-/** The same with action masks, which peers of 1.0 know nothing of: they do not speak this protocol and are not taken for liars. */
+/**
+ * Experience with action masks. It has its own protocol name, so that 1.0 peers, which know no masks, never reply in the wrong format and
+ * get penalised for it.
+ */
 export const MASKED_EXPERIENCE_PROTOCOL = `${EXPERIENCE_PROTOCOL}/masked`
 
-/** Beacons for peers that are reached through a relay only, one a request; the beginning of the run id is enough to tell runs apart. */
+/**
+ * Carries heartbeats, one per request, to peers that can be reached only through a relay. A prefix of the run id is enough to tell runs
+ * apart.
+ */
 export function relayedBeaconProtocol(run: string): string {
   return `/grapevine/beacon/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
 }
@@ -45,22 +56,23 @@ export function parameterTopic(run: string): string {
 }
 
 /**
- * Gossip topic of a run's rounds with a common start: see rounds/contribution.ts. Only peers that are ready for one subscribe. Peers of 0.2.0 compute
- * another step, on this topic without the 2, so the two kinds only average with each other.
+ * Gossip topic of a run's rounds with a common start (rounds/contribution.ts). Only peers that are ready for such a round subscribe.
+ * Version 0.2.0 computes a different step, and uses this topic without the `/2`. Its peers and newer ones therefore only average parameters
+ * with each other.
  */
 export function roundTopic(run: string): string {
   return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/2/rounds`
 }
 
-/** Gossip topic on which a run's peers say that they can average gradients: see gradients/messages.ts. */
+/** Gossip topic on which a run's peers announce that they can average gradients: see gradients/messages.ts. */
 export function gradientTopic(run: string): string {
   return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/gradients`
 }
 
-/** The channel of their other messages. */
+/** The protocol for all messages of gradient averaging that are not gossiped. */
 export function gradientProtocol(run: string): string {
   return `/grapevine/gradients/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
 }
 
-/** Contributions that are too large for gossip. */
+/** Fetches a round's contributions that are too large for gossip. */
 export const ROUND_PROTOCOL = `/grapevine/round/${PROTOCOL_VERSION[0]}`

@@ -1,8 +1,8 @@
 /**
- * The body of a snapshot: all that a joiner needs to go on where its source peer stood.
+ * The serialised replica that a joining peer downloads: everything that it needs to continue from its source peer's state.
  *
- * Layout, little-endian: magic GVRS, major, minor, 1 if target parameters follow, zero (8 bytes); number of parameters (4), zero (4);
- * version, steps (8 each); parameters and target as float32 in canonical order; the normaliser section (normaliser.ts).
+ * Layout, little-endian: magic GVRS, major, minor, 1 if target parameters follow, zero (8 bytes in all); number of parameters (4), zero
+ * (4); version, steps (8 each); parameters and target parameters as float32 in canonical order; the normaliser section (normaliser.ts).
  */
 import type { Replica } from '../ports/replica.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -30,7 +30,10 @@ export function encodeReplica(replica: Replica): Uint8Array {
   return writer.bytes
 }
 
-/** Throws `bad_replica` (fault peer) unless it holds exactly `parameterCount` finite parameters, and as many of a target if any. */
+/**
+ * Throws `bad_replica` (fault peer) unless `bytes` holds exactly `parameterCount` finite parameters, and the same number of target
+ * parameters if it has any.
+ */
 export function decodeReplica(bytes: Uint8Array, parameterCount: number): Replica {
   const reader = new Reader(bytes, badReplica)
   for (const byte of MAGIC) if (reader.u8() !== byte) throw badReplica('it does not begin like one')

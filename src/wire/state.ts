@@ -1,16 +1,17 @@
 /**
- * Messages of /grapevine/state/1: how a joiner gets the manifest and one source peer's frozen snapshot. There is one answer per request, of at most
- * MAX_RESPONSE_BYTES; the joiner pulls bodies in ranges.
+ * Messages of /grapevine/state/1, by which a joining peer downloads the manifest and a frozen snapshot from one source peer. Each request
+ * gets one response of at most MAX_RESPONSE_BYTES, so the joiner fetches the data in ranges.
  *
- *   1. `manifest` until the ranges make up `totalBytes`.
- *   2. `snapshot`: the source peer freezes a copy and offers it, digests first.
- *   3. `range` until the body is complete; each chunk is checked against its digest as soon as it is whole.
- *   4. `done`: the source peer may forget the copy.
+ * 1. `manifest` is repeated until the ranges add up to `totalBytes`.
+ * 2. `snapshot` makes the source peer freeze a serialised copy of its replica (the body), and reply with an offer that lists the chunks'
+ *    digests.
+ * 3. `range` is repeated until the body is complete. Each chunk is checked against its digest as soon as it has arrived.
+ * 4. `done` lets the source peer discard the copy.
  *
- * Every request may be answered by `error`. A body is named by the digest of its length and its chunk digests. An offer that contradicts itself is
- * therefore refused, and ranges may come from any peer that holds the same body.
+ * Any request may be answered by `error`. A body is identified by a digest of its length and its chunk digests. An inconsistent offer can
+ * therefore be rejected, and ranges can come from any peer that holds the same body.
  *
- * First byte: the kind; then fields, little-endian, in the order of the types below.
+ * Layout: one byte for the kind, then the fields, little-endian.
  */
 import { equalBytes } from '../util/bytes.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -24,14 +25,20 @@ export type StateRequest =
   | { readonly kind: 'range'; readonly body: Uint8Array; readonly offset: number; readonly length: number }
   | { readonly kind: 'done'; readonly body: Uint8Array }
 
-/** busy: ask again later. gone: that body is no longer held. refused: not for this peer, or out of range. unknown_request: newer than the source peer. */
+/**
+ * Why a request was refused:
+ * - `busy`: ask again later.
+ * - `gone`: the source peer no longer holds that body.
+ * - `refused`: the request is not allowed for this peer, or is out of range.
+ * - `unknown_request`: the source peer's version does not know this kind of request.
+ */
 export type StateRefusal = 'busy' | 'gone' | 'refused' | 'unknown_request'
 
 export interface Offer {
-  /** `bodyDigest` of what follows. */
+  /** The body's id: the `bodyDigest` of `bodyBytes` and `chunks`. */
   readonly body: Uint8Array
   readonly bodyBytes: number
-  /** Each of `chunkBytes(bodyBytes)` bytes but the last. */
+  /** The SHA-256 of each chunk. Every chunk but the last has `chunkBytes(bodyBytes)` bytes. */
   readonly chunks: readonly Uint8Array[]
   /** SHA-256 of the parameters in the body. */
   readonly parameterDigest: Uint8Array
@@ -56,12 +63,12 @@ const ERROR = 255
 
 const REFUSALS: readonly StateRefusal[] = ['busy', 'gone', 'refused', 'unknown_request']
 
-/** Bytes of one chunk of a body: whole ranges, as many as keep the number of chunks within MAX_CHUNKS. */
+/** The chunk size of a body: the smallest multiple of RANGE_BYTES that gives at most MAX_CHUNKS chunks. */
 export function chunkBytes(bodyBytes: number): number {
   return RANGE_BYTES * Math.max(1, Math.ceil(bodyBytes / (RANGE_BYTES * MAX_CHUNKS)))
 }
 
-/** The name of a body: SHA-256 over its length (8 bytes) and the digests of its chunks. */
+/** The id of a body: the SHA-256 of its length (8 bytes) and the digests of its chunks. */
 export function bodyDigest(bodyBytes: number, chunks: readonly Uint8Array[]): Uint8Array {
   const writer = new Writer(8 + chunks.length * SHA256_BYTES)
   writer.u53(bodyBytes)
@@ -89,7 +96,10 @@ export function encodeStateRequest(request: StateRequest): Uint8Array {
   return writer.bytes
 }
 
-/** Throws `unknown_request` for a kind of a later version, else `bad_message` (fault peer). Lengths are in [1, RANGE_BYTES]. */
+/**
+ * Throws `unknown_request` for a request kind from a later version, and `bad_message` (fault peer) for anything malformed. A requested
+ * length must be in [1, RANGE_BYTES].
+ */
 export function decodeStateRequest(bytes: Uint8Array): StateRequest {
   if (bytes.length > MAX_REQUEST_BYTES) throw badMessage(`a request of ${bytes.length} bytes is over the limit of ${MAX_REQUEST_BYTES}`)
   const reader = new Reader(bytes, badMessage)
@@ -141,7 +151,7 @@ function responseBytes(response: StateResponse): number {
   return response.kind === 'done' ? 1 : 2
 }
 
-/** Throws `bad_message` (fault peer), also for an offer whose digests are not those of its body. */
+/** Throws `bad_message` (fault peer) for a malformed response, including an offer whose chunk digests do not match its body id. */
 export function decodeStateResponse(bytes: Uint8Array): StateResponse {
   if (bytes.length > MAX_RESPONSE_BYTES) throw badMessage(`an answer of ${bytes.length} bytes is over the limit of ${MAX_RESPONSE_BYTES}`)
   const reader = new Reader(bytes, badMessage)
@@ -164,7 +174,7 @@ function readResponse(kind: number, reader: Reader): StateResponse | null {
   if (kind === DONE) return { kind: 'done' }
   if (kind !== ERROR) return null
   const code = REFUSALS[reader.u8()]
-  // A code of a later version is a refusal, whatever its reason.
+  // An unknown error code, from a later version, is treated as `refused`.
   return { kind: 'error', code: code ?? 'refused' }
 }
 

@@ -1,16 +1,17 @@
 /**
- * Messages of gradient averaging. Each is the length of its header (4 bytes), the header as JSON, padded with spaces so that the rest begins at a
- * multiple of 8, then `sums` as float64 and `values` as float32, or as float16 times the header's `scale`. Unknown fields are skipped.
+ * Messages of gradient averaging. Layout: the header's length (4 bytes); the header as JSON, padded with spaces so that the body starts at
+ * a multiple of 8; then the body. A body has `sums` float64 numbers, followed by the values as float32, or as float16 to be multiplied by
+ * the header's `scale`. Unknown header fields are skipped.
  */
 import { fromString } from 'uint8arrays/from-string'
 import * as z from 'zod/mini'
 import { GrapevineError } from '../../util/errors.ts'
 import { Reader, Writer } from '../binary.ts'
 
-/** Members of a group: each sends to every other, so messages grow with the square of this. */
+/** The most members in a group. Each member sends to every other, so the number of messages grows with the square of this limit. */
 export const MAX_GROUP_PEERS = 16
 
-/** A roll call with the cards of a whole group takes 20 kB. */
+/** The largest header, a `roll` message with the status of a full group, takes 20 kB. */
 export const MAX_HEADER_BYTES = 32_768
 
 const amount = z.number().check(z.nonnegative())
@@ -19,33 +20,40 @@ const peer = z.string().check(z.maxLength(64))
 const few = <T extends z.ZodMiniType>(item: T) => z.array(item).check(z.maxLength(MAX_GROUP_PEERS))
 const milliseconds = z.number().check(z.positive(), z.maximum(1e8))
 
-/** What a peer brings to an iteration. `reaches`: whom it would make it with; `mixes`: it has a difference from an outsider to add. */
+/**
+ * A member's status at the start of an iteration. `reaches` lists the peers that it is willing to form a group with. `mixes` is true if it
+ * has a pending parameter difference from averaging with a peer outside the group.
+ */
 const card = z.object({
   ...{ id: peer, serial: count, digest: count, steps: amount, scheduleAt: amount, iterationMs: milliseconds },
   ...{ share: amount.check(z.maximum(1)), reaches: z.array(peer).check(z.maxLength(2 * MAX_GROUP_PEERS)), mixes: z.boolean() },
 })
 
-/** Names an iteration: its number, a digest of its members' cards, and that of the state at its start. */
+/** Identifies an iteration by its number, a digest of its members' statuses, and a digest of the state that it starts from. */
 const tag = z.object({ iteration: count, members: count, digest: count })
 
-/** `cards` are sorted by id and have their shares of this iteration; `isNew`: its members are not those of the last. */
+/**
+ * The plan of one iteration. `cards` are the members' statuses, sorted by id, each with that member's share of the iteration. `isNew` is
+ * true if the members differ from those of the previous iteration.
+ */
 const plan = z.object({ tag, cards: few(card), source: peer, isNew: z.boolean() })
 
 const payload = { sums: count, scale: z.optional(amount) }
 
 const header = z.discriminatedUnion('kind', [
-  // Over gossip. `iterationMs`: of the author alone; `engine`: those of one name step to the same bits.
+  // Gossiped by a peer that can average gradients. `iterationMs` is its iteration time when training alone. Peers with the same `engine`
+  // compute bit-identical optimiser steps.
   z.object({ kind: z.literal('presence'), members: few(peer), iterationMs: milliseconds, engine: peer }),
-  // Null: it waits no longer.
+  // A request to join the group. A null `card` withdraws the request.
   z.object({ kind: z.literal('knock'), card: z.nullable(card) }),
   z.object({ kind: z.literal('welcome'), plan }),
-  // `tag` is that of the iteration that has ended.
+  // A member's status for the next iteration. `tag` identifies the iteration that has just ended.
   z.object({ kind: z.literal('roll'), tag, card, newcomers: few(card) }),
   z.object({ kind: z.literal('state'), tag, ...payload }),
   z.object({ kind: z.literal('part'), tag, exchange: count, weight: amount, refused: few(peer), ...payload }),
-  // It is held up by a third peer.
+  // The sender is alive, but is waiting for a third peer.
   z.object({ kind: z.literal('waiting') }),
-  // It goes on without the receiver.
+  // The sender continues without the receiver.
   z.object({ kind: z.literal('parted'), tag }),
   z.object({ kind: z.literal('probe'), serial: count }),
   z.object({ kind: z.literal('echo'), serial: count }),
@@ -62,7 +70,7 @@ export function sameTag(a: Tag, b: Tag): boolean {
   return a.iteration === b.iteration && a.members === b.members && a.digest === b.digest
 }
 
-/** The caller fills `body`. */
+/** Encodes the header. The caller fills in `body`, which is a view of the last `bodyBytes` of `bytes`. */
 export function encodeMessage(head: Header, bodyBytes = 0): { readonly bytes: Uint8Array; readonly body: Uint8Array } {
   const text = fromString(JSON.stringify(head))
   const length = 8 * Math.ceil((4 + text.length) / 8) - 4
@@ -74,7 +82,7 @@ export function encodeMessage(head: Header, bodyBytes = 0): { readonly bytes: Ui
 
 const decoder = new TextDecoder()
 
-/** Null: it is malformed. */
+/** Returns null if the message is malformed. */
 export function decodeMessage(bytes: Uint8Array): Message | null {
   try {
     const reader = new Reader(bytes, (problem) => new GrapevineError('malformed', 'peer', problem))

@@ -1,14 +1,15 @@
 /**
- * What a peer publishes in a round with a common start. Its author is the signer of the message, or the peer that was asked for it.
+ * A peer's message in a round with a common start: a synchronous round in which all peers begin from the same parameters. The sender is the
+ * peer that signed the message, or the peer from which it was requested.
  *
  * Layout, little-endian:
+ *   magic GVCO, major, minor (6 bytes in all); incarnation, round, steps, scheduleSteps (8 each); digest of the starting parameters (4);
+ *   iterationMs, waitMs (4 each); the number of parts that follow (1)
+ *   first part: the parameter change (4 per parameter); normalisers (normaliser.ts)
+ *   second part: the starting parameters (4 per parameter)
  *
- *   magic GVCO, major, minor (6 bytes); incarnation, round, steps, steps behind the schedules (8 each); digest of the start (4);
- *   milliseconds of an iteration, and of a wait (4 each); parts that follow (1)
- *   with a change: the change (4 a parameter); normalisers (normaliser.ts)
- *   with a start as well: the start (4 a parameter)
- *
- * Steps without a change announce one that is too large for gossip: it is asked for by its round (8 bytes). No steps: the author passes this round.
+ * A message with steps but no change announces a change that is too large for gossip. Receivers request that change by its round number (8
+ * bytes). A message with zero steps means that the sender skips this round.
  */
 import type { Normaliser } from '../../ports/replica.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -20,15 +21,15 @@ import { MAX_COUNT } from './limits.ts'
 
 export interface RoundNote {
   readonly incarnation: number
-  /** Rises with every message of an incarnation. */
+  /** Increases with every message, until the sender restarts. */
   readonly round: number
   /** Environment steps that the change was learned from. */
   readonly steps: number
-  /** Environment steps behind the schedules at the start. */
+  /** The position of the hyperparameter schedules at the start of the round, in environment steps. */
   readonly scheduleSteps: number
-  /** Of the parameters that the author began with: 32 bits. */
+  /** A 32-bit digest of the parameters that the sender started the round with. */
   readonly digest: number
-  /** What an iteration takes the author, and how long it has waited in a round, lately. */
+  /** The sender's recent time per iteration, and its recent waiting time per round. */
   readonly iterationMs: number
   readonly waitMs: number
 }
@@ -36,7 +37,7 @@ export interface RoundNote {
 export interface RoundBody {
   readonly change: Float32Array
   readonly normalisers: readonly Normaliser[]
-  /** Sent where other peers may have begun elsewhere; else null. */
+  /** The sender's starting parameters. They are sent if other peers may have started from different ones, and are otherwise null. */
   readonly start: Float32Array | null
 }
 
@@ -44,7 +45,7 @@ export interface RoundMessage extends RoundNote {
   readonly body: RoundBody | null
 }
 
-/** What a run's messages are as large as. */
+/** The dimensions that determine the size of a run's round messages. */
 export interface RoundShape {
   readonly parameterCount: number
   readonly normaliserSizes: readonly number[]
@@ -80,7 +81,7 @@ export function encodeRoundMessage({ body, ...note }: RoundMessage): Uint8Array 
   return writer.bytes
 }
 
-/** The arrays are copies. Throws `bad_contribution` (fault peer). */
+/** The returned arrays are copies. Throws `bad_contribution` (fault peer). */
 export function decodeRoundMessage(bytes: Uint8Array, shape: RoundShape): RoundMessage {
   const reader = new Reader(bytes, refused)
   if (MAGIC.some((byte) => reader.u8() !== byte) || reader.u8() !== PROTOCOL_VERSION[0]) throw refused('it is another kind of message')

@@ -1,9 +1,13 @@
 /**
- * Messages of a search. Both decoders throw `bad_search` (fault peer); fields that they do not know are skipped.
+ * Messages of a hyperparameter search. A "member" here is one candidate of the search. Both decoders throw `bad_search` (fault peer), and
+ * skip unknown fields.
  *
- * A claim is JSON, by gossip: a peer's members with their scores, and its latest copies.
- * A member travels over /grapevine/search/1 as a snapshot does (state.ts), after a request of two bytes: MEMBER and its number. Its body, little-endian:
- * the length of a JSON header (4), the header, the number of the optimiser's moments (4), those as float32, and a replica (replica.ts).
+ * A claim is a gossiped JSON message. It lists a peer's candidates with their scores, and the latest cases in which one of them copied
+ * another.
+ *
+ * A candidate is downloaded over /grapevine/search/1 in the same way as a snapshot (state.ts), after a two-byte request: MEMBER and the
+ * candidate's number. Its layout, little-endian: the length of a JSON header (4 bytes), the header, the number of optimiser moment values
+ * (4), those values as float32, and a replica (replica.ts).
  */
 import * as z from 'zod/mini'
 import type { Copy, MemberStanding, MemberState } from '../../ports/search.ts'
@@ -20,29 +24,33 @@ export function claimTopic(run: string): string {
   return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/search`
 }
 
-/** The kind of a request for a member's offer, which state.ts does not use. */
+/** The request kind that asks for a candidate's download offer. The number differs from all request kinds in state.ts. */
 export const MEMBER = 64
 
-/** A joiner's request of one byte for its place among the joiners, which one byte answers. */
+/** The one-byte request by which a joining peer asks for its position in the order of joining. The response is also one byte. */
 export const PLACE = 65
 
-/** Bytes of a claim: four members with all their scores and CLAIMED_COPIES copies take 20,000 in the largest space. */
+/**
+ * The largest claim, in bytes. In the largest search space, four candidates with all their scores and CLAIMED_COPIES copies take 20,000.
+ */
 export const MAX_CLAIM_BYTES = 32_768
 
-/** Members of one peer: so many has a peer that is alone. */
+/** The most candidates on one peer. A peer that searches alone has this many. */
 const MAX_MEMBERS = 4
 
-/** Scores of one member: more than it keeps. */
+/** The most scores per candidate in a claim. A candidate keeps fewer than this. */
 const MAX_SCORES = 64
 
-/** Copies in a claim: two selections of a peer with four members, so that a lost claim loses none. */
+/**
+ * The most copy events in a claim. This covers two selections on a peer with four candidates, so no event is missed if one claim is lost.
+ */
 export const CLAIMED_COPIES = 6
 
-/** Characters of a peer id, with room to spare. */
+/** The longest peer id in characters, with room to spare. */
 const MAX_ID_LENGTH = 64
 
 export interface Claim {
-  /** Of two claims of one peer, the one with the higher incarnation, then sequence, is the later. */
+  /** A peer's claims are ordered by `incarnation`, then by `sequence`. */
   readonly incarnation: number
   readonly sequence: number
   readonly members: readonly MemberStanding[]
@@ -91,7 +99,7 @@ export function encodeMember({ values, scheduleSteps, moments, ...replica }: Mem
   return writer.bytes
 }
 
-/** Also throws `bad_replica`. Whether moments, target and normalisers fit is for the learner to say. */
+/** Throws `bad_search` or `bad_replica`. The learner checks whether the moments, target parameters and normalisers fit its model. */
 export function decodeMember(bytes: Uint8Array, parameterCount: number): MemberState {
   const reader = new Reader(bytes, bad)
   const { values, scheduleSteps, optimiserSteps } = parsed(header, reader.bytes(reader.u32()))
