@@ -1,6 +1,7 @@
 /**
- * The network port over libp2p: TCP, Noise, yamux, gossipsub. `createSwarm` opens nothing; `start` listens; `stop` says goodbye to all peers within a
- * second and leaves no socket, stream or timer behind. One start and one stop per network.
+ * Implements the network port with libp2p: TCP, Noise, yamux and gossipsub. `createSwarm` opens nothing, and `start` begins listening.
+ * `stop` closes all connections within a second, and leaves no socket, stream or timer behind. A network can be started and stopped only
+ * once.
  */
 
 import { setMaxListeners } from 'node:events'
@@ -46,32 +47,35 @@ import type { WebDoor } from './streams/shared-port.ts'
 import { CountedTcp } from './streams/transport.ts'
 
 export interface SwarmOptions {
-  /** 32 bytes, the secret of this peer: a process that has them has its identity. */
+  /** This peer's secret key, 32 bytes. Any process that has it can use this peer's identity. */
   readonly identitySeed: Uint8Array
   /** Multiaddrs to listen on. */
   readonly listen: readonly string[]
-  /** Multiaddrs to tell others instead of those listened on, without peer id; empty: those listened on. */
+  /** Multiaddrs, without a peer id, to advertise instead of the listening addresses. If empty, the listening addresses are advertised. */
   readonly announce: readonly string[]
-  /** Find peers of the same run on the local network, and be found. */
+  /** Use multicast DNS to find peers of the same run on the local network, and to be found by them. */
   readonly mdns: boolean
-  /** Keep places for peers behind NAT, and pass their control messages on. */
+  /** Act as a relay: accept reservations from peers behind NAT, and forward their control messages. */
   readonly relay?: boolean
   /** Ask the router to open our port. */
   readonly upnp?: boolean
-  /** The key of a private swarm (32 bytes): peers without it cannot speak to this one, nor it to them. null: no private swarm. */
+  /** The 32-byte key of a private swarm, whose peers can connect only to peers with the same key. Null if the swarm is not private. */
   readonly swarmKey?: Uint8Array | null
-  /** Browsers come to the same port; null or absent: they are turned away. */
+  /** Handles browsers that connect to the libp2p port. If null or absent, they are refused. */
   readonly web?: WebDoor | null
-  /** How a peer that nobody can dial comes to connections with others like it; null or absent: it can be dialled. */
+  /** Creates WebRTC links for a peer that cannot be dialled, such as a browser tab. Null or absent for a peer that can be dialled. */
   readonly lines?: Lines | null
-  /** Whether to let a peer in; asked for every connection and every author. All are let in when absent. */
+  /**
+   * Whether to admit a peer. It is called for every connection and for the author of every gossip message. If absent, all peers are
+   * admitted.
+   */
   readonly admits?: (peer: PeerId) => boolean
   readonly clock: Clock
   readonly random: Random
   readonly log: Log
 }
 
-/** `start` of it throws GrapevineError `address_in_use` or `cannot_listen` besides what the port names. */
+/** In addition to the errors that the port documents, the network's `start` throws `address_in_use` or `cannot_listen`. */
 export function createSwarm(options: SwarmOptions): Network {
   return new Swarm(options)
 }
@@ -308,7 +312,7 @@ class Swarm implements Network {
     try {
       await this.#introductions.introduce(this.#meeting(this.#context()), peer)
     } catch (error) {
-      // It has gone, or is told by others.
+      // The peer has left, or will learn addresses from other peers, so the failure is harmless.
       this.#options.log.debug('not introduced', { peer, reason: messageOf(error) })
     }
   }

@@ -1,4 +1,4 @@
-/** The libp2p identity of a peer: the Ed25519 key that a 32-byte seed gives (RFC 8032), and the peer id that names its public half. */
+/** A peer's libp2p identity: the Ed25519 key derived from a 32-byte seed (RFC 8032), and the peer id derived from its public key. */
 import { createPrivateKey, createPublicKey } from 'node:crypto'
 import { privateKeyFromRaw } from '@libp2p/crypto/keys'
 import type { Ed25519PrivateKey } from '@libp2p/interface'
@@ -11,7 +11,7 @@ const SEED_BYTES = 32
 /** The public key is the end of the SubjectPublicKeyInfo that Node exports. */
 const PUBLIC_KEY_BYTES = 32
 
-/** libp2p's own way from a seed to a key is asynchronous; the identity must be known before anything starts. */
+/** Derives the key synchronously, because the peer id is needed before anything starts. libp2p's own function for this is asynchronous. */
 export function keyFromSeed(seed: Uint8Array): Ed25519PrivateKey {
   if (seed.length !== SEED_BYTES) throw new RangeError(`an identity seed has ${SEED_BYTES} bytes, not ${seed.length}`)
   const privateKey = createPrivateKey({ key: Buffer.concat([PKCS8_PREFIX, seed]), format: 'der', type: 'pkcs8' })

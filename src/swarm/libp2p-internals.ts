@@ -1,6 +1,6 @@
 /**
- * Everything that Grapevine uses of libp2p beyond its public interfaces, and every cast that leads there. The compiler cannot see an upgrade break these;
- * test/swarm/libp2p-internals.test.ts looks at each on running nodes. Loads nothing, so that a browser tab uses it too.
+ * All uses of libp2p's non-public internals, and the casts that reach them. The compiler cannot detect an upgrade that breaks them, so
+ * test/swarm/libp2p-internals.test.ts checks each one on running nodes. This module imports only types, so browser tabs can use it too.
  */
 import type { Server, Socket } from 'node:net'
 import type { GossipSub, Message, PublishResult } from '@chainsafe/libp2p-gossipsub'
@@ -19,8 +19,8 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 import type { PeerId } from '../ports/network.ts'
 
 /**
- * The transport manager, which hands options on to the transport: `onSocket` is for ours, and `line` for that of browsers, where one of the two sides
- * that dial is no `initiator` of the handshake.
+ * libp2p's transport manager, which passes dial options through to the transport. `onSocket` is for our TCP transport, and `line` (a WebRTC
+ * link) for the browser's. When both sides dial, one of them sets `initiator` to false and answers the handshake.
  */
 export interface Dials {
   dial(address: Multiaddr, options: DialOptions): Promise<Connection>
@@ -37,7 +37,9 @@ export function dialsOf(components: { readonly transportManager: unknown }): Dia
   return components.transportManager as Dials
 }
 
-/** A timer that libp2p forgets when it stops: the next update of its stored addresses, a second after a listener closed. */
+/**
+ * Access to a timer that libp2p fails to cancel when it stops. The timer updates the stored addresses one second after a listener closes.
+ */
 export interface Leftovers {
   readonly addressManager: { readonly _updatePeerStoreAddresses: { stop(): void } }
 }
@@ -46,7 +48,7 @@ export function leftoversOf({ addressManager }: { readonly addressManager: unkno
   return { addressManager } as Leftovers
 }
 
-/** What lies under a direct connection. */
+/** The socket and the multiplexer underneath a direct connection. */
 export function linkOf(connection: Connection): { readonly maConn: SocketConnection; readonly muxer: { ping(): Promise<number> } } {
   return connection as never
 }
@@ -61,12 +63,12 @@ export function socketConnectionOf(connection: MultiaddrConnection): SocketConne
   return connection as never
 }
 
-/** The multiplexer reads the direction when the connection is upgraded. */
+/** Marks a dialled connection as inbound. The multiplexer reads the direction when the connection is upgraded. */
 export function makeInbound(connection: MultiaddrConnection): void {
   Object.assign(connection, { direction: 'inbound' })
 }
 
-/** Of a TCP listener. */
+/** The Node server behind a libp2p TCP listener. */
 export function serverOf(listener: Listener): Server {
   return (listener as unknown as { readonly server: Server }).server
 }
@@ -78,14 +80,14 @@ export function connectingOf(
   return transport as never
 }
 
-/** What `_connect` opened. */
+/** The WebSocket that the transport's `_connect` opened for this connection. */
 export function webSocketOf(connection: MultiaddrConnection): WebSocket {
   return (connection as unknown as { readonly websocket: WebSocket }).websocket
 }
 
 export type Bytes = StreamMessageEvent['data']
 
-/** A connection that Noise has secured. Messages come one at a time. */
+/** The internals of a connection encrypted by Noise. `decrypt` is called with one Noise message at a time. */
 interface Cipher {
   readonly handshake: { decrypt(message: Bytes): Bytes }
   readonly decoder: { lengthDecoder: (bytes: Bytes) => number }
@@ -97,7 +99,7 @@ export function cipherOf(connection: MessageStream): Cipher {
   return connection as never
 }
 
-/** yamux's muxer takes bytes through `onData`; what that throws ends the connection. */
+/** The internals of the yamux multiplexer. It receives bytes through `onData`, and an exception thrown there closes the connection. */
 interface Yamux extends StreamMuxer {
   onData(bytes: Uint8Array | Iterable<Uint8Array>): void
   _newStream(...details: readonly unknown[]): YamuxStream
@@ -107,31 +109,33 @@ export function yamuxOf(muxer: StreamMuxer): Yamux {
   return muxer as Yamux
 }
 
-/** yamux's state of a stream that both sides know. Before it, window updates carry the flags that open the stream. */
+/**
+ * The yamux state of a stream that both sides have acknowledged. In earlier states, window updates carry the flags that open the stream.
+ */
 export const ESTABLISHED = 3
 
 /** The receiving side of a stream of yamux. */
 export interface YamuxStream {
   readonly state: number
-  /** Bytes that the other side may send in all, and of them those that are left. */
+  /** The size of the receive window in bytes. `recvWindowCapacity` is how much of it the sender has not yet used. */
   readonly recvWindow: number
   readonly recvWindowCapacity: number
   sendWindowUpdate(): void
   abort(error: Error): void
 }
 
-/** And its sending side. */
+/** The sending side of a yamux stream. */
 export interface SendingStream {
   readonly writeBufferLength: number
-  /** Bytes that the other side has room for: all that it gave, less what was sent and it has not taken in. */
+  /** The bytes that the receiver still has room for: its window, minus what was sent but not yet acknowledged. */
   readonly sendWindowCapacity: number
-  /** Milliseconds; negative before the first ping. */
+  /** The round-trip time in milliseconds. It is negative before the first ping. */
   getRTT(): number
-  /** The other side has room for more. */
+  /** Called when the receiver grants more window space. */
   handleWindowUpdate(frame: unknown): void
 }
 
-/** How gossipsub sends. */
+/** The private members through which gossipsub sends. */
 export interface Sending {
   readonly heartbeatTicks: number
   readonly streamsOutbound: ReadonlyMap<PeerId, { readonly rawStream: SendingStream }>
@@ -143,7 +147,7 @@ export interface Sending {
   doEmitGossip(topic: string, neighbours: ReadonlySet<PeerId>, ids: Uint8Array[]): void
 }
 
-/** A frame of gossipsub, as far as it is written or read here. */
+/** The fields of a gossipsub RPC frame that Grapevine reads or writes. */
 export interface Frame {
   readonly subscriptions: readonly []
   readonly messages: readonly { readonly data?: Uint8Array }[]
@@ -152,7 +156,10 @@ export interface Frame {
   }
 }
 
-/** Gossipsub with the options of one publication, parameters of topics that are learned later, and the timer of its next heartbeat. */
+/**
+ * Gossipsub with the private members that we use: per-message publish options, score parameters of topics added after the start, and the
+ * heartbeat timer.
+ */
 export interface Gossiping extends Omit<GossipSub, 'publish'>, Sending {
   readonly mesh: ReadonlyMap<string, ReadonlySet<string>>
   readonly msgIdFn: (message: Message) => Uint8Array | Promise<Uint8Array>

@@ -1,14 +1,23 @@
-/** Limits of the network port over libp2p: each with its unit and the reason for its value. No default of a library is left where a bound matters. */
+/**
+ * Limits of the libp2p network, each with its unit and the reason for its value. Every bound that matters is set here, and not left to a
+ * library's default.
+ */
 
 // Connections
 
-/** Open connections. A peer keeps far fewer (links/limits.ts); a crowd that joins at once has its place until its peers know others. */
+/**
+ * The most open connections. A peer normally keeps far fewer (links/limits.ts); the rest is for many peers that join at once and know no
+ * other peer yet.
+ */
 export const MAX_CONNECTIONS = 64
 
-/** Connections beyond that, which are let in and make others end: whoever comes when we are full is no worse off than the first. */
+/**
+ * Extra connections that are accepted beyond MAX_CONNECTIONS, after which others are closed. A peer that arrives when we are full can thus
+ * still join.
+ */
 export const MAX_EXCESS_CONNECTIONS = 16
 
-/** Inbound connections accepted per second from one host. libp2p's 5 refuses most of a swarm that starts on one machine. */
+/** Inbound connections accepted per second from one host. libp2p's default of 5 would refuse most of a swarm that starts on one machine. */
 export const INBOUND_CONNECTIONS_PER_SECOND = 64
 
 /** Inbound connections that have not finished their handshake: as many as may arrive in one second. */
@@ -17,132 +26,169 @@ export const MAX_PENDING_INBOUND = 64
 /** Sockets the kernel keeps waiting for us to accept: two bursts of a whole swarm. */
 export const LISTEN_BACKLOG = 128
 
-/** Dials at once, and waiting behind them. Handshakes cost CPU on the main thread; a swarm has at most MAX_CONNECTIONS worth dialling. */
+/**
+ * The most concurrent dials, and the most queued ones. Handshakes cost CPU time on the main thread, and at most MAX_CONNECTIONS dials are
+ * useful.
+ */
 export const MAX_PARALLEL_DIALS = 16
 export const MAX_QUEUED_DIALS = 128
 
-/** Addresses tried for one peer, and remembered of what it announces: a few interfaces in two address families. */
+/** The most addresses that are stored and tried for one peer: enough for a few interfaces with IPv4 and IPv6. */
 export const MAX_ADDRESSES_PER_PEER = 16
 
-/** Milliseconds until a dial has a socket, an encrypted channel and a multiplexer. Together with identify it stays below the 10 s a person waits. */
+/**
+ * Milliseconds for a dial to set up its socket, encryption and multiplexer. Together with identify, this stays below the 10 s that a user
+ * will wait.
+ */
 export const DIAL_TIMEOUT_MS = 5_000
 
-/** Milliseconds that one address of a peer has to itself before the next is tried beside it. [RFC 8305, section 5] */
+/** Milliseconds that a dial to one of a peer's addresses runs alone before the next address is tried in parallel. [RFC 8305, section 5] */
 export const HEAD_START_MS = 250
 
-/** The library's own limit on the same, in milliseconds, which also counts what our event loop stood still: it must not come first. */
+/**
+ * libp2p's own dial timeout, in milliseconds. Unlike DIAL_TIMEOUT_MS it keeps counting while our event loop is stalled, so it is set high
+ * enough not to fire first.
+ */
 export const DIAL_BACKSTOP_MS = 15_000
 
 /**
- * Milliseconds for a second look at an address that told libp2p nothing. A program that speaks another protocol has answered after one round trip.
+ * Milliseconds for probing an address after a dial failed without a clear cause. A program with another protocol replies within one round
+ * trip.
  */
 export const PROBE_TIMEOUT_MS = 1_000
 
-/** Handshakes begun with a peer that speaks libp2p and hangs up before the end: a moment later it may have time. */
+/** How many times to dial a libp2p peer that disconnects during the handshake. It may only be busy for a moment. */
 export const DIAL_ATTEMPTS = 3
 
-/** Milliseconds for the exchange of agent versions after that. */
+/** Milliseconds for exchanging agent versions (identify) on a new connection. */
 export const IDENTIFY_TIMEOUT_MS = 4_000
 
-/** Milliseconds after which a peer that hangs up did so because it had not heard our identity in time. A refusal takes one round trip. */
+/**
+ * If a peer disconnects after at least this many milliseconds of identify, it timed out waiting for our identity. A deliberate refusal
+ * takes only one round trip.
+ */
 export const IDENTIFY_LATE_MS = 3_000
 
 /**
- * Milliseconds that a connection gets to answer when another process comes with its peer's identity. Without this a machine that lost its power and
- * is back would wait for PING_TIMEOUT_MS and more. The newcomer's first request waits as long, which is below its 5 s.
+ * Milliseconds that an existing connection has to respond when another process connects with the same peer id. Without this check, a
+ * machine that restarts after a power cut would have to wait until its old connection timed out. The new process's first request is delayed
+ * by this long, which is within that request's 5 s timeout.
  */
 export const TWIN_ANSWER_MS = 3_000
 
-/** Milliseconds for an inbound handshake, and for agreeing on the protocol of one stream. Slower ones hold a slot of the above. */
+/**
+ * Milliseconds for an inbound handshake, and for negotiating a stream's protocol. A slow handshake occupies one of the MAX_PENDING_INBOUND
+ * slots.
+ */
 export const HANDSHAKE_TIMEOUT_MS = 5_000
 
-/** Milliseconds a connection gets to say goodbye. All close at once; stopping must end within 1 s. */
+/** Milliseconds for a connection to close gracefully. All connections close in parallel, and stopping must finish within 1 s. */
 export const CLOSE_TIMEOUT_MS = 300
 
-/** Milliseconds of silence after which a socket is dead, whatever else is known of it: longer than a peer may stand still (links/limits.ts). */
+/**
+ * Milliseconds of inactivity after which a socket is always closed. This is longer than a stalled peer is tolerated (STILL_LOOKS in
+ * links/limits.ts).
+ */
 export const SOCKET_SILENCE_MS = 120_000
 
-/** Pings of one connection that wait for an answer: released peers send one every 10 s, and we may stand still for a minute. */
+/** The most unanswered inbound pings on one connection. Older versions send one every 10 s, and this process may stall for a minute. */
 export const MAX_PINGS = 8
 
 // Streams
 
-/** Streams of one connection in each direction: two of gossip, identify, ping, and MAX_REQUESTS_PER_PEER of each of two request protocols, with room. */
+/**
+ * The most streams per connection in each direction: two for gossip, one each for identify and ping, MAX_REQUESTS_PER_PEER for each of two
+ * busy request protocols, and some spare.
+ */
 export const MAX_STREAMS = 64
 
-/** Streams that arrive before their connection is ready to look at them. */
+/** The most streams that may arrive before their connection is ready to handle them. */
 export const MAX_EARLY_STREAMS = 10
 
-/** Request streams of one protocol on one connection, in each direction: a body is pulled in a few ranges at a time. */
+/** The most concurrent requests per protocol, connection and direction. A download fetches only a few ranges at a time. */
 export const MAX_REQUESTS_PER_PEER = 16
 
-/** Gossip streams of one connection in each direction: one, and the next while the last closes. */
+/** The most gossip streams per connection in each direction: the current one, and its replacement while it closes. */
 export const MAX_GOSSIP_STREAMS = 2
 
-/** First receive window of a stream, in bytes. Not negotiated: every peer must use the same, and yamux's specification says 256 KiB. */
+/**
+ * A stream's initial receive window, in bytes. It is not negotiated, so every peer must use the same value. The yamux specification says
+ * 256 KiB.
+ */
 export const STREAM_WINDOW_BYTES = 262_144
 
 /** Largest receive window of a stream, in bytes: one gossip message. yamux would grow it to 16 MiB. */
 export const MAX_STREAM_WINDOW_BYTES = 1_048_576
 
-/** Unread bytes of one stream before it is reset: one full window, twice. */
+/** The most unread bytes on one stream before it is reset: twice the largest window. */
 export const MAX_READ_BUFFER_BYTES = 2_097_152
 
-/** Unsent bytes of one request stream before it is reset. Writers wait for room after every REQUEST_PIECE_BYTES, so only a fault gets here. */
+/**
+ * The most unsent bytes on one request stream before it is reset. Writers respect backpressure after every REQUEST_PIECE_BYTES, so only a
+ * bug reaches this limit.
+ */
 export const MAX_WRITE_BUFFER_BYTES = 2_097_152
 
-/** Milliseconds between keep-alives of the multiplexer; its first gives the round trip that windows grow by. */
+/** Milliseconds between the multiplexer's keep-alive pings. The first ping measures the round trip that yamux uses to grow its windows. */
 export const KEEP_ALIVE_MS = 30_000
 
-/** An identify message, in bytes: a key, a signed record, and the addresses and protocols of one peer. */
+/** The largest identify message, in bytes. It holds a key, a signed record, and one peer's addresses and protocols. */
 export const MAX_IDENTIFY_BYTES = 8_192
 
 /**
- * Bytes of buffers that encryption leaves behind before the young garbage is collected, about a millisecond's work. What outlives two such collections
- * counts as old and is freed only with the whole heap: with 6 MiB three exchanges of 4 MB among 8 peers took each 0.22 s of processor time, with this 0.20 s
- * and with 40 MiB 0.21 s, where heaps may grow (util/garbage.ts; medians of two runs of 12).
+ * Bytes of discarded encryption buffers after which a young-generation garbage collection is triggered, which takes about a millisecond. A
+ * buffer that survives two such collections is promoted, and only a full collection frees it, so a low threshold also has a cost. Three
+ * exchanges of 4 MB among 8 peers took 0.22 s of CPU time each with 6 MiB, 0.20 s with this value, and 0.21 s with 40 MiB (medians of two
+ * runs of 12, with heap growth allowed; see util/garbage.ts).
  */
 export const ENCRYPTION_GARBAGE_BYTES = 16_777_216
 
 // Requests
 
 /**
- * Bytes handed to a stream at once; then its answer on room is heeded. With the multiplexer's header of 12 bytes they fill two messages of noise:
- * one byte more would cost a third. Half of the first window, so that the next piece is on its way while one is taken in.
+ * Bytes written to a stream before checking for backpressure. With the multiplexer's 12-byte header they exactly fill two Noise messages;
+ * one more byte would need a third. This is half of the initial window, so the next piece can be in flight while the receiver reads one.
  */
 export const REQUEST_PIECE_BYTES = 2 * 65_519 - 12
 
-/** Milliseconds until the first byte of a body, after which a request has failed; then it must make progress. Lodestar allows 5 s. */
+/** Milliseconds to wait for the first byte of a request or response. After that, it must keep making progress. Lodestar also allows 5 s. */
 export const FIRST_BYTE_TIMEOUT_MS = 5_000
 
-/** Slices a deadline is counted in: time in which our own event loop stood still costs the other side at most one of them. */
+/** The number of consecutive timers that a deadline is divided into. A stall of our own event loop then uses up at most one of them. */
 export const DEADLINE_SLICES = 10
 
 // Gossip
 
-/** One gossip message, in bytes, whatever a topic allows: parameters inline in gossip end here. */
+/** The largest gossip message in bytes, whatever its topic allows. Larger parameter frames cannot be gossiped. */
 export const MAX_GOSSIP_MESSAGE_BYTES = 1_048_576
 
 /**
- * One gossip frame, in bytes. It can bundle several messages (an answer to IWANT), and a frame over the receiver's limit costs the link; the
- * sender's encoder refuses frames over 4 MiB, so with exactly that limit no honest neighbour is ever over it. Single messages are held to
- * their topic's limit afterwards.
+ * The largest gossipsub RPC frame, in bytes. A frame can bundle several messages (in reply to IWANT), and a frame over the receiver's limit
+ * closes the stream. The sender's encoder rejects frames over 4 MiB, so an honest neighbour never exceeds this limit. Each message is
+ * checked against its topic's limit afterwards.
  */
 export const MAX_GOSSIP_FRAME_BYTES = 4_194_304
 
 /** Unsent gossip for one neighbour, in bytes, before its stream is given up and repaired: two of the largest frames. */
 export const MAX_GOSSIP_BACKLOG_BYTES = 8_388_608
 
-/** Messages up to so many bytes are no snapshots but beacons and the like, which wait for nothing. Control messages on the way are fewer. */
+/**
+ * Messages up to this many bytes, such as heartbeats, are not treated as snapshots and are sent without pacing. Control messages in flight
+ * total less than this.
+ */
 export const SMALL_MESSAGE_BYTES = 2_048
 
-/** Of these, bytes that may wait at one neighbour before it gets no more: the beacons of some 30 peers. What it missed has newer ones behind it. */
+/**
+ * The bytes of small messages that may be in flight to one neighbour before it is skipped: the heartbeats of about 30 peers. Newer
+ * heartbeats replace the ones that it misses.
+ */
 export const OUTBOX_BACKLOG_BYTES = 32_768
 
 /**
- * A copy of a snapshot is late when its neighbour has not taken it in after so many round trips of an empty line and so many milliseconds. On a line of
- * 1 Mbit/s one of CartPole takes 300 ms. A line is slow when half of the last OUTBOX_MEMORY copies were late; then nothing follows a late one.
- * Elsewhere it takes OUTBOX_LATE_COPIES: both event loops may be busy.
+ * A copy of a snapshot is late if the neighbour has not acknowledged it within OUTBOX_ROUND_TRIPS idle round trips plus OUTBOX_GRACE_MS.
+ * For scale, a CartPole snapshot takes 300 ms at 1 Mbit/s. A link is slow if half of the last OUTBOX_MEMORY copies were late, and one late
+ * copy then stops further ones. Other links tolerate more, because either event loop may just be busy: they stop at OUTBOX_LATE_COPIES late
+ * copies.
  */
 export const OUTBOX_ROUND_TRIPS = 1.5
 export const OUTBOX_GRACE_MS = 150
@@ -150,18 +196,19 @@ export const OUTBOX_MEMORY = 8
 export const OUTBOX_LATE_COPIES = 3
 
 /**
- * A copy that takes longer than this, and than so many times what the last took that arrived, is held up by its neighbour and not by our own line.
- * The first copies of all have OUTBOX_PATIENCE_MS in place of the latter.
+ * A delay is blamed on a stalled neighbour, and not on our uplink, if the copy has taken longer than both OUTBOX_STILL_MS and
+ * OUTBOX_STILL_TIMES the latest delivery time. Before any copy has arrived, that delivery time is assumed to be OUTBOX_PATIENCE_MS.
  */
 export const OUTBOX_STILL_MS = 1_000
 export const OUTBOX_STILL_TIMES = 4
 export const OUTBOX_PATIENCE_MS = 2_500
 
 /**
- * A neighbour that takes longer than OUTBOX_SHARED_MS for a copy has a line that several peers may share. It then rests for OUTBOX_REST times the time that was
- * lost against the second quickest of the last OUTBOX_LONG_MEMORY copies (at most OUTBOX_MOST_SHARERS times as long), and for the share OUTBOX_PROBE of the time
- * in any case: a line shows how quick it is only while few send. Simulated with 8 senders and 1 Mbit/s, copies take 0.9 s in place of 2.4 s, and the line
- * is used for nine tenths of the time.
+ * If a copy takes longer than OUTBOX_SHARED_MS, several senders may be sharing the neighbour's link, and this peer pauses sending to it.
+ * The number of senders is estimated as the delivery time divided by the second-fastest of the last OUTBOX_LONG_MEMORY deliveries, and is
+ * at most OUTBOX_MOST_SHARERS. The mean pause is (OUTBOX_PROBE + OUTBOX_REST (senders - 1)) times the delivery time. OUTBOX_PROBE ensures
+ * some pause in any case, because a link's true speed shows only while few peers send. In a simulation with 8 senders and 1 Mbit/s, copies
+ * take 0.9 s instead of 2.4 s, and the link is busy 90 % of the time.
  */
 export const OUTBOX_SHARED_MS = 500
 export const OUTBOX_REST = 2
@@ -170,25 +217,34 @@ export const OUTBOX_LONG_MEMORY = 32
 export const OUTBOX_MOST_SHARERS = 4
 
 /**
- * Bytes of snapshots a millisecond for all browser tabs that are connected, each with the same share: tabs of a class share one wireless line, of which
- * this is 32 Mbit/s. A few tabs get every snapshot.
+ * Snapshot bytes per millisecond (32 Mbit/s) that all connected browser tabs share equally, because the tabs in a classroom share one
+ * wireless link. If there are only a few tabs, each gets every snapshot.
  */
 export const TABS_BYTES_PER_MS = 4_000
 
-/** Milliseconds over which is measured how much of what there was to send was sent. */
+/** Milliseconds over which the bytes sent are compared with the bytes that were due. */
 export const LOAD_WINDOW_MS = 60_000
 
-/** Milliseconds between two heartbeats: the longest that a new neighbour waits for its place in the mesh. libp2p's 1 s, halved: swarms are small. */
+/**
+ * Milliseconds between gossipsub heartbeats, which is the longest that a new neighbour waits to join the mesh. It is half of libp2p's
+ * default, which small swarms can afford.
+ */
 export const HEARTBEAT_MS = 500
 
-/** Heartbeats for which messages are kept for neighbours that missed them, and announced to them: 3 s and 2 s. The next snapshot makes older ones worthless. */
+/**
+ * For how many gossipsub heartbeats a message is kept for neighbours that missed it (3 s), and announced to them (2 s). Both are short
+ * because the next snapshot makes older ones useless.
+ */
 export const HISTORY_HEARTBEATS = 6
 export const HISTORY_GOSSIP_HEARTBEATS = 4
 
 /** Milliseconds for which a message counts as seen: the specification's 2 minutes. */
 export const SEEN_MS = 120_000
 
-/** Neighbours in a topic's mesh: aimed at, fewest, most; kept by score, dialled by ourselves; told of messages lazily. The specification's values. */
+/**
+ * The gossipsub mesh sizes D (target), D_lo, D_hi, D_score (kept for their score), D_out (outbound connections) and D_lazy (peers that get
+ * announcements). The values are the specification's.
+ */
 export const MESH_DEGREE = 6
 export const MESH_DEGREE_LOW = 4
 export const MESH_DEGREE_HIGH = 12
@@ -197,44 +253,56 @@ export const MESH_DEGREE_OUTBOUND = 2
 export const MESH_DEGREE_LAZY = 6
 
 /**
- * Messages up to this many bytes go from their author to every neighbour: beacons and the snapshots of small networks. Among peers that are all
- * connected each is sent once to each; over the mesh every peer would get, and send, three copies. Larger ones go to the mesh (filled up to
- * MESH_DEGREE from the other subscribers), which forwards them: 64 copies of a large snapshot are too many for their author.
+ * Messages up to this many bytes (heartbeats, and snapshots of small networks) go from their author directly to every neighbour. Among
+ * fully connected peers, each then gets one copy; over the mesh, each would receive and send three. Larger messages go to the mesh, filled
+ * up to MESH_DEGREE with other subscribers, and are forwarded from there, because an author cannot send 64 copies of a large snapshot.
  */
 export const FLOOD_MESSAGE_BYTES = 65_536
 
-/** Subscribers up to which larger messages, too, go to every neighbour: an author then sends 12 copies of a snapshot, and no peer forwards any. */
+/**
+ * With up to this many subscribers, large messages also go directly to every neighbour. The author sends at most 12 copies, and no peer
+ * needs to forward any.
+ */
 export const FLOOD_SUBSCRIBERS = 12
 
 /**
- * Milliseconds for which a message over FLOOD_MESSAGE_BYTES is held back before it is forwarded (not before it is delivered), so that neighbours
- * which have it already can say so (IDONTWANT).
+ * Milliseconds by which the forwarding of a message over FLOOD_MESSAGE_BYTES is delayed, so that neighbours that already have it can say so
+ * (IDONTWANT). Local delivery is not delayed.
  */
 export const FORWARD_HOLD_MS = 50
 
 /**
- * The same for smaller messages, which neighbours are told of every DISCLAIM_MS: they are held at least that long, and DISCLAIM_WAY_MS for the
- * word to arrive. It makes them late only for peers that have no link to the author.
- * Of 8 connected peers that learn CartPole, each takes in 65 frames of gossipsub a second; with the mesh, and a word to every neighbour for each
- * snapshot, it takes 190.
+ * For messages up to FLOOD_MESSAGE_BYTES, IDONTWANT is sent in batches every DISCLAIM_MS. Forwarding is delayed by at least that long, plus
+ * DISCLAIM_WAY_MS for the neighbours' batches to arrive. The delay affects only peers without a direct connection to the author.
+ * With 8 connected peers learning CartPole, each receives 65 gossipsub frames a second. Using the mesh, with one IDONTWANT per snapshot and
+ * neighbour, it would receive 190.
  */
 export const DISCLAIM_MS = 200
 export const DISCLAIM_WAY_MS = 100
 
 /**
- * The same for beacons where so many neighbours subscribe to them, as every peer of a larger swarm has: with DISCLAIM_MS the words about ten beacons a
- * second are twice as many packets as the beacons. Twice this time must be less than HISTORY_HEARTBEATS, for which such a word is remembered.
+ * Replaces DISCLAIM_MS on a heartbeat topic with at least CROWDED_SUBSCRIBERS neighbours, as in any larger swarm. With DISCLAIM_MS, ten
+ * heartbeats a second would cause twice that many IDONTWANT packets. Twice this interval must be shorter than the HISTORY_HEARTBEATS for
+ * which gossipsub remembers an IDONTWANT.
  */
 export const CROWDED_DISCLAIM_MS = 1_000
 export const CROWDED_SUBSCRIBERS = 8
 
-/** Milliseconds in which an announced message must come once it is asked for: the specification's 3 s, and the time that we hold it back ourselves. */
+/**
+ * Milliseconds within which an announced message must arrive after we request it: the specification's 3 s, plus our own forwarding delay.
+ */
 export const FETCH_MS = 3_000 + 2 * CROWDED_DISCLAIM_MS
 
-/** Subscriptions of one neighbour that are remembered, in bytes; each costs its name and 1 KiB. A peer has three topics; 64 KiB is room for about 50. */
+/**
+ * The memory for one neighbour's subscriptions, in bytes. Each costs its topic name plus 1 KiB, so there is room for about 50. A peer uses
+ * only a handful.
+ */
 export const MAX_SUBSCRIPTION_BYTES = 65_536
 
-/** Entries decoded of one gossip frame: subscriptions, messages, control messages of a kind, message ids in each, peers. */
+/**
+ * The most entries decoded from one gossipsub frame: subscriptions, messages, control messages of each kind, message ids in each of those,
+ * and peers.
+ */
 export const MAX_FRAME_SUBSCRIPTIONS = 64
 export const MAX_FRAME_MESSAGES = 1_024
 export const MAX_FRAME_CONTROLS = 64
@@ -242,9 +310,10 @@ export const MAX_FRAME_MESSAGE_IDS = 1_024
 export const MAX_FRAME_PEERS = 0
 
 /**
- * Scores. Nothing raises a score; a message that the topic's validator rejects, or with a broken signature, lowers its sender's: n of them cost
- * REJECT_WEIGHT * n^2, and n falls by REJECT_DECAY a second (half-life 34 s). One is enough to lose the place in the mesh, two to lose our
- * publications' copies and gossip about messages, three to be ignored.
+ * Gossipsub peer scores. Nothing raises a score. A message that has a bad signature, or that its topic's validator rejects, lowers the
+ * score of the neighbour that sent it. n such messages cost REJECT_WEIGHT * n^2, and n is multiplied by REJECT_DECAY every second (a
+ * half-life of 34 s). One removes the neighbour from the mesh, two stop our publications and announcements to it, and after three we ignore
+ * it.
  */
 export const REJECT_WEIGHT = -10
 export const REJECT_DECAY = 0.98
@@ -252,21 +321,27 @@ export const GOSSIP_THRESHOLD = -10
 export const PUBLISH_THRESHOLD = -30
 export const GRAYLIST_THRESHOLD = -80
 
-/** Slips of a neighbour's protocol (a graft that crossed a prune, an announced message that never came) that are forgiven before they cost score. */
+/**
+ * How many protocol violations by a neighbour are tolerated before they lower its score. Examples are a GRAFT that crossed our PRUNE, and
+ * an announced message that never arrived.
+ */
 export const FORGIVEN_SLIPS = 6
 
 /** Milliseconds for which the score of a peer that left is kept. */
 export const SCORE_MEMORY_MS = 600_000
 
-// Relays. What a relayed connection may carry is control only; parameters never travel over one.
+// Relays. A relayed connection carries only control messages, never parameters.
 
-/** Peers that a relay keeps a place for: half of its connections. */
+/** The most reservations that a relay accepts: half of its connections. */
 export const MAX_RESERVATIONS = 32
 
-/** Milliseconds that a place is kept without being asked for again: an hour, as others do. */
+/** Milliseconds for which a relay reservation lasts without renewal: an hour, as in other implementations. */
 export const RESERVATION_MS = 3_600_000
 
-/** Bytes and milliseconds of one relayed connection, both directions together: the values of libp2p's relays. Beacons take two thirds of it. */
+/**
+ * The most bytes (both directions together) and milliseconds of one relayed connection. These are libp2p's defaults. Heartbeats use two
+ * thirds of the bytes.
+ */
 export const MAX_CIRCUIT_BYTES = 131_072
 export const MAX_CIRCUIT_MS = 120_000
 
@@ -274,42 +349,57 @@ export const MAX_CIRCUIT_MS = 120_000
 export const MAX_CIRCUITS_PER_PEER = 4
 export const MAX_CIRCUITS_PER_RELAY = 16
 
-/** Places on relays that a peer behind NAT asks for: one, and another for when that one leaves. */
+/** The number of relay reservations that a peer behind NAT makes: one, and a spare in case that relay leaves. */
 export const RELAYS_WANTED = 2
 
-/** Milliseconds without a word on whether we can be reached, after which relays are asked anyway. */
+/** If this peer still does not know after this many milliseconds whether it is reachable, it asks for relay reservations anyway. */
 export const RELAY_PATIENCE_MS = 10_000
 
-/** Addresses of a peer met through a relay that are tried at once for a direct connection. */
+/** The most addresses that are tried for a new direct connection to a peer whose current connection is relayed or silent. */
 export const MAX_UPGRADE_ADDRESSES = 4
 
-/** Holes are punched in so many rounds of at most so many milliseconds each. [DCUtR specification] */
+/** The number of hole-punching attempts, and the milliseconds for each. [DCUtR specification] */
 export const PUNCH_ROUNDS = 3
 export const PUNCH_ROUND_MS = 5_000
 
-/** Addresses under which others saw our dials, newest first, that are given to a peer that is to punch a hole: a NAT or two. */
+/**
+ * The most external addresses of this peer, as observed by peers that it dialled, that it offers for hole punching. This is enough for one
+ * or two NATs.
+ */
 export const MAX_OBSERVED = 4
 
-/** Ports that a peer asks others to dial back, milliseconds that they take for all of them, and between two questions to others. */
+/**
+ * The reachability check (dial-back): the most ports in one request, the milliseconds for dialling all of them, and the milliseconds
+ * between requests.
+ */
 export const MAX_DIAL_BACK_PORTS = 4
 export const DIAL_BACK_TIMEOUT_MS = 4_000
 export const DIAL_BACK_AGAIN_MS = 60_000
 
-/** Dial-backs for one peer, and for all: each is a handshake. */
+/** Rate limits for dial-backs, per peer and in total. Each dial-back costs a handshake. */
 export const DIAL_BACK_RATE = { perSecond: 1 / 30, burst: 2 }
 export const TOTAL_DIAL_BACK_RATE = { perSecond: 1, burst: 8 }
 
-// Rates. Units per second on average, and at once.
+// Rate limits. `perSecond` is the sustained rate, and `burst` is how many are allowed at once.
 
-/** Streams that a connection may open. An honest downloader, shaped by REQUEST_RATE, opens at most 400 a second; more end the connection. */
+/**
+ * New streams on one connection; exceeding the rate closes the connection. An honest downloader, throttled by REQUEST_RATE, opens at most
+ * 400 a second.
+ */
 export const STREAM_RATE = { perSecond: 1_000, burst: 2_000 }
 
-/** yamux pings on a connection. Honest ones come every KEEP_ALIVE_MS; each costs an answer. */
+/** yamux pings on one connection. Each costs a reply, and an honest peer sends at most about one a second (links/silence.ts). */
 export const PING_RATE = { perSecond: 2, burst: 20 }
 
-/** Requests of one peer, and of all: each costs about 1 ms of the main thread. What comes sooner waits its turn: 400 ranges a second are 25 MiB. */
+/**
+ * Requests from one peer, and from all peers together. Each costs about 1 ms on the main thread. Excess requests are delayed. 400 ranges a
+ * second are 25 MiB/s.
+ */
 export const REQUEST_RATE = { perSecond: 400, burst: 800 }
 export const TOTAL_REQUEST_RATE = { perSecond: 800, burst: 1_600 }
 
-/** Milliseconds that a request may wait for its turn; beyond, it is refused. Below FIRST_BYTE_TIMEOUT_MS, so that the asker is still there. */
+/**
+ * Milliseconds that a rate-limited request may be delayed before it is refused. This is below FIRST_BYTE_TIMEOUT_MS, so that the requester
+ * is still waiting.
+ */
 export const MAX_REQUEST_WAIT_MS = 2_000

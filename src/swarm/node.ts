@@ -1,4 +1,4 @@
-/** The libp2p node with every limit of `limits.ts` in its place. Nothing runs before its `start`. */
+/** Creates the libp2p node, configured with the constants in `limits.ts`. Nothing runs until the node's `start` is called. */
 
 import type { GossipSub, GossipSubComponents } from '@chainsafe/libp2p-gossipsub'
 import type { CircuitRelayService, CircuitRelayTransportComponents } from '@libp2p/circuit-relay-v2'
@@ -26,18 +26,18 @@ export class UnwelcomeError extends Error {
   override readonly name = 'UnwelcomeError'
 }
 
-/** We dialled a peer whose identity is of another kind than Grapevine's. */
+/** We dialled a peer whose key type is not Ed25519, so it cannot be a Grapevine peer. */
 export class ForeignIdentityError extends Error {
   override readonly name = 'ForeignIdentityError'
 }
 
 export interface NodeParts extends Relaying {
   readonly privateKey: Ed25519PrivateKey
-  /** 32 bytes of a private swarm, or null. */
+  /** The 32-byte key of a private swarm, or null. */
   readonly swarmKey: Uint8Array | null
   readonly admits: (peer: string) => boolean
   readonly clock: Clock
-  /** Told of every connection that is refused or ended for what came over it. */
+  /** Called with a code for every connection that is refused, or closed because of invalid data. */
   readonly refused: (code: string) => void
   /** Identify agent version. */
   readonly agent: string
@@ -45,18 +45,18 @@ export interface NodeParts extends Relaying {
   readonly announce: readonly string[]
   readonly transport: (components: TCPComponents) => Transport
   readonly gossip: (components: GossipSubComponents) => GossipSub
-  /** Shown once, before anything starts. */
+  /** Called once with libp2p's components, before anything starts. */
   readonly onComponents: (components: Components) => void
 }
 
-/** What libp2p's parts are made of, as far as ours need it. */
+/** The internal components of libp2p that Grapevine needs. */
 export type Components = MulticastDNSComponents & Pick<CircuitRelayTransportComponents, 'transportManager'>
 
-/** libp2p's own logger prints only with the variable DEBUG, but builds three more loggers for every stream. */
+/** A logger that does nothing. libp2p's own prints only if DEBUG is set, but creates three more loggers for every stream regardless. */
 const SILENT: Logger = Object.assign(() => {}, { enabled: false, error() {}, trace() {}, newScope: () => SILENT })
 
 export async function createNode(parts: NodeParts): Promise<Node> {
-  // RSA and other keys cost more to check and have led to attacks; Grapevine has made no others than Ed25519.
+  // Only Ed25519 keys are accepted. Grapevine has never used others, and RSA and other types cost more to verify and have enabled attacks.
   const isOther = (peer: PeerId) => peer.type !== 'Ed25519'
   const isUnwelcome = (peer: PeerId) => isOther(peer) || !parts.admits(peer.toString())
   const denyInbound = (peer: PeerId) => {
@@ -65,7 +65,7 @@ export async function createNode(parts: NodeParts): Promise<Node> {
     return denied
   }
   const denyOutbound = (peer: PeerId) => {
-    // A denial by the gater does not say why.
+    // Throws instead of returning true, because libp2p's error for a denied connection does not give the reason.
     if (isOther(peer)) throw new ForeignIdentityError()
     if (!parts.admits(peer.toString())) throw new UnwelcomeError()
     return false
@@ -95,7 +95,7 @@ export async function createNode(parts: NodeParts): Promise<Node> {
     ],
     transportManager: { faultTolerance: FaultTolerance.FATAL_ALL },
     connectionGater: {
-      // In browsers libp2p would dial no private address, and nothing without TLS.
+      // By default, libp2p in a browser refuses to dial private addresses and addresses without TLS.
       denyDialMultiaddr: () => false,
       denyInboundEncryptedConnection: denyInbound,
       denyOutboundEncryptedConnection: denyOutbound,
@@ -117,13 +117,13 @@ export async function createNode(parts: NodeParts): Promise<Node> {
       inboundUpgradeTimeout: limits.HANDSHAKE_TIMEOUT_MS,
       inboundStreamProtocolNegotiationTimeout: limits.HANDSHAKE_TIMEOUT_MS,
       outboundStreamProtocolNegotiationTimeout: limits.HANDSHAKE_TIMEOUT_MS,
-      // The peer decides which connections to keep and when to try again.
+      // Grapevine decides itself which connections to keep and when to redial.
       reconnectRetries: 0,
     },
-    // It ends connections after a few seconds of silence: links/silence.ts forgives them.
+    // libp2p's monitor closes a connection after a few seconds of silence. links/silence.ts replaces it and is more tolerant.
     connectionMonitor: { enabled: false },
     services: {
-      // Run by Admission, which needs to know how it ended.
+      // `Admission` runs identify itself, because it needs the result.
       identify: identify({
         runOnConnectionOpen: false,
         runOnLimitedConnection: true,
@@ -143,7 +143,7 @@ export async function createNode(parts: NodeParts): Promise<Node> {
   return node
 }
 
-/** Loaded when it is wanted: most swarms are open. */
+/** Imports the private-network module on demand, because most swarms do not use a key. */
 async function protector(swarmKey: Uint8Array) {
   const { preSharedKey } = await import('@libp2p/pnet')
   return preSharedKey({ psk: encodeSwarmKey(swarmKey) })
@@ -154,7 +154,7 @@ function watchedYamux({ clock, refused }: NodeParts, init: YamuxMuxerInit): Retu
   return () => guarded(create(), clock, () => refused('bad_multiplexing')) as ReturnType<ReturnType<typeof yamux>>
 }
 
-/** Stops the node, and then the timers that it leaves behind and that would hold the process for up to a second. */
+/** Stops the node, and cancels the timers that libp2p leaves behind, which would keep the process alive for up to a second. */
 export async function stopNode(node: Node): Promise<void> {
   const { status } = gossipingOf(node.services.gossip)
   await node.stop()
@@ -162,7 +162,7 @@ export async function stopNode(node: Node): Promise<void> {
   node.services.leftovers.addressManager._updatePeerStoreAddresses.stop()
 }
 
-/** What a failed start of the node means. */
+/** Turns a failed start of the node into an error for the user. */
 export function cannotListen(error: unknown, listen: readonly string[]): GrapevineError {
   const text = String(error)
   const where = listen.find((address) => text.includes(address)) ?? listen.join(', ')

@@ -1,14 +1,14 @@
 /**
- * One operation on the network: a signal that aborts when a deadline passes, when a parent aborts, or at `end`.
- * A deadline counts its time in slices, so that a stall of our own event loop is not held against the other side. `end` must be called:
- * it cancels every timer and leaves no listener behind.
+ * The lifetime of one network operation. Its signal aborts when a deadline passes or a parent signal aborts.
+ * A deadline is counted in several consecutive timers, so that a stall of our own event loop is not blamed on the remote side. `end` must
+ * be called: it cancels all timers and removes all listeners, but does not abort the signal.
  */
 import { setMaxListeners } from 'node:events'
 import type { Clock } from '../ports/clock.ts'
 import { DEADLINE_SLICES } from './limits.ts'
 
 export interface Deadline {
-  /** The time starts again from here. */
+  /** Restarts the full timeout from now. */
   restart(): void
   cancel(): void
 }

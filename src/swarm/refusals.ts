@@ -1,4 +1,4 @@
-/** What this side of the network refused, by code: every refusal is seen, whatever came of it. */
+/** Counts the connections and requests that this peer refused, by error code. */
 export class Refusals {
   readonly #counts = new Map<string, number>()
 

@@ -1,13 +1,16 @@
 /**
- * Gossipsub behind the port: publishing with a size limit and a count, subscribing with one validator per topic, authors taken from the signature.
+ * Implements the network port's publish and subscribe with gossipsub. Each topic has a size limit and one validator. A message's author is
+ * taken from its signature.
  *
- * How soon a message arrives: a publication goes at once to every connected subscriber, in the mesh or not. Messages over FLOOD_MESSAGE_BYTES go to
- * MESH_DEGREE of them where there are more than FLOOD_SUBSCRIBERS. That holds as soon as the gossip streams are open, a few round trips after `dial`.
- * Only forwarding over a third peer needs the mesh. A new neighbour has its place in it at once while there are fewer than MESH_DEGREE_LOW, else
- * within a heartbeat, and can miss what was forwarded before that. Lost messages are announced in the next heartbeats and fetched.
+ * Delivery: a published message goes immediately to every connected subscriber, whether or not that subscriber is in the gossipsub mesh.
+ * The exception is a message over FLOOD_MESSAGE_BYTES with more than FLOOD_SUBSCRIBERS subscribers, which goes to only MESH_DEGREE of them.
+ * This works as soon as the gossip streams are open, a few round trips after `dial`. Only forwarding through a third peer needs the mesh. A
+ * new neighbour joins the mesh immediately if it has fewer than MESH_DEGREE_LOW peers, and otherwise within one gossipsub heartbeat; it can
+ * miss messages forwarded before then. Lost messages are announced in the following heartbeats, and fetched.
  *
- * A peer waits a little before it forwards a message, because nearly all its neighbours have heard the author themselves and say so (IDONTWANT). They
- * say so at once for a large message, and for small ones together (holding.ts), because each such word costs a neighbour as much as a small message.
+ * Forwarding is delayed briefly, because nearly all neighbours have already received the message from its author and will say so
+ * (IDONTWANT). IDONTWANT is sent immediately for a large message, and in batches for small ones (holding.ts), because one IDONTWANT costs
+ * the receiver as much as a small message.
  */
 import { type GossipSub, type GossipSubComponents, gossipsub, type Message, TopicValidatorResult } from '@chainsafe/libp2p-gossipsub'
 import type { Clock } from '../../ports/clock.ts'
@@ -25,7 +28,7 @@ import { SETTINGS, TOPIC_SCORE } from './settings.ts'
 
 interface Topic {
   readonly maxBytes: number
-  /** null: no longer subscribed. Late messages are ignored then, and not held against their sender. */
+  /** Null after unsubscribing. Late messages are then ignored, without penalising their sender. */
   readonly validator: Validator | null
   readonly holding: Holding
 }
@@ -45,7 +48,7 @@ export class Gossip {
   readonly #topics = new Map<string, Topic>()
   #service: Gossiping | null = null
   #running = false
-  /** Settles with the last large message that is held back. */
+  /** Resolves when the most recently delayed large message may be forwarded. */
   #held: Promise<void> = Promise.resolve()
   readonly #outboxes: Outboxes
 
@@ -56,7 +59,7 @@ export class Gossip {
     readonly random: Random
     readonly stopping: AbortSignal
     readonly admits: (peer: PeerId) => boolean
-    /** Connected peers that are in browsers. */
+    /** The connected peers that run in browser tabs. */
     readonly tabs: () => ReadonlySet<PeerId>
   }) {
     this.#admits = options.admits
@@ -68,11 +71,11 @@ export class Gossip {
     this.#stopping = options.stopping
   }
 
-  /** What goes into libp2p's `services`. */
+  /** The factory for libp2p's `services` option. */
   service(components: GossipSubComponents): GossipSub {
     const create = gossipsub({
       ...SETTINGS,
-      // Comes before anything is kept or forwarded.
+      // Runs before gossipsub caches or forwards a message, so the size limit is enforced here.
       dataTransform: {
         inboundTransform: (name, data) => {
           const topic = this.#topics.get(name)
@@ -89,18 +92,18 @@ export class Gossip {
     return service
   }
 
-  /** How much of what there was to send was sent. */
+  /** How many snapshot bytes were due to be sent recently, and how many were sent. Null until that has been measured. */
   get load(): Load | null {
     return this.#outboxes.load
   }
 
-  /** Once libp2p runs: joins the topics that were subscribed to before. */
+  /** Call once libp2p is running. Joins the topics that were subscribed to before the start. */
   started(): void {
     this.#running = true
     for (const [name, topic] of this.#topics) if (topic.validator !== null) this.#join(name)
   }
 
-  /** Before libp2p stops. */
+  /** Call before libp2p stops. */
   stopping(): void {
     this.#running = false
   }
@@ -112,7 +115,7 @@ export class Gossip {
       throw new GrapevineError<NetworkErrorCode>('too_large', 'local', message, { bytes: bytes.length, maxBytes })
     }
     if (this.#service === null || !this.#running) throw notRunning()
-    // A copy: gossipsub keeps the array for neighbours that ask later, and the caller may write to it again.
+    // The bytes are copied, because gossipsub keeps the array for neighbours that ask later, and the caller may reuse it.
     const floodPublish = bytes.length <= limits.FLOOD_MESSAGE_BYTES || this.subscribers(name).length <= limits.FLOOD_SUBSCRIBERS
     const { recipients } = await this.#service.publish(name, bytes.slice(), { floodPublish })
     return recipients.length
@@ -145,7 +148,7 @@ export class Gossip {
     return this.#service?.getPeers().some((known) => known.toString() === peer) ?? false
   }
 
-  /** Whether messages of others pass between us. */
+  /** Whether the peer is in the mesh of any topic, so that the two of us forward other peers' messages to each other. */
   isInMesh(peer: PeerId): boolean {
     return [...(this.#service?.mesh.values() ?? [])].some((members) => members.has(peer))
   }
@@ -154,12 +157,15 @@ export class Gossip {
     const service = this.#service
     if (service === null) return
     service.topicValidators.set(name, (neighbour, message) => this.#validate(name, neighbour.toString(), message))
-    // Never removed again: gossipsub looks parameters up for every peer it has counted for.
+    // The topic's score parameters are never removed, because gossipsub looks them up for every peer that it has scored on the topic.
     service.score.params.topics[name] = TOPIC_SCORE
     service.subscribe(name)
   }
 
-  /** Accepts a delivered message once its neighbours had time to say that they have it, large ones after those that came before. */
+  /**
+   * Delays gossipsub's forwarding of an already delivered message, so that neighbours can first report that they have it. Large messages
+   * stay in order.
+   */
   async #heldBack(name: string, message: Message): Promise<TopicValidatorResult> {
     if (message.data.length <= limits.FLOOD_MESSAGE_BYTES) {
       await this.#topics.get(name)!.holding.hold(await this.#service!.msgIdFn(message))
@@ -177,7 +183,10 @@ export class Gossip {
     this.#service.sendRpcInBatch(new Set(this.#service.mesh.get(name)), { subscriptions: [], messages: [], control })
   }
 
-  /** It carries nothing but beacons, of so many peers that the words about them would cost more than they do. */
+  /**
+   * True for a topic that carries only small messages (heartbeats) and has so many subscribers that frequent announcements about the
+   * messages would cost more than the messages themselves.
+   */
   #isCrowded(name: string): boolean {
     const maxBytes = this.#topics.get(name)?.maxBytes ?? limits.MAX_GOSSIP_MESSAGE_BYTES
     return maxBytes <= limits.SMALL_MESSAGE_BYTES && (this.#service?.topics.get(name)?.size ?? 0) >= limits.CROWDED_SUBSCRIBERS
@@ -188,11 +197,11 @@ export class Gossip {
     if (validator === null || message.type !== 'signed') return RESULTS.ignore
     if (message.from.type !== 'Ed25519') return RESULTS.reject
     const author = message.from.toString()
-    // A peer that forwards the words of a banned author need not know of the ban.
+    // Ignored rather than rejected, because the neighbour that forwarded a banned author's message may not know about the ban.
     if (!this.#admits(author)) return RESULTS.ignore
     try {
       const verdict = validator(author, message.data)
-      // Our own message, sent back after it was forgotten, or that of another process with our key.
+      // This is either our own message, returned after gossipsub forgot it, or a message from another process that uses our key.
       if (author === this.#self) return RESULTS.ignore
       if (verdict === 'accept') return this.#heldBack(name, message)
       return verdict === 'excess' ? RESULTS[neighbour === author ? 'reject' : 'ignore'] : RESULTS[verdict]

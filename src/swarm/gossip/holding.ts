@@ -1,6 +1,7 @@
 /**
- * Small messages of one topic between their arrival and their forwarding. On a beat the mesh is told of all that came since the last one (IDONTWANT),
- * and those go on of which every neighbour had the time to say the same. So a neighbour gets one packet a beat, however many messages there are.
+ * Delays the forwarding of one topic's small messages. On each tick of a timer, the mesh neighbours get one IDONTWANT for all messages
+ * received since the previous tick. A message is forwarded once every neighbour has had time to send its own IDONTWANT. Each neighbour thus
+ * gets one control packet per tick, however many messages there are.
  */
 import type { Clock } from '../../ports/clock.ts'
 import { DISCLAIM_WAY_MS } from '../limits.ts'
@@ -9,23 +10,23 @@ import { slept } from '../operation.ts'
 interface HoldingContext {
   readonly clock: Clock
   readonly stopping: AbortSignal
-  /** Time from one beat to the next. */
+  /** The interval between ticks. */
   readonly beatMs: () => number
-  /** Tells the mesh that we have these messages. */
+  /** Sends IDONTWANT for these messages to the mesh neighbours. */
   readonly disclaim: (ids: readonly Uint8Array[]) => void
 }
 
 export class Holding {
   readonly #context: HoldingContext
   #untold: Uint8Array[] = []
-  /** Oldest first. The beat stands still while there are none. */
+  /** The messages waiting to be forwarded, oldest first. The timer runs only while there are any. */
   readonly #held: { readonly sinceMs: number; readonly release: () => void }[] = []
 
   constructor(context: HoldingContext) {
     this.#context = context
   }
 
-  /** Resolves when the message with this id is to be forwarded, or the network stops. */
+  /** Resolves when the message with this id should be forwarded, or when the network stops. */
   hold(id: Uint8Array): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>()
     this.#untold.push(id)
@@ -39,7 +40,8 @@ export class Holding {
     while (this.#held.length > 0) {
       const beatMs = this.#context.beatMs()
       if (!(await slept(clock, beatMs, stopping))) break
-      // What is told only now stays, also where this process stood still: its neighbours' words are not read yet.
+      // A message that is announced in this tick is never released in it. Even if this process stalled for long, the neighbours' IDONTWANTs
+      // have not been read yet.
       const told = this.#held.slice(0, this.#held.length - this.#untold.length)
       const due = told.filter(({ sinceMs }) => clock.now() - sinceMs >= beatMs + DISCLAIM_WAY_MS)
       for (const { release } of this.#held.splice(0, due.length)) release()

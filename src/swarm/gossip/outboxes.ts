@@ -1,41 +1,45 @@
 /**
- * Which neighbours a message goes to now, so that what arrives is new on a slow line as well. A neighbour that has not taken in the last snapshot gets
- * none until it has, and then the newest. Where most of the copies of one snapshot are late, our own line is slow: then fewer of the next are sent, to
- * those whose turn it is, and they pass it on. Where several peers send to one that has a slow line, they take turns. Small messages wait for nothing,
- * unless they pile up. A busy machine answers late at times, too; its line is not slow as long as some copies arrive at once. Browser tabs share
- * TABS_BYTES_PER_MS: each gets the next snapshot that comes, whoever made it, when it is its turn.
+ * Congestion control for gossip: decides which neighbours get a message now, so that snapshots are still fresh when they arrive over a slow
+ * link.
+ * - A neighbour that has not yet received the previous snapshot is skipped until it has, and then gets the newest one.
+ * - If most copies of one snapshot are late, this peer's own uplink is slow. The next snapshot then goes to fewer neighbours, chosen in
+ *   turn, and they forward it.
+ * - If several peers send to a neighbour with a slow link, they back off at random so that they take turns.
+ * - Small messages are always sent, unless a backlog of them builds up.
+ * - A busy machine also acknowledges late at times. Its link does not count as slow while most copies arrive promptly.
+ * - Browser tabs share the bandwidth TABS_BYTES_PER_MS. When a tab's turn comes, it gets the next snapshot, from whichever author.
  */
 import type { Clock } from '../../ports/clock.ts'
 import type { Load, PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
 import * as limits from '../limits.ts'
 
-/** What is known of the way to a neighbour. */
+/** The measured state of the link to a neighbour. */
 export interface Line {
-  /** Bytes that were handed to it and that the other side has not taken in yet. */
+  /** Bytes that were written to the link but not yet acknowledged by the neighbour. */
   readonly unarrivedBytes: number
-  /** Of an empty line. */
+  /** The round-trip time when the link is idle. */
   readonly roundTripMs: number
 }
 
 interface Copy {
   readonly atMs: number
   readonly bytes: number
-  /** Nothing of ours was before it. */
+  /** True if no earlier snapshot of ours was still in flight when this copy was sent. */
   readonly isFirst: boolean
 }
 
-/** What is remembered of a neighbour. */
+/** The sending history for one neighbour. */
 interface Outbox {
-  /** Snapshots on their way, oldest first. */
+  /** The snapshots in flight, oldest first. */
   copies: readonly Copy[]
-  /** Milliseconds that the last few took which have arrived, newest first. */
+  /** The delivery times of the last few snapshots that arrived, newest first. */
   tookMs: readonly number[]
-  /** The same of those that had nothing of ours before them. */
+  /** The delivery times of recent snapshots that did not queue behind another of ours, newest first. */
   aloneMs: readonly number[]
   servedAtMs: number
   restsUntilMs: number
-  /** Of a tab: when it has had its share. */
+  /** For a browser tab: when its share of the bandwidth allows the next snapshot. */
   turnAtMs: number
 }
 
@@ -45,14 +49,14 @@ export class Outboxes {
   readonly #lineOf: (peer: PeerId) => Line | null
   readonly #tabs: () => ReadonlySet<PeerId>
   readonly #outboxes = new Map<PeerId, Outbox>()
-  /** Whom the last own snapshot went to, until that was judged. */
+  /** The recipients of this peer's last snapshot, kept until `#judgeLast` has checked how many copies were late. */
   #last: readonly PeerId[] = []
-  /** Copies that our own line bears at a time, as far as we know. */
+  /** An estimate of how many copies this peer's uplink can carry at once. */
   #most = Number.POSITIVE_INFINITY
-  /** Milliseconds that the last copy took that has arrived anywhere. */
+  /** The delivery time of the copy that arrived most recently, at any neighbour. */
   #tookMs = limits.OUTBOX_PATIENCE_MS
   #window: { readonly sinceMs: number; wantedBytes: number; sentBytes: number } | null = null
-  /** Over the last whole LOAD_WINDOW_MS in which there were snapshots; null before. */
+  /** The bytes due and the bytes sent in the last complete LOAD_WINDOW_MS that had snapshots. Null until then. */
   load: Load | null = null
 
   constructor(clock: Clock, random: Random, lineOf: (peer: PeerId) => Line | null, tabs: () => ReadonlySet<PeerId> = () => new Set()) {
@@ -62,12 +66,12 @@ export class Outboxes {
     this.#tabs = tabs
   }
 
-  /** Of `neighbours`, those that get a message of our own with so many bytes. */
+  /** Chooses which of `neighbours` get a message of this size that this peer publishes. */
   choose(neighbours: ReadonlySet<PeerId>, bytes: number): ReadonlySet<PeerId> {
     if (bytes <= limits.SMALL_MESSAGE_BYTES) return new Set([...neighbours].filter((peer) => !this.#isPiledUp(peer)))
     this.#judgeLast(neighbours.size)
     const late = [...neighbours].filter((peer) => this.#isLate(peer))
-    // Ours is not the line that holds up a neighbour that stands still.
+    // A stalled neighbour's late copies do not count against the capacity of our uplink.
     const still = late.filter((peer) => this.#isStill(peer)).length
     const room = Math.max(0, this.#most - (late.length - still))
     const free = [...neighbours].filter((peer) => !this.isBehind(peer))
@@ -78,9 +82,9 @@ export class Outboxes {
     return new Set(chosen)
   }
 
-  /** It gets no message of so many bytes now: it has not taken in the last snapshot although it had the time, or it is others' turn. */
+  /** True if `peer` should not get a message of this size now, because its previous snapshot is overdue or it is another peer's turn. */
   isBehind(peer: PeerId, bytes = Number.POSITIVE_INFINITY): boolean {
-    // Nobody else would bring a tab what it misses.
+    // A browser tab still gets small messages, because no other peer would deliver the ones that it misses.
     if (bytes <= limits.SMALL_MESSAGE_BYTES && this.#tabs().has(peer)) return this.#isPiledUp(peer)
     return this.#isLate(peer) || this.#clock.now() < this.#outboxOf(peer).restsUntilMs || this.#waits(peer)
   }
@@ -90,7 +94,7 @@ export class Outboxes {
     return this.#tabs()
   }
 
-  /** Messages with so many bytes in all were handed to its line. */
+  /** Records that messages totalling `bytes` were written to the link to `peer`. */
   sent(peer: PeerId, bytes: number): void {
     if (bytes <= limits.SMALL_MESSAGE_BYTES) return
     const outbox = this.#outboxOf(peer)
@@ -99,16 +103,18 @@ export class Outboxes {
     const tabs = this.#tabs()
     if (!tabs.has(peer)) return
     const shareMs = (bytes * tabs.size) / limits.TABS_BYTES_PER_MS
-    // What came late does not make the next one late as well.
+    // Credits up to one interval of unused time, so that a late snapshot does not delay the next one too.
     outbox.turnAtMs = Math.max(outbox.servedAtMs - shareMs, outbox.turnAtMs) + shareMs
   }
 
-  /** Its line is a new one: what was on its way over the one before is lost. */
+  /** Call when `peer` has a new stream. Whatever was in flight on the old stream is lost. */
   renewed(peer: PeerId): void {
     this.#outboxOf(peer).copies = []
   }
 
-  /** It has taken something in. A line is a queue: what has not arrived is what was sent last. */
+  /**
+   * Call when `peer` acknowledges data. The stream delivers in order, so the unacknowledged bytes belong to the most recently sent copies.
+   */
   advanced(peer: PeerId): void {
     const [line, outbox] = [this.#lineOf(peer), this.#outboxOf(peer)]
     let left = (line?.unarrivedBytes ?? 0) - limits.SMALL_MESSAGE_BYTES
@@ -125,11 +131,11 @@ export class Outboxes {
     if (!isFirst) return
     outbox.aloneMs = [tookMs, ...outbox.aloneMs].slice(0, limits.OUTBOX_LONG_MEMORY)
     if (line === null || tookMs < limits.OUTBOX_SHARED_MS || !isSlow(outbox, line)) return
-    // Not the quickest of all: after a pause many lines carry the first bytes at once.
+    // Use the second-fastest delivery as the baseline, because many links allow a brief burst after being idle.
     const quickMs = outbox.aloneMs.toSorted((a, b) => a - b)[Math.min(1, outbox.aloneMs.length - 1)]!
     const sharers = Math.min(limits.OUTBOX_MOST_SHARERS, tookMs / quickMs)
     const restMs = (limits.OUTBOX_PROBE + limits.OUTBOX_REST * Math.max(0, sharers - 1)) * tookMs
-    // At random, or all would come back at the same moment.
+    // The pause is randomised, or all senders would resume at the same moment.
     outbox.restsUntilMs = this.#clock.now() + 2 * this.#random.uniform() * restMs
   }
 
@@ -150,7 +156,7 @@ export class Outboxes {
     return this.#outboxOf(peer).copies.some(({ atMs }) => atMs <= sinceMs)
   }
 
-  /** By what else was sent: small messages, and answers to those who asked for some that they missed. */
+  /** Whether too much data other than snapshots is in flight to `peer`: small messages, and missed messages that it requested. */
   #isPiledUp(peer: PeerId): boolean {
     const snapshots = this.#outboxOf(peer).copies.reduce((sum, { bytes }) => sum + bytes, 0)
     return (this.#lineOf(peer)?.unarrivedBytes ?? 0) - snapshots > limits.OUTBOX_BACKLOG_BYTES
@@ -186,12 +192,12 @@ export class Outboxes {
   }
 }
 
-/** Milliseconds in which a copy arrives where nothing is slow. */
+/** The time within which a copy should arrive if the link is not congested. */
 function expectedMs({ roundTripMs }: Line): number {
   return limits.OUTBOX_ROUND_TRIPS * roundTripMs + limits.OUTBOX_GRACE_MS
 }
 
-/** Most of the last copies took longer than that, or nothing is known yet. */
+/** True if at least half of the recent copies took longer than `expectedMs`, or if none has been timed yet. */
 function isSlow({ tookMs }: Outbox, line: Line): boolean {
   return tookMs.filter((ms) => ms <= expectedMs(line)).length <= tookMs.length / 2
 }

@@ -1,17 +1,19 @@
-/** Holds gossipsub to the outboxes of its neighbours (outboxes.ts), by what its streams tell of how far they got. */
+/**
+ * Patches gossipsub's sending methods to obey the congestion control in outboxes.ts, and measures delivery from the streams' yamux windows.
+ */
 import type { PeerId } from '../../ports/network.ts'
 import type { Frame, Sending, SendingStream } from '../libp2p-internals.ts'
 import { HISTORY_GOSSIP_HEARTBEATS, STREAM_WINDOW_BYTES } from '../limits.ts'
 import type { Line, Outboxes } from './outboxes.ts'
 
-/** Of each stream, the receive window of its other side, and the shortest round trip that was ever seen: that of an empty line. */
+/** For each stream: the remote side's receive window, and the shortest round trip seen, which is taken as that of the idle link. */
 const known = new WeakMap<SendingStream, { readonly windowBytes: number; readonly roundTripMs: number }>()
 
 export function lineOf(stream: SendingStream | undefined): Line | null {
   if (stream === undefined) return null
   const { sendWindowCapacity, writeBufferLength } = stream
   let { windowBytes, roundTripMs } = known.get(stream) ?? { windowBytes: STREAM_WINDOW_BYTES, roundTripMs: Number.POSITIVE_INFINITY }
-  // It begins with that, and only ever doubles.
+  // The remote window starts at STREAM_WINDOW_BYTES and only ever doubles, so its size can be inferred.
   while (windowBytes < sendWindowCapacity) windowBytes *= 2
   if (stream.getRTT() >= 0) roundTripMs = Math.min(roundTripMs, stream.getRTT())
   known.set(stream, { windowBytes, roundTripMs })
@@ -19,7 +21,7 @@ export function lineOf(stream: SendingStream | undefined): Line | null {
   return { unarrivedBytes, roundTripMs: Number.isFinite(roundTripMs) ? roundTripMs : 0 }
 }
 
-/** Each message of a topic that `isCrowded` is announced in one heartbeat only. */
+/** Installs the patches. On a topic for which `isCrowded` is true, each message is announced (IHAVE) in only one gossipsub heartbeat. */
 export function pace(service: Sending, outboxes: Outboxes, isCrowded: (topic: string) => boolean): void {
   const { sendRpc, sendRpcInBatch, selectPeersToForward, forwardMessage, doEmitGossip } = service
   const watched = new WeakSet<SendingStream>()
@@ -40,7 +42,7 @@ export function pace(service: Sending, outboxes: Outboxes, isCrowded: (topic: st
     if (isSent) outboxes.sent(neighbour, bytesOf(frame))
     return isSent
   }
-  // gossipsub reads from `neighbours` afterwards whom a publication went to.
+  // `neighbours` is modified in place, because gossipsub afterwards reads the list of recipients from it.
   service.sendRpcInBatch = (neighbours, frame) => {
     const bytes = bytesOf(frame)
     for (const peer of neighbours) watch(peer)
@@ -53,14 +55,15 @@ export function pace(service: Sending, outboxes: Outboxes, isCrowded: (topic: st
     const behind = [...service.streamsOutbound.keys()].filter((peer) => outboxes.isBehind(peer, message.data?.length))
     forwardMessage.call(service, id, message, from, new Set([...except, ...behind]))
   }
-  // A tab hears of others through us alone, and there may be more tabs than a mesh has places.
+  // Always forward to subscribed browser tabs. A tab may hear other peers only through us, and there can be more tabs than mesh slots.
   service.selectPeersToForward = (topic, from, except) => {
     const chosen = selectPeersToForward.call(service, topic, from, except)
     const subscribers = service.topics.get(topic)
     for (const tab of outboxes.tabs) if (subscribers?.has(tab) && tab !== from && !except?.has(tab)) chosen.add(tab)
     return chosen
   }
-  // Who is told of a message may ask for it, and must get it then. Tabs would ask for all that they were spared.
+  // An announcement (IHAVE) obliges us to send the message on request. So neighbours that are behind get none, and neither do browser tabs,
+  // which would request every snapshot that was withheld from them.
   service.doEmitGossip = (topic, neighbours, ids) => {
     if (isCrowded(topic) && service.heartbeatTicks % HISTORY_GOSSIP_HEARTBEATS !== 0) return
     const { tabs } = outboxes

@@ -1,4 +1,4 @@
-/** How gossipsub runs here: every limit of `limits.ts` in its place. */
+/** The gossipsub configuration, built from the constants in `limits.ts`. */
 import type { GossipsubOpts } from '@chainsafe/libp2p-gossipsub'
 import { createTopicScoreParams, type TopicScoreParams } from '@chainsafe/libp2p-gossipsub/score'
 import { toString as asText } from 'uint8arrays/to-string'
@@ -6,7 +6,7 @@ import * as limits from '../limits.ts'
 
 export const TOPIC_SCORE: TopicScoreParams = createTopicScoreParams({
   topicWeight: 1,
-  // Rates differ between peers and networks, so neither silence nor eagerness is scored; quanta and caps only have to be legal.
+  // Message rates differ between peers and networks, so only invalid messages are scored. The other score parameters only need to be valid.
   timeInMeshWeight: 0,
   firstMessageDeliveriesWeight: 0,
   meshMessageDeliveriesWeight: 0,
@@ -25,17 +25,17 @@ export const SETTINGS: Partial<GossipsubOpts> = {
   emitSelf: false,
   // Overridden per message: see FLOOD_MESSAGE_BYTES.
   floodPublish: false,
-  // One encoding for all recipients.
+  // Encodes a message once for all recipients.
   batchPublish: true,
   doPX: false,
   directPeers: [],
   asyncValidation: false,
-  // A message that is held back must not hold up the next. Every message takes the same steps, so they are judged in the order they came.
+  // A delayed message must not block the next one. All messages go through the same steps, so they are still validated in order of arrival.
   awaitRpcHandler: false,
   awaitRpcMessageHandler: false,
   idontwantMinDataSize: limits.FLOOD_MESSAGE_BYTES + 1,
   idontwantMaxMessages: limits.MAX_FRAME_MESSAGE_IDS,
-  // Copies are recognised by author and sequence number before their signature is checked again. Only verified messages enter that cache.
+  // Recognises duplicates by author and sequence number, to avoid verifying their signature again. Only verified messages enter this cache.
   fastMsgIdFn: (message) => `${latin1(message.from)}|${latin1(message.seqno)}`,
   heartbeatInterval: limits.HEARTBEAT_MS,
   mcacheLength: limits.HISTORY_HEARTBEATS,
@@ -72,7 +72,7 @@ export const SETTINGS: Partial<GossipsubOpts> = {
     opportunisticGraftThreshold: 0,
   },
   scoreParams: {
-    // Peers of one laboratory share an address, and so do all on one machine; a score would silence them without a word.
+    // Peers in one lab or on one machine share an IP address. Penalising that would silently cut them off.
     IPColocationFactorWeight: 0,
     behaviourPenaltyWeight: limits.REJECT_WEIGHT,
     behaviourPenaltyThreshold: limits.FORGIVEN_SLIPS,

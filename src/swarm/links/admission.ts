@@ -1,6 +1,7 @@
 /**
- * The connected peers. Every new connection, in either direction, first exchanges agent versions (identify). A connection to a peer that is not
- * Grapevine of our major version is closed again. Only admitted peers are listed, served and announced to `onPeer` listeners.
+ * Decides which connections are admitted, and tracks the connected peers. On every new connection, inbound or outbound, the two sides first
+ * exchange agent versions (identify). The connection is closed unless the remote side is Grapevine with our major version. Only admitted
+ * peers are listed, served and reported to `onPeer` listeners.
  */
 import type { Identify } from '@libp2p/identify'
 import type { Connection, IdentifyResult, Libp2p } from '@libp2p/interface'
@@ -15,7 +16,7 @@ import { Operation } from '../operation.ts'
 /** A libp2p node whose identify runs only when it is called. */
 type Identifying = Libp2p<{ identify: Identify }>
 
-/** What the other side's agent version means for us: null when we can talk, else why not. */
+/** Returns null if the remote agent version is compatible with ours, and otherwise an error that says why not. */
 export function judgeAgent(theirs: string | undefined, ours: string): GrapevineError<NetworkErrorCode> | null {
   const version = /^grapevine\/(\d{1,6})\.(\d{1,6})$/.exec(theirs ?? '')
   const own = /^grapevine\/(\d+)\.(\d+)$/.exec(ours)
@@ -33,14 +34,14 @@ export function judgeAgent(theirs: string | undefined, ours: string): GrapevineE
   )
 }
 
-/** Another program than Grapevine that speaks libp2p. */
+/** The error for a remote program that speaks libp2p but is not Grapevine. */
 export function foreign(data: Readonly<Record<string, unknown>>): GrapevineError<NetworkErrorCode> {
   const message = 'The program at this address speaks libp2p but is not Grapevine; check the address.'
   return new GrapevineError('other_network', 'network', message, data)
 }
 
 interface Entry {
-  /** And where its peer said that it listens. */
+  /** Each connection, with the listening addresses that the peer reported on it. */
   readonly connections: Map<Connection, readonly string[]>
   readonly addresses: Set<string>
 }
@@ -52,7 +53,7 @@ export class Admission {
   readonly #agent: string
   readonly #self: PeerId
   readonly #stopping: AbortSignal
-  /** Settled for every connection that was ever opened; null: admitted. */
+  /** The admission result of every connection: null if it was admitted, and otherwise the reason for refusing it. */
   readonly #verdicts = new WeakMap<Connection, Promise<GrapevineError<NetworkErrorCode> | null>>()
   readonly #peers = new Map<PeerId, Entry>()
   readonly #tabs = new Set<PeerId>()
@@ -67,7 +68,7 @@ export class Admission {
     self: PeerId
     stopping: AbortSignal
     listeners: ReadonlySet<(change: PeerChange) => void>
-    /** Told of every connection that is admitted. */
+    /** Called for every admitted connection. */
     onAdmitted: (connection: Connection, result: IdentifyResult) => void
   }) {
     this.#onAdmitted = options.onAdmitted
@@ -96,7 +97,7 @@ export class Admission {
     return this.#peers.has(peer)
   }
 
-  /** Not only through a relay. */
+  /** Whether there is a connection to `peer` that does not go through a relay. */
   hasDirect(peer: PeerId): boolean {
     return this.connections(peer).some(isDirect)
   }
@@ -105,7 +106,7 @@ export class Admission {
     return [...(this.#peers.get(peer)?.connections.keys() ?? [])]
   }
 
-  /** Peers that nobody can dial: they are in browsers. */
+  /** The connected peers that have no dialable address, which are taken to be browser tabs. */
   get tabs(): ReadonlySet<PeerId> {
     return this.#tabs
   }
@@ -147,8 +148,9 @@ export class Admission {
   }
 
   /**
-   * Two processes with one identity: libp2p takes them for one peer, and neither would be heard well. The first one stays, unless it no longer
-   * answers. One process that connects twice, as when both sides dial, listens at the same addresses.
+   * Refuses a second process that uses the identity of a connected peer. libp2p would treat the two as one peer, and both would lose
+   * messages. The first process keeps its connection unless it no longer responds. A single process that connects twice, as when both sides
+   * dial, is recognised by its listening addresses.
    */
   async #judgeTwin(connection: Connection, result: IdentifyResult): Promise<GrapevineError<NetworkErrorCode> | null> {
     const id = connection.remotePeer.toString()
@@ -162,13 +164,14 @@ export class Admission {
       return new GrapevineError('refused', 'peer', `Another process with the identity ${id} is connected already.`, { peer: id })
     }
     for (const other of others) other.abort(new Error('silent, and its peer is back'))
-    // Gossip opens its stream when a peer identifies itself. This peer had one, which is gone.
+    // Run identify again, which makes gossipsub open a stream on the new connection. Its previous stream was on a connection that was just
+    // closed.
     await this.#answers(connection)
-    // Yet another one may have come meanwhile.
+    // Another process with this identity may have connected in the meantime.
     return this.#judgeTwin(connection, result)
   }
 
-  /** Whether the other side of a connection identifies itself once more. Never rejects. */
+  /** Runs identify again, and returns whether the remote side responds in time. Never rejects. */
   async #answers(connection: Connection): Promise<boolean> {
     const operation = new Operation(this.#clock, this.#stopping)
     operation.deadline(TWIN_ANSWER_MS, () => new Error('silent'))
@@ -194,7 +197,7 @@ export class Admission {
     const announced = result.listenAddrs.map((address) => address.toString())
     entry.connections.set(connection, announced)
     const from = connection.remoteAddr.toString()
-    // Nobody can dial where a line between browsers leads.
+    // The remote address of a WebRTC link between browsers cannot be dialled, so it is not stored.
     const reached = connection.direction === 'outbound' && !('fault' in readAddress(from, 'dial')) ? [from] : []
     for (const address of [...reached, ...announced]) {
       if (entry.addresses.size >= MAX_ADDRESSES_PER_PEER) break
@@ -207,7 +210,7 @@ export class Admission {
     this.#onAdmitted(connection, result)
   }
 
-  /** A direct connection makes relayed ones needless. */
+  /** Closes the relayed connections to a peer, once there is a direct one. */
   #leaveRelays({ connections }: Entry): void {
     for (const connection of connections.keys()) if (!isDirect(connection)) void closeConnection(connection, this.#clock)
   }
@@ -223,7 +226,7 @@ export class Admission {
     if (entry === undefined || !entry.connections.delete(connection)) return
     const [other] = entry.connections.keys()
     if (other !== undefined) {
-      // Gossip opens its stream when a peer says who it is: it may have had one on the connection that ended.
+      // Gossipsub's stream may have been on the closed connection. Running identify makes it open a new one.
       void this.#answers(other)
       return
     }
@@ -243,7 +246,7 @@ export class Admission {
   }
 }
 
-/** A connection through a relay is limited. */
+/** libp2p sets `limits` only on relayed connections. */
 export function isDirect(connection: Connection): boolean {
   return connection.limits === undefined
 }
@@ -259,7 +262,10 @@ function brokeOff(error: unknown): boolean {
   )
 }
 
-/** Our identity is the last thing that it heard of us, or what it did not hear in time. */
+/**
+ * The error for a connection that the remote peer closed during identify. If it closed late, it timed out waiting for our identity. If it
+ * closed promptly, it refused us.
+ */
 function brokenOff(self: PeerId, waitedMs: number, error: unknown): GrapevineError<NetworkErrorCode> {
   if (waitedMs >= IDENTIFY_LATE_MS) {
     return new GrapevineError(
@@ -288,7 +294,7 @@ function notGrapevine(error: unknown): GrapevineError<NetworkErrorCode> {
   )
 }
 
-/** Says goodbye, or breaks off when that takes too long. Never rejects. */
+/** Closes a connection gracefully, or aborts it after CLOSE_TIMEOUT_MS. Never rejects. */
 export async function closeConnection(connection: Connection, clock: Clock): Promise<void> {
   const operation = new Operation(clock)
   operation.deadline(CLOSE_TIMEOUT_MS, () => new Error('closing took too long'))

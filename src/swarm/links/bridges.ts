@@ -1,7 +1,7 @@
-/** Which of our own addresses only containers and virtual machines on this machine reach, told by the names of their interfaces. */
+/** Finds this machine's addresses that only its own containers and virtual machines can reach, by the names of their network interfaces. */
 import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os'
 
-/** As Docker, Podman, libvirt, LXC, Kubernetes, VMware, VirtualBox and Hyper-V name them. */
+/** The interface names used by Docker, Podman, libvirt, LXC, Kubernetes, VMware, VirtualBox and Hyper-V. */
 const VIRTUAL = /^(docker|br-|podman|virbr|veth|lxc|lxd|incus|cni|cali|flannel|kube|vmnet|vboxnet|VMware|VirtualBox|vEthernet)/
 
 export function bridgeHosts(

@@ -1,6 +1,7 @@
 /**
- * Dialling again. A peer may speak libp2p and still not finish the handshake, or hang up before it heard our identity, because a deadline passed on a
- * busy machine. It is dialled DIAL_ATTEMPTS times; then the outcome is `timeout`. Every other outcome is that of `dial`.
+ * Dials with retries. On a busy machine a deadline can pass, so that a libp2p peer drops the handshake, or disconnects before it has
+ * received our identity. Such a peer is dialled up to DIAL_ATTEMPTS times, and then the error is `timeout`. Every other result of `dial` is
+ * passed on unchanged.
  */
 import type { NetworkErrorCode, PeerId } from '../../ports/network.ts'
 import { readAddress } from '../../util/addresses/address.ts'
@@ -22,12 +23,12 @@ export async function dialAgain(dialer: Dialer, text: string, signal: AbortSigna
   }
 }
 
-/** It hung up because it had not heard our identity in time. */
+/** True if the remote peer closed the connection because our identity did not reach it before its deadline. */
 function waitedInVain({ code, data }: GrapevineError): boolean {
   return code === 'timeout' && data.waitedMs !== undefined
 }
 
-/** A program that finished the handshake and is no Grapevine peer will not become one. */
+/** True if the dial failed during the handshake. A program that completed the handshake and is not Grapevine is not worth retrying. */
 function brokeInHandshake({ code, data }: GrapevineError): boolean {
   return code === 'other_network' && data.inHandshake === true
 }

@@ -1,4 +1,4 @@
-/** A second connection to a peer that says nothing on its first. */
+/** Opens a second connection to a peer whose existing connection has gone silent. */
 import type { Connection } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Clock } from '../../ports/clock.ts'
@@ -12,18 +12,21 @@ import { KNOCK_MS } from './limits.ts'
 export interface AnewOptions {
   readonly clock: Clock
   readonly dials: Dials
-  /** Where its peer listens, each address with its identity. */
+  /** The peer's listening addresses, each including its peer id. */
   readonly addresses: readonly string[]
-  /** Called when a machine has taken a connection: from then on its peer has all the time that `signal` gives. */
+  /**
+   * Called when the remote machine accepts the TCP connection. From then on, only `signal` limits how long the peer may take to respond.
+   */
   readonly onSocket: () => void
   readonly signal: AbortSignal
 }
 
-/** Rejects when no machine takes one within KNOCK_MS, or nobody with that identity is there. */
+/** Rejects if no address accepts a TCP connection within KNOCK_MS, or if the expected peer is not at any of them. */
 export function dialAnew(silent: Connection, { clock, dials, addresses, onSocket, signal }: AnewOptions): Promise<Connection> {
   const from = silent.remoteAddr.toString()
   const host = hostOf(from)
-  // Another machine's loopback and bridges are ours as well; who answers there has another identity, and is not worth the handshake.
+  // A remote peer's loopback address would lead to this machine, where a handshake could only find a different peer. So loopback addresses
+  // are tried if and only if the silent connection uses one.
   const leading = addresses.filter(
     (address) => !isRelayed(address) && isLoopback(address) === isLoopback(from) && !('fault' in readAddress(address, 'dial')),
   )

@@ -1,6 +1,6 @@
 /**
- * Dialling an address: connects, finds out which peer is there, and says in one sentence what went wrong. Every outcome comes within DIAL_TIMEOUT_MS
- * plus PROBE_TIMEOUT_MS or IDENTIFY_TIMEOUT_MS. The identity need not be known beforehand.
+ * Dials an address and finds out which peer is there; the address need not include a peer id. Every failure is explained in one sentence. A
+ * dial takes at most DIAL_TIMEOUT_MS, plus either PROBE_TIMEOUT_MS or IDENTIFY_TIMEOUT_MS.
  */
 
 import type { Connection, Libp2p } from '@libp2p/interface'
@@ -23,7 +23,7 @@ export interface Dialer {
   readonly clock: Clock
   readonly admission: Admission
   readonly stopping: AbortSignal
-  /** Whether ours is a private swarm. */
+  /** Whether this peer belongs to a private swarm. */
   readonly hasKey: boolean
   readonly admits: (peer: PeerId) => boolean
   /** The peer that was found at each target, so that dialling a connected peer by an address without its id costs nothing. */
@@ -76,8 +76,9 @@ export async function dial(dialer: Dialer, text: string, signal: AbortSignal): P
 }
 
 /**
- * Another that makes a new connection needless: one from before this dial, or one of our own to another address of the same peer, begun at about
- * the same time. When both sides dial at once, each must not close the other's. One through a relay is no reason to close a direct one.
+ * Returns an open connection that makes the new `connection` redundant: one from before this dial, or an earlier concurrent dial of ours to
+ * the same peer. A concurrent inbound connection does not count, because if both sides dialled at once, each would close its own and none
+ * would remain. A relayed connection never replaces a direct one.
  */
 function inPlaceOf(connection: Connection, { node, admission }: Dialer, before: ReadonlySet<Connection>): Connection | undefined {
   const all = node.getConnections(connection.remotePeer)
@@ -105,7 +106,7 @@ async function reachRelay(dialer: Dialer, relay: string, text: string, signal: A
   }
 }
 
-/** `target`: the whole address, through a relay to which there is a connection. */
+/** Dials through a relay that is already connected. `target` is the full relayed address. */
 async function connectThrough(dialer: Dialer, target: string, text: string, operation: Operation): Promise<Connection> {
   try {
     return await operation.race(dialer.node.dial(multiaddr(target), { signal: operation.signal }))
@@ -115,7 +116,7 @@ async function connectThrough(dialer: Dialer, target: string, text: string, oper
   }
 }
 
-/** Why a relay that was reached did not lead to the peer behind it. */
+/** The error for a relay that was reached but could not connect us to the peer behind it. */
 function notThrough(error: unknown, text: string): GrapevineError<NetworkErrorCode> {
   const cause = String(error)
   const name = error instanceof Error ? error.name : ''
@@ -141,7 +142,10 @@ async function connect(dialer: Dialer, target: string, text: string, operation: 
   }
 }
 
-/** Rethrows `error`, or says that another protocol is spoken there. */
+/**
+ * Always throws. If `error` does not explain why the dial failed, this probes the address, and reports another protocol or a swarm key
+ * mismatch instead.
+ */
 async function secondLook(dialer: Dialer, target: string, text: string, signal: AbortSignal, error: unknown): Promise<never> {
   const toldNothing = error instanceof GrapevineError && (error.code === 'timeout' || error.data.heardBytes !== undefined)
   if (!toldNothing || signal.aborted || dialer.stopping.aborted) throw error
@@ -151,7 +155,7 @@ async function secondLook(dialer: Dialer, target: string, text: string, signal: 
   throw language === 'other' ? otherNetwork(text, error.data) : error
 }
 
-/** What a failed dial means, from how far it came. Exported for its test. */
+/** Turns a failed dial into an error for the user, based on how far the connection got. Exported for its test. */
 export function explain(error: unknown, text: string, hasKey: boolean): GrapevineError<NetworkErrorCode> {
   const failure = error instanceof TransportDialError ? error : null
   const cause = failure?.cause ?? error
@@ -165,7 +169,7 @@ export function explain(error: unknown, text: string, hasKey: boolean): Grapevin
   if (failure === null) {
     return new GrapevineError('refused', 'network', `${text} could not be dialled (${code || 'unknown reason'}).`, data)
   }
-  // A peer that is full resets the connection before it says anything.
+  // A peer with no free connection slots resets the connection before it sends anything.
   if (failure.heard === 0 || (failure.heard === null && code === 'ECONNRESET')) {
     return new GrapevineError(
       'refused',
@@ -200,7 +204,7 @@ function keyError(text: string, what: string, data: Readonly<Record<string, unkn
   return new GrapevineError('swarm_key', 'network', `The peer at ${text} ${what}.`, data)
 }
 
-/** This side refuses to speak to it. */
+/** The error for dialling a peer that this side does not admit. */
 function unwelcome(text: string): GrapevineError<NetworkErrorCode> {
   const message = `The peer at ${text} is banned here or not on the allow-list given here; see grapevine peers, or add its id to that list.`
   return new GrapevineError('unwelcome', 'network', message, { address: text })

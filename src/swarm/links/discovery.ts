@@ -1,6 +1,7 @@
 /**
- * Finding peers of the same run on the local network (multicast DNS, RFC 6762). The service name carries the run, so other runs are never
- * dialled; what answers is dialled once after a random delay, and not again before DISCOVERY_RETRY_MS. It starts when the run is known.
+ * Finds peers of the same run on the local network by multicast DNS (RFC 6762). The service name contains the run id, so discovery starts
+ * once that is known, and peers of other runs are never dialled. A discovered peer is dialled after a random delay, and at most once per
+ * DISCOVERY_RETRY_MS.
  */
 import { type PeerInfo, start, stop } from '@libp2p/interface'
 import { type MulticastDNSComponents, mdns } from '@libp2p/mdns'
@@ -13,7 +14,7 @@ import { firstThatWorks } from '../../util/staggered.ts'
 import { HEAD_START_MS, MAX_ADDRESSES_PER_PEER } from '../limits.ts'
 import { DISCOVERY_INTERVAL_MS, DISCOVERY_JITTER_MS, DISCOVERY_RETRY_MS, MAX_DISCOVERED } from './limits.ts'
 
-/** DNS-SD allows 15 characters: `_gv` and 12 of the run id. Null for topics of no run. */
+/** The DNS-SD service name for a run's topic, or null for any other topic. DNS-SD allows 15 characters: here `_gv` and 12 of the run id. */
 export function serviceName(topic: string): string | null {
   const match = /^\/grapevine\/\d+\/([0-9a-f]{12,64})\//.exec(topic)
   return match?.[1] === undefined ? null : `_gv${match[1].slice(0, 12)}._udp.local`
@@ -39,12 +40,12 @@ export class Discovery {
     this.#context = context
   }
 
-  /** What multicast DNS needs of libp2p: the addresses to announce. */
+  /** Provides the libp2p components from which multicast DNS gets the addresses to announce. */
   attach(components: MulticastDNSComponents): void {
     this.#components = components
   }
 
-  /** Answers and asks for the run of `topic`; the first topic of a run decides, later calls do nothing. */
+  /** Starts announcing and searching for the run that `topic` belongs to. Once started, further calls do nothing. */
   async begin(topic: string): Promise<void> {
     const serviceTag = serviceName(topic)
     if (serviceTag === null || this.#components === null || this.#service !== null || this.#stopping.signal.aborted) return

@@ -1,7 +1,7 @@
 /**
- * Introducing neighbours to each other: one is told where others are, connects to some where it has few, and says how many it has besides the one
- * that asked. So nobody loses its only connection, and whoever comes to a full peer finds others. A protocol of its own: released peers do not
- * answer it.
+ * Introduces neighbours to each other. This peer sends a neighbour the addresses of other peers. If the neighbour has few connections, it
+ * dials some of them. It then replies with its number of connections to peers other than this one. That lets this peer disconnect without
+ * isolating the neighbour, and lets a newcomer at a full peer find other peers. Older versions do not serve this protocol.
  */
 import type { PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
@@ -16,10 +16,12 @@ import { Operation } from '../operation.ts'
 import { type RequestContext, request } from '../streams/requests.ts'
 import { ENOUGH_CONNECTIONS, INTRODUCED_ADDRESSES, INTRODUCTION_MS, INTRODUCTION_RATE, MAX_INTRODUCED } from './limits.ts'
 
-/** Addresses, one a line, each with its identity; answered by one byte, the number of other peers. */
+/**
+ * The request has one address per line, each with its peer id. The response is one byte: the responder's number of other connected peers.
+ */
 export const INTRODUCTION_PROTOCOL = '/grapevine/introduction/1'
 
-/** A request of it, in bytes. */
+/** The largest introduction request, in bytes. */
 export const MAX_INTRODUCTION_BYTES = MAX_INTRODUCED * INTRODUCED_ADDRESSES * (MAX_ADDRESS_CHARACTERS + 1)
 
 export interface IntroductionContext extends RequestContext {
@@ -30,7 +32,10 @@ export interface IntroductionContext extends RequestContext {
 export class Introductions {
   readonly #taken = new KeyedGcra(INTRODUCTION_RATE, MAX_CONNECTIONS)
 
-  /** Tells `peer` of others; how many it is connected to then. Null: it does not know this protocol. Throws when it is gone. */
+  /**
+   * Sends other peers' addresses to `peer`, and returns its number of other connections afterwards. Returns null if `peer` does not support
+   * the protocol, and throws if it is unreachable.
+   */
   async introduce(context: IntroductionContext, peer: PeerId): Promise<number | null> {
     const others = directPeers(context, peer)
     const told: string[] = []

@@ -1,91 +1,127 @@
-/** Limits on connections that stand: who is silent, what is repaired, who is found: each with its unit and the reason for its value. */
+/** Limits for maintaining open connections, each with its unit and the reason for its value. */
 
-// Silence. Time is counted in looks, so that it stands still while this process does.
+// Silent connections. Time is counted in periodic checks ("looks"), so that it does not advance while this process is stalled.
 
-/** Milliseconds between two looks at every connection. Beacons come every 2 s or more often, so most looks find that something came. */
+/** Milliseconds between two checks of every connection. Heartbeats arrive at least every 2 s, so most checks find new data. */
 export const LOOK_MS = 1_000
 
-/** Looks between two pings of a connection that is not quiet: the shortest answer tells how far away its peer is (gossip/outboxes.ts). */
+/** The number of checks between pings on an active connection. The fastest reply gives the link's round-trip time (gossip/outboxes.ts). */
 export const LOOKS_PER_PING = 5
 
 /**
- * A quiet connection is pinged after one look for so many connections, so that pings get no more as connections do. After MOST_PATIENT_LOOKS at the latest:
- * then a gap of 5 s is still mended within 5 s of its end.
+ * A quiet connection is pinged after one check per CONNECTIONS_PER_LOOK open connections, so that the ping rate does not grow with their
+ * number. The wait is at most MOST_PATIENT_LOOKS checks, so that a connection still recovers within 5 s after a 5 s outage.
  */
 export const CONNECTIONS_PER_LOOK = 4
 export const MOST_PATIENT_LOOKS = 5
 
-/** Looks without a byte after which a connection is silent: it was pinged at the first, and a full line answers within the second. */
+/**
+ * A connection counts as silent after this many checks without data, counted from its ping. Even a congested link replies by the second
+ * check.
+ */
 export const SILENT_LOOKS = 3
 
-/** Looks without a byte after which it is given up where its peer's machine does not answer either: redialling goes on without it. */
+/**
+ * A connection is closed after this many checks without data, if the peer's machine does not accept a new connection either. Normal
+ * redialling then takes over.
+ */
 export const GONE_LOOKS = 20
 
-/** The same where that machine answers, but the peer does not: it stands still for up to a minute, and goes on where it was. */
+/**
+ * Replaces GONE_LOOKS if the peer's machine accepts connections but the peer does not respond. A process can stall for up to a minute and
+ * then resume.
+ */
 export const STILL_LOOKS = 90
 
-/** Milliseconds for a socket to a silent peer: two attempts of the kernel. The next one begins at once, so that the end of a gap is seen soon. */
+/**
+ * Milliseconds for opening a new TCP connection to a silent peer, enough for two SYN attempts. The next try starts immediately, so that the
+ * end of an outage is noticed quickly.
+ */
 export const KNOCK_MS = 2_000
 
-/** Milliseconds in which a connection that was silent may still speak, once its peer has answered on another: both wake at the same moment. */
+/**
+ * Milliseconds that a silent connection gets to recover after its peer has responded on a new one. If the peer was stalled, both
+ * connections wake at the same moment.
+ */
 export const LAST_WORD_MS = 300
 
 // Room for newcomers
 
-/** Connections that a peer keeps: the mesh of each topic, its partners, and as many again. More cost time for each beacon and tell nothing new. */
+/**
+ * The number of connections that a peer aims to keep: twice what its gossip meshes and averaging partners need. More would add work for
+ * every heartbeat, and bring no new information.
+ */
 export const KEPT_CONNECTIONS = 20
 
-/** A peer with so many others is not alone without us, and does not dial us again (TARGET_CONNECTIONS of peer/membership/limits.ts). */
+/**
+ * A peer with this many other connections can do without ours, and will not redial us (TARGET_CONNECTIONS in peer/membership/limits.ts).
+ */
 export const ENOUGH_CONNECTIONS = 8
 
-/** Connections above which released peers are hung up, too. They cannot say how many others they have; one that comes back needed ours. */
+/**
+ * With this many connections, this peer also disconnects older versions, which cannot report how many other connections they have. One that
+ * reconnects is assumed to need us.
+ */
 export const CROWDED_CONNECTIONS = 40
 
-/** Milliseconds between two looks at the number of connections. */
+/** Milliseconds between two checks of the number of connections. */
 export const ROOM_LOOK_MS = 5_000
 
-/** Peers that are introduced at a time: each connects to up to ENOUGH_CONNECTIONS others, and handshakes take time of all. */
+/**
+ * The most peers that are introduced to others at once. Each may dial up to ENOUGH_CONNECTIONS peers, and those handshakes cost everyone
+ * CPU time.
+ */
 export const INTRODUCED_AT_ONCE = 8
 
-/** Milliseconds in which nobody hangs up on a newcomer: it may be downloading weights. */
+/** Milliseconds for which a new connection is not closed to make room, because its peer may be downloading weights. */
 export const SETTLING_MS = 30_000
 
-/** Peers that were asked something or asked us in the last minute are partners; the latest few are kept. */
+/**
+ * A peer that exchanged a request with us within PARTNER_MS is a partner. The connections to the latest KEPT_PARTNERS partners are kept.
+ */
 export const PARTNER_MS = 60_000
 export const KEPT_PARTNERS = 8
 
-/** Milliseconds for which a peer is kept that came back soon after we hung up. */
+/** If an older-version peer reconnects after we disconnected it, it is kept until this many milliseconds after that disconnection. */
 export const RETURNED_MS = 600_000
 
-/** Peers that one is told of at a time, addresses of each, and milliseconds in which it connects to them before it answers. */
+/**
+ * The most peers in one introduction, the addresses given for each, and the milliseconds that the receiver spends dialling them before it
+ * replies.
+ */
 export const MAX_INTRODUCED = 8
 export const INTRODUCED_ADDRESSES = 2
 export const INTRODUCTION_MS = 3_000
 
-/** Introductions taken from one peer: it looks every ROOM_LOOK_MS. */
+/** The rate limit for introductions from one peer. An honest peer sends at most one per ROOM_LOOK_MS. */
 export const INTRODUCTION_RATE = { perSecond: 0.25, burst: 4 }
 
-// Meetings of peers that nobody can dial
+// Signalling between peers that cannot be dialled (browser tabs)
 
-/** Milliseconds between two looks for others, and for which one that has asked can be met. */
+/** Milliseconds between a tab's requests for other tabs, and for how long after its last request a tab is listed as available. */
 export const MEETING_LOOK_MS = 5_000
 export const MEETING_WAIT_MS = 20_000
 
-/** Lines that one looks for. Others may make more. */
+/** The number of WebRTC links at which a tab stops making offers. It still accepts offers from other tabs. */
 export const MAX_LINES = 4
 
-/** Bytes of what two say to each other before they have a line: a browser with many network cards says 3 kB. */
+/** The largest signalling message, in bytes. A browser with many network interfaces sends about 3 kB. */
 export const MAX_MEETING_BYTES = 16_384
 
-/** Milliseconds for the words of the other side, and again for the line: hidden pages get little time on a busy machine. */
+/**
+ * Milliseconds to wait for the other side's answer, and again for the link to open. Background tabs get little CPU time on a busy machine.
+ */
 export const MEETING_MS = 30_000
 
-/** Questions taken from one peer: two every MEETING_LOOK_MS, and offers of a whole class that comes at once. */
+/**
+ * The rate limit for signalling requests from one peer. It allows two per MEETING_LOOK_MS, plus the offers of a whole classroom that joins
+ * at once.
+ */
 export const MEETING_RATE = { perSecond: 2, burst: 30 }
 
 // Repair of gossip links
 
-/** Milliseconds between two looks at the gossip links. */
+/** Milliseconds between two checks of the gossip streams. */
 export const REPAIR_CHECK_MS = 2_000
 
 /** Milliseconds for which a connection may lack a gossip stream before it is closed and dialled again: opening one takes far less. */
@@ -94,19 +130,25 @@ export const HALF_OPEN_MS = 10_000
 /** Milliseconds between two repairs of the same peer. */
 export const REPAIR_INTERVAL_MS = 30_000
 
-/** Milliseconds, at most, between closing and dialling again, at random: both ends notice the same fault. */
+/**
+ * The longest random delay between closing a broken connection and redialling, in milliseconds. Both ends notice the same fault, and should
+ * not redial at once.
+ */
 export const REPAIR_JITTER_MS = 2_000
 
 // Discovery
 
-/** Milliseconds between two questions on the local network. */
+/** Milliseconds between two multicast DNS queries. */
 export const DISCOVERY_INTERVAL_MS = 10_000
 
-/** Milliseconds, at most, before a peer that was found is dialled, at random: a new peer is found by all others in the same moment. */
+/** The longest random delay before dialling a discovered peer, in milliseconds. All other peers discover a new one at the same moment. */
 export const DISCOVERY_JITTER_MS = 1_000
 
 /** Milliseconds before a found peer that could not be reached is tried again. */
 export const DISCOVERY_RETRY_MS = 30_000
 
-/** Found peers that are remembered with their last attempt. Anyone on the local network can invent them. */
+/**
+ * The most discovered peers whose last dial time is remembered. The number is bounded because anyone on the local network can announce fake
+ * peers.
+ */
 export const MAX_DISCOVERED = 256

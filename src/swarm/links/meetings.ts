@@ -1,13 +1,13 @@
 /**
- * Peers that nobody can dial, such as browser tabs, meet through one that both are connected to: it tells each who else has asked, and passes on one
- * message each way. From then on the two have a line of their own, which stays when the one between them is gone. Questions are text; their first line
- * says what is wanted, and each is answered at once:
+ * WebRTC signalling for peers that cannot be dialled, such as browser tabs. Two such peers meet through a third that both are connected to.
+ * The third peer lists the available peers, and relays one offer and one answer. The two then have a direct link (a `Line`), which survives
+ * if the third peer leaves.
  *
- *   who                       identities of others that have asked, one a line
- *   to PEER offer|answer      what follows is passed on to that peer
- *   from PEER offer|answer    the same as it arrives there
- *
- * A protocol of its own: released peers do not answer it.
+ * Requests are text, and each is answered immediately. The first line is one of:
+ *   who                       list the ids of other available peers, one per line
+ *   to PEER offer|answer      relay the rest of the message to PEER
+ *   from PEER offer|answer    a relayed message from PEER, as its recipient gets it
+ * Older versions do not serve this protocol.
  */
 import { multiaddr } from '@multiformats/multiaddr'
 import type { PeerId } from '../../ports/network.ts'
@@ -23,12 +23,12 @@ import { MAX_LINES, MAX_MEETING_BYTES, MEETING_LOOK_MS, MEETING_MS, MEETING_RATE
 
 export const MEETING_PROTOCOL = '/grapevine/meeting/1'
 
-/** What a peer's transport turns into a connection, once both sides know each other's words. */
+/** An opaque WebRTC link, which the transport turns into a connection once the offer and the answer have been exchanged. */
 export type Line = object
 
-/** How a peer that cannot be dialled comes to lines. A promise rejects where no line can be made. */
+/** Creates WebRTC links for a peer that cannot be dialled. `words` is a session description. The promises reject if no link can be made. */
 export interface Lines {
-  /** The words for the other side; `answered` takes what it says. */
+  /** Creates an offer for the other side. Pass that side's answer to `answered`. */
   offer(): Promise<{ readonly words: string; readonly answered: (words: string) => Promise<Line> }>
   answer(words: string): Promise<{ readonly words: string; readonly line: Promise<Line> }>
 }
@@ -41,12 +41,12 @@ export interface MeetingContext extends RequestContext {
 export class Meetings {
   readonly #lines: Lines | null
   readonly #taken = new KeyedGcra(MEETING_RATE, MAX_CONNECTIONS)
-  /** Who can be met, and when it asked last. */
+  /** The peers that are available for a link, each with the time of its last request. */
   readonly #asked = new Map<PeerId, number>()
-  /** Whose answer to our offer is awaited. */
+  /** The peers from which an answer to our offer is pending, each with the callback that receives it. */
   readonly #offered = new Map<PeerId, (words: string) => void>()
 
-  /** `lines`: null where this peer can be dialled, and only helps others. */
+  /** `lines` is null for a peer that can be dialled. Such a peer only relays other peers' signalling. */
   constructor(lines: Lines | null) {
     this.#lines = lines
   }
@@ -68,7 +68,7 @@ export class Meetings {
     return new Uint8Array(0)
   }
 
-  /** Looks for others that cannot be dialled either, and makes lines to some, until the network stops. */
+  /** Periodically looks for other peers that cannot be dialled, and opens links to some of them, until the network stops. */
   async run(context: MeetingContext): Promise<void> {
     const lines = this.#lines
     if (lines === null) return
@@ -80,7 +80,7 @@ export class Meetings {
     }
   }
 
-  /** One of those that `friend` knows. Of two that meet, the one whose identity comes first begins. */
+  /** Offers a link to a random peer among those that `friend` lists. Of any two peers, only the one with the lower id makes the offer. */
   async #meet(context: MeetingContext, lines: Lines, friend: PeerId): Promise<void> {
     const known = new TextDecoder().decode(await ask(context, friend, 'who')).split('\n')
     const self = context.node.peerId.toString()
@@ -102,7 +102,7 @@ export class Meetings {
     }
   }
 
-  /** Never rejects. */
+  /** Answers an offer from `peer` that `friend` relayed, and connects. Never rejects. */
   async #accept(context: MeetingContext, lines: Lines, friend: PeerId, peer: PeerId, offer: string): Promise<void> {
     try {
       const { words, line } = await lines.answer(offer)
@@ -113,7 +113,7 @@ export class Meetings {
     }
   }
 
-  /** Who can be met by `from`, which from now on can be met itself. */
+  /** Lists the peers that are available to `from`, and marks `from` as available too. */
   #others({ admission }: MeetingContext, from: PeerId, now: number): readonly PeerId[] {
     for (const [peer, at] of this.#asked) if (now - at > MEETING_WAIT_MS || !admission.has(peer)) this.#asked.delete(peer)
     const others = [...this.#asked.keys()].filter((peer) => peer !== from)
@@ -122,7 +122,7 @@ export class Meetings {
   }
 }
 
-/** Where a line leads to, before the identity. */
+/** The multiaddr prefix of a WebRTC link, to which the peer id is appended. */
 const LINE = '/webrtc/p2p/'
 
 function noLine({ log }: MeetingContext, peer: PeerId, error: unknown): void {

@@ -1,22 +1,23 @@
 /**
- * A second look at an address where libp2p was told nothing: what does the program there say first? Shell and mail servers speak unasked and then
- * wait. A web server answers libp2p's greeting with an error, which is lost when the connection breaks while we are still writing. The probe
- * therefore greets once, writes no more, and listens.
+ * Probes an address where a libp2p dial failed without a clear cause, to see what the program there sends first. SSH and mail servers send
+ * a banner and then wait. A web server replies to libp2p's greeting with an error, but that reply is lost if the connection breaks while we
+ * are still writing. The probe therefore sends the greeting once, and then only listens.
  */
 import { createConnection } from 'node:net'
 import type { Clock } from '../../ports/clock.ts'
 import { PROBE_TIMEOUT_MS } from '../limits.ts'
 import { Operation } from '../operation.ts'
 
-/** What both sides of a libp2p connection say first: its length, then the protocol. [multistream-select 1.0] */
+/** The first message from each side of a libp2p connection: a length byte, then the protocol name. [multistream-select 1.0] */
 const GREETING = Buffer.from('\u0013/multistream/1.0.0\n')
 
 /**
- * Random bytes with which each side of a private swarm begins. It sends nothing else until it has read those of the other side. [libp2p specs, pnet]
+ * The length of the random nonce that each side of a private swarm sends first. Neither sends more until it has read the other's nonce.
+ * [libp2p specs, pnet]
  */
 export const NONCE_BYTES = 24
 
-/** What answers at `target` (a TCP multiaddr) within PROBE_TIMEOUT_MS. Never rejects. */
+/** Classifies the program at `target` (a TCP multiaddr) by what it sends within PROBE_TIMEOUT_MS. Never rejects. */
 export async function languageAt(
   target: string,
   clock: Clock,

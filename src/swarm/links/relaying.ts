@@ -1,4 +1,4 @@
-/** Meeting peers behind NAT: through relays, by punching holes, and by asking the router for a port. */
+/** Configures libp2p's NAT traversal: circuit relays, hole punching and UPnP port mapping. */
 import { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 import { type DCUtRServiceComponents, dcutr } from '@libp2p/dcutr'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -6,11 +6,11 @@ import { dialsOf } from '../libp2p-internals.ts'
 import * as limits from '../limits.ts'
 
 export interface Relaying {
-  /** Keep places for peers behind NAT, and pass their control messages on. */
+  /** Act as a relay: accept reservations from peers behind NAT, and forward their control messages. */
   readonly relay: boolean
   /** Ask the router to open our port. */
   readonly upnp: boolean
-  /** Where others saw our dials come from. */
+  /** This peer's external addresses, as observed by the peers that it dialled. */
   readonly observed: () => readonly Multiaddr[]
 }
 
@@ -27,7 +27,7 @@ export function relayTransports() {
 export async function relayServices({ relay, upnp, observed }: Relaying) {
   return {
     ...(relay ? { relay: relayServer() } : {}),
-    // Given only to the peer that is to punch a hole; dialled from elsewhere these addresses lead nowhere.
+    // Observed addresses are given only to a hole-punching partner, because an ordinary dial to them would fail.
     punch: (components: DCUtRServiceComponents) =>
       dcutr({ retries: limits.PUNCH_ROUNDS, timeout: limits.PUNCH_ROUND_MS })(punching(components, observed)),
     ...(upnp ? { upnp: await portMapping() } : {}),
@@ -37,10 +37,10 @@ export async function relayServices({ relay, upnp, observed }: Relaying) {
 function punching(components: DCUtRServiceComponents, observed: Relaying['observed']): DCUtRServiceComponents {
   const { peerStore, registrar, transportManager, logger } = components
   const connectionManager: typeof components.connectionManager = Object.create(components.connectionManager)
-  // libp2p's queue of dials would join these to others for the same peer, through the relay, with other roles in the handshake.
+  // Bypasses libp2p's dial queue, which would merge these dials with a relayed dial to the same peer that has different handshake roles.
   connectionManager.openConnection = async (to, options) => {
     const dialled = (Array.isArray(to) ? to : []).slice(0, limits.MAX_OBSERVED)
-    // The signal would end the socket even when it is open.
+    // Uses a separate signal, because aborting the caller's signal later would close the socket even after it has connected.
     const dialling = new AbortController()
     const giveUp = () => dialling.abort()
     options?.signal?.addEventListener('abort', giveUp, { once: true })
@@ -56,7 +56,7 @@ function punching(components: DCUtRServiceComponents, observed: Relaying['observ
   return { peerStore, registrar, connectionManager, transportManager, logger, addressManager }
 }
 
-/** Loaded when it is wanted: it brings a hundred modules. */
+/** Imports UPnP on demand, because it loads about a hundred modules. */
 async function portMapping() {
   const { uPnPNAT } = await import('@libp2p/upnp-nat')
   return uPnPNAT({ autoConfirmAddress: true })

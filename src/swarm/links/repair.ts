@@ -1,7 +1,7 @@
 /**
- * Repair of gossip links. A connection can live on while one of its gossip streams is dead, and gossipsub opens no second one. Every peer
- * speaks gossip in both directions, whatever it subscribes to, so a link without a stream in either direction for HALF_OPEN_MS is closed
- * and dialled again after a random delay, at most once per REPAIR_INTERVAL_MS and peer.
+ * Repairs broken gossip streams. A connection can stay open after one of its gossip streams has died, and gossipsub never opens a
+ * replacement. Every peer should have a gossip stream in each direction, whatever it subscribes to. If one of the two is missing for
+ * HALF_OPEN_MS, the connection is closed and redialled after a random delay, at most once per peer and REPAIR_INTERVAL_MS.
  */
 import type { Connection } from '@libp2p/interface'
 import type { Clock } from '../../ports/clock.ts'
@@ -14,7 +14,7 @@ import { HEAD_START_MS } from '../limits.ts'
 import { slept } from '../operation.ts'
 import { HALF_OPEN_MS, REPAIR_CHECK_MS, REPAIR_INTERVAL_MS, REPAIR_JITTER_MS } from './limits.ts'
 
-/** Both directions open over any of the connections to one peer. */
+/** Whether these connections to one peer have, between them, an open gossip stream in each direction. */
 export function gossipsBothWays(connections: readonly Pick<Connection, 'streams' | 'status'>[]): boolean {
   const directions = new Set(
     connections
@@ -26,7 +26,7 @@ export function gossipsBothWays(connections: readonly Pick<Connection, 'streams'
   return directions.size === 2
 }
 
-/** Remembers since when links are broken, and says which are due. Pure but for its memory. */
+/** Tracks how long each link has been broken, and decides which to repair. It does no I/O. */
 export class RepairPlan {
   readonly #brokenSinceMs = new Map<PeerId, number>()
   readonly #repairedAtMs = new Map<PeerId, number>()

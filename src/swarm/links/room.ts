@@ -1,6 +1,7 @@
 /**
- * Room for newcomers: a peer keeps about KEPT_CONNECTIONS and hangs up on the rest, but not on its gossip mesh, its latest partners, relays and who is
- * behind them, newcomers, and peers that know few others. Each is told of others first (introductions.ts).
+ * Keeps room for new connections by closing those beyond about KEPT_CONNECTIONS. It keeps the connections to gossip mesh neighbours, recent
+ * partners, relays and their clients, newcomers, and peers with few other connections. A peer is given other peers' addresses before it is
+ * disconnected (introductions.ts).
  */
 import type { Clock } from '../../ports/clock.ts'
 import type { Log } from '../../ports/log.ts'
@@ -20,15 +21,18 @@ import {
 
 export interface Neighbour {
   readonly id: PeerId
-  /** It is in the mesh of a topic, or one of both is the other's relay. */
+  /** True if the neighbour is in the mesh of a topic, is our relay, or uses us as its relay. */
   readonly isNeeded: boolean
-  /** When it was first seen connected. */
+  /** When the neighbour was first seen connected. */
   readonly sinceMs: number
-  /** When it last asked us something or was asked; null: never. */
+  /** When a request last passed between the neighbour and us, or null if none has. */
   readonly spokeAtMs: number | null
 }
 
-/** Those that can be done without, as many as there are too many, longest silent first. When we are full newcomers count as others do. */
+/**
+ * The neighbours to disconnect in order to get down to KEPT_CONNECTIONS, longest idle first. At MAX_CONNECTIONS, newcomers are no longer
+ * exempt.
+ */
 export function surplusOf(neighbours: readonly Neighbour[], nowMs: number): readonly PeerId[] {
   const isFull = neighbours.length >= MAX_CONNECTIONS
   const bySpeech = [...neighbours].sort((a, b) => (a.spokeAtMs ?? -1) - (b.spokeAtMs ?? -1))
@@ -40,9 +44,11 @@ export function surplusOf(neighbours: readonly Neighbour[], nowMs: number): read
 export interface RoomContext {
   readonly clock: Clock
   readonly log: Log
-  /** Directly connected peers, and which of them are needed whatever they do. */
+  /** The directly connected peers, each with whether its connection must be kept. */
   readonly neighbours: () => ReadonlyMap<PeerId, boolean>
-  /** Tells the peer of others; how many it has then, or null where it cannot say. */
+  /**
+   * Sends other peers' addresses to `peer`. Returns its number of other connections afterwards, or null if its version cannot report that.
+   */
   readonly introduce: (peer: PeerId) => Promise<number | null>
   readonly hangUp: (peer: PeerId) => Promise<void>
 }
@@ -50,21 +56,21 @@ export interface RoomContext {
 export class Room {
   readonly #sinceMs = new Map<PeerId, number>()
   readonly #spokeAtMs = new Map<PeerId, number>()
-  /** Released peers that we hung up on, and when; who comes back soon needs us. */
+  /** When we disconnected each peer of an older version. One that reconnects soon is assumed to need us, and is kept. */
   readonly #hungUpAtMs = new Map<PeerId, number>()
   #wake = () => {}
 
-  /** A request passed between us. */
+  /** Records that a request passed between `peer` and us. */
   spoke(peer: PeerId, nowMs: number): void {
     this.#spokeAtMs.set(peer, nowMs)
   }
 
-  /** Somebody came: where we are full, others have to go at once. */
+  /** Call when a connection is admitted. At MAX_CONNECTIONS, this starts closing other connections immediately. */
   came(connections: number): void {
     if (connections >= MAX_CONNECTIONS) this.#wake()
   }
 
-  /** Until `signal` aborts; never rejects. */
+  /** Runs until `signal` aborts; never rejects. */
   async run(context: RoomContext, signal: AbortSignal): Promise<void> {
     const { clock } = context
     signal.addEventListener('abort', () => this.#wake(), { once: true })

@@ -1,11 +1,12 @@
 /**
- * Connections on which nothing comes any more. Every look that finds no new byte on one asks for an answer, one ping at a time: a frame of the
- * multiplexer, which costs neither side a stream. After SILENT_LOOKS its peer is sought at its addresses, on a second connection. A peer with
- * many connections lets a few quiet looks pass before all that (CONNECTIONS_PER_LOOK).
- *
- * - It answers there: packets lost in a gap of the network come again only after as long a time as the gap was, so the silent connection ends and
- *   the new one takes its place.   - Its machine takes the connection, and the peer says nothing: it stands still, and both are kept for when it
- * goes on.   - Nobody is there: the connection ends after GONE_LOOKS.
+ * Detects connections on which no more data arrives. Every connection is checked periodically (a "look"). If no new byte has arrived, it is
+ * pinged, one ping at a time, with a multiplexer frame that needs no stream. A peer with many connections waits a few checks before pinging
+ * (CONNECTIONS_PER_LOOK). After SILENT_LOOKS checks without a reply, a second connection to the peer is attempted:
+ * - If the peer responds on the new connection, that replaces the silent one. After an outage, TCP's backoff would otherwise delay
+ *   retransmission for about as long as the outage lasted.
+ * - If the machine accepts the connection but the peer does not respond, the peer is stalled. Both connections are kept for up to
+ *   STILL_LOOKS.
+ * - If nothing accepts the connection, the silent one is closed after GONE_LOOKS.
  */
 import type { Clock } from '../../ports/clock.ts'
 import type { Log } from '../../ports/log.ts'
@@ -22,17 +23,17 @@ import {
   STILL_LOOKS,
 } from './limits.ts'
 
-/** What is used here of a connection: `L` is libp2p's, or a test's. */
+/** The operations on connections that the watcher needs. `L` is libp2p's connection type, or a test's substitute. */
 export interface SilenceContext<L> {
   readonly clock: Clock
   readonly log: Log
-  /** Those that are open and lead to their peer directly. */
+  /** The open connections that are not relayed. */
   readonly connections: () => readonly L[]
-  /** Bytes that came over it so far. */
+  /** The total bytes received on the connection so far. */
   readonly heard: (connection: L) => number
-  /** Settles when the other side has answered, or never. */
+  /** Settles when the other side replies. It may never settle. */
   readonly ping: (connection: L) => Promise<unknown>
-  /** Another connection to the same peer; `onSocket` is called once its machine has taken one. */
+  /** Opens another connection to the same peer. `onSocket` is called once the peer's machine accepts the TCP connection. */
   readonly anew: (connection: L, onSocket: () => void, signal: AbortSignal) => Promise<L>
   readonly end: (connection: L, reason: Error) => void
 }
@@ -40,14 +41,14 @@ export interface SilenceContext<L> {
 interface Pulse {
   looks: number
   bytes: number
-  /** Looks in a row that found nothing new. */
+  /** The number of consecutive checks that found no new data. */
   quiet: number
-  /** Of them, those since it was pinged for that. */
+  /** The number of quiet checks since the connection was pinged for being quiet. */
   unanswered: number
   pinged: boolean
-  /** Ends the search for another way. */
+  /** Cancels the attempts to open a second connection. Null if none are running. */
   search: AbortController | null
-  /** The search has found its machine, and nobody who speaks. */
+  /** True if the peer's machine accepted a second connection, but the peer has not responded on it. */
   isStill: boolean
 }
 
@@ -70,7 +71,7 @@ export async function watchSilence<L extends object>(context: SilenceContext<L>,
   }
 }
 
-/** `patience`: quiet looks up to the first ping. */
+/** Checks one connection. `patience` is the number of quiet checks before the first ping. */
 function look<L>(context: SilenceContext<L>, connection: L, pulse: Pulse, patience: number, signal: AbortSignal): void {
   const bytes = context.heard(connection)
   const isQuiet = bytes === pulse.bytes

@@ -1,8 +1,8 @@
 /**
- * Getting through NAT. A peer finds out whether it can be reached by asking others to dial it back, at the address that they see it from and at no
- * other, so that no third party is dialled. A peer that cannot be reached asks relays among its neighbours for a place, and is announced there. A
- * connection through a relay is an introduction: both sides try each other's addresses for a direct one, and dial at the same moment where a NAT saw
- * the other's dials come from (DCUtR).
+ * NAT traversal. A peer finds out whether it is reachable by asking other peers to dial it back. They dial only the IP address that its
+ * connection comes from, so the request cannot be aimed at a third party. An unreachable peer makes reservations with relays among its
+ * neighbours, and advertises the relayed addresses. A relayed connection serves to set up a direct one: both sides try each other's
+ * addresses, and also dial each other's external NAT address at the same moment (hole punching, DCUtR).
  */
 import type { Connection, IdentifyResult } from '@libp2p/interface'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
@@ -17,10 +17,13 @@ import { Operation } from '../operation.ts'
 import { type RequestContext, request } from '../streams/requests.ts'
 import { closeConnection, isDirect } from './admission.ts'
 
-/** "Dial me back": ports as 16-bit numbers; answered by one byte, 1 when one of them led to the asker. */
+/**
+ * Asks a peer to dial the requester back. The request lists ports as 16-bit numbers. The response is one byte, which is 1 if any port
+ * reached the requester.
+ */
 export const DIAL_BACK_PROTOCOL = '/grapevine/dial-back/1'
 
-/** A request of it, in bytes. */
+/** The largest dial-back request, in bytes. */
 export const MAX_DIAL_BACK_BYTES = 2 * limits.MAX_DIAL_BACK_PORTS
 
 const REACHED = 1
@@ -28,7 +31,7 @@ const REACHED = 1
 export interface TraversalOptions {
   /** Multiaddrs that we listen on. */
   readonly listen: readonly string[]
-  /** Multiaddrs told to others instead. The user who gives them knows that they lead here. */
+  /** Multiaddrs to advertise instead of the listening ones. A user who gives them is assumed to know that they are reachable. */
   readonly announce: readonly string[]
   readonly random: Random
   readonly dial: (address: string, signal: AbortSignal) => Promise<PeerId>
@@ -36,7 +39,7 @@ export interface TraversalOptions {
 
 export class Traversal {
   readonly #options: TraversalOptions
-  /** The answer of each peer that tried. */
+  /** For each peer that tried to dial us back, whether it succeeded. */
   readonly #answers = new Map<PeerId, boolean>()
   readonly #perPeer = new KeyedGcra(limits.DIAL_BACK_RATE, limits.MAX_CONNECTIONS)
   readonly #total = new Gcra(limits.TOTAL_DIAL_BACK_RATE)
@@ -53,7 +56,7 @@ export class Traversal {
     this.#components = components
   }
 
-  /** Where others saw our dials come from, newest first. */
+  /** This peer's external addresses, as observed by the peers that it dialled, newest first. */
   observed(): readonly Multiaddr[] {
     return [...this.#observed.values()].reverse()
   }
@@ -64,7 +67,7 @@ export class Traversal {
     return answers.includes(true) ? true : answers.length > 0 ? false : null
   }
 
-  /** Until the network stops; never rejects. */
+  /** Checks reachability periodically until the network stops. Never rejects. */
   async run(context: RequestContext): Promise<void> {
     this.#context = context
     this.#vouch()
@@ -81,7 +84,7 @@ export class Traversal {
   }
 
   /**
-   * libp2p announces a public address that we listen on only once it is confirmed. The address of an interface of this machine needs no confirmation.
+   * Confirms the addresses of this machine's own interfaces. libp2p does not advertise a public listening address until it is confirmed.
    */
   #vouch(): void {
     const manager = this.#components?.addressManager
@@ -90,7 +93,7 @@ export class Traversal {
     }
   }
 
-  /** A connection was admitted. */
+  /** Call when a connection is admitted. */
   admitted(connection: Connection, { listenAddrs, observedAddr }: Pick<IdentifyResult, 'listenAddrs' | 'observedAddr'>): void {
     const peer = connection.remotePeer.toString()
     if (isDirect(connection) && connection.direction === 'outbound' && observedAddr !== undefined) this.#seenAs(observedAddr)
@@ -148,7 +151,7 @@ export class Traversal {
       this.#answers.set(peer, answer === REACHED)
       for (const [oldest] of this.#answers) if (this.#answers.size > limits.MAX_CONNECTIONS) this.#answers.delete(oldest)
     } catch {
-      // Others will be asked.
+      // The request failed, which says nothing about reachability. Other peers will be asked later.
       return
     }
     if (this.reachable === false) this.#askRelays()
@@ -163,13 +166,16 @@ export class Traversal {
     return [...new Set(ports)].filter((port) => port > 0).slice(0, limits.MAX_DIAL_BACK_PORTS)
   }
 
-  /** The user asked for this machine only: no other machine is to reach this peer, through a relay neither. */
+  /**
+   * True if relays and dial-backs must not be used: either the user gave the addresses to advertise, or this peer listens only on loopback
+   * and must stay unreachable from other machines.
+   */
   #isClosed(): boolean {
     const { listen, announce } = this.#options
     return announce.length > 0 || (listen.length > 0 && listen.every(isLoopback))
   }
 
-  /** From now on every relay among our neighbours is asked for a place, until there are RELAYS_WANTED. */
+  /** Makes libp2p ask every relay among our current and future neighbours for a reservation, until it has RELAYS_WANTED. */
   #askRelays(): void {
     if (this.#relaysAsked || this.#isClosed() || this.reachable === true || this.#components === null) return
     this.#relaysAsked = true
@@ -181,7 +187,7 @@ export class Traversal {
     })
   }
 
-  /** Its addresses, all at once; the first that leads there is kept. */
+  /** Tries to replace a relayed connection with a direct one, by dialling the peer's announced addresses in parallel. */
   async #upgrade(peer: PeerId, announced: readonly string[]): Promise<void> {
     const context = this.#context
     if (context === null) return

@@ -1,4 +1,4 @@
-/** What connections need while they stand, over libp2p: gossip in both directions, an answer now and then, and an end where there are too many. */
+/** Connects the maintenance loops to libp2p: detecting silent connections, closing surplus connections, and repairing gossip streams. */
 import type { Connection } from '@libp2p/interface'
 import type { PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
@@ -23,7 +23,7 @@ export interface UpkeepContext extends RequestContext {
   readonly dial: (address: string, signal: AbortSignal) => Promise<PeerId>
 }
 
-/** Until the network stops. */
+/** Starts the maintenance loops, which run until the network stops. */
 export function keepUp(context: UpkeepContext): void {
   const { node, clock, random, log, admission, gossip, dials, dial, stopping } = context
   const addresses = (peer: PeerId) => admission.peers().find(({ id }) => id === peer)?.addresses ?? []
@@ -68,7 +68,7 @@ export function keepUp(context: UpkeepContext): void {
   void repairLinks(repair, stopping)
 }
 
-/** Whose places we keep as a relay, and who keeps ours. */
+/** The relays on which we have a reservation, and the peers that have a reservation with us. */
 function relaysOf(node: Node): ReadonlySet<PeerId> {
   const ours = node.getMultiaddrs().flatMap((address) => /\/p2p\/([^/]+)\/p2p-circuit/.exec(address.toString())?.[1] ?? [])
   return new Set([...ours, ...[...(node.services.relay?.reservations.keys() ?? [])].map(String)])

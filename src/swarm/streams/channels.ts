@@ -1,6 +1,7 @@
 /**
- * Messages over libp2p streams that stay open: one to each peer, opened by the first message, with the bodies of length-prefixed-body.ts one after
- * the other. A stream that fails, stalls or falls too far behind is reset with what it has not sent, and the next message opens another.
+ * One-way messages over long-lived libp2p streams. There is one stream to each peer, opened by the first message. Messages follow each
+ * other in the format of length-prefixed-body.ts. A stream that fails, stalls or falls too far behind is reset, and its unsent messages are
+ * lost. The next message opens a new stream.
  */
 
 import type { Connection, Stream, StreamMessageEvent } from '@libp2p/interface'
@@ -13,18 +14,21 @@ import { Operation } from '../operation.ts'
 import { brokenOff, LENGTH_BYTES, writeBody } from './length-prefixed-body.ts'
 import { open, type RequestContext } from './requests.ts'
 
-/** Messages that wait for one peer, at most: senders wait for answers, so more mean that it does not read. */
+/** The most messages queued for one peer. Senders wait for replies, so a longer queue means that the peer is not reading. */
 const MAX_QUEUED = 16
 
-/** Of one peer: its stream, and one that replaces it. */
+/** The most inbound streams from one peer: the current one and its replacement. */
 const MAX_STREAMS = 2
 
-/** Bytes sent between two collections of young objects. Each byte leaves about ten in buffers, for which V8 would mark the whole heap. */
+/**
+ * Bytes sent between two young-generation garbage collections. Each byte sent leaves about ten bytes of discarded buffers, which would
+ * otherwise trigger full collections.
+ */
 const GARBAGE_BYTES = 2_097_152
 
 interface Outbox {
   stream: Stream | null
-  /** The first is being written. */
+  /** The unsent messages. The first one is currently being written. */
   readonly queue: Uint8Array[]
 }
 
@@ -68,7 +72,7 @@ export function openChannel(context: RequestContext, protocol: string, options: 
   }
 }
 
-/** Nothing is kept of a peer that is not admitted, and no more than one message of any other. */
+/** Reads messages from an inbound stream. It buffers at most one message, and none from a peer that is not admitted. */
 function read(
   { admission, refusals }: RequestContext,
   stream: Stream,

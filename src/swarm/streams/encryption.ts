@@ -1,6 +1,7 @@
 /**
- * Noise for libp2p, which leaves less behind: libp2p's own copies each message together before it decrypts it, for another implementation of the
- * cipher than the one in use, and throws an exception after each that it has read to the end. What is left, ciphertext and plaintext, is collected soon (util/garbage.ts).
+ * A version of libp2p's Noise that creates less garbage. The original copies each message into one buffer before decrypting it, which our
+ * cipher implementation does not need, and throws an exception whenever it runs out of input. The remaining garbage, ciphertext and
+ * plaintext, is collected early (util/garbage.ts).
  */
 import type { MessageStream } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
@@ -41,7 +42,10 @@ function lean<T extends { readonly connection: MessageStream }>(secured: T): T {
   return secured
 }
 
-/** Of the message that `bytes` begin with; 0 where they are too few to tell, which is no message either: an exception for each time would be slow. */
+/**
+ * The length of the Noise message at the start of `bytes`. If the length prefix is incomplete, this returns 0, which yields no message and
+ * avoids a slow exception.
+ */
 function messageLength(bytes: Bytes): number {
   if (bytes.byteLength < 2) return 0
   return bytes instanceof Uint8Array ? (bytes[0]! << 8) | bytes[1]! : bytes.getUint16(0)

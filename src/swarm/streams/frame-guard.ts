@@ -1,7 +1,7 @@
 /**
- * A look at yamux frames before yamux keeps them. Its decoder gathers a whole frame, of whatever length up to 4 GiB its header claims, before it
- * checks anything, and nothing bounds how often streams are opened or pings asked for. The guard reads the headers as they pass. A frame that no
- * honest peer sends, or too many of a kind, ends the connection. [yamux specification]
+ * Checks yamux frame headers before yamux buffers the frames. Its decoder collects a whole frame, of any claimed length up to 4 GiB, before
+ * checking anything, and it does not limit the rate of new streams or pings. An oversized frame, or too many streams or pings, closes the
+ * connection. [yamux specification]
  */
 import type { StreamMuxerFactory } from '@libp2p/interface'
 import type { Clock } from '../../ports/clock.ts'
@@ -17,7 +17,7 @@ const PING = 2
 const SYN = 1
 const ACK = 2
 
-/** Follows the frames of one connection in one direction. `look` throws at the first that is refused. */
+/** Parses the incoming frames of one connection. `look` throws at the first frame that is not allowed. */
 export class FrameGuard {
   readonly #clock: Clock
   readonly #header = new Uint8Array(HEADER_BYTES)
@@ -31,7 +31,7 @@ export class FrameGuard {
     this.#clock = clock
   }
 
-  /** Any split of the bytes gives the same. */
+  /** Inspects the next bytes of the connection. They may be split at any point, even within a header. */
   look(bytes: Uint8Array): void {
     for (let at = 0; at < bytes.length; ) {
       if (this.#bodyBytes > 0) {
@@ -64,7 +64,10 @@ export class FrameGuard {
   }
 }
 
-/** `factory`, each of whose muxers sees only what a guard let pass; `refused` is told why one did not. */
+/**
+ * Wraps `factory` so that each multiplexer's input passes through a FrameGuard first. `refused` is called with the reason when a frame is
+ * rejected.
+ */
 export function guarded(factory: StreamMuxerFactory, clock: Clock, refused: (reason: string) => void): StreamMuxerFactory {
   const outer: StreamMuxerFactory = Object.create(factory)
   outer.createStreamMuxer = (connection) => {

@@ -1,16 +1,16 @@
 /**
- * For every stream, libp2p notes the protocol in its peer store: it takes a lock, and decodes, sorts and encodes the peer's whole record. Here a note
- * that was just made for the same connection is skipped.
+ * Avoids redundant writes to libp2p's peer store. For every new stream, libp2p records the protocol there, which takes a lock and decodes,
+ * sorts and encodes the peer's whole record. That write is skipped if the protocol was recently recorded for the same connection.
  */
 import type { Peer, PeerId, PeerStore } from '@libp2p/interface'
 import type { Clock } from '../../ports/clock.ts'
 
-/** After this a note is made again, which also keeps the record from expiring. */
+/** After this many milliseconds a protocol is recorded again, which also keeps the peer's record from expiring. */
 const NOTED_MS = 60_000
 
 export function skipKnownProtocols(store: Pick<PeerStore, 'merge'>, clock: Pick<Clock, 'now'>): void {
   const merge = store.merge.bind(store)
-  // Each connection has a PeerId object of its own, so an entry goes with its connection.
+  // Each connection has its own PeerId object, so an entry is garbage-collected with its connection.
   const noted = new WeakMap<PeerId, { readonly peer: Peer; readonly atMs: number }>()
   store.merge = async (id, data, options) => {
     const last = noted.get(id)

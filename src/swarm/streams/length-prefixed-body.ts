@@ -1,6 +1,7 @@
 /**
- * One body on a libp2p stream: its length in four bytes, big-endian, then its bytes. The reader looks at the length before it keeps anything,
- * holds at most that many bytes, and never throws in a listener (that would be an uncaught exception); the writer waits for room.
+ * Reads and writes one message body on a libp2p stream: a four-byte big-endian length, then the bytes. The reader rejects a length over its
+ * limit, and bounds what it buffers by that limit. It never throws inside an event listener, where the exception would be uncaught. The
+ * writer respects backpressure.
  */
 
 import type { Stream, StreamMessageEvent } from '@libp2p/interface'
@@ -14,10 +15,10 @@ import type { Deadline, Operation } from '../operation.ts'
 
 export const LENGTH_BYTES = 4
 
-/** Whole pieces in PROGRESS_BYTES. */
+/** The number of whole pieces of REQUEST_PIECE_BYTES that fit in PROGRESS_BYTES. */
 const PROGRESS_PIECES = Math.floor(PROGRESS_BYTES / REQUEST_PIECE_BYTES)
 
-/** Listens from its creation on; `read` takes what came. */
+/** Starts buffering a stream's data as soon as it is constructed. `read` returns the body. */
 export class BodyReader {
   readonly #stream: Stream
   readonly #maxBytes: number
@@ -25,9 +26,9 @@ export class BodyReader {
   #received = 0
   /** Bytes that `read` waits for. */
   #wanted = 0
-  /** Where the body goes as it comes; null: into #chunks. */
+  /** The caller's buffers, into which the body is written as it arrives. If null, the body is collected in `#chunks`. */
   #room: Room | null = null
-  /** Bytes at which the next are on time: at first one. */
+  /** The byte count at which the silence deadline is next restarted. It starts at 1, so that the first byte counts as progress. */
   #due = 1
   #ended = false
   #wake = () => {}
@@ -36,7 +37,7 @@ export class BodyReader {
   constructor(stream: Stream, maxBytes: number) {
     this.#stream = stream
     this.#maxBytes = maxBytes
-    // A stream can be over before anyone listens.
+    // The stream may have ended before the listeners are attached.
     this.#ended = stream.readableEnded || stream.status === 'reset' || stream.status === 'aborted' || stream.status === 'closed'
     stream.addEventListener('message', this.#onMessage)
     stream.addEventListener('end', this.#onEnd)
@@ -44,9 +45,9 @@ export class BodyReader {
   }
 
   /**
-   * The whole body. Throws `too_large`, or `reset` when the stream ends early or carries more. `silence` restarts with the first byte and then with
-   * every PROGRESS_BYTES, so that a byte now and then does not count as progress. A body of exactly the bytes of `into` fills its parts, and the
-   * first of them is returned.
+   * Reads the whole body. Throws `too_large`, or `reset` if the stream ends early or carries extra bytes. `silence` is restarted by the
+   * first byte and then by every PROGRESS_BYTES, so that a trickle does not count as progress. If the body's length equals the total length
+   * of `into`, the body is written into those buffers, and the first of them is returned.
    */
   async read(operation: Operation, silence: Deadline, into: readonly Uint8Array[] = []): Promise<Uint8Array> {
     this.#silence = silence
@@ -96,7 +97,7 @@ export class BodyReader {
   #onMessage = (event: StreamMessageEvent): void => {
     const lengthIsKnown = this.#received >= LENGTH_BYTES
     this.#received += event.data.byteLength
-    // What goes over the limit is counted, so that `read` fails, but not kept.
+    // Bytes over the limit are counted, so that `read` fails, but they are not stored.
     if (this.#received <= LENGTH_BYTES + this.#maxBytes || !lengthIsKnown) {
       for (const chunk of event.data instanceof Uint8Array ? [event.data] : event.data) {
         if (this.#room === null) this.#chunks.push(chunk)
@@ -116,7 +117,7 @@ export class BodyReader {
   }
 }
 
-/** Of a body of which at least LENGTH_BYTES have come. */
+/** Reads the length prefix. `chunks` must hold at least LENGTH_BYTES. */
 function lengthIn(chunks: Uint8Array[]): number {
   const head = chunks[0]!.length >= LENGTH_BYTES ? chunks[0]! : concat(chunks)
   return new DataView(head.buffer, head.byteOffset).getUint32(0)
@@ -126,7 +127,7 @@ function sizeOf(parts: readonly Uint8Array[]): number {
   return parts.reduce((sum, part) => sum + part.length, 0)
 }
 
-/** Memory of several parts, filled from the first to the last byte; what would go beyond is dropped. */
+/** Fills a list of buffers in order. Bytes that do not fit are dropped. */
 class Room {
   readonly #parts: readonly Uint8Array[]
   #part = 0
@@ -155,7 +156,10 @@ class Room {
   }
 }
 
-/** Resolves when everything was handed to the connection. `silence` restarts with every PROGRESS_PIECES for which there was room. */
+/**
+ * Resolves when the whole body has been passed to the connection. `silence` is restarted after every PROGRESS_PIECES pieces that the stream
+ * accepts.
+ */
 export async function writeBody(stream: Stream, body: Body, operation: Operation, silence: Deadline): Promise<void> {
   const parts = body instanceof Uint8Array ? [body] : body
   const length = new Uint8Array(LENGTH_BYTES)
@@ -167,7 +171,10 @@ export async function writeBody(stream: Stream, body: Body, operation: Operation
   }
 }
 
-/** Pieces of REQUEST_PIECE_BYTES, the last of what is left: a message that is not full costs about as much as one that is. Views, where one part fills a piece. */
+/**
+ * Regroups `parts` into pieces of REQUEST_PIECE_BYTES and a shorter last one, because a small write costs about as much as a full one. A
+ * piece that lies within one part is a view, not a copy.
+ */
 function* piecesOf(parts: readonly Uint8Array[]): Generator<Uint8Array> {
   let gathered: Uint8Array[] = []
   let bytes = 0
@@ -196,7 +203,7 @@ async function writePiece(stream: Stream, piece: Uint8Array, operation: Operatio
   }
 }
 
-/** `send` throws on a stream that was reset meanwhile. */
+/** Wraps `stream.send`, which throws if the stream has been reset. */
 function send(stream: Stream, piece: Uint8Array): boolean {
   try {
     return stream.send(piece)
@@ -205,7 +212,7 @@ function send(stream: Stream, piece: Uint8Array): boolean {
   }
 }
 
-/** The next `drain`. libp2p's own `onDrain` keeps the promise of the first drain for ever and so waits only once. */
+/** Waits for the next `drain` event. libp2p's own `onDrain` caches the promise of the first drain forever, so it works only once. */
 function drained(stream: Stream): Promise<void> {
   return new Promise((resolve, reject) => {
     const settle = (act: () => void) => () => {

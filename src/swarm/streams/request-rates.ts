@@ -1,6 +1,6 @@
 /**
- * Rates of requests: of one peer, and of all together. A request that comes too soon waits, which slows an honest asker down to its rate without an
- * error. A request that would have to wait longer than MAX_REQUEST_WAIT_MS is refused.
+ * Rate-limits incoming requests, per peer and in total. A request that arrives too early is delayed, which throttles an honest requester
+ * without an error. A request that would have to wait longer than MAX_REQUEST_WAIT_MS is refused.
  */
 import type { Clock } from '../../ports/clock.ts'
 import type { PeerId } from '../../ports/network.ts'

@@ -1,12 +1,16 @@
 /**
- * Requests and their answers, one libp2p stream each. A complete answer is the acknowledgement of both.
+ * Requests and responses, with one libp2p stream per request. A complete response also acknowledges the request.
  *
- *   asker: 1. opens a stream for the protocol, 2. sends the request and closes its direction, 3. reads the answer
- *   answerer: 1. waits until the asker is admitted, 2. reads the request, 3. awaits the handler, 4. sends the answer
+ *   requester: 1. opens a stream for the protocol, 2. sends the request and closes its side, 3. reads the response
+ *   responder: 1. waits until the requester is admitted, 2. reads the request, 3. awaits the handler, 4. sends the response
  *
- * A request ends in an answer, or in one of these: `refused` (not connected); `timeout` (no first byte for FIRST_BYTE_TIMEOUT_MS and `workMs`, then less than
- * PROGRESS_BYTES in PROGRESS_MS, or `timeoutMs` in all); `too_large`; `reset` (protocol not served, request over the other side's limit, handler
- * failed, connection lost); `closed`; the reason of the caller's signal. A stream that did not end well is reset.
+ * A failed request resets its stream, and throws the reason of the caller's signal or one of these codes:
+ * - `refused`: the peer is not connected.
+ * - `relayed`: the only connection is relayed, and the request does not allow that.
+ * - `timeout`: no first byte within FIRST_BYTE_TIMEOUT_MS plus `workMs`, too little progress after that, or `timeoutMs` exceeded in total.
+ * - `too_large`: the response exceeds `maxResponseBytes`.
+ * - `reset`: the protocol is not served, the request exceeds the responder's limit, the handler failed, or the connection was lost.
+ * - `closed`: the network is stopping.
  */
 import type { Connection, Libp2p, Stream } from '@libp2p/interface'
 import type { Clock } from '../../ports/clock.ts'
@@ -79,15 +83,15 @@ export async function request(
   }
 }
 
-/** The stream can be reset before it is handed out; the reader notices. */
+/** Opens a stream for `protocol`. The stream may already have been reset when it is returned; `BodyReader` detects that. */
 export async function open(connection: Connection, protocol: string, operation: Operation): Promise<Stream> {
   const opening = connection.newStream(protocol, {
     signal: operation.signal,
     maxOutboundStreams: MAX_REQUESTS_PER_PEER,
-    // A request that may not travel this way was refused before.
+    // The caller has already refused a relayed connection if the request does not allow one.
     runOnLimitedConnection: true,
   })
-  // Given up. A stream that opens later must be ended here.
+  // If the operation is aborted while the stream is opening, close the stream once it opens.
   opening.then(
     (late) => operation.signal.aborted && late.abort(new Error('given up')),
     () => {},
@@ -102,7 +106,7 @@ export async function open(connection: Connection, protocol: string, operation: 
   }
 }
 
-/** Registers `handler`, instead of an earlier one for `protocol`; the promise settles when libp2p knows it everywhere. */
+/** Registers `handler` for `protocol`, replacing any earlier one. The promise resolves when libp2p has finished registering it. */
 export function serve(context: RequestContext, { protocol, maxRequestBytes, handler, overRelay }: Served): Promise<void> {
   return context.node.handle(protocol, (stream, connection) => answer(context, stream, connection, maxRequestBytes, handler), {
     maxInboundStreams: MAX_REQUESTS_PER_PEER,
@@ -120,7 +124,7 @@ async function answer(
   handler: RequestHandler,
 ): Promise<void> {
   const peer = connection.remotePeer.toString()
-  // Listens before the first await: what arrives meanwhile is kept within the reader's limit.
+  // Start reading before the first await, so that data arriving in the meantime is subject to the reader's size limit.
   const reader = new BodyReader(stream, maxRequestBytes)
   const operation = new Operation(context.clock, context.stopping)
   try {

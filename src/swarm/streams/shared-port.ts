@@ -1,13 +1,16 @@
 /**
- * One port for daemons and browsers, told apart by what they say first: libp2p's greeting (or the random bytes of a private swarm), or `GET `. A
- * browser speaks HTTP, and libp2p again within a WebSocket that it opens there.
+ * Serves daemons and browsers on one port, and tells them apart by their first bytes. A daemon sends libp2p's greeting, or the random nonce
+ * of a private swarm. A browser sends `GET `: it starts with HTTP, and then runs libp2p inside a WebSocket.
  */
 import type { Socket } from 'node:net'
 import type { Listener } from '@libp2p/interface'
 import { serverOf } from '../libp2p-internals.ts'
 import { HANDSHAKE_TIMEOUT_MS } from '../limits.ts'
 
-/** Is given each connection that speaks HTTP; `accept` takes one that libp2p comes over, the inside of a WebSocket. */
+/**
+ * Handles each connection that starts with HTTP. After a WebSocket upgrade, it passes the WebSocket's inner stream to `accept`, which hands
+ * it to libp2p.
+ */
 export type WebDoor = (socket: Socket, accept: (inside: Socket) => void) => void
 
 const HTTP = [...'GET '].map((letter) => letter.charCodeAt(0))
@@ -27,7 +30,7 @@ export function sharePort(listener: Listener, door: WebDoor): void {
       if (bytes === null) return void socket.once('readable', look)
       const isWeb = HTTP.every((letter, i) => bytes.length <= i || bytes[i] === letter)
       socket.unshift(bytes)
-      // One letter of a slow line is not enough to tell.
+      // On a slow link the first bytes may arrive one by one. Wait until there are enough to be sure.
       if (isWeb && bytes.length < HTTP.length) return void socket.once('readable', look)
       clearTimeout(patience)
       socket.removeListener('error', drop)

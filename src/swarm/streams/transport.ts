@@ -1,8 +1,11 @@
 /**
- * TCP for libp2p, watched: bytes of all sockets are counted, and a dial that fails says how far it came. Public addresses are dialled from one local
- * port, so that a NAT shows the same port to all peers, and a hole punched for one peer leads to the socket that dials it. Everything written to a
- * socket in one turn of the event loop leaves in one system call, because libp2p hands over each length, header and tag by itself. The count begins
- * when a socket is connected and covers both directions: handshakes, encryption and multiplexing included, TCP and IP headers not.
+ * Wraps libp2p's TCP transport, and adds the following:
+ * - It counts the bytes of all sockets in both directions. The count includes handshakes, encryption and multiplexing, but not TCP and IP
+ *   headers.
+ * - A failed dial reports how many bytes it received.
+ * - Public addresses are all dialled from one local port. A NAT then shows the same external port to all peers, which hole punching needs.
+ * - All writes to a socket in one turn of the event loop become one system call, because libp2p writes each length, header and tag
+ *   separately.
  */
 import { once } from 'node:events'
 import { createServer, type Socket } from 'node:net'
@@ -17,7 +20,7 @@ import { makeInbound, type SocketConnection, socketConnectionOf } from '../libp2
 import { LISTEN_BACKLOG, SOCKET_SILENCE_MS, STREAM_WINDOW_BYTES } from '../limits.ts'
 import { sharePort, type WebDoor } from './shared-port.ts'
 
-/** A dial that failed. `heard`: bytes that came from the other side; null when there was no connection at all. */
+/** A failed dial. `heard` is the number of bytes received from the other side, or null if no TCP connection was made. */
 export class TransportDialError extends Error {
   readonly heard: number | null
 
@@ -33,12 +36,12 @@ type SocketBytes = Pick<Socket, 'bytesRead' | 'bytesWritten'>
 export class CountedTcp {
   readonly #web: WebDoor | null
   readonly #open = new Set<SocketBytes>()
-  /** Where dials to public addresses come from; 0 before the first. */
+  /** The local port from which public addresses are dialled. It is 0 before the first such dial. */
   #punchPort = 0
   #closedIn = 0
   #closedOut = 0
 
-  /** `web`: who is given what speaks HTTP; null: it is turned away. */
+  /** `web` handles connections that start with HTTP. If it is null, they are refused. */
   constructor(web: WebDoor | null = null) {
     this.#web = web
   }
@@ -53,7 +56,7 @@ export class CountedTcp {
     return { bytesIn, bytesOut }
   }
 
-  /** What goes into libp2p's `transports`. */
+  /** The factory for libp2p's `transports` option. */
   transport(components: TCPComponents): Transport {
     const inner = tcp({
       inboundSocketInactivityTimeout: SOCKET_SILENCE_MS,
@@ -70,7 +73,7 @@ export class CountedTcp {
     return outer
   }
 
-  /** `onSocket` is called when the other machine has taken the connection. */
+  /** `onSocket` is called when the remote machine accepts the TCP connection. */
   async #dial(
     inner: Transport,
     address: Multiaddr,
@@ -85,7 +88,7 @@ export class CountedTcp {
     try {
       if (localPort === 0) return await inner.dial(address, { ...options, upgrader })
       return await inner.dial(address, { ...options, upgrader, localPort } as DialTransportOptions).catch((error: unknown) => {
-        // That pair of ports is in use, or was just now; another does as well, but for punching.
+        // This pair of local and remote ports is in use, or was recently. Any other local port works too, except for hole punching.
         if (socket !== undefined || !isTaken(error)) throw error
         return inner.dial(address, { ...options, upgrader })
       })
@@ -94,7 +97,7 @@ export class CountedTcp {
     }
   }
 
-  /** One that was free just now. */
+  /** The local port for dials to public addresses. The first call picks one that is free at that moment. */
   async #localPort(): Promise<number> {
     if (this.#punchPort === 0) {
       const server = createServer().listen(0)
@@ -119,7 +122,7 @@ export class CountedTcp {
   }
 }
 
-/** `connection`, which from now on writes all pieces of this turn of the event loop together. */
+/** Patches `connection` so that all writes in one turn of the event loop are sent together. */
 function gathering(connection: SocketConnection): SocketConnection {
   const { socket } = connection
   connection.sendData = (pieces) => {
@@ -128,7 +131,7 @@ function gathering(connection: SocketConnection): SocketConnection {
       process.nextTick(() => socket.uncork())
     }
     for (const piece of pieces) socket.write(piece)
-    // By Node's own mark every full frame would pause and resume all streams of the connection.
+    // Use a higher limit than Node's high-water mark, with which every full frame would pause and resume all streams of the connection.
     return { sentBytes: pieces.byteLength, canSendMore: !socket.writableNeedDrain || socket.writableLength < STREAM_WINDOW_BYTES }
   }
   return connection
@@ -142,12 +145,12 @@ function isTaken(error: unknown): boolean {
   return error instanceof Error && 'code' in error && ['EADDRINUSE', 'EADDRNOTAVAIL'].includes(String(error.code))
 }
 
-/** `upgrader`, with a look at each raw connection before it is upgraded. */
+/** Wraps `upgrader` so that `look` is called with each raw connection before it is upgraded. */
 function watched(upgrader: Upgrader, look: (connection: MultiaddrConnection) => void): Upgrader {
   const outer: Upgrader = Object.create(upgrader)
   outer.upgradeOutbound = (connection: MultiaddrConnection, options: Parameters<Upgrader['upgradeOutbound']>[1]) => {
     look(connection)
-    // Both sides of a punched hole have dialled; the multiplexer must know which of them answers, as the handshake does.
+    // In hole punching both sides dial. The side that answers the handshake must also count as inbound for the multiplexer.
     if (options.initiator === false) makeInbound(connection)
     return upgrader.upgradeOutbound(connection, options)
   }

@@ -1,6 +1,6 @@
 /**
- * When a stream tells its other side that it has room again. yamux does so after every frame, so that each beacon costs a second packet. Here it waits
- * until more than SMALL_MESSAGE_BYTES were taken in, which is as exactly as senders look (gossip/outboxes.ts).
+ * Reduces a stream's yamux window updates. yamux sends one after every frame, so every heartbeat would cost a second packet. Here an update
+ * is sent only after more than SMALL_MESSAGE_BYTES have been received, which is all the precision that senders need (gossip/outboxes.ts).
  */
 import { asError } from '../../util/errors.ts'
 import { ESTABLISHED, type YamuxStream } from '../libp2p-internals.ts'
@@ -13,7 +13,7 @@ export function sparing(stream: YamuxStream): YamuxStream {
     try {
       send()
     } catch (error) {
-      // yamux tells of a new stream a moment after it made it, where nobody catches that the connection has ended.
+      // yamux announces a new stream shortly after creating it, in a callback where nothing would catch the error of a closed connection.
       stream.abort(asError(error))
     }
   }
