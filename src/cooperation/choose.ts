@@ -1,7 +1,7 @@
 /**
- * How peers cooperate, as one pure function. A new run gets what its settings ask for, or else the first of shared rollouts, rounds with a common
- * start and averaging that nothing speaks against. A running peer keeps its run's way, or falls back to averaging, which every peer can do.
- * In a run with rounds it averages gradients instead, wherever that pays.
+ * Chooses how peers cooperate, as one pure function. A new run gets the way that its settings ask for. Otherwise it gets the first suitable
+ * one of: shared rollouts, synchronous rounds with a common start, and parameter averaging. A running peer keeps its run's way, or falls
+ * back to parameter averaging, which every peer can do. In a run with rounds, a peer averages gradients instead whenever that is faster.
  */
 
 import { BROADCAST_PEERS } from '../average/limits.ts'
@@ -24,7 +24,7 @@ import {
 } from './limits.ts'
 import type { Cooperation, CooperationRequest, Facts, Reason, RoundOutcome, WayName } from './types.ts'
 
-/** `run`: the settings of a new run, or what was chosen for an existing one. */
+/** `run` is either the settings of a new run, or the way that was chosen for an existing run. */
 export function chooseCooperation(run: CooperationRequest | Cooperation, facts: Facts): Cooperation {
   if (!('way' in run)) return { ...forNewRun(run, facts), times: facts.times, changed: run.changed }
   const gradients = facts.group === undefined ? facts.gradients : (againstGroup(facts.group) ?? 'member')
@@ -52,7 +52,7 @@ function forNewRun(request: CooperationRequest, { times, roundWork }: Facts): Co
   if (search) return { way: 'search', reason: 'asked' }
   if (typeof share === 'number') return { way: sharesAll(share) ? 'rollouts' : 'samples', reason: 'asked', experience: { share } }
   if (outer === 'rounds') return { way: 'rounds', reason: 'asked' }
-  // Agents cannot be timed beforehand, so they begin with shared rollouts.
+  // An environment that the user's program steps cannot be timed in advance, so such a run starts with shared rollouts.
   const isDriven = environment === 'driven'
   const rollouts = settingsAgainstRollouts(request) ?? (isDriven ? null : timesAgainstRollouts(request, times))
   if (rollouts === null) return { way: 'rollouts', reason: isDriven ? 'driven' : 'slow_steps', experience: { share: 1, auto: true } }
@@ -91,20 +91,20 @@ function settingsAgainstRounds(
   if (outer === 'rounds') return null
   const changes = algorithm === null ? 'differ' : algorithmNamed(algorithm).changes
   if (changes !== 'differ') return changes === 'agree' ? 'changes_agree' : 'algorithm'
-  // Steps of unknown cost may make an iteration long enough for gradient averaging, which the peers measure.
+  // If the step time is unknown, an iteration may turn out long enough for gradient averaging. The peers measure that while they run.
   const mayBeLong = environment === undefined && algorithm !== null && algorithmNamed(algorithm).averagesGradients
   if (roundWork < LEAST_ROUND_WORK && !mayBeLong) return roundWork === 0 ? 'rising_rate' : 'short_iterations'
   if (changed.length > 0) return 'custom_averaging'
   return expectedPeers > MAX_ROUND_PEERS ? 'many_peers' : null
 }
 
-/** What keeps one peer from its run's way at present. */
+/** For each way, the reason why this peer cannot use it right now, or null if it can. */
 const AGAINST_NOW: Readonly<Partial<Record<WayName, (facts: Facts) => Reason | null>>> = {
   rollouts({ trustedPeers, backoff = null, window }) {
     if (trustedPeers === 0) return 'untrusted'
     if (window === undefined) return backoff
     const { ownSteps, othersSteps, collecting } = window
-    // What collecting all steps alone would have taken, in lengths of this window.
+    // The time that this peer would have needed to collect all the steps alone, as a multiple of the window's length.
     const alone = (collecting * (ownSteps + othersSteps)) / Math.max(1, ownSteps)
     const gain = alone + 1 - collecting
     if (gain >= LEAST_GAIN) return null
@@ -127,15 +127,18 @@ function againstRound({ step, heard, waiting, isAtLeast }: RoundOutcome): Reason
   return step.r - 1 < AGREEING_SHARE * (step.peers - 1) ? 'changes_agree' : null
 }
 
-/** Whether a new run takes its preset's `shrink`. Only on request, since the first release cannot join then; rounds size their rollouts themselves. */
+/**
+ * Whether a new run uses its preset's `shrink`. That happens only if the user asks for adaptive sharing or expects several peers, because
+ * the first release cannot join such a run. Runs with rounds choose their own rollout sizes.
+ */
 export function takesPresetShrink(request: CooperationRequest, { way }: Cooperation): boolean {
   if (request.share === 'adaptive' && way === 'rollouts') return true
   return request.expectedPeers > 1 && request.share !== 1 && settingsAgainstRounds(request) !== null
 }
 
 /**
- * How many times sooner one more equally fast peer would learn the same with shared rollouts. Each of `peers` spends the share `collecting` of its
- * time on an equal part of the steps, and the rest on updates, which every peer makes.
+ * The speed-up from adding one more equally fast peer to `peers` that share rollouts. Each peer spends the fraction `collecting` of its
+ * time on its equal share of the steps. It spends the rest on updates, which do not get faster because every peer makes all of them.
  */
 export function timesSooner(collecting: number, peers: number): number {
   return 1 / ((collecting * peers) / (peers + 1) + 1 - collecting)

@@ -1,41 +1,56 @@
-/** How long an iteration takes a group that averages gradients, from its members' speeds and the link between them. */
+/** Predicts the iteration time of a group that averages gradients, from its members' speeds and the link between them. */
 import type { GroupDescription } from '../ports/group.ts'
 
-/** Values from which a gradient travels in 16 bits: its bytes then take longer than its message. */
+/**
+ * A gradient with at least this many values is sent as float16. From this size on, transferring the bytes takes longer than the fixed cost
+ * of a message.
+ */
 export const HALVES_FROM_VALUES = 65_536
 
-/** Values from which a second exchange costs less than the bytes that it saves, at 1 Gbit/s. */
+/**
+ * From this many gradient values on, reduce-scatter followed by all-gather is faster at 1 Gbit/s: the bytes saved outweigh the second round
+ * of messages.
+ */
 const SCATTERED_FROM_VALUES = 32_768
 
-/** CPU time of an exchange for each member, and for each value that a member sends: copies, encryption and sums, as measured between two processes. */
+/**
+ * The CPU time of an all-reduce per member, and per value that a member sends. It covers copying, encryption and summing, as measured
+ * between two processes.
+ */
 const MEMBER_MS = 0.5
 const VALUE_MS = 0.000_035
 
 export interface Link {
-  /** One way. */
+  /** The one-way latency. */
   readonly latencyMs: number
   readonly msPerByte: number
 }
 
 export interface GroupFacts extends GroupDescription {
-  /** Of a gradient. */
+  /** The number of values in a gradient. */
   readonly values: number
   readonly link: Link
-  /** What a whole iteration takes this peer, and each of the others, alone. */
+  /** The time that this peer would need for a whole iteration alone. `othersMs` has the same for each other member. */
   readonly ownMs: number
   readonly othersMs: readonly number[]
-  /** What it takes the group, where this peer is a member. */
+  /** The group's measured iteration time, if this peer is a member. */
   readonly measuredMs?: number | undefined
-  /** What it took this peer before it joined. `ownMs` can be more: members may share cores, and fewer environments step less efficiently. */
+  /**
+   * This peer's iteration time before it joined. `ownMs` can be higher, because members may share cores, and stepping fewer environments is
+   * less efficient.
+   */
   readonly beforeMs?: number
 }
 
-/** Whether each member sums one range of a gradient for all. Two would send as much either way. */
+/**
+ * Whether the all-reduce uses reduce-scatter, in which each member sums one range of the gradient for all. With two members that would save
+ * no bytes.
+ */
 export function isScattered(members: number, values: number): boolean {
   return members > 2 && values >= SCATTERED_FROM_VALUES
 }
 
-/** Of one iteration's exchanges and its roll call. */
+/** The predicted communication time of one iteration: its all-reduces, plus the exchange of the members' statuses. */
 export function exchangeMs(members: number, { values, updates, exchanges, link }: GroupFacts): number {
   if (members < 2) return 0
   const [copies, more] = isScattered(members, values) ? [(2 * (members - 1)) / members, updates] : [members - 1, 0]
@@ -47,12 +62,12 @@ function workMs(aloneMs: readonly number[]): number {
   return 1 / aloneMs.reduce((speed, ms) => speed + 1 / ms, 0)
 }
 
-/** For members that take `aloneMs` by themselves. */
+/** The predicted iteration time of a group whose members would each need `aloneMs` for an iteration alone. */
 export function groupMs(aloneMs: readonly number[], facts: GroupFacts): number {
   return workMs(aloneMs) + exchangeMs(aloneMs.length, facts)
 }
 
-/** How many times sooner the group would learn with another peer like this one, which waits for `waitingMs` of each iteration. */
+/** The group's speed-up from one more peer like this one. This peer currently waits for `waitingMs` in each iteration. */
 export function soonerWithOneMore(facts: GroupFacts, waitingMs: number): number {
   const all = [facts.ownMs, ...facts.othersMs]
   const moreMs = exchangeMs(all.length + 1, facts) - exchangeMs(all.length, facts)

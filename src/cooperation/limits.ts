@@ -1,43 +1,56 @@
-/** Thresholds of the choice of cooperation: each with its unit and the reason for its value. */
+/** Thresholds for choosing how peers cooperate, each with its unit and the reason for its value. */
 
 /**
- * Of gradient averaging: the share of an iteration that exchanges may take, beyond which rounds do better, and how many times sooner a peer must make
- * its group learn. A member stays for less than it would join for.
+ * Thresholds of gradient averaging. `mostExchanging` is the largest fraction of an iteration that all-reduces may take; beyond it, rounds
+ * do better. `leastGain` is the smallest speed-up that a peer must bring to its group. The thresholds for staying are looser than those for
+ * joining.
  */
 export const GROUP = { joining: { mostExchanging: 0.4, leastGain: 1.02 }, staying: { mostExchanging: 0.6, leastGain: 0.95 } } as const
 
 /** Factor by which two timings of the same work, minutes apart, may differ on a shared machine. */
 export const TIMING_NOISE = 1.25
 
-/** Share of its time that a peer may wait in rounds with a common start; they are sized for an eighth. */
+/**
+ * The largest fraction of its time that a peer may spend waiting in rounds with a common start. Rounds are sized so that it waits for an
+ * eighth.
+ */
 export const MOST_WAITING = 0.25
 
-/** Changes agree where r has come less than this share of the way from 1 to the number of peers: a longer step has next to nothing to gain. */
+/**
+ * The peers' changes count as agreeing if r (see average/rounds/step.ts) is less than this fraction of the way from 1 to the number of
+ * peers. A longer common step would then gain almost nothing.
+ */
 export const AGREEING_SHARE = 0.1
 
 /**
- * Samples times epochs times parameters of a round from which a new run has such rounds by default: about 10 ms of a core. A message between two
- * processes takes a tenth of that.
+ * The least work per round (samples times epochs times parameters) for which a new run uses rounds with a common start by default. It takes
+ * about 10 ms on one core, and a message between two processes takes a tenth of that.
  */
 export const LEAST_ROUND_WORK = 20_000_000
 
-/** Until a peer retries a way that did not pay, doubling from two minutes to half an hour: retries then take a sixtieth of the time. */
+/**
+ * The wait before a peer retries a way of cooperating that did not help. It doubles from two minutes to half an hour, at which point
+ * retries take a sixtieth of the time.
+ */
 export const BACKOFF_MS = { first: 120_000, last: 1_800_000 } as const
 
-/** How many times sooner two peers must learn than one to share rollouts: below, averaging does as much. */
+/** The smallest predicted speed-up of two peers over one for which rollouts are shared. Below it, parameter averaging gains as much. */
 export const LEAST_TIMES_SOONER = 1.3
 
-/** How many times sooner two peers learn in rounds with a common start: where a run can have those, pooling must gain more. */
+/** The speed-up of two peers in rounds with a common start. If a run could use such rounds, shared rollouts must promise more than this. */
 export const ROUNDS_TIMES_SOONER = 1.6
 
-/** Milliseconds of a step from which peers pool rollouts by default: a rollout then takes half a second, far longer than its parts travel. */
+/**
+ * The shortest environment step, in milliseconds, for which peers share rollouts by default. A rollout then takes half a second, far longer
+ * than sending it.
+ */
 export const LEAST_UNASKED_STEP_MS = 0.5
 
 /**
- * Bytes a second to each other peer that a link between machines is expected to carry: 2 Mbit/s, four of which fit a home's upstream,
- * and with `--lan`, `--hosts` or `--rendezvous` 20 Mbit/s, four of which fit 100 Mbit/s Ethernet.
+ * The bytes per second that a peer can expect to send to each other peer. Over the Internet it is 2 Mbit/s, so that four peers fit a home
+ * uplink. With `--lan`, `--hosts` or `--rendezvous` it is 20 Mbit/s, so that four fit 100 Mbit/s Ethernet.
  */
 export const MAX_SHARED_BYTES_PER_SECOND = { internet: 250_000, lan: 2_500_000 } as const
 
-/** How many times sooner pooling must make a peer learn for it to go on: below, nobody would notice the other machine. */
+/** The smallest measured speed-up for which a peer keeps sharing rollouts. A smaller one would not be noticeable. */
 export const LEAST_GAIN = 1.1

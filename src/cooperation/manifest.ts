@@ -15,13 +15,19 @@ export function cooperationOf(manifest: RunManifest): Cooperation {
   return { way: 'averaging', reason: findAlgorithm(algorithmOf(manifest))?.changes === 'agree' ? 'changes_agree' : 'manifest' }
 }
 
-/** When peers share whole rollouts. `adaptive`: while that pays; the manifest's `averaging` holds for the rest of the time. */
+/**
+ * When the run's peers share whole rollouts. `adaptive` means while that is faster; the rest of the time they average as the manifest
+ * specifies.
+ */
 export function pooling({ experience }: Pick<RunManifest, 'experience'>): 'always' | 'adaptive' | 'never' {
   if (!sharesAll(experience?.share)) return 'never'
   return experience?.auto === true ? 'adaptive' : 'always'
 }
 
-/** Rounds with a common start are written as an outer step that does nothing, so releases without them can join and average. */
+/**
+ * A manifest marks rounds with a common start by an outer step that does nothing, so that versions without such rounds can still join and
+ * average.
+ */
 export function hasRounds({ averaging: { outer } }: Pick<Manifest, 'averaging'>): boolean {
   return outer !== undefined && isPlainAveraging(outer)
 }

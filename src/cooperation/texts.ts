@@ -1,4 +1,4 @@
-/** The answers of `chooseCooperation` in words. Nothing is decided here. */
+/** Turns the results of `chooseCooperation` into text for the user. This module makes no decisions. */
 
 import { findAlgorithm } from '../learn/algorithms/registry.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
@@ -52,7 +52,7 @@ function reasonText(reason: Reason, { times, changed = [] }: Partial<Cooperation
   return `${texts[reason]}${suggestsSearch ? `; ${flag('search')} would use the machines better` : ''}`
 }
 
-/** What the peers of a run do, and why. `now`: what one of them does at present. */
+/** Describes how the peers of a run cooperate, and why. `now` is what this peer is doing at the moment. */
 export function cooperationText(run: Cooperation, status: Pick<PeerStatus, 'algorithm' | 'steps' | 'rounds' | 'group'>, now = run): string {
   const { algorithm, steps, rounds, group } = status
   const why = reasonText(now.reason, now, algorithm)
@@ -65,7 +65,7 @@ export function cooperationText(run: Cooperation, status: Pick<PeerStatus, 'algo
     case 'rollouts':
       if (now.way !== run.way) return `this peer uses its own rollouts and averages: ${why}`
       if (run.reason === 'asked') return `trusted peers share rollouts (${flag('share-experience', 'all')})`
-      // A peer that has begun has a forecast of its own.
+      // The forecast is shown only before the first step. After that, the peer reports one from its own measurements.
       return `trusted peers share rollouts, because ${why}${run.times && steps === 0 ? `; ${forecastText(run.times.collecting, 1)}` : ''}`
     case 'gradients':
     case 'rounds': {
@@ -107,18 +107,20 @@ function roundsText({ peers, r, factor, waiting }: NonNullable<PeerStatus['round
   return `${peers} trusted peers ${STEPPING}, ${factor.toFixed(1)} times their mean change; their changes ${changes} (r = ${r.toFixed(1)} of ${peers}), and this peer waits ${Math.round(100 * waiting)} % of its time`
 }
 
-/** What one more peer would gain, where `peers` share their rollouts and spend the share `collecting` of their time in environments. */
+/**
+ * Describes the gain from one more peer, if `peers` share rollouts and spend the fraction `collecting` of their time stepping environments.
+ */
 export function forecastText(collecting: number, peers: number): string {
   return oneMoreText(timesSooner(collecting, peers), peers, collecting < 0.5 ? reasonText('slow_updates') : undefined)
 }
 
-/** What one more beside `peers` would gain, or `why` that is little. */
+/** Describes the speed-up `times` from adding one machine to `peers`. If the speed-up is small, `why` is given as the reason. */
 export function oneMoreText(times: number, peers: number, why = 'there are many already'): string {
   const machine = `${ORDINALS[peers - 1] ?? 'another'} machine`
   return times >= LEAST_GAIN ? `${machine}: about ${times.toFixed(1)} times sooner` : `${machine} would help little: ${why}`
 }
 
-/** The same for a peer that uses only its own rollouts. */
+/** Explains what another machine would bring to a peer that currently uses only its own rollouts. */
 export function aloneForecastText(reason: Reason): string {
   if (reason === 'untrusted') return 'another machine would only be averaged with, unless it and this peer trust each other'
   return `another machine would only be averaged with: ${reasonText(reason)}`

@@ -1,4 +1,4 @@
-/** The inputs and the answer of `chooseCooperation`. All are plain, cloneable values. */
+/** The inputs and the result of `chooseCooperation`. All are plain, cloneable values. */
 
 import type { PeerStatus } from '../observe/events.ts'
 import type { Manifest } from '../wire/manifest.ts'
@@ -6,12 +6,12 @@ import type { GroupFacts } from './group-time.ts'
 
 export type WayName = NonNullable<PeerStatus['way']>
 
-/** texts.ts has a sentence for each. */
+/** Why a way of cooperating was chosen or rejected. texts.ts has a sentence for each reason. */
 export type Reason =
   | ('asked' | 'manifest' | 'slow_steps' | 'driven' | 'no_averaging' | 'fast_link')
-  // Against a way for a whole run, from its settings.
+  // Settings that rule out a way for the whole run.
   | ('turned_off' | 'custom_averaging' | 'algorithm' | 'training_loop' | 'custom_model' | 'recurrent' | 'deterministic' | 'many_peers')
-  // The same, from sizes and times.
+  // Sizes and timings that rule out a way for the whole run.
   | (
       | 'not_timed'
       | 'fast_steps'
@@ -22,27 +22,27 @@ export type Reason =
       | 'rising_rate'
       | 'changes_agree'
     )
-  // Against the run's way for one peer, at present.
+  // Why one peer cannot use the run's way at the moment.
   | ('untrusted' | 'late_rollouts' | 'observing' | 'none_ready' | 'no_iterations' | 'slow_link' | 'slow_peer' | 'unheard')
   | ('slow_exchange' | 'slows_group')
 
 export interface Cooperation extends Pick<Manifest, 'experience'> {
   readonly way: WayName
-  /** Why this way, or else why not the one that would be preferred to it. */
+  /** Why this way was chosen, or why a preferred way was not. */
   readonly reason: Reason
-  /** The preferred ways that were passed over. */
+  /** The preferred ways that were rejected, each with its reason. */
   readonly rejected?: Readonly<Partial<Record<WayName, Reason>>>
-  /** What a new run's choice was based on. */
+  /** The timings on which a new run's choice was based. */
   readonly times?: TaskTimes | null | undefined
   readonly changed?: readonly string[]
 }
 
-/** The settings of a new run, by value: a default that was typed looks like one that was not. */
+/** The settings of a new run. Only values count: explicitly giving a default is the same as leaving it out. */
 export interface CooperationRequest {
   readonly search: boolean
-  /** `--share-experience`, where `all` is 1. */
+  /** The value of `--share-experience`, with `all` as 1. */
   readonly share: number | 'auto' | 'adaptive' | 'none'
-  /** False: `auto` shares nothing in such a run. */
+  /** If false, `share: 'auto'` shares nothing in this run. */
   readonly sharesByDefault: boolean
   readonly outer: 'auto' | 'rounds' | 'nesterov' | 'none'
   /** False with `--strategy none`. */
@@ -51,23 +51,23 @@ export interface CooperationRequest {
   readonly changed: readonly string[]
   readonly expectedPeers: number
   readonly deterministic: boolean
-  /** Null: the user's training loop. */
+  /** Null for a custom training loop. */
   readonly algorithm: string | null
-  /** `fast`: built in and tuned, so a step takes microseconds. `driven`: the user's program steps it. */
+  /** `fast`: a built-in, tuned environment whose steps take microseconds. `driven`: the user's program steps the environment. */
   readonly environment?: 'fast' | 'driven' | undefined
   readonly network?: 'recurrent' | 'custom_model' | undefined
 }
 
-/** What one peer alone needs for its environment on this machine. */
+/** Timings and sizes measured for a single peer with the run's environment on this machine. */
 export interface TaskTimes {
   readonly stepMs: number
-  /** Share of the time that goes into environments. */
+  /** The fraction of the time that is spent stepping environments. */
   readonly collecting: number
-  /** What each other peer would be sent. */
+  /** The rate at which experience would be sent to each other peer. */
   readonly bytesPerSecond: number
-  /** Of one part of a rollout, or one transition, at most. */
+  /** The largest size of one peer's part of a rollout, or of one transition. */
   readonly partBytes: number
-  /** What lies between the peers; absent: they are on one machine. */
+  /** The network between the peers. If absent, they are on one machine. */
   readonly link?: 'lan' | 'internet'
 }
 
@@ -76,40 +76,43 @@ export interface SharingWindow {
   readonly ownSteps: number
   /** Other peers' steps that arrived in time to be learned from. */
   readonly othersSteps: number
-  /** Share of the learner's time that went into its environments. */
+  /** The fraction of the learner's time that was spent stepping its environments. */
   readonly collecting: number
 }
 
 /** How a round with a common start went for one peer. */
 export interface RoundOutcome {
-  /** Null: its change was in no common step. */
+  /** The common step that included this peer's change, or null if there was none. */
   readonly step: { readonly r: number; readonly peers: number } | null
-  /** Other peers that take part. */
+  /** The number of other peers that take part. */
   readonly heard: number
-  /** Share of its time that it has waited recently. */
+  /** The fraction of its time that this peer has recently spent waiting. */
   readonly waiting: number
-  /** Its rollouts cannot get shorter. */
+  /** True if this peer's rollouts are already at their minimum length. */
   readonly isAtLeast: boolean
 }
 
-/** What has been measured or seen. Except for `times`, a fact that is absent speaks against no way. */
+/** Measurements and observations. An absent fact never rules out a way, except that a new run needs `times` to share rollouts. */
 export interface Facts {
   readonly times?: TaskTimes | null | undefined
-  /** Samples times epochs times parameters of one round; 0 where a higher learning rate takes the place of a longer step. */
+  /**
+   * The work of one round: samples times epochs times parameters. It is 0 if the run raises its learning rate with the number of peers,
+   * which makes a longer common step unnecessary.
+   */
   readonly roundWork?: number
   readonly observing?: boolean
-  /** Other trusted peers that are present. */
+  /** The number of other trusted peers that are present. */
   readonly trustedPeers?: number | undefined
   /** A group that this peer is in, or could join. */
   readonly group?: GroupFacts
-  /** Whether it averages gradients at present, or why not. */
+  /** `member` if this peer is currently averaging gradients, and otherwise the reason why not. */
   readonly gradients?: 'member' | Reason
   readonly window?: SharingWindow
   readonly round?: RoundOutcome
-  /** Why this peer has stopped the run's way for a while. */
+  /** Why this peer has temporarily stopped using the run's way. */
   readonly backoff?: Reason | null | undefined
-  /** Whether it takes common steps at present. */
+  /** Whether this peer currently takes part in rounds with a common start. */
   readonly inRounds?: boolean
-  /** Whether its training loop reports iterations. */
+  /** Whether this peer's training loop reports its iterations. */
   readonly iterates?: boolean
 }
