@@ -21,14 +21,17 @@ const NORMALISED = {
 
 const SB3 = `## Settings of Stable-Baselines3 and rl-zoo3
 
-\`grapevine start --config ppo.yml --env CartPole-v1\` and \`grapevine.train("CartPole-v1", config="ppo.yml")\` read a file of rl-zoo3, or one entry of it. The algorithm is \`--algo\`, else the one in the file's name, else PPO. Each setting also works alone, with \`--set\` or as a keyword. Those without an equivalent are refused together in one message.
+\`grapevine start --config ppo.yml --env CartPole-v1\` and \`grapevine.train("CartPole-v1", config="ppo.yml")\` read a file of rl-zoo3, or one entry of it. The algorithm is \`--algo\`, else the one in the file's name, else PPO; the file of an algorithm that Grapevine lacks, such as \`tqc.yml\`, is refused without \`--algo\`. Each setting also works alone, with \`--set\` or as a keyword. Those without an equivalent are refused together in one message, with the lines to delete.
 
-Settings with both \`policy\` and \`n_timesteps\` count as an entry: what they leave out has Stable-Baselines3's default instead of a preset's value, and a plain \`learning_rate\` or \`clip_range\` is constant.
+The entry that is taken is printed: that of the environment's id, else that of the nearest other version (\`HalfCheetah-v4\` for \`HalfCheetah-v5\`), else \`atari\` for an Atari game, else \`default\`. \`grapevine.train\` finds the id below the wrappers of an instance, or of one that it creates from a function and closes again. An environment in a file goes by the file's name.
+
+Settings with both \`policy\` and \`n_timesteps\` count as an entry: what they leave out is as in Stable-Baselines3, including the network (NatureCNN for images of at least 36 x 36), the initial weights, and DQN's single environment, exploration schedule and uniform replay. No preset applies unless \`--preset\` names one, actions are not rescaled, and a plain \`learning_rate\` or \`clip_range\` is constant.
 
 - \`n_timesteps\` is \`--until steps=N\`, and the schedules end there. A limit in \`--until\` or \`steps=\` overrides it.
 - \`lin_0.001\` for \`learning_rate\` or \`clip_range\` falls to the smallest valid value at the end of the run.
 - \`normalize\` takes True, False, or a dictionary of \`norm_obs\`, \`norm_reward\`, \`clip_obs\`, \`clip_reward\` and \`epsilon\`. It is for PPO, A2C and SAC.
 - \`policy_kwargs\` is a dictionary or its Python text, which is parsed and never evaluated. \`net_arch\` sets \`layers\` and \`criticLayers\`, so actor and critic share no dense layer.
+- \`env_wrapper\` takes the classes in the table below, and imports none. \`AtariWrapper\` stands for the preprocessing that Atari games have anyway, so it takes only its default arguments. For another wrapper, such as MiniGrid's \`FlatObsWrapper\`, delete the line and wrap the environment in the function that creates it.
 - \`env_kwargs\` sets the environment's options. \`grapevine.train\` takes them only as its own keyword.
 `
 
@@ -38,14 +41,15 @@ const DIFFERENCES = `### Where the meaning differs
 |---|---|
 | \`learning_rate\`, \`clip_range\` | outside an entry, a number starts the preset's schedule |
 | \`clip_range_vf\` | the loss is the larger of the clipped and the unclipped one, as in CleanRL; Stable-Baselines3 takes the clipped one |
-| \`net_arch\` | a preset's layer normalisation stays, and outside an entry its activation too. \`layers\` alone may be shared by actor and critic |
-| \`CnnPolicy\` | the convolutions are smaller than NatureCNN, which is \`convolutions=32x8/4,64x4/2,64x3/1,512\` |
+| \`net_arch\` | outside an entry, the preset's layer normalisation and activation stay. \`layers\` alone may be shared by actor and critic |
+| \`CnnPolicy\` | outside an entry, the convolutions are smaller than NatureCNN, which is \`convolutions=32x8/4,64x4/2,64x3/1,512\` |
 | \`frame_stack\` | an episode begins with its first observation repeated, not with zeros |
 | \`train_freq\`, \`gradient_steps\` | without \`n_envs\`, the ratio is that of one environment, however many run |
 | \`n_steps\` without \`--algo\` | it goes to the algorithm that is chosen for the environment, which is printed |
-| continuous actions | without a preset, bounded actions are rescaled to -1..1, and \`log_std_init\` is in those units |
+| continuous actions | outside an entry and without a preset, bounded actions are rescaled to -1..1, and \`log_std_init\` is in those units |
+| \`AtariWrapper\` | a step is four frames in all, also in \`ALE/Pong-v5\`, where Stable-Baselines3 would add its four to the game's own |
 | A2C | RMSprop has the form of \`RMSpropTFLike\` |
-| DQN | it is Ape-X: double, dueling, prioritised, and with several environments at fixed epsilons |
+| DQN | it is double and dueling, and epsilon changes between rollouts. Outside an entry, replay is prioritised, and each environment has a fixed epsilon unless an \`exploration_*\` setting is given |
 `
 
 export function hyperparameterReference(): string {

@@ -1,12 +1,14 @@
 /** Reads the file of `--config`: YAML, a map of settings. Fails with `config`, saying what and, where it is known, in which line. */
 
-import { parse, YAMLParseError } from 'yaml'
+import { type Document, isAlias, isMap, isScalar, isSeq, LineCounter, YAMLParseError } from 'yaml'
 import { readTextFile } from '../platform/node/text-file.ts'
+import type { Origin } from '../settings/asked.ts'
 import type { Assigned } from '../settings/assignments.ts'
 import { scaledIn, settingsIn } from '../settings/printed.ts'
 import { fromZoo } from '../settings/sb3/zoo-file.ts'
 import { flag } from '../util/advice.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
+import { parseBounded } from './bounded-yaml.ts'
 import { type GraphNote, withPartnerGraph } from './partner-graph.ts'
 
 /** `!!float 20000`, which rl-zoo3 writes and PyYAML reads. */
@@ -17,29 +19,31 @@ function withIndentedDicts(text: string): string {
   return text.replace(/^( {0,16})\w+: "dict\([^"]*"/gm, (quoted, indent) => quoted.replaceAll('\n', `\n ${indent}`))
 }
 
-export interface ConfigFile {
-  readonly path: string
+export interface ConfigFile extends Origin {
   readonly values: unknown
   /** Final values of schedules that `--dry-run` derived, and nobody gave. */
   readonly scaled: readonly string[]
 }
 
-/** `assigned`, `search`, `env`: what `--set` and these flags give on the command line, which derived values follow. */
+/** `assigned`, `beside`: what `--set` and the flags give on the command line, which derived values and the choice of an entry follow. */
 export async function readConfigFile(
   path: string,
   assigned: Assigned = {},
   note: GraphNote = () => undefined,
-  { search, env }: Readonly<Record<string, unknown>> = {},
+  beside: Readonly<Record<string, unknown>> = {},
 ): Promise<ConfigFile> {
   try {
-    const parsed: unknown = parse(withIndentedDicts(await readTextFile(path)), {
-      maxAliasCount: 100,
-      merge: true,
-      customTags: [WHOLE_FLOAT],
-    })
+    const lineCounter = new LineCounter()
+    const document = parseBounded(withIndentedDicts(await readTextFile(path)), { lineCounter, merge: true, customTags: [WHOLE_FLOAT] })
+    if (document.errors.length > 0) throw document.errors[0]
+    const parsed: unknown = document.toJS({ maxAliasCount: -1 })
+    const { values, entry } = fromZoo(parsed, path, beside)
+    const maps = [entry && document.get(entry.id, true), document.contents, isMap(document.contents) && document.get('set', true)]
     return {
       path,
-      values: await withPartnerGraph(settingsIn(fromZoo(parsed, path, env), assigned, search), note),
+      values: await withPartnerGraph(settingsIn(values, assigned, beside.search), note),
+      entry,
+      lines: Object.fromEntries(maps.flatMap((map) => linesOf(map, document, lineCounter))),
       scaled: Object.keys(scaledIn(parsed, assigned)),
     }
   } catch (error) {
@@ -51,4 +55,18 @@ export async function readConfigFile(
       { path },
     )
   }
+}
+
+/** The keys of a map with their lines. Those that it merges (`<<`) come first, since its own override them. */
+function linesOf(node: unknown, document: Document, lineCounter: LineCounter): (readonly [string, number])[] {
+  if (isAlias(node)) return linesOf(node.resolve(document), document, lineCounter)
+  if (isSeq(node)) return node.items.toReversed().flatMap((item) => linesOf(item, document, lineCounter))
+  if (!isMap(node)) return []
+  const pairs = node.items.flatMap(({ key, value }) =>
+    isScalar(key) ? { name: key.source ?? '', offset: key.range?.[0] ?? 0, value } : [],
+  )
+  return [
+    ...pairs.flatMap(({ name, value }) => (name === '<<' ? linesOf(value, document, lineCounter) : [])),
+    ...pairs.map(({ name, offset }) => [name, lineCounter.linePos(offset).line] as const),
+  ]
 }

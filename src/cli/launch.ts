@@ -62,7 +62,9 @@ async function resolveAndRun(
   const faults = [...flags.faults]
   const note = graphNote(io, flags)
   const typed = withSetParsed(flags.settings)
-  const file = await readConfig(flags.config, typed, note).catch(told(faults, ['env', 'algo'], typed))
+  const file = await readConfig(flags.config, { ...typed, registeredId: flags.registeredId }, note).catch(
+    told(faults, ['env', 'algo'], typed),
+  )
   const hasHosts = (typed.hosts ?? valueIn(file?.values, 'hosts')) !== undefined
   if (flags.detach && !hasHosts) faults.push({ code: 'usage', message: DETACH_NEEDS_HOSTS })
   // A launcher that trained could reach the goal, and stop its hosts, before it detaches.

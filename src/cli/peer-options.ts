@@ -16,6 +16,8 @@ export interface PeerFlags {
   /** Unknown flags, and excess arguments. They are reported together with the other faults. */
   readonly faults: readonly Fault[]
   readonly config: string | null
+  /** The id from which a wrapped environment of `grapevine.train` was made, by which its entry in `config` is found. */
+  readonly registeredId?: string | null | undefined
   readonly quiet: boolean
   readonly verbose: boolean
   readonly json: boolean

@@ -50,6 +50,11 @@ export function overPreset(algorithm: string, preset: Values, given: Values): Va
   return Object.fromEntries(Object.entries(all).filter(([name, value]) => !rules[name]?.added || value !== rules[name].initial))
 }
 
+/** The hyperparameter among `values` that takes the effect of `name` away; undefined: there is none. */
+export function replacementOf(algorithm: string, name: string, values: Values): string | undefined {
+  return hyperparameterRules(algorithm)[name]?.replacedBy?.find((other) => (values[other] ?? null) !== null)
+}
+
 /** Moments that the optimiser of an algorithm with these hyperparameters keeps. */
 export function momentsOf(algorithm: string, given: Readonly<Record<string, HyperValue>>): readonly MomentKind[] {
   const { optimiser, hyperparameters } = algorithmNamed(algorithm)

@@ -109,7 +109,8 @@ export class LearnerCore {
       ...(algorithm.group && { group: throttled(algorithm.group.description, settings) }),
     }
     this.member = algorithm.group ? new GroupMember(algorithm, algorithm.group, normalisers, this) : null
-    const initial = network.initial ?? initialParameters(settings.network, settings.weightsSeed)
+    const scheme = settings.algorithm.hyperparameters.orthogonalInit === false ? 'uniform' : 'orthogonal'
+    const initial = network.initial ?? initialParameters(settings.network, settings.weightsSeed, scheme)
     network.write(parameters, initial)
     if (target !== null) network.write(target, initial)
   }

@@ -23,6 +23,7 @@ import { GrapevineError } from '../util/errors.ts'
 import type { AlgorithmDefinition, Preset } from './algorithms/definition.ts'
 import { algorithmNamed } from './algorithms/registry.ts'
 import { withDemonstrations } from './defaults/demonstrated.ts'
+import { entryPreset, entryWrappers, withNatureCnn } from './defaults/entry.ts'
 import { inheritedNetwork, inheritedWrappers } from './defaults/inherited.ts'
 import { type Normalisers, withNormalisers } from './defaults/normalisers.ts'
 import { fittedPreset } from './defaults/recipe.ts'
@@ -41,6 +42,8 @@ import { presetSubject } from './trial-plan.ts'
 export interface TaskChoices {
   /** Innermost first. */
   readonly wrappers?: readonly WrapperUse[]
+  /** Of rl-zoo3's `env_wrapper`: they go inside all others, and replace those of the same id. */
+  readonly innerWrappers?: readonly WrapperUse[]
   /** Observations shown at once; 1: one. */
   readonly frameStack?: number
   /** Units of the dense layers. */
@@ -67,6 +70,8 @@ export interface Task extends TaskChoices {
   readonly environmentOptions: Readonly<Record<string, unknown>>
   /** Name of a preset; the default one when absent. */
   readonly preset?: string
+  /** Whether it starts from Stable-Baselines3's defaults instead of the preset, as an entry of rl-zoo3 does. */
+  readonly isEntry?: true
   /** Valid, and already merged with the preset and the defaults (settings/new-run.ts). */
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
   /** Names of the hyperparameters that the user gave, which no plan changes; absent: none. */
@@ -96,25 +101,30 @@ export function planTask(task: Task): TaskPlan {
   const { algorithm, environment, hyperparameters } = task
   const subject = presetSubject(environment, task.environmentOptions)
   const game = takesTurns(environment, task.environmentOptions)
-  const chosen = forHindsight(algorithm, preset(algorithm, subject, task.preset, game), hyperparameters.hindsight)
+  const chosen = task.isEntry
+    ? entryPreset(algorithm)
+    : forHindsight(algorithm, preset(algorithm, subject, task.preset, game), hyperparameters.hindsight)
   const inner = makeVectorEnv(environment, 1, task.environmentOptions)
   try {
     if (game !== (inner.movers !== undefined)) {
       const message = `Only one of make and makeVector of ${environment} gives a game in turns; give the first players: 2 and the second movers, or leave makeVector out.`
       throw new GrapevineError('game', 'local', message)
     }
-    const tuned = hasPreset(algorithm, subject, task.preset)
+    const tuned = task.isEntry || hasPreset(algorithm, subject, task.preset)
     const { normalisation } = algorithmNamed(algorithm)
     const suiting = [
       ...((chosen.adapts && shapedWrappers(task, inner)) || taskWrappers(normalisation, inner, isFar(task.survey?.outside))),
       ...(chosen.scalesRewards ? [DEFERRED_REWARDS] : []),
     ]
     const untuned = isAtari(environment, task.environmentOptions) ? withClippedRewards(suiting) : suiting
-    const usual = tuned ? (chosen.wrappers ?? []) : untuned
+    const own = task.isEntry ? entryWrappers(inner.observationSpace, isAtari(environment, task.environmentOptions)) : chosen.wrappers
+    const usual = tuned ? (own ?? []) : untuned
     // A network of the user's that has other inputs needs other wrappers.
     const source = task.network === undefined || String(task.network.input) === String(task.source?.network.input) ? task.source : undefined
     const given = source === undefined ? usual : inheritedWrappers(source, usual, inner)
-    const framed = withFrames(withNormalisers(task.wrappers ?? given, task.normalisers, algorithmNamed(algorithm)), task.frameStack)
+    const { innerWrappers = [] } = task
+    const outer = (task.wrappers ?? given).filter(({ id }) => !innerWrappers.some((wrapper) => wrapper.id === id))
+    const framed = withFrames(withNormalisers([...innerWrappers, ...outer], task.normalisers, algorithmNamed(algorithm)), task.frameStack)
     const discounted = (by: Task['hyperparameters']) =>
       withGamma(normalisation === 'deferred' ? scaledLate(framed) : framed, task.wrappers === undefined ? chosen : null, by)
     const wrappers = discounted(hyperparameters)
@@ -129,7 +139,8 @@ export function planTask(task: Task): TaskPlan {
       )
     const board = game && !tuned ? boardPlan(wrapped.observationSpace) : null
     const fitted = chosen.adapts ? fittedTo(task, chosen, wrapped, inner.observationSpace) : null
-    const plan = networkPlan(board ?? (fitted ?? chosen).network, task)
+    const ofEntry = task.isEntry && withNatureCnn(chosen.network, wrapped.observationSpace, task)
+    const plan = networkPlan(ofEntry ?? board ?? (fitted ?? chosen).network, task)
     const planned = task.network ?? networkFor(algorithm, plan, wrapped)
     const network = task.network ?? (source === undefined ? planned : inheritedNetwork(source.network, planned, task))
     requireChosen(network, task.convolves, task.criticLayers !== undefined)

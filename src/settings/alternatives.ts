@@ -41,9 +41,9 @@ export function forGoalPolicy(newRun: NewRun, source: Architecture): NewRun {
 
 /** Null unless hindsight replay was chosen by default. */
 function withoutHindsight(newRun: NewRun): NewRun | null {
-  const { given, sets } = newRun.asked
+  const { sets } = newRun.asked
   if (newRun.reason !== 'goals' || givenHindsight(newRun.asked) !== undefined) return null
-  return proposedWith({ ...newRun, asked: { given, sets: [...sets, { hindsight: false }] } }, {})
+  return proposedWith({ ...newRun, asked: { ...newRun.asked, sets: [...sets, { hindsight: false }] } }, {})
 }
 
 function withSac(newRun: NewRun, reason: NewRun['reason']): NewRun | null {

@@ -15,10 +15,12 @@ export interface ChoiceText {
 }
 
 export function choiceText(newRun: NewRun, network: NetworkSpec): ChoiceText {
-  return { algorithm: `${newRun.algorithm}, ${reasonText(newRun)}`, settings: `${presetText(newRun)}; ${networkText(network)}` }
+  return { algorithm: `${newRun.algorithm}, ${reasonText(newRun)}`, settings: `${settingsText(newRun)}; ${networkText(network)}` }
 }
 
-function reasonText({ reason, survey }: NewRun): string {
+function reasonText({ reason, survey, asked }: NewRun): string {
+  if (reason !== 'goals' && asked.sets.some(isEntry))
+    return asked.given.algo === undefined ? 'the default for an entry of rl-zoo3' : 'as given'
   return {
     given: 'as given',
     best_result: 'whose preset has the best measured return here, or ties for it',
@@ -31,8 +33,16 @@ function reasonText({ reason, survey }: NewRun): string {
   }[reason]
 }
 
-function presetText({ algorithm, environment, environmentOptions, preset = DEFAULT_PRESET, adapts, horizonSteps, asked }: NewRun): string {
-  if (asked.sets.some(isEntry)) return "the given entry, over Stable-Baselines3's defaults"
+function settingsText(newRun: NewRun): string {
+  const { sets, origin } = newRun.asked
+  const { id, insteadOf } = origin?.entry ?? {}
+  const base = newRun.isEntry ? "Stable-Baselines3's defaults" : presetText(newRun)
+  if (id === undefined) return sets.some(isEntry) ? `the given entry, over ${base}` : base
+  const instead = insteadOf === undefined ? '' : `, which has none named ${insteadOf}`
+  return `the entry ${id} of ${origin?.path.replace(/^.*[\\/]/, '')}${instead}, over ${base}`
+}
+
+function presetText({ algorithm, environment, environmentOptions, preset = DEFAULT_PRESET, adapts, horizonSteps }: NewRun): string {
   if (adapts) return `adaptive defaults for ${horizonSteps.toLocaleString('en-US')} steps`
   if (preset !== DEFAULT_PRESET) return `preset ${preset}`
   return hasPreset(algorithm, presetSubject(environment, environmentOptions)) ? 'tuned preset' : 'general defaults'

@@ -8,6 +8,8 @@ import { algorithmNamed } from '../learn/algorithms/registry.ts'
 import { OFF_POLICY } from '../learn/algorithms/rules.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
 import { assignedName, snakeCase } from '../util/advice.ts'
+import { listed } from '../util/listed.ts'
+import type { Origin } from './asked.ts'
 import type { Assigned } from './assignments.ts'
 import type { Faults } from './faults.ts'
 import { conversionsOf } from './sb3/conversions.ts'
@@ -37,7 +39,13 @@ interface Refused {
  * earlier ones under any name. All that has no equivalent is one fault; two names of one hyperparameter with different values in one set are another.
  * Without `faults`, these are left out silently. `preset`: the hyperparameters that apply where none is given.
  */
-export function underOurNames(algorithm: string, sets: readonly Assigned[], faults?: Faults, preset: Assigned = {}): Assigned {
+export function underOurNames(
+  algorithm: string,
+  sets: readonly Assigned[],
+  faults?: Faults,
+  preset: Assigned = {},
+  origin?: Origin,
+): Assigned {
   const isConstant = sets.some(isEntry)
   const all = isConstant ? [entryDefaults(algorithm, Object.assign({}, ...sets)), ...sets] : sets
   let ours: Assigned = {}
@@ -54,9 +62,21 @@ export function underOurNames(algorithm: string, sets: readonly Assigned[], faul
   if (lacking.length > 0)
     faults?.add(
       'hyperparameter',
-      `These settings have no equivalent in ${algorithm}, so change them or leave them out: ${lacking.join('; ')}.`,
+      `These settings have no equivalent in ${algorithm}, so change them or leave them out: ${lacking.join('; ')}.${whereToDelete([...refused.lacking.keys()], sets, origin)}`,
     )
   return ours
+}
+
+/** A sentence with the places of those of `names` that come from the settings file, which is the first of `sets`; empty: none does. */
+function whereToDelete(names: readonly string[], [inFile = {}, ...later]: readonly Assigned[], origin: Origin | undefined): string {
+  const lines = origin?.lines ?? {}
+  const members = membersOf(inFile.policy_kwargs ?? null) ?? {}
+  const places = names.flatMap((name) => {
+    if (later.some((set) => Object.hasOwn(set, name))) return []
+    if (Object.hasOwn(lines, name)) return `${name} in line ${lines[name]}`
+    return Object.hasOwn(members, name) && 'policy_kwargs' in lines ? `${name} from policy_kwargs in line ${lines.policy_kwargs}` : []
+  })
+  return places.length === 0 ? '' : ` In ${origin?.path}, delete ${listed(places)}.`
 }
 
 function translated({ policy_kwargs = null, ...set }: Assigned, context: Context, { faults, lacking }: Refused): Assigned {
@@ -71,7 +91,7 @@ function translated({ policy_kwargs = null, ...set }: Assigned, context: Context
     const isRenamed = conversion === undefined && Object.hasOwn(set, typed)
     const ours = isRenamed ? renamed(context.algorithm, typed, given) : conversion?.convert?.(given, context.given, context.preset)
     if (ours) lacking.delete(typed)
-    else lacking.set(typed, conversion?.about ?? 'in policy_kwargs')
+    else lacking.set(typed, conversion?.why?.(given) ?? conversion?.about ?? 'in policy_kwargs')
     for (const [name, value = null] of Object.entries(ours ?? {})) {
       const [before, from] = [found.get(name), `${typed}=${given}`]
       if (before === undefined) found.set(name, { from, value })
@@ -110,4 +130,11 @@ const MOST_SHARE_BEFORE_UPDATES = 0.1
 export function startingInTime(preset: Assigned, steps: number | undefined): Assigned {
   const most = Math.max(OFF_POLICY.learningStarts.initial, Math.floor((steps ?? Number.POSITIVE_INFINITY) * MOST_SHARE_BEFORE_UPDATES))
   return Number(preset.learningStarts) > most ? { ...preset, learningStarts: most } : preset
+}
+
+/** `preset` without the values that would take the effect of a `given` hyperparameter away. */
+export function yieldingTo(algorithm: string, given: Assigned, preset: Assigned): Assigned {
+  const rules = algorithmNamed(algorithm).hyperparameters
+  const replacing = Object.keys(given).flatMap((name) => rules[name]?.replacedBy ?? [])
+  return Object.fromEntries(Object.entries(preset).filter(([name]) => !replacing.includes(name)))
 }

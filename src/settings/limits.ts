@@ -67,3 +67,6 @@ export const MAX_CORES = 4_096
 
 /** Peers on one host of `--hosts`: each takes about 200 MB, and a larger number is more likely a port. */
 export const MAX_PEERS_PER_HOST = 256
+
+/** Maps and lists inside each other in settings. What `--dry-run` prints has fewer than 10 levels, and parsers recurse once for each. */
+export const MAX_NESTING = 32

@@ -4,41 +4,43 @@ import { OTHER_CONSENSUS_LEVELS } from '../average/limits.ts'
 import { consensusLevels } from '../average/period.ts'
 import type { TaskTimes } from '../cooperation/types.ts'
 import { DEFAULT_ENGINE, ENGINES } from '../engines/capabilities.ts'
-import { newRunOptions } from '../envs/python/tasks/atari.ts'
+import { isAtari, newRunOptions } from '../envs/python/tasks/atari.ts'
 import { findEnvironment, makeVectorEnv, takesTurns } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
 import { hasTrials, TRIAL_EPISODES } from '../envs/trials/option.ts'
 import type { Preset } from '../learn/algorithms/definition.ts'
 import { algorithmNamed, algorithmsWith, DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
 import type { AlgorithmReason } from '../learn/defaults/algorithm.ts'
+import { entryPreset } from '../learn/defaults/entry.ts'
 import { DEFAULT_OPPONENT, requireOpponent } from '../learn/evaluate/opponents.ts'
 import { requireRolloutFits } from '../learn/footprint.ts'
 import { gameFaults } from '../learn/games-support.ts'
-import { hyperparameterFaults, hyperparameterRules, overPreset } from '../learn/hyperparameters.ts'
-import { hyperparameterMeant } from '../learn/other-names.ts'
+import { overPreset } from '../learn/hyperparameters.ts'
 import { forHindsight, hasPreset, preset } from '../learn/presets.ts'
 import { sharesAll } from '../learn/sharing/sharing.ts'
 import { sharingFault } from '../learn/sharing-support.ts'
 import { hasMemory, planTask, type Task, type TaskChoices } from '../learn/task-plan.ts'
 import { presetSubject, TRIAL_MEMORY_UNITS, trialPreset } from '../learn/trial-plan.ts'
-import type { Horizon, HyperValue } from '../ports/learner-settings.ts'
+import type { Horizon } from '../ports/learner-settings.ts'
 import type { ProgramSpec } from '../ports/program.ts'
-import { assignedName, assignment, byCaller, flag, spelled } from '../util/advice.ts'
+import { assignedName, assignment, byCaller, flag } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
 import { chooseAlgorithm } from './algorithm-choice.ts'
 import type { Asked } from './asked.ts'
 import { type Assigned, ENVIRONMENT_PREFIX, environmentOptions, OWN_ASSIGNMENTS } from './assignments.ts'
 import { type AveragingChoice, averagingChoice, DEFAULT_RATE_CAP, withoutDefaults } from './averaging.ts'
-import { type Faults, hint } from './faults.ts'
+import type { Faults } from './faults.ts'
 import { RUN_FLAGS } from './flag-table.ts'
 import type { GivenSettings } from './flags.ts'
 import { withHindsight } from './hindsight-choice.ts'
 import { chosenHorizon, endsWithRun, horizonAtEnd } from './horizon.ts'
-import { startingInTime, underOurNames } from './hyperparameters.ts'
+import { checkEffects, checkHyperparameters } from './hyperparameter-faults.ts'
+import { startingInTime, underOurNames, yieldingTo } from './hyperparameters.ts'
 import { SHARING_PERIOD_TIMES } from './limits.ts'
 import { memoryFaults } from './memory-choice.ts'
 import { TASK_ASSIGNMENTS } from './readers.ts'
-import { entryFlags } from './sb3/entry.ts'
+import { entryFlags, startsFromSb3 } from './sb3/entry.ts'
+import { readEnvWrappers } from './sb3/env-wrappers.ts'
 import { chosenSpace } from './search/choice.ts'
 import { taskChoices } from './task-choices.ts'
 
@@ -116,16 +118,19 @@ function proposeFor(
   const { algorithm, reason } = hindsight
     ? { algorithm: forGoals, reason: 'goals' as const }
     : chooseAlgorithm(subject, given, sets.map(hyperparametersIn), game)
+  const isEntry = !faults.has('algo') && startsFromSb3(asked, algorithm)
   const usual =
     faults.has('env') || faults.has('algo')
       ? undefined
-      : faults.try(() => forHindsight(algorithm, preset(algorithm, subject, given.preset, game), hindsight))
+      : faults.try(() =>
+          isEntry ? entryPreset(algorithm) : forHindsight(algorithm, preset(algorithm, subject, given.preset, game), hindsight),
+        )
   const assigned: Assigned = faults.has('algo')
     ? Object.assign({}, ...sets)
-    : underOurNames(algorithm, sets, faults, usual?.hyperparameters)
+    : underOurNames(algorithm, sets, faults, usual?.hyperparameters, asked.origin)
   const own = { ...hyperparametersIn(assigned), ...(hindsight && { hindsight }) }
   // Hyperparameters can only be checked against a known algorithm.
-  const isValid = !faults.has('algo') && checkHyperparameters(algorithm, own, faults)
+  const isValid = !faults.has('algo') && checkHyperparameters(algorithm, own, EXTRA_ASSIGNMENTS, faults)
   if (
     given.until?.kind === 'solved' &&
     given.threshold === undefined &&
@@ -142,6 +147,11 @@ function proposeFor(
       'no_success',
       `${flag('until', 'success')} needs is_success in the info of an episode, and ${environment} has none; use ${flag('until', 'solved')}.`,
     )
+  if (!faults.has('env') && readEnvWrappers(assigned.env_wrapper ?? null).isAtari && !isAtari(environment, options))
+    faults.add(
+      'usage',
+      `AtariWrapper in ${assignedName('env_wrapper')} is for an Atari game that is given by its id and keeps Grapevine's preprocessing, such as gym:ALE/Pong-v5; for ${environment}, leave it out.`,
+    )
   const opponent = String(assigned.opponent ?? DEFAULT_OPPONENT)
   if ('opponent' in assigned && !faults.has('env'))
     faults.try(() =>
@@ -156,7 +166,12 @@ function proposeFor(
   const definition = algorithmNamed(algorithm)
   const isUntuned = base !== undefined && !hasPreset(algorithm, subject, given.preset)
   const end = horizonAtEnd(given, assigned)
-  const hyperparameters = overPreset(algorithm, startingInTime(base?.hyperparameters ?? {}, isUntuned ? end?.horizonSteps : undefined), own)
+  const hyperparameters = overPreset(
+    algorithm,
+    startingInTime(yieldingTo(algorithm, own, base?.hyperparameters ?? {}), isUntuned ? end?.horizonSteps : undefined),
+    own,
+  )
+  if (isValid) checkEffects(algorithm, own, hyperparameters, base?.hyperparameters ?? {}, faults)
   if (share > 0 && base !== undefined) {
     const fault = sharingFault(algorithm, hyperparameters, share)
     if (fault !== null) faults.add('usage', fault)
@@ -167,10 +182,11 @@ function proposeFor(
   const task: Task = {
     ...{ environment, environmentOptions: options, algorithm },
     ...(given.preset === undefined ? {} : { preset: given.preset }),
+    ...(isEntry && { isEntry }),
     ...(given.demonstrations !== undefined && { isCloned: true }),
     ...choices,
     hyperparameters,
-    given: Object.keys(own),
+    given: Object.keys({ ...(isEntry && usual?.hyperparameters), ...own }),
   }
   const shortest = base?.adapts ? { ...hyperparameters, rolloutLength: 1, ...own } : hyperparameters
   if (base !== undefined && isValid) faults.try(() => requireRolloutFits({ id: algorithm, hyperparameters: shortest }))
@@ -185,7 +201,8 @@ function proposeFor(
   if ((Object.keys(choices).length > 0 || definition.actions !== 'any') && canTry) faults.try(() => planTask(task))
   const searched = isValid && given.search
   // A task that nobody tuned has no horizon of its own, and a search spreads its selections over the steps that it has.
-  const implied = isUntuned || searched || sets.some(endsWithRun) ? end : undefined
+  const isScheduled = Object.entries(own).some(([name, value]) => value !== null && definition.hyperparameters[name]?.endsWithRun)
+  const implied = isUntuned || searched || isScheduled || sets.some(endsWithRun) ? end : undefined
   const horizon = chosenHorizon(implied ?? { horizonSteps: base?.horizonSteps ?? 1 }, assigned, Boolean(searched), faults)
   const centre = searched && isUntuned ? searchCentre({ ...task, ...horizon }, base, faults) : hyperparameters
   const search = searched ? chosenSpace(algorithm, centre, searched, EXTRA_ASSIGNMENTS, faults) : undefined
@@ -283,23 +300,4 @@ function checkOptions(environment: string, options: Readonly<Record<string, unkn
   }
   if (Object.keys(options).length === 0 || (inPython && !hasTrials(options))) return
   faults.try(() => makeVectorEnv(environment, 1, options).close())
-}
-
-/** Whether all of them are valid. */
-function checkHyperparameters(algorithm: string, own: Readonly<Record<string, HyperValue>>, faults: Faults): boolean {
-  const before = faults.count
-  const names = [...Object.keys(hyperparameterRules(algorithm)), ...EXTRA_ASSIGNMENTS]
-  for (const [name, value] of Object.entries(own)) {
-    if (names.includes(name))
-      for (const message of hyperparameterFaults(algorithm, { [name]: value })) faults.add('hyperparameter', message)
-    else {
-      const meant = hyperparameterMeant(name)
-      const like = meant !== null && names.includes(meant) ? meant : name
-      faults.add(
-        'hyperparameter',
-        `${assignedName(`"${name}"`)} is not a hyperparameter of ${algorithm}; ${hint(spelled(like), names.map(spelled))}`,
-      )
-    }
-  }
-  return faults.count === before
 }

@@ -12,7 +12,14 @@ import { METRIC_FILES, type MetricFile } from '../observe/metrics/metric-files.t
 import type { HyperValue } from '../ports/learner-settings.ts'
 import { type AddressUse, multiaddrOf, readAddress } from '../util/addresses/address.ts'
 import { CODEC_FORMS, readCodecName } from '../wire/codec-names.ts'
-import { MAX_ADDRESSES_GIVEN, MAX_MAX_MEMORY_BYTES, MAX_NAME_LENGTH, MAX_UNTIL_MINUTES, MIN_MAX_MEMORY_BYTES } from './limits.ts'
+import {
+  MAX_ADDRESSES_GIVEN,
+  MAX_MAX_MEMORY_BYTES,
+  MAX_NAME_LENGTH,
+  MAX_NESTING,
+  MAX_UNTIL_MINUTES,
+  MIN_MAX_MEMORY_BYTES,
+} from './limits.ts'
 import { asNumber, oneOf, type Read, shown, unknown, wholeNumber } from './values.ts'
 
 const MAX_PORT = 65_535
@@ -66,6 +73,13 @@ export function readPaths(value: unknown): Read<readonly string[]> {
 export function readName(value: unknown): Read<string> {
   // What YAML made of it may be other than what was written: 007, 1e3.
   if (typeof value === 'number') return { fault: `must be text, and this is the number ${value}; write it in quotes` }
+  // A message cannot show these; it shows a control character as a space.
+  const unprintable = typeof value === 'string' ? /(?!\p{Cc})\p{C}/u.exec(value)?.[0].codePointAt(0) : undefined
+  if (unprintable !== undefined) {
+    const code = `U+${unprintable.toString(16).toUpperCase().padStart(4, '0')}`
+    const what = code === 'U+200D' ? `an invisible joiner (${code}), as combined emoji do` : `the invisible character ${code}`
+    return { fault: `must be 1 to ${MAX_NAME_LENGTH} printable characters, and ${shown(value)} has ${what}; leave that out` }
+  }
   const fine = typeof value === 'string' && value.length >= 1 && value.length <= MAX_NAME_LENGTH && !/\p{C}/u.test(value)
   return fine ? { value } : { fault: `must be 1 to ${MAX_NAME_LENGTH} printable characters, not ${shown(value)}` }
 }
@@ -172,6 +186,7 @@ export const TASK_ASSIGNMENTS = [
   'criticLayers',
   'normalize',
   'policy',
+  'env_wrapper',
 ]
 
 /** Stable-Baselines3's and rl-zoo3's settings that may be lists or maps too. */
@@ -194,6 +209,8 @@ export function readAssignments(value: unknown): Read<Readonly<Record<string, Hy
         ? Object.entries(value)
         : null
   if (pairs === null) return { fault: `must be KEY=VALUE or a map of names to values, not ${shown(value)}` }
+  const [deep] = pairs.flatMap((pair) => (Array.isArray(pair) && isTooDeep(pair[1], MAX_NESTING) ? [pair[0]] : []))
+  if (deep !== undefined) return { fault: `nests maps and lists deeper than the limit of ${MAX_NESTING} levels in ${deep}` }
   const assignments: [string, HyperValue][] = []
   for (const pair of pairs.flatMap(withEnvKwargs)) {
     if (!Array.isArray(pair)) return { fault: `must be KEY=VALUE, not ${shown(pair)}` }
@@ -212,6 +229,18 @@ export function readAssignments(value: unknown): Read<Readonly<Record<string, Hy
     assignments.push([key === TRIAL_EPISODES ? `env.${key}` : key, given as HyperValue])
   }
   return { value: Object.fromEntries(assignments) }
+}
+
+/** Whether a value has more than `levels` of maps and lists, or of brackets in a text that begins with one. A value that contains itself has. */
+function isTooDeep(value: unknown, levels: number): boolean {
+  if (typeof value === 'object' && value !== null) return levels === 0 || Object.values(value).some((one) => isTooDeep(one, levels - 1))
+  if (typeof value !== 'string' || !/^\s*[[({]/.test(value)) return false
+  let depth = 0
+  for (const [bracket] of value.matchAll(/[[\](){}]/g)) {
+    depth += '[({'.includes(bracket) ? 1 : -1
+    if (depth > levels) return true
+  }
+  return false
 }
 
 /** rl-zoo3's `env_kwargs` as the environment's options. */

@@ -14,6 +14,7 @@ import { isLoopback } from '../util/addresses/address.ts'
 import { flag } from '../util/advice.ts'
 import { coresOfRank } from '../util/ranks.ts'
 import { type Flags, typedFlags } from '../util/shell/command.ts'
+import type { Origin } from './asked.ts'
 import { type Assigned, environmentOptions, isOn, keptSizes, wholeAssignment } from './assignments.ts'
 import { type Fault, Faults } from './faults.ts'
 import { copiedSettings, MAX_THREADS } from './flag-table.ts'
@@ -92,7 +93,7 @@ export interface SettingsSources {
   readonly flags: Readonly<Record<string, unknown>>
   /** The flags as they were typed, where the caller has resolved some of `flags`. */
   readonly typed?: Readonly<Record<string, unknown>>
-  readonly file: { readonly path: string; readonly values: unknown } | null
+  readonly file: (Origin & { readonly values: unknown }) | null
   /** Registered by the caller already. */
   readonly modules?: readonly OwnModule[]
   /** Read by the caller already, from where `network` says. */
@@ -155,9 +156,10 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const given = { ...inFile, ...(onLine.http === undefined ? {} : { 'no-http': false }), ...onLine }
   const sets = [inFile.set ?? {}, onLine.set ?? {}]
   const assigned = { ...inFile.set, ...onLine.set }
+  const origin = file === null ? undefined : { path: file.path, entry: file.entry, lines: file.lines }
   const target = readJoinWords(sources.addresses)
   for (const { code, message } of target.faults) faults.add(code, message)
-  const run = chooseRun(sources, { given, sets }, target, faults)
+  const run = chooseRun(sources, { given, sets, origin }, target, faults)
   const averagesGradients = isOn('averageGradients', assigned, faults)
   const minPeriodMs = wholeAssignment('minPeriodMs', assigned, 0, MAX_MIN_PERIOD_MS, faults) ?? DEFAULT_MIN_PERIOD_MS
   const checkpointSeconds = wholeAssignment('checkpointSeconds', assigned, 1, MAX_CHECKPOINT_SECONDS, faults) ?? DEFAULT_CHECKPOINT_SECONDS

@@ -25,6 +25,7 @@ import { networkSchema } from '../wire/manifest.ts'
 import { type Assigned, assignedBetween, wholeAssignment } from './assignments.ts'
 import { type Faults, hint } from './faults.ts'
 import { LOG_STD_INIT_RANGE, MAX_FRAME_STACK, MAX_MEMORY_UNITS } from './limits.ts'
+import { readEnvWrappers } from './sb3/env-wrappers.ts'
 import { membersOf } from './sb3/policy-kwargs.ts'
 import { asNumber, shown } from './values.ts'
 
@@ -54,11 +55,13 @@ export function taskChoices(assigned: Assigned, faults: Faults): TaskChoices {
   const network = read('network', readNetwork, 'the network that grapevine start --dry-run prints, in a settings file')
   const activation = read('activation', readActivation, 'tanh, relu or silu')
   const logStdInit = assignedBetween('logStdInit', assigned, ...LOG_STD_INIT_RANGE, faults)
+  const { wrappers: innerWrappers = [] } = readEnvWrappers(assigned.env_wrapper ?? null)
   const unknown = wrappers?.filter(({ id }) => !wrapperIds().includes(id)) ?? []
   for (const { id } of unknown)
     faults.add('usage', `${assignedName('wrappers')} names no wrapper known here: "${id}"; ${hint(id, wrapperIds())}`)
   return {
     ...(wrappers === undefined || unknown.length > 0 ? {} : { wrappers }),
+    ...(innerWrappers.length > 0 && { innerWrappers }),
     ...(frameStack === undefined ? {} : { frameStack }),
     ...(layers === undefined ? {} : { layers }),
     ...(convolutions === undefined ? {} : { convolutions }),

@@ -46,6 +46,9 @@ const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
     ['adaptiveKl', 'explorationSteps', 'endlessGamma', 'endlessLambda', 'optimiserMomentum'].some((name) => name in hyperparameters),
   demonstrations: ({ algorithm: { hyperparameters = {} } = {} }) =>
     'criticWarmupSteps' in hyperparameters || 'demonstrationShare' in hyperparameters,
+  'epsilon-schedule': ({ algorithm: { hyperparameters = {} } = {} }) =>
+    ['explorationFraction', 'explorationInitialEps', 'explorationFinalEps'].some((name) => name in hyperparameters),
+  'uniform-weights': ({ algorithm }) => algorithm?.hyperparameters?.orthogonalInit !== undefined,
   'deferred-rewards': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'normaliseRewards' && 'deferred' in options),
   grids: ({ wrappers = [] }) => wrappers.some(({ id }) => id === 'grid'),
   trials: ({ environment: { options = {} } = {} }) => 'trialEpisodes' in options,

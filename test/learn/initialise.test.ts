@@ -54,16 +54,19 @@ test('biases are 0, norm gains 1, free vectors at their initial value', () => {
   }
 })
 
-test('LeCun kernels have mean 0 and variance 1 / inputs, times the squared gain for a head', () => {
-  const parameters = initialParameters(spec, 7, 'lecun')
-  for (const [name, gain] of [['dense1', 1] as const, ['dense2', 1] as const, ['logits', 0.01] as const]) {
-    const { values, rows } = kernel(parameters, `${name}/kernel`)
-    const mean = values.reduce((sum, value) => sum + value, 0) / values.length
-    const variance = values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / values.length
-    // Four standard errors of a Gaussian sample's mean and variance.
-    const expected = gain ** 2 / rows
-    assert.ok(Math.abs(mean) < 4 * Math.sqrt(expected / values.length), `${name} mean ${mean}`)
-    assert.ok(Math.abs(variance / expected - 1) < 4 * Math.sqrt(2 / values.length), `${name} variance ${variance * rows}`)
+test("uniform kernels and biases fill 1 / sqrt(inputs) on both sides, as PyTorch's do, whatever a head's gain is", () => {
+  const parameters = initialParameters(spec, 7, 'uniform')
+  for (const [name, inputs] of Object.entries({ conv1: 36, dense1: 1024, dense2: 32, logits: 20 })) {
+    const scaled = (part: string) => kernel(parameters, `${name}/${part}`).values.map((value) => value * Math.sqrt(inputs))
+    const [weights, biases] = [scaled('kernel'), scaled('bias')]
+    assert.ok(
+      [...weights, ...biases].every((value) => value !== 0 && Math.abs(value) <= 1),
+      name,
+    )
+    const mean = (of: (value: number) => number) => weights.reduce((sum, value) => sum + of(value), 0) / weights.length
+    // Four standard errors of a uniform sample's mean and mean square.
+    assert.ok(Math.abs(mean((value) => value)) < 4 * Math.sqrt(1 / 3 / weights.length), name)
+    assert.ok(Math.abs(mean((value) => value ** 2) - 1 / 3) < 4 * Math.sqrt(4 / 45 / weights.length), name)
   }
 })
 

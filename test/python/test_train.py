@@ -137,6 +137,15 @@ class Ends(InHome):
         self.assertRegex(logs.output[-1], 'before until="success=1" was reached')
         self.assertEqual(policy.facts["steps"], 256)
 
+    def test_a_wrapped_environment_gets_the_entry_of_its_id(self):
+        import gymnasium as gym
+
+        path = self.folder / "ppo.yml"
+        entries = {"default": 64, "CartPole-v0": 96}
+        path.write_text("".join(f"{name}: {{policy: MlpPolicy, n_timesteps: {steps}, n_steps: 32}}\n" for name, steps in entries.items()))
+        policy = train(lambda: gym.wrappers.TimeAwareObservation(gym.make("CartPole-v1")), config=path)
+        self.assertEqual(policy.facts["steps"], 96)
+
     def test_a_wrong_call_says_what_to_write(self):
         with self.assertRaisesRegex(TypeError, r'(?s)"learning_rat"; did you mean learning_rate\?.*"device".*CPU'):
             train("CartPole-v1", 100, learning_rat=1, device="cuda")

@@ -61,7 +61,6 @@ test('two names with different values are an error, unless one is a flag and the
 
 test('a name whose meaning differs is refused, with what to set instead', () => {
   for (const [flags, message] of [
-    [{ algo: 'dqn', set: 'exploration_fraction=0.1' }, /no equivalent in apex.*epsilonBase/],
     [{ algo: 'dqn', set: 'tau=0.5' }, /tau \(the target network is a full copy/],
     [{ algo: 'sac', env: 'Pendulum-v1', set: 'ent_coef=0.1' }, /set targetEntropy/],
   ] as const) {

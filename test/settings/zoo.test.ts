@@ -1,14 +1,17 @@
 /** Settings as users of Stable-Baselines3 and rl-zoo3 have them. */
 import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { readConfigFile } from '../../src/cli/config-file.ts'
+import { type ConfigFile, readConfigFile } from '../../src/cli/config-file.ts'
 import { dryRun } from '../../src/cli/dry-run.ts'
 import { readTrainConfig } from '../../src/cli/python/config.ts'
 import { callOf } from '../../src/cli/python/request.ts'
+import { algorithmNamed } from '../../src/learn/algorithms/registry.ts'
 import type { LayerSpec } from '../../src/ports/model.ts'
 import { settingsIn } from '../../src/settings/printed.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { custom } from '../support/one-step.ts'
+import { scratchFolder } from '../support/scratch.ts'
 
 type Values = Readonly<Record<string, unknown>>
 
@@ -17,8 +20,8 @@ const units = (layers: readonly LayerSpec[]) =>
   layers.flatMap((one) => (one.kind === 'dense' ? `${one.units} ${one.activation}` : [])).join()
 const ofHeads = ({ heads }: { heads: { layers: LayerSpec[] }[] }) => heads.map(({ layers }) => units(layers))
 
-function printed(flags: Values, values: unknown = {}) {
-  const sources = { flags, file: { path: 'run.yaml', values, scaled: [] } }
+function printed(flags: Values, values: unknown = {}, file: ConfigFile = { path: 'run.yaml', values, scaled: [] }) {
+  const sources = { flags, file }
   return JSON.parse(dryRun(resolveSettings({ command: 'start', addresses: [], ...sources, randomSeed: 1 }), sources, true))
 }
 
@@ -63,7 +66,10 @@ test('entries of A2C, DQN and SAC', async () => {
   const { hyperparameters, network, wrappers } = await entry('sac')
   assert.partialDeepStrictEqual(hyperparameters, { rolloutLength: 16, updatesPerStep: 1 })
   assert.deepEqual([units(network.torso), ofHeads(network.critics)[1]], ['32 relu,32 relu', '64 relu,48 relu'])
-  assert.deepEqual(wrappers[1], { id: 'normaliseRewards', options: { deferred: true, gamma: 0.99 } })
+  assert.deepEqual(wrappers, [
+    { id: 'normaliseRewards', options: { deferred: true, gamma: 0.99 } },
+    { id: 'normaliseObservations', options: {} },
+  ])
 })
 
 test('flags override an entry under any name, and what follows from them changes too', async () => {
@@ -91,7 +97,7 @@ test('policy decides on convolutions', () => {
 
 test('what has no equivalent is one message, and malformed values are named', () => {
   const set = { use_sde: true, env_wrapper: ['a.B'], policy_kwargs: 'dict(ortho_init=False, activation_fn=nn.GELU, full_std=True)' }
-  assert.throws(() => printed({ algo: 'ppo', set }), { message: /^These.*use_sde.*env_wrapper.*ortho_init.*activation_fn.*full_std.*$/ })
+  assert.throws(() => printed({ algo: 'ppo', set }), { message: /^These.*use_sde.*env_wrapper.*a\.B.*activation_fn.*full_std.*$/ })
   const bad = ['policy_kwargs=dict(net_arch=[64]*2)', 'policy_kwargs=print(1)', `policy_kwargs=${'['.repeat(1e5)}`, 'net_arch=dict(vf=[8])']
   for (const one of [...bad, 'train_freq=(1, "episode")', 'gradient_steps=0', 'normalize=dict(obs=True)', 'n_timesteps=-1'])
     assert.throws(() => printed({ env: 'Pendulum-v1', algo: 'sac', set: one }), new RegExp(one.split('=')[0]!))
@@ -104,4 +110,137 @@ test('train takes its steps from a file, but not its folder', async () => {
   assert.equal(callOf({ ...request, steps: 9 }, null, config).flags.settings.until, 'steps=9')
   const { faults } = callOf(request, null, { path: 'a.yaml', flags: { 'data-dir': 'x' }, set: {} }).flags
   assert.match(JSON.stringify(faults), /give data_dir=.*needs an end/)
+})
+
+const ENTRY = { policy: 'MlpPolicy', n_timesteps: 1_000 }
+const folder = scratchFolder()
+
+function read(name: string, text: string, beside: Values = {}) {
+  writeFileSync(`${folder}/${name}`, text)
+  return readConfigFile(`${folder}/${name}`, {}, undefined, beside)
+}
+
+const fileOf = (...ids: string[]) => JSON.stringify(Object.fromEntries(ids.map((id) => [id, ENTRY])))
+
+test('the entry is that of the id, of its nearest version, of Atari games, or the default one', async () => {
+  const text = fileOf('default', 'atari', 'Hop-v1', 'Hop-v4', 'HopHard-v5', 'ns/Walk-v0')
+  for (const [beside, id] of [
+    [{ env: 'gym:Hop-v1' }, 'Hop-v1'],
+    [{ env: 'gym:Hop-v5' }, 'Hop-v4'],
+    [{ env: 'gym:Hop-v2' }, 'Hop-v1'],
+    [{ env: 'gym:Hop' }, 'Hop-v4'],
+    [{ env: 'gym:my.tasks:ns/Walk-v2' }, 'ns/Walk-v0'],
+    [{ env: 'runs/Hop-v4.py' }, 'Hop-v4'],
+    [{ env: 'runs/lambda-env.py', registeredId: 'Hop-v5' }, 'Hop-v4'],
+    [{ env: 'gym:ALE/Pong-v5' }, 'atari'],
+    [{ env: 'runs/lambda-env.py', registeredId: 'ALE/Pong-v5' }, 'atari'],
+    [{ env: 'gym:Hopper-v4' }, 'default'],
+  ] as const)
+    assert.equal((await read('ppo.yml', text, beside)).entry?.id, id, beside.env)
+})
+
+test('the entry that was taken is printed', async () => {
+  const said = async (env: string) =>
+    printed({ env }, {}, await read('ppo.yml', fileOf('default', 'CartPole-v0', 'Acrobot-v1'), { env })).choice.settings
+  assert.match(await said('Acrobot-v1'), /^the entry Acrobot-v1 of ppo.yml, over Stable-Baselines3's defaults/)
+  assert.match(await said('CartPole-v1'), /^the entry CartPole-v0 of ppo.yml, which has none named CartPole-v1,/)
+  assert.match(await said('Pendulum-v1'), /^the entry default of ppo.yml, which has none named Pendulum-v1,/)
+})
+
+test('the file of an algorithm that is lacking is refused, unless another is named', async () => {
+  const env = 'Pendulum-v1'
+  for (const name of ['tqc', 'td3', 'ddpg', 'trpo', 'crossq', 'qrdqn', 'ars', 'my_QR-DQN'])
+    for (const text of [fileOf(env), fileOf('A-v0', 'B-v0'), JSON.stringify(ENTRY)])
+      await assert.rejects(read(`${name}.yml`, text, { env }), { code: 'config', message: /which Grapevine does not have.*--algo/ })
+  assert.equal(printed({ env, algo: 'sac' }, {}, await read('tqc.yml', fileOf(env), { env, algo: 'sac' })).manifest.algorithm.id, 'sac')
+  assert.equal(
+    printed({ env }, {}, await read('cars.yml', fileOf(env), { env })).choice.algorithm,
+    'ppo, the default for an entry of rl-zoo3',
+  )
+})
+
+test('an entry reads no preset', (t) => {
+  const line = custom('Line-v0', [3], { kind: 'box', shape: [1], low: Float32Array.of(-3), high: Float32Array.of(3) })
+  for (const [algo, env, needs] of [
+    ['ppo', line, undefined],
+    ['ppo', 'Pendulum-v1', undefined],
+    ['a2c', 'Pendulum-v1', undefined],
+    ['sac', line, ['uniform-weights']],
+    ['apex', 'CartPole-v1', ['epsilon-schedule', 'uniform-weights']],
+  ] as const) {
+    const { manifest } = printed({ algo, env, seed: 1, set: ENTRY })
+    assert.deepEqual([manifest.needs, manifest.wrappers], [needs, []])
+    assert.ok(manifest.network.vectors.every(({ initial }: { initial: number }) => initial === 0))
+    assert.doesNotMatch(JSON.stringify(manifest.network), /Norm/)
+    assert.deepEqual(printed({ algo, env, seed: 1, preset: 'default', set: ENTRY }).manifest, manifest)
+    const definition = algorithmNamed(algo)
+    const emptied = t.mock.property(
+      definition,
+      'presets',
+      Object.fromEntries(Object.keys(definition.presets).map((name) => [name, {}])) as never,
+    )
+    assert.deepEqual(printed({ algo, env, seed: 1, set: ENTRY }).manifest, manifest)
+    emptied.mock.restore()
+  }
+})
+
+test('CnnPolicy in an entry is NatureCNN', () => {
+  const env = custom('Screen-v0', [84, 84, 3], { kind: 'discrete', n: 2 })
+  const { network, wrappers } = printed({ env, set: { ...ENTRY, policy: 'CnnPolicy' } }).manifest
+  const sizes = network.torso.map((layer: Values) => layer.units ?? `${layer.filters}x${layer.kernel}/${layer.stride}`)
+  assert.deepEqual(
+    [sizes, ofHeads(network), wrappers],
+    [['32x8/4', '64x4/2', '64x3/1', 512], ['', ''], [{ id: 'scalePictures', options: {} }]],
+  )
+})
+
+test("DQN's schedule is over the run, and excludes the ladder of epsilons", async () => {
+  const usual = { environments: 1, explorationFraction: 0.1, priorityExponent: 0, orthogonalInit: false }
+  assert.partialDeepStrictEqual((await entry('dqn')).hyperparameters, usual)
+  assert.equal((await entry('dqn', { set: 'epsilonBase=0.2' })).hyperparameters.explorationFraction, undefined)
+  assert.equal((await entry('dqn', { search: true })).search.epsilonBase, undefined)
+  const flags = { env: 'CartPole-v1', algo: 'dqn', until: 'steps=777' }
+  assert.partialDeepStrictEqual(printed({ ...flags, set: 'exploration_final_eps=0.2' }).manifest.algorithm, {
+    horizonSteps: 777,
+    hyperparameters: { explorationFinalEps: 0.2 },
+  })
+  assert.throws(
+    () => printed({ ...flags, set: ['end_e=0.2', 'epsilonBase=0.123'] }),
+    /epsilonBase.* has no effect while explorationFinalEps/,
+  )
+})
+
+test('wrappers with an equivalent go innermost, and others are named', async () => {
+  const env = 'CartPole-v1'
+  const env_wrapper = [{ 'gymnasium.wrappers.TimeLimit': { max_episode_steps: 50 } }, 'stable_baselines3.common.monitor.Monitor']
+  const vec_env_wrapper = { 'stable_baselines3.common.vec_env.VecFrameStack': { n_stack: 3 } }
+  assert.deepEqual(
+    printed({ env, set: { ...ENTRY, env_wrapper, vec_env_wrapper, normalize: '{"norm_reward": False}' } }).manifest.wrappers,
+    [
+      { id: 'timeLimit', options: { steps: 50 } },
+      { id: 'normaliseObservations', options: {} },
+      { id: 'frameStack', options: { frames: 3 } },
+    ],
+  )
+  const atari = 'stable_baselines3.common.atari_wrappers.AtariWrapper'
+  for (const [wrapper, message] of [
+    ['mine.TimeLimit', /env_wrapper \(nothing here matches mine.TimeLimit;/],
+    [{ [atari]: { frame_skip: 2 } }, /AtariWrapper with these arguments/],
+    [atari, /AtariWrapper in env_wrapper.* is for an Atari game/],
+  ] as const)
+    assert.throws(() => printed({ env, set: { ...ENTRY, env_wrapper: wrapper } }), message)
+})
+
+test('gSDE is refused with the lines to delete, also where they are merged from another entry', async () => {
+  const text = `A-v0: &a
+  policy: MlpPolicy
+  n_timesteps: 100
+  use_sde: True
+Pendulum-v1:
+  <<: *a
+  sde_sample_freq: 4
+  policy_kwargs: "dict(use_expln=True)"`
+  const file = await read('sac.yml', text, { env: 'Pendulum-v1' })
+  const message = /sac.yml, delete use_sde in line 4, sde_sample_freq in line 7 and use_expln from policy_kwargs in line 8\.$/
+  assert.throws(() => printed({ env: 'Pendulum-v1' }, {}, file), { message })
 })

@@ -74,7 +74,8 @@ function leavingWith(hungUp: Promise<null>, io: Io): Io {
 async function train(request: TrainRequest, context: Context): Promise<number> {
   const say = (message: object) => context.io.out.write(`${JSON.stringify(message)}\n`)
   const continued = await continuedRun(request)
-  const config = request.config == null ? null : await readTrainConfig(request.config, request.env)
+  const beside = { algo: request.keywords.algo, registeredId: request.registeredId }
+  const config = request.config == null ? null : await readTrainConfig(request.config, request.env, beside)
   const { flags, ignored, steps } = callOf(request, continued, config)
   if (steps !== request.steps) say({ event: 'steps', steps })
   if (ignored.length > 0) say({ event: 'line', text: `The run that is joined decides ${listed(ignored)}.` })

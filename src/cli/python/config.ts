@@ -2,6 +2,7 @@
 import { type Assigned, ENVIRONMENT_PREFIX, earlyAssignments } from '../../settings/assignments.ts'
 import type { Fault } from '../../settings/faults.ts'
 import { flagsOf } from '../../settings/given.ts'
+import type { Beside } from '../../settings/sb3/zoo-file.ts'
 import { assignment, NOT_IN_TRAIN } from '../../util/advice.ts'
 
 export interface TrainConfig {
@@ -11,8 +12,8 @@ export interface TrainConfig {
 }
 
 /** Throws `config`. */
-export async function readTrainConfig(path: string, env: string): Promise<TrainConfig> {
-  const { values } = await (await import('../config-file.ts')).readConfigFile(path, {}, undefined, { env })
+export async function readTrainConfig(path: string, env: string, beside: Omit<Beside, 'env'> = {}): Promise<TrainConfig> {
+  const { values } = await (await import('../config-file.ts')).readConfigFile(path, {}, undefined, { env, ...beside })
   const { set, ...flags } = flagsOf(Object(values))
   return { path, flags, set: earlyAssignments([set]) }
 }

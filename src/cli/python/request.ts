@@ -34,6 +34,8 @@ export interface TrainRequest {
   readonly join: readonly string[] | null
   /** The path of a settings file. */
   readonly config?: string | null
+  /** The id from which a wrapped environment was made. */
+  readonly registeredId?: string | null
   /** The user chose `dataDir`. */
   readonly hasFolder?: boolean
   /** No argument ends the run, so its settings must. */
@@ -112,7 +114,7 @@ export function callOf(request: TrainRequest, continued: Continued | null, confi
     set: [...(join === null ? horizon : []), ...assigned, ...request.set],
   }
   const line = { words: join ?? [], faults, config: config?.path ?? null, quiet: true, verbose: false, json: true, dryRun: false }
-  return { flags: { ...line, settings: flagsOf(all) }, ignored, steps }
+  return { flags: { ...line, registeredId: request.registeredId, settings: flagsOf(all) }, ignored, steps }
 }
 
 function sorted({ keywords, join }: TrainRequest) {

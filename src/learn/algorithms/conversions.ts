@@ -7,6 +7,8 @@ export type Conversions = readonly {
   readonly names: readonly string[]
   /** What is accepted, or what to use instead. */
   readonly about: string
+  /** Why this value is refused; absent: `about` says it. */
+  why?(value: HyperValue): string
   /** Our settings with the same effect; null, or no function: there are none. `given`: all that was given, under their names and ours. */
   convert?(value: HyperValue, given: Values, preset: Values): Partial<Values> | null
 }[]

@@ -8,7 +8,7 @@ import type { BoxSpace, Space } from '../../envs/types.ts'
 import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
 import type { ConsensusLevels } from '../../ports/learner.ts'
 import type { HyperValue } from '../../ports/learner-settings.ts'
-import type { NetworkSpec } from '../../ports/model.ts'
+import type { Activation, NetworkSpec } from '../../ports/model.ts'
 import type { ActorLoop } from '../collect/actors.ts'
 import type { NetworkPlan } from '../networks/networks.ts'
 import type { Algorithm, AlgorithmContext } from './algorithm.ts'
@@ -25,8 +25,7 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
   /** They include `environments` and `rolloutLength`. `finalX` is where the linear schedule of `x` ends. */
   readonly hyperparameters: HyperparameterRules
   readonly conversions?: Conversions
-  /** Of its counterpart in Stable-Baselines3: the defaults under their names, and the critic's key in `net_arch`. */
-  readonly sb3?: { readonly defaults: Readonly<Record<string, HyperValue>>; readonly critic?: string }
+  readonly sb3?: Counterpart
   /** What `--search` varies by default, all of it `mutable`; absent: it cannot search. */
   readonly search?: DefaultRanges
   readonly presets: Presets
@@ -74,10 +73,25 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
   /** The statistics of learn/statistics.ts that it reports, beside those that every algorithm does. */
   readonly statistics?: readonly string[]
   /** Share of random actions of an agent that acts with a copy of the policy; absent: the policy explores by itself. */
-  epsilon?(hyperparameters: Values, seed: number): number
+  epsilon?(hyperparameters: Values, seed: number, steps: number, horizonSteps: number): number
   load(): Promise<new (context: AlgorithmContext) => Algorithm>
   /** What each of its actor threads runs (`--actors`); absent: it steps its environments in the learner's thread. */
   loadActor?(): Promise<ActorLoop>
+}
+
+/** The algorithm's counterpart in Stable-Baselines3, from which an entry of rl-zoo3 starts. */
+export interface Counterpart {
+  /** The defaults of its arguments, under their names. */
+  readonly defaults: Readonly<Record<string, HyperValue>>
+  /** Further hyperparameters, under our names, that make the algorithm act like its counterpart. */
+  readonly hyperparameters: Readonly<Record<string, HyperValue>>
+  /** Units and activation of the hidden layers. */
+  readonly layers: readonly number[]
+  readonly activation: Activation
+  /** The critic's key in `net_arch`. */
+  readonly critic?: 'vf' | 'qf'
+  /** Updates between two averaging rounds. */
+  readonly period: number
 }
 
 /**

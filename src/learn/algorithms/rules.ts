@@ -17,6 +17,10 @@ interface Described {
   readonly mutable?: true
   /** Released peers do not know it, so a manifest names it only where it differs from `initial`. It has an entry in wire/abilities.ts. */
   readonly added?: true
+  /** Hyperparameters of which each takes this one's effect away where it is not null. */
+  readonly replacedBy?: readonly string[]
+  /** It describes a schedule over the run, so giving it makes the schedules end with the run, also where a preset has a horizon. */
+  readonly endsWithRun?: true
 }
 
 export type HyperparameterRule = Described &
@@ -134,6 +138,13 @@ export const COMMON = {
     about: 'beta2 of Adam, or the decay of the mean square of RMSprop',
   },
   optimiserEpsilon: { kind: 'number', initial: 1e-5, min: 1e-12, max: 1, about: 'outside the square root for Adam, inside it for RMSprop' },
+  orthogonalInit: {
+    kind: 'boolean',
+    initial: true,
+    added: true,
+    sb3: 'ortho_init',
+    about: "orthogonal initial weights; false: weights and biases are uniform within 1 / sqrt(inputs), PyTorch's default",
+  },
 } as const satisfies HyperparameterRules
 
 /** The same for algorithms with a replay buffer. */

@@ -17,6 +17,8 @@ export interface ActorJob {
   /** Addresses of arenas, and shared buffers, as the algorithm orders them. */
   readonly addresses: readonly number[]
   readonly buffers: readonly SharedArrayBuffer[]
+  /** Of epsilon-greedy actors: a float64 epsilon for each row of all actors, which the learner keeps up to date. */
+  readonly exploration?: SharedArrayBuffer | undefined
 }
 
 /** What a loop knows of its thread. */

@@ -32,7 +32,14 @@ export class ThreadedActors implements ExperienceSource {
   #waits = 0
 
   /** `network` lies in `memory`; `shape` is that of one actor. */
-  constructor(threads: ActorThreads, settings: LearnerSettings, memory: WebAssembly.Memory, network: WasmNetwork, shape: ExperienceShape) {
+  constructor(
+    threads: ActorThreads,
+    settings: LearnerSettings,
+    memory: WebAssembly.Memory,
+    network: WasmNetwork,
+    shape: ExperienceShape,
+    exploration?: SharedArrayBuffer,
+  ) {
     const actors = threads.count
     const arenas = Array.from({ length: policySlotCount(actors) }, () => network.allocate())
     const policies = policySlotBuffer(actors)
@@ -47,6 +54,7 @@ export class ThreadedActors implements ExperienceSource {
       memory,
       addresses: arenas.map((arena) => network.address(arena)),
       buffers: [policies, arrivals, ...rings],
+      exploration,
     }
   }
 
@@ -106,12 +114,12 @@ export class ThreadedActors implements ExperienceSource {
 
 /** One actor: builds its network once; each call of the function it returns acts on new environments until stopped, or throws what they threw. */
 export function actOn(
-  planOf: (settings: LearnerSettings, actors: number) => ActorPlan,
+  planOf: (settings: LearnerSettings) => ActorPlan,
   { settings, addresses, buffers }: ActorJob,
   engine: WasmEngine,
   life: ActorLife,
 ): () => void {
-  const plan = planOf(settings, buffers.length - RINGS)
+  const plan = planOf(settings)
   const [policies, arrivals, ...rings] = buffers
   let network: WasmNetwork | null = null
   let begun = 0
@@ -136,9 +144,6 @@ export function actOn(
     }
   }
 }
-
-/** Buffers of a job before its rings. */
-const RINGS = 2
 
 /** What the actors of one algorithm are made of. */
 export interface ActorPlan {

@@ -2,10 +2,31 @@
  * How much each environment of a peer explores. Ape-X gives actor i of N epsilon = base^(1 + exponent i / (N - 1)) [Horgan et al. 2018,
  * arXiv 1803.00933, 4.1]; a swarm has no fixed N, so here i / (N - 1) becomes u = (offset + van der Corput(j)) mod 1 for environment j, with
  * an offset per peer: every peer spans the ladder by itself, and peers that come or go change nobody's place on it.
+ * With DQN's schedule, all environments have one epsilon instead.
  */
 
 import { pow } from '../../util/maths.ts'
 import { seededRandom } from '../../util/random.ts'
+import { linearSchedule } from './schedules.ts'
+
+/** Stable-Baselines3's defaults. */
+export const DQN_EXPLORATION = { fraction: 0.1, initial: 1, final: 0.05 }
+
+interface Schedule {
+  readonly explorationFraction: number | null
+  readonly explorationInitialEps: number | null
+  readonly explorationFinalEps: number | null
+  readonly learningStarts: number
+}
+
+/** Epsilon after `steps` of the schedules, 1 before `learningStarts` as in Stable-Baselines3; null: there is no schedule. */
+export function scheduledEpsilon(schedule: Schedule, steps: number, horizonSteps: number): number | null {
+  const { explorationFraction: fraction, explorationInitialEps: initial, explorationFinalEps: final } = schedule
+  if ((fraction ?? initial ?? final) === null) return null
+  if (steps < schedule.learningStarts) return 1
+  const fallingSteps = (fraction ?? DQN_EXPLORATION.fraction) * horizonSteps
+  return linearSchedule(initial ?? DQN_EXPLORATION.initial, final ?? DQN_EXPLORATION.final, fallingSteps, steps)
+}
 
 interface LadderShape {
   readonly epsilonBase: number

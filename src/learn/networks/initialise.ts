@@ -1,8 +1,8 @@
 /**
  * Initial weights: the same bits on every machine for the same spec and seed (own logarithm and cosine, sums in a fixed order, one stream per slice).
  * Kernels are orthogonal [Saxe et al. 2013, arXiv 1312.6120] with gain sqrt(2) under tanh, ReLU and SiLU, 1 under a linear hidden layer, and the
- * head's own gain for its output; or normal with variance 1 / inputs [LeCun et al. 1998, Efficient BackProp], times the head's gain for its output.
- * Biases are 0, gains of layer normalisation 1, free vectors their `initial`.
+ * head's own gain for its output, and biases are 0. Or kernels and biases are uniform within 1 / sqrt(inputs), as PyTorch's Linear and Conv2d draw
+ * them. Gains of layer normalisation are 1, free vectors their `initial`.
  */
 
 import type { Layer } from '../../engines/layout/layers.ts'
@@ -12,7 +12,7 @@ import { standardNormal } from '../../util/normal.ts'
 import { type SeededRandom, seededRandom } from '../../util/random.ts'
 import { MAX_ORTHOGONAL_WORK } from '../limits.ts'
 
-export type InitialScheme = 'orthogonal' | 'lecun'
+export type InitialScheme = 'orthogonal' | 'uniform'
 
 /** Canonical parameters [parameterCount]. */
 export function initialParameters(spec: NetworkSpec, seed: number, scheme: InitialScheme = 'orthogonal'): Float32Array {
@@ -25,7 +25,7 @@ export function initialParameters(spec: NetworkSpec, seed: number, scheme: Initi
     const columns = layer.bias.length
     const rows = layer.kernel.length / columns
     const kernel = view(parameters, layer.kernel)
-    if (scheme === 'lecun') normal(kernel, (outputGain ?? 1) / Math.sqrt(rows), random)
+    if (scheme === 'uniform') for (const values of [kernel, view(parameters, layer.bias)]) uniform(values, 1 / Math.sqrt(rows), random)
     else orthogonal(kernel, rows, columns, outputGain ?? (layer.activation === 'linear' ? 1 : Math.SQRT2), random)
   }
   for (const { parts, torso, memory, heads, vectors } of whole.critics === null ? [whole] : [whole, whole.critics]) {
@@ -67,6 +67,10 @@ function orthogonal(kernel: Float32Array, rows: number, columns: number, gain: n
       kernel[row * columns + column] = gain * (rows >= columns ? vectors[column]![row]! : vectors[row]![column]!)
     }
   }
+}
+
+function uniform(values: Float32Array, bound: number, random: SeededRandom): void {
+  for (let i = 0; i < values.length; i++) values[i] = bound * (2 * random.uniform() - 1)
 }
 
 function normal(kernel: Float32Array, deviation: number, random: SeededRandom): void {

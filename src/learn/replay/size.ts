@@ -40,7 +40,7 @@ export function requireReplayFits(options: ReplaySize): void {
     throw new GrapevineError(
       'replay_memory',
       'local',
-      `A replay buffer of ${capacity} observations takes ${mebibytes(needed)} MiB, over the bound of ${mebibytes(MAX_REPLAY_BYTES)} MiB; lower replayCapacity, or set byteObservations where observations are whole numbers up to 255.`,
+      `A replay buffer of ${capacity} observations takes ${mebibytes(needed)} MiB, over the bound of ${mebibytes(MAX_REPLAY_BYTES)} MiB; lower replayCapacity (buffer_size), or set byteObservations where observations are whole numbers up to 255.`,
       { needed, bound: MAX_REPLAY_BYTES },
     )
   }

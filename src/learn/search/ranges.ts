@@ -6,6 +6,7 @@ import { byCaller, flag } from '../../util/advice.ts'
 import { listed } from '../../util/listed.ts'
 import { algorithmNamed, algorithmsWith } from '../algorithms/registry.ts'
 import { type DefaultRange, type HyperparameterRule, withDefaults } from '../algorithms/rules.ts'
+import { replacementOf } from '../hyperparameters.ts'
 
 export type Ends = readonly [low: number, high: number]
 
@@ -22,7 +23,9 @@ export function searchable(algorithm: string): string[] {
 export function defaultSpace(algorithm: string, hyperparameters: Readonly<Record<string, HyperValue>>): SearchSpace {
   const { search = {}, hyperparameters: rules } = algorithmNamed(algorithm)
   const given = withDefaults(rules, hyperparameters)
-  const ranges = Object.entries(search).filter(([, { unless }]) => unless === undefined || given[unless] === null)
+  const ranges = Object.entries(search).filter(
+    ([name, { unless }]) => (unless === undefined || given[unless] === null) && replacementOf(algorithm, name, given) === undefined,
+  )
   return Object.fromEntries(
     ranges.map(([name, range]) => [name, namedRange(algorithm, name, endsAround(range, Number(given[name]), rules[name]!))]),
   )

@@ -2,10 +2,14 @@
 
 import { type Conversions, only } from '../../learn/algorithms/conversions.ts'
 import { algorithmNamed } from '../../learn/algorithms/registry.ts'
+import { listed } from '../../util/listed.ts'
 import { readActivation } from '../task-choices.ts'
+import { readEnvWrappers, WRAPPER_CLASSES } from './env-wrappers.ts'
 import { layersOf, membersOf } from './policy-kwargs.ts'
 
 export const HER_BUFFER = 'HerReplayBuffer'
+
+const GSDE = 'there is no gSDE, so only the default is accepted; a log_std_init that was tuned for gSDE should go too'
 
 const HER_KWARGS: Readonly<Record<string, unknown>> = {
   goal_selection_strategy: 'future',
@@ -30,11 +34,11 @@ export const COMMON_CONVERSIONS: Conversions = [
   { names: ['log_std_init'], about: 'it is logStdInit', convert: (logStdInit) => ({ logStdInit }) },
   {
     names: ['use_sde', 'use_sde_at_warmup', 'use_expln', 'squash_output'],
-    about: 'there is no gSDE, so only False is accepted',
+    about: GSDE,
     convert: only(false),
   },
-  { names: ['sde_sample_freq'], about: 'there is no gSDE, so only -1 is accepted', convert: only(-1) },
-  { names: ['ortho_init'], about: 'initial weights are orthogonal, so only True is accepted', convert: only(true) },
+  { names: ['sde_sample_freq'], about: GSDE, convert: only(-1) },
+  { names: ['ortho_init'], about: 'it is orthogonalInit', convert: (orthogonalInit) => ({ orthogonalInit }) },
   { names: ['normalize_images'], about: 'images are scaled, so only True is accepted', convert: only(true) },
   {
     names: ['optimizer_kwargs'],
@@ -62,8 +66,13 @@ export const COMMON_CONVERSIONS: Conversions = [
   },
   {
     names: ['env_wrapper', 'vec_env_wrapper'],
-    about: 'settings name no code; wrap the environment in the function that creates it. Atari games are preprocessed already',
-    convert: only(null),
+    about: `it takes ${listed(WRAPPER_CLASSES)} of Gymnasium and Stable-Baselines3`,
+    why: (value) => `nothing here matches ${listed(readEnvWrappers(value).lacking)}; wrap the environment in the function that creates it`,
+    convert(value) {
+      const { lacking, frameStack, wrappers = [], isAtari } = readEnvWrappers(value)
+      if (lacking.length > 0) return null
+      return { ...(frameStack && { frameStack }), ...((wrappers.length > 0 || isAtari) && { env_wrapper: value }) }
+    },
   },
   { names: ['callback', 'monitor_kwargs'], about: 'grapevine.train takes callback=, and numbers in info become metrics' },
 ]

@@ -3,7 +3,8 @@
  * leaves out, and not a preset's values.
  */
 import { algorithmNamed, DEFAULT_ALGORITHM } from '../../learn/algorithms/registry.ts'
-import { CLASSIC_PRESET } from '../../learn/presets.ts'
+import { CLASSIC_PRESET, DEFAULT_PRESET } from '../../learn/presets.ts'
+import type { Asked } from '../asked.ts'
 import type { Assigned } from '../assignments.ts'
 import type { GivenSettings } from '../flags.ts'
 import { asNumber, wholeNumber } from '../values.ts'
@@ -12,16 +13,26 @@ export function isEntry(set: object): boolean {
   return 'policy' in set && 'n_timesteps' in set
 }
 
-/** Under Stable-Baselines3's names. */
+/** Under Stable-Baselines3's names. learn/defaults/entry.ts has the defaults that are no arguments of the algorithm. */
 export function entryDefaults(algorithm: string, { policy }: Assigned): Assigned {
-  const { net_arch, activation_fn, ...defaults } = algorithmNamed(algorithm).sb3?.defaults ?? {}
-  const hasLayers = policy !== 'CnnPolicy' && net_arch !== undefined && activation_fn !== undefined
-  return { ...defaults, normalize: false, frame_stack: 1, ...(hasLayers && { net_arch, activation_fn }) }
+  const { sb3 } = algorithmNamed(algorithm)
+  const layers = sb3 !== undefined && policy !== 'CnnPolicy' && { net_arch: JSON.stringify(sb3.layers), activation_fn: sb3.activation }
+  return { ...sb3?.defaults, normalize: false, frame_stack: 1, ...layers }
 }
 
-/** The classic presets adapt nothing while they train. */
+/** With the classic preset, a run turns on nothing by itself, such as hindsight replay. */
 export function entryFlags(given: GivenSettings, sets: readonly Assigned[]): GivenSettings {
-  return sets.some(isEntry) ? { algo: DEFAULT_ALGORITHM, preset: CLASSIC_PRESET, ...given } : given
+  if (!sets.some(isEntry)) return given
+  return { algo: DEFAULT_ALGORITHM, ...given, ...(!namesPreset(given) && { preset: CLASSIC_PRESET }) }
+}
+
+/** Whether the run takes nothing from a preset. */
+export function startsFromSb3({ given, sets }: Asked, algorithm: string): boolean {
+  return sets.some(isEntry) && !namesPreset(given) && algorithmNamed(algorithm).sb3 !== undefined
+}
+
+function namesPreset({ preset = DEFAULT_PRESET }: GivenSettings): boolean {
+  return preset !== DEFAULT_PRESET
 }
 
 /** The start of a schedule that falls to 0 at the end of the run, as in `lin_3e-4`; null: the value is none. */

@@ -1,47 +1,100 @@
 /** A settings file in rl-zoo3's form: one entry, or entries by the ids of their environments. */
 import { isGame } from '../../envs/python/tasks/atari.ts'
 import { listEnvironments } from '../../envs/registry.ts'
-import { algorithmsWith } from '../../learn/algorithms/registry.ts'
+import { algorithmNamed, algorithmsWith } from '../../learn/algorithms/registry.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { listed } from '../../util/listed.ts'
 import { hint } from '../faults.ts'
 import { SETTING_NAMES } from '../flags.ts'
 import { chosen } from '../values.ts'
 
-/** As our settings files have it; any other file is returned unchanged. `env`: as given beside the file. Throws `config` where no entry is its. */
-export function fromZoo(values: unknown, path: string, env: unknown): unknown {
-  if (hasZooNames(values)) return settingsOf(values, path)
+/** What was given beside the file. */
+export interface Beside {
+  readonly env?: unknown
+  readonly algo?: unknown
+  /** The id from which a wrapped environment was made. */
+  readonly registeredId?: unknown
+}
+
+export interface TakenEntry {
+  /** Its key in the file. */
+  readonly id: string
+  /** The environment's name, where the entry has another. */
+  readonly insteadOf?: string
+}
+
+/** The algorithms of Stable-Baselines3, SB3-Contrib and SBX that Grapevine lacks, as words of a file's name. */
+const LACKED = /(?<![a-z\d])(tqc|td3|ddpg|trpo|cross[-_]?q|qr[-_]?dqn|ars|droq)(?![a-z\d])/
+
+/**
+ * The values as our settings files have them; those of any other file are returned unchanged. Throws `config` where no entry suits the environment,
+ * or where the file is for an algorithm that Grapevine lacks.
+ */
+export function fromZoo(values: unknown, path: string, beside: Beside): { readonly values: unknown; readonly entry?: TakenEntry } {
+  if (hasZooNames(values)) return { values: settingsOf(values, path, beside) }
   const entries: Readonly<Record<string, unknown>> = Object(values)
   const ids = Object.keys(entries).filter((id) => !SETTING_NAMES.includes(id) && hasZooNames(entries[id]))
-  if (ids.length === 0) return values
+  if (ids.length === 0) return { values }
   const others = Object.fromEntries(Object.entries(entries).filter(([name]) => !ids.includes(name)))
-  const id = ids.length === 1 ? ids[0]! : entryOf(env ?? others.env, ids)
-  const named = listEnvironments().some((spec) => spec.id === id) ? id : `gym:${id}`
-  return settingsOf({ ...((env ?? others.env) === undefined && { env: named }), ...Object(entries[id]), ...others }, path)
+  // An algorithm that is lacking matters more than an entry that is.
+  if (!ids.some((id) => 'algo' in Object(entries[id]))) algorithmOf(path, beside.algo ?? others.algo)
+  const env = beside.env ?? others.env
+  const entry = entryOf(env, beside.registeredId, ids)
+  const named = listEnvironments().some((spec) => spec.id === entry.id) ? entry.id : `gym:${entry.id}`
+  const settings = { ...(env === undefined && { env: named }), ...Object(entries[entry.id]), ...others }
+  return { values: settingsOf(settings, path, beside), entry }
 }
 
 function hasZooNames(value: unknown): value is object {
   return typeof value === 'object' && value !== null && ('policy' in value || 'n_timesteps' in value)
 }
 
-function entryOf(env: unknown, ids: readonly string[]): string {
-  if (typeof env !== 'string') throw new GrapevineError('config', 'local', `it has ${ids.length} entries; choose one with ${flag('env')}`)
-  // Python writes an environment that it pickles into a file with the name of its id.
-  const names = [env.replace(/^gym:/, ''), stemOf(env), ...(isGame(env) ? ['atari'] : []), 'default']
-  const [found] = names.flatMap((name) => chosen(name, ids) ?? [])
-  if (found === undefined) throw new GrapevineError('config', 'local', `it has no entry for ${names[1]} (${hint(names[1]!, ids)})`)
-  return found
+/** The entry of the environment's id, else that of another version of the id, of all Atari games, or the default one. */
+function entryOf(env: unknown, registeredId: unknown, ids: readonly string[]): TakenEntry {
+  const only = ids.length === 1 ? ids[0] : undefined
+  if (typeof env !== 'string') {
+    if (only !== undefined) return { id: only }
+    throw new GrapevineError('config', 'local', `it has ${ids.length} entries; choose one with ${flag('env')}`)
+  }
+  // Python writes an environment that it pickles into a file with the name of its id, or of its class and "-env".
+  const own = /\.\w+$/.test(env) ? stemOf(env).replace(/-env$/, '') : env.replace(/^gym:(?:[\w.]+:)?/, '')
+  const name = typeof registeredId === 'string' ? registeredId : own
+  const names = [own, name, env.replace(/^gym:/, ''), stemOf(env)]
+  const [exact] = names.flatMap((one) => chosen(one, ids) ?? [])
+  if (exact !== undefined) return { id: exact }
+  const isAtari = isGame(env) || isGame(`gym:${registeredId}`)
+  const id = otherVersion(name, ids) ?? (isAtari ? chosen('atari', ids) : undefined) ?? chosen('default', ids) ?? only
+  if (id === undefined) throw new GrapevineError('config', 'local', `it has no entry for ${name} (${hint(name, ids)})`)
+  return { id, insteadOf: name }
 }
 
-/** rl-zoo3 names a file after its algorithm. */
-function settingsOf(entry: object, path: string): object {
+/** The nearest version, the older one in a tie. A name without a version means the newest, as in Gymnasium. */
+function otherVersion(name: string, ids: readonly string[]): string | undefined {
+  const unversioned = (id: string) => id.replace(/-v\d+$/i, '')
+  const versionOf = (id: string) => Number(/-v(\d+)$/i.exec(id)?.[1] ?? Number.MAX_SAFE_INTEGER)
+  const distance = (id: string) => Math.abs(versionOf(id) - versionOf(name))
+  const versions = ids.filter((id) => chosen(unversioned(name), [unversioned(id)]) !== undefined)
+  return versions.sort((one, other) => distance(one) - distance(other) || versionOf(one) - versionOf(other))[0]
+}
+
+function settingsOf(entry: object, path: string, beside: Beside): object {
   const { flags = [], set = [] } = Object.groupBy(Object.entries(entry), ([name]) => (SETTING_NAMES.includes(name) ? 'flags' : 'set'))
-  const words = stemOf(path)
-    .toLowerCase()
-    .split(/[-_. ]/)
-  const [algo] = algorithmsWith(({ id, aliases = [] }) => [id, ...aliases].some((name) => words.includes(name)))
   const given = Object.fromEntries(flags)
-  return { algo, ...given, set: { ...Object.fromEntries(set), ...given.set } }
+  return { algo: algorithmOf(path, beside.algo ?? given.algo), ...given, set: { ...Object.fromEntries(set), ...given.set } }
+}
+
+/** rl-zoo3 names a file after its algorithm. Throws `config` for one that Grapevine lacks, unless another is `given`. */
+function algorithmOf(path: string, given: unknown): string | undefined {
+  const stem = stemOf(path).toLowerCase()
+  const lacked = LACKED.exec(stem)?.[1]
+  if (lacked !== undefined && given === undefined) {
+    const ours = listed(algorithmsWith(({ sb3 }) => sb3 !== undefined).map((id) => algorithmNamed(id).aliases?.[0] ?? id))
+    const message = `its name says that it is tuned for ${lacked.toUpperCase()}, which Grapevine does not have; take the file of one of ${ours}, or give ${flag('algo')} to use these values with another algorithm`
+    throw new GrapevineError('config', 'local', message)
+  }
+  const words = stem.split(/[-_. ]/)
+  return algorithmsWith(({ id, aliases = [] }) => [id, ...aliases].some((name) => words.includes(name)))[0]
 }
 
 function stemOf(path: string): string {

@@ -70,6 +70,16 @@ for (const algorithm of ['impala', 'apex', 'a3c']) {
   })
 }
 
+test("apex's threads follow DQN's schedule down from an epsilon of 1", TIMEOUT, async () => {
+  const base = settings('apex')
+  const hyperparameters = { ...base.algorithm.hyperparameters, explorationFraction: 1, explorationFinalEps: 0 }
+  const algorithm = { ...base.algorithm, hyperparameters, horizonSteps: 4_000 }
+  const learner = await createLearner({ ...base, algorithm }, undefined, actorThreads(2))
+  await updateUntil(learner, () => (learner.progress(false, null).returnMean ?? 0) > 3.8)
+  assert.ok(learner.steps > 3_000, `solved after ${learner.steps} steps, when a quarter of the actions is still random`)
+  learner.dispose()
+})
+
 const ticTacToe = { file: fileURLToPath(new URL('../../support/tic-tac-toe.ts', import.meta.url)), version: 'test' }
 
 for (const algorithm of ['impala', 'apex', 'a3c']) {

@@ -8,6 +8,7 @@ import apex from '../../../src/learn/algorithms/apex/presets.json' with { type: 
 import { Evaluator } from '../../../src/learn/evaluate/evaluate.ts'
 import { hyperparameterFaults } from '../../../src/learn/hyperparameters.ts'
 import { createLearner, type LearnerCore } from '../../../src/learn/learner.ts'
+import { initialParameters } from '../../../src/learn/networks/initialise.ts'
 import { duelingNetwork } from '../../../src/learn/networks/networks.ts'
 import { preset, presetNetwork } from '../../../src/learn/presets.ts'
 import type { HyperValue, LearnerSettings } from '../../../src/ports/learner-settings.ts'
@@ -89,6 +90,28 @@ test('Ape-X finds the action that pays, counts, and reports it by the usual name
     'train/td_error',
   ])
   assert.equal(learner.progress(false, null).statistics['replay/size'], 500)
+  learner.dispose()
+})
+
+test("with DQN's schedule, actions are random until learning starts, and then epsilon falls to its final value", async () => {
+  const schedule = { explorationFraction: 0.1, explorationInitialEps: 0.8, explorationFinalEps: 0, learningRate: 0.01 }
+  const learner = await createLearner(settings('Toy/Choice', schedule))
+  const epsilon = () => learner.progress(false, null).statistics['rollout/exploration_rate']!
+  update(learner, 1)
+  assert.equal(epsilon(), 1)
+  while (learner.steps < 500) learner.update()
+  learner.update()
+  assertClose([epsilon()], [0.4])
+  update(learner, 1_000)
+  // The episodes of all environments count, and none of the last ones has a random action.
+  assert.deepEqual([epsilon(), learner.progress(false, null).returnMean], [0, 4])
+  learner.dispose()
+})
+
+test('without orthogonalInit, a learner starts from uniform weights', async () => {
+  const given = settings('Toy/Choice', { orthogonalInit: false })
+  const learner = await createLearner(given)
+  assert.deepEqual(replicaOf(learner).parameters, initialParameters(given.network, given.weightsSeed, 'uniform'))
   learner.dispose()
 })
 

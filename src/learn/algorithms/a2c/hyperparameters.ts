@@ -1,5 +1,6 @@
 /** A2C's hyperparameters, with Stable-Baselines3's defaults where it has a counterpart. */
 import type { Conversions } from '../conversions.ts'
+import type { Counterpart } from '../definition.ts'
 import { COMMON, type DefaultRanges, type HyperparameterRules, SEARCHED, type ValuesOf } from '../rules.ts'
 
 export const HYPERPARAMETERS = {
@@ -22,6 +23,7 @@ export const HYPERPARAMETERS = {
   optimiser: { ...COMMON.optimiser, initial: 'rmsprop' },
   optimiserDecay: { ...COMMON.optimiserDecay, initial: 0.99 },
   optimiserEpsilon: COMMON.optimiserEpsilon,
+  orthogonalInit: COMMON.orthogonalInit,
 } as const satisfies HyperparameterRules
 
 export type Hyperparameters = ValuesOf<typeof HYPERPARAMETERS>
@@ -33,10 +35,11 @@ export const SEARCH: DefaultRanges = {
   lambda: { scale: 'linear', ends: [0.8, 1] },
 }
 
-export const SB3 = {
-  critic: 'vf',
+export const SB3: Counterpart = {
+  ...{ critic: 'vf', layers: [64, 64], activation: 'tanh', period: 10 },
+  hyperparameters: {},
   defaults: {
-    ...{ n_envs: 1, gamma: 0.99, ent_coef: 0, vf_coef: 0.5, max_grad_norm: 0.5, net_arch: '[64, 64]', activation_fn: 'Tanh' },
+    ...{ n_envs: 1, gamma: 0.99, ent_coef: 0, vf_coef: 0.5, max_grad_norm: 0.5 },
     ...{ learning_rate: 7e-4, n_steps: 5, gae_lambda: 1, normalize_advantage: false, use_rms_prop: true },
   },
 }

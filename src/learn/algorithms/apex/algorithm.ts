@@ -1,7 +1,8 @@
 /**
  * Ape-X DQN [Horgan et al. 2018, arXiv 1803.00933]: n-step double dueling Q-learning from prioritised replay, with a ladder of explorers that
  * give their transitions the first priorities from their own Q values. Needs the outputs `value` and `advantage` and discrete actions.
- * Returns are reported of the third of the environments that explores least. An update whose loss or gradient is not finite is skipped and
+ * Returns are reported of the third of the environments that explores least, or of all where DQN's schedule replaces the ladder.
+ * An update whose loss or gradient is not finite is skipped and
  * named; a transition whose reward is not is left out and named as "reward".
  */
 
@@ -18,7 +19,7 @@ import type { ExperienceSource } from '../../collect/experience.ts'
 import { InlineActors } from '../../collect/inline-actors.ts'
 import { ThreadedActors } from '../../collect/threaded-actors.ts'
 import { THREAD_ROLLOUT_STEPS } from '../../limits.ts'
-import { ladder, lowestThird } from '../../maths/epsilon.ts'
+import { ladder, lowestThird, scheduledEpsilon } from '../../maths/epsilon.ts'
 import { forbid, maskSize } from '../../maths/masks.ts'
 import { doubleQTargets, duelingGradient, duelingValues, qLearningLoss } from '../../maths/q-losses.ts'
 import { type Actions, prefix } from '../../networks/heads/head.ts'
@@ -57,6 +58,7 @@ export class ApeX implements Algorithm {
   /** Of each environment, and how they follow from the hyperparameters. */
   readonly #epsilons: Float64Array
   readonly #ladder: () => Float64Array
+  readonly #horizonSteps: number
   readonly #batch: ReplayBatch
   readonly #q: Float32Array
   readonly #nextQ: Float32Array
@@ -76,7 +78,11 @@ export class ApeX implements Algorithm {
     const rows = own.batchSize
     const all = (threads?.count ?? 1) * count
     this.#ladder = () => ladder(all, settings.actorSeed, own, environment.team?.agents)
-    const epsilons = this.#ladder()
+    this.#horizonSteps = settings.algorithm.horizonSteps
+    // Actor threads read their epsilons from here.
+    const exploration = threads === null ? undefined : new SharedArrayBuffer(all * Float64Array.BYTES_PER_ELEMENT)
+    const epsilons = exploration === undefined ? new Float64Array(all) : new Float64Array(exploration)
+    epsilons.set(this.#ladder())
     const steps = threads === null ? own.rolloutLength : Math.max(own.rolloutLength, THREAD_ROLLOUT_STEPS)
     const shape = { ...experienceShape(environment, steps), qValues: true }
     this.#settings = own
@@ -103,7 +109,7 @@ export class ApeX implements Algorithm {
       const shared = requireShared(engine)
       const network = shared.build(settings.network, rows)
       this.network = network
-      this.#source = new ThreadedActors(threads, settings, shared.memory, network, shape)
+      this.#source = new ThreadedActors(threads, settings, shared.memory, network, shape, exploration)
     }
     requireOutput(this.network, 'value', 1)
     requireOutput(this.network, 'advantage', actions)
@@ -112,7 +118,8 @@ export class ApeX implements Algorithm {
     this.#gradient = this.network.allocate()
     this.update = makeUpdateStep(this.network, this.parameters)
     this.#epsilons = epsilons
-    this.episodes = new Episodes(all, settings.threshold, lowestThird(epsilons))
+    const isScheduled = this.#followSchedule(0)
+    this.episodes = new Episodes(all, settings.threshold, isScheduled ? null : lowestThird(epsilons))
     const draws = seededRandom(settings.actorSeed, 'replay')
     this.#draws = draws
     this.#intake = new Intake({ ...own, source: this.#source, replay: this.#replay, episodes: this.episodes, draws, rows: all, gamma })
@@ -140,6 +147,7 @@ export class ApeX implements Algorithm {
   /** Takes rollouts until an update is due (before `learningStarts`: one), and takes that one; neither where no rollout came for a while. */
   iterate(steps: number, rateFactor: number): Iteration {
     const iteration = this.update.begin(steps, rateFactor)
+    this.#followSchedule(this.update.scheduleSteps)
     const others = this.sharing?.heard() ?? 0
     this.#intake.pay(others)
     iteration.othersSteps = others
@@ -183,6 +191,13 @@ export class ApeX implements Algorithm {
     this.#source.stop()
     this.#goals?.close()
     this.network.dispose()
+  }
+
+  /** False: the run has no schedule of epsilon. */
+  #followSchedule(steps: number): boolean {
+    const epsilon = scheduledEpsilon(this.#settings, steps, this.#horizonSteps)
+    if (epsilon !== null) this.#epsilons.fill(epsilon)
+    return epsilon !== null
   }
 
   #descend(): void {

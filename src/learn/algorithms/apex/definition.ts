@@ -1,5 +1,5 @@
 import { optimiserSpec } from '../../../engines/optimisers.ts'
-import { ladder } from '../../maths/epsilon.ts'
+import { ladder, scheduledEpsilon } from '../../maths/epsilon.ts'
 import { duelingNetwork } from '../../networks/networks.ts'
 import type { AlgorithmDefinition, Presets } from '../definition.ts'
 import { CONVERSIONS, HYPERPARAMETERS, type Hyperparameters, SB3, SEARCH } from './hyperparameters.ts'
@@ -25,7 +25,7 @@ export const apex: AlgorithmDefinition<Hyperparameters> = {
     ...['rollout/exploration_rate', 'train/loss', 'losses/q_values', 'train/td_error', 'actors/restarts', 'actors/waits'],
     ...['replay/size', 'replay/foreign_size', 'replay/foreign_share', 'replay/sample_age'],
   ],
-  epsilon: (own, seed) => ladder(1, seed, own)[0]!,
+  epsilon: (own, seed, steps, horizonSteps) => scheduledEpsilon(own, steps, horizonSteps) ?? ladder(1, seed, own)[0]!,
   load: async () => (await import('./algorithm.ts')).ApeX,
   loadActor: async () => (await import('./actor.ts')).act,
 }

@@ -1,6 +1,11 @@
 /** Ape-X's hyperparameters: the paper's exponents, with rates and sizes for small environments on one machine. */
+import { DQN_EXPLORATION } from '../../maths/epsilon.ts'
 import { type Conversions, offPolicyConversions, only } from '../conversions.ts'
+import type { Counterpart } from '../definition.ts'
 import { COMMON, type DefaultRanges, type HyperparameterRules, OFF_POLICY, SEARCHED, type ValuesOf } from '../rules.ts'
+
+const SCHEDULE = ['explorationFraction', 'explorationInitialEps', 'explorationFinalEps']
+const OF_SCHEDULE = { kind: 'optional', initial: null, min: 0, max: 1, added: true, endsWithRun: true } as const
 
 export const HYPERPARAMETERS = {
   environments: { ...COMMON.environments, about: 'parallel environments, each with its own epsilon' },
@@ -16,13 +21,40 @@ export const HYPERPARAMETERS = {
   gamma: COMMON.gamma,
   priorityExponent: { kind: 'number', initial: 0.6, min: 0, max: 1, about: 'alpha of prioritised replay; 0: uniform' },
   importanceExponent: { kind: 'number', initial: 0.4, min: 0, max: 1, mutable: true, about: 'beta of the importance weights; 0: none' },
-  epsilonBase: { kind: 'number', initial: 0.4, min: 1e-6, max: 1, mutable: true, about: 'epsilon of the environment that explores most' },
+  epsilonBase: {
+    kind: 'number',
+    initial: 0.4,
+    min: 1e-6,
+    max: 1,
+    mutable: true,
+    replacedBy: SCHEDULE,
+    about: 'epsilon of the environment that explores most',
+  },
   epsilonExponent: {
     kind: 'number',
     initial: 7,
     min: 0,
     max: 1_000,
+    replacedBy: SCHEDULE,
     about: 'the environment that explores least has epsilonBase^(1 + this)',
+  },
+  explorationFraction: {
+    ...OF_SCHEDULE,
+    sb3: 'exploration_fraction',
+    cleanRl: 'exploration_fraction',
+    about: `share of horizonSteps over which one epsilon for all environments falls linearly, as in DQN; null: ${DQN_EXPLORATION.fraction} if one of the next two is set, else no schedule`,
+  },
+  explorationInitialEps: {
+    ...OF_SCHEDULE,
+    sb3: 'exploration_initial_eps',
+    cleanRl: 'start_e',
+    about: `epsilon at the start of that schedule; null: ${DQN_EXPLORATION.initial}. Before learningStarts all actions are random`,
+  },
+  explorationFinalEps: {
+    ...OF_SCHEDULE,
+    sb3: 'exploration_final_eps',
+    cleanRl: 'end_e',
+    about: `epsilon from the end of that schedule on; null: ${DQN_EXPLORATION.final}`,
   },
   targetPeriod: {
     kind: 'integer',
@@ -46,6 +78,7 @@ export const HYPERPARAMETERS = {
   optimiser: COMMON.optimiser,
   optimiserDecay: COMMON.optimiserDecay,
   optimiserEpsilon: COMMON.optimiserEpsilon,
+  orthogonalInit: COMMON.orthogonalInit,
 } as const satisfies HyperparameterRules
 
 export type Hyperparameters = ValuesOf<typeof HYPERPARAMETERS>
@@ -58,12 +91,18 @@ export const SEARCH: DefaultRanges = {
   updatesPerStep: SEARCHED.updatesPerStep,
 }
 
-export const SB3 = {
-  // Without n_envs: the ladder of epsilons needs several environments.
+export const SB3: Counterpart = {
+  ...{ layers: [64, 64], activation: 'relu', period: 200 },
+  hyperparameters: {
+    environments: 1,
+    explorationFraction: DQN_EXPLORATION.fraction,
+    priorityExponent: 0,
+    optimiserEpsilon: 1e-8,
+    orthogonalInit: false,
+  },
   defaults: {
-    ...{ gamma: 0.99, buffer_size: 1_000_000, learning_starts: 100, gradient_steps: 1, activation_fn: 'ReLU' },
+    ...{ gamma: 0.99, buffer_size: 1_000_000, learning_starts: 100, gradient_steps: 1 },
     ...{ learning_rate: 1e-4, batch_size: 32, train_freq: 4, n_steps: 1, target_update_interval: 10_000, max_grad_norm: 10 },
-    net_arch: '[64, 64]',
   },
 }
 
@@ -85,8 +124,4 @@ export const CONVERSIONS: Conversions = [
     },
   },
   { names: ['tau'], about: 'the target network is a full copy (tau = 1), made every targetPeriod gradient steps', convert: only(1) },
-  {
-    names: ['exploration_fraction', 'exploration_initial_eps', 'exploration_final_eps', 'start_e', 'end_e'],
-    about: 'epsilon has no schedule; each environment keeps its own, given by epsilonBase and epsilonExponent',
-  },
 ]

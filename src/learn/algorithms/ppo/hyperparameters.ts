@@ -1,5 +1,6 @@
 /** PPO's hyperparameters, with Stable-Baselines3's defaults where it has a counterpart. */
 import type { Conversions } from '../conversions.ts'
+import type { Counterpart } from '../definition.ts'
 import { COMMON, type DefaultRanges, type HyperparameterRules, SEARCHED, type ValuesOf } from '../rules.ts'
 
 export const HYPERPARAMETERS = {
@@ -114,6 +115,7 @@ export const HYPERPARAMETERS = {
   optimiserMomentum: { kind: 'number', initial: 0.9, min: 0, max: 0.999999, added: true, about: 'beta1 of Adam' },
   optimiserDecay: COMMON.optimiserDecay,
   optimiserEpsilon: COMMON.optimiserEpsilon,
+  orthogonalInit: COMMON.orthogonalInit,
 } as const satisfies HyperparameterRules
 
 export type Hyperparameters = ValuesOf<typeof HYPERPARAMETERS>
@@ -127,10 +129,11 @@ export const SEARCH: DefaultRanges = {
   epochs: { scale: 'log', ends: [2, 16] },
 }
 
-export const SB3 = {
-  critic: 'vf',
+export const SB3: Counterpart = {
+  ...{ critic: 'vf', layers: [64, 64], activation: 'tanh', period: 64 },
+  hyperparameters: {},
   defaults: {
-    ...{ n_envs: 1, gamma: 0.99, ent_coef: 0, vf_coef: 0.5, max_grad_norm: 0.5, net_arch: '[64, 64]', activation_fn: 'Tanh' },
+    ...{ n_envs: 1, gamma: 0.99, ent_coef: 0, vf_coef: 0.5, max_grad_norm: 0.5 },
     ...{ learning_rate: 3e-4, n_steps: 2048, batch_size: 64, n_epochs: 10, gae_lambda: 0.95 },
     ...{ clip_range: 0.2, clip_range_vf: null, normalize_advantage: true, target_kl: null },
   },

@@ -1,5 +1,6 @@
 /** SAC's hyperparameters, with Stable-Baselines3's defaults except for learningStarts and replayCapacity. */
 import { type Conversions, offPolicyConversions, only } from '../conversions.ts'
+import type { Counterpart } from '../definition.ts'
 import { COMMON, type DefaultRanges, type HyperparameterRules, OFF_POLICY, SEARCHED, type ValuesOf } from '../rules.ts'
 
 export const HYPERPARAMETERS = {
@@ -55,6 +56,7 @@ export const HYPERPARAMETERS = {
   maxGradientNorm: { ...COMMON.maxGradientNorm, initial: null },
   optimiserDecay: COMMON.optimiserDecay,
   optimiserEpsilon: { ...COMMON.optimiserEpsilon, initial: 1e-8 },
+  orthogonalInit: COMMON.orthogonalInit,
 } as const satisfies HyperparameterRules
 
 export type Hyperparameters = ValuesOf<typeof HYPERPARAMETERS>
@@ -67,11 +69,12 @@ export const SEARCH: DefaultRanges = {
   updatesPerStep: SEARCHED.updatesPerStep,
 }
 
-export const SB3 = {
-  critic: 'qf',
+export const SB3: Counterpart = {
+  ...{ critic: 'qf', layers: [256, 256], activation: 'relu', period: 500 },
+  hyperparameters: { orthogonalInit: false },
   defaults: {
-    ...{ gamma: 0.99, buffer_size: 1_000_000, learning_starts: 100, gradient_steps: 1, activation_fn: 'ReLU' },
-    ...{ n_envs: 1, learning_rate: 3e-4, batch_size: 256, tau: 0.005, train_freq: 1, target_entropy: 'auto', net_arch: '[256, 256]' },
+    ...{ gamma: 0.99, buffer_size: 1_000_000, learning_starts: 100, gradient_steps: 1 },
+    ...{ n_envs: 1, learning_rate: 3e-4, batch_size: 256, tau: 0.005, train_freq: 1, target_entropy: 'auto' },
   },
 }
 

@@ -26,7 +26,7 @@ export async function learningSide(settings: LearnerSettings, core: LearnerCore)
   if (module === undefined) return null
   const line = lineOf(module.file)
   const channel = new Channel<ToldPolicy>(policiesOf(line))
-  const epsilon = algorithmNamed(algorithm.id).epsilon?.(resolveHyperparameters(algorithm.id, algorithm.hyperparameters), actorSeed) ?? 0
+  const hyperparameters = resolveHyperparameters(algorithm.id, algorithm.hyperparameters)
   const graph = network.own === undefined ? {} : { graph: (await describing())(findOwnModel(network)) }
   const all = new Float32Array(core.description.parameterCount)
   const acting = layout(actingPart(network)).parameterCount
@@ -38,6 +38,7 @@ export async function learningSide(settings: LearnerSettings, core: LearnerCore)
     const { version, scheduleSteps: steps } = core
     const replica = { normalisers: core.normalisers().all, run: '', version, steps, returnMean: null }
     const facts = policyFacts({ environment, wrappers, algorithm: algorithm.id, network, ...replica })
+    const epsilon = algorithmNamed(algorithm.id).epsilon?.(hyperparameters, actorSeed, steps, algorithm.horizonSteps) ?? 0
     channel.send({ facts: { ...facts, ...graph }, parameters: all.slice(0, acting), epsilon, seed: actorSeed })
     const endMs = performance.now()
     nextMs = endMs + (endMs - startMs) / TELLING_SHARE

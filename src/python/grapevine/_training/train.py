@@ -26,6 +26,7 @@ from .environment import Environment, EnvLike, environment_of
 from .errors import Raised, TrainingError, with_class_names
 from .signals import before_termination
 from .statistics import Statistics, info_metrics
+from .zoo_entry import id_for_entry
 
 # Exit codes: done, and a limit came before the goal of `until`.
 DONE, UNSOLVED = 0, 4
@@ -127,6 +128,7 @@ def train(
         try:
             env_flag = environment.env_flag(folder)
             request["config"] = None if config is None else _config_file(config, command.folder)
+            request["registeredId"] = id_for_entry(environment, request["config"])
             call.check.begin()
             command.say({**request, "env": env_flag, "set": environment.sets(), "threshold": environment.threshold, "dataDir": str(folder)})
             return call.result()

@@ -1,0 +1,47 @@
+/**
+ * What a run from an entry of rl-zoo3 has in the place of a preset: Stable-Baselines3's networks, and no wrapper that it would not apply. Nothing here
+ * reads a preset or the recipe, and a hyperparameter that the algorithm's `sb3` does not name keeps the initial value of its rule.
+ */
+import type { BoxSpace } from '../../envs/types.ts'
+import { brightnesses } from '../../envs/wrappers/pictures.ts'
+import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
+import type { Activation, LayerSpec } from '../../ports/model.ts'
+import type { Preset } from '../algorithms/definition.ts'
+import { algorithmNamed } from '../algorithms/registry.ts'
+import type { NetworkPlan } from '../networks/networks.ts'
+
+const conv = (filters: number, kernel: number, stride: number): LayerSpec => ({ kind: 'conv', filters, kernel, stride, activation: 'relu' })
+const dense = (units: number, activation: Activation): LayerSpec => ({ kind: 'dense', units, activation })
+
+/** NatureCNN [Mnih et al. 2015], the pixels on a side that it needs at least, and its features in CnnPolicy and in MultiInputPolicy. */
+const NATURE_CNN = { layers: [conv(32, 8, 4), conv(64, 4, 2), conv(64, 3, 1)], leastSide: 36, features: 512, featuresInDict: 256 }
+
+/** For an algorithm that has `sb3`. The entry's `n_timesteps` replaces the horizon. */
+export function entryPreset(algorithm: string): Preset {
+  const { hyperparameters, period, layers, activation, critic } = algorithmNamed(algorithm).sb3!
+  const hidden = layers.map((units) => dense(units, activation))
+  // Only a state-value critic is a head beside the policy's.
+  const network = critic === 'vf' ? { torso: [], head: hidden } : { torso: hidden, head: [] }
+  return { hyperparameters, network, horizonSteps: 1, period, result: null }
+}
+
+/** `plan` with NatureCNN for the images of `space`. Images that are too small for it keep the convolutions that suit their size. */
+export function withNatureCnn(
+  plan: NetworkPlan,
+  { shape, parts = [] }: BoxSpace,
+  { algorithm, convolves, layers }: { readonly algorithm: string; readonly convolves?: boolean; readonly layers?: readonly number[] },
+): NetworkPlan {
+  const images = parts.filter(({ kind }) => kind === 'picture').map((part) => (parts.length === 1 ? shape : part.shape))
+  if (images.length === 0) return plan
+  const fits = images.every(([height = 1, width = 1]) => Math.min(height, width) >= NATURE_CNN.leastSide)
+  const features = convolves ? NATURE_CNN.features : NATURE_CNN.featuresInDict
+  // CnnPolicy has no hidden layers behind its features by default, except with SAC.
+  const isBare = convolves && layers === undefined && algorithmNamed(algorithm).sb3?.critic !== 'qf'
+  return { ...plan, ...(isBare && { torso: [], head: [] }), ...(fits && { pictures: [...NATURE_CNN.layers, dense(features, 'relu')] }) }
+}
+
+/** Stable-Baselines3 scales images, and its AtariWrapper clips rewards. */
+export function entryWrappers(space: BoxSpace, isAtari: boolean): readonly WrapperUse[] {
+  const ids = [...(brightnesses(space).length > 0 ? ['scalePictures'] : []), ...(isAtari ? ['clipRewards'] : [])]
+  return ids.map((id) => ({ id, options: {} }))
+}
