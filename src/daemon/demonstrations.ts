@@ -66,9 +66,17 @@ export class Demonstrations {
       const bytes = run === null ? given : await this.#kept(run, given)
       if (bytes === null) return settings
       const spaces = spacesOf(settings)
-      const episodes = readEpisodes(decodeNpz(bytes, MAX_FILE_BYTES), spaces, elementsOf(settings.network.input))
+      const warn = (text: string) => this.#context.warn('demonstrations', `In the demonstrations, ${text}.`)
+      // Runs of 0.3.0 may have kept more episodes than new ones accept.
+      const options = run === null ? { warn, isReplayed: replays } : { maxEpisodes: Number.POSITIVE_INFINITY }
+      const episodes = readEpisodes(decodeNpz(bytes, MAX_FILE_BYTES), spaces, elementsOf(settings.network.input), options)
+      const { lacksRewards } = episodes[0]!
+      if (run === null && replays && lacksRewards)
+        warn(
+          `there is no array "rewards", so they are only cloned; with rewards, ${settings.algorithm.id} would also keep them in its batches`,
+        )
       if (run === null) this.#pending = { bytes, episodes, spaces, settings }
-      return replays ? withReplayed(settings, episodes, spaces) : settings
+      return replays && !lacksRewards ? withReplayed(settings, episodes, spaces) : settings
     } catch (error) {
       this.#context.signal.throwIfAborted()
       if (error instanceof GrapevineError) throw error
@@ -87,10 +95,15 @@ export class Demonstrations {
     await learner.adopt(replica)
     await this.#context.ports.storage.write(copyName(id), checked.bytes)
     const { episodes } = checked
-    const demonstrated = episodes.reduce((sum, { rewards }) => rewards.reduce((a, b) => a + b, sum), 0) / episodes.length
+    const { lacksRewards } = episodes[0]!
+    const total = episodes.reduce((sum, { rewards }) => rewards.reduce((a, b) => a + b, sum), 0)
+    const demonstrated = lacksRewards ? Number.NaN : total / episodes.length
     const returnMean = await this.#evaluate(checked, replica)
-    const reached = returnMean === null ? '' : `; its own is ${mean(returnMean)}`
-    const message = `Cloned the policy from ${plural(episodes.length, 'episode')} with a mean return of ${mean(demonstrated)}${reached}.`
+    const reached = returnMean === null ? '' : `; its own ${lacksRewards ? 'mean return ' : ''}is ${mean(returnMean)}`
+    const shown = lacksRewards
+      ? `${plural(stepsOf(episodes), 'step')} without rewards`
+      : `${plural(episodes.length, 'episode')} with a mean return of ${mean(demonstrated)}`
+    const message = `Cloned the policy from ${shown}${reached}.`
     return { event: 'cloned', episodes: episodes.length, steps: stepsOf(episodes), demonstrated, returnMean, message }
   }
 
@@ -156,7 +169,7 @@ export class Demonstrations {
 }
 
 /** Of the learner's environment. Throws where its episodes cannot be demonstrated. */
-export function spacesOf({ environment: { id, options } }: LearnerSettings): Spaces {
+export function spacesOf({ environment: { id, options }, wrappers }: LearnerSettings): Spaces {
   const one = sourceOf(id).kind === 'program' || hasTrials(options) ? null : makeVectorEnv(id, 1, options)
   one?.close()
   if (one === null || one.count > 1 || one.movers !== undefined)
@@ -164,7 +177,11 @@ export function spacesOf({ environment: { id, options } }: LearnerSettings): Spa
       `they are not supported with several agents, games, trials or agents that a program drives; leave ${flag('demonstrations')} out`,
     )
   const { observationSpace, actionSpace, actionMasks } = one
-  return { observationSpace, actionSpace, masked: actionMasks !== undefined, stored: findEnvironment(id, options).storedSpaces?.[0] }
+  const { storedSpaces, maxEpisodeSteps } = findEnvironment(id, options)
+  const ofWrapper = wrappers.find((wrapper) => wrapper.id === 'timeLimit')?.options.steps
+  const limits = [options.maxEpisodeSteps ?? maxEpisodeSteps, ofWrapper].filter((limit) => typeof limit === 'number')
+  const timeLimit = limits.length === 0 ? null : Math.min(...limits)
+  return { observationSpace, actionSpace, masked: actionMasks !== undefined, stored: storedSpaces?.[0], timeLimit }
 }
 
 /** The settings of an off-policy learner that keeps these in its batches. */

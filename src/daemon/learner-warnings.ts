@@ -41,7 +41,7 @@ export function watchActors(
   return learner.onProgress(({ actors: threads, goalWarning }: Progress) => {
     if (goalWarning !== undefined && goalWarning.stopped !== toldOfGoals?.stopped) {
       toldOfGoals = goalWarning
-      emit({ event: 'warning', ...goalWarningText(goalWarning) })
+      emit(goalEvent(goalWarning))
     }
     if (threads === null || threads.restarts === known) return
     known = threads.restarts
@@ -53,14 +53,14 @@ export function watchActors(
   })
 }
 
-function goalWarningText({ stopped, reason }: GoalWarning): { code: string; message: string } {
+function goalEvent({ stopped, reason }: GoalWarning): PeerEvent {
   const off = assignment('hindsight', false)
   if (stopped) {
     const message = `Hindsight replay has stopped, and training continues with the real goals: ${reason}. Change that, or start the next run with ${off}.`
-    return { code: 'no_hindsight', message }
+    return { event: 'warning', code: 'no_hindsight', message }
   }
   const message = `The environment's ${reason}. Hindsight replay keeps such differences under other goals, which is right for a penalty that does not depend on the goal. If they do depend on it, add them to compute_reward, or start a new run with ${off}.`
-  return { code: 'rewards_differ', message }
+  return { event: 'warning', code: 'rewards_differ', message }
 }
 
 interface Compared {

@@ -83,7 +83,7 @@ export type PeerEvent =
   | SearchEvent
   /** Once, when the system has granted that this machine does not go to sleep for being idle while the peer learns. */
   | { readonly event: 'awake'; readonly message: string }
-  /** Before the first update of a run with `--demonstrations`: their size and mean return, and the cloned policy's greedy one (null: not evaluated). */
+  /** Before the first update of a run with `--demonstrations`: their size and mean return (NaN without rewards), and the cloned policy's greedy one (null: not evaluated). */
   | {
       readonly event: 'cloned'
       readonly episodes: number

@@ -8,6 +8,8 @@ export interface Demonstration {
   readonly actions: Float32Array
   /** [T] */
   readonly rewards: Float32Array
+  /** None were recorded, and `rewards` holds zeros. */
+  readonly lacksRewards?: true
   /** [T + 1, m]; null: none were recorded. */
   readonly masks: Uint8Array | null
   /** Otherwise it was truncated. */

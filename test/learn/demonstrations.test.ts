@@ -66,11 +66,11 @@ test('a refusal names episode and step', () => {
     [{ actions: [0.5, 1, 1] }, /episode 0, step 0, "actions" has 0.5, outside/],
     [{ actions: [0, 4, 4.1] }, /episode 1, step 1, "actions" has 4.1, outside its space from 0 to 4/, BOUNDED],
     [{ action_masks: rowsOf('10 00 01 01 11') }, /episode 1, step 1, the action mask forbids/],
-    [{ terminations: [1, Number.NaN, 0] }, /episode 1, step 0, terminated or truncated is NaN/],
+    [{ terminations: [1, Number.NaN, 0] }, /episode 1, step 0, "terminations" is NaN/],
     [{ observations: rowsOf('12 34 56') }, /episode 0, step 0 on, "observations" has the shape \[2\] where this environment has \[1\]/],
-    [{ observations: [1, 2] }, /"observations" has 2 rows; give one for each of the 3 rewards, or 5/],
-    [{ terminations: undefined }, /no array "terminations", only observations, actions, rewards/],
-    [{ rewards: [] }, /there is no episode/],
+    [{ observations: [1, 2] }, /"observations" has 2 rows; give one for each of the 3 actions, or 5/],
+    [{ terminations: undefined }, /no array "terminations" or "dones" that says where episodes end, only observations, actions, rewards/],
+    [{ actions: [] }, /there is no episode/],
   ]
   for (const [changes, expected, spaces] of cases) assert.throws(() => read(changes, spaces), expected)
   assert.throws(() => read({}, SPACES, 1e8), /as float32, over the limit/)

@@ -1,11 +1,12 @@
 /** Files that NumPy and Minari wrote (test_demonstrations.py), as the daemon reads them. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { readFileSync, rmSync, truncateSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { ownEnvironment } from '../../src/cli/own-environment.ts'
 import { Demonstrations, spacesOf } from '../../src/daemon/demonstrations.ts'
+import { boxSpace } from '../../src/envs/spaces.ts'
 import { MAX_FILE_BYTES } from '../../src/learn/demonstrations/limits.ts'
 import { readEpisodes } from '../../src/learn/demonstrations/read.ts'
 import { folderStorage } from '../../src/platform/node/storage.ts'
@@ -36,6 +37,19 @@ test('demonstrations from Python', { skip }, async (t) => {
     assert.throws(() => arrayOf('rows', Buffer.from(others).fill(7, 500, 510)), /"rows" is damaged/)
     assert.throws(() => decodeNpz(mixed.subarray(0, -30), MAX_FILE_BYTES), /no .npz file/)
     assert.throws(() => decodeNpz(mixed, 1_000), /when unpacked, over the limit/)
+  })
+
+  await t.test("other libraries' objects give the same episodes", () => {
+    const spaces = { observationSpace: boxSpace([2], 0, 9), actionSpace: boxSpace([1], 0, 4), masked: false }
+    const forms = readdirSync(join(folder, 'forms'))
+    assert.equal(forms.length, 6)
+    for (const form of forms) {
+      const arrays = decodeNpz(readFileSync(join(folder, 'forms', form, 'demonstrations.npz')), MAX_FILE_BYTES)
+      const texts = readEpisodes(arrays, spaces, 2, { isReplayed: true, warn: assert.fail }).map(
+        ({ observations, actions, terminated }) => `${observations.join('')} ${actions} ${terminated}`,
+      )
+      assert.deepEqual(texts.sort(), ['112233 3,3 true', '44556677 3,3,3 false', '8899 3 true'], form)
+    }
   })
 
   await t.test("rows are the bridge's", async () => {

@@ -5,6 +5,7 @@ import type { Space } from '../../envs/types.ts'
 import type { Demonstration } from '../../ports/demonstrations.ts'
 import type { SeededRandom } from '../../util/random.ts'
 import type { Actions } from '../networks/heads/head.ts'
+import { stepsOf } from './items.ts'
 
 export const BATCH_ROWS = 128
 
@@ -31,7 +32,9 @@ export class Batches {
     this.masks = masks && new Uint8Array(lengthOf(masks))
     this.#random = random
     this.#episodes = episodes
-    this.#owners = Int32Array.from(episodes.flatMap((episode, i) => Array.from(episode.rewards, () => i)))
+    this.#owners = new Int32Array(stepsOf(episodes))
+    for (let i = 0, at = 0; i < episodes.length; at += episodes[i++]!.rewards.length)
+      this.#owners.fill(i, at, at + episodes[i]!.rewards.length)
     if (units === undefined) return
     const states = new Float32Array(SEQUENCES * units)
     this.memory = { states, after: states.slice(), begins: new Uint8Array(BATCH_ROWS) }

@@ -31,6 +31,22 @@ const CHOICES_MAX = 1_024
 
 export const elementsOf = (shape: readonly number[]) => shape.reduce((product, size) => product * size, 1)
 
+/** Whether a file's rows of shape `found` hold the column. A row may also be flat, or have further axes of length 1. */
+export function fitsColumn(column: Column, found: readonly number[]): boolean {
+  const { shape } = asFound(column, found)
+  return [shape, [elementsOf(shape)]].some((axes) => squeezed(axes) === squeezed(found))
+}
+
+/** Stable-Baselines3 stores images with their channels first, also where the environment has them last. */
+export function asFound(column: Column, found: readonly number[]): Column {
+  const [height, width, channels] = column.shape
+  if (column.shape.length !== 3 || column.channelsFirst || squeezed(found) === squeezed(column.shape)) return column
+  const shape = [channels!, height!, width!]
+  return column.choices === undefined && squeezed(found) === squeezed(shape) ? { ...column, shape, channelsFirst: true } : column
+}
+
+const squeezed = (axes: readonly number[]) => String(axes.filter((size) => size !== 1))
+
 /** `stored`: Gymnasium's space; undefined: the environment is not in Python, and its observations are one array. */
 export function observationColumns(space: BoxSpace, stored: unknown): Column[] {
   if (stored === undefined) return [{ path: '', shape: space.axes ?? space.shape }]

@@ -8,8 +8,11 @@ import type { BoxSpace, Space } from '../../envs/types.ts'
 import type { Demonstration, NamedArrays, NumericArray } from '../../ports/demonstrations.ts'
 import type { StoredSpaces } from '../../ports/policy.ts'
 import { byteSize } from '../../util/byte-size.ts'
-import { actionColumns, type Column, elementsOf, observationColumns } from './columns.ts'
-import { MAX_INPUT_BYTES } from './limits.ts'
+import { actionColumns, asFound, type Column, elementsOf, fitsColumn, observationColumns } from './columns.ts'
+import { MAX_EPISODES, MAX_INPUT_BYTES } from './limits.ts'
+import { FileArrays } from './named-arrays.ts'
+import { badStep, type Span, type SpanOptions, spansOf } from './spans.ts'
+import { unstack } from './stacked.ts'
 
 /** Of an environment without its wrappers. */
 export interface Spaces {
@@ -17,42 +20,51 @@ export interface Spaces {
   readonly actionSpace: Space
   readonly masked: boolean
   readonly stored?: StoredSpaces | undefined
+  /** Steps after which its episodes are truncated; null or absent: no limit is known. */
+  readonly timeLimit?: number | null
 }
 
-/** Minari's names first, then those of Gymnasium, D4RL and Stable-Baselines3. */
-const TERMINATED = ['terminations', 'terminated', 'terminals', 'dones']
-const TRUNCATED = ['truncations', 'truncated', 'timeouts']
 const MASKS = ['action_masks', 'observations/action_mask']
 
 /** Share of a bound by which a continuous action may pass it through rounding. */
 const ROUNDING = 1e-6
 
-/** An episode's rows in the arrays that have one for each step. */
-interface Span {
-  readonly episode: number
-  readonly from: number
-  readonly steps: number
-  readonly terminated: boolean
+export interface ReadOptions {
+  /** Gets a clause about something that may have been misread. */
+  readonly warn?: (text: string) => void
+  /** Whether rewards and terminations are learned from, and not the actions alone. */
+  readonly isReplayed?: boolean
+  readonly maxEpisodes?: number
 }
 
 /** Writes one step of an episode, or its end, into a row. */
 type Writer = (span: Span, step: number, row: Float32Array) => void
 
 /** `inputSize`: floats of an observation as the network reads it. */
-export function readEpisodes(arrays: NamedArrays, spaces: Spaces, inputSize: number): Demonstration[] {
-  const { observationSpace, actionSpace, masked, stored } = spaces
-  const table = new Table(arrays)
+export function readEpisodes(file: NamedArrays, spaces: Spaces, inputSize: number, options: ReadOptions = {}): Demonstration[] {
+  const { observationSpace, actionSpace, masked, stored, timeLimit = null } = spaces
+  const { warn = () => undefined, isReplayed = false, maxEpisodes = MAX_EPISODES } = options
+  if (file.size === 0) throw noEpisode()
+  const arrays = new FileArrays(file)
+  const [seen, acted] = [observationColumns(observationSpace, stored?.observation), actionColumns(actionSpace, stored?.action)]
+  const unstacked = unstack(arrays, seen[0]!, acted[0]!, maxEpisodes)
+  const table = new Table(arrays, acted[0]!, { timeLimit, maxEpisodes, stacked: unstacked?.lengths ?? null, isReplayed, warn })
+  const unread = arrays.unreadFlags(table.steps).map((name) => arrays.quoted(name))
+  if (unread.length > 0)
+    warn(
+      `${unread.join(', ')} ${unread.length > 1 ? 'are' : 'is'} not read; rename an array that ends episodes to "terminations" or "truncations"`,
+    )
   const bytes = (table.steps + table.spans.length) * inputSize * Float32Array.BYTES_PER_ELEMENT
   if (bytes > MAX_INPUT_BYTES)
     throw new Error(
       `the observations take ${byteSize(bytes)} as float32, over the limit of ${byteSize(MAX_INPUT_BYTES)}; give fewer episodes`,
     )
-  const observe = table.writer('observations', observationColumns(observationSpace, stored?.observation), 'state')
-  const act = table.writer('actions', actionColumns(actionSpace, stored?.action), 'step')
-  const reward = table.writer('rewards', [{ path: '', shape: [] }], 'step')
+  const observe = table.writer('observations', seen, 'state')
+  const act = table.writer('actions', acted, 'step')
+  const reward = arrays.has('rewards') ? table.writer('rewards', [{ path: '', shape: [] }], 'step') : null
   const maskName = masked ? MASKS.find((name) => arrays.has(name)) : undefined
   const mask = maskName === undefined ? null : table.writer(maskName, [{ path: '', shape: [choicesOf(actionSpace)] }], 'state')
-  return table.spans.map((span) => {
+  const episodes = table.spans.map((span) => {
     const rows = (write: Writer, count: number, width: number) => {
       const values = new Float32Array(count * width)
       for (let step = 0; step < count; step++) write(span, step, values.subarray(step * width, (step + 1) * width))
@@ -61,9 +73,10 @@ export function readEpisodes(arrays: NamedArrays, spaces: Spaces, inputSize: num
     const episode = {
       observations: rows(observe, span.steps + 1, sizeOf(observationSpace)),
       actions: rows(act, span.steps, sizeOf(actionSpace)),
-      rewards: rows(reward, span.steps, 1),
+      rewards: reward === null ? new Float32Array(span.steps) : rows(reward, span.steps, 1),
       masks: mask && Uint8Array.from(rows(mask, span.steps + 1, choicesOf(actionSpace)), (flag) => Number(flag !== 0)),
       terminated: span.terminated,
+      ...(reward === null && { lacksRewards: true as const }),
     }
     for (let step = 0; step < span.steps; step++) {
       const problem = actionProblem(episode, step, actionSpace)
@@ -74,33 +87,31 @@ export function readEpisodes(arrays: NamedArrays, spaces: Spaces, inputSize: num
     if (last?.includes(1) === false) last.fill(1)
     return episode
   })
+  if (unstacked?.isTimeMajor && looksScaled(episodes, actionSpace))
+    warn(
+      "all actions lie in [-1, 1], as Stable-Baselines3's replay buffers scale them, and are used as they are; to have them scaled back, give grapevine.train the buffer itself",
+    )
+  return episodes
 }
 
 class Table {
   readonly steps: number
-  readonly spans: Span[] = []
-  readonly #arrays: NamedArrays
+  readonly spans: readonly Span[]
+  readonly #arrays: FileArrays
 
-  constructor(arrays: NamedArrays) {
+  constructor(arrays: FileArrays, acted: Column, options: Omit<SpanOptions, 'steps'>) {
     this.#arrays = arrays
-    this.steps = arrays.size === 0 ? 0 : (this.#array('rewards').shape[0] ?? 0)
-    if (this.steps === 0) throw new Error('there is no episode; record at least one')
-    const truncated = this.#flags(TRUNCATED.find((name) => arrays.has(name)))
-    const terminated = this.#flags(TERMINATED.find((name) => arrays.has(name)) ?? (truncated ? undefined : TERMINATED[0]))
-    for (let from = 0, row = 0; row < this.steps; row++) {
-      const flags = [terminated?.[row] ?? 0, truncated?.[row] ?? 0]
-      const span = { episode: this.spans.length, from, steps: row + 1 - from, terminated: flags[0] === 1 }
-      const odd = flags.find((flag) => flag !== 0 && flag !== 1)
-      if (odd !== undefined) throw badStep(span, row - from, `terminated or truncated is ${odd}, and must be true or false`)
-      if (!flags.includes(1) && row < this.steps - 1) continue
-      this.spans.push(span)
-      from = row + 1
-    }
+    this.steps = arrays.get(`actions${acted.path}`).shape[0] ?? 0
+    if (this.steps === 0) throw noEpisode()
+    this.spans = spansOf(arrays, { ...options, steps: this.steps })
   }
 
   /** Arrays of a `state` may have a row for each episode's end as well, and their discrete values become one-hot. */
   writer(name: string, columns: readonly Column[], of: 'state' | 'step'): Writer {
-    const sources = columns.map((column) => ({ column, locate: this.#locator(name + column.path, column.shape, of) }))
+    const sources = columns.map((wanted) => {
+      const column = asFound(wanted, this.#arrays.get(name + wanted.path).shape.slice(1))
+      return { column, locate: this.#locator(name + column.path, column, of) }
+    })
     return (span, step, row) => {
       let to = 0
       for (const { column, locate } of sources) {
@@ -110,7 +121,7 @@ class Table {
         for (let i = 0; i < size; i++) {
           const value = data[index * size + placeOf(column, i, size)]!
           const problem = valueProblem(value, choices, i)
-          if (problem !== null) throw badStep(span, step, `"${name}${path}" has ${value}, ${problem}`)
+          if (problem !== null) throw badStep(span, step, `${this.#arrays.quoted(name + path)} has ${value}, ${problem}`)
           const counted = value - (choices?.starts[i] ?? 0)
           if (choices === undefined || of === 'step') row[to++] = counted
           else {
@@ -123,41 +134,35 @@ class Table {
   }
 
   /** Where the file has no final observation, the one before it stands in. */
-  #locator(name: string, shape: readonly number[], of: 'state' | 'step'): (span: Span, step: number) => [ArrayLike<number>, number] {
-    const { data, shape: found } = this.#shaped(name, shape, of === 'state' ? [this.steps, this.steps + this.spans.length] : [this.steps])
+  #locator(name: string, column: Column, of: 'state' | 'step'): (span: Span, step: number) => [ArrayLike<number>, number] {
+    const { data, shape: found } = this.#shaped(name, column, of === 'state' ? [this.steps, this.steps + this.spans.length] : [this.steps])
     if (found[0] !== this.steps) return ({ from, episode }, step) => [data, from + episode + step]
-    const next = of === 'state' && this.#arrays.has(`next_${name}`) ? this.#shaped(`next_${name}`, shape, [this.steps]).data : data
+    const next = of === 'state' && this.#arrays.has(`next_${name}`) ? this.#shaped(`next_${name}`, column, [this.steps]).data : data
     return ({ from, steps }, step) => (step < steps ? [data, from + step] : [next, from + step - 1])
   }
 
-  #flags(name: string | undefined): ArrayLike<number> | null {
-    return name === undefined ? null : this.#shaped(name, [], [this.steps]).data
-  }
-
-  /** A row may also be flat, or have further axes of length 1. */
-  #shaped(name: string, shape: readonly number[], rows: readonly number[]): NumericArray {
-    const array = this.#array(name)
+  #shaped(name: string, column: Column, rows: readonly number[]): NumericArray {
+    const [array, quoted] = [this.#arrays.get(name), this.#arrays.quoted(name)]
     const [length = 0, ...found] = array.shape
-    const squeezed = (axes: readonly number[]) => String(axes.filter((size) => size !== 1))
-    if (![shape, [elementsOf(shape)]].some((axes) => squeezed(axes) === squeezed(found)))
+    if (!fitsColumn(column, found))
       throw new Error(
-        `from episode 0, step 0 on, "${name}" has the shape [${found.join(', ')}] where this environment has [${shape.join(', ')}]; record them in the environment that is trained`,
+        `from episode 0, step 0 on, ${quoted} has the shape [${found.join(', ')}] where this environment has [${column.shape.join(', ')}]; record them in the environment that is trained`,
       )
     if (rows.includes(length)) return array
     const finals = rows.length > 1 ? `, or ${rows[1]} with the end of each episode` : ''
-    throw new Error(`"${name}" has ${length} rows; give one for each of the ${this.steps} rewards${finals}`)
-  }
-
-  #array(name: string): NumericArray {
-    const read = this.#arrays.get(name)
-    if (read !== undefined) return read()
-    const there = [...this.#arrays.keys()].slice(0, NAMES_SHOWN).join(', ')
-    throw new Error(`there is no array "${name}", only ${there}; grapevine.record(...).save(FILE) writes all that are needed`)
+    throw new Error(`${quoted} has ${length} rows; give one for each of the ${this.steps} actions${finals}`)
   }
 }
 
-/** Of a file's arrays, in a message. */
-const NAMES_SHOWN = 12
+function noEpisode(): Error {
+  return new Error('there is no episode; record at least one')
+}
+
+/** Whether continuous actions all lie in [-1, 1] although their bounds are others. */
+function looksScaled(episodes: readonly Demonstration[], space: Space): boolean {
+  if (space.kind !== 'box' || space.low.every((low, i) => low === -1 && space.high[i] === 1)) return false
+  return episodes.every(({ actions }) => actions.every((value) => Math.abs(value) <= 1))
+}
 
 /** Where element `i` of our row is in the file's. */
 function placeOf({ channelsFirst, shape: [channels = 1] }: Column, i: number, size: number): number {
@@ -192,8 +197,4 @@ function actionProblem({ actions, masks }: Demonstration, step: number, space: S
     return `"actions" has ${shown}, outside its space from ${from} to ${to}`
   }
   return null
-}
-
-function badStep({ episode }: Span, step: number, problem: string): Error {
-  return new Error(`in episode ${episode}, step ${step}, ${problem}; correct that episode or leave it out`)
 }

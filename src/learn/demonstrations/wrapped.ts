@@ -4,6 +4,7 @@ import { sizeOf } from '../../envs/spaces.ts'
 import type { Space, VectorEnvironment } from '../../envs/types.ts'
 import { actionBounds } from '../../envs/wrappers/actions.ts'
 import { wrapFor } from '../../envs/wrappers/channels-first.ts'
+import { RunningMoments } from '../../envs/wrappers/moments.ts'
 import type { Demonstration } from '../../ports/demonstrations.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { Normaliser } from '../../ports/replica.ts'
@@ -56,7 +57,14 @@ export function wrapEpisodes(
   }
   if (wrapped.moments.length > 0) for (const episode of episodes) play(episode)
   for (const moments of wrapped.moments) moments.frozen = true
-  return { episodes: episodes.map(play), normalisers: wrapped.moments.map((moments) => moments.all()) }
+  const normalisers = wrapped.moments.map((moments) => moments.all())
+  const ofRewards = used.findIndex(({ id }) => id === 'normaliseRewards')
+  if (playing.lacksRewards && ofRewards >= 0) {
+    // Zeros in the place of unknown rewards must not set the scale of the real ones.
+    const at = wrapFor(network.input, playback, used.slice(0, ofRewards)).moments.length
+    normalisers[at] = new RunningMoments(wrapped.moments[at]!.size).all()
+  }
+  return { episodes: episodes.map(play), normalisers }
 }
 
 /** From the environment's continuous actions to the policy's. `to` null: those from -1 to 1 of a squashed policy. */

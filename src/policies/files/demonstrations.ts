@@ -1,4 +1,4 @@
-/** What `--demonstrations` names, as the bytes of an .npz file. A local Minari dataset, by its folder or id, is converted by Python. */
+/** What `--demonstrations` names, as the bytes of an .npz file. Python converts a local Minari dataset, by its folder or id, and a folder of the imitation library. */
 import { execFile } from 'node:child_process'
 import { mkdtemp, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -15,16 +15,19 @@ const MINARI_ID = /^[\w-]+(\/[\w-]+)*-v\d+$/
 /** `python`: the user's choice. Throws Errors whose message follows "Cannot learn from ...: ". */
 export async function readDemonstrations(source: string, python: unknown, signal: AbortSignal): Promise<Uint8Array> {
   const found = await stat(source).catch(() => null)
+  if (found !== null && /\.(pkl|pickle)$/.test(source))
+    throw new Error('files are never unpickled; load this one yourself, and give the trajectories or the replay buffer to grapevine.train')
   if (found?.isDirectory() === false) return readBounded(source, MAX_FILE_BYTES)
   if (found === null && !MINARI_ID.test(source))
     throw new Error(`there is no file ${source}; give an .npz file, or the folder or id of a local Minari dataset`)
   const folder = await mkdtemp(join(tmpdir(), 'grapevine-'))
   const [command, out] = [String(python ?? defaultPython()), join(folder, 'minari.npz')]
   try {
-    await promisify(execFile)(command, [join(dirname(SCRIPT), 'from_minari.py'), source, out], { signal, windowsHide: true }).catch(
+    await promisify(execFile)(command, [join(dirname(SCRIPT), 'from_dataset.py'), source, out], { signal, windowsHide: true }).catch(
       ({ stderr = '', code }: { stderr?: string; code?: unknown }) => {
         throw new Error(
-          stderr.trim().split('\n').at(-1) || `a Minari dataset is read by Python, and ${command} failed (${code}); install it with minari`,
+          stderr.trim().split('\n').at(-1) ||
+            `a dataset is read by Python, and ${command} failed (${code}); install Python with the dataset's library`,
         )
       },
     )

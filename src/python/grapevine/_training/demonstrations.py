@@ -45,12 +45,15 @@ def demonstrations_flag(given: Any, folder: Path) -> str:
         return os.path.expanduser(given)
     path = folder / "demonstrations.npz"
     try:
-        if isinstance(given, (Demonstrations, Mapping)):
-            (given if isinstance(given, Demonstrations) else Demonstrations(given)).save(path)
+        if isinstance(given, Demonstrations):
+            given.save(path)
         elif hasattr(given, "iterate_episodes"):
             bridge("demonstrations").of_minari(given).save(path)
+        elif (arrays := bridge("trajectories").arrays_of(given)) is not None:
+            Demonstrations(arrays).save(path)
         else:
-            raise TypeError(f"demonstrations must be what grapevine.record returns, an .npz file, its arrays or a Minari dataset, not {given!r:.100}.")
+            forms = "what grapevine.record returns, an .npz file, its arrays, a list of trajectories, a replay buffer or a Minari dataset"
+            raise TypeError(f"demonstrations must be {forms}, not {given!r:.100}.")
     except ValueError as error:
         raise ValueError(f"Cannot learn from the demonstrations: {str(error).rstrip('.')}.") from None
     return str(path)

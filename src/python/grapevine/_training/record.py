@@ -32,7 +32,8 @@ def record(env: EnvLike, function: Any, episodes: int = 50, *, seed: int | None 
     seed: of the first episode
     env_kwargs: keyword arguments of the environment
 
-    Raises ValueError, with episode and step, for NaN, a wrong shape, or an action outside the space or the mask.
+    Continuous actions are clipped to their bounds before the step, as in training.
+    Raises ValueError, with episode and step, for NaN, a wrong shape, or a discrete action outside the space or the mask.
     """
     if isinstance(episodes, bool) or not isinstance(episodes, numbers.Integral) or episodes < 1:
         raise ValueError(f"episodes must be a whole number above 0, not {episodes!r}.")
@@ -121,6 +122,7 @@ class _Recorder:
         for step in range(EPISODE_STEPS_MAX):
             action = player(observation, mask)
             with _at(episode, step):
+                action = _clipped(self._env.action_space, action)
                 self._act(action, mask)
             observation, reward, terminated, truncated, info = self._env.step(action)
             with _at(episode, step):
@@ -165,6 +167,22 @@ class _Recorder:
             raise ValueError(f'"{name}" has the shape {list(array.shape)} where its space has {list(shape)}')
         self.arrays.add(name, array.reshape((1, *shape)))
         return array
+
+
+def _clipped(space: Any, action: Any) -> Any:
+    """An action that is malformed or within its bounds is returned as it is."""
+    from gymnasium import spaces
+
+    with contextlib.suppress(KeyError, IndexError, TypeError, ValueError):
+        if isinstance(space, spaces.Dict):
+            return {**action, **{key: _clipped(part, action[key]) for key, part in space.items()}}
+        if isinstance(space, spaces.Tuple):
+            return tuple(_clipped(part, action[i]) for i, part in enumerate(space))
+        if isinstance(space, spaces.Box) and np.issubdtype(space.dtype, np.floating):
+            values = np.asarray(action, float).reshape(space.shape)
+            if np.isfinite(values).all() and ((values < space.low) | (values > space.high)).any():
+                return np.clip(values, space.low, space.high).astype(space.dtype).reshape(np.shape(action))
+    return action
 
 
 @contextlib.contextmanager

@@ -79,7 +79,8 @@ def train(
     data_dir: where checkpoints are kept; a run that is there is continued. By default a new folder in ~/.grapevine
     callback: called with `Statistics` up to four times a second, and at the end. Training ends when it returns False, and
         `now.set_attr(name, value)` changes the environment
-    demonstrations: episodes from which the policy is cloned first: those of `grapevine.record`, an .npz file, or a local Minari dataset or its id
+    demonstrations: episodes from which the policy is cloned first: those of `grapevine.record`, an .npz file or its arrays, a list of trajectories
+        (such as the imitation library's), a Stable-Baselines3 replay buffer, or a local Minari dataset or its id
     until: an earlier end: "solved" (see `threshold=`) or "success=0.9"; or, without `steps`, "minutes=10"
     hosts: machines that also train, reached by ssh: ["a", "b:4", "c python=~/rl/bin/python"], or a file of such entries
     requirements: a requirements file, which each host installs, with Node, into a virtual environment below ~/.grapevine

@@ -1,4 +1,7 @@
-"""`from_minari.py FOLDER_OR_ID OUT.npz` converts a local Minari dataset for `--demonstrations`. The last line of stderr says why it could not."""
+"""`from_dataset.py FOLDER_OR_ID OUT.npz` converts a local Minari dataset, or a folder of the imitation library, for `--demonstrations`.
+
+The last line of stderr says why it could not.
+"""
 
 import importlib
 import json
@@ -19,11 +22,17 @@ def load(source: str) -> Any:
 
 
 def main(source: str, out: str) -> None:
+    is_of_imitation = (Path(source) / "state.json").is_file()
     try:
-        importlib.import_module("grapevine_bridge.demonstrations").of_minari(load(source)).save(out)
+        if is_of_imitation:
+            arrays = importlib.import_module("grapevine_bridge.trajectories").of_imitation_folder(Path(source))
+            importlib.import_module("numpy").savez(out, **arrays)
+        else:
+            importlib.import_module("grapevine_bridge.demonstrations").of_minari(load(source)).save(out)
     except ImportError as error:
-        sys.exit(f'a Minari dataset needs a package that {sys.executable} lacks ({error}); install it with: pip install "minari[hdf5,arrow]" pillow')
-    except ValueError as error:
+        packages = "gymnasium pyarrow" if is_of_imitation else '"minari[hdf5,arrow]" pillow'
+        sys.exit(f"this dataset needs a package that {sys.executable} lacks ({error}); install it with: pip install {packages}")
+    except (OSError, ValueError) as error:
         sys.exit(" ".join(str(error).split()))
 
 

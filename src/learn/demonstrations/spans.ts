@@ -1,0 +1,192 @@
+/**
+ * Where the episodes of a file end, and whether they terminated. Every array that marks an end is used. A time limit is a truncation: where a file
+ * does not tell the two apart, as with `dones` alone, the environment's time limit does. Pure.
+ */
+import { type FileArrays, isSameRow, type Mark } from './named-arrays.ts'
+
+/** An episode's rows in the arrays that have one for each step. */
+export interface Span {
+  readonly episode: number
+  readonly from: number
+  readonly steps: number
+  readonly terminated: boolean
+}
+
+export interface SpanOptions {
+  readonly steps: number
+  /** Of the environment; null: none is known. */
+  readonly timeLimit: number | null
+  readonly maxEpisodes: number
+  /** The lengths of the rows of stacked arrays, which now follow each other. */
+  readonly stacked: readonly number[] | null
+  /** Whether terminations are learned from. */
+  readonly isReplayed: boolean
+  /** Gets a clause. */
+  readonly warn: (text: string) => void
+}
+
+/** What is known of a step, as bits. CUT: its recording ends there. LISTED: it ends an item of a list. RESTARTED: the next step begins an episode. */
+const [TERMINATED, TERMINAL, TRUNCATED, DONE, CUT, LISTED, RESTARTED] = [1, 2, 4, 8, 16, 32, 64]
+const FLAG_BITS = { terminated: TERMINATED, terminal: TERMINAL, truncated: TRUNCATED, done: DONE } as const
+
+/** Arrays are read as float32, which holds the numbers of rows exactly up to here. */
+const MAX_ROW_NUMBER = 16_777_216
+
+export function spansOf(arrays: FileArrays, options: SpanOptions): Span[] {
+  const { steps, maxEpisodes } = options
+  const marks = new Uint8Array(steps)
+  const hasBounds = markBounds(marks, arrays, options)
+  const kinds = markFlags(marks, arrays)
+  if (!hasBounds && kinds === 0 && arrays.has('rewards')) throw arrays.missing('"terminations" or "dones" that says where episodes end')
+  markJumps(marks, arrays)
+  marks[steps - 1]! |= CUT
+  requireEpisodes(
+    marks.reduce((count, mark) => count + Math.sign(mark), 0),
+    maxEpisodes,
+  )
+  const ends: { from: number; steps: number; mark: number }[] = []
+  for (let from = 0, row = 0; row < steps; row++) {
+    if (marks[row] === 0) continue
+    ends.push({ from, steps: row + 1 - from, mark: marks[row]! })
+    from = row + 1
+  }
+  const hasTerminated = terminationRule(ends, kinds, options)
+  return ends.map((end, episode) => ({ episode, from: end.from, steps: end.steps, terminated: hasTerminated(end) }))
+}
+
+export function requireEpisodes(count: number, maxEpisodes: number): void {
+  if (count > maxEpisodes) throw new Error(`there are ${counted(count)} episodes, over the limit of ${counted(maxEpisodes)}; give fewer`)
+}
+
+const counted = (count: number) => count.toLocaleString('en-US')
+
+export function badStep({ episode }: Pick<Span, 'episode'>, step: number, problem: string): Error {
+  return new Error(`in episode ${episode}, step ${step}, ${problem}; correct that episode or leave it out`)
+}
+
+interface End {
+  readonly steps: number
+  readonly mark: number
+}
+
+/** `kinds`: the bits of the flags that the file has. */
+function terminationRule(ends: readonly End[], kinds: number, { timeLimit, isReplayed, warn }: SpanOptions): (end: End) => boolean {
+  if (kinds & TERMINATED) return ({ mark }) => (mark & TERMINATED) !== 0
+  const over = kinds & TERMINAL ? TERMINAL : DONE | RESTARTED
+  if (kinds & TRUNCATED) {
+    // As in Stable-Baselines3's `dones`, the flag may be set at every time limit as well.
+    const includesLimits = over !== TERMINAL || ends.every(({ mark }) => !(mark & TRUNCATED) || mark & TERMINAL)
+    return ({ mark }) => (mark & over) !== 0 && !(includesLimits && mark & TRUNCATED)
+  }
+  // Beside `dones`, `terminals` is there to tell terminations from time limits.
+  if (kinds === (TERMINAL | DONE)) return ({ mark }) => (mark & TERMINAL) !== 0
+  const longest = ends.reduce((most, { steps }) => Math.max(most, steps), 0)
+  if (kinds === 0 && !ends.some(({ mark }) => mark & RESTARTED)) {
+    // Only the lengths are known. Equal ones are those of a time limit, or of fragments.
+    const areEqual = ends.every(({ steps }) => steps === longest)
+    return ({ steps, mark }) => !areEqual && (mark & LISTED) !== 0 && steps < (timeLimit ?? longest)
+  }
+  const atLongest = ends.filter(({ steps, mark }) => steps === longest && mark & over).length
+  if (isReplayed && longest !== timeLimit && longest > 1 && atLongest >= SUSPECT_EPISODES)
+    warn(`${atLongest} episodes end after ${longest} steps and count as terminated; if that is a time limit, add the array "truncations"`)
+  return ({ steps, mark }) => (mark & over) !== 0 && steps !== timeLimit
+}
+
+/** So many episodes of the greatest length look like a time limit. */
+const SUSPECT_EPISODES = 3
+
+/** Marks the ends that are given without their reason. False: there is no such array. */
+function markBounds(marks: Uint8Array, arrays: FileArrays, { stacked, warn }: SpanOptions): boolean {
+  if (stacked !== null) BOUNDS.lengths(marks, Float32Array.from(stacked))
+  const hasFlags = Object.keys(FLAG_BITS).some((kind) => arrays.marks(kind as Mark).length > 0)
+  let hasBounds = stacked !== null
+  for (const [kind, mark] of Object.entries(BOUNDS)) {
+    for (const name of kind === 'lengths' && stacked !== null ? [] : arrays.marks(kind as Mark)) {
+      const fits = mark(marks, arrays.get(name).data as Float32Array)
+      hasBounds ||= fits
+      if (fits) continue
+      const misfit = `${arrays.quoted(name)} does not divide the ${marks.length} steps into episodes`
+      // Beside flags, an array of such a name may mean something else.
+      if (!hasFlags) throw new Error(`${misfit}; correct it or leave it out`)
+      warn(`${misfit}, and is not read`)
+    }
+  }
+  return hasBounds
+}
+
+/** Each marks the ends that an array gives, or returns false and marks nothing where the array does not fit the steps. */
+const BOUNDS = {
+  starts(marks, values) {
+    if (values.length !== marks.length || !values.every(isFlag)) return markRows(marks, values)
+    // The step before a recording's first belongs to another recording, and is marked already.
+    for (let row = 1; row < marks.length; row++) if (values[row] === 1 && marks[row - 1] === 0) marks[row - 1] = RESTARTED
+    return true
+  },
+  ends(marks, values) {
+    if (values.length !== marks.length || !values.every(isFlag)) return markRows(marks, values)
+    for (let row = 0; row < marks.length; row++) marks[row]! |= values[row]! * RESTARTED
+    return true
+  },
+  lengths(marks, values) {
+    const isWhole = values.every((length) => Number.isInteger(length) && length > 0)
+    if (!isWhole || values.reduce((sum, length) => sum + length, 0) !== marks.length) return false
+    for (let i = 0, end = 0; i < values.length; i++) {
+      end += values[i]!
+      marks[end - 1]! |= CUT | LISTED
+    }
+    return true
+  },
+  ids(marks, values) {
+    if (values.length !== marks.length) return false
+    for (let row = 0; row < marks.length; row++) if (values[row] !== values[row + 1]) marks[row]! |= CUT | LISTED
+    return true
+  },
+} satisfies Partial<Record<Mark, (marks: Uint8Array, values: Float32Array) => boolean>>
+
+/** `rows`: the first rows of episodes, in order. */
+function markRows(marks: Uint8Array, rows: Float32Array): boolean {
+  const most = Math.min(marks.length, MAX_ROW_NUMBER)
+  if (!rows.every((row, i) => Number.isInteger(row) && row > (rows[i - 1] ?? -1) && row <= most)) return false
+  for (const row of rows) if (row > 0) marks[row - 1]! |= CUT | LISTED
+  marks[marks.length - 1]! |= CUT | LISTED
+  return true
+}
+
+const isFlag = (value: number) => value === 0 || value === 1
+
+/** A flag has a value for each step, or for each of the episodes that are marked already. Returns the bits of those that the file has. */
+function markFlags(marks: Uint8Array, arrays: FileArrays): number {
+  const steps = marks.length
+  const bounds = marks.slice()
+  bounds[steps - 1] = CUT
+  const episodes = bounds.reduce((count, mark) => count + Math.sign(mark), 0)
+  let kinds = 0
+  for (const [kind, bit] of Object.entries(FLAG_BITS)) {
+    for (const name of arrays.marks(kind as Mark)) {
+      const { data } = arrays.get(name)
+      if (data.length !== steps && data.length !== episodes)
+        throw new Error(`${arrays.quoted(name)} has ${data.length} values; give one for each of the ${steps} actions`)
+      kinds |= bit
+      for (let row = 0, at = 0, episode = 0, from = 0; row < steps; row++) {
+        const value = data.length === steps || bounds[row] !== 0 ? data[at++]! : 0
+        if (!isFlag(value)) throw badStep({ episode }, row - from, `${arrays.quoted(name)} is ${value}, and must be true or false`)
+        marks[row]! |= value * bit
+        if (marks[row] === 0) continue
+        episode++
+        from = row + 1
+      }
+    }
+  }
+  return kinds
+}
+
+/** Ends an episode where the next row does not continue it, as where a replay buffer has wrapped around, or transitions are shuffled. */
+function markJumps(marks: Uint8Array, arrays: FileArrays): void {
+  for (const name of arrays.partsOf('observations')) {
+    const [now, next] = arrays.has(`next_${name}`) ? [arrays.tryGet(name), arrays.tryGet(`next_${name}`)] : []
+    if (now?.shape[0] !== marks.length || next?.data.length !== now.data.length) continue
+    const size = now.data.length / marks.length
+    for (let row = 0; row < marks.length - 1; row++)
+      if (marks[row] === 0 && !isSameRow(next.data, row, now.data, row + 1, size)) marks[row] = CUT
+  }
+}
