@@ -1,8 +1,11 @@
-/** Time as the peer sees it: monotonic milliseconds for durations, Unix seconds only for incarnations and log lines. */
+/**
+ * The peer's source of time. Durations use monotonic milliseconds. Unix seconds are only for timestamps and for incarnation numbers, which
+ * order a peer's restarts.
+ */
 export interface Clock {
   /** Monotonic milliseconds from an arbitrary origin. Never steps backwards. */
   now(): number
-  /** Wall-clock seconds since 1970, rounded down. May step; never used for durations. */
+  /** Wall-clock seconds since 1970, rounded down. This clock can jump, so never use it for durations. */
   unixSeconds(): number
   /** Resolves after `ms`; rejects with the signal's reason when it aborts first. */
   sleep(ms: number, signal?: AbortSignal): Promise<void>

@@ -1,26 +1,26 @@
-/** Recorded episodes that a run begins with. Structured-cloneable. */
+/** Recorded demonstration episodes that a run starts from. All values can be structured-cloned. */
 
-/** T steps, with d floats per observation, a per action, and m flags per action mask. */
+/** One episode of T steps, with d floats per observation, a floats per action, and m flags per action mask. */
 export interface Demonstration {
-  /** [T + 1, d]: the last is the final one. */
+  /** [T + 1, d]. The last row is the episode's final observation. */
   readonly observations: Float32Array
-  /** [T, a]: discrete parts first, counted from 0. */
+  /** [T, a]. Discrete components come first, and are numbered from 0. */
   readonly actions: Float32Array
   /** [T] */
   readonly rewards: Float32Array
-  /** None were recorded, and `rewards` holds zeros. */
+  /** Set if no rewards were recorded. `rewards` then holds zeros. */
   readonly lacksRewards?: true
-  /** [T + 1, m]; null: none were recorded. */
+  /** Action masks [T + 1, m], or null if none were recorded. */
   readonly masks: Uint8Array | null
-  /** Otherwise it was truncated. */
+  /** True if the episode terminated, and false if it was truncated. */
   readonly terminated: boolean
 }
 
-/** An array of a file, row-major. */
+/** A row-major array read from a file. */
 export interface NumericArray {
   readonly shape: readonly number[]
   readonly data: ArrayLike<number>
 }
 
-/** The arrays of a file by name. Each is decoded when it is asked for, which may throw. */
+/** A file's arrays by name. Each is decoded when its function is called, which may throw. */
 export type NamedArrays = ReadonlyMap<string, () => NumericArray>

@@ -1,6 +1,6 @@
 /**
- * Evaluation as the peer sees it: a frozen replica plays whole episodes beside training, in a thread of its own (daemon) or inline on virtual
- * time (simulator), and training notices nothing. Values are structured-cloneable.
+ * The peer's interface to evaluation. A frozen copy of the replica plays whole episodes without affecting training, in its own thread
+ * (daemon) or inline on virtual time (simulator). All values can be structured-cloned.
  */
 import type { InfoMetrics } from './info.ts'
 import type { Replica } from './replica.ts'
@@ -11,20 +11,23 @@ export interface EvaluationWarning {
   readonly message: string
 }
 
-/** Mean raw returns over the episodes of one evaluation; metrics from `info` are of the greedy ones. */
+/** The mean unnormalised returns of one evaluation. The metrics from `info` come from the greedy episodes. */
 export interface EvaluationReturns extends InfoMetrics {
-  /** Of the likeliest actions. */
+  /** The mean return with greedy actions. */
   readonly deterministic: number
-  /** Of sampled actions; null where the policy samples none. */
+  /** The mean return with sampled actions, or null if the policy does not sample. */
   readonly stochastic: number | null
-  /** Episodes behind each of the two. */
+  /** The number of episodes in each of the two means. */
   readonly episodes: number
-  /** Absent: none. */
+  /** Absent if there are no warnings. */
   readonly warnings?: readonly EvaluationWarning[]
 }
 
 export interface ReplicaEvaluator {
-  /** One at a time. Environments of this evaluation are seeded from `seed`. Rejects when the environment or the thread fails; the next call starts anew. */
+  /**
+   * Runs one evaluation, with environments seeded from `seed`. Calls must not overlap. Rejects if the environment or the thread fails; the
+   * next call then starts afresh.
+   */
   evaluate(replica: Pick<Replica, 'parameters' | 'normalisers'>, seed: number): Promise<EvaluationReturns>
   stop(): Promise<void>
 }

@@ -1,72 +1,81 @@
-/** The experience that learners share, transitions or rollouts, and the formats that say how large each may be. */
+/** The experience that learners share (transitions or rollouts), and the formats that describe its dimensions. */
 import type { Normaliser } from './replica.ts'
 
-/** What experience looks like that peers share. It follows from the manifest, so that all peers of a run agree. */
+/** The layout of shared experience. It is derived from the manifest, so all peers of a run agree on it. */
 export type ExperienceFormat = TransitionFormat | RolloutFormat
 
 export interface TransitionFormat {
   readonly kind: 'transitions'
   readonly observationSize: number
-  /** Observations are whole numbers from 0 to 255. */
+  /** True if observations are integers from 0 to 255. */
   readonly bytes: boolean
-  /** Of a discrete space; null: actions are `actionWidth` numbers from -1 to 1. */
+  /** The number of discrete actions, or null if an action is `actionWidth` continuous values from -1 to 1. */
   readonly actions: number | null
   readonly actionWidth?: number
-  /** Whether it says what may be chosen; absent: everything, always. */
+  /** Set if the experience includes action masks. If absent, every action is always allowed. */
   readonly masked?: true
-  /** Whether peers fill their memories together, so that each takes all; absent: the best of some. */
+  /**
+   * Set for a shared replay buffer, where every peer receives all transitions. If absent, peers share only a selection of the most useful
+   * ones.
+   */
   readonly together?: true
 }
 
 export interface RolloutFormat {
   readonly kind: 'rollout'
-  /** T steps of B environments. */
+  /** A rollout has T = `steps` steps of B = `environments` environments. */
   readonly steps: number
   readonly environments: number
   readonly observationSize: number
-  /** Of a discrete space; null: actions are `actionWidth` numbers. */
+  /** The number of discrete actions, or null if an action is `actionWidth` floats. */
   readonly actions: number | null
   readonly actionWidth: number
-  /** Of a composite space: how many there are to choose from in each of the first numbers of an action; absent: none of them is a choice. */
+  /**
+   * For a composite action space: the number of options in each discrete component. These components come first in an action. Absent if
+   * there are none.
+   */
   readonly choices?: readonly number[]
-  /** Whether it says what could be chosen; absent: everything, always. */
+  /** Set if the experience includes action masks. If absent, every action is always allowed. */
   readonly masked?: true
-  /** Rows of one environment, where it has several agents. */
+  /** For a multi-agent environment: the number of agents, each of which has its own row. */
   readonly agents?: number
-  /** Of a game in turns. */
+  /** Set for a turn-based two-player game. */
   readonly players?: 2
-  /** Where rollouts are parts of one that peers collect together: values of each normaliser. Absent: each stands for itself. */
+  /**
+   * Set for shared rollouts, where each message is one part of a joint rollout. It gives the number of values in each normaliser. If
+   * absent, each rollout is independent.
+   */
   readonly parts?: readonly number[]
 }
 
-/** Where a part of a rollout belongs that peers collect together. */
+/** The position of one peer's part within a shared rollout. */
 export interface RolloutPart {
-  /** Who collected it: a word that a peer drew, by which all put parts in the same order. */
+  /** A random id of the collector that made the part. All peers sort the parts by it, and so get the same order. */
   readonly collector: number
-  /** The next one of a collector goes on with its episodes, unless it leaves a number out. */
+  /** The part's sequence number. A collector's part with the next number continues the same episodes; after a gap, it does not. */
   readonly number: number
-  /** Environment steps behind the schedules when its policy acted. */
+  /** The position of the hyperparameter schedules, in environment steps, for the policy that collected the part. */
   readonly steps: number
-  /** What the collector's environments showed its normalisers, as in a snapshot: all scale by the same then. */
+  /** The normaliser statistics from the collector's own environments, as in a snapshot. They let all peers normalise in the same way. */
   readonly normalisers: readonly Normaliser[]
 }
 
-/** n transitions of m steps each, d numbers an observation; for algorithms with a replay memory. */
+/** n transitions of m steps each, with d floats per observation, for algorithms with a replay buffer. */
 export interface SharedTransitions {
   readonly kind: 'transitions'
   /** [n, d] */
   readonly observations: Float32Array
-  /** [n, d]; the observation itself where the discount is 0 */
+  /** [n, d]. If the discount is 0, this repeats the observation. */
   readonly nextObservations: Float32Array
-  /** [n] choices, or [n, a] numbers */
+  /** [n] discrete actions, or [n, a] continuous actions. */
   readonly actions: Int32Array | Float32Array
-  /** [n]: m-step sums */
+  /** [n]: the m-step sums of rewards. */
   readonly rewards: Float32Array
   /** [n]: gamma^m, or 0 */
   readonly discounts: Float32Array
-  /** [n]: sizes of their author's errors, from which first priorities come */
+  /** [n]: the sender's absolute TD errors, which set the initial priorities. */
   readonly tdErrors: Float32Array
-  /** [n, m]: what may be chosen in the next observations, where the format is masked */
+  /** The action masks of the next observations, one row per transition. Present if the format is masked. */
   readonly nextMasks?: Uint8Array
 }
 
@@ -75,9 +84,9 @@ export interface SharedRollout {
   readonly kind: 'rollout'
   /** [T * B, d] */
   readonly observations: Float32Array
-  /** What follows the last step [B, d]. */
+  /** The observations after the last step, [B, d]. */
   readonly lastObservations: Float32Array
-  /** [T * B] numbers of actions, or [T * B, a] */
+  /** [T * B] discrete actions, or [T * B, a] continuous or composite actions. */
   readonly actions: Int32Array | Float32Array
   /** [T * B] */
   readonly logProbs: Float32Array
@@ -87,15 +96,18 @@ export interface SharedRollout {
   readonly terminated: Uint8Array
   /** [T * B], 0 or 1 */
   readonly truncated: Uint8Array
-  /** [T * B], 1: the step of an agent that was absent, which is terminated as well, or in a game a move that no loss counts; left out where there is none. */
+  /**
+   * [T * B]. 1 marks a step of an absent agent (also marked as terminated), or in a game a move that all losses ignore. Omitted if there
+   * are no such steps.
+   */
   readonly absent?: Uint8Array
-  /** Of a game [T * B], 1: the other player is next. */
+  /** For a game, [T * B]. 1 means that the other player moves next. */
   readonly handedOver?: Uint8Array
-  /** Of the truncated rows, in their order [k, d]. */
+  /** The final observations of the k truncated rows, in row order, [k, d]. */
   readonly finalObservations: Float32Array
-  /** [T * B, m]: what could be chosen, where the format is masked */
+  /** The action masks, one row for each of the T * B steps. Present if the format is masked. */
   readonly masks?: Uint8Array
-  /** Where the format has parts. */
+  /** Present if the format has `parts`. */
   readonly part?: RolloutPart
 }
 

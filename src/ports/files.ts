@@ -1,26 +1,34 @@
-/** The files of a custom environment as a manifest or a policy lists them. Names are compared and shown, never opened. */
+/** The files of a custom environment, as listed in a manifest or a policy file. The names are only compared and displayed, never opened. */
 export interface ListedFiles {
-  /** Name (from the environment's folder, with forward slashes) and 16 hex digits of its digest; `maps/*` stands for several files. */
+  /**
+   * Each file's name (relative to the environment's folder, with forward slashes) and 16 hex digits of its digest. A name like `maps/*`
+   * stands for several files.
+   */
   readonly digests: readonly (readonly [name: string, digest: string])[]
-  /** What the run's creator gave as `--include`: a joiner is told to give the same. */
+  /** The paths that the run's creator passed to `--include`. A joining peer is advised to pass the same. */
   readonly included?: readonly string[] | undefined
-  /** What it gave as `--exclude`: no peer compares these files and folders. */
+  /** The paths that the run's creator passed to `--exclude`. No peer compares these files and folders. */
   readonly excluded?: readonly string[] | undefined
 }
 
-/** What a manifest or a policy says of its environment. */
+/** The description of an environment in a manifest or a policy file. */
 export interface StatedEnvironment {
   readonly id: string
   readonly version: string
   readonly options: Readonly<Record<string, unknown>>
-  /** Of a game in turns. */
+  /** Set for a turn-based two-player game. */
   readonly players?: 2 | undefined
-  /** Of a game that version 0.2.0 would misplay: it declares that its players move at once, or only `last()` gives its rewards. */
+  /**
+   * Set for a game that version 0.2.0 would play wrongly: either it declares that its players move simultaneously, or only `last()` returns
+   * its rewards.
+   */
   readonly unconventional?: true | undefined
-  /** Of a pickled environment since version 0.3.0: whether its digest covers more than that of version 0.2.0, or is the same. */
+  /**
+   * For an environment pickled by version 0.3.0 or later: whether its digest covers more data than version 0.2.0's digest did, or the same.
+   */
   readonly coversData?: 'same' | 'more' | undefined
-  /** Of a game: the name of the opponent that its returns are against; absent: random. */
+  /** For a game: the opponent against which returns are measured. If absent, the opponent plays randomly. */
   readonly opponent?: string | undefined
-  /** Absent where the environment has one file or none, and in the runs of earlier releases. */
+  /** Absent if the environment has at most one file, and in runs created by earlier releases. */
   readonly files?: ListedFiles | undefined
 }

@@ -1,13 +1,16 @@
-/** What the check of a goal-conditioned environment found: one with `achieved_goal`, `desired_goal` and `compute_reward`. */
+/** The result of checking a goal-conditioned environment, which has `achieved_goal`, `desired_goal` and `compute_reward`. */
 export interface Goals {
-  /** Why hindsight replay cannot use it, as a clause; null: it can. */
+  /** Why hindsight replay cannot use the environment, as a clause for a message, or null if it can. */
   readonly fault: string | null
 }
 
-/** What hindsight replay found while it trained. */
+/** A problem with `compute_reward` that hindsight replay found during training. */
 export interface GoalWarning {
-  /** Whether transitions keep their real goals from now on. Otherwise the differences in reward are kept under other goals. */
+  /**
+   * True if goal relabelling has been turned off. If false, relabelling continues, and keeps the difference between the real and the
+   * computed reward.
+   */
   readonly stopped: boolean
-  /** A clause. */
+  /** A clause for the warning message. */
   readonly reason: string
 }

@@ -1,21 +1,30 @@
-/** A learner as one member of a group that averages gradients. Its peer orders each stage of an iteration and carries the parts between members. */
+/**
+ * The learner's interface for gradient averaging in a group. The peer orders each stage of an iteration, and carries out the all-reduces
+ * between stages.
+ */
 
-/** What each member adds at one point of an iteration, and what all continue with: the sums of `weight` and `sums`, and the weighted mean of `values`. */
+/**
+ * One member's contribution to an all-reduce, or the result that all members continue with. In the result, `weight` and `sums` are summed
+ * over the members, and `values` is their weighted mean.
+ */
 export interface Part {
-  /** Samples behind `values`. */
+  /** The number of samples that `values` was computed from. */
   readonly weight: number
   readonly sums: Float64Array
-  /** A canonical gradient, or empty. */
+  /** A gradient in canonical parameter order, or an empty array. */
   readonly values: Float32Array
 }
 
-/** All that members hold alike: parameters and optimiser moments in `values`; counters, normalisers and what is adapted in `sums`. */
+/**
+ * The state that is identical on all members. `values` holds the parameters and optimiser moments; `sums` holds counters, normalisers and
+ * adaptive hyperparameters.
+ */
 export type GroupState = Omit<Part, 'weight'>
 
 export interface Share {
-  /** Of the group's rollout. */
+  /** The fraction of the group's rollout that this member collects. */
   readonly share: number
-  /** Its place among the members. */
+  /** This member's index in the group, in the order of peer ids. */
   readonly rank: number
 }
 
@@ -26,26 +35,32 @@ export type GroupOrder =
   | ({ readonly kind: 'begin'; readonly scheduleAt: number } & Share)
   | { readonly kind: 'continue'; readonly total: Part }
 
-/** Between two iterations. */
+/** A summary of the learner's state between two iterations. */
 export interface Standing {
-  /** Of its `GroupState`. */
+  /** A digest of the learner's `GroupState`. */
   readonly digest: number
-  /** Environment steps behind the replica, and where this learner's schedules stand. */
+  /** The environment steps that the replica has learned from. `scheduleAt` is the position of this learner's hyperparameter schedules. */
   readonly steps: number
   readonly scheduleAt: number
-  /** Of the iteration that has just ended, else 0: its own steps, and the squared distance that the parameters moved. */
+  /**
+   * The steps that this member collected in the iteration that has just ended. `movedSquares` is the squared distance that the parameters
+   * moved in it. Both are 0 if no iteration has just ended.
+   */
   readonly ownSteps: number
   readonly movedSquares: number
 }
 
-/** `state` answers `save`; `part` answers `begin` and `continue` until the iteration is over. */
+/**
+ * The learner's reply to an order. `save` returns `state`. `begin` and `continue` return a `part` until the iteration is over, and then
+ * `standing`.
+ */
 export type GroupAnswer = { readonly part: Part } | { readonly standing: Standing } | { readonly state: GroupState }
 
 export interface GroupDescription {
-  /** Of one iteration of the whole group: environment steps, gradients, and exchanges of any kind. */
+  /** The size of one iteration of the whole group: environment steps, gradient `updates`, and all-reduces of any kind (`exchanges`). */
   readonly steps: number
   readonly updates: number
   readonly exchanges: number
-  /** What those steps take at this learner's `maxStepsPerSecond`; absent: it has none. */
+  /** The time that an iteration's steps take at this learner's `maxStepsPerSecond`. Absent if it has no such limit. */
   readonly throttledMs?: number
 }

@@ -1,48 +1,48 @@
-/** What is known of the peers that `--hosts` launched. Plain JSON. */
+/** The status of the peers that `--hosts` launched. All values are plain JSON. */
 
-/** One kind of exception of a peer's environment. */
+/** One kind of exception that a peer's environment raised. */
 export interface Raised {
   /** The peer's warning or error. */
   readonly message: string
-  /** In lines; null: there is none, as after a crash or a hang. */
+  /** The multi-line traceback, or null if there is none, as after a crash or a hang. */
   readonly traceback: string | null
 }
 
 /** A launched peer, as its host reports it. */
 export interface HostPeer {
   readonly name: string
-  /** Its data folder on the host. */
+  /** The peer's data folder on the host. */
   readonly folder: string
-  /** null: it has not joined the run. */
+  /** The peer id, or null if the peer has not joined the run. */
   readonly id: string | null
   readonly state: 'starting' | 'running' | 'stopped' | 'failed'
   readonly steps: number
   readonly returnMean: number | null
-  /** Why it stopped or failed. */
+  /** Why the peer stopped or failed. */
   readonly cause: string | null
-  /** Since it was last started. */
+  /** The exceptions since the peer was last started. */
   readonly exceptions: readonly Raised[]
 }
 
-/** One host of a run, as `--json` gives it. */
+/** The status of one host of a run, as printed by `--json`. */
 export interface HostStanding {
   readonly host: string
   readonly peers: readonly HostPeer[]
-  /** Why the last launcher could not start peers there. */
+  /** Why the most recent launcher could not start peers on this host. */
   readonly failure: string | null
-  /** Why it could not be asked now; null: the answer is up to date. */
+  /** Why the host could not be queried just now, or null if this status is current. */
   readonly problem: string | null
-  /** With a problem, the age of what is used instead; null: nothing is known. */
+  /** If there is a `problem`, the age of the stored status that is shown instead. Null if none is stored. */
   readonly ageSeconds: number | null
 }
 
 /** A launched peer in its launcher's table. */
 export interface HostRow {
   readonly name: string
-  /** null: it has not come into the run. */
+  /** The peer id, or null if the peer has not joined the run. */
   readonly id: string | null
   readonly state: 'connecting' | 'installing' | 'copying' | 'checking' | 'starting' | 'running' | 'stopped' | 'failed'
-  /** Why it failed. */
+  /** Why the peer failed. */
   readonly cause?: string | undefined
 }
 

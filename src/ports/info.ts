@@ -1,18 +1,18 @@
 /** Metrics from `info`: the numbers and booleans in the last `info` of an episode, and their means over episodes. */
 
-/** Of one episode, by name; booleans are 0 and 1. */
+/** One episode's values by name. Booleans become 0 and 1. */
 export type EpisodeInfo = Readonly<Record<string, number>>
 
-/** Means over some episodes, each over those that had it. A field is absent where none had. */
+/** Means over a set of episodes. Each mean covers only the episodes that reported the value, and is absent if none did. */
 export interface InfoMetrics {
-  /** Of `is_success`. */
+  /** The mean of `is_success`. */
   readonly successRate?: number
-  /** Of the others, by name. A name is the environment's own text, of limited length and without control characters. */
+  /** The means of all other values, by name. The names come from the environment, limited in length and without control characters. */
   readonly info?: Readonly<Record<string, number>>
 }
 
-/** Of the last training episodes. */
+/** The `info` metrics of the most recent training episodes. */
 export interface TrainingInfo extends InfoMetrics {
-  /** How many of them succeeded, and how many did not say; absent with `successRate`. */
+  /** How many of these episodes succeeded, and how many did not report `is_success`. Absent whenever `successRate` is. */
   readonly successes?: { readonly count: number; readonly unreported: number }
 }

@@ -1,4 +1,4 @@
-/** What a learner is built from: the manifest's choices and this machine's. Structured-cloneable. */
+/** The settings that a learner is built from: the manifest's and this machine's. All values can be structured-cloned. */
 import type { Demonstration } from './demonstrations.ts'
 import type { Goals } from './goals.ts'
 import type { Chosen, MachineUse } from './machine.ts'
@@ -8,79 +8,97 @@ import type { SearchSettings } from './search.ts'
 
 export type HyperValue = number | string | boolean | null
 
-/** A module file of the user's own, with an environment or a model; `version` is a digest of the file. Its path is local: never in a manifest. */
+/**
+ * A user's module file with a custom environment or model. `version` is a digest of the file. The path is local, and never goes into a
+ * manifest.
+ */
 export interface OwnModule {
   /** Absolute path. */
   readonly file: string
   readonly version: string
-  /** Whether the environment gives action masks, where that is known. */
+  /** Whether the environment provides action masks. Absent if that is not known yet. */
   readonly masked?: boolean
-  /** Of a game in turns; known where `masked` is. */
+  /** Set for a turn-based two-player game. It is determined together with `masked`. */
   readonly players?: 2
   readonly goals?: Goals
 }
 
-/** What each can do is in engines/capabilities.ts. */
+/** engines/capabilities.ts lists what each engine supports. */
 export type EngineName = 'wasm' | 'tfjs'
 
-/** Of TensorFlow.js; `tensorflow` is the native one. */
+/** The TensorFlow.js backend. `tensorflow` is the native one. */
 export type BackendName = 'tensorflow' | 'wasm' | 'cpu'
 
 export interface LearnerSettings {
   /** Modules that the learner's thread registers before it builds anything. */
   readonly modules: readonly OwnModule[]
-  /** `opponent`: as of StatedEnvironment. */
+  /** `opponent` has the same meaning as in `StatedEnvironment`. */
   readonly environment: { readonly id: string; readonly options: Readonly<Record<string, unknown>>; readonly opponent?: string | undefined }
   /** Names of wrappers with their options, innermost first. */
   readonly wrappers: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
   readonly algorithm: { readonly id: string; readonly hyperparameters: Readonly<Record<string, HyperValue>> } & Horizon
   readonly network: NetworkSpec
-  /** The module that builds `network.own`; null or absent: none was given here. */
+  /** The module that builds the custom model `network.own`. Null or absent if none was given on this machine. */
   readonly networkModule?: OwnModule | null
   /** Seed of the initial weights: equal for all peers of a run. */
   readonly weightsSeed: number
   /** Seed of this peer's environments and action sampling: different for each peer. */
   readonly actorSeed: number
   readonly engine: EngineName
-  /** Absent: the first that works here. */
+  /** If absent, the first backend that works on this machine is used. */
   readonly backend?: BackendName
   readonly deterministic: boolean
-  /** `--cores`; absent: nothing is planned. */
+  /** The value of `--cores`. If absent, the numbers of workers and threads are not planned automatically. */
   readonly cores?: number
-  /** `--max-memory`, within which workers are planned. */
+  /** The value of `--max-memory`. The planned workers must fit within it. */
   readonly memoryLimitBytes?: number | null | undefined
-  /** The path of what a callback sets in training instances of a Python environment. */
+  /** The path of the file through which a callback's `set_attr` calls reach the training instances of a Python environment. */
   readonly attributesFile?: string
   readonly chosen?: readonly Chosen[]
-  /** How it uses them, which the Workers port of a daemon plans; absent: environments are stepped as their options say. */
+  /**
+   * How the learner uses this machine's cores, as planned by the daemon's `Workers` port. If absent, environments are stepped as their
+   * options say.
+   */
   readonly machine?: MachineUse
   readonly threads: number
-  /** Threads that act beside the learner's own; 0: environments are stepped inside it. Some algorithms have no use for them. */
+  /**
+   * The number of actor threads besides the learner's thread. With 0, the learner's thread steps the environments. Some algorithms ignore
+   * this setting.
+   */
   readonly actors: number
-  /** Mean raw return of the last 100 training episodes at which `solved` is reported; null: never. */
+  /** The mean unnormalised return of the last 100 training episodes at which `solved` is reported. If null, it is never reported. */
   readonly threshold: number | null
-  /** Share of what it learns from that may be other peers' experience; 1: rollouts are collected together; absent: none is taken in or given. */
+  /**
+   * The fraction of the learner's data that may come from other peers; 1 means shared rollouts. If absent, no experience is sent or
+   * received.
+   */
   readonly experienceShare?: number
-  /** Every mix makes the optimiser begin anew, or averages its moments as well; absent: they stay as they are. */
+  /** Whether each averaging step resets the optimiser's moments or averages them too. If absent, they are left unchanged. */
   readonly moments?: MomentsPolicy
-  /** For an off-policy learner's batches, as its wrappers would give them; absent: this peer has none. */
+  /**
+   * Demonstrations for an off-policy learner's batches, already transformed as the run's wrappers would transform them. Absent if this peer
+   * has none.
+   */
   readonly demonstrations?: readonly Demonstration[]
-  /** Absent: the run is no search. */
+  /** Absent unless the run is a hyperparameter search. */
   readonly search?: SearchSettings
-  /** Environment steps a second at most; null or absent: as many as it can. */
+  /** The most environment steps per second. If null or absent, there is no limit. */
   readonly maxStepsPerSecond?: number | null
-  /** The learner holds by itself after this many environment steps (at the next update boundary); null: never. */
+  /** The learner pauses at the first update boundary after this many environment steps. If null, there is no limit. */
   readonly untilSteps: number | null
-  /** The same for the steps of all trusted peers together; absent: no limit. */
+  /** Like `untilSteps`, but counts the steps of all trusted peers together. If absent, there is no limit. */
   readonly untilTotal?: number
 }
 
-/** `peer`: the steps of one peer. `total`: those of all trusted peers together. */
+/** Whose steps the schedules count: one peer's (`peer`), or those of all trusted peers together (`total`). */
 export type HorizonCounts = 'peer' | 'total'
 
-/** Where schedules end. */
+/** The number of environment steps at which the hyperparameter schedules end. */
 export interface Horizon {
   readonly horizonSteps: number
-  /** Absent: the steps that the replica has learned from, other peers' too where rollouts are shared or rounds have a common start. */
+  /**
+   * If absent, the schedules count the steps that the replica has learned from. With shared rollouts or rounds with a common start, that
+   * includes other peers' steps.
+   */
   readonly horizonCounts?: HorizonCounts
 }

@@ -1,7 +1,7 @@
 /**
- * The learner as the peer sees it: one asynchronous interface whose values are all structured-cloneable, so that it may live in a thread
- * (daemon) or inline on virtual time (simulator). All parameter vectors that pass here are canonical: slices in the order of
- * `LearnerDescription.slices`, row-major, no padding.
+ * The peer's interface to its learner. It is asynchronous and all its values can be structured-cloned, so the learner can run in a thread
+ * (daemon) or inline on virtual time (simulator). All parameter vectors here are in canonical order: the slices of
+ * `LearnerDescription.slices` in turn, row-major, without padding.
  */
 
 import type { ExperienceFormat, SharedExperience } from './experience.ts'
@@ -17,160 +17,198 @@ export interface LearnerDescription {
   readonly slices: readonly Slice[]
   readonly parameterCount: number
   readonly engine: string
-  /** The build of the engine's kernels; absent: the engine has none of Grapevine's. */
+  /** Which build of Grapevine's kernels the engine uses. Absent if it uses none. */
   readonly kernels?: string
-  /** A warning: something that is installed for the engine could not be used. */
+  /** A warning that a component installed for the engine could not be used. */
   readonly engineFallback?: string
   readonly machine?: MachineUse
-  /** The optimiser's moments that snapshots bring along and mixes average; absent: none. */
+  /** The optimiser moments that snapshots include and that are averaged. Absent if there are none. */
   readonly moments?: readonly MomentKind[]
-  /** How what it experienced is laid out for others; absent where it shares nothing. */
+  /** The format in which this learner shares experience. Absent if it shares none. */
   readonly experience?: ExperienceFormat
-  /** Absent: it cannot average gradients. */
+  /** Absent if this learner cannot average gradients. */
   readonly group?: GroupDescription
 }
 
-/** Counters of this peer, also from the middle of an update that takes long; `returnMean` is over the last 100 finished training episodes (fewer at the start), null before the first. */
+/**
+ * This peer's training counters, which stay current during a long update. `returnMean` is the mean over the last 100 finished training
+ * episodes (fewer at the start), and null before the first.
+ */
 export interface Progress extends TrainingInfo {
   readonly steps: number
   readonly updates: number
   readonly episodes: number
   readonly returnMean: number | null
   readonly lengthMean: number | null
-  /** Steps at which the threshold was first reached over 100 episodes, with the mean then; null before. */
+  /** The step count and the mean return when the 100-episode mean first reached the threshold. Null until then. */
   readonly solved: { readonly steps: number; readonly returnMean: number } | null
   readonly holding: boolean
-  /** Of all trusted peers, as `untilTotal` counts them; absent without that limit. */
+  /** The steps of all trusted peers, as counted for `untilTotal`. Absent if that limit is not set. */
   readonly totalSteps?: number
   /** Named training statistics of the last update (`train/entropy_loss`, ...). */
   readonly statistics: Readonly<Record<string, number>>
-  /** How often an actor thread, or an environment in the learner's own, crashed or hung and was replaced, and the last time in words; null without threads until an environment does. */
+  /**
+   * How often an actor thread, or an environment in the learner's thread, was replaced after a crash or hang, and a description of the last
+   * fault. Without actor threads, this is null until an environment fails.
+   */
   readonly actors: { readonly restarts: number; readonly lastFault: string | null } | null
-  /** CPU milliseconds of the learner's own thread; null where unknown. */
+  /** The CPU time of the learner's thread in milliseconds, or null if it is unknown. */
   readonly cpuMs: number | null
-  /** Share of its time that goes into environments, where peers collect rollouts together; absent: not known. */
+  /** With shared rollouts, the fraction of the learner's time spent stepping environments. Absent if it is unknown. */
   readonly collecting?: number
-  /** Steps of pooled rollouts that were too old when their turn came, so far; absent: none can be. */
+  /** The total steps of shared rollouts that were discarded as too old. Absent if the learner never discards any. */
   readonly lateSteps?: number
   readonly goalWarning?: GoalWarning | undefined
-  /** Absent: the run is no search. */
+  /** Absent unless the run is a hyperparameter search. */
   readonly search?: SearchProgress
-  /** Absent: a training loop learns. */
+  /** Absent if a custom training loop does the learning. */
   readonly signs?: LearningSigns
 }
 
-/** What shows whether a learner learns, since it started or resumed. */
+/** Indicators of whether the learner is making progress, since it started or resumed. */
 export interface LearningSigns {
   readonly episodes: number
-  /** The return of every episode, where none was better than another; else null. */
+  /** If all episodes had the same return, so that there is nothing to learn from, that return. Otherwise null. */
   readonly onlyReturn: number | null
-  /** Returns vary, and the later ones are no better than the first. */
+  /** True if returns vary, but the later ones are no better than the early ones. */
   readonly isFlat: boolean
-  /** Share of the latest continuous actions that are at their bounds. */
+  /** The fraction of recent continuous actions that are at the bounds of the action space. */
   readonly atBounds: number
 }
 
-/** What all peers of a round begin with. */
+/** The state from which all peers begin a round with a common start. */
 export interface RoundStart {
   readonly parameters: Float32Array
-  /** They replace all that the learner's normalisers know. */
+  /** These statistics completely replace those of the learner's normalisers. */
   readonly normalisers: readonly Normaliser[]
-  /** Environment steps behind the schedules. */
+  /** The position of the hyperparameter schedules, in environment steps. */
   readonly scheduleSteps: number
 }
 
-/** A learner's work of one round; the arrays are the caller's. */
+/** The result of a learner's training in one round. The caller owns the arrays. */
 export interface RoundWork {
-  /** The parameters before it, and after it. */
+  /** The parameters before the round. `end` holds those after it. */
   readonly start: Float32Array
   readonly end: Float32Array
-  /** Environment steps that it made. */
+  /** The environment steps that the learner made in the round. */
   readonly steps: number
-  /** Environment steps behind the schedules before it. */
+  /** The position of the hyperparameter schedules before the round, in environment steps. */
   readonly scheduleSteps: number
-  /** All that the normalisers know after it. */
+  /** The complete normaliser statistics after the round. */
   readonly normalisers: readonly Normaliser[]
 }
 
-/** What a learner does between two updates, in the order of the calls. Arguments and answers are cloneable: a thread is told the name of a call. */
+/**
+ * Calls that a learner handles between two updates, in the order in which they were made. Arguments and results can be structured-cloned,
+ * so a call can be sent to a thread by its name.
+ */
 export interface LearnerCalls {
-  /** Starts or goes on collecting and updating. A fresh learner holds. */
+  /** Starts or resumes collecting and updating. A new learner is paused until this is called. */
   run(): Promise<void>
-  /** Stops collecting at the next update boundary; snapshots and mixes still work. */
+  /** Pauses training at the next update boundary. `snapshot` and `mix` still work while it is paused. */
   hold(): Promise<void>
   /**
-   * A copy of the replica as of the last update boundary, with every mix that has resolved; it does not wait for an update that takes long. The
-   * arrays are the caller's until the next snapshot.
+   * A copy of the replica as of the last update boundary, including every `mix` call that has resolved. It does not wait for a long update
+   * to finish. The caller may use the arrays until the next snapshot.
    */
   snapshot(): Promise<Snapshot>
   /**
-   * Adds `delta` (canonical) to the parameters, and to the moments what belongs to them, at the next update boundary; resolves when done. The
-   * arrays are the caller's again then.
+   * Applies an averaging step at the next update boundary: adds `delta` to the parameters, and `moments` to the optimiser's moments. The
+   * caller may reuse the arrays once the promise resolves.
    */
   mix(delta: Float32Array, moments?: MomentMix): Promise<void>
-  /** Replaces what other peers' normalisers have seen: one list for each peer, in the order of the wrappers. Resolves when in force. */
+  /**
+   * Replaces the normaliser statistics that came from other peers. `others` has one list per peer, in the order of the wrappers. Resolves
+   * once they are in use.
+   */
   mergeNormalisers(others: readonly (readonly Normaliser[])[]): Promise<void>
-  /** Multiplies the learning rates of all updates from the next one on; 1 at first, and no part of a saved state: it follows from who is there. */
+  /**
+   * Sets a multiplier for the learning rate, from the next update on. It starts at 1, and is not saved in checkpoints because it depends on
+   * which peers are present.
+   */
   setRateFactor(factor: number): Promise<void>
-  /** For schedules and limits that count other peers' steps. */
+  /** Reports other peers' step counts, for the schedules and limits that count them. */
   setOthersSteps(others: OthersSteps): Promise<void>
-  /** From the next rollout on, rollouts are `times` smaller than the run's hyper-parameters say, and batches `batchTimes` (absent: the same); 1: as they say. */
+  /**
+   * From the next rollout on, divides the run's rollout size by `times` and its batch size by `batchTimes` (by default also `times`). A
+   * value of 1 restores the run's own size.
+   */
   setShrink(times: number, batchTimes?: number): Promise<void>
-  /** What is most worth showing to others of what is new since the last call: a rollout, or at most `most` transitions; null: nothing. */
+  /**
+   * Selects experience to share from what was collected since the last call: one rollout, or up to `most` transitions. Null if there is
+   * none.
+   */
   offerExperience(most: number): Promise<SharedExperience | null>
   /**
-   * Keeps what the peer `author` experienced, in the learner's own format, to learn from as far as its share goes. False: it cannot be true, by what
-   * this learner knows of rewards, and is not kept.
+   * Stores experience from the peer `author` for training, up to the run's share of foreign experience. Returns false, and discards the
+   * experience, if its rewards are implausible compared with those that this learner has seen.
    */
   takeExperience(author: string, experience: SharedExperience): Promise<boolean>
-  /** Sets what the next round begins with, while the learner stands after `iterate`. The optimiser's moments stay. */
+  /** Sets the state for the next round, while the learner waits after `iterate`. The optimiser's moments are unchanged. */
   takeStart(start: RoundStart): Promise<void>
-  /** Ends what `iterate` began: the learner goes on at its own pace. */
+  /** Ends the control that `iterate` or `inGroup` took, so that the learner trains at its own pace again. */
   release(): Promise<void>
-  /** What a peer asks of its members; null where the run is no search. */
+  /** A request to the search candidates in this learner. Returns null if the run is not a search. */
   search(call: SearchCall): Promise<SearchAnswer>
-  /** Replaces the replica (a joiner's first weights); its normalisers count as another peer's. Only while holding. */
+  /**
+   * Replaces the replica, for example with the weights that a joining peer downloaded. The new normaliser statistics count as another
+   * peer's. The learner must be paused.
+   */
   adopt(replica: Replica): Promise<void>
   /**
-   * Everything that a learner with the same settings needs to go on, as of the last update boundary; the arrays are the caller's. A replay memory can
-   * only be had between two updates, and is waited for; once `hurry` aborts, a learner that is in the middle of one is saved without.
+   * Returns everything that a learner with the same settings needs to resume, as of the last update boundary. The caller owns the arrays. A
+   * replay buffer can be copied only between two updates, so the call waits for that. If `hurry` aborts during an update, the state is
+   * returned without the buffer.
    */
   saveState(options: SaveOptions, hurry?: AbortSignal): Promise<LearnerState>
   /**
-   * Goes on where a saved learner stood. Where environments cannot save their state, where actors are threads, and where the number of threads
-   * changed, new episodes begin. Only while holding, and before the first update. Fails with `state` where it does not fit.
+   * Restores a saved state. New episodes begin if the environments cannot save their state, if actor threads are used, or if the number of
+   * threads has changed. The learner must be paused and must not have made an update. Fails with the code `state` if the state does not fit
+   * the settings.
    */
   restoreState(state: LearnerState): Promise<void>
 }
 
 export interface Learner extends LearnerCalls {
   describe(): LearnerDescription
-  /** Resolves once `updates` is reached, at once when the learner holds. */
+  /** Resolves once the update count reaches `updates`, or immediately if the learner is paused. */
   reach(updates: number, signal?: AbortSignal): Promise<Progress>
   /**
-   * From the next update boundary on, makes so many iterations (0: none), and then stands, answering calls, until it is asked again or released.
-   * Null: it holds, or came to hold first, which releases it.
+   * From the next update boundary, runs this many iterations (possibly 0). The learner then waits, still handling calls, until `iterate` is
+   * called again or `release` is called. Returns null if the learner is paused or pauses before it finishes, which also releases it.
    */
   iterate(iterations: number): Promise<RoundWork | null>
-  /** The same for one stage of a group's iteration; a learner that is released in the middle of one ends it alone. Needs `group` in its description. */
+  /**
+   * Like `iterate`, but runs one stage of a group's iteration. A learner that is released in the middle of an iteration finishes it alone.
+   * Requires `group` in the learner's description.
+   */
   inGroup?(order: GroupOrder): Promise<GroupAnswer | null>
   progress(): Progress
-  /** The returned function unsubscribes. Called at most every 100 ms, and at once when `solved` is first set, a hold begins, or the learner fails. */
+  /**
+   * Calls `listener` at most every 100 ms, and immediately when `solved` is first set, the learner pauses, or it fails. The returned
+   * function unsubscribes.
+   */
   onProgress(listener: (progress: Progress) => void): () => void
-  /** Rejects when the learner fails for good (a crashed thread, ten bad updates in a row); never resolves otherwise before `stop`. */
+  /** Rejects if the learner fails permanently, for example through a crashed thread or ten bad updates in a row. It never resolves. */
   readonly failed: Promise<never>
   stop(): Promise<void>
 }
 
-/** Relative consensus distances: where to stay, and from where on learning is known to suffer. */
+/**
+ * Levels of the relative consensus distance (how far replicas are apart): the `target` to aim for, and the `danger` level at which learning
+ * is known to suffer.
+ */
 export interface ConsensusLevels {
   readonly target: number
   readonly danger: number
 }
 
 export interface OthersSteps {
-  /** Of all other trusted peers. */
+  /** The total steps of all other trusted peers. */
   readonly sum: number
-  /** Of the furthest peer, whose place in the schedules a joiner takes; 0 for the run's creator. */
+  /**
+   * The steps of the most advanced other peer. A peer that joined the run advances its schedules to this position. It is 0 on the run's
+   * creator.
+   */
   readonly lead: number
 }

@@ -1,20 +1,26 @@
-/** How a peer uses its machine. All of it is local: none of it is in a manifest. */
+/** How a peer uses its machine. These values are local, and never go into a manifest. */
 
 /** What one instance of an environment costs on this machine. */
 export interface StepCost {
-  /** Wall time of a step, with its share of the resets. */
+  /** The wall time of one step, including its share of the time for resets. */
   readonly stepMs: number
-  /** The part of it in which a core is busy; in the rest the environment waits. */
+  /** The CPU time within `stepMs`. For the rest of the step, the environment is waiting. */
   readonly cpuMs: number
   /** Memory of a worker with one instance. */
   readonly workerBytes: number
 }
 
 /**
- * What limits the speed. `unmeasured`: the environment is built in, or steps where no worker can; `fast_steps`: an exchange with another worker would
- * cost as much as it saves; `given`: the user's number of workers; `environments`: each has a worker; `updates`: they take longer than collecting;
- * `pace`: `maxStepsPerSecond`; `refused`: the environment could not be created in more workers or instances; `shared_state`: a module's
- * instances depend on each other, and `--deterministic` wants the same curve on any machine.
+ * What limits the speed of collection:
+ * - `unmeasured`: the environment is built in, or cannot be stepped in a worker.
+ * - `fast_steps`: communicating with another worker would cost as much as it saves.
+ * - `given`: the user set the number of workers.
+ * - `cores`, `memory`: the machine has no more.
+ * - `environments`: every environment already has its own worker.
+ * - `updates`: updates take longer than collecting.
+ * - `pace`: `maxStepsPerSecond` is the limit.
+ * - `refused`: the environment could not be created in more workers or instances.
+ * - `shared_state`: a module's instances depend on each other, and `--deterministic` requires the same results on any machine.
  */
 export type MachineReason =
   | 'unmeasured'
@@ -28,22 +34,25 @@ export type MachineReason =
   | 'refused'
   | 'shared_state'
 
-/** Numbers that the user chose, and that a plan leaves as they are. */
+/** The settings that the user gave explicitly, and that the machine plan must not change. */
 export type Chosen = 'actors' | 'threads' | 'environments' | 'rolloutLength'
 
 export interface MachinePlan {
   /** `--cores` */
   readonly cores: number
-  /** Processes (Python) or threads (modules) that step one vector of environments; 1 for a module: the learner's own thread does. */
+  /** The processes (Python) or threads (modules) that step one vector environment. For a module, 1 means the learner's own thread. */
   readonly workers: number
-  /** Environments of that vector here: the manifest's, `widening` times. */
+  /** The size of the vector environment on this machine: the manifest's number times `widening`. */
   readonly environments: number
-  /** On-policy rollouts keep their size, so each environment's stretch of them is this many times shorter. */
+  /**
+   * The factor by which the number of environments is raised. An on-policy rollout keeps its total size, so each environment makes
+   * proportionally fewer steps.
+   */
   readonly widening: number
-  /** Threads of the kernels. */
+  /** The number of threads for the numerical kernels. */
   readonly threads: number
   readonly reason: MachineReason
-  /** What was measured; null: nothing. */
+  /** The measured cost of a step, or null if it was not measured. */
   readonly step: StepCost | null
 }
 

@@ -4,7 +4,10 @@ export type Activation = 'tanh' | 'relu' | 'silu' | 'linear'
 
 /** Dense kernels are [inputs, units]; convolution kernels [height, width, inputs, filters], valid padding, NHWC; a convolution's output is flattened row-major where a dense layer follows. */
 export type LayerSpec =
-  /** `batchNorm`, in critics only: the product is normalised over the batch before a gain and the bias, and each unit's weights keep length 1. */
+  /**
+   * `batchNorm` is for critics only. It normalises the matrix product over the batch before applying a gain and the bias, and keeps each
+   * unit's weight vector at norm 1.
+   */
   | { readonly kind: 'dense'; readonly units: number; readonly activation: Activation; readonly batchNorm?: true }
   /** `kernel` is the kernel's height, and also its width unless `kernelWidth` is given. */
   | {
@@ -33,16 +36,16 @@ export interface VectorSpec {
   readonly initial: number
 }
 
-/** A model of the user's own in the place of layers: which module builds it, and the weights that it has, in canonical order. */
+/** A custom model that replaces the built-in layers: the module that builds it, and its weights in canonical order. */
 export interface OwnModelSpec {
-  /** The file's name without its extension, for people. */
+  /** The module's file name without its extension, for display. */
   readonly id: string
   /** SHA-256 of the module's file, hex. */
   readonly digest: string
   readonly weights: readonly { readonly name: string; readonly shape: readonly number[] }[]
 }
 
-/** What stands together in an observation, with layers of its own: [n], or a picture [height, width, channels]. */
+/** One part of an observation, with its own input layers. Its shape is [n], or [height, width, channels] for an image. */
 export interface PartSpec {
   readonly name: string
   readonly shape: readonly number[]
@@ -52,22 +55,34 @@ export interface PartSpec {
 export interface NetworkSpec {
   /** Shape of one observation: [n] or [height, width, channels]. */
   readonly input: readonly number[]
-  /** Of an observation [n] with several parts, in their order; what their layers make goes side by side into the torso. Absent: the observation does. */
+  /**
+   * The parts of a flat observation [n], in order. Their layers' outputs are concatenated as the torso's input. If absent, the torso takes
+   * the observation directly.
+   */
   readonly parts?: readonly PartSpec[] | undefined
   readonly torso: readonly LayerSpec[]
-  /** Units of a gated recurrent unit between torso and heads, which remembers what was seen since an episode began; absent: there is none. */
+  /**
+   * The size of a recurrent layer (GRU) between the torso and the heads. Its state is reset with each episode. If absent, the network is
+   * not recurrent.
+   */
   readonly memory?: number | undefined
   readonly heads: readonly HeadSpec[]
   readonly vectors: readonly VectorSpec[]
-  /** Then `torso` and the heads' `layers` are empty, heads are outputs of the model, and `vectors` are trained beside it. */
+  /**
+   * A custom model. If it is set, `torso` and the heads' `layers` are empty, the heads are the model's outputs, and `vectors` are trained
+   * alongside the model.
+   */
   readonly own?: OwnModelSpec | undefined
-  /** What judges actions (SAC): its input is an observation, then an action, which is the last of its parts. Whoever only acts does without. */
+  /**
+   * SAC's Q-networks. Their input is an observation followed by an action, which is the last of their `parts`. They are not needed just to
+   * act.
+   */
   readonly critics?: CriticSpec | undefined
 }
 
 export type CriticSpec = Omit<NetworkSpec, 'own' | 'critics' | 'parts' | 'memory'> & { readonly parts: readonly PartSpec[] }
 
-/** One named tensor of the canonical arena; offset and length in floats. */
+/** One named tensor in the flat parameter vector. `offset` and `length` are in floats. */
 export interface Slice {
   readonly name: string
   readonly shape: readonly number[]

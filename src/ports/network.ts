@@ -1,28 +1,32 @@
 /**
- * The network as the peer sees it: whole messages to a topic, one answered request at a time to a peer, and who is connected.
- * Implemented over libp2p by `swarm` and in memory, on virtual time, by `sim`.
+ * The peer's interface to the network: publishing messages to topics, requests with one response each, and the list of connected peers.
+ * `swarm` implements it with libp2p, and `sim` implements it in memory on virtual time.
  *
- * A request answers or fails; it never loses a byte. Large bodies are pulled in ranges by the side that wants them.
- * Peers are named by their libp2p peer id as text (Ed25519 only); the network has authenticated every name that it passes on.
+ * A request either returns its complete response or fails. Large data is fetched in ranges by the side that wants it.
+ * A peer is identified by its libp2p peer id as text (Ed25519 only). Every id that the network passes on has been authenticated.
  */
 export type PeerId = string
 
 /**
- * What a topic's validator says of one message: `accept` delivers and forwards, `ignore` drops in silence, `reject` drops and costs the sender
- * score; `excess`, far more than its author may send, costs score where the sender is the author, not one who forwards in good faith.
+ * A topic validator's decision about one message:
+ * - `accept` delivers and forwards the message.
+ * - `ignore` drops it without a penalty.
+ * - `reject` drops it and lowers the score of the neighbour that sent it.
+ * - `excess` drops a message far over its author's rate limit. The neighbour is penalised only if it is the author, and not if it merely
+ *   forwarded the message.
  */
 export type Verdict = 'accept' | 'ignore' | 'reject' | 'excess'
 
 /**
- * Called once per message, before it is forwarded; must not throw and must return quickly. `author` is the authenticated signer: ourselves where
- * a message of our own comes back, or one of another who has our key, which goes no further whatever the verdict.
+ * Called once per message, before it is forwarded. It must return quickly and must not throw. `author` is the authenticated signer. That
+ * can be this peer, if our own message comes back or another process uses our key; such a message is never forwarded, whatever the verdict.
  */
 export type Validator = (author: PeerId, bytes: Uint8Array) => Verdict
 
-/** A message, or its parts, which are sent one after the other without being copied together first. */
+/** A message, either whole or as a list of buffers that are sent in order without being concatenated first. */
 export type Body = Uint8Array | readonly Uint8Array[]
 
-/** Answers one request. A throw resets the stream: the asker sees `reset`. */
+/** Answers one request. If the handler throws, the stream is reset and the requester gets the error `reset`. */
 export type RequestHandler = (peer: PeerId, body: Uint8Array) => Promise<Body>
 
 export interface RequestOptions {
@@ -30,43 +34,45 @@ export interface RequestOptions {
   readonly maxResponseBytes: number
   /** Total time for the request. */
   readonly timeoutMs: number
-  /** Time that the other side may work on its answer, beyond the silence that ends any request. */
+  /** Extra time for the other side to compute its response, added to the timeout for the first byte. */
   readonly workMs?: number
   readonly signal?: AbortSignal
-  /** May go through a relay: for small messages. */
+  /** Allows the request to use a relayed connection. Only for small messages. */
   readonly overRelay?: boolean
   /**
-   * Memory for an answer of exactly as many bytes: a network may fill these parts with it, one after the other, and resolves with the first of
-   * them then.
+   * Buffers for the response. If its length equals their total length, the network may fill them in order, and then resolves with the first
+   * buffer.
    */
   readonly into?: readonly Uint8Array[]
 }
 
 export interface RemotePeer {
   readonly id: PeerId
-  /** Addresses under which it was reached or that it announced, as text. */
+  /** The addresses at which the peer was reached, or that it announced. */
   readonly addresses: readonly string[]
-  /** Where its connection really comes from, as a multiaddr; absent where there is no such thing. */
+  /** The multiaddr that the peer's connection actually comes from. Absent if there is none, as with a relayed connection. */
   readonly observed?: string
-  /** Reached through a relay only: beacons reach it, and nothing larger. */
+  /** Set if the peer is reachable only through a relay. It can then receive heartbeats, but nothing larger. */
   readonly relayed?: true
 }
 
 export interface ServeOptions {
-  /** Also for peers that are reached through a relay only: for small messages. */
+  /** Also serves requests over relayed connections. Only for small messages. */
   readonly overRelay?: boolean
 }
 
 export interface ChannelOptions {
-  /** Of a message. */
+  /** The largest allowed message. */
   readonly maxBytes: number
-  /** Asked before a message is read. */
+  /** Whether to accept a message from `peer`. It is called before each message is read. */
   readonly admits: (peer: PeerId) => boolean
   /** Must not throw, nor change `bytes`. */
   readonly onMessage: (peer: PeerId, bytes: Uint8Array) => void
 }
 
-/** Frequent messages to directly connected peers. Those that arrive are whole and in order; the sender is not told of a loss. */
+/**
+ * Frequent one-way messages to directly connected peers. Messages arrive whole and in order, but can be lost without the sender being told.
+ */
 export interface Channel {
   /** `bytes` must not change afterwards. */
   send(peer: PeerId, bytes: Uint8Array): void
@@ -75,12 +81,21 @@ export interface Channel {
 export type PeerChange = { readonly id: PeerId; readonly state: 'connected' | 'disconnected' }
 
 /**
- * Codes with which `dial` and `request` fail (GrapevineError.code).
- * refused: nobody listens there; timeout: no answer in time; other_network: it answers but is not Grapevine;
- * protocol_version: another major version; wrong_peer: another identity than the address names; self: it is ourselves;
- * swarm_key: one of the two swarms is private and the other side has not its key; not_admitted: it closes as soon as it knows who we are;
- * relayed: the peer is reached through a relay only, and this must not travel through one; unwelcome: we do not admit it; malformed: the address cannot be parsed; too_large: answer over the limit; reset: the other side broke off;
- * closed: we are stopping.
+ * The `GrapevineError` codes with which `dial` and `request` fail:
+ * - `refused`: nothing listens at the address, or the peer is not connected.
+ * - `timeout`: no response arrived in time.
+ * - `other_network`: the remote program is not Grapevine.
+ * - `protocol_version`: the remote peer has a different major version.
+ * - `wrong_peer`: the remote peer's id differs from the one in the address.
+ * - `self`: the address leads to this peer.
+ * - `swarm_key`: one side is in a private swarm, and the other does not have its key.
+ * - `not_admitted`: the remote peer disconnected as soon as it learned our id.
+ * - `unwelcome`: this peer does not admit the remote peer.
+ * - `malformed`: the address cannot be parsed.
+ * - `too_large`: the response exceeds the limit.
+ * - `reset`: the other side aborted the request.
+ * - `relayed`: the peer is reachable only through a relay, which this request may not use.
+ * - `closed`: the network is stopping.
  */
 export type NetworkErrorCode =
   | 'refused'
@@ -103,7 +118,10 @@ export interface NetworkCounters {
   readonly bytesOut: number
 }
 
-/** Large messages over a stretch of time, in bytes: what there was to send to all neighbours that take in any, and what was sent. */
+/**
+ * The traffic in large gossip messages over an interval of `ms`: the bytes that were due to all responsive neighbours, and the bytes
+ * actually sent.
+ */
 export interface Load {
   readonly ms: number
   readonly wantedBytes: number
@@ -115,7 +133,7 @@ export interface Network {
   /** Addresses others can dial, each ending in /p2p/<id>. */
   addresses(): readonly string[]
   start(signal: AbortSignal): Promise<void>
-  /** Says goodbye on all connections, closes, releases every handle; idempotent. */
+  /** Closes all connections gracefully and releases every handle. Idempotent. */
   stop(): Promise<void>
   /** Sends to all subscribers; resolves with the number of peers it was handed to (0 is no error). Throws `too_large` over the topic's limit. */
   publish(topic: string, bytes: Uint8Array): Promise<number>
@@ -126,21 +144,27 @@ export interface Network {
   subscribers(topic: string): readonly PeerId[]
   request(peer: PeerId, protocol: string, body: Uint8Array, options: RequestOptions): Promise<Uint8Array>
   serve(protocol: string, maxRequestBytes: number, handler: RequestHandler, options?: ServeOptions): void
-  /** Of a running network, once for each protocol. Absent: it has none. */
+  /** Opens a channel. Call it only once per protocol, while the network is running. Absent if the network does not support channels. */
   readonly channel?: ((protocol: string, options: ChannelOptions) => Channel) | undefined
   /** Connects to an address (multiaddr with or without peer id, or host:port) and resolves with the identity found there. */
   dial(address: string, signal: AbortSignal): Promise<PeerId>
   hangUp(peer: PeerId): Promise<void>
-  /** Tells a connected peer where others are, so that it connects to some and does not depend on us. Never rejects. Absent where nobody needs it. */
+  /**
+   * Sends other peers' addresses to a connected peer, so that it can connect to them and not depend on us. Never rejects. Absent if the
+   * network does not need introductions.
+   */
   introduce?(peer: PeerId): Promise<void>
   peers(): readonly RemotePeer[]
   /** The returned function unsubscribes. */
   onPeer(listener: (change: PeerChange) => void): () => void
   counters(): NetworkCounters
-  /** Can others reach us directly, as far as those say who tried? null: nobody has told yet. Absent where everybody can. */
+  /**
+   * Whether other peers can dial us directly, according to those that tried, or null if none has tried yet. Absent if every peer is always
+   * reachable.
+   */
   reachable?(): boolean | null
-  /** What the network itself refused, by code; absent where it refuses nothing. */
+  /** How many connections and requests the network itself refused, by error code. Absent if it never refuses any. */
   refusals?(): Readonly<Record<string, number>>
-  /** Of the last minute; null before it is over. Absent where every line bears everything. */
+  /** The load in the last complete minute, or null during the first. Absent if the network has no bandwidth limits. */
   load?(): Load | null
 }

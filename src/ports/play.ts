@@ -1,51 +1,65 @@
-/** How much a policy needs a part of its observations. */
+/** How much a policy depends on one part of its observations (permutation importance). */
 export interface Importance {
   readonly part: string
   /** Mean return with this part shuffled. */
   readonly mean: number
-  /** By how much that is less than with nothing shuffled. */
+  /** How much lower `mean` is than the mean return without shuffling. */
   readonly lost: number
 }
 
-/** A policy at one step of an episode that it plays for somebody who watches. Plain, cloneable, JSON. */
+/** One step of an episode that a policy plays for a viewer. It is plain JSON. */
 export interface PlayFrame {
-  /** What the environment looks like (see `envs/picture.ts`); null where it cannot be drawn. */
+  /** A drawing of the environment (see `envs/picture.ts`), or null if it cannot be drawn. */
   readonly picture: unknown
-  /** What was chosen: an index, the values of a continuous action, or of several at once the indices and then the values. */
+  /**
+   * The chosen action: a discrete index, or the values of a continuous action. A composite action lists its discrete indices, then its
+   * continuous values.
+   */
   readonly action: number | readonly number[]
-  /** Of several choices at once: how many there are to choose from in each; absent for others. */
+  /** For a composite action, the number of options in each discrete component. Absent for other actions. */
   readonly choices?: readonly number[]
-  /** What the environment calls each choice of a discrete action; absent: nothing. */
+  /** The environment's names for its discrete actions. Absent if it has none. */
   readonly actionNames?: readonly string[]
-  /** One for each choice, summing to 1, and 0 where it is not allowed; of several at once those of the first first; null for continuous actions and for value-based policies. */
+  /**
+   * The probability of each discrete action, which is 0 if the action is masked. A composite action lists one distribution after another.
+   * Null for continuous actions and value-based policies.
+   */
   readonly probabilities: readonly number[] | null
-  /** Of a continuous policy, for each dimension; null for the others. */
+  /** The action distribution of a continuous policy, per dimension. Null for other policies. */
   readonly gaussian: { readonly mean: readonly number[]; readonly deviation: readonly number[] } | null
-  /** The estimate of the return from here; null where the network has none. */
+  /** The value estimate of the current state, or null if the network has none. */
   readonly value: number | null
-  /** Of a value-based policy: the estimate of each choice, null where it is not allowed; null for the others. */
+  /** For a value-based policy, the Q-value of each action, with null for a masked action. Null for other policies. */
   readonly actionValues: readonly (number | null)[] | null
   /** Steps since the episode began. */
   readonly step: number
-  /** Raw reward since the episode began. */
+  /** The sum of the unnormalised rewards since the episode began. */
   readonly episodeReturn: number
   /** Episodes before this one. */
   readonly episode: number
-  /** Of a game. `seat`: the player that the policy is. Where the opponent moves, `action` is its move, and the estimates are the policy's in its place. */
+  /**
+   * Set for a game. `seat` is the player that the policy controls. On the opponent's turn, `action` is the opponent's move, and the
+   * estimates are what the policy would give in that position.
+   */
   readonly game?: { readonly opponent: string; readonly seat: number; readonly opponentMoves: boolean }
-  /** What the policy looks at, the most important first; absent: not known yet, or dear to find out. */
+  /**
+   * The parts of the observation that the policy depends on, most important first. Absent if they are not known yet, or too expensive to
+   * measure.
+   */
   readonly looksAt?: readonly Importance[]
-  /** Updates behind the replica that plays. */
+  /** The number of updates that produced the playing policy. */
   readonly version: number
 }
 
 /** A game of Connect Four between a person and the policy. */
 export interface BoardGame {
-  /** Columns from 0, in the order played; player 0 began. */
+  /** The columns played, numbered from 0, in order. Player 0 moved first. */
   readonly moves: readonly number[]
   readonly isOver: boolean
-  /** The cells of the lines of four, counted row by row from the top; the last mover made them. Empty unless the game was won. */
+  /**
+   * The cells of the winning lines, numbered row by row from the top. The last player to move is the winner. Empty unless the game was won.
+   */
   readonly winning: readonly number[]
-  /** Updates behind the policy that made the last move; null: it made none, since the game was over. */
+  /** The number of updates that produced the policy which made the last move. Null if the policy did not move because the game was over. */
   readonly version: number | null
 }

@@ -1,10 +1,13 @@
-/** A trained policy as plain values: all that acting needs, and where it came from. JSON but for the arrays. */
+/** A trained policy as plain values: everything needed to act, and where the policy came from. Apart from the typed arrays, it is JSON. */
 import type { StatedEnvironment } from './files.ts'
 import type { Activation, NetworkSpec, Slice } from './model.ts'
 
-/** What happens to an observation before the network sees it, in this order. */
+/** One preprocessing step for observations. A policy applies its stages in order, before the network. */
 export type ObservationStage =
-  /** Minus `mean`, over the root of `variance` + `epsilon`, clipped to +-`clip`: of all values, or of those in `runs`, one run after the other. */
+  /**
+   * Computes (x - mean) / sqrt(variance + epsilon), clipped to ±`clip`. If `runs` is given, only those index ranges are normalised, and the
+   * statistics cover them in order.
+   */
   | {
       readonly kind: 'normalise'
       readonly runs?: readonly { readonly from: number; readonly size: number }[]
@@ -13,24 +16,30 @@ export type ObservationStage =
       readonly mean: readonly number[]
       readonly variance: readonly number[]
     }
-  /** Pictures whose values go from `low` to `high`, as numbers from 0 to 1. */
+  /** Scales the values of each image from [`low`, `high`] to [0, 1]. */
   | {
       readonly kind: 'scale'
       readonly pictures: readonly { readonly from: number; readonly size: number; readonly low: number; readonly high: number }[]
     }
-  /** A grid of `size` values with its channels first gets them last. */
+  /** Transposes a grid of `size` values from channels-first to channels-last. */
   | { readonly kind: 'transpose'; readonly from: number; readonly size: number; readonly channels: number }
-  /** The last `frames` observations of an episode at once, oldest first along the last axis, which has `depth` values per observation. */
+  /**
+   * Frame stacking: joins the episode's last `frames` observations along the last axis, oldest first. Each observation has `depth` values
+   * on that axis.
+   */
   | { readonly kind: 'stack'; readonly frames: number; readonly depth: number }
-  /** The same of an observation with several parts, each with `cells` times `depth` values. */
+  /** Frame stacking for an observation with several parts, each of which has `cells` times `depth` values. */
   | { readonly kind: 'stack'; readonly runs: readonly { readonly cells: number; readonly depth: number; readonly frames: number }[] }
 
-/** What happens to the numbers of an action before the environment gets them, in this order. A bound of null is none. */
+/**
+ * One postprocessing step for continuous actions. A policy applies its stages in order, before the environment gets the action. A null
+ * bound means unbounded.
+ */
 export type ActionStage =
-  /** To between -1 and 1 by tanh; while numbers are drawn, their log standard deviations count as `logStd[0]` at least and `logStd[1]` at most. */
+  /** Squashes the action into [-1, 1] with tanh. When sampling, the log standard deviations are clamped to the range `logStd`. */
   | { readonly kind: 'squash'; readonly logStd: readonly [number, number] }
   | { readonly kind: 'clip'; readonly low: readonly (number | null)[]; readonly high: readonly (number | null)[] }
-  /** From `from` to the bounds, in a straight line. */
+  /** Maps the range `from` linearly onto [`low`, `high`]. */
   | {
       readonly kind: 'rescale'
       readonly from: readonly [number, number]
@@ -38,22 +47,25 @@ export type ActionStage =
       readonly high: readonly number[]
     }
 
-/** What a described layer may end with. */
+/** The activation functions that a layer of a `NetworkGraph` can use. */
 export type GraphActivation = Activation | 'elu' | 'relu6' | 'sigmoid' | 'softplus'
 
-/** Of pictures [height, width, channels]: heights before widths. `same`: as many places as strides fit, with zeros around, fewer of them before than after. */
+/**
+ * A sliding window over images [height, width, channels]. Pairs give the height first. `same` pads with zeros so that the output size is
+ * the input size divided by the stride, rounded up; an odd padding puts the extra zero at the end.
+ */
 interface Window {
   readonly strides: readonly [number, number]
   readonly padding: 'valid' | 'same'
 }
 
 /**
- * One layer of a network on one row: `inputs` are the values that it reads, and it makes the next one. Weights are those of the network, by name (or,
- * once resolved, as `Weight`); null: it has none.
+ * One layer of a network, applied to a single observation. `inputs` are the indices of the values that it reads, and it produces the next
+ * value. Weights are given by name or, once resolved, as `Weight`. A null weight means that the layer has none of that kind.
  */
 export type GraphLayer<Weight = string> = { readonly name: string; readonly inputs: readonly number[] } & (
   | {
-      /** Of the last axis; kernel [inputs, units], bias [units]. */
+      /** Acts on the last axis. The kernel is [inputs, units] and the bias is [units]. */
       readonly kind: 'dense'
       readonly kernel: Weight
       readonly bias: Weight | null
@@ -61,40 +73,46 @@ export type GraphLayer<Weight = string> = { readonly name: string; readonly inpu
     }
   /** kernel [height, width, channels, filters], bias [filters]. */
   | ({ readonly kind: 'conv'; readonly kernel: Weight; readonly bias: Weight | null; readonly activation: GraphActivation } & Window)
-  /** What padding adds counts for nothing. */
+  /** Padded positions do not count towards the maximum or the average. */
   | ({ readonly kind: 'pool'; readonly of: 'max' | 'average'; readonly size: readonly [number, number] } & Window)
-  /** Over the last axis. */
+  /** Normalises over the last axis. */
   | { readonly kind: 'layerNorm'; readonly gain: Weight | null; readonly bias: Weight | null; readonly epsilon: number }
   /** A gated recurrent unit (engines/gru.ts): kernel [inputs, 3 units] and stateKernel [units, 3 units], each with its bias. */
   | { readonly kind: 'memory'; readonly kernel: Weight; readonly bias: Weight; readonly stateKernel: Weight; readonly stateBias: Weight }
   | { readonly kind: 'activation'; readonly activation: GraphActivation }
   | { readonly kind: 'reshape'; readonly shape: readonly number[] }
-  /** `size` of a flat value, from `start` on. */
+  /** Takes `size` elements of a flat value, starting at `start`. */
   | { readonly kind: 'slice'; readonly start: number; readonly size: number }
-  /** `axis` of one row. */
+  /** `axis` does not count the batch dimension. */
   | { readonly kind: 'concatenate'; readonly axis: number }
   | { readonly kind: 'add' }
 )
 
-/** A network as its layers, in an order in which each reads only values made before: value 0 is the observation, layer i makes value i + 1. */
+/** A network as a list of layers in topological order. Value 0 is the observation, and layer i produces value i + 1. */
 export interface NetworkGraph {
   readonly layers: readonly GraphLayer[]
   readonly outputs: readonly { readonly name: string; readonly value: number }[]
 }
 
-/** Agents with the same spaces, among others whose spaces differ. The last inputs are a one-hot of the role's place among all; unused ones are 0. */
+/**
+ * A set of agents with the same spaces, in an environment whose agents have different spaces. The policy's last inputs are a one-hot
+ * encoding of the role's index. Inputs that a role does not use are 0.
+ */
 export interface Role {
-  /** Their names in PettingZoo, or their indices. */
+  /** The agents' names in PettingZoo, or their indices. */
   readonly agents: readonly string[]
-  /** Where each part of their own flat observation lies. */
+  /** Where each part of the role's flat observation goes in the policy's input. */
   readonly inputs: readonly { readonly from: number; readonly size: number }[]
-  /** How many values each of their choices has. They are the first values of the policy's first choices. */
+  /**
+   * The number of options in each of the role's discrete action components. They map to the first options of the policy's first discrete
+   * components.
+   */
   readonly choices: readonly number[]
-  /** Which of the policy's continuous actions are theirs. */
+  /** The indices of the policy's continuous actions that this role uses. */
   readonly numbers: readonly number[]
 }
 
-/** Gymnasium's own spaces, which only Python reads: grapevine_bridge/stored_spaces.py. */
+/** The original Gymnasium spaces. Only Python reads them, in grapevine_bridge/stored_spaces.py. */
 export interface StoredSpaces {
   readonly observation: unknown
   readonly action: unknown
@@ -102,52 +120,65 @@ export interface StoredSpaces {
   readonly masked: boolean
 }
 
-/** What a policy was trained for and how it acts: what its file says beside the parameters. */
+/** The metadata in a policy file: what the policy was trained for, and how it acts. */
 export interface PolicyFacts {
   readonly environment: StatedEnvironment
   readonly wrappers: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
   readonly algorithm: string
   readonly network: NetworkSpec
-  /** The layers of a model of one's own, where they are of the kinds described here; absent, too, of other networks, whose spec says it all. */
+  /**
+   * The layers of a custom model, if all are of kinds that `GraphLayer` supports. Absent for built-in networks, which `network` fully
+   * describes.
+   */
   readonly graph?: NetworkGraph
-  /** Of one observation as the environment gives it. */
+  /** The shape of one observation as the environment returns it. */
   readonly observationShape: readonly number[]
-  /** Images among several parts that the environment gives with their channels first. `observe` takes them with channels last; ONNX moves them itself. */
+  /**
+   * The image parts of a multi-part observation that the environment returns channels-first. `observe` expects them channels-last; an ONNX
+   * export transposes them itself.
+   */
   readonly channelsFirst?: readonly { readonly from: number; readonly size: number; readonly channels: number }[]
-  /** Episodes of a trial, in which the feedback of envs/trials/feedback.ts follows each observation before `observe` sees it; absent: it has no trials. */
+  /**
+   * For meta-learning, the number of episodes in a trial. The feedback of envs/trials/feedback.ts is then appended to each observation
+   * before `observe` is applied. Absent if there are no trials.
+   */
   readonly trialEpisodes?: number
   readonly observe: readonly ObservationStage[]
   /**
-   * How many discrete actions there are; how many values a continuous one has and what happens to it; or, of several choices and values at once, how many
-   * there are to choose from in each choice, and then the same of the values.
+   * The action space. `discrete` has `n` actions. `box` has `size` continuous values, which `stages` postprocess. `composite` has both:
+   * `choices` gives the number of options in each discrete component.
    */
   readonly action:
     | { readonly kind: 'discrete'; readonly n: number }
     | { readonly kind: 'box'; readonly size: number; readonly stages: readonly ActionStage[] }
     | { readonly kind: 'composite'; readonly choices: readonly number[]; readonly size: number; readonly stages: readonly ActionStage[] }
-  /** What rewards were divided by in training; absent: nothing, or the file is of a version before 0.3. */
+  /** The factor by which rewards were divided in training. Absent if they were not scaled, or the file is from a version before 0.3. */
   readonly rewardScale?: number
-  /** Whether its environment says which choices are allowed; absent: it does not. */
+  /** Whether the environment provides action masks. If absent, it does not. */
   readonly masked?: boolean
-  /** Of agents whose own spaces differ; the shape and the action above are then those that they share. */
+  /** Set if the agents have different spaces. `observationShape` and `action` then describe the padded spaces that they share. */
   readonly roles?: readonly Role[]
-  /** Of an environment in Python: one entry, or one for each of `roles`. Absent in files of versions before 0.3. */
+  /** For a Python environment: one entry, or one for each of `roles`. Absent in files from versions before 0.3. */
   readonly spaces?: readonly StoredSpaces[]
-  /** Instances of a custom environment that a peer trained in, which evaluation does not exceed; absent: any number. */
+  /**
+   * The number of instances of a custom environment used in training. Evaluation creates no more than this. If absent, there is no limit.
+   */
   readonly instances?: number
   readonly run: string
-  /** Updates behind the parameters. */
+  /** The number of updates that produced the parameters. */
   readonly version: number
-  /** Environment steps of the peer that saved them. */
+  /** The environment steps of the peer that saved the parameters. */
   readonly steps: number
-  /** Mean return of an evaluation; null: not evaluated. */
+  /** The mean return in an evaluation, or null if the policy was not evaluated. */
   readonly returnMean: number | null
 }
 
 export interface PolicyFile {
   readonly facts: PolicyFacts
-  /** Canonical [parameterCount]. */
+  /** [parameterCount], in canonical order. */
   readonly parameters: Float32Array
-  /** Of SAC, for `value`: a network with the outputs `q1` and `q2`, whose input is that of the actor followed by an action from -1 to 1. */
+  /**
+   * SAC's Q-networks, used for `value`. The outputs are `q1` and `q2`, and the input is the actor's input followed by an action in [-1, 1].
+   */
   readonly critics?: { readonly network: NetworkSpec; readonly slices: readonly Slice[]; readonly parameters: Float32Array }
 }

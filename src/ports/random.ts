@@ -4,6 +4,6 @@ export interface Random {
   uint32(): number
   /** Uniform double in [0, 1) with 53 bits. */
   uniform(): number
-  /** Another source, unrelated to this one; taking it leaves this one's numbers as they are. */
+  /** Creates an independent source, without changing this source's sequence. */
   fork(name: string): Random
 }

@@ -1,9 +1,12 @@
 /** A learner's state as it is copied, averaged and saved. Parameter vectors are canonical: slices in order, row-major, no padding. */
 
-/** What a mix does to the optimiser's moments, where it does anything. */
+/** What an averaging step does to the optimiser's moments, if it changes them at all. */
 export type MomentsPolicy = 'reset' | 'averaged'
 
-/** A running mean of gradients (or their sum, for plain momentum), or of their squares, which are never negative. */
+/**
+ * `mean` is a running mean of the gradients (their sum, for plain momentum). `square` is a running mean of their squares, and is never
+ * negative.
+ */
 export type MomentKind = 'mean' | 'square'
 
 /** Running moments of one normaliser (Welford's triple): `count` samples of `mean.length` values each, M2 the sum of squared deviations. */
@@ -18,9 +21,12 @@ export interface Replica {
   /** Target network parameters of value-based algorithms. */
   readonly target: Float32Array | null
   readonly version: number
-  /** Environment steps behind the schedules. */
+  /** The position of the hyperparameter schedules, in environment steps. */
   readonly steps: number
-  /** What its normalising wrappers know, own and others' together, innermost first; empty without such wrappers. */
+  /**
+   * The statistics of the normalising wrappers, innermost first, with this peer's and other peers' samples combined. Empty if there are no
+   * such wrappers.
+   */
   readonly normalisers: readonly Normaliser[]
 }
 
@@ -28,35 +34,41 @@ export interface Replica {
 export type StateArray = Float64Array | Float32Array | Int32Array | Uint32Array | Uint8Array
 
 /**
- * Everything that a learner needs to go on bit for bit, by name. Canonical vectors of [parameterCount]: `parameters`, `target` (of value-based
- * algorithms), and the optimiser's moments `optimiser/0`, `optimiser/1`; the other names belong to the algorithm.
+ * Everything that a learner needs to resume bit for bit, by name. `parameters`, `target` (for value-based algorithms) and the optimiser
+ * moments `optimiser/0` and `optimiser/1` are canonical vectors [parameterCount]. The other names depend on the algorithm.
  */
 export type LearnerState = Readonly<Record<string, StateArray>>
 
 export interface SaveOptions {
-  /** The replay memory as well, which may be a thousand times as large as the rest; without it the memory fills anew. */
+  /**
+   * Whether to include the replay buffer, which can be a thousand times larger than the rest. Without it, a resumed learner refills the
+   * buffer.
+   */
   readonly replay: boolean
 }
 
 export interface Snapshot extends Replica {
-  /** What this peer's own environments showed its normalisers: what travels to others, who must not count anything twice. */
+  /** The normaliser statistics from this peer's own environments only. Other peers are sent these, so that no sample is counted twice. */
   readonly ownNormalisers: readonly Normaliser[]
-  /** Where they are averaged. */
+  /** Present if the run averages optimiser moments. */
   readonly moments?: Moments
 }
 
-/** The optimiser's moments as a learner describes them. */
+/** The optimiser's moments, of the kinds listed in `LearnerDescription.moments`. */
 export interface Moments {
-  /** Optimiser steps behind them: Adam corrects its moments by them. */
+  /** The optimiser's step count, which Adam uses for bias correction. */
   readonly steps: number
   /** One moment after the other, each [parameterCount], canonical. */
   readonly values: Float32Array
 }
 
-/** What a mix does to the moments: m += delta, and no square falls below what others that know only zeros would have left of it. */
+/**
+ * The change to the optimiser's moments in an averaging step: m += delta. A second moment never drops below the value that averaging with
+ * all-zero moments would give.
+ */
 export interface MomentMix {
-  /** As `Moments.values`. */
+  /** Laid out like `Moments.values`. */
   readonly delta: Float32Array
-  /** Whose moments are in `delta`: each with its weight, which together are at most 1, and the steps behind them. */
+  /** The weight and the optimiser step count of each peer whose moments went into `delta`. The weights sum to at most 1. */
   readonly others: readonly { readonly weight: number; readonly steps: number }[]
 }

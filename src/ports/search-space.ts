@@ -1,9 +1,9 @@
-/** What a run with `--search` varies. The manifest holds it; learn/search/space.ts draws from it. */
+/** The hyperparameters that a run with `--search` varies. The manifest stores this space, and learn/search/space.ts samples from it. */
 
-/** Values are spread evenly over: `linear` the value, `log` its logarithm, `horizon` the logarithm of 1 - value. */
+/** What is sampled uniformly: the value itself (`linear`), its logarithm (`log`), or the logarithm of 1 - value (`horizon`). */
 export type SearchScale = 'linear' | 'log' | 'horizon'
 
-/** Both ends belong to it, and `low` is below `high`. */
+/** An inclusive range, with `low` less than `high`. */
 export interface SearchRange {
   readonly low: number
   readonly high: number
@@ -12,8 +12,8 @@ export interface SearchRange {
   readonly whole?: true
 }
 
-/** By the name of the hyperparameter. */
+/** The range of each hyperparameter, by name. */
 export type SearchSpace = Readonly<Record<string, SearchRange>>
 
-/** One value for each name of a space. */
+/** One value for each hyperparameter of a search space. */
 export type SearchValues = Readonly<Record<string, number>>

@@ -1,53 +1,62 @@
-/** Population-based training (`--search`) as learner, peer and observers see it. Everything is structured-cloneable. */
+/**
+ * The types of population-based training (`--search`) that the learner, the peer and the displays share. A "member" here is one candidate
+ * of the search. All values can be structured-cloned.
+ */
 
 import type { SearchSpace, SearchValues } from './search-space.ts'
 
-/** The mean raw return of a member on fresh episodes after `steps` environment steps behind its weights, and its standard error. */
+/**
+ * A candidate's mean unnormalised return on fresh episodes, and its standard error, after its weights were trained for `steps` environment
+ * steps.
+ */
 export interface Score {
   readonly steps: number
   readonly mean: number
   readonly error: number
 }
 
-/** One member of the search: weights that learn with values of their own. */
+/** The status of one candidate: a set of weights that trains with its own hyperparameter values. */
 export interface MemberStanding {
-  /** Its number on its peer, from 0 to 3. */
+  /** The candidate's number on its peer, from 0 to 3. */
   readonly member: number
-  /** Environment steps behind its weights, those of the members that it copied included. */
+  /** The environment steps that its weights were trained for, including those of the candidates that it copied. */
   readonly steps: number
   readonly values: SearchValues
-  /** By rising steps; only the latest in a long run. */
+  /** The scores in order of their steps. A long run keeps only the latest. */
   readonly scores: readonly Score[]
 }
 
-/** A member took over another's weights, optimiser state and values, and perturbed the values. */
+/** A record that one candidate copied another's weights, optimiser state and hyperparameters, and then perturbed the hyperparameters. */
 export interface Copy {
   readonly peer: string
   readonly member: number
   readonly fromPeer: string
   readonly fromMember: number
-  /** `behind`: the source played better. `diverged`: the source is a sound member, or its own earlier state. `added`: a peer left, and the member is new. */
+  /**
+   * `behind`: the source scored better. `diverged`: the candidate diverged, and copied a healthy candidate or its own earlier state.
+   * `added`: the candidate was created because a peer left.
+   */
   readonly reason: 'behind' | 'diverged' | 'added'
-  /** Behind the member's weights before the copy, and after it. */
+  /** The training steps of the candidate's weights before the copy. `fromSteps` are those of the copied weights. */
   readonly steps: number
   readonly fromSteps: number
-  /** Mean returns of both on the same fresh episodes; null unless the reason is `behind`. */
+  /** The mean returns of the candidate and of its source on the same fresh episodes. Both are null unless the reason is `behind`. */
   readonly score: number | null
   readonly fromScore: number | null
   readonly oldValues: SearchValues
   readonly values: SearchValues
 }
 
-/** Of this peer's own members. */
+/** An event of one of this peer's own candidates. */
 export type SearchEvent =
   | ({ readonly event: 'score'; readonly member: number; readonly values: SearchValues } & Score)
   | ({ readonly event: 'copy' } & Copy)
 
 export interface SearchStatus {
   readonly space: SearchSpace
-  /** This peer's, then those of the other living peers, as they report them. */
+  /** This peer's candidates, followed by those that the other live peers report. */
   readonly members: readonly (MemberStanding & { readonly peer: string })[]
-  /** The latest of all peers, in the order in which this peer learned of them. */
+  /** The latest copy events of all peers, in the order in which this peer learned of them. */
   readonly copies: readonly Copy[]
 }
 
@@ -55,45 +64,50 @@ export interface SearchSettings {
   readonly space: SearchSpace
   /** This peer's id. */
   readonly self: string
-  /** Its first member has the run's hyperparameters; all others draw theirs. */
+  /** True on the run's creator, whose first candidate uses the run's own hyperparameters. All other candidates sample theirs. */
   readonly isCreator: boolean
 }
 
-/** Of a learner's own members. */
+/** The progress of the candidates in one learner. */
 export interface SearchProgress {
-  /** `isDue`: its latest score is of its present values, and late enough to be judged. */
+  /**
+   * `isDue` is true if a candidate's latest score was measured with its current hyperparameters, and after enough training to be compared.
+   */
   readonly members: readonly (MemberStanding & { readonly isDue: boolean })[]
-  /** The latest, and how many there were in all. */
+  /** The latest events. `eventCount` is the total number so far. */
   readonly events: readonly SearchEvent[]
   readonly eventCount: number
 }
 
-/** All that a copy takes over. Vectors are canonical. */
+/** Everything that one candidate copies from another. Vectors are in canonical order. */
 export interface MemberState {
   readonly parameters: Float32Array
   readonly target: Float32Array | null
-  /** The optimiser's, one after the other, and its steps. */
+  /** The optimiser's step count, and its moments one after the other. */
   readonly moments: { readonly steps: number; readonly values: Float32Array }
   readonly normalisers: readonly { readonly count: number; readonly mean: Float64Array; readonly m2: Float64Array }[]
-  /** Environment steps behind the weights, and behind the schedules. */
+  /** The environment steps that the weights were trained for. `scheduleSteps` is the position of the hyperparameter schedules. */
   readonly steps: number
   readonly scheduleSteps: number
-  /** With which the weights last learned. */
+  /** The hyperparameters with which the weights were last trained. */
   readonly values: SearchValues
 }
 
 export type SearchCall =
-  /** So many take part, this one included. */
+  /** Sets the number of peers in the search, including this one. */
   | { readonly kind: 'peers'; readonly peers: number }
-  /** To a joiner before its first step: so many others joined before it. */
+  /** Tells a joining peer's learner, before its first step, how many peers joined before it. */
   | { readonly kind: 'place'; readonly place: number }
-  /** Answered by the member as of its last turn or copy. */
+  /** Returns the candidate's state as of its last training turn or copy. */
   | { readonly kind: 'give'; readonly member: number }
-  /** The member plays against a candidate whose mean return is `claimed`, and copies it if it is better. Answered by a finding. */
+  /**
+   * Evaluates another peer's candidate, whose reported mean return is `claimed`, against the local candidate `member`, which copies it if
+   * it is better. Returns a `Finding`.
+   */
   | ({ readonly kind: 'check'; readonly state: MemberState; readonly claimed: number } & Pick<Copy, 'member' | 'fromPeer' | 'fromMember'>)
 
-/** `overstated`: the candidate cannot be used, or does not return what was claimed. */
+/** `overstated` means that the other peer's candidate is unusable, or does not achieve its claimed return. */
 export type Finding = 'better' | 'no_better' | 'overstated'
 
-/** Null: there is nothing to say, no such member, or none that is due. */
+/** Null if the call has no result, if the candidate does not exist, or if it is not due for comparison. */
 export type SearchAnswer = MemberState | Finding | null

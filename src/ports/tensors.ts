@@ -3,26 +3,28 @@ import type { StatedEnvironment } from './files.ts'
 import type { NetworkSpec } from './model.ts'
 import type { Normaliser, StateArray } from './replica.ts'
 
-/** Row-major. */
+/** An array of any shape, stored row-major. */
 export interface Tensor {
   readonly shape: readonly number[]
   readonly data: StateArray
 }
 
-/** What gives weights their meaning. */
+/** The network and wrappers that a set of weights was trained with. */
 export interface Architecture {
   readonly network: NetworkSpec
-  /** Innermost first. */
+  /** The wrappers, innermost first. */
   readonly wrappers: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
 }
 
-/** What a new run may begin with: weights, and what the normalisers before them know, innermost first; empty: nothing. */
+/**
+ * Pretrained weights for a new run, with the statistics of their normalisers, innermost first. `normalisers` is empty if there are none.
+ */
 export interface InitialWeights {
   readonly tensors: Readonly<Record<string, Tensor>>
   readonly normalisers: readonly Normaliser[]
-  /** What they were trained in; absent: not known. */
+  /** The environment that the weights were trained in. Absent if it is unknown. */
   readonly environment?: StatedEnvironment
-  /** Absent in a file of another program. */
+  /** Absent if the file was not written by Grapevine. */
   readonly architecture?: Architecture
 }
 

@@ -1,4 +1,4 @@
-/** Where work runs that must not hold up the caller: threads in the daemon, inline in the simulator. */
+/** Runs work that must not block the caller: in threads in the daemon, and inline in the simulator. */
 import type { ReplicaEvaluator } from './evaluator.ts'
 import type { Learner } from './learner.ts'
 import type { LearnerSettings } from './learner-settings.ts'
@@ -6,21 +6,27 @@ import type { ProgramSpec } from './program.ts'
 import type { Replica } from './replica.ts'
 import type { TensorFile } from './tensors.ts'
 
-/** Passes over large arrays; each call may run in a helper thread. Arrays may be transferred back and forth: the caller uses what is returned. */
+/**
+ * Operations on large arrays, each of which may run in a helper thread. Arrays may be transferred to that thread, so the caller must use
+ * the returned ones.
+ */
 export interface Compute {
   /** SHA-256 of the little-endian bytes of `values`. */
   digest(values: Float32Array): Promise<Uint8Array>
   /** SHA-256 of each `chunkBytes` piece of `bytes`. */
   chunkDigests(bytes: Uint8Array, chunkBytes: number): Promise<readonly Uint8Array[]>
-  /** The bytes of a sealed safetensors file. Its arrays are given away. */
+  /** Encodes a safetensors file with a checksum. The arrays of `file` may be transferred, and must not be used afterwards. */
   sealTensors(file: TensorFile): Promise<Uint8Array>
-  /** The body of a snapshot, encoded and digested; `replica` is only read, and not after the promise has settled. */
+  /** Serialises and hashes a replica for download. `replica` is not modified, and is not read after the promise settles. */
   freeze(replica: Replica): Promise<FrozenReplica>
-  /** `pass` of average/threaded-passes.ts over `input`, in a helper thread where `bytes`, what it reads, is large. */
+  /**
+   * Runs a pass from average/threaded-passes.ts on `input`. It uses a helper thread if `bytes`, the amount of data that the pass reads, is
+   * large.
+   */
   pass<I, O>(pass: Pass<I, O>, input: I, bytes: number): Promise<O>
 }
 
-/** A pure function with a name, of cloneable values. */
+/** A named pure function whose input and output can be structured-cloned. */
 export interface Pass<I, O> {
   readonly name: string
   readonly run: (input: I) => O
@@ -36,12 +42,12 @@ export interface FrozenReplica {
 
 export interface Workers {
   learner(settings: LearnerSettings): Promise<Learner>
-  /** The user's program that started this peer, as a learner of the run with `spec`; absent: none did. */
+  /** Wraps the training loop that started this peer as the learner of a run with `spec`. Absent if no training loop started it. */
   program?(spec: ProgramSpec): Promise<Learner>
-  /** Of the replicas that such a learner makes. */
+  /** Creates an evaluator for the replicas of a learner with these settings. */
   evaluator(settings: LearnerSettings): ReplicaEvaluator
   readonly compute: Compute
-  /** Memory that this peer may use where no limit was given; absent: not known. */
+  /** The memory that this peer may use if the user gave no limit. Absent if it is unknown. */
   readonly memoryBytes?: number
   stop(): Promise<void>
 }
