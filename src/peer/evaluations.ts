@@ -1,6 +1,6 @@
 /**
- * Evaluation at intervals of this peer's environment steps, beside training: one at a time, on a copy of the replica, each on episodes of its
- * own. The learner does no more for it than a snapshot. Where evaluations take longer than the interval, some are left out.
+ * Evaluates the policy at intervals of this peer's environment steps, in parallel with training. Evaluations run one at a time on a copy of
+ * the replica, each with new episodes, so they cost the learner only a snapshot. If they take longer than the interval, some are skipped.
  */
 import { infoMetrics } from '../envs/infos/metrics.ts'
 import type { EvaluationReturns, ReplicaEvaluator } from '../ports/evaluator.ts'
@@ -10,32 +10,32 @@ import { seededRandom } from '../util/random.ts'
 import type { PeerContext } from './membership/context.ts'
 import type { TakenSnapshot } from './run/snapshots.ts'
 
-/** One evaluation with the replica that it was made of. */
+/** The result of one evaluation, with the replica that was evaluated. */
 export interface EvaluatedReplica extends EvaluationReturns {
   readonly replica: TakenSnapshot
   /** Environment steps of this peer when the replica was taken. */
   readonly steps: number
   /**
-   * Of a replica that is at least as good as every one before: what it returned on fresh episodes, which tell how good it is. The first evaluation
-   * chose it, and the best of many is often the luckiest. null: it is not the best.
+   * If this replica is at least as good as all earlier ones, its returns in a second evaluation on fresh episodes; otherwise null. The
+   * second evaluation is needed because the best of many first evaluations is often just the luckiest.
    */
   readonly best: EvaluationReturns | null
 }
 
-/** Told of each evaluation, to keep the best replica; the next evaluation waits until it is done. */
+/** Called after each evaluation, for example to save the best replica. The next evaluation waits for it to finish. */
 export type EvaluationListener = (evaluated: EvaluatedReplica) => void | Promise<void>
 
 interface EvaluationsOptions extends PeerContext {
   readonly evaluator: ReplicaEvaluator
   readonly everySteps: number
-  /** Of the run and this peer: evaluations draw theirs from it. */
+  /** A seed specific to the run and this peer, from which each evaluation's seed is derived. */
   readonly seed: number
 }
 
 export class Evaluations {
   readonly #options: EvaluationsOptions
   readonly #listeners = new Set<EvaluationListener>()
-  /** The codes of warnings that were given: every evaluation would repeat them. */
+  /** The codes of warnings already emitted, which every evaluation would otherwise repeat. */
   readonly #warned = new Set<string>()
   #nextSteps: number
   #made = 0
@@ -54,7 +54,7 @@ export class Evaluations {
     return () => this.#listeners.delete(listener)
   }
 
-  /** Begins to watch the learner; the returned function ends it. */
+  /** Starts watching the learner's progress. The returned function stops watching. */
   watch(): () => void {
     const { learner } = this.#options
     const release = learner.onProgress((progress) => this.#consider(progress))
@@ -105,7 +105,7 @@ export class Evaluations {
   }
 }
 
-/** Numbers that JSON has none for are unknown. */
+/** Replaces non-finite returns with null, because JSON cannot represent them. */
 function finite({ deterministic, stochastic, episodes }: EvaluationReturns) {
   const known = (value: number | null) => (value !== null && Number.isFinite(value) ? value : null)
   return { deterministic: known(deterministic), stochastic: known(stochastic), episodes }

@@ -1,6 +1,6 @@
 /**
- * Keeps what a peer needs to go on after it ended in whatever way: checkpoints of its learner, and the addresses of others. What cannot be
- * written (a full disk) is told as a warning, does not end the run, and is tried again at the next turn.
+ * Saves what a peer needs to resume after any kind of exit: its learner's checkpoints, and other peers' addresses. A failed write, as on a
+ * full disk, is reported as a warning and retried at the next interval; it does not end the run.
  */
 
 import { hasTrials } from '../envs/trials/option.ts'
@@ -23,7 +23,7 @@ import type { EvaluatedReplica } from './evaluations.ts'
 import { ADDRESSES_PERIOD_MS } from './limits.ts'
 import type { PeerPorts, Run } from './run/run.ts'
 
-/** Of a checkpoint's arrays, which leaves 16 MiB for its header. */
+/** The largest total size of a checkpoint's arrays. It leaves 16 MiB for the header. */
 const MAX_STATE_BYTES = MAX_CHECKPOINT_BYTES - 16 * 1_048_576
 
 export interface KeeperOptions {
@@ -33,7 +33,7 @@ export interface KeeperOptions {
   readonly incarnation: number
   readonly addresses: () => readonly string[]
   readonly othersSteps?: () => StepsByPeer
-  /** The path of a stored file as a person reads it. */
+  /** The path of a stored file, for messages. */
   readonly pathOf: (name: string) => string
   readonly emit: (event: PeerEvent) => void
 }
@@ -44,10 +44,10 @@ export class Keeper {
   readonly #ending = new AbortController()
   #loop: Promise<void> | null = null
   #known = ''
-  /** Updates and steps behind the last checkpoint. */
+  /** The update and step counts of the last checkpoint. */
   #saved = { version: -1, steps: -1 }
   #turn: Promise<void> = Promise.resolve()
-  /** Is a last checkpoint due, and neither done nor said to be missing? */
+  /** True while a final checkpoint is due, and has been neither written nor reported as missing. */
   #owesLast = false
   #learnerFailed = false
   #replayFits = true
@@ -60,17 +60,17 @@ export class Keeper {
     })
   }
 
-  /** Saves at once and then in every period. */
+  /** Saves a checkpoint now, and then periodically. */
   start(): void {
     this.#loop ??= this.#run(this.#ending.signal)
   }
 
-  /** Saves now, after whatever is being saved; never rejects: what fails is told as a warning. */
+  /** Saves a checkpoint after any save in progress. It never rejects; a failure is reported as a warning. */
   checkpoint(): Promise<void> {
     return this.#checkpoint(false)
   }
 
-  /** Saves now where checkpoints hold a replay buffer: `end` has no time to copy a large one. */
+  /** Saves a checkpoint now if checkpoints include a replay buffer, because `end` does not have time to copy a large one. */
   async saveReplay(): Promise<void> {
     const { run, settings } = this.#options
     if (settings.checkpointReplay && run.learner.progress().statistics['replay/size'] && !this.#ending.signal.aborted)
@@ -82,7 +82,7 @@ export class Keeper {
     return this.#turn
   }
 
-  /** Keeps an evaluated replica where it is as good as every one before; never rejects. */
+  /** Saves an evaluated replica as the best policy, if it is at least as good as all earlier ones. Never rejects. */
   async evaluated({ replica, steps, best }: EvaluatedReplica): Promise<void> {
     if (best === null || !Number.isFinite(best.deterministic)) return
     try {
@@ -101,7 +101,7 @@ export class Keeper {
     return { facts, manifestBytes, state: replicaState(replica) }
   }
 
-  /** Ends what `start` began; `save`: with a last checkpoint. Nothing is written afterwards. */
+  /** Stops periodic saving, and writes a final checkpoint if `save` is true. Nothing is written afterwards. */
   async end(save: boolean): Promise<void> {
     this.#ending.abort()
     if (this.#loop === null) return
@@ -111,7 +111,7 @@ export class Keeper {
     this.#owesLast = false
   }
 
-  /** Called when `end` is not waited for any longer: warns where the last checkpoint is not written yet. */
+  /** Call when the caller stops waiting for `end`. Warns if the final checkpoint has not been written yet. */
   giveUp(): void {
     if (!this.#owesLast) return
     this.#owesLast = false
@@ -137,7 +137,7 @@ export class Keeper {
     }
   }
 
-  /** Where they changed since the last time; never rejects. */
+  /** Saves other peers' addresses if they have changed. Never rejects. */
   async #saveAddresses(): Promise<void> {
     const addresses = this.#options.addresses()
     const known = addresses.join(' ')
@@ -163,7 +163,7 @@ export class Keeper {
       const { version, steps } = facts
       // The state that a failed learner left behind may be older than the last checkpoint.
       if (steps < this.#saved.steps || (steps === this.#saved.steps && version === this.#saved.version)) return
-      // Before sealing, which takes the state's buffers to another thread.
+      // Read the returns before `sealTensors`, which transfers the state's buffers to another thread.
       const returns = isMostlyLuck(run.manifest) ? savedReturns(state) : null
       const bytes = await ports.workers.compute.sealTensors(checkpointFile({ facts, manifestBytes: run.manifestBytes, state }))
       const name = await this.#writer.write(bytes, facts, returns === null ? 0 : EQUAL_WITHIN_ERRORS * meanAndError(returns).error)
@@ -189,7 +189,10 @@ export class Keeper {
     return this.#state()
   }
 
-  /** A learner that is lost ends the run, which its owner tells. What fails while the peer leaves is followed by a last checkpoint, if one is due. */
+  /**
+   * Warns of a failed save, with two exceptions. A failed learner is reported by its owner, which ends the run. A save that fails during
+   * shutdown is followed by the final checkpoint, if one is due.
+   */
   #saveFailed(reason: string, isLast: boolean): void {
     if (isLast && this.#owesLast) {
       this.#owesLast = false
@@ -224,7 +227,10 @@ export class Keeper {
   }
 }
 
-/** Whether a hundred returns differ more by chance than by what was learned, so that the highest mean would pick an early checkpoint: games and trials. */
+/**
+ * True for games and meta-learning trials. Their 100-episode mean varies more by chance than by learning, so the highest mean would pick an
+ * early checkpoint.
+ */
 function isMostlyLuck(manifest: RunManifest): boolean {
   return manifest.environment?.players === 2 || hasTrials(manifest.environment?.options ?? {})
 }

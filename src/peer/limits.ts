@@ -1,16 +1,28 @@
-/** Limits of a peer as a whole: what it tells and observes: each with its unit and the reason for its value. */
+/** Limits of a peer's reporting, observing and stopping, each with its unit and the reason for its value. */
 
-/** Between two snapshots that an observer takes over: a dashboard stays live, and of a small model that is a few KiB a second. */
+/**
+ * Milliseconds between two snapshots that an observer downloads. That keeps a dashboard current, and costs a few KiB a second for a small
+ * model.
+ */
 export const OBSERVE_PERIOD_MS = 5_000
 
-/** An observer rests this many times as long as its last download took, so that it never fills a source peer's places or link. */
+/**
+ * An observer waits this many times as long as its last download took, so that it never monopolises a source peer's download slots or
+ * bandwidth.
+ */
 export const OBSERVE_REST = 10
 
-/** `stats` events. */
+/** Milliseconds between `stats` events. */
 export const STATS_PERIOD_MS = 2_000
 
-/** Milliseconds that the loops of a peer have to end once it stops: they do at once, unless one waits for the learner, and leaving has 1.5 s in all. */
+/**
+ * Milliseconds that a peer's loops get to finish when it stops. They finish immediately unless one is waiting for the learner, and the
+ * whole shutdown has 1.5 s.
+ */
 export const LOOPS_END_MS = 200
 
-/** Addresses of others are stored this often where they changed: a peer that is killed finds the swarm again by addresses that are at most this old. */
+/**
+ * Milliseconds between saves of other peers' addresses, if they have changed. A peer that is killed rejoins the swarm with addresses that
+ * are at most this old.
+ */
 export const ADDRESSES_PERIOD_MS = 2_000

@@ -1,10 +1,9 @@
 /**
- * Following a run without learning, whatever its strategy. Every OBSERVE_PERIOD_MS the observer takes over the snapshot of one peer that takes part,
- * chosen at random, as a joiner does: downloaded, verified, and compared with what the beacons of all others say. It publishes no parameters and
- * exchanges none, so it moves no other replica; to source peers it is a download now and then. Its beacons say that it observes, and peers that average
- * pass it over.
- *
- * What fails is counted, and the next peer is asked. While averaging pauses elsewhere, the replica only stays as old as it is.
+ * Follows a run without training, whatever its strategy. Every OBSERVE_PERIOD_MS, the observer copies the snapshot of a random training
+ * peer, as a joiner does: it downloads and verifies the snapshot, and compares it with the other peers' heartbeats. It never sends
+ * parameters, so it affects no other replica, and costs other peers only an occasional download. Its heartbeats mark it as an observer, so
+ * that others do not average with it.
+ * A failed download is counted, and the next peer is tried. If no peer can serve a snapshot, the observer keeps its current replica.
  */
 
 import { Sketcher } from '../average/sketch.ts'
@@ -20,7 +19,7 @@ import { OBSERVE_PERIOD_MS, OBSERVE_REST } from './limits.ts'
 import type { Author } from './membership/authors.ts'
 import type { PeerContext } from './membership/context.ts'
 
-/** What its `mix` events name as strategy. */
+/** The `strategy` reported in an observer's `mix` events. */
 const OBSERVING = 'observe'
 
 export class Observer {
@@ -37,7 +36,7 @@ export class Observer {
     return this.#counts
   }
 
-  /** Until the peer stops. */
+  /** Runs until the peer stops. */
   async run(): Promise<void> {
     const { clock, signal } = this.#context
     while (!signal.aborted) {
@@ -48,7 +47,7 @@ export class Observer {
     }
   }
 
-  /** Asks one peer after the other until a snapshot was taken over. */
+  /** Tries one peer after another until a snapshot has been adopted. */
   async #followOne(): Promise<void> {
     const { clock, signal, log } = this.#context
     const late = new GrapevineError('timeout', 'peer', 'It took too long.')
@@ -75,7 +74,7 @@ export class Observer {
       .map(({ author }) => author)
   }
 
-  /** Resolves with whether the snapshot was taken over; one that is far from the swarm is not. */
+  /** Returns whether the peer's snapshot was adopted. One that is far from the swarm is not. */
   async #take(author: Author, signal: AbortSignal): Promise<boolean> {
     const { run, clock, authors, snapshots } = this.#context
     const offer = await requestOffer(this.#context, author.id, maxBodyBytes(run), signal)

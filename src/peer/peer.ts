@@ -43,51 +43,63 @@ import { Training } from './training.ts'
 import { Turns } from './turns.ts'
 import type { Way, WayContext } from './way.ts'
 
-/** The ways of cooperating beside averaging. Each returns null in a run that does not use it. */
+/** The ways of cooperating besides parameter averaging. Each factory returns null in a run that does not use its way. */
 const WAYS: readonly ((context: WayContext) => Way | null)[] = [sharingOf, gradientsOf, roundsOf, searchOf]
 
 export interface PeerOptions {
   readonly incarnation: number
   readonly minPeriodMs: number
-  /** Absent: true. */
+  /** Whether this peer may average gradients. The default is true. */
   readonly averageGradients?: boolean | undefined
-  /** Number of peers beyond which `broadcast` rounds get proportionally longer, unless the manifest has one; absent: they never do. */
+  /**
+   * The number of peers above which `broadcast` rounds get proportionally longer, unless the manifest gives its own. If neither does,
+   * rounds never get longer.
+   */
   readonly stretch?: number
-  /** Addresses to keep trying: those of the join line and those stored earlier. */
+  /** Addresses to keep trying: those given to `join` and those stored earlier. */
   readonly knownAddresses: readonly string[]
   /** Other peers' steps, as stored earlier. */
   readonly knownSteps?: StepsByPeer
-  /** Its learner stops at a total of all peers' steps. */
+  /** True if the learner stops at a total number of steps across all peers. */
   readonly endsAtTotal?: boolean
-  /** Training holds until this many others are alive. */
+  /** Training does not start until this many other peers are alive. */
   readonly waitForPeers: number
-  /** false: it trusts only those that prove the secret of `credential`. */
+  /** Who is trusted without proof. If false, only peers that prove the secret in `credential` are trusted. */
   readonly trust?: Granted
   readonly credential?: OwnCredential
-  /** Quotas of authors per address hold for private and loopback addresses, too. */
+  /** Applies the quota of senders per IP address to private and loopback addresses too. */
   readonly strictQuotas?: boolean
-  /** Evaluation every so many environment steps of this peer, of the replicas of a learner with these settings; absent: none. */
+  /**
+   * Evaluates the policy every `everySteps` environment steps of this peer. `settings` are the learner's. If absent, there is no
+   * evaluation.
+   */
   readonly evaluation?: { readonly everySteps: number; readonly settings: LearnerSettings } | null
-  /** `own` (when absent): rounds come at their own pace. `driven`: only when `round` is called, for lock step. */
+  /**
+   * With `own` (the default), the peer schedules its rounds itself. With `driven`, a round happens only when `round` is called, for lock
+   * step.
+   */
   readonly pace?: 'own' | 'driven'
-  /** All peers that take part, this one included, sorted: one shared view for lock step. When absent: those that were heard to be alive. */
+  /**
+   * A shared, sorted list of all participating peers, including this one, for lock step. By default, the peer uses those that it knows to
+   * be alive.
+   */
   readonly view?: () => readonly PeerId[]
   /** Keeps the deltas of exchanges that never settle, so that `ledger` can be compared with the drift. */
   readonly keepDeltas?: boolean
-  /** Follows the swarm: takes over others' snapshots, and neither learns nor averages. */
+  /** If true, the peer only copies other peers' snapshots, and neither trains nor averages. */
   readonly observing?: boolean
-  /** The snapshot that was taken over when joining, and the beacons heard meanwhile. */
+  /** The snapshot that was adopted when joining, and the heartbeats received meanwhile. */
   readonly adopted?: Pick<Adopted, 'standing' | 'heard'> | null
-  /** Another peer that began later has the identity of this one, so that others do not hear this one any more. May be called again. */
+  /** Called if a process that started later uses this peer's identity, so that other peers ignore this one. It may be called repeatedly. */
   readonly onUsurped?: () => void
-  /** Learning begins or resumes (true), or is paused (false). */
+  /** Called with true when training starts or resumes, and with false when it is paused. */
   readonly onLearning?: (isLearning: boolean) => void
   readonly emit: (event: PeerEvent) => void
 }
 
 export class Peer {
   readonly run: Run
-  /** Averaging, and the other ways that its run uses. */
+  /** Parameter averaging, and the other ways of cooperating that the run uses. */
   readonly ways: readonly Way[]
   readonly swarmSteps: SwarmSteps
   readonly #context: PeerContext
@@ -103,7 +115,7 @@ export class Peer {
   readonly #refusalEvents = new Gcra(TOLD_REFUSALS)
   #loops: Promise<unknown>[] = []
   #releases: (() => void)[] = []
-  /** The learner is lost, and with it the run. */
+  /** True once the learner has failed permanently, which ends the run. */
   #learnerFailed = false
 
   constructor(run: Run, ports: PeerPorts, options: PeerOptions) {
@@ -143,7 +155,7 @@ export class Peer {
       credential: options.credential,
       epoch: () => this.#averaging.epoch,
       ownRounds: () => this.#averaging.count,
-      // A learner that has failed reports that itself.
+      // Errors from `begin` are ignored, because a failed learner reports its own failure.
       onAlive: () => {
         for (const way of this.ways) way.onAlive?.()
         this.#training.begin().catch(() => undefined)
@@ -220,13 +232,13 @@ export class Peer {
     this.#releases.push(compareLater(adopted.standing, this.run.initial, this.authors, this.#context.clock, emit))
   }
 
-  /** Idempotent; the learner and the network are stopped by their owner. */
+  /** Stops the peer. It is idempotent. The learner and the network must be stopped by their owner. */
   async stop(): Promise<void> {
     if (this.#stopping.signal.aborted) return
     await this.#membership.leave().catch(() => undefined)
     this.#stopping.abort()
     for (const release of this.#releases) release()
-    // A loop that waits for a learner in the middle of a long update ends with that learner.
+    // The wait is limited, because a loop that waits for a long update ends only when the learner is stopped.
     await within(this.#context.clock, LOOPS_END_MS, Promise.allSettled(this.#loops))
   }
 
@@ -251,8 +263,8 @@ export class Peer {
   }
 
   /**
-   * Exactly one round, now (with `pace: 'driven'` only): resolves when it is over, at once where the strategy has no rounds or no other peer is
-   * there; rejects when the round fails.
+   * Runs exactly one averaging round; this requires `pace: 'driven'`. Resolves when the round is over, or immediately if the strategy has
+   * no rounds or there is no other peer. Rejects if the round fails.
    */
   async round(options: RoundOptions = {}): Promise<void> {
     if (this.#options.pace !== 'driven') {
@@ -265,12 +277,12 @@ export class Peer {
     await this.#averaging.once(options)
   }
 
-  /** Its way of this class, for a caller that drives or inspects it. */
+  /** This peer's way of cooperating of the given class, for a caller that drives or inspects it. */
   way<Kind extends Way>(kind: new (...parameters: never[]) => Kind): Kind | undefined {
     return this.ways.find((way): way is Kind => way instanceof kind)
   }
 
-  /** How it cooperates at present, and why. */
+  /** How this peer currently cooperates, and why. */
   cooperation(): Cooperation {
     return chooseCooperation(
       this.run.cooperation,
@@ -278,12 +290,12 @@ export class Peer {
     )
   }
 
-  /** Exchanges that are not settled, or never were; empty with strategies that have none. */
+  /** The pairwise exchanges that are not yet settled, or never were. Empty if the strategy makes no exchanges. */
   ledger(): readonly LedgerEntry[] {
     return this.#averaging.ledger()
   }
 
-  /** Where push-sum's weight is; null with other strategies. */
+  /** The state of this peer's push-sum weight, or null with other strategies. */
   mass(): Mass | null {
     return this.#averaging.mass()
   }
@@ -296,7 +308,7 @@ export class Peer {
     return this.#context.trusted
   }
 
-  /** Others that learn and average. */
+  /** The number of other live peers that train and average. */
   get alive(): number {
     return this.authors.partnerCount
   }
@@ -314,7 +326,7 @@ export class Peer {
     return this.#training.paused
   }
 
-  /** Learning holds at the next update boundary; averaging goes on. */
+  /** Pauses training at the next update boundary. Averaging continues. */
   pause(): Promise<void> {
     return this.#training.pause()
   }
@@ -336,17 +348,17 @@ export class Peer {
     return this.#stats.swarm()
   }
 
-  /** Of this peer and the trusted ones; no two are equal. */
+  /** The unique display names of this peer and the trusted peers. */
   names(): ReadonlyMap<PeerId, string> {
     return this.#membership.names()
   }
 
   consensusDistance(): number | null {
-    // The members of a search are apart on purpose.
+    // The candidates of a search are meant to differ, so their distance is not reported.
     return this.run.manifest.search === undefined ? this.#membership.consensusDistance(this.way(GradientAveraging)?.mates()) : null
   }
 
-  /** Addresses worth dialling: those that authors announce, then those we were given. */
+  /** The addresses worth dialling: those that other peers announce, followed by those that this peer was given. */
   addressBook(): readonly string[] {
     return this.#membership.addressBook()
   }

@@ -1,4 +1,4 @@
-/** How learning goes, told every STATS_PERIOD_MS as the event `stats`. */
+/** Emits the `stats` event, with this peer's training progress, every STATS_PERIOD_MS. */
 import { infoMetrics } from '../envs/infos/metrics.ts'
 import type { SwarmTotals } from '../observe/events.ts'
 import { STATS_PERIOD_MS } from './limits.ts'
@@ -6,23 +6,23 @@ import type { PeerContext } from './membership/context.ts'
 import { roundedRate, swarmTotals } from './membership/totals.ts'
 
 interface StatsOptions extends PeerContext {
-  /** Others that learn and average. */
+  /** The number of other live peers that train and average. */
   readonly peers: () => number
   readonly consensusDistance: () => number | null
 }
 
 export class Stats {
   readonly #options: StatsOptions
-  /** When steps had last been made, as events saw it, how many there were then, and how many they were more than before, after which time. */
+  /** The last event at which the step count had risen: its time, the count, the increase (`made`), and the time that the increase took. */
   #last: { readonly atMs: number; readonly steps: number; readonly made: number; readonly tookMs: number } | null = null
-  /** Of the steps made last; null before there are two events. */
+  /** The rate of the most recent steps. Null until there have been two events. */
   stepsPerSecond: number | null = null
 
   constructor(options: StatsOptions) {
     this.#options = options
   }
 
-  /** Until the peer stops. */
+  /** Runs until the peer stops. */
   async run(): Promise<void> {
     const { clock, signal } = this.#options
     while (!signal.aborted) {
@@ -55,11 +55,15 @@ export class Stats {
     const { learner, authors, clock } = this.#options
     const { steps, totalSteps = 0 } = learner.progress()
     const heard = swarmTotals({ steps, stepsPerSecond: this.stepsPerSecond }, authors, clock.now())
-    // The total that ends the run also has the steps of peers that left before a resume, and those that a crashed peer's own counter lost.
+    // `totalSteps`, which ends the run, can be higher. It includes peers that left before a resume, and steps that a crashed peer's own
+    // counter lost.
     return { ...heard, steps: Math.max(heard.steps, totalSteps) }
   }
 
-  /** Where steps come seldom, and many at once, an event without new ones does not mean that nothing goes on. */
+  /**
+   * Updates the step rate. Steps can arrive rarely and in large batches, so an interval without new steps lowers the rate gradually instead
+   * of zeroing it.
+   */
   #measure(steps: number, atMs: number): void {
     const last = this.#last
     if (last === null) {

@@ -1,9 +1,12 @@
-/** When a peer learns: once enough others are alive, and not while it is paused; one that observes never does. Tells once that the task is solved. */
+/**
+ * Controls when a peer trains: once enough other peers are alive, and not while it is paused. An observer never trains. It also emits the
+ * `solved` event, once.
+ */
 import type { Progress } from '../ports/learner.ts'
 import type { PeerContext } from './membership/context.ts'
 
 interface TrainingOptions extends PeerContext {
-  /** Are as many others alive as training holds for? */
+  /** Whether enough other peers are alive for training to start. */
   readonly isReady: () => boolean
   readonly onLearning: ((isLearning: boolean) => void) | undefined
 }
@@ -17,7 +20,7 @@ export class Training {
 
   constructor(options: TrainingOptions) {
     this.#options = options
-    // One that goes on from a checkpoint has said so in an earlier life.
+    // A peer that resumes from a solved checkpoint already emitted `solved` before it stopped.
     this.#solvedReported = options.learner.progress().solved !== null
   }
 
@@ -25,14 +28,14 @@ export class Training {
     return this.#paused
   }
 
-  /** For the task to be solved, from now on; the returned function ends the watch. */
+  /** Starts watching for the task to be solved. The returned function stops watching. */
   watch(): () => void {
     const { learner, clock } = this.#options
     this.#startedAtMs = clock.now()
     return learner.onProgress((progress) => this.#onProgress(progress))
   }
 
-  /** Nothing happens where it is too early, or was done. */
+  /** Starts training, unless it has already started or may not start yet. */
   async begin(): Promise<void> {
     const { clock, observing, isReady } = this.#options
     if (observing || this.#begun || this.#paused || !isReady()) return
@@ -46,7 +49,7 @@ export class Training {
     return this.#options.learner.run()
   }
 
-  /** Learning holds at the next update boundary. */
+  /** Pauses training at the next update boundary. */
   async pause(): Promise<void> {
     this.#paused = true
     this.#options.onLearning?.(false)

@@ -1,26 +1,35 @@
-/** Gradient averaging and rounds with a common start both hold the learner to their pace. One has it at a time, and averaging mixes in between. */
+/**
+ * Gradient averaging and rounds with a common start both need to control the learner's pace. Only one of them controls it at a time, and
+ * parameter averaging is applied between their iterations.
+ */
 import type { PeerId } from '../ports/network.ts'
 import type { Beside } from './averaging/beside.ts'
 import type { PeerContext } from './membership/context.ts'
 
 export interface TurnTaker {
-  /** One iteration or round with other peers; false: there is none to take part in. */
+  /** Runs one iteration or round with other peers. Returns false if there is none to take part in. */
   once(): Promise<boolean>
-  /** The peers that hold the same parameters. */
+  /** The other peers that train in step with this one, and so have the same parameters. */
   mates(): readonly PeerId[]
-  /** Keeps a mix, to add it when its mates do. Absent: it is added at once. */
+  /**
+   * Keeps a delta from parameter averaging, so that all members can add it together. If this method is absent, the delta is added
+   * immediately.
+   */
   absorb?(delta: Float32Array): void
   /** Lets the learner train without waiting. */
   leave(): Promise<void>
 }
 
 export class Turns implements Beside {
-  /** Who has the learner. */
+  /** The way of cooperating that currently controls the learner, or null if none does. */
   holder: TurnTaker | null = null
   #last: Promise<unknown> = Promise.resolve()
   #ownSquares = 0
 
-  /** Takes the learner from whoever has it, unless `yields`. `taker` keeps it while `work` resolves with true. */
+  /**
+   * Gives `taker` control of the learner and runs `work`. If another holder has control, it is displaced, or with `yields` this returns
+   * false. `taker` keeps control if `work` resolves with true.
+   */
   take(taker: TurnTaker, work: () => Promise<boolean>, yields = false): Promise<boolean> {
     return this.#inTurn(async () => {
       if (this.holder !== null && this.holder !== taker) {
@@ -47,7 +56,7 @@ export class Turns implements Beside {
     return this.#inTurn(async () => (this.holder?.absorb === undefined ? add() : this.holder.absorb(delta)))
   }
 
-  /** The squared distance that this peer's own updates account for. */
+  /** Adds to the squared distance that this peer's own updates have covered. */
   moved(squares: number): void {
     this.#ownSquares += squares
   }
@@ -65,7 +74,10 @@ export class Turns implements Beside {
   }
 }
 
-/** Calls `once` again and again, with a `rest` after each in vain. Resolves as soon as the peer stops: the current iteration may take minutes. */
+/**
+ * Calls `taker.once` repeatedly, with a `rest` whenever it returns false. Resolves as soon as the peer stops, without waiting for the
+ * current iteration, which may take minutes.
+ */
 export async function takeTurns({ signal, onFailure }: PeerContext, taker: TurnTaker, rest: () => Promise<void>): Promise<void> {
   const loop = async () => {
     while (!signal.aborted) if (!(await taker.once().catch(onFailure))) await rest()

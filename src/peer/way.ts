@@ -8,30 +8,30 @@ import type { PeerContext } from './membership/context.ts'
 import type { Membership } from './membership/membership.ts'
 import type { Turns } from './turns.ts'
 
-/** Every other way runs beside averaging, and shares its view of the peers. */
+/** The context of a way of cooperating. Every way runs alongside parameter averaging, and shares its list of peers. */
 export interface WayContext extends PeerContext, Pick<Averaging, 'scaler' | 'view' | 'admits'> {
   readonly membership: Membership
   readonly turns: Turns
-  /** False: the user has turned gradient averaging off for this peer. */
+  /** False if the user has turned off gradient averaging for this peer. */
   readonly averagesGradients: boolean
   /** The least time between two averaging rounds. */
   readonly minPeriodMs: number
-  /** Lock step: `run` is not called, and the simulator makes each exchange. */
+  /** True in lock step, where `run` is not called and the simulator triggers each exchange. */
   readonly driven: boolean
 }
 
 export interface Way {
-  /** Answers other peers from now on. */
+  /** Starts serving other peers' requests. */
   start?(): void
   /** Works at its own pace until the peer stops. */
   run?(): Promise<void>
-  /** Learning begins when this resolves. `source`: the peer whose weights this one copied. */
+  /** Training begins when this resolves. `source` is the peer whose weights this one copied. */
   arrive?(source: PeerId | undefined): Promise<void>
-  /** Another peer has become alive. */
+  /** Called when another peer becomes alive. */
   onAlive?(): void
-  /** What `chooseCooperation` needs to say whether this peer takes part at present. */
+  /** The facts that `chooseCooperation` needs to decide whether this peer currently uses this way. */
   facts?(): Facts
   counters?(): Readonly<Record<string, number>>
-  /** Its fields of the peer's status. */
+  /** The fields that this way adds to the peer's status. */
   status?(): Partial<PeerStatus>
 }

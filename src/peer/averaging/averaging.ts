@@ -1,7 +1,7 @@
 /**
- * The averaging of one peer: the strategy that the manifest names, its rounds, the frames that pass between peers, and what the rounds need to know
- * of other peers: which of them take part, which one is the partner, how far one may move this replica, how fast to learn in their company.
- * Before `start`, and with a strategy that has no rounds, nothing happens.
+ * One peer's parameter averaging. It runs the rounds of the manifest's strategy, and connects the parts that they need: encoding and
+ * validating parameter frames, choosing partners, clipping, and scaling the learning rate with the number of peers. Nothing happens before
+ * `start`, or if the strategy has no rounds.
  */
 import { type CodecModel, codecNamed, payloadBytes } from '../../average/codecs.ts'
 import { robustRule } from '../../average/combine.ts'
@@ -33,16 +33,18 @@ import type { RoundOptions, RunningStrategy } from './strategies/strategy.ts'
 
 interface AveragingOptions extends PeerContext, Pick<GateOptions, 'strictQuotas' | 'driven' | 'onHeard'> {
   readonly minPeriodMs: number
-  /** Of `broadcast`, where the manifest has none. */
+  /** The number of peers above which `broadcast` rounds get longer. It applies if the manifest gives none. */
   readonly stretch: number | undefined
   readonly keepDeltas: boolean
-  /** Does it use only its own rollouts for now, in a run that leaves that to each peer? */
+  /** Whether this peer currently uses only its own rollouts, in a run where each peer decides whether to share them. */
   readonly collectsAlone: () => boolean
-  /** Its rounds with a common start; null: it makes none. */
+  /** This peer's synchronous cooperation (gradient averaging or rounds with a common start), or null if the run has none. */
   readonly beside: () => Beside | null
-  /** A partner did not answer, or could not be connected to. */
+  /** Called when a partner does not respond or cannot be connected to. */
   readonly onUnreached: (peer: PeerId) => void
-  /** All peers that take part, this one included, sorted; when absent: those that are reached without a relay. */
+  /**
+   * The sorted ids of all participating peers, including this one. By default these are the live peers that are reachable without a relay.
+   */
   readonly view?: (() => readonly PeerId[]) | undefined
 }
 
@@ -56,7 +58,7 @@ export class Averaging {
   readonly #gate: Gate
   #strategy: RunningStrategy | null = null
   #rounds: Rounds | null = null
-  /** The same array until the partners change, so that what a rule drew from it is drawn once. */
+  /** The cached peer list. The array stays the same until the peers change, so that partner rules can cache their results by it. */
   #view: { readonly changes: number; readonly ids: readonly PeerId[] } | null = null
 
   constructor(options: AveragingOptions) {
@@ -91,7 +93,7 @@ export class Averaging {
     })
   }
 
-  /** Subscribes and serves as the strategy needs. */
+  /** Subscribes to the topics and serves the protocols that the strategy needs. */
   start(): void {
     if (this.#options.observing) return
     const { run, network, authors, keepDeltas, driven, refuse, onFailure, beside, collectsAlone } = this.#options
@@ -140,17 +142,17 @@ export class Averaging {
     })
   }
 
-  /** `parameters`: those before the first own update. */
+  /** Records the parameters before this peer's first update. */
   begin(parameters: Float32Array): void {
     this.#context.moves.begin(parameters)
   }
 
-  /** Rounds at their own pace until the peer stops. */
+  /** Runs rounds periodically until the peer stops. */
   run(): Promise<void> {
     return this.#rounds?.run(this.#options.signal) ?? Promise.resolve()
   }
 
-  /** One round, after those under way; rejects when it fails. */
+  /** Runs one round, after any that are in progress. Rejects if the round fails. */
   once(options: RoundOptions): Promise<void> {
     return this.#rounds?.once(options) ?? Promise.resolve()
   }
@@ -159,12 +161,12 @@ export class Averaging {
     return this.#rounds?.epoch ?? 0
   }
 
-  /** Own rounds so far. */
+  /** The number of rounds that this peer has made. */
   get count(): number {
     return this.#rounds?.count ?? 0
   }
 
-  /** Frames of its own so far. */
+  /** The number of parameter frames that this peer has created. */
   get sequence(): number {
     return this.#frames.sequence
   }
@@ -179,22 +181,22 @@ export class Averaging {
     }
   }
 
-  /** May what this author sends be used? */
+  /** Whether data from this peer may be used, given the quota of senders per IP address. */
   admits(id: PeerId): boolean {
     return this.#gate.admits(id)
   }
 
-  /** Exchanges that are not settled, or never were; empty with strategies that have none. */
+  /** The pairwise exchanges that are not yet settled, or never were. Empty if the strategy makes no exchanges. */
   ledger(): readonly LedgerEntry[] {
     return this.#strategy?.ledger?.() ?? []
   }
 
-  /** Where push-sum's weight is; null with other strategies. */
+  /** The state of this peer's push-sum weight, or null with other strategies. */
   mass(): Mass | null {
     return this.#strategy?.mass?.() ?? null
   }
 
-  /** All peers that take part and are there, this one included, sorted. */
+  /** The sorted ids of all live, participating peers, including this one. */
   view(): readonly PeerId[] {
     const { view, authors, network } = this.#options
     if (view !== undefined) return view()
@@ -203,7 +205,10 @@ export class Averaging {
     return relayed.size === 0 ? this.#view.ids : this.#view.ids.filter((id) => !relayed.has(id))
   }
 
-  /** null where frames are too large to be looked at as a whole here, or carry other coordinates every time. */
+  /**
+   * Creates the detector of slow peers. Returns null if frames are too large to sketch on this thread, or contain different coordinates in
+   * each round.
+   */
   #laggards(): Laggards | null {
     const { run, random, codec, frameBytes } = this.#context
     if (frameBytes > MAX_GOSSIP_FRAME_BYTES || codec.coordinates(run.parameterCount) !== null) return null

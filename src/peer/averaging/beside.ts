@@ -1,25 +1,30 @@
 /**
- * Ordinary averaging beside peer/gradients and peer/rounds. A peer does not average with its mates, who hold its parameters already. With
- * all others it does, between two rounds, so that what they bring is part of the start and is never multiplied by the step factor.
+ * Parameter averaging alongside synchronous cooperation (peer/gradients and peer/rounds). A peer does not average with the other members of
+ * its synchronous group ("mates"), which already have the same parameters. It averages with outside peers between two synchronous rounds,
+ * so their contribution becomes part of the next round's start and is never multiplied by the step factor.
  *
- * The common step moves a replica further than its own updates do, which widens the radius that the clip learns, and mates are missing from the
- * crowd that others are measured by. So a mix is bounded again here, as if the mates were averaged with and all had moved by their own updates only.
+ * Synchronous steps weaken clipping in two ways. They move a replica further than its own updates do, which widens the clip radius, and the
+ * other members are missing from the outlier comparison. So each averaging step is bounded again here, as if the members took part in it
+ * and each had moved only by its own updates.
  */
 import { CLIP_FACTOR } from '../../average/limits.ts'
 import { clipFactor, crowdFactor } from '../../average/robust.ts'
 import type { PeerId } from '../../ports/network.ts'
 
-/** What averaging needs to know of the rounds. */
+/** What parameter averaging needs from the synchronous cooperation that runs alongside it. */
 export interface Beside {
-  /** The other peers that this one is in rounds with. */
+  /** The other members of this peer's synchronous group. */
   mates(): readonly PeerId[]
-  /** When no round is under way, calls `add`, or keeps `delta` for all mates to add. */
+  /** Waits until no synchronous round is in progress. It then either calls `add`, or keeps `delta` for all members to add together. */
   mix(delta: Float32Array, add: () => Promise<void>): Promise<void>
-  /** How far the own updates of rounds have led since the last call. */
+  /** The distance that this peer's own updates covered in synchronous rounds since the last call. */
   takeOwnMove(): number
 }
 
-/** Norm of a mix at most, with outsiders whose differences have these `norms`, beside so many `mates`. `ownMove`: by own updates in a period. */
+/**
+ * The largest allowed norm of an averaging step with outside peers whose differences have these `norms`. `mates` is the number of other
+ * group members, and `ownMove` is the distance that this peer's own updates cover in one period.
+ */
 export function mostBeside(norms: readonly number[], mates: number, ownMove: number): number {
   const crowd = Array.from({ length: mates }, () => ownMove)
   const bounded = (norm: number) => norm * Math.min(clipFactor(norm, CLIP_FACTOR * ownMove), crowdFactor(norm, crowd, ownMove))

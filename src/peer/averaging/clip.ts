@@ -1,8 +1,8 @@
 /**
- * Self-centred clipping: how far the snapshots of others may move this peer. Whatever mixes asks for factors, then tells what was mixed. One instance
- * serves everything that mixes in a peer, because the radius is learned from how far the peer moves by itself between any two mixes
- * (average/robust.ts). Where a codec sends a share of the coordinates the radius is the same: each of them drifts apart for as many rounds more
- * until its turn comes.
+ * Self-centred clipping limits how far other peers' snapshots can move this peer (average/robust.ts). A caller first asks for clip factors,
+ * and then reports what it averaged. A peer has one instance for all its averaging, because the radius is learned from how far its own
+ * updates move it between any two averaging steps (mixes). The radius is the same if a codec sends only a fraction of the coordinates,
+ * because each coordinate then drifts for proportionally more rounds before it is sent.
  */
 import { CROWD_LEAST, FAR_AUTHORS, FAR_FACTOR, FAR_LEAST_OTHERS, FAR_MAJORITY, FAR_STRIKES } from '../../average/limits.ts'
 import {
@@ -21,28 +21,31 @@ import type { Laggards } from './laggards.ts'
 
 export interface Difference {
   readonly author: PeerId
-  /** Euclidean norm of Q(theirs) - Q(mine), both of the moment when theirs came. */
+  /** The Euclidean norm of theirs - mine, both decoded, as of the moment when their snapshot arrived. */
   readonly norm: number
-  /** Q(theirs) [n] as it came, where it is at hand. */
+  /** The sender's decoded parameters [n] as they arrived, if they are available. */
   readonly theirs?: Float32Array
 }
 
-/** What a difference is taken from. */
+/** This peer's side of a difference. */
 export interface Standpoint {
-  /** How far our own updates moved us since the last mix; null: not known. */
+  /** How far this peer's own updates moved it since the last averaging step, or null if that is unknown. */
   readonly moved: number | null
-  /** Q(mine) [n]. */
+  /** This peer's parameters [n], after encoding and decoding. */
   readonly mine: Float32Array
 }
 
 export interface Clip {
-  /** In [0, 1] for each: what the difference is multiplied by. */
+  /** The factor in [0, 1] by which each difference is to be multiplied. */
   factors(own: Standpoint, differences: readonly Difference[]): readonly number[]
-  /** To be called after each mix by these factors, and after a round in which nothing more was mixed. `within`: the round is not over yet. */
+  /**
+   * Call after each averaging step with the factors that were used, and at the end of a round that had nothing left to average. `within` is
+   * true if the round is not over yet.
+   */
   mixed(own: Standpoint, differences: readonly Difference[], factors: readonly number[], within?: boolean): void
 }
 
-/** Every peer is trusted. A difference that is not finite still counts for nothing. */
+/** No clipping, for when every peer is trusted. A non-finite difference still gets the factor 0. */
 export const NO_CLIP: Clip = {
   factors: (_own, differences) => differences.map(({ norm }) => (Number.isFinite(norm) ? 1 : 0)),
   mixed: () => undefined,
@@ -50,28 +53,30 @@ export const NO_CLIP: Clip = {
 
 export class SelfCentredClip implements Clip {
   #state: ClipState = NEW_CLIP_STATE
-  /** By author, the longest ago mixed first. */
+  /** Each sender's latest clip factor, least recently averaged first. */
   readonly #lastFactors = new Map<PeerId, number>()
-  /** By author. */
+  /** The norm of each sender's latest difference. */
   readonly #lastNorms = new Map<PeerId, number>()
-  /** By author, in how many more mixes it was far than it was not; above 0. */
+  /**
+   * For each sender, the number of averaging steps in which it was far, minus those in which it was not. Only positive counts are stored.
+   */
   readonly #strikes = new Map<PeerId, number>()
   readonly #onFar: (author: PeerId) => void
   readonly #laggards: Laggards | null
-  /** Differences shortened so far. */
+  /** The number of differences that have been clipped. */
   clipped = 0
 
   /**
-   * `onFar` is told of an author that stood far from this peer, while most others were near, in FAR_STRIKES more mixes than it did not: honest
-   * peers are far now and then. After a partition heals most authors are far, and it is told of none. With `laggards`, authors that only lag are
-   * left out as well.
+   * `onFar` is called for a sender that reaches FAR_STRIKES. A strike is an averaging step in which the sender was far from this peer while
+   * most others were near; a step in which it was not far removes one, because honest peers are far occasionally. After a partition heals
+   * most senders are far, so none is reported. With `laggards`, senders that are merely slow are not reported either.
    */
   constructor(onFar: (author: PeerId) => void = () => undefined, laggards: Laggards | null = null) {
     this.#onFar = onFar
     this.#laggards = laggards
   }
 
-  /** Infinite until our own updates moved us once. */
+  /** The clip radius. It is infinite until this peer's own updates have moved it. */
   get radius(): number {
     return clipRadius(this.#state)
   }
@@ -87,7 +92,8 @@ export class SelfCentredClip implements Clip {
   mixed(own: Standpoint, differences: readonly Difference[], factors: readonly number[], within = false): void {
     const authors = differences.map(({ author }) => author)
     this.clipped += factors.filter((factor) => factor < 1).length
-    // In an exchange the partner may have asked for a smaller factor, which does not tell how far it is.
+    // Judge senders by our own factors. In a pairwise exchange the partner may have asked for a smaller one, which says nothing about how
+    // far it is.
     const asked = this.factors(own, differences)
     const state = this.#after(own)
     const reach = farReach(
@@ -104,7 +110,10 @@ export class SelfCentredClip implements Clip {
     this.#judge(differences, asked)
   }
 
-  /** How far others than this author are from us: in this mix, and, where those are too few for a crowd, the rest when they were mixed last. */
+  /**
+   * The norms of the other senders' differences in this averaging step. If they are too few for an outlier test, the latest norms of
+   * earlier senders are added.
+   */
   #others(author: PeerId, differences: readonly Difference[]): readonly number[] {
     const here = new Map(differences.map((other) => [other.author, other.norm]))
     const norms: number[] = []

@@ -1,10 +1,10 @@
 /**
- * How far this swarm's replicas are apart, as one peer sees it just before its mixes, and what it makes of that: the period of its rounds with
- * `--period auto`, and a warning where learning is known to suffer.
+ * Estimates how far the swarm's replicas are apart (the consensus distance) from the differences that this peer is about to average. The
+ * estimate controls the averaging period under `--period auto`, and triggers a warning at the level where learning is known to suffer.
  *
- * Two replicas drawn from a swarm of N are apart by root (2 N / (N - 1)) of the consensus distance. Beacons' sketches estimate it as well, but
- * they are seconds old, and replicas that go on learning travel meanwhile; what is about to be mixed is fresh. The median over authors keeps a
- * few liars from moving the estimate.
+ * Two replicas from a swarm of N are sqrt(2 N / (N - 1)) times the consensus distance apart. The sketches in heartbeats give an estimate
+ * too, but they are seconds old, whereas these differences are fresh. Taking the median over senders keeps a few dishonest peers from
+ * distorting the estimate.
  */
 
 import { BEARABLE_MOVES, CONSENSUS_MEMORY_MIXES, OTHER_CONSENSUS_LEVELS } from '../../average/limits.ts'
@@ -15,14 +15,14 @@ import type { ConsensusLevels } from '../../ports/learner.ts'
 import { flag } from '../../util/advice.ts'
 
 export interface ConsensusOptions {
-  /** null: nobody knows the algorithm, and the dangerous level follows from how far this peer moves by itself. */
+  /** Null if the algorithm is unknown. The danger level is then derived from how far this peer's own updates move it. */
   readonly levels: ConsensusLevels | null
-  /** Updates between rounds at first, and always where there is no target. */
+  /** The initial number of updates between rounds. It stays fixed if `target` is null. */
   readonly period: number
-  /** Relative consensus distance to keep; null: the period stays. */
+  /** The relative consensus distance to aim for, or null for a fixed period. */
   readonly target: number | null
   readonly bounds: PeriodBounds
-  /** Told once each time the dangerous level is crossed. */
+  /** Called once each time the distance rises above the danger level. */
   readonly onDanger: (relative: number) => void
 }
 
@@ -30,7 +30,10 @@ export class Consensus {
   readonly #options: ConsensusOptions
   #squared: number | null = null
   #mixes = 0
-  /** Of the own updates between two mixes, over the norm of the own parameters, smoothed like the distance; null before the first. */
+  /**
+   * The distance that this peer's own updates cover between two averaging steps, relative to its parameters' norm and smoothed. Null until
+   * it is measured.
+   */
   #moved: number | null = null
   #moves = 0
   #period: number
@@ -41,30 +44,33 @@ export class Consensus {
     this.#period = options.period
   }
 
-  /** Whole updates between rounds. */
+  /** The number of updates between rounds, rounded to an integer. */
   get period(): number {
     return Math.round(this.#period)
   }
 
-  /** Relative consensus distance, smoothed over CONSENSUS_MEMORY_MIXES mixes; null before the first. */
+  /** The relative consensus distance, smoothed over CONSENSUS_MEMORY_MIXES averaging steps. Null before the first step. */
   get relative(): number | null {
     return this.#squared === null ? null : Math.sqrt(this.#squared)
   }
 
-  /** Whether replicas are no farther apart than learning bears, as far as is known. */
+  /** True unless the replicas are known to be far enough apart to harm learning. */
   get together(): boolean {
     return !this.#inDanger
   }
 
-  /** Before a mix: how far own updates moved this peer since the last one, over the norm of its parameters. */
+  /** Records how far this peer's own updates moved it since the last averaging step, relative to its parameters' norm. */
   moved(relative: number): void {
-    // In the middle of a rollout it stands still, which says nothing.
+    // A peer does not move while it collects a rollout, so a distance of 0 carries no information.
     if (!(relative > 0) || !Number.isFinite(relative)) return
     this.#moves++
     this.#moved = smoothed(this.#moved, relative, this.#moves)
   }
 
-  /** One mix: each author's distance from us over the norm of our own parameters, of a swarm of `peers`, this one included. */
+  /**
+   * Records one averaging step. `distances` are the senders' distances from this peer, relative to its parameters' norm. `peers` is the
+   * swarm's size, including this peer.
+   */
   mixed(distances: readonly number[], peers: number): void {
     const seen = distances.filter(Number.isFinite)
     if (seen.length === 0 || peers < 2) return
@@ -77,7 +83,7 @@ export class Consensus {
 
   #control(): void {
     const { target, bounds } = this.#options
-    // A new period shows only in the mixes that follow it.
+    // Wait several averaging steps between adjustments, because a new period takes that long to show in the estimate.
     if (target === null || this.#mixes % CONSENSUS_MEMORY_MIXES !== 0) return
     this.#period = nextPeriod(this.#period, this.relative!, target, bounds)
   }
@@ -86,7 +92,7 @@ export class Consensus {
     const { levels, onDanger } = this.#options
     const relative = this.relative!
     const danger = levels?.danger ?? Math.max(OTHER_CONSENSUS_LEVELS.target, BEARABLE_MOVES * (this.#moved ?? Number.POSITIVE_INFINITY))
-    // Of a peer that has just come, or of the first that it hears, a single mix says little.
+    // The first few estimates are unreliable, because either this peer or its partner has only just joined.
     if (this.#mixes < CONSENSUS_MEMORY_MIXES) return
     if (relative > danger && !this.#inDanger) {
       this.#inDanger = true
@@ -95,15 +101,18 @@ export class Consensus {
   }
 }
 
-/** At first the mean of what there is. `count`: values so far, with this one. */
+/** An exponential moving average that starts as a plain mean. `count` is the number of values so far, including `value`. */
 function smoothed(before: number | null, value: number, count: number): number {
   return before === null ? value : before + (value - before) / Math.min(count, CONSENSUS_MEMORY_MIXES)
 }
 
-/** Share of the dangerous level below which the danger is over: noise around the level does not warn again and again. */
+/**
+ * The warning is re-armed once the distance falls below this fraction of the danger level, so that noise around the level does not repeat
+ * it.
+ */
 const DANGER_OVER = 0.5
 
-/** What a person should hear of replicas that drift apart. `relative`: how far, as a share of their size. */
+/** The warning that replicas are drifting apart. `relative` is their distance as a fraction of their norm. */
 export function farApart(relative: number): PeerEvent {
   const message = `The swarm's replicas are ${relative.toFixed(2)} of their size apart, farther than learning is known to bear: averaging more often (${flag('period')}, or ${flag('period', 'auto')}) would help.`
   return { event: 'warning', code: 'far_apart', message }

@@ -1,11 +1,12 @@
 /**
- * Tells authors that lag from authors that lie, among those whose replicas are far from this peer's. An honest peer that learns many times slower is
- * heard seldom, and its replica is near a place where this peer's own replica was some time ago; from mix to mix it moves on along that way, or
- * comes nearer. Replicas with turned signs, steps backwards or huge values lie beside the way and stay as far, and a replayed one does not move.
- * A peer that lies this rarely can move a replica no further than an honest one.
+ * Tells slow peers from dishonest ones, among the senders whose replicas are far from this peer's. An honest peer that trains many times
+ * slower sends rarely, and its replica is near a point that this peer's replica passed earlier. Over successive averaging steps (mixes) it
+ * advances along that trajectory, or comes closer. A replica with flipped signs, reversed steps or huge values lies off the trajectory and
+ * stays far, and a replayed one does not move. A peer that lies this rarely can move a replica no further than an honest one.
  *
- * The way is kept as sketches of earlier replicas, the denser the younger they are. Their key must be secret: a peer that knew it could make a
- * replica that looks near the way and is not. To lag excuses from distrust and from nothing else: the difference is shortened as before.
+ * The trajectory is stored as sketches of this peer's earlier replicas, more densely for recent ones. The sketch key must be secret, or a
+ * peer could forge a replica that only appears to be near the trajectory. Being slow only spares a sender the loss of trust: its difference
+ * is still clipped.
  */
 import { squaredDistance } from '../../average/distance.ts'
 import { FAR_AUTHORS, LATE_MIXES, LATE_PACE, LATE_WAY, MAX_PLACE_STRIDE, NEARER, PLACE_DENSITY } from '../../average/limits.ts'
@@ -13,16 +14,17 @@ import type { PeerId } from '../../ports/network.ts'
 import { setLatest } from '../../util/latest.ts'
 
 interface Waypoint {
-  /** Of the mix, from 1. */
+  /** The number of the averaging step, starting at 1. */
   readonly mix: number
   readonly sketch: Float32Array
-  /** Norm of a difference beyond which its author was far there. */
+  /** The distance beyond which a sender counted as far at that averaging step. */
   readonly reach: number
 }
 
 /**
- * An author was found far at own mix `mix`: by `norm`, nearest to where this peer was at mix `place` (null: near no such place), in the `frames`th of
- * the mixes that the author took part in.
+ * A record that a sender was far, by the distance `norm`, at this peer's averaging step `mix`. `place` is the earlier step at which this
+ * peer was nearest to the sender's replica, or null if it was never near. `frames` counts the averaging steps that the sender has taken
+ * part in.
  */
 interface Sighting {
   readonly mix: number
@@ -31,42 +33,45 @@ interface Sighting {
   readonly frames: number
 }
 
-/** What the first sighting is compared with. */
+/** The baseline for a sender's first sighting. */
 const START: Sighting = { mix: 0, place: 0, norm: 0, frames: 0 }
 
 export class Laggards {
   readonly #sketch: (parameters: Float32Array) => Float32Array
-  /** The oldest first. */
+  /** This peer's past trajectory, oldest point first. */
   #way: readonly Waypoint[] = []
   #mixes = 0
-  /** By author, the longest ago mixed first. */
+  /** The number of averaging steps that each sender has taken part in, least recently averaged sender first. */
   readonly #frames = new Map<PeerId, number>()
-  /** By author, the longest ago seen first: what the next sighting is compared with, and what later ones will be. */
+  /** For each sender, least recently seen first: the sighting that new ones are compared with, and the one that will replace it. */
   readonly #sightings = new Map<PeerId, { readonly reference: Sighting; readonly next: Sighting }>()
 
-  /** `sketch` keeps distances, by a key that no other peer knows. */
+  /** `sketch` must approximately preserve distances, and use a key that no other peer knows. */
   constructor(sketch: (parameters: Float32Array) => Float32Array) {
     this.#sketch = sketch
   }
 
-  /** The own mixes whose places are kept, the oldest first. */
+  /** The averaging steps whose trajectory points are kept, oldest first. */
   get kept(): readonly number[] {
     return this.#way.map(({ mix }) => mix)
   }
 
-  /** At this mix the own replica is `mine`. With an infinite reach no author is far from here, so the place is not kept. */
+  /**
+   * Records this peer's replica `mine` at a new averaging step. If `reach` is infinite, no sender could count as far, so the point is not
+   * kept.
+   */
   stood(mine: Float32Array, reach: number): void {
     const mix = ++this.#mixes
     const here = Number.isFinite(reach) ? [{ mix, sketch: this.#sketch(mine), reach }] : []
     this.#way = [...this.#way.filter((place) => mix - place.mix < PLACE_DENSITY * strideOf(place.mix)), ...here]
   }
 
-  /** Snapshots of these authors are mixed now. */
+  /** Records that these senders took part in the current averaging step. */
   heard(authors: readonly PeerId[]): void {
     for (const author of authors) setLatest(this.#frames, author, (this.#frames.get(author) ?? 0) + 1, FAR_AUTHORS)
   }
 
-  /** Whether an author of this mix, whose replica is far from ours by `norm`, only lags. */
+  /** Whether a sender in the current averaging step, whose replica is `norm` away from ours, is merely slow. */
   isLate(author: PeerId, theirs: Float32Array, norm: number): boolean {
     const now: Sighting = { mix: this.#mixes, place: this.#nearest(theirs, norm), norm, frames: this.#frames.get(author) ?? 0 }
     const { reference, next } = this.#sightings.get(author) ?? { reference: START, next: START }
@@ -75,7 +80,10 @@ export class Laggards {
     return comesNearer(now, next) || movesOn(now, isOld ? next : reference)
   }
 
-  /** The mix at which this peer was nearest to `theirs`: nearer than it is now, and so near that `theirs` would not have been far; null: none. */
+  /**
+   * The past averaging step at which this peer was nearest to `theirs`. It must have been nearer than now, and near enough for `theirs` not
+   * to count as far. Null if there is no such step.
+   */
   #nearest(theirs: Float32Array, norm: number): number | null {
     const sketch = this.#sketch(theirs)
     let least = norm

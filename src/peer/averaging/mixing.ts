@@ -1,5 +1,6 @@
 /**
- * Applying what was received: the delta to the replica, the authors' normalisers beside our own, and one `mix` event for each author.
+ * Applies one averaging step (a "mix"): adds the delta to the replica, merges the senders' normaliser statistics, and emits one `mix` event
+ * per sender.
  */
 import { sumOfSquares } from '../../average/distance.ts'
 import type { MixedMoments } from '../../average/moments.ts'
@@ -16,22 +17,22 @@ import { MAX_NORMALISER_AUTHORS, MOMENT_REACH, NORMALISER_AGE_MS } from './limit
 import type { FrameContext, OwnFrame } from './own-frames.ts'
 import type { Scaler } from './scaler.ts'
 
-/** One author's share in a mix. */
+/** One sender's part in an averaging step. */
 export interface Mixed {
   readonly author: Author
   readonly normalisers: readonly Normaliser[]
-  /** Updates behind what was mixed, as its frame says. */
+  /** The number of updates that produced the sender's parameters, according to its frame. */
   readonly version: number
-  /** Norm of the difference over that of the own parameters. */
+  /** The norm of the difference, divided by the norm of this peer's parameters. */
   readonly distance: number | null
-  /** Of the frame. */
+  /** The size of the sender's frame. */
   readonly bytes: number
   readonly receivedAtMs: number
-  /** Of the optimiser, with the weight of its parameters; absent: none travel. */
+  /** The sender's optimiser moments, with the same weight as its parameters. Absent if the run does not send them. */
   readonly moments?: MixedMoments
 }
 
-/** The moments of a frame as they are mixed. `draw`: its round; `weight`: of its parameters. */
+/** Prepares a frame's optimiser moments for averaging. `draw` is the frame's round, and `weight` is the weight of its parameters. */
 export function weighted(moments: Moments | null, draw: number, weight: number): Pick<Mixed, 'moments'> {
   return moments === null ? {} : { moments: { ...moments, draw, weight } }
 }
@@ -39,7 +40,7 @@ export function weighted(moments: Moments | null, draw: number, weight: number):
 interface MixingOptions extends FrameContext {
   readonly consensus: Consensus
   readonly scaler: Scaler
-  /** Peers of the swarm, this one included. */
+  /** The number of peers in the swarm, including this one. */
   readonly peers: () => number
   readonly beside: () => Beside | null
 }
@@ -47,7 +48,7 @@ interface MixingOptions extends FrameContext {
 export class Mixing {
   readonly #options: MixingOptions
   #velocity: Float32Array | null = null
-  /** How far own updates in rounds with a common start led in the last period that had any. */
+  /** The distance that this peer's own updates covered in synchronous rounds, during the last averaging period that had any. */
   #ownMove = 0
 
   constructor(options: MixingOptions) {
@@ -58,7 +59,7 @@ export class Mixing {
     this.#ownMove = this.#options.beside()?.takeOwnMove() || this.#ownMove
   }
 
-  /** `frame`: what the delta was made of. `within`: the round is not over yet. */
+  /** `frame` is this peer's snapshot from which `delta` was computed. `within` is true if the round is not over yet. */
   async apply(delta: Float32Array, frame: OwnFrame, mixed: readonly Mixed[], within = false): Promise<void> {
     const { learner, moves, consensus, scaler, peers, run } = this.#options
     const own = frame.snapshot
@@ -74,7 +75,7 @@ export class Mixing {
       mixed.flatMap(({ distance }) => distance ?? []),
       peers(),
     )
-    // Mates agree on their normalisers in every round.
+    // The members of a synchronous group agree on their normalisers in every iteration, so outside statistics are not merged into them.
     if (mates === 0 && !beside?.mates().length) await this.#mergeNormalisers(own.ownNormalisers, mixed)
     await scaler.mixed(
       mixed.map(({ author }) => author.id),
@@ -83,7 +84,7 @@ export class Mixing {
     for (const one of mixed) tellMixed(one, run.manifest.averaging.strategy, this.#options)
   }
 
-  /** undefined: no moments travel, or none came with this mix. */
+  /** The change to the optimiser's moments. Undefined if the run does not send moments, or none arrived for this averaging step. */
   async #momentMix({ moments: own }: TakenSnapshot, mixed: readonly Mixed[]): Promise<MomentMix | undefined> {
     const others = mixed.flatMap(({ moments }) => moments ?? [])
     if (own === undefined || others.length === 0) return undefined
@@ -94,7 +95,7 @@ export class Mixing {
     return { delta, others: others.map(({ weight, steps }) => ({ weight, steps })) }
   }
 
-  /** A delta that comes late belongs to a round that is over, and is added as it is. */
+  /** Applies the outer optimiser to `delta`. A late delta belongs to a round that is already over, and is returned unchanged. */
   async #withOuterStep(delta: Float32Array, own: TakenSnapshot): Promise<Float32Array> {
     const { moves, compute, run, scaler } = this.#options
     const outer = { ...(run.manifest.averaging.outer ?? NO_OUTER_STEP), learningRate: scaler.now().stepFactor }
@@ -108,7 +109,10 @@ export class Mixing {
     return next.delta
   }
 
-  /** Each author's newest moments replace its earlier ones and are never added twice. None counts for more samples than this peer has seen. */
+  /**
+   * Each sender's latest normaliser statistics replace its earlier ones, so no sample counts twice. No sender counts for more samples than
+   * this peer has seen itself.
+   */
   async #mergeNormalisers(own: readonly Normaliser[], mixed: readonly Mixed[]): Promise<void> {
     if (own.length === 0) return
     const { authors, clock, learner } = this.#options
@@ -117,7 +121,7 @@ export class Mixing {
   }
 }
 
-/** Counts a mix with its author, and tells of it. */
+/** Counts an averaging step with a sender, and emits its `mix` event. */
 export function tellMixed(
   { author, version, distance, bytes, receivedAtMs }: Omit<Mixed, 'normalisers' | 'moments'>,
   strategy: string,
@@ -141,7 +145,7 @@ function noLongerThan(delta: Float32Array, most: number): Float32Array {
   return delta.map((value) => factor * value)
 }
 
-/** The same mean and variance, as if of at most `count` samples. */
+/** Returns statistics with the same mean and variance, but a sample count of at most `count`. */
 function atMost(moments: Normaliser, count: number): Normaliser {
   if (moments.count <= count) return moments
   const share = count / moments.count

@@ -1,4 +1,7 @@
-/** Frames of this peer's own: its replica as others see it, numbered without a gap in this incarnation. */
+/**
+ * Creates this peer's parameter frames: its replica, encoded for other peers. Frames are numbered consecutively from each start of the
+ * peer.
+ */
 import type { Codec, CodecModel } from '../../average/codecs.ts'
 import { sumOfSquares } from '../../average/distance.ts'
 import { type CodecUse, framePass } from '../../average/threaded-passes.ts'
@@ -7,50 +10,57 @@ import type { PeerContext } from '../membership/context.ts'
 import type { TakenSnapshot } from '../run/snapshots.ts'
 import type { LastMix, OwnMoves } from './own-moves.ts'
 
-/** What all that makes, judges or mixes frames works with. */
+/** The context shared by the code that creates, validates and averages parameter frames. */
 export interface FrameContext extends PeerContext {
   readonly codec: Codec
   readonly codecModel: CodecModel
-  /** Of each frame of the run. */
+  /** The size of every parameter frame in this run. */
   readonly frameBytes: number
   readonly moves: OwnMoves
 }
 
-/** The own replica as others see it, and the frame that carries it. */
+/** A snapshot of this peer's replica, and the frame that encodes it. */
 export interface OwnFrame {
   readonly snapshot: TakenSnapshot
   /** The frame's bytes. */
   readonly bytes: Uint8Array
-  /** The round it belongs to, as the frame says. It draws the coordinates, where a codec sends some: both sides of a difference need the same. */
+  /**
+   * The round number in the frame. If the codec sends only some coordinates, this number selects them, so both sides of a difference must
+   * use the same one.
+   */
   readonly epoch: number
-  /** Q(mine): the own parameters after the codec. */
+  /** This peer's parameters after encoding and decoding, as other peers will see them. */
   readonly mine: Float32Array
-  /** Q(mine) as drawn by another frame's epoch. */
+  /** Like `mine`, but with the coordinates that another frame's `epoch` selects. */
   mineFor(epoch: number): Float32Array
-  /** How far our own updates moved us since the last mix; null: not known. */
+  /** How far this peer's own updates moved it since the last averaging step, or null if that is unknown. */
   readonly moved: number | null
-  /** Of `mine`. */
+  /** The norm of `mine`. */
   readonly norm: number
-  /** Where the last mix had left the replica; null: not known, or a later snapshot was mixed already. */
+  /** The replica as the last averaging step left it. Null if that is unknown, or if a later snapshot has already been averaged. */
   lastMix(): Promise<LastMix | null>
-  /** Nothing of it will be read again: its memory is reused. At most once. */
+  /** Recycles the frame's memory. Call this at most once, and do not read the frame afterwards. */
   release(): void
 }
 
 export class OwnFrames {
   readonly #context: FrameContext
-  /** Frames made in this incarnation. */
+  /** The number of frames created since this peer started. */
   sequence = 0
-  /** Of the parameters in the last own frame, or of those that the run began with. */
+  /** The norm of the parameters in this peer's last frame, or of the run's initial parameters before the first frame. */
   norm: number
 
   constructor(context: FrameContext) {
     this.#context = context
-    // Programs' runs begin with no weights that all know, so that nothing is too far before the first own frame.
+    // A custom training loop has no shared initial weights, so their norm is 0. Infinity disables the norm check until this peer's first
+    // frame.
     this.norm = Math.sqrt(sumOfSquares(context.run.initial)) || Number.POSITIVE_INFINITY
   }
 
-  /** A snapshot, taken now, after every earlier delta was applied, and its frame. `epoch`: the round that it belongs to, which also draws its coordinates. */
+  /**
+   * Takes a snapshot, after all earlier deltas have been applied, and encodes it as a frame. `epoch` is the frame's round, which also
+   * selects its coordinates.
+   */
   async take(epoch: number): Promise<OwnFrame> {
     const { network, run, codec, incarnation, snapshots, compute, moves, frameBytes } = this.#context
     const snapshot = await snapshots.take()
@@ -79,12 +89,12 @@ export class OwnFrames {
   }
 }
 
-/** The run's codec in words, for a helper thread. */
+/** A cloneable description of the run's codec, for a helper thread. */
 export function codecUse({ codec, codecModel }: FrameContext, draw: number): CodecUse {
   return { name: codec.name, model: codecModel, draw }
 }
 
-/** Q(values), as drawn by `draw`. */
+/** Encodes and decodes `values`, with the coordinates that `draw` selects. */
 function quantised(codec: Codec, values: Float32Array, draw: number): Float32Array {
   const payload = new Uint8Array(codec.bytesFor(values.length))
   codec.encode(values, payload, draw)

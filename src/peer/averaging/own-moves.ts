@@ -1,18 +1,18 @@
 /**
- * How far a peer moves by its own updates from round to round: the distance of its next snapshot from where the last mix, and all that was mixed
- * since, would have left it. Each snapshot that goes out and each mix costs one pass over the parameters, in a helper thread where they are large.
- * Calls are served in their order.
+ * Measures how far a peer's own updates move it from one round to the next. That is the distance between its next snapshot and a reference:
+ * the parameters after the last round's averaging, plus any deltas added since. Each outgoing snapshot and each averaging step costs one
+ * pass over the parameters, in a helper thread if they are large. Calls are handled in order.
  */
 import { addPass, distancePass } from '../../average/threaded-passes.ts'
 import type { Compute } from '../../ports/workers.ts'
 import { giveBack, reuseFloats } from '../../util/memory.ts'
 import type { TakenSnapshot } from '../run/snapshots.ts'
 
-/** Where a round's mix left the replica, with all that was mixed within the next round. */
+/** The replica after the last round's averaging step, plus any deltas added during the current round. */
 export interface LastMix {
   /** [n] */
   readonly parameters: Float32Array
-  /** When the snapshot was taken that was mixed; -Infinity before the first mix. */
+  /** When the snapshot for that averaging step was taken. It is -Infinity before the first step. */
   readonly takenAtMs: number
 }
 
@@ -20,25 +20,25 @@ export class OwnMoves {
   readonly #compute: Compute
   readonly #wanted: boolean
   #turn: Promise<unknown> = Promise.resolve()
-  /** Parameters of a LastMix; null before `begin`. */
+  /** The parameters of the current `LastMix`, or null before `begin`. */
   #reference: Float32Array | null = null
-  /** A reference that a caller of `before` still reads: its memory is not reused. */
+  /** A reference that a caller of `before` may still be reading, so its memory must not be recycled. */
   #lent: Float32Array | null = null
-  /** When the snapshot that the reference was made of was taken. */
+  /** When the snapshot that the reference is based on was taken. */
   #takenAtMs = Number.NEGATIVE_INFINITY
 
-  /** `wanted`: whether the peer needs to know how far it moves; else nothing is kept. */
+  /** If `wanted` is false, the peer does not need the distances, and no reference is kept. */
   constructor(compute: Compute, wanted: boolean) {
     this.#compute = compute
     this.#wanted = wanted
   }
 
-  /** `start`: the parameters before the first own update. */
+  /** `start` holds the parameters before this peer's first update. */
   begin(start: Float32Array): void {
     if (this.#wanted) this.#reference = start.slice()
   }
 
-  /** Norm of the own updates since the last round; null before `begin`. */
+  /** The distance that this peer's own updates covered since the last round. Null if there is no reference. */
   measure({ parameters }: TakenSnapshot): Promise<number | null> {
     return this.#inTurn(async () => {
       const from = this.#reference
@@ -46,7 +46,7 @@ export class OwnMoves {
     })
   }
 
-  /** null before `begin`, and where the mix of a later snapshot than this is behind us. */
+  /** The reference for `snapshot`. Null if there is none, or if a later snapshot has already been averaged. */
   before(snapshot: TakenSnapshot): Promise<LastMix | null> {
     return this.#inTurn(async () => {
       if (this.#reference === null || this.#isLate(snapshot)) return null
@@ -55,7 +55,10 @@ export class OwnMoves {
     })
   }
 
-  /** `delta`, made from `snapshot`, is added to the replica. One that comes late, or within a round, is added to what earlier ones left. */
+  /**
+   * Records that `delta`, computed from `snapshot`, was added to the replica. A late delta, or one `within` a round, is added to the
+   * existing reference; any other starts a new reference.
+   */
   mixed(snapshot: TakenSnapshot, delta: Float32Array, within = false): Promise<void> {
     return this.#inTurn(async () => {
       const before = this.#reference

@@ -1,7 +1,7 @@
 /**
- * When rounds come: every `period` updates and never more often than `minPeriodMs`, or, in lock step, when a caller drives them. What a
- * round does is up to the strategy. Learning never waits for it: the learner hands out a copy and later adds a delta, both at an update
- * boundary. While the learner holds, rounds go on, paced by time.
+ * Schedules averaging rounds: every `period` updates but at most once per `minPeriodMs`, or in lock step when a caller drives them. The
+ * strategy decides what a round does. Training never waits for a round: the learner hands out a copy and later adds a delta, both at update
+ * boundaries. While the learner is paused, rounds continue on a timer.
  */
 import { nextShift } from '../../average/partners.ts'
 import type { Progress } from '../../ports/learner.ts'
@@ -13,29 +13,32 @@ import type { RoundOptions, RunningStrategy } from './strategies/strategy.ts'
 
 export interface RoundsOptions extends Pick<PeerContext, 'clock' | 'learner' | 'onFailure'> {
   readonly strategy: RunningStrategy
-  /** Updates between rounds, asked anew for each. */
+  /** The number of updates between rounds. It is read again for each round. */
   readonly period: () => number
   readonly minPeriodMs: number
-  /** How many times as long as that rounds take, asked anew for each; absent: no longer. */
+  /** A factor by which rounds are lengthened. It is read again for each round, and is 1 if absent. */
   readonly stretch?: () => number
-  /** A round comes after this long, however few updates were made; absent: it waits for them. */
+  /** A round starts after this long, however few updates were made. If absent, a round always waits for its updates. */
   readonly patienceMs?: number | undefined
-  /** For each other peer: its epoch, less our own count when we heard of it. */
+  /** For each other peer: its round number (epoch), minus this peer's round count when that number arrived. */
   readonly ahead: () => readonly number[]
-  /** Is another peer there to average with? */
+  /** Whether there is another peer to average with. */
   readonly inCompany: () => boolean
-  /** Called as each round comes; true: all others are in rounds with a common start with this peer, which leaves nothing to average. */
+  /**
+   * Called at the start of each round. Returns true if all other peers are in this peer's synchronous group, so that there is nothing to
+   * average.
+   */
   readonly isCovered?: () => boolean
-  /** A round came and no other peer was there. */
+  /** Called instead of a round if there is no other peer. */
   readonly onAlone: () => Promise<void>
 }
 
 export class Rounds {
   readonly #options: RoundsOptions
   #shift = 0
-  /** When this peer counts as one that was there before; null before its first round. */
+  /** The time from which this peer no longer counts as newly arrived. Null before its first round. */
   #arrivedAtMs: number | null = null
-  /** Own rounds so far. */
+  /** The number of rounds that this peer has made. */
   count = 0
   #turn: Promise<unknown> = Promise.resolve()
   /** Rounds that ended in an error. */
@@ -45,12 +48,15 @@ export class Rounds {
     this.#options = options
   }
 
-  /** Of the last own round: their count, moved towards the others' by at most one each round once we have arrived, so that partner rules agree without a clock. */
+  /**
+   * The number of this peer's last round, aligned with the other peers' so that partner rules agree without a shared clock. It is `count`
+   * plus a shift, which changes by at most one per round once this peer is no longer new.
+   */
   get epoch(): number {
     return Math.max(0, this.count + this.#shift)
   }
 
-  /** Rounds at their own pace until `signal` aborts; a failure ends no round but its own. */
+  /** Runs rounds until `signal` aborts. A failed round does not affect later ones. */
   async run(signal: AbortSignal): Promise<void> {
     const { strategy, onFailure } = this.#options
     const parts = strategy.takeIn === undefined ? 1 : MIXES_PER_ROUND
@@ -69,7 +75,7 @@ export class Rounds {
     }
   }
 
-  /** Waits for so many periods, or this share of one, from `since` on. */
+  /** Waits until `share` periods, which may be a fraction, have passed after `since`. */
   async #reach(since: { readonly atMs: number; readonly updates: number }, share: number, signal: AbortSignal): Promise<void> {
     const { learner, clock, period, minPeriodMs, patienceMs } = this.#options
     const updates = since.updates + Math.ceil(share * period())
@@ -80,7 +86,7 @@ export class Rounds {
     await clock.sleep(Math.max(0, since.atMs + share * paceMs - clock.now()), signal)
   }
 
-  /** The learner's progress at `updates`, or at `untilMs`. */
+  /** The learner's progress once it reaches `updates`, or at `untilMs` if that comes first. */
   async #reachInTime(updates: number, untilMs: number, signal: AbortSignal): Promise<Progress> {
     const { learner, clock } = this.#options
     const late = new Error('The learner is in the middle of an update.')
@@ -92,7 +98,7 @@ export class Rounds {
     )
   }
 
-  /** One round, after those under way; nothing happens while no other peer is there. Rejects when the round fails. */
+  /** Runs one round, after any that are in progress. Without another peer, nothing is averaged. Rejects if the round fails. */
   once(options: RoundOptions): Promise<void> {
     return this.#inTurn(() => this.#round(options))
   }

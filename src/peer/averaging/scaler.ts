@@ -1,6 +1,7 @@
 /**
- * Applies scaling.ts to a running peer. It counts the distinct authors whose snapshots were mixed in the last RATE_MEMORY_ROUNDS rounds and that are
- * still there, and tells the learner when its rate factor or rollout size changes, which holds from the next update on.
+ * Applies scaling.ts to a running peer. It counts the peers that were averaged with in the last RATE_MEMORY_ROUNDS rounds and are still
+ * present. When the learning-rate multiplier or the rollout size changes, it tells the learner, which applies the change from its next
+ * update.
  */
 import { hasRounds } from '../../cooperation/manifest.ts'
 import type { Learner } from '../../ports/learner.ts'
@@ -11,21 +12,21 @@ import { type Measurements, type ScaledManifest, type Scaling, scaling } from '.
 interface ScalerOptions {
   readonly manifest: ScaledManifest
   readonly learner: Pick<Learner, 'setRateFactor' | 'setShrink'>
-  /** Own rounds so far. */
+  /** The number of rounds that this peer has made. */
   readonly rounds: () => number
-  /** Peers that take part in rounds, this one included. */
+  /** The number of peers that take part in rounds, including this one. */
   readonly present: () => number
-  /** Has it not left, fallen silent or been muted? */
+  /** False if that peer has left, gone silent or been muted. */
   readonly isThere: (author: PeerId) => boolean
   readonly measure: () => Omit<Measurements, 'rateFactor' | 'common'>
 }
 
-/** What the learner was told last. */
+/** The values last sent to the learner. */
 type Told = Pick<Scaling, 'rateFactor' | 'shrink' | 'batchShrink'>
 
 export class Scaler {
   readonly #options: ScalerOptions
-  /** In which own round an author was mixed last. */
+  /** For each sender, the last round in which this peer averaged with it. */
   readonly #lastMixed = new Map<PeerId, number>()
   #told: Told = { rateFactor: 1, shrink: 1, batchShrink: 1 }
   #common: Measurements['common']
@@ -40,18 +41,22 @@ export class Scaler {
     return scaling(manifest, { present: present(), mixed }, { ...measure(), rateFactor: this.#told.rateFactor, common: this.#common })
   }
 
-  /** Before the first update the peers that are there count as mixed: the first rollout need not be longer than those that follow. */
+  /**
+   * Sets the initial rollout size. All present peers count as already averaged with, so that the first rollout is no longer than later
+   * ones.
+   */
   async begin(): Promise<void> {
     const { manifest, learner, present } = this.#options
     const { shrink } = this.now(present())
     this.#told = { ...this.#told, shrink, batchShrink: shrink }
-    // Also where it is 1: a checkpoint may have been written with more peers.
+    // Sent even if it is 1, because a restored checkpoint may come from a time with more peers.
     if (manifest.averaging.shrink !== undefined || hasRounds(manifest)) await learner.setShrink(shrink)
   }
 
   /**
-   * After a round with a common start, before the learner goes on; `peers` null: this peer took no step with others. `work`: how many iterations the next
-   * round has time for, whole or not. Resolves with the number to make.
+   * Call after a round with a common start, before the learner continues. `peers` is the number of peers in the common step, or null to
+   * keep the previous number. `work` is how many iterations the next round has time for, and may be fractional. Returns the number of
+   * iterations to run.
    */
   async stepped(peers: number | null, work: number): Promise<number> {
     this.#common = { peers: peers ?? this.#common?.peers ?? 1, work }
@@ -60,7 +65,7 @@ export class Scaler {
     return next.iterations
   }
 
-  /** Such rounds have ended: rate and rollout size follow the mixes again. */
+  /** Call when rounds with a common start end. The learning rate and the rollout size then follow parameter averaging again. */
   async left(): Promise<void> {
     this.#common = undefined
     await this.#tell(this.now())
@@ -74,7 +79,10 @@ export class Scaler {
     if (rateFactor !== last.rateFactor) await learner.setRateFactor(rateFactor)
   }
 
-  /** After a mix with these authors; with none, after a round in which no other peer was there. `within` a round nothing rises. */
+  /**
+   * Call after an averaging step with these senders, or with none after a round without other peers. If the step is `within` a round, the
+   * factors can fall but not rise.
+   */
   async mixed(authors: readonly PeerId[], within = false): Promise<void> {
     const { rounds, isThere } = this.#options
     const now = rounds()

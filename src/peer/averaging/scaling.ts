@@ -1,17 +1,19 @@
 /**
- * Everything that changes with the number of peers, as one pure function.
+ * Computes everything that changes with the number of peers, as one pure function.
  *
- *   rate factor   Averaging N updates keeps the expected step and takes noise away, so more peers bear a higher learning rate: sqrt(peers / from),
- *                 from 1 to the manifest's cap. It falls at once and rises slowly, so that neither churn nor invented peers shake it.
- *   rollout size  Divided by the largest power of two within the peers and the manifest's `shrink`: all peers together then learn from about as
- *                 much at a time as one alone.
- *   period        Longer while rollouts are pooled, and with `stretch` in proportion to the peers beyond that many.
- *   step factor   The outer learning rate.
+ * - Learning-rate multiplier: averaging N updates keeps the expected step but reduces its noise, so more peers allow a higher rate. It is
+ *   sqrt(peers / from), between 1 and the manifest's cap. It falls immediately and rises slowly, so that neither churn nor fake peers
+ *   destabilise it.
+ * - Rollout size: it is divided by the largest power of two that exceeds neither the number of peers nor the manifest's `shrink`. All peers
+ *   together then collect about as much per iteration as one would alone.
+ * - Period: it is longer while rollouts are shared. Above `stretch` peers, it also grows in proportion to their number.
+ * - Step factor: the outer optimiser's learning rate.
  *
- * Peers count for the first two only while averaging takes noise away: their replicas agree, and they learn from different samples.
+ * Other peers count towards the first two only while averaging reduces noise, which requires that their replicas agree and that they learn
+ * from different samples.
  *
- * In rounds with a common start the step factor is that of average/rounds/step.ts, the peers are those of the last round, and rollouts are
- * divided among them without the manifest's asking.
+ * In rounds with a common start, the step factor comes from average/rounds/step.ts, and the peer count is that of the last round. Rollouts
+ * are then divided among the peers even if the manifest has no `shrink`.
  */
 
 import { RATE_RISE } from '../../average/limits.ts'
@@ -22,48 +24,51 @@ import { SHARING_PERIOD_TIMES } from '../../settings/limits.ts'
 import type { Manifest, ProgramManifest } from '../../wire/manifest.ts'
 import { LEAST_SPLIT_BATCH, MAX_SPLIT } from './limits.ts'
 
-/** Both include this peer, and neither is what another peer claims. */
+/** Both counts include this peer, and both are observed locally rather than reported by another peer. */
 export interface PeerCounts {
   /** Peers that take part in rounds. */
   readonly present: number
-  /** Those whose snapshots passed the gate and were mixed lately, and that are not muted. */
+  /** Peers that are not muted, and whose snapshots were recently validated and averaged. */
   readonly mixed: number
 }
 
 export interface Measurements {
   /** The consensus distance is below the level at which learning suffers. */
   readonly replicasAgree: boolean
-  /** This peer uses only its own rollouts at present, in a run that pools them while that pays. */
+  /** True if this peer currently uses only its own rollouts, in a run that shares them while that is faster. */
   readonly collectsAlone: boolean
-  /** Updates between rounds: the manifest's, or what `--period auto` made of it. */
+  /** The updates between rounds: the manifest's value, or the current value under `--period auto`. */
   readonly period: number
-  /** The rate factor so far. */
+  /** The current learning-rate multiplier. */
   readonly rateFactor: number
-  /** Absent: this peer takes no rounds with a common start at present. */
+  /** Absent unless this peer is currently in rounds with a common start. */
   readonly common?: CommonMeasurements | undefined
 }
 
 export interface CommonMeasurements {
-  /** Of the last round. */
+  /** The number of peers in the last round. */
   readonly peers: number
-  /** Iterations on this peer's share of a rollout that the next round has time for, whole or not. */
+  /** How many iterations on this peer's share of a rollout the next round has time for. It may be fractional. */
   readonly work: number
 }
 
 export interface Scaling {
-  /** On the scheduled learning rate. */
+  /** The multiplier for the scheduled learning rate. */
   readonly rateFactor: number
-  /** Rollouts are so many times smaller than the hyperparameters say, and minibatches so many. */
+  /** The factor by which rollouts are smaller than the hyperparameters specify. `batchShrink` is the same for minibatches. */
   readonly shrink: number
   readonly batchShrink: number
-  /** In rounds with a common start: into how many shares a rollout is divided, and the iterations of the next round. */
+  /**
+   * For rounds with a common start: the number of shares that a rollout is divided into. `iterations` is the number of iterations in the
+   * next round.
+   */
   readonly split: number
   readonly iterations: number
   /** Updates between rounds, before `stretch`. */
   readonly period: number
-  /** Rounds take so many times as long, in updates and in time. */
+  /** The factor by which rounds are lengthened, both in updates and in time. */
   readonly stretch: number
-  /** On a replica's move from one mix to the next; 1: plain averaging. */
+  /** The multiplier for a replica's change from one averaging step to the next. 1 is plain averaging. */
   readonly stepFactor: number
 }
 
@@ -73,11 +78,12 @@ export type ScaledManifest =
 
 export function scaling(manifest: ScaledManifest, { present, mixed }: PeerCounts, measured: Measurements): Scaling {
   const { rate, shrink = 1, stretch, outer = NO_OUTER_STEP } = manifest.averaging
-  // In an adaptive run the manifest says how peers average that do not pool. While they do, all make the same updates, and rounds only correct drift.
+  // In an adaptive run, the manifest's averaging settings are meant for peers that do not share rollouts. While peers do share them, all
+  // make the same updates, and averaging only corrects drift.
   const poolsForNow = pooling(manifest) === 'adaptive' && !measured.collectsAlone
   const peers = measured.common?.peers ?? (measured.replicasAgree && !poolsForNow ? mixed : 1)
   const wanted = rate === undefined ? 1 : Math.min(rate.cap, Math.max(1, Math.sqrt(peers / rate.from)))
-  // Peers that always pool learn from whole rollouts.
+  // Peers that always share rollouts keep the full rollout size.
   const times = pooling(manifest) === 'always' ? 1 : powerOfTwoWithin(Math.min(peers, shrink))
   return {
     rateFactor: Math.min(wanted, measured.rateFactor * RATE_RISE),
@@ -93,18 +99,21 @@ function sizes(
   { peers, work }: CommonMeasurements,
 ): Pick<Scaling, 'shrink' | 'batchShrink' | 'split' | 'iterations'> {
   const split = powerOfTwoWithin(Math.min(peers, MAX_SPLIT, mostSplit(manifest)))
-  // Where a round has time for more, rollouts get longer before there are several.
+  // If a round has time for more work, rollouts first grow back to full size, and only then does the number of iterations rise.
   const iterations = Math.ceil(work / split)
   const shrink = (iterations * split) / work
   const batchSize = Number(manifest.algorithm?.hyperparameters.batchSize ?? 0)
   return { split, iterations, shrink, batchShrink: powerOfTwoWithin(Math.min(split, shrink, batchSize / LEAST_SPLIT_BATCH)) }
 }
 
-/** A rollout keeps the 1 / (1 - gamma lambda) steps over which advantages reach back: a shorter one would cut a late reward off from its cause. */
+/**
+ * The largest factor by which a rollout may be shortened. It must keep the 1 / (1 - gamma lambda) steps that GAE looks across, or a late
+ * reward would be cut off from its cause.
+ */
 function mostSplit(manifest: ScaledManifest): number {
   const { shrink } = manifest.averaging
   if (manifest.program) return shrink ?? 1
-  // It keeps whole trials as well.
+  // A meta-learning rollout must contain whole trials, so it is never shortened.
   if (hasTrials(manifest.environment?.options ?? {})) return 1
   const { rolloutLength = 0, gamma = 1, lambda = 1 } = manifest.algorithm?.hyperparameters ?? {}
   return Math.min(shrink ?? MAX_SPLIT, Number(rolloutLength) * (1 - Number(gamma) * Number(lambda)))

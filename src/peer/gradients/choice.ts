@@ -1,4 +1,7 @@
-/** Asks `chooseCooperation` whether a group pays for this peer, with what was measured, and keeps it from coming and going all the time. */
+/**
+ * Decides whether this peer should be in a gradient-averaging group, by passing its measurements to `chooseCooperation`. Backoff keeps the
+ * peer from repeatedly joining and leaving.
+ */
 import { chooseCooperation } from '../../cooperation/choose.ts'
 import type { GroupFacts, Link } from '../../cooperation/group-time.ts'
 import { BACKOFF_MS } from '../../cooperation/limits.ts'
@@ -25,45 +28,50 @@ export class GroupChoice {
     this.#times = times
   }
 
-  /** Why it has left its group for a while. */
+  /** Why this peer has temporarily left its group, or null if it has not. */
   get stopped(): Reason | null {
     return this.#stopped !== null && this.#options.clock.now() < this.#stopped.untilMs ? this.#stopped.reason : null
   }
 
-  /** Of a group with `others`; null: something is not measured yet. */
+  /** The facts about a group of this peer and `others`, or null if something has not been measured yet. */
   factsWith(others: readonly PeerId[], link: Link | null = this.#presence.link): GroupFacts | null {
     const { group, parameterCount: values } = this.#options.learner.describe()
     const [ownMs, othersMs] = [this.#times.iterationMs, this.#presence.iterationMs(others)]
     return ownMs === null || link === null || othersMs.length === 0 ? null : { ...group!, values, link, ownMs, othersMs }
   }
 
-  /** Null: it pays. In lock step messages take no time. */
+  /** The reason not to be in this group, or null if the group is worthwhile. In lock step messages take no time, so any group is. */
   against(group: GroupFacts | null): Reason | null {
     if (group === null || !Number.isFinite(group.link.latencyMs)) return 'none_ready'
     return this.#options.driven ? null : (chooseCooperation(this.#options.run.cooperation, { group }).rejected?.gradients ?? null)
   }
 
-  /** The group that this peer should go over to from `own`, which may be itself alone. */
+  /**
+   * The group that this peer should move to, or null if there is none. `own` lists its current group's members, which may be just itself.
+   */
   target(own: readonly PeerId[]): readonly PeerId[] | null {
     const other = this.#presence.otherGroup(own)
     if (other === null || !outranks(other, own) || this.#options.clock.now() < this.#knockAtMs) return null
     return this.against(this.factsWith(other)) === null ? other : null
   }
 
-  /** In the background. */
+  /** Measures the link to `others` in the background. */
   measure(others: readonly PeerId[]): void {
     this.#presence
       .probe(others, (link) => this.against(this.factsWith(others, link)) !== 'slow_exchange' && Number.isFinite(link.latencyMs))
       .catch(this.#options.onFailure)
   }
 
-  /** It has waited for a group in vain, or lost one. */
+  /** Call when a join request went unanswered or the group was lost. It delays the next request, with exponential backoff. */
   failed(): void {
     this.#knockAtMs = this.#options.clock.now() + this.#knockAgainMs - KNOCK_AGAIN_MS.first
     this.#knockAgainMs = Math.min(KNOCK_AGAIN_MS.last, 2 * this.#knockAgainMs)
   }
 
-  /** After an iteration with the same `mates` as the one before. */
+  /**
+   * Call after an iteration with the same other members (`mates`) as the previous one. This peer leaves the group if it has not been
+   * worthwhile for long enough.
+   */
   judge(mates: readonly PeerId[]): void {
     const nowMs = this.#options.clock.now()
     const facts = this.factsWith(mates)

@@ -1,9 +1,10 @@
 /**
- * The exchanges of one iteration. A small part goes to every member. Of a large one each member sums one range and sends the result to all
- * (reduce-scatter, then all-gather). Parts are added in the order of peer ids, so all get the same bits.
+ * The all-reduces of one iteration of a group. A small contribution (`Part`) is sent to every member. For a large one, each member sums one
+ * range and sends the result to all (reduce-scatter, then all-gather). Contributions are added in the order of peer ids, so all members get
+ * bit-identical results.
  *
- * A member that misses a deadline, disconnects or goes on without this one is dropped for the rest of the iteration. A part that is malformed or not
- * finite is left out, this peer's own too.
+ * A member is dropped for the rest of the iteration if it misses a deadline, disconnects, or continues without this peer. A malformed or
+ * non-finite contribution is left out, even if it is this peer's own.
  */
 
 import { HALVES_FROM_VALUES, isScattered } from '../../cooperation/group-time.ts'
@@ -20,7 +21,7 @@ interface ExchangeOptions {
   readonly clock: Clock
   readonly mailbox: Mailbox
   readonly plan: Plan
-  /** Of this peer's iteration before, in the same group. */
+  /** The tag of this peer's previous iteration in the same group, or null if there was none. */
   readonly before: Tag | null
   readonly deadlineMs: number
 }
@@ -31,7 +32,7 @@ export class Exchange {
   readonly plan: Plan
   /** The other members that have not been dropped. */
   mates: readonly PeerId[]
-  /** That each of them has sent. */
+  /** The bytes that each other member has sent in this iteration. */
   readonly bytes = new Map<PeerId, number>()
   readonly #options: ExchangeOptions
   readonly #members: readonly PeerId[]
@@ -45,7 +46,7 @@ export class Exchange {
     for (const id of this.mates) options.mailbox.of(id)
   }
 
-  /** Of all members' parts that arrive in time. */
+  /** The all-reduce: combines `own` with the contributions of all members that arrive in time. */
   async total(own: Part): Promise<Part> {
     const inHalves = own.values.length >= HALVES_FROM_VALUES
     if (isScattered(this.#members.length, own.values.length)) return this.#scattered(own, inHalves)
@@ -80,18 +81,22 @@ export class Exchange {
       }
     }
     let gathered = await gather()
-    // A fault in one range is seen by its owner alone, and the whole part must be left out.
+    // Only the member that sums a range sees a fault in it, but the whole contribution must be left out. So sum and gather again without
+    // it.
     if (gathered.named.length > 0) {
       for (const id of gathered.named) if (parts.delete(id)) this.#options.mailbox.refused++
       gathered = await gather()
     }
-    // The range of a member that was dropped keeps this peer's own gradient.
+    // For the range of a dropped member, this peer's own gradient is used.
     const values = own.values.slice()
     for (const [id, part] of gathered.parts) range(id, values).set(part.values)
     return { ...gathered.sum, values }
   }
 
-  /** Sends each member its part, and returns theirs in order. `like`: the size of each. `named`: those that any member says it has `refused`. */
+  /**
+   * Sends each member its contribution, and returns all contributions in rank order. `like` gives the expected size of each. The result's
+   * `refused` lists the members whose contributions were invalid, and `named` lists those that any member reported as refused.
+   */
   async #swap(partFor: (id: PeerId) => Part, like: (id: PeerId) => GroupState, inHalves: boolean, refusedBefore: PeerId[] = []) {
     const { self, mailbox } = this.#options
     const head = { kind: 'part', tag: this.plan.tag, exchange: this.#number++, refused: refusedBefore } as const
@@ -102,7 +107,7 @@ export class Exchange {
     }
     for (const id of this.mates) mailbox.send([id], encode(partFor(id)))
     const messages = await this.gather('part', this.mates, ({ exchange }) => exchange === head.exchange)
-    // Rounded as the others get it.
+    // Encode and decode our own contribution too, so that it is rounded exactly as the other members receive it.
     messages.set(self, decodeMessage(encode(partFor(self))) as Message<'part'>)
     const parts = new Map<PeerId, Part>()
     const refused: PeerId[] = []
@@ -117,7 +122,7 @@ export class Exchange {
     return { parts, refused, named: [...messages.values()].flatMap((message) => message.refused) }
   }
 
-  /** This iteration's next message of a kind from each of `peers`. Those that send none are dropped. */
+  /** Waits for this iteration's next message of this kind from each of `peers`. A peer that sends none in time is dropped. */
   async gather<Of extends 'part' | 'state' | 'roll'>(
     kind: Of,
     peers = this.mates,
@@ -137,7 +142,8 @@ export class Exchange {
       })
       return missing.length === 0
     }
-    // Members that wait for this one must not drop it for another's delay.
+    // Send `waiting` every half deadline, so that members waiting for us do not drop us for a third peer's delay. A peer that sent
+    // `waiting` gets a second deadline.
     for (let halves = 1; halves <= 4 && !(await mailbox.until(isDone, deadlineMs / 2)); halves++) {
       mailbox.send(this.mates, { kind: 'waiting' })
       if (halves === 2) missing = missing.filter((id) => mailbox.of(id).waitingAtMs > beganAtMs)
@@ -152,7 +158,10 @@ export class Exchange {
     this.mates = this.mates.filter((id) => !peers.includes(id))
   }
 
-  /** Also where it makes this iteration by another plan, or has ended it. */
+  /**
+   * Whether `peer` will send nothing more for this iteration: it disconnected, dropped us, follows a different plan, or has already
+   * finished the iteration.
+   */
   #hasParted(peer: PeerId): boolean {
     const { mailbox, before, plan } = this.#options
     const { isBroken, messages } = mailbox.of(peer)
@@ -165,7 +174,10 @@ export class Exchange {
   }
 }
 
-/** Of no parts: zeros, as many as `like` has. */
+/**
+ * Sums the contributions' `weight` and `sums`, and takes the weighted mean of their `values`. With no contributions, it returns zeros in
+ * the shape of `like`.
+ */
 export function sumOf(parts: readonly Part[], like: GroupState): Part {
   const weight = parts.reduce((sum, part) => sum + part.weight, 0)
   const [sums, values] = [new Float64Array(like.sums.length), new Float32Array(like.values.length)]

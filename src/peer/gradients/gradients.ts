@@ -1,13 +1,15 @@
 /**
- * Gradient averaging among trusted peers: a group makes the updates of one learner that has all their samples. Before each iteration
+ * Gradient averaging among trusted peers. A group makes the same updates as one learner with all the members' samples. Before each
+ * iteration:
  *
- *   1. a peer that is in no group, or hears of a larger one (presence.ts), knocks at its members if that pays (choice.ts), and waits;
- *   2. the members answer a roll call with their digests, speeds and the knocks that they have;
- *   3. each computes the same plan of it (plan.ts) and welcomes the newcomers;
- *   4. those that hold another state copy the group's, and all make the iteration (iteration.ts, exchange.ts).
+ * 1. A peer that is in no group, or hears of a larger one (presence.ts), sends a join request ("knock") to that group's members and waits.
+ *    It does so only if joining is worthwhile (choice.ts).
+ * 2. The members exchange their statuses (the "roll call"): state digests, speeds, and the join requests that they have received.
+ * 3. From these, each member computes the same plan (plan.ts) and welcomes the newcomers.
+ * 4. Members whose state differs copy the group's state, and all run the iteration (iteration.ts, exchange.ts).
  *
- * There is no leader. Members that come to differ on who is there part into groups, which merge again by step 1. A peer that is left alone trains
- * without waiting.
+ * There is no leader. If members disagree about who is present, they split into separate groups, which merge again by step 1. A peer that
+ * is left alone trains without waiting.
  */
 import { groupMs, soonerWithOneMore } from '../../cooperation/group-time.ts'
 import { staysOutWarning } from '../../cooperation/texts.ts'
@@ -30,7 +32,7 @@ import { nextPlan } from './plan.ts'
 import { Presence } from './presence.ts'
 import { Times } from './times.ts'
 
-/** What `mix` events name as strategy. */
+/** The `strategy` reported in `mix` events. */
 const STRATEGY = 'gradients'
 
 export function gradientsOf(context: WayContext): Way | null {
@@ -49,11 +51,11 @@ export class GradientAveraging implements Way, TurnTaker {
   readonly #times: Times
   readonly #choice: GroupChoice
   readonly #counts = { groupIterations: 0, groupMissed: 0, groupCopies: 0, groupWaitMs: 0 }
-  /** Of the last iteration, or the one under way; null: it is in no group. */
+  /** The all-reduces of the current or last iteration. Null if this peer is in no group. */
   #exchange: Exchange | null = null
-  /** Null: the learner trains without waiting. */
+  /** The learner's state summary between iterations. Null while the learner trains on its own. */
   #standing: Standing | null = null
-  /** What averaging with outsiders has brought since the last iteration began. */
+  /** The sum of the deltas from averaging with peers outside the group, since the last iteration began. */
   #outside: Float32Array | null = null
   #reportedAtMs = Number.NEGATIVE_INFINITY
   #hasWarned = false
@@ -86,7 +88,8 @@ export class GradientAveraging implements Way, TurnTaker {
   async once(): Promise<boolean> {
     const { turns, clock, driven } = this.#options
     this.#look()
-    // Peers in lock step say that they are there, and then knock, at one instant.
+    // In lock step, peers announce themselves and then send join requests within one instant of virtual time. Yield twice to let both
+    // arrive.
     for (let turn = 0; driven && turn < 2 && !this.#isCalled(); turn++) await clock.sleep(0)
     if (!this.#isCalled() && this.#standing === null) return false
     await this.#presence.connect(this.#exchange === null ? this.#presence.peers().slice(0, 2 * MAX_GROUP_PEERS) : [])
@@ -155,7 +158,7 @@ export class GradientAveraging implements Way, TurnTaker {
     return (this.mates().length > 0 || this.#mailbox.knocks.size > 0 || this.#choice.target(this.#members) !== null) && this.#isWilling()
   }
 
-  /** Says where this peer stands, and measures its links. */
+  /** Announces this peer's group, measures its links, and warns once if it stays out of an existing group. */
   #look(): void {
     const isWilling = this.#isWilling()
     const others = this.mates().length > 0 ? this.mates() : (this.#presence.otherGroup([this.#self]) ?? [])
@@ -166,7 +169,7 @@ export class GradientAveraging implements Way, TurnTaker {
     this.#options.emit(staysOutWarning(this.#whyAlone()))
   }
 
-  /** One iteration; false: this peer is in no group after all. */
+  /** Runs one iteration. Returns false if this peer turns out not to be in a group. */
   async #make(): Promise<boolean> {
     const { learner, clock, turns, driven } = this.#options
     const beganAtMs = clock.now()
@@ -225,7 +228,7 @@ export class GradientAveraging implements Way, TurnTaker {
 
   async #callRoll(): Promise<Plan | null> {
     const [last, mailbox] = [this.#exchange, this.#mailbox]
-    // A newcomer may have knocked at another one.
+    // Drop join requests that are already fulfilled. A newcomer may have been admitted through another member.
     for (const { id, serial } of last?.plan.cards ?? []) if (mailbox.knocks.get(id)?.serial === serial) mailbox.knocks.delete(id)
     mailbox.keep(this.mates())
     const knocking = [...mailbox.knocks.keys()]
@@ -243,7 +246,10 @@ export class GradientAveraging implements Way, TurnTaker {
     return plan
   }
 
-  /** Null: no welcome came in time, or the group has changed meanwhile. */
+  /**
+   * Asks to join `group`, and returns the plan from its welcome. Returns null if no welcome arrives in time, or the group changes
+   * meanwhile.
+   */
   async #knock(group: readonly PeerId[]): Promise<Plan | null> {
     const mailbox = this.#mailbox
     this.#part()
@@ -257,7 +263,7 @@ export class GradientAveraging implements Way, TurnTaker {
       for (const id of asked) plan ??= mailbox.take(id, isWelcome)?.plan ?? null
       const now = plan === null ? this.#presence.otherGroup([this.#self]) : null
       if (!now?.some((id) => group.includes(id))) return true
-      // Every member must have the knock, also one that was let in meanwhile.
+      // Every member must get the join request, including any that joined while we were waiting.
       mailbox.send(
         now.filter((id) => !asked.has(id)),
         { kind: 'knock', card },
@@ -282,7 +288,7 @@ export class GradientAveraging implements Way, TurnTaker {
     this.#times.restart()
   }
 
-  /** One `mix` event for each mate, at most as often as averaging emits them. */
+  /** Emits one `mix` event per other member, no more often than parameter averaging would. */
   #report({ mates, bytes }: Exchange): void {
     const { clock, authors, minPeriodMs } = this.#options
     const receivedAtMs = clock.now()

@@ -1,4 +1,7 @@
-/** One iteration of a group at one member: the same state as the others, then the learner's stages with an exchange between each two. */
+/**
+ * One member's side of a group's iteration. It first synchronises its state with the other members, and then runs the learner's stages with
+ * an all-reduce between each two.
+ */
 import type { GroupOrder, Standing } from '../../ports/group.ts'
 import type { PeerContext } from '../membership/context.ts'
 import type { Exchange } from './exchange.ts'
@@ -7,7 +10,9 @@ import { decodePayload, encodePayload } from './payload.ts'
 
 type Context = Pick<PeerContext, 'learner' | 'network' | 'clock' | 'signal' | 'run'>
 
-/** The plan's source sends its state to the members that hold another. False: this peer lacks it. */
+/**
+ * The plan's source member sends its state to the members whose state differs. Returns false if this peer fails to get the group's state.
+ */
 export async function agreeOnState({ learner, network }: Context, exchange: Exchange, mailbox: Mailbox): Promise<boolean> {
   const { tag, cards, source } = exchange.plan
   const lacking = cards.filter(({ digest }) => digest !== tag.digest).map(({ id }) => id)
@@ -24,14 +29,20 @@ export async function agreeOnState({ learner, network }: Context, exchange: Exch
   return state != null && (await learner.inGroup!({ kind: 'load', state })) !== null
 }
 
-/** All members add the mean of what each has from outsiders, so an outsider counts as if each had averaged with it and then with the others. */
+/**
+ * All members add the mean of their deltas from peers outside the group. The effect is as if each member had averaged with its outside
+ * peers, and then with the other members.
+ */
 export async function mixOutsiders({ learner, run }: Context, exchange: Exchange, delta: Float32Array | null): Promise<void> {
   if (!exchange.plan.cards.some(({ mixes }) => mixes)) return
   const { values } = await exchange.total({ weight: 1, sums: new Float64Array(0), values: delta ?? new Float32Array(run.parameterCount) })
   await learner.mix(values)
 }
 
-/** With the milliseconds of its stages; null: the learner was paused, or the peer stops. */
+/**
+ * Runs the learner's stages, and returns its state summary with the milliseconds spent collecting and updating. Returns null if the learner
+ * was paused or the peer is stopping.
+ */
 export async function learnTogether(
   { learner, network, clock, signal }: Context,
   exchange: Exchange,

@@ -1,4 +1,7 @@
-/** Messages between the peers of a group, over streams that stay open. Only peers with which trust is mutual are read, and every wait has a deadline. */
+/**
+ * Sends and buffers the messages of a gradient-averaging group, over long-lived streams. It accepts messages only from mutually trusted
+ * peers, and every wait has a deadline.
+ */
 import type { Channel, PeerId } from '../../ports/network.ts'
 import { within } from '../../util/deadline.ts'
 import {
@@ -17,19 +20,19 @@ import { KEPT_MESSAGES, SUMS_BYTES } from './limits.ts'
 
 export type MailboxOptions = Pick<PeerContext, 'network' | 'clock' | 'run' | 'trusted' | 'signal' | 'refuse'>
 
-/** What has come from one peer and was not taken yet. */
+/** The messages received from one peer that have not been consumed yet. */
 interface Box {
   readonly messages: Message[]
-  /** When it last said that it is held up. */
+  /** When that peer last reported that it is waiting for a third peer. */
   waitingAtMs: number
-  /** Nothing more will come: its connection has ended, or it sent what cannot be read. */
+  /** True if no more messages are expected, because that peer disconnected or sent a malformed one. */
   isBroken: boolean
 }
 
 export class Mailbox {
-  /** Of the peers that wait to be let in. */
+  /** The pending join requests, with each requester's status. */
   readonly knocks = new Map<PeerId, Card>()
-  /** Messages and parts that were left out. */
+  /** The number of messages and contributions that were rejected. */
   refused = 0
   readonly #options: MailboxOptions
   readonly #boxes = new Map<PeerId, Box>()
@@ -63,18 +66,18 @@ export class Mailbox {
     return box
   }
 
-  /** The first message of `peer` that `is` wanted. Those before it are of no use any more. */
+  /** Removes and returns the first message from `peer` that satisfies `is`. Earlier messages are obsolete, and are discarded. */
   take<Wanted extends Message>(peer: PeerId, is: (message: Message) => message is Wanted): Wanted | undefined {
     const { messages } = this.of(peer)
     return messages.splice(0, messages.findIndex(is) + 1).at(-1) as Wanted | undefined
   }
 
-  /** Forgets what has come from all others. */
+  /** Discards the buffered messages of all peers except `peers`. */
   keep(peers: readonly PeerId[]): void {
     for (const id of this.#boxes.keys()) if (!peers.includes(id)) this.#boxes.delete(id)
   }
 
-  /** Whether `isDone` came to hold within `ms`; it is asked after each message. */
+  /** Waits up to `ms` for `isDone` to return true, checking after each message. Returns whether it did. */
   async until(isDone: () => boolean, ms: number): Promise<boolean> {
     const { clock, signal } = this.#options
     let done = isDone()
@@ -94,7 +97,7 @@ export class Mailbox {
     for (const waiter of this.#waiters) waiter()
   }
 
-  /** Milliseconds for so many bytes there and none back; infinite after `timeoutMs`. */
+  /** The milliseconds for sending `bytes` to `peer` and getting an empty reply. Infinity if that takes longer than `timeoutMs`. */
   async roundTrip(peer: PeerId, serial: number, bytes: number, timeoutMs: number): Promise<number> {
     const sentAtMs = this.#options.clock.now()
     this.#echoes.set(peer, serial)

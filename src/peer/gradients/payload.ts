@@ -1,4 +1,4 @@
-/** The numbers of a part or a state, as the body of a message. */
+/** Encodes and decodes the numbers in an all-reduce contribution or a group's state, as a message body. */
 
 import { FORMATS } from '../../average/formats.ts'
 import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'
@@ -8,10 +8,10 @@ import { encodeMessage, type Header, type Message } from '../../wire/gradients/m
 
 type Head<Of> = Omit<Extract<Header, { kind: Of }>, 'sums' | 'scale'>
 
-/** Below this the factor of 16-bit values would be no float32. */
+/** If the largest value is below this, float16 is not used, because the scale factor could leave the range of float32. */
 const LEAST_SCALED = 1e-30
 
-/** `inHalves`: 16 bits a value, scaled by the largest so that none is clamped and few vanish. */
+/** With `inHalves`, values are sent as float16. They are scaled by the largest magnitude, so that none is clamped and few underflow. */
 export function encodePayload(head: Head<'part'> | Head<'state'>, { sums, values }: GroupState, inHalves = false): Uint8Array {
   const largest = inHalves ? arrayMaths().largest(values) : 0
   const scale = largest > LEAST_SCALED && arrayMaths().allFinite(values) ? largest / MAX_HALF : undefined
@@ -23,7 +23,7 @@ export function encodePayload(head: Head<'part'> | Head<'state'>, { sums, values
   return bytes
 }
 
-/** Null: it has not so many numbers, or one that is not finite. */
+/** Returns null if the body has the wrong number of values, or a value that is not finite. */
 export function decodePayload(
   { body, scale, sums: length }: Message<'part' | 'state'>,
   sumCount: number,

@@ -1,15 +1,21 @@
-/** Who makes the next iteration, with which shares, and from whose state. Pure: members that heard the same roll call compute the same plan. */
+/**
+ * Plans a group's next iteration: its members, their shares of the rollout, and whose state they start from. The function is pure, so
+ * members that received the same statuses compute the same plan.
+ */
 import { digestOf } from '../../util/digest.ts'
 import { type Card, MAX_GROUP_PEERS, type Plan } from '../../wire/gradients/messages.ts'
 import { SHARE } from './limits.ts'
 
-/** A member's answer to the roll call. */
+/** What a member reports between iterations: its own status, and the statuses of the peers that asked it to join. */
 export interface Roll {
   readonly card: Card
   readonly newcomers: readonly Card[]
 }
 
-/** `last`: the plan of the iteration that has ended; null: there is one roll, of a peer that was in no group. */
+/**
+ * `last` is the plan of the iteration that has just ended. It is null for a peer that was in no group, and `rolls` then holds only that
+ * peer's report.
+ */
 export function nextPlan(rolls: readonly Roll[], last: Plan | null): Plan {
   const members = connected([], byId(rolls.map(({ card }) => card)))
   const heard = rolls.filter(({ card }) => members.includes(card))
@@ -31,7 +37,10 @@ function byId(cards: readonly Card[]): Card[] {
   return cards.toSorted((a, b) => (a.id < b.id ? -1 : 1))
 }
 
-/** `taken`, and in turn each of `more` that reaches all before it and is reached by them. */
+/**
+ * Extends `taken` with each peer of `more`, in order, that can reach and be reached by all peers taken so far, up to the group's size
+ * limit.
+ */
 function connected(taken: readonly Card[], more: readonly Card[]): Card[] {
   const all = [...taken]
   for (const card of more) {
@@ -41,14 +50,16 @@ function connected(taken: readonly Card[], more: readonly Card[]): Card[] {
   return all
 }
 
-/** The first member with the state that most of them hold, unless a newcomer's has more steps. */
+/**
+ * The peer whose state the group uses: the first member that has the most common state, unless a newcomer's state has more training steps.
+ */
 function sourceOf(members: readonly Card[], all: readonly Card[]): Card {
   const holders = (card: Card) => members.filter(({ digest }) => digest === card.digest).length
   const usual = members.reduce((best, card) => (holders(card) > holders(best) ? card : best))
   return all.reduce((best, card) => (!members.includes(card) && card.steps > best.steps ? card : best), usual)
 }
 
-/** In proportion to their speeds. */
+/** The members' shares of the rollout, in proportion to their speeds. */
 function sharesOf(cards: readonly Card[], isNew: boolean): number[] {
   const inProportion = (values: number[]) => values.map((value) => value / values.reduce((sum, each) => sum + each))
   const bySpeed = inProportion(cards.map(({ iterationMs }) => 1 / iterationMs))

@@ -1,4 +1,7 @@
-/** Which trusted peers can average gradients, how fast they are and which groups they form, as gossip says; and how good the links to them are. */
+/**
+ * Tracks, from gossip, which trusted peers can average gradients, how fast they are, and which groups they form. It also measures the links
+ * to them.
+ */
 import type { Link } from '../../cooperation/group-time.ts'
 import type { PeerId, Verdict } from '../../ports/network.ts'
 import { decodeMessage, encodeMessage, MAX_GROUP_PEERS, type Message } from '../../wire/gradients/messages.ts'
@@ -9,7 +12,7 @@ import { MAX_PRESENCE_BYTES, PRESENCE_MS, PROBE } from './limits.ts'
 import type { Mailbox } from './mailbox.ts'
 
 export class Presence {
-  /** The better of the last two probes, which go to different peers where there are several; null before the first. */
+  /** The better result of the last two link probes, which go to different peers if there are several. Null before the first probe. */
   link: Link | null = null
   readonly #options: WayContext
   readonly #mailbox: Mailbox
@@ -35,7 +38,10 @@ export class Presence {
     network.subscribe(gradientTopic(run.id), MAX_PRESENCE_BYTES, (author, bytes) => this.#receive(author, bytes))
   }
 
-  /** Where that is news, or due. `members`: of its group, or itself alone; none: it takes no part. */
+  /**
+   * Publishes this peer's presence if it has changed or a repeat is due. `members` lists its group, or only itself; an empty list means
+   * that it does not take part.
+   */
   say(members: PeerId[], iterationMs: number): void {
     const { network, clock, run, driven } = this.#options
     const isDue = members.length > 0 && (driven || clock.now() - this.#said.atMs >= PRESENCE_MS.every)
@@ -45,14 +51,14 @@ export class Presence {
     network.publish(gradientTopic(run.id), bytes).catch(() => undefined)
   }
 
-  /** Those that take part, sorted. */
+  /** The sorted ids of the other peers that are available for gradient averaging. */
   peers(): PeerId[] {
     const { clock, view } = this.#options
     for (const [id, { atMs, iterationMs }] of this.#heard) if (clock.now() - atMs > PRESENCE_MS.kept + iterationMs) this.#heard.delete(id)
     return this.#heard.size === 0 ? [] : view().filter((id) => this.#heard.has(id))
   }
 
-  /** Until it is heard again. */
+  /** Forgets these peers until their next presence message. */
   forget(peers: readonly PeerId[]): void {
     for (const id of peers) this.#heard.delete(id)
   }
@@ -61,7 +67,10 @@ export class Presence {
     return peers.flatMap((id) => this.#heard.get(id)?.iterationMs ?? [])
   }
 
-  /** The largest other group with room for all of `own`, or of equal ones that with the lowest id. A peer that is in none counts as one. */
+  /**
+   * The largest other group that has room for all of `own`; ties go to the group with the lowest peer id. A peer that is in no group counts
+   * as a group of one.
+   */
   otherGroup(own: readonly PeerId[]): readonly PeerId[] | null {
     const others = this.peers().filter((id) => !own.includes(id))
     const groups = others.map((id) => others.filter((member) => member === id || this.#heard.get(id)!.members.includes(member)))
@@ -76,14 +85,14 @@ export class Presence {
     return peers.filter((peer) => driven || connected.some(({ id, relayed }) => id === peer && !relayed))
   }
 
-  /** Dials those to which there is none. Never rejects. */
+  /** Dials those of `peers` that have no direct connection. Never rejects. */
   async connect(peers: readonly PeerId[]): Promise<void> {
     const reached = this.reached(peers)
     const addresses = peers.map((id) => (reached.includes(id) ? [] : (this.#options.authors.get(id)?.beacon?.addresses ?? [])))
     await Promise.allSettled(addresses.filter(({ length }) => length > 0).map((each) => reachPeer(this.#options, each)))
   }
 
-  /** Measures the link to one of `peers`, where that is due. Its bandwidth is tried only if its latency `mayPay`. */
+  /** Measures the link to one of `peers`, if a probe is due. Bandwidth is measured only if `mayPay` accepts the link's latency. */
   async probe(peers: readonly PeerId[], mayPay: (link: Link) => boolean): Promise<void> {
     const { clock, driven } = this.#options
     if (driven || peers.length === 0 || this.#isProbing || clock.now() < this.#probeAtMs) return
@@ -109,7 +118,10 @@ export class Presence {
     return least
   }
 
-  /** A newcomer need not wait to hear of this peer, and what was measured while nobody answered does not hold. */
+  /**
+   * Call when a new peer appears. Makes our presence message and a link probe due immediately, because the newcomer has not heard of us and
+   * earlier probes may have gone unanswered.
+   */
   #met(): void {
     this.#said.atMs = this.#probeAtMs = Number.NEGATIVE_INFINITY
     this.#probeAgainMs = PROBE.againMs.first
@@ -130,7 +142,10 @@ export class Presence {
   }
 }
 
-/** Of two groups, each sorted, the members of the other one go over to this one. */
+/**
+ * Whether the members of `other` should move to `group`: the larger group wins, and then the one with the lowest peer id. Both lists must
+ * be sorted.
+ */
 export function outranks(group: readonly PeerId[], other: readonly PeerId[]): boolean {
   return group.length === other.length ? group[0]! < other[0]! : group.length > other.length
 }

@@ -1,22 +1,28 @@
-/** What an iteration costs this peer: alone, from its learner's progress, and in a group, from the time of each stage. */
+/**
+ * Measures this peer's iteration time: from the learner's progress when it trains alone, and from the duration of each stage when it is in
+ * a group.
+ */
 import type { GroupDescription } from '../../ports/group.ts'
 import type { Progress } from '../../ports/learner.ts'
 import { TIME_WEIGHT, TIMED_MS } from './limits.ts'
 
 export type Spent = Record<'collecting' | 'updating' | 'waiting', number>
 
-/** Keeps speeds finite where a clock saw no time pass. */
+/** The shortest iteration time. It keeps speeds finite if the clock did not advance. */
 const LEAST_MS = 0.001
 
 export class Times {
-  /** Of a whole iteration without other members; null: not known yet. */
+  /** The time that this peer would need for a whole iteration alone. Null until it is measured. */
   iterationMs: number | null = null
-  /** The same as it was last timed outside a group, where it had the machine to itself. */
+  /** The iteration time as last measured outside a group, when this peer had the machine to itself. */
   aloneMs = Number.POSITIVE_INFINITY
-  /** Milliseconds of recent iterations in the present group; null before its second. */
+  /** The running mean of each stage's milliseconds in the current group. Null before the group's second iteration. */
   spent: Spent | null = null
   readonly #steps: number
-  /** A throttled learner that has waited for others is not held back, and would seem fast. */
+  /**
+   * A lower bound on `iterationMs`. A throttled learner that has been waiting for others is not slowed by its throttle, and would otherwise
+   * appear fast.
+   */
   readonly #leastMs: number
   #mark: { readonly atMs: number; readonly steps: number } | null = null
 
@@ -39,13 +45,13 @@ export class Times {
     this.#mark = holding ? null : { atMs: nowMs, steps }
   }
 
-  /** What was measured so far says nothing of what follows: it joins or leaves a group, or its members change. */
+  /** Discards the current measurements. Call it when this peer joins or leaves a group, or the group's members change. */
   restart(): void {
     this.#mark = this.spent = null
   }
 
   together(spent: Spent, ownSteps: number): void {
-    // One pause is not a slow machine.
+    // Each sample is capped, so that a single stall does not make the machine look slow.
     const towards = (mean: number, value: number) => mean + TIME_WEIGHT * (Math.min(value, 4 * mean + 1) - mean)
     const ms = ((spent.collecting + spent.updating) * this.#steps) / ownSteps
     this.iterationMs = Math.max(this.#leastMs, towards(this.iterationMs ?? ms, ms))

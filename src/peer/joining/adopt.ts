@@ -1,6 +1,7 @@
 /**
- * Taking over one source peer's snapshot: it is asked for, downloaded, verified, compared with where the beacons say that the swarm is, and put into the
- * learner. Where a source peer fails, the next one is asked; a source peer whose snapshot is near the swarm is preferred to one whose snapshot is far.
+ * Copies a source peer's snapshot into this peer's learner. The snapshot is requested, downloaded, verified, and compared with the sketches
+ * in other peers' heartbeats. If a source peer fails, the next one is tried. A snapshot near the rest of the swarm is preferred to one that
+ * is far from it.
  */
 
 import { toString as encodeText } from 'uint8arrays/to-string'
@@ -18,7 +19,7 @@ import { BUSY_PATIENCE_MS, BUSY_RETRY_MS, JOIN_TIMEOUT_MS, REPLICA_OVERHEAD_BYTE
 import type { MayGiveReplica } from './own-trust.ts'
 import { FAR_SOURCE, farSource, type SketchedSnapshot, SourceCheck } from './source-check.ts'
 
-/** Codes of a peer that is there and cannot serve yet. */
+/** The error codes of a peer that is reachable but cannot serve a snapshot yet. */
 const NOT_YET: readonly string[] = ['busy', 'gone']
 
 export type Warn = (code: string, message: string) => void
@@ -28,9 +29,9 @@ export interface Adopted {
   readonly version: number
   /** SHA-256 (hex) of the parameters that the learner now holds. */
   readonly digest: string
-  /** The snapshot's sketch; `judged`: whether there were beacons of others to compare it with. */
+  /** The snapshot's sketch. `judged` is true if there were other peers' heartbeats to compare it with. */
   readonly standing: SketchedSnapshot & { readonly judged: boolean }
-  /** The newest beacon of each peer that was heard meanwhile. */
+  /** The latest heartbeat from each peer that was heard during the download. */
   readonly heard: ReadonlyMap<PeerId, Uint8Array>
 }
 
@@ -38,7 +39,10 @@ interface Downloaded extends SketchedSnapshot {
   readonly replica: Replica
 }
 
-/** One source peer's snapshot, whole, or another source peer's: first the peer that gave the manifest, then others of the run: connected, at `addresses`, heard of. Those must pass `mayGive`. */
+/**
+ * Adopts a complete snapshot from one source peer. It tries `first`, the peer that sent the manifest; then other connected peers; then
+ * `addresses`; then peers known from heartbeats. Every peer but `first` must pass `mayGive`.
+ */
 export async function adoptFrom(
   first: PeerId,
   addresses: readonly string[],
@@ -61,7 +65,7 @@ export async function adoptFrom(
       return null
     }
   }
-  /** Some peer may have weights to give a little later. */
+  /** True if a peer that failed may be able to serve its weights shortly. */
   let isPromising = false
   let resets = 0
   const check = new SourceCheck(run, ports)
@@ -69,7 +73,7 @@ export async function adoptFrom(
   const dialled = new Set<string>()
   const nextAddress = () => [...addresses, ...check.addresses(asked)].find((address) => !dialled.has(address))
   let far: Downloaded | null = null
-  // A busy peer must first send its snapshot to another joiner.
+  // Allow for two snapshots, because a busy source peer must first serve another joiner.
   const limitMs = JOIN_TIMEOUT_MS + 2 * freezeMs(maxBodyBytes(run))
   const late = new GrapevineError('timeout', 'network', `It took more than ${Math.round(limitMs / 1_000)} s.`)
   const adopted = await withDeadline(ports.clock, limitMs, signal, late, async (inTime) => {
@@ -95,7 +99,7 @@ export async function adoptFrom(
       const address = nextAddress()
       if (address === undefined) {
         if (far !== null || !isPromising || ports.network.peers().length === 0) break
-        // All were asked. Some are joining themselves, or serve others, and are asked again.
+        // Every peer has been asked. Some were still joining or were serving other joiners, so ask them all again.
         isPromising = false
         asked.clear()
         await ports.clock.sleep(BUSY_RETRY_MS, inTime)
@@ -127,7 +131,7 @@ export async function requireSameRun(peer: PeerId, run: Run, ports: PeerPorts, s
   throw new GrapevineError('manifest_mismatch', 'peer', `Peer ${peer} takes part in another run.`)
 }
 
-/** A source peer's snapshot, whole, of the very parameters that it offered, and not adopted yet. */
+/** Downloads a source peer's snapshot and checks its parameters against the offer's digest, without adopting it. */
 export async function download(
   from: PeerId,
   offer: Offer,
@@ -152,7 +156,7 @@ export async function adopt(snapshot: Downloaded, run: Run, ports: PeerPorts, ch
   return { from, version, digest: encodeText(digest, 'base16'), standing: { from, version, sketch, judged }, heard: check.heard() }
 }
 
-/** Parameters, perhaps a target, and normalisers. */
+/** The largest valid snapshot size: parameters, target parameters and normalisers. */
 export function maxBodyBytes(run: Pick<Run, 'parameterCount'>): number {
   return 2 * 4 * run.parameterCount + REPLICA_OVERHEAD_BYTES
 }

@@ -1,4 +1,4 @@
-/** The fields that the manifests of all new runs have, and the way of cooperating that they follow from. */
+/** Builds the manifest fields that every new run has, and chooses the way of cooperating that they depend on. */
 import { isPlainAveraging } from '../../average/outer.ts'
 import { chooseCooperation, takesPresetShrink } from '../../cooperation/choose.ts'
 import type { Facts } from '../../cooperation/types.ts'
@@ -16,7 +16,8 @@ export function agreedBy(
   self: PeerId,
 ) {
   const { strategy, partner, stretch } = resolveAveraging(newRun, model, self)
-  // The default of `--partner` depends on the size of the model, which the settings do not know.
+  // An explicit `--partner` that equals the default is not a change. That is checked here because the default depends on the model's size,
+  // which the settings do not know.
   const isUnchanged =
     String(newRun.cooperation.changed) === 'partner' &&
     partner === resolveAveraging({ ...newRun, strategy: 'auto', partner: null }, model, self).partner

@@ -1,6 +1,6 @@
 /**
- * Can this peer run that manifest? Checked before anything is allocated; the first field that cannot be satisfied is named in one sentence
- * (GrapevineError `cannot_join`, fault local, with `field`).
+ * Checks whether this peer can take part in a run, before anything is allocated. It throws `cannot_join` (fault local) for the first
+ * manifest field that it cannot satisfy, with a one-sentence reason and the name in `field`.
  */
 
 import { ROBUST_RULES } from '../../average/combine.ts'
@@ -37,14 +37,14 @@ import { memoryFault } from './memory-need.ts'
 import { checkProgram } from './program-run.ts'
 import { environmentFault } from './same-environment.ts'
 
-/** Hex digits of a digest that tell two files apart for a person. */
+/** How many hex digits of a digest are shown, enough for a user to tell two files apart. */
 const SHOWN_DIGEST_DIGITS = 12
 
 type Own = CommandSettings & Pick<PeerSettings, 'maxMemoryBytes' | 'memoryLimitBytes' | 'allowPython' | 'engine' | 'program'>
 
 /**
- * The environment's entry, null where a program learns; throws `cannot_join`. `stored`: the manifest lies in this machine's own data folder, and its
- * Python was allowed before.
+ * Returns the environment's registry entry, or null for a custom training loop. Throws `cannot_join`. `stored` is true if the manifest
+ * comes from this machine's data folder, in which case running its Python environment was already allowed.
  */
 export function checkCompatible(manifest: Manifest, settings: Own, stored?: boolean): EnvironmentSpec
 export function checkCompatible(manifest: RunManifest, settings: Own, stored?: boolean): EnvironmentSpec | null
@@ -127,7 +127,7 @@ function checkExperience(manifest: Manifest, trust: boolean): void {
   if (fault !== null) throw cannotJoin('experience', `its experience cannot be shared here: ${fault.replace(/\.$/, '')}`)
 }
 
-/** Before anything of Python is started. */
+/** Checks that the user allows the run's Python environment. This must happen before any Python is started. */
 function checkBridged({ environment }: Manifest, settings: Own, stored: boolean): void {
   const { allowPython, environmentOptions } = settings
   try {
@@ -147,7 +147,7 @@ function checkBridged({ environment }: Manifest, settings: Own, stored: boolean)
   )
 }
 
-/** A model of the creator's own is built by the very same module here, or not at all. */
+/** A run with a custom model requires exactly the same module file on this machine. */
 function checkOwnModel({ own }: NetworkSpec, { networkModule, engine }: Pick<PeerSettings, 'networkModule' | 'engine'>): void {
   const short = (digest: string) => digest.slice(0, SHOWN_DIGEST_DIGITS)
   if (own === undefined) {
@@ -182,7 +182,7 @@ function checkNetwork(manifest: Manifest, settings: Own, stored: boolean): void 
   probe.close()
   const difference = describeDifference(ours.slices, theirs.slices)
   if (difference !== null) throw cannotJoin('network', difference)
-  // The outputs of a model of one's own are not among its weights, and its module is told their sizes.
+  // Compare the output sizes too. A custom model is told its output sizes, and its list of weights need not reveal them.
   for (const [i, { name, size }] of theirs.outputs.entries()) {
     const here = ours.outputs[i]!.size
     if (size !== here) throw cannotJoin('network', `network output ${name} is ${size} there and ${here} here`)

@@ -1,6 +1,6 @@
 /**
- * Creating a run: from the creator's choices and the preset of the algorithm and environment to a manifest that names everything the
- * swarm must agree on, and the learner built from it.
+ * Creates a run. The creator's settings, and the preset for the algorithm and environment, become a manifest with everything that the swarm
+ * must agree on. The learner is then built from that manifest.
  */
 
 import { toString as encodeText } from 'uint8arrays/to-string'
@@ -36,15 +36,15 @@ import { decodeManifest, encodeManifest, type Manifest } from '../../wire/manife
 import { learnerSettings, type PeerPorts, type Run, runOf } from '../run/run.ts'
 import { agreedBy } from './agreed.ts'
 
-/** What the creator decides; the digest of the initial weights follows from it. */
+/** A manifest without the digest of the initial weights, which is computed from it. */
 export type RunPlan = Omit<Manifest, 'initialDigest'>
 
-/** Everything of the manifest but the digest. `self`: the creator, which is the server where no other peer is named. */
+/** Plans a new run. `self` is the creator, which becomes the parameter server of the `server` strategy unless another peer is named. */
 export function planRun(newRun: NewRun, random: Random, self: PeerId, files: FileChoice = { include: [], exclude: [] }): RunPlan {
   return explainRun(newRun, random, self, files).plan
 }
 
-/** The plan, and why its peers cooperate as it says. */
+/** Like `planRun`, but also returns the chosen way of cooperating, with its reasons. */
 export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: FileChoice): { plan: RunPlan; cooperation: Cooperation } {
   const environment = findEnvironment(newRun.environment, newRun.environmentOptions)
   const { algorithm } = newRun
@@ -83,8 +83,8 @@ export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: 
 }
 
 /**
- * Samples times epochs of a round with a common start. With one update per rollout, a longer step does what a higher learning rate does, so none
- * count where the learning rate rises with the peers already.
+ * The samples times epochs in one round with a common start. With one update per rollout, a longer common step has the same effect as a
+ * higher learning rate. So the result is 0 if such a run already raises its learning rate with the number of peers.
  */
 function samplesPerRound({ algorithm, period, rate }: NewRun, { environments, rolloutLength, epochs }: NewRun['hyperparameters']): number {
   const passes = algorithmNamed(algorithm).shrinks ? Number(epochs) : rate === null ? period : 0
@@ -102,7 +102,7 @@ export async function createRun(settings: PeerSettings, newRun: NewRun, ports: P
   const first = await learner.snapshot()
   const initialDigest = encodeText(await ports.workers.compute.digest(first.parameters), 'base16')
   const manifestBytes = encodeManifest({ ...plan, initialDigest })
-  // What we take part in is what others will read.
+  // Use the decoded manifest, so that the creator sees exactly what other peers will read.
   const manifest = decodeManifest(manifestBytes) as Manifest
   return {
     ...runOf(manifestBytes, manifest, findEnvironment(newRun.environment, newRun.environmentOptions), learner, false, first),
@@ -111,7 +111,7 @@ export async function createRun(settings: PeerSettings, newRun: NewRun, ports: P
   }
 }
 
-/** Throws `usage` where not even the least that is shared at a time fits into one message. */
+/** Throws `usage` if even the smallest unit of shared experience does not fit into one message. */
 function checkExperienceFits(learner: Learner): void {
   const format = learner.describe().experience
   if (format === undefined) return
@@ -129,8 +129,8 @@ function checkExperienceFits(learner: Learner): void {
 }
 
 /**
- * Begins a new run with weights from elsewhere (transfer), before its first update. `warn` is told what was not taken over, and how
- * the environment differs from the one they were trained in. Throws `init_from` where nothing fits.
+ * Initialises a new run with pretrained weights (transfer learning), before its first update. `warn` reports the tensors that were not
+ * loaded, and how the environment differs from the one that the weights were trained in. Throws `init_from` if no tensor fits.
  */
 export async function initialiseFrom(
   run: Run,
@@ -144,7 +144,7 @@ export async function initialiseFrom(
   const differences = environment === undefined || run.manifest.program ? [] : trainingDifferences(environment, run.manifest.environment)
   if (differences.length > 0)
     warn('init_from', `This run begins with the weights in ${path}, which were trained otherwise: ${differences.join('; ')}.`)
-  // Of other wrappers, or another observation, they would know nothing of use.
+  // Normaliser statistics are useless if they come from different wrappers or a different observation size.
   const same =
     normalisers.length === run.normaliserSizes.length && normalisers.every(({ mean }, i) => mean.length === run.normaliserSizes[i])
   if (!same && normalisers.length > 0)
@@ -155,7 +155,7 @@ export async function initialiseFrom(
   await run.learner.adopt({ parameters, target: null, version: 0, steps: 0, normalisers: same ? normalisers : [] })
 }
 
-/** As `takeOver`, but throws `init_from` where nothing in the file at `path` fits. */
+/** Like `takeOver`, but throws `init_from` if no tensor in the file at `path` fits. */
 export function takenWeights(
   slices: Parameters<typeof takeOver>[0],
   initial: Float32Array,
@@ -168,15 +168,19 @@ export function takenWeights(
   throw new GrapevineError('init_from', 'local', message, { path })
 }
 
-/** Builds the model for the inputs and outputs of `like` and tries it, or, with a job of null, loads its module only; throws what is wrong with it. */
+/**
+ * Builds a custom model with the inputs and outputs of `like`, and tests it. If `job` is null, it only loads the module. Throws if the
+ * module or model is faulty.
+ */
 export type NetworkPreflight = (
   module: OwnModule,
   job: ({ readonly like: NetworkSpec; readonly seed: number } & Pick<PeerSettings, 'backend' | 'deterministic' | 'cores'>) | null,
 ) => Promise<NetworkSpec | null>
 
 /**
- * Tries a model of one's own before anything starts: a new run gets the network that it makes. A run that was created elsewhere, or before, has
- * its network already, so there the module is only loaded. The same settings where nothing of this is asked for, or the network is there.
+ * Tests a custom model before anything starts. For a new run, the returned settings include the network that the model builds. An existing
+ * run already has its network, so the module is only loaded. The settings are returned unchanged if there is no custom model, or they
+ * already include the network.
  */
 export async function withOwnNetwork(settings: PeerSettings, attempt: NetworkPreflight): Promise<PeerSettings> {
   const { networkModule, run, backend, deterministic, cores } = settings

@@ -1,6 +1,6 @@
 /**
- * The joiner's side of /grapevine/state/1 with one peer: read its manifest, then download its frozen snapshot, each chunk checked as it
- * comes. Everything that a lying or dying peer can do ends in a GrapevineError within a deadline; nothing unverified is returned.
+ * The joining peer's side of /grapevine/state/1. It reads another peer's manifest and downloads its frozen snapshot, verifying each chunk
+ * on arrival. A dishonest or failing peer causes a GrapevineError within a deadline, and unverified data is never returned.
  */
 import { pipe } from 'it-pipe'
 import type { Clock } from '../../ports/clock.ts'
@@ -27,11 +27,11 @@ import {
 export interface DownloadPorts {
   readonly network: Network
   readonly clock: Clock
-  /** Another protocol that serves bodies in the same messages. */
+  /** The protocol to use instead of /grapevine/state/1. It must use the same messages. */
   readonly protocol?: string
 }
 
-/** The manifest's bytes as that peer has them. */
+/** Downloads the encoded manifest from `peer`. */
 export async function downloadManifest(ports: DownloadPorts, peer: PeerId, signal: AbortSignal): Promise<Uint8Array> {
   const parts: Uint8Array[] = []
   let received = 0
@@ -45,14 +45,17 @@ export async function downloadManifest(ports: DownloadPorts, peer: PeerId, signa
   }
 }
 
-/** Whole milliseconds that a peer may take to copy and hash a snapshot. Every deadline that waits for an offer is longer by so much. */
+/**
+ * The milliseconds that a source peer may need to copy and hash a snapshot. Every deadline that waits for an offer is extended by this
+ * much.
+ */
 export function freezeMs(maxBodyBytes: number): number {
   return Math.floor((1_000 * Math.max(0, maxBodyBytes - REPLICA_OVERHEAD_BYTES)) / FREEZE_BYTES_PER_SECOND)
 }
 
 /**
- * What the source peer offers; `maxBodyBytes`: the exact size is known from the manifest. Throws `busy` where it has served others for `patienceMs`, which by
- * default is as long as `signal` lasts.
+ * Asks a source peer to offer a snapshot of at most `maxBodyBytes`, a bound derived from the manifest. Throws `busy` if the peer is still
+ * serving others after `patienceMs`. By default, it retries until `signal` aborts.
  */
 export async function requestOffer(
   ports: DownloadPorts,
@@ -73,7 +76,7 @@ export async function requestOffer(
   }
 }
 
-/** The offer with which `peer` answers `request`. Throws the code of its refusal, or `too_large`. */
+/** Sends `request` and returns the offer in the response. Throws the peer's refusal code, or `too_large`. */
 export async function askForOffer(
   ports: DownloadPorts,
   peer: PeerId,
@@ -88,13 +91,13 @@ export async function askForOffer(
   throw new GrapevineError('too_large', 'peer', message)
 }
 
-/** The body of `offer`, whole and verified; tells the source peer that it may let go. */
+/** Downloads and verifies the body of `offer`, and then tells the source peer that it can discard its copy. */
 export async function downloadBody(ports: DownloadPorts, peer: PeerId, offer: Offer, signal: AbortSignal): Promise<Uint8Array> {
   const overdue = new AbortController()
   const giveUp = (what: string) => () => overdue.abort(new GrapevineError('timeout', 'peer', `Peer ${peer} ${what}.`))
   const limitMs = DOWNLOAD_BASE_MS + (1_000 * offer.bodyBytes) / DOWNLOAD_BYTES_PER_SECOND
   const cancel = ports.clock.after(limitMs, giveUp(`took longer than ${Math.round(limitMs / 1_000)} s to send its snapshot`))
-  // The peer goes on with its own passes over the model meanwhile, and answers nobody during one.
+  // Allow extra time, because the source peer keeps processing its own model meanwhile and cannot respond during each pass over it.
   const progress = new Progress(
     ports.clock,
     PROGRESS_MS + freezeMs(offer.bodyBytes),
@@ -125,7 +128,7 @@ export async function downloadBody(ports: DownloadPorts, peer: PeerId, offer: Of
   }
 }
 
-/** Calls `onStalled` once `ms` pass in which less than PROGRESS_BYTES are taken. */
+/** Calls `onStalled` if fewer than PROGRESS_BYTES arrive within `ms`. */
 class Progress {
   readonly #clock: Clock
   readonly #ms: number
@@ -153,7 +156,10 @@ class Progress {
   }
 }
 
-/** The ranges in their order. At first one is asked for at a time, and more while answers come quickly, so that a slow link is never flooded. */
+/**
+ * Yields the body's ranges in order. It starts with one request at a time, and adds more while responses are fast, so that a slow link is
+ * never flooded.
+ */
 async function* pullRanges(
   ports: DownloadPorts,
   peer: PeerId,
@@ -166,7 +172,7 @@ async function* pullRanges(
   while (offset < offer.bodyBytes || asked.length > 0) {
     for (; offset < offer.bodyBytes && asked.length < atOnce; offset += RANGE_BYTES) {
       const range = pullRange(ports, peer, offer, offset, signal)
-      // It is awaited in its turn, unless an earlier one fails.
+      // Avoids an unhandled rejection: this promise is never awaited if an earlier range fails.
       range.catch(() => undefined)
       asked.push({ atMs: ports.clock.now(), range })
     }
@@ -192,7 +198,7 @@ async function pullRange(ports: DownloadPorts, peer: PeerId, offer: Offer, offse
   }
 }
 
-/** Ranges to chunks: a chunk is one or more whole ranges, the last may be shorter. */
+/** Joins ranges into chunks. A chunk consists of one or more whole ranges, and the last chunk may be shorter. */
 async function* wholeChunks(ranges: AsyncIterable<Uint8Array>, offer: Offer): AsyncGenerator<Uint8Array> {
   const size = chunkBytes(offer.bodyBytes)
   let parts: Uint8Array[] = []

@@ -1,9 +1,14 @@
 /**
- * Joining: dial the given addresses, take the manifest of the first peer that gives one, check that we can run it, download one source peer's
- * frozen snapshot and verify it (adopt.ts). Only then does the peer take part: a replica that starts from other weights destroys the average.
+ * Joins a run. It dials the given addresses, takes the manifest from the first peer that sends one, and checks that this peer can run it.
+ * It then downloads and verifies a source peer's snapshot (adopt.ts). Only after that does the peer take part, because a replica with
+ * different weights would ruin the average.
  *
- * Every way it can end is a GrapevineError that names the cause: refused, timeout, other_network, protocol_version, wrong_peer, self,
- * malformed (dialling); relayed (met through a relay, and not reached directly); no_run (a peer that has none yet); cannot_join with the field (manifest); no_donor (no peer could serve a snapshot).
+ * Every failure is a GrapevineError whose code names the cause:
+ * - `refused`, `timeout`, `other_network`, `protocol_version`, `wrong_peer`, `self`, `malformed`: dialling failed.
+ * - `relayed`: the peer was reached only through a relay.
+ * - `no_run`: the peer is not in a run yet.
+ * - `cannot_join`: this peer cannot satisfy a manifest field, which the error names.
+ * - `no_donor`: no peer could serve a snapshot.
  */
 
 import { toString as encodeText } from 'uint8arrays/to-string'
@@ -41,7 +46,7 @@ export interface JoinedRun extends Adopted {
   readonly run: Run
 }
 
-/** `settings.run.runId`: the only run that will do; peers of others are passed over. `warn` is told of a source peer that stands far from the swarm. */
+/** If `settings.run.runId` is set, peers of other runs are skipped. `warn` reports a source peer whose weights are far from the swarm's. */
 export async function joinRun(
   addresses: readonly string[],
   settings: PeerSettings,
@@ -58,8 +63,8 @@ export async function joinRun(
 }
 
 /**
- * The run of a manifest, with a fresh learner; `stored`: it lies in this machine's own data folder, of a peer that `joined` it or created it. Throws
- * `cannot_join`, naming the field that cannot be satisfied here.
+ * Builds a run with a new learner from a manifest. `stored` is true if the manifest comes from this machine's data folder, and `joined` is
+ * false if this peer created the run. Throws `cannot_join`, naming the field that this machine cannot satisfy.
  */
 export async function buildRun(
   manifestBytes: Uint8Array,
@@ -82,8 +87,8 @@ export async function buildRun(
 }
 
 /**
- * The snapshot of the first peer at `addresses` that takes part in the run and passes `mayGive`, where it has more updates behind it than `version`; null where it has
- * not, or where none answers. Throws only the reason of `signal`.
+ * Adopts the snapshot of the first peer at `addresses` that is in this run and passes `mayGive`, if that snapshot has more updates than
+ * `version`. Returns null if it does not, or if no peer responds. Throws only if `signal` aborts.
  */
 export async function catchUp(
   addresses: readonly string[],
@@ -120,7 +125,10 @@ export async function catchUp(
   }
 }
 
-/** Asks at all addresses at once and resolves with the first answer, once all others have ended; rejects as `Promise.any` does. */
+/**
+ * Runs `ask` for all addresses in parallel. Resolves with the first success, after cancelling and awaiting the rest. Rejects as
+ * `Promise.any` does.
+ */
 async function firstOf<T>(
   addresses: readonly string[],
   signal: AbortSignal,
@@ -138,7 +146,7 @@ async function firstOf<T>(
   }
 }
 
-/** The manifest at `addresses`, for as long as a peer listens there that is still creating its run. */
+/** Fetches the manifest from `addresses`, retrying for up to CREATING_MS while the peer there is still creating its run. */
 export async function awaitManifest(addresses: readonly string[], ports: PeerPorts, signal: AbortSignal): Promise<Uint8Array> {
   const untilMs = ports.clock.now() + CREATING_MS
   for (;;) {
@@ -158,8 +166,8 @@ interface Found {
 }
 
 /**
- * Asks at all addresses at once; the first peer that gives its manifest wins. All failed: throws the most telling failure, with
- * `data.unanswered` where nobody was there at any of them.
+ * Asks all addresses in parallel, and returns the first manifest. If all fail, it throws the most informative error, with `data.unanswered`
+ * set if nothing responded at any address.
  */
 async function findRun(addresses: readonly string[], wanted: string | null, ports: PeerPorts, signal: AbortSignal): Promise<Found> {
   let isAnswered = false
@@ -184,7 +192,7 @@ async function findRun(addresses: readonly string[], wanted: string | null, port
 
 /** `reached` is called once the peer has accepted the connection. */
 async function ask(address: string, wanted: string | null, ports: PeerPorts, signal: AbortSignal, reached: () => void): Promise<Found> {
-  // Through a relay there are two to dial.
+  // A relayed address needs two dials: the relay, and then the peer.
   const limitMs = isRelayed(address) ? 2 * ANSWER_TIMEOUT_MS : ANSWER_TIMEOUT_MS
   const why = `The peer at ${address} did not send the manifest of its run within ${limitMs / 1_000} s; try again, or join through another one.`
   const timely = <T>(work: (inTime: AbortSignal) => Promise<T>) =>
@@ -204,7 +212,10 @@ async function ask(address: string, wanted: string | null, ports: PeerPorts, sig
   return timely((inTime) => read(met, inTime))
 }
 
-/** Both sides try to reach each other as soon as they met through a relay; this waits for it. Throws `relayed`. */
+/**
+ * Waits for a direct connection to a peer that was reached through a relay; both sides start trying for one automatically. Throws `relayed`
+ * on timeout.
+ */
 async function reachDirectly(peer: PeerId, ports: PeerPorts, signal: AbortSignal): Promise<void> {
   const untilMs = ports.clock.now() + DIRECT_TIMEOUT_MS
   while (relayedPeers(ports.network).has(peer)) {
@@ -230,7 +241,7 @@ function anotherRun(address: string, theirs: string, wanted: string): GrapevineE
   )
 }
 
-/** A peer that is joining itself answers nothing until it has a run of its own: it gets a moment. */
+/** Downloads the manifest, retrying for up to NO_RUN_MS, because a peer that is itself still joining does not serve one yet. */
 async function manifestOf(peer: PeerId, ports: PeerPorts, signal: AbortSignal): Promise<Uint8Array> {
   const untilMs = ports.clock.now() + NO_RUN_MS
   for (;;) {
@@ -245,7 +256,7 @@ async function manifestOf(peer: PeerId, ports: PeerPorts, signal: AbortSignal): 
   }
 }
 
-/** It was reached, and is gone before it was asked anything. */
+/** The error for a peer that accepted the connection and disconnected before it sent its manifest. */
 function hungUp(peer: PeerId): GrapevineError {
   const why = `it is leaving or full, or is connected to another peer that runs on a copy of our data folder (each needs its own: ${flag('data-dir')})`
   return new GrapevineError('not_admitted', 'peer', `Peer ${peer} hung up as soon as it was reached: ${why}.`)
@@ -260,7 +271,7 @@ function noRun(peer: PeerId): GrapevineError {
   )
 }
 
-/** Codes of failures, the most telling first; any other code comes from a peer that was reached, and tells more than these. */
+/** Error codes, most informative first. Any other code comes from a peer that was reached, and ranks above all of these. */
 const TELLING = ['protocol_version', 'other_network', 'wrong_peer', 'self', 'malformed', 'timeout', 'refused']
 
 function mostTelling(failures: readonly unknown[], addresses: readonly string[]): unknown {
@@ -276,7 +287,10 @@ function mostTelling(failures: readonly unknown[], addresses: readonly string[])
   })
 }
 
-/** A joiner cannot lower the run's sizes, so it is told only what they come to. An observer fills no rollout and no replay buffer. */
+/**
+ * Throws `cannot_join` if the run needs too much memory. A joiner cannot reduce the run's sizes, so the message gives only the total. An
+ * observer is exempt, because it fills no rollout or replay buffer.
+ */
 function checkFits(manifest: Manifest, settings: PeerSettings, { workers }: PeerPorts): void {
   const misfit = settings.observe ? null : whyTooLarge(manifest, settings, workers.memoryBytes)
   if (misfit === null) return

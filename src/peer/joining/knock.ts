@@ -1,9 +1,12 @@
-/** A peer to which a crowd comes at once has no place for a few of them until others have gone: whoever it turned away knocks again. */
+/** Retries a join that was turned away. A peer that many others join at once has no free connection slots until some of them move on. */
 import { GrapevineError } from '../../util/errors.ts'
 import type { PeerPorts } from '../run/run.ts'
 import { KNOCK_AGAIN_MS, KNOCKS } from './limits.ts'
 
-/** What `attempt` resolves with. Throws what it fails with, where it was turned away KNOCKS times or failed otherwise, or the reason of `signal`. */
+/**
+ * Calls `attempt` up to KNOCKS times while the remote peer turns it away. Throws the last error, any other error immediately, or the reason
+ * of `signal`.
+ */
 export async function knock<T>(attempt: () => Promise<T>, { clock, random, log }: PeerPorts, signal: AbortSignal): Promise<T> {
   for (let left = KNOCKS - 1; ; left--) {
     try {
@@ -18,12 +21,15 @@ export async function knock<T>(attempt: () => Promise<T>, { clock, random, log }
   }
 }
 
-/** It took the connection and closed it. Whether it is full or will never have us, it does not say. */
+/** True if the remote peer accepted the connection and then closed it. That does not reveal whether it is full or will never admit us. */
 function wasTurnedAway(error: unknown): boolean {
   return error instanceof GrapevineError && (error.code === 'not_admitted' || error.data.heardBytes === 0)
 }
 
-/** Whether a failed dial shows that somebody is at the address: every failure does but silence and a port or host that is not there. */
+/**
+ * Whether a failed dial shows that something is listening at the address. Every failure does, except no response at all, a closed port or
+ * an unknown host.
+ */
 export function isAnswer(error: unknown): boolean {
   if (!(error instanceof GrapevineError) || (error.code !== 'refused' && error.code !== 'timeout')) return true
   const { heardBytes, waitedMs, inHandshake, cause } = error.data

@@ -1,75 +1,110 @@
-/** Limits of creating and joining, of downloads and of serving them: each with its unit and the reason for its value. */
+/** Limits of creating and joining runs and of snapshot downloads, each with its unit and the reason for its value. */
 
 /** A frozen snapshot is kept this long for the joiner that asked for it. */
 export const FROZEN_SNAPSHOT_MS = 60_000
 
-/** Snapshots served at once: each holds a copy of the model. */
+/** The most snapshot downloads served at once. Each holds a copy of the model. */
 export const MAX_DOWNLOADS_SERVED = 2
 
-/** From dialling an address to the manifest that its peer sends: dialling and naming versions take up to 9 s, a person waits for 10. */
+/**
+ * Milliseconds from dialling an address to receiving its manifest. Dialling and identify can take up to 9 s, and a user will wait for about
+ * 10.
+ */
 export const ANSWER_TIMEOUT_MS = 8_000
 
-/** Times that a joiner goes to a peer which closes the connection at once, and milliseconds between two: a full peer has places again within seconds. */
+/**
+ * How often a joiner tries a peer that closes the connection immediately, and the milliseconds between tries. A full peer frees slots
+ * within seconds.
+ */
 export const KNOCKS = 5
 export const KNOCK_AGAIN_MS = 1_500
 
-/** A peer without a run gets this long to finish its own joining, asked once per retry. */
+/** Milliseconds to wait for a peer that is itself still joining, and the pause between requests to it. */
 export const NO_RUN_MS = 5_000
 export const NO_RUN_RETRY_MS = 500
 
-/** A peer that goes on from a checkpoint looks this long for one that is ahead before it trains: an unreachable address takes 5 s to be given up. */
+/**
+ * Milliseconds that a peer resuming from a checkpoint looks for a peer with newer weights before it trains. A dial to an unreachable
+ * address times out after 5 s.
+ */
 export const CATCH_UP_TIMEOUT_MS = 5_000
 
-/** A whole join: addresses dialled, manifest read, first source peer found, beside the time to freeze a snapshot. Half of it per address is plenty on any link that can average. */
+/**
+ * Milliseconds for finding a source peer that offers a snapshot, excluding the time to freeze it. Half of this per address is plenty on any
+ * link that is fast enough for averaging.
+ */
 export const JOIN_TIMEOUT_MS = 30_000
 
-/** Authors whose beacons a joiner keeps to compare its source peer's snapshot with: a median of so many is not moved by a few. */
+/**
+ * The most peers whose heartbeats a joiner keeps to check its source peer's snapshot against. A few dishonest peers cannot shift the median
+ * of this many.
+ */
 export const MAX_BEACONS_COMPARED = 64
 
-/** A snapshot that was adopted before others' beacons were heard is compared with them this much later: after two beacons of each peer. */
+/**
+ * If a snapshot was adopted before any other peer's heartbeat arrived, it is checked after this many milliseconds, which allows two
+ * heartbeats per peer.
+ */
 export const ARRIVAL_CHECK_MS = 5_000
 
-/** A peer that was met through a relay gets this long to be reached directly before a joiner gives up: two rounds of punching, five seconds each. */
+/**
+ * How long a joiner waits for a direct connection to a peer that it reached through a relay (two hole-punching attempts of 5 s), and how
+ * often it checks.
+ */
 export const DIRECT_TIMEOUT_MS = 10_000
 export const DIRECT_POLL_MS = 100
 
-/** Waiting for a source peer that is busy. */
+/** Milliseconds between requests to a busy source peer. */
 export const BUSY_RETRY_MS = 500
 
-/** Bytes of a snapshot that a busy machine copies and hashes twice in a second, at least. An idle one does twenty times as many. */
+/** The snapshot bytes per second that even a busy machine can copy and hash twice. An idle machine is twenty times faster. */
 export const FREEZE_BYTES_PER_SECOND = 8_388_608
 
 /** A download of `bytes` may take 30 s plus one second per MiB. */
 export const DOWNLOAD_BASE_MS = 30_000
 export const DOWNLOAD_BYTES_PER_SECOND = 1_048_576
 
-/** Ranges of a download that are asked for at once, at most: 504 KiB keep DOWNLOAD_BYTES_PER_SECOND where a request takes half a second. */
+/**
+ * The most ranges of a download that are requested at once. These 504 KiB sustain DOWNLOAD_BYTES_PER_SECOND if a request takes half a
+ * second.
+ */
 export const MOST_RANGES_AT_ONCE = 8
 
-/** One more is asked for at once after so many answers in a row that took less than so many milliseconds. A slower one halves the number. */
+/**
+ * The number of parallel range requests rises by one after QUICK_RANGES consecutive responses that each took less than QUICK_RANGE_MS. A
+ * slower response halves it.
+ */
 export const QUICK_RANGES = 16
 export const QUICK_RANGE_MS = 1_000
 
-/** Times that a joiner asks again for a range, or a snapshot, after a reset: while one side stands still for seconds, requests and connections are given up. */
+/** How often a joiner repeats a request for a range or a snapshot after a reset. Resets occur when either side stalls for a few seconds. */
 export const RESET_RETRIES = 2
 
 /** Memory that one parameter takes in a peer: parameters, gradient, two moments, snapshots, a frozen copy and messages, 4 bytes each. */
 export const BYTES_PER_PARAMETER = 48
 
-/** The same in the daemon of a training loop, which also keeps the loop's last values and the mixes that it has not taken yet: 70 to 100 were measured. */
+/**
+ * The memory per parameter in the daemon of a custom training loop, which also keeps the loop's last values and its pending deltas. 70 to
+ * 100 bytes were measured.
+ */
 export const BYTES_PER_PROGRAM_PARAMETER = 100
 
 /** Memory of a peer beside its parameters, in bytes: code, threads and sockets take about 200 MiB, and garbage up to 256 MiB before it is collected. */
 export const PROCESS_BYTES = 536_870_912
 
-/** Bytes more for each parameter where two moments travel: the learner's snapshot, a copy, our message and theirs, what it decodes to, and the difference. */
+/**
+ * Extra bytes per parameter if two optimiser moments are averaged. There are six copies: the learner's snapshot, our copy of it, the sent
+ * and the received message, the decoded moments, and the difference.
+ */
 export const BYTES_OF_TRAVELLING_MOMENTS = 2 * 6 * 4
 
-/** What a snapshot may hold beside its parameters: a header and normalisers (an Atari frame's moments are 441 KiB). */
+/**
+ * The most bytes in a snapshot besides its parameters: a header and the normalisers. The statistics of an Atari observation take 441 KiB.
+ */
 export const REPLICA_OVERHEAD_BYTES = 1_048_576
 
-/** A busy source peer gets this long before another one is asked; serving a small model takes less. */
+/** Milliseconds to wait for a busy source peer before trying another. Serving a small model takes less. */
 export const BUSY_PATIENCE_MS = 2_000
 
-/** How long the creator at a rendezvous may take from listening to having a run: it starts its simulators and times them meanwhile. */
+/** How long the creator at a rendezvous may take from listening to having a run. In that time it starts and times its environments. */
 export const CREATING_MS = 300_000

@@ -1,4 +1,4 @@
-/** How much memory a peer of a run needs, and what to say where `--max-memory` allows less. */
+/** Estimates the memory that a peer of a run needs, and builds the messages for when `--max-memory` allows less. */
 
 import { layout } from '../../engines/layout/layout.ts'
 import { programSlices } from '../../engines/layout/slices.ts'
@@ -12,26 +12,29 @@ const GIB = 1_073_741_824
 
 interface MemoryNeed {
   readonly bytes: number
-  /** "its 50000000 parameters need about 4.66 GiB" */
+  /** The need as a clause, such as "its 50000000 parameters need about 4.66 GiB". */
   readonly said: string
-  /** With room for the rest of the process, which the flag limits as a whole. */
+  /** A `--max-memory` flag with a sufficient value. It includes the rest of the process, because the flag limits the whole process. */
   readonly enough: string
 }
 
-/** Why a peer with these settings cannot take part, as half a sentence; null: it can. `stored`: the run lies in its own data folder. */
+/**
+ * A clause that says why the memory limit keeps this peer out of the run, or null if it does not. `stored` is true if the run is already in
+ * this peer's data folder.
+ */
 export function memoryFault(
   manifest: RunManifest,
   { maxMemoryBytes, memoryLimitBytes }: Pick<PeerSettings, 'maxMemoryBytes' | 'memoryLimitBytes'>,
   stored: boolean,
 ): string | null {
-  // The default guards against the manifests of others. A stored run was created or accepted here.
+  // The default limit only protects against other peers' manifests. A stored run was already created or accepted on this machine.
   if (stored && memoryLimitBytes === null) return null
   const { bytes, said, enough } = memoryNeed(manifest)
   if (bytes <= maxMemoryBytes) return null
   return `${said}, ${flag('max-memory')} allows ${inGib(maxMemoryBytes)}; if this machine has the memory, give ${enough}`
 }
 
-/** What the creator of a run must know about its size; null: nothing. `limitBytes`: its own --max-memory, if given. */
+/** A warning about the run's size for its creator, or null if none is needed. `limitBytes` is the creator's `--max-memory`, if given. */
 export function memoryWarning(manifest: RunManifest, limitBytes: number | null): string | null {
   const { bytes, said, enough } = memoryNeed(manifest)
   if (limitBytes !== null && bytes > limitBytes)

@@ -1,4 +1,4 @@
-/** How a daemon comes to its run: it creates, joins or resumes one, as its settings say. Fails as `createRun`, `joinRun` and `resumeRun` do. */
+/** Obtains a daemon's run by creating, joining or resuming one, as its settings say. Fails as `createRun`, `joinRun` and `resumeRun` do. */
 
 import { inheritedWeights } from '../../learn/defaults/inherited.ts'
 import type { Network, PeerId } from '../../ports/network.ts'
@@ -32,9 +32,9 @@ import { type TimeTask, withTimes } from './timed.ts'
 interface Obtaining {
   readonly settings: PeerSettings
   readonly ports: PeerPorts
-  /** The data folder, as a person reads it. */
+  /** The data folder's path, for messages. */
   readonly folder: string
-  /** What `--init-from` names. */
+  /** Reads the file given to `--init-from`. */
   readonly readWeights: (path: string) => Promise<InitialWeights>
   readonly timeTask: TimeTask
   readonly signal: AbortSignal
@@ -43,12 +43,12 @@ interface Obtaining {
 
 interface Obtained {
   readonly run: Run
-  /** Whose weights were taken over. */
+  /** The snapshot that was copied from another peer, or null if none was. */
   readonly joined: Adopted | null
   readonly isNew?: true
 }
 
-/** `secret`: the run's; null: this peer has none. */
+/** In the result, `secret` is the run's secret, or null if this peer does not have it. */
 export async function obtainRun(obtaining: Obtaining): Promise<Obtained & { readonly secret: Uint8Array | null; readonly trust: Granted }> {
   const { settings, ports } = obtaining
   await storeInvitedSecret(settings.run, ports.storage)
@@ -78,7 +78,7 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
     return created(run)
   }
   if ('newRun' in choice) {
-    // Read first: what is wrong with it is told before anything is built.
+    // Read the weights first, so that a bad file is reported before anything is built.
     const weights = settings.initFrom === null ? null : await readWeights(settings.initFrom)
     const { run: chosen } = await withTimes(settings, timeTask)
     const newRun = 'newRun' in chosen ? chosen.newRun : choice.newRun
@@ -97,7 +97,10 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
 
 type Context = Pick<Obtaining, 'settings' | 'ports' | 'folder' | 'signal' | 'warn'>
 
-/** At a rendezvous the creator continues the run that its command describes, and a joiner the one that it finds there. */
+/**
+ * Whether to resume the stored run. At a rendezvous, the creator resumes it if it matches the command's settings. A joiner decides later,
+ * from the run that it finds there.
+ */
 function isContinued({ manifestBytes }: Checkpoint, settings: PeerSettings): boolean {
   const { run, rendezvous, continues } = settings
   if ('proposed' in run) return false
@@ -122,7 +125,7 @@ async function joinProposed(
   const manifestBytes = await awaitManifest(addresses, ports, signal)
   requireProposed(decodeManifest(manifestBytes), proposed, settings)
   const id = runId(manifestBytes)
-  // The user of this machine has named the same environment.
+  // Python is allowed, because this machine's user named the same environment in their own command.
   const own = { ...settings, allowPython: true, run: { join: addresses, runId: id } }
   if (stored?.facts.run === id) {
     const { run, caughtUp } = await resumeRun(own, ports, folder, signal, warn)
@@ -145,18 +148,20 @@ async function joinOrGoOn(
     return { run, joined }
   } catch (error) {
     signal.throwIfAborted()
-    // What this peer printed before it was started again leads to nobody but itself, and means the run that it keeps.
+    // The address leads back to this peer, so it is probably one that this peer printed before a restart. Resume the stored run in that
+    // case.
     const own = isSelf(error) ? await storedCheckpoint(ports.storage, folder, settings, choice.runId) : null
     if (own !== null) {
       if (await hasTwin(choice.join, ports.network, signal)) throw error
       return resume(own)
     }
-    // Where the peer is gone, others of the run that was joined there before are as good. One that answers and refuses may be in another run by now.
+    // If the given peer is gone, use other stored addresses of the run that was joined through it before. A peer that responds but refuses
+    // may be in another run by now, so that case does not fall back.
     const known = isUnanswered(error) ? await storedRun(ports.storage) : null
     const isMeant = known !== null && (choice.runId ?? known.run) === known.run
     if (!isMeant || !choice.join.some((address) => known.addresses.includes(address))) throw leadsNowhere(error, choice.join)
     warn('joins_elsewhere', `${messageOf(error)} Joining its run through others that were there before.`)
-    // The user named none of those, so an untrusted one must not replace the replica that is kept here.
+    // The user did not name these other peers, so an untrusted one must not replace the stored replica.
     const trustsAll = await grantedTrust(settings, known.run, ports.storage)
     const kept = trustsAll ? null : await storedCheckpoint(ports.storage, folder, settings, known.run)
     if (kept !== null) return resume(kept)
@@ -166,7 +171,10 @@ async function joinOrGoOn(
   }
 }
 
-/** Whether another peer answers with the identity of this one at `addresses`: it runs on a copy of the data folder, and both must not take part. */
+/**
+ * Whether another process at `addresses` has this peer's identity. It would be running on a copy of the data folder, and only one of the
+ * two may take part.
+ */
 async function hasTwin(addresses: readonly string[], network: Network, signal: AbortSignal): Promise<boolean> {
   const own = new Set(network.addresses().map((address) => targetOf(address, network.id)))
   const elsewhere = addresses.map((address) => targetOf(address, network.id)).filter((target) => target !== null && !own.has(target))
@@ -175,19 +183,19 @@ async function hasTwin(addresses: readonly string[], network: Network, signal: A
   return answers.some((answer) => answer.status === 'rejected' && isSelf(answer.reason))
 }
 
-/** Where `self` may be met, without its id; null where another peer is meant, or a relay leads there. */
+/** The dialable part of `address`, without a peer id. Null if the address names a peer other than `self`, or goes through a relay. */
 function targetOf(address: string, self: PeerId): string | null {
   const read = readAddress(address, 'dial')
   return 'target' in read && read.relay === undefined && (read.peer ?? self) === self ? read.target : null
 }
 
-/** Of the run that the data folder holds, or of the one whose id begins with `digits`; null where it holds none that is whole. */
+/** The checkpoint of the data folder's run, or of the run whose id starts with `digits`. Null if there is no intact one. */
 async function storedCheckpoint(storage: Storage, folder: string, settings: PeerSettings, digits?: string): Promise<Checkpoint | null> {
   try {
     return await loadCheckpoint(storage, folder, digits)
   } catch (error) {
     if (!(error instanceof GrapevineError)) throw error
-    // A damaged run is joined again, and never replaced by another one without a word.
+    // A damaged run can be joined again, but must never be silently replaced by a new run.
     const isReplaced = !('join' in settings.run) && settings.continues
     if (error.code === 'no_checkpoint' || (error.code === 'bad_checkpoint' && !isReplaced)) return null
     throw error
@@ -202,7 +210,7 @@ function leftBehind({ facts, manifestBytes }: Checkpoint, folder: string, settin
   return `The data folder also holds run ${digitsOf(facts.run)}, which trained ${task} for ${steps} steps here and is left as it is; to resume that one instead: ${command}`
 }
 
-/** What was copied from another machine's screen may name that machine only to itself. */
+/** Adds a hint if all addresses are loopback addresses, which the user may have copied from another machine's output. */
 function leadsNowhere(error: unknown, addresses: readonly string[]): unknown {
   if (!(error instanceof GrapevineError) || !isUnreachable(error) || !addresses.every(isThisMachine)) return error
   const hint = `This address means the machine that it is used on: if the other peer runs elsewhere, start it with ${flag('lan', true)} and take the address that it prints then.`

@@ -1,4 +1,4 @@
-/** The serving side of download.ts, for every protocol: a body with its offer, and the answers to a peer that fetches it in ranges. */
+/** The serving side of download.ts, for any protocol: creates the offer for a body, and answers requests for its ranges. */
 
 import type { Replica } from '../../ports/replica.ts'
 import type { Compute } from '../../ports/workers.ts'
@@ -10,7 +10,7 @@ export interface Offered {
   readonly body: Uint8Array
 }
 
-/** `body` holds the replica. */
+/** Creates the offer for `body`, which contains the given replica. */
 export async function offered(
   compute: Compute,
   body: Uint8Array,
@@ -22,7 +22,10 @@ export async function offered(
   return { offer: { ...named, version, steps, epoch: 0, sequence: 0 }, body }
 }
 
-/** Any peer that names one of the `held` bodies may have it: only those that got its offer know the digest. */
+/**
+ * Answers a download request. Any peer that names a `held` body by its digest may fetch it, because only peers that were sent the offer
+ * know that digest.
+ */
 export function answerDownload<Held extends Offered>(
   held: readonly Held[],
   request: StateRequest,

@@ -1,6 +1,7 @@
 /**
- * Whom a peer trusts without a proof, by its settings and its data folder, and whose replica it may take before it takes part. Listening on loopback
- * grants trust only in a run that has never reached beyond this machine, so a resume without the earlier flags trusts nobody new.
+ * Decides whom a peer trusts without proof of the run's secret, based on its settings and data folder, and whose replica it may copy before
+ * it takes part. Listening on loopback grants trust only in a run that has never been reachable from other machines. Resuming without the
+ * earlier flags therefore never extends trust.
  */
 import type { PeerId } from '../../ports/network.ts'
 import type { Storage } from '../../ports/storage.ts'
@@ -21,7 +22,10 @@ export async function grantedTrust(settings: PeerSettings, run: string, storage:
   return !open && addresses.every(isLoopback) && 'loopback'
 }
 
-/** Before the peer takes part. `from`: the peer whose replica it has just taken. */
+/**
+ * Records whether the run is reachable from other machines, and which peer it was joined through. Call it before the peer takes part.
+ * `from` is the peer whose replica was just copied.
+ */
 export async function rememberAccess(settings: PeerSettings, run: string, storage: Storage, from: PeerId | undefined): Promise<void> {
   const before = await loadRunAccess(storage, run)
   const given = 'join' in settings.run ? settings.run.join : []
@@ -30,10 +34,13 @@ export async function rememberAccess(settings: PeerSettings, run: string, storag
   if (open !== before.open || source !== before.source) await saveRunAccess(storage, run, { open, source })
 }
 
-/** `isNamed`: the user chose this peer to join through. Rejects where its credential is needed and it gives none. */
+/**
+ * Whether this peer may copy the replica of `peer`. `isNamed` is true if the user chose that peer to join through. Rejects if the peer's
+ * credential is needed and it sends none.
+ */
 export type MayGiveReplica = (peer: PeerId, isNamed: boolean, signal: AbortSignal) => Promise<boolean>
 
-/** No credentials have come by gossip yet, so each peer is asked for its own. */
+/** Creates the `MayGiveReplica` check. No credentials have arrived by gossip at this point, so it asks each peer directly. */
 export function replicaRule(run: Run, { network }: PeerPorts, granted: Granted, secret: Uint8Array | null): MayGiveReplica {
   const scope = trustScope(run.manifest, granted !== false, secret !== null)
   const trusted = new TrustedPeers(new Authors(), scope, granted === 'loopback' ? network : null)

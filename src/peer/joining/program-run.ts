@@ -1,6 +1,6 @@
 /**
- * Runs that programs of the users' train: creating one, and taking part in one. Each program begins with weights of its own, so the manifest has no
- * digest of them; who joins takes over the weights of a peer, as everywhere.
+ * Creates and joins runs that custom training loops ("programs") train. Each loop starts with its own weights, so the manifest has no
+ * digest of initial weights. As in any run, a joiner copies another peer's weights.
  */
 
 import type { Cooperation } from '../../cooperation/types.ts'
@@ -16,12 +16,12 @@ import { encodeManifest, type ProgramManifest } from '../../wire/manifest.ts'
 import { type PeerPorts, type Run, runOf } from '../run/run.ts'
 import { agreedBy } from './agreed.ts'
 
-/** `self`: the creator, which is the server where no other peer is named. */
+/** `self` is the creator, which becomes the parameter server of the `server` strategy unless another peer is named. */
 export function planProgramRun(newRun: NewProgramRun, random: Random, self: PeerId): ProgramManifest {
   return explainProgramRun(newRun, random, self).plan
 }
 
-/** The plan, and why its peers cooperate as it says. */
+/** Like `planProgramRun`, but also returns the chosen way of cooperating, with its reasons. */
 export function explainProgramRun(
   newRun: NewProgramRun,
   random: Random,
@@ -39,16 +39,18 @@ export async function createProgramRun(newRun: NewProgramRun, ports: PeerPorts):
   return { ...(await programRun(encodeManifest(plan), plan, ports, false)), cooperation }
 }
 
-/** The run of a manifest that fits the program which started this peer. `joined`: as of Run. */
+/**
+ * Builds the run from a manifest that matches the training loop which started this peer. `joined` is false if this peer created the run.
+ */
 export async function programRun(manifestBytes: Uint8Array, manifest: ProgramManifest, ports: PeerPorts, joined: boolean): Promise<Run> {
   const learner = await ports.workers.program?.(manifest.program)
   if (learner === undefined) throw noProgram(manifest.program.task)
   const first = await learner.snapshot()
-  // Of weights that are no peer's, so that the sketches of all compare.
+  // Use zeros as the initial parameters, so that all peers' sketches have the same origin and can be compared.
   return runOf(manifestBytes, manifest, null, learner, joined, { ...first, parameters: new Float32Array(first.parameters.length) })
 }
 
-/** Is this the run of such a program? Throws `cannot_join`, naming the field that differs. */
+/** Checks that the local training loop matches the run. Throws `cannot_join`, naming the field that differs. */
 export function checkProgram({ program: theirs }: ProgramManifest, offer: ProgramOffer | null): void {
   if (offer === null) throw noProgram(theirs.task)
   const ours = asInRun(offer, theirs)
@@ -65,7 +67,10 @@ export function checkProgram({ program: theirs }: ProgramManifest, offer: Progra
     throw cannotJoin('essential', 'the settings that the training loop marks as essential differ there and here; give the same')
 }
 
-/** The offer's tensors as the run names and orders them, then those that the run lacks. Buffers that it lacks are no obstacle. */
+/**
+ * The local loop's spec with its tensors named and ordered as in the run, followed by those that the run lacks. Buffers that the run lacks
+ * are left out, because they do not prevent joining.
+ */
 function asInRun({ spec, buffers }: ProgramOffer, run: ProgramSpec): ProgramSpec {
   const { matched, extra } = counterparts(spec.parameters, run.parameters)
   const optional = new Set(buffers)

@@ -1,4 +1,7 @@
-/** Peers that meet at a rendezvous are all started with the settings of a new run. Is a run that exists the one that they describe? */
+/**
+ * Checks whether an existing run matches this peer's settings for a new run. Peers that meet at a rendezvous are all started with such
+ * settings.
+ */
 
 import { hasRounds, pooling } from '../../cooperation/manifest.ts'
 import { fewestDifferences } from '../../settings/alternatives.ts'
@@ -34,13 +37,16 @@ export function requireProposed(manifest: RunManifest, proposed: ProposedRun, se
   throw new GrapevineError('cannot_join', 'local', message, { field: found[0]!.split(' ')[0] })
 }
 
-/** As "learningRate is 0.001 there and 0.01 here". Files and a training loop's model are compared where any run is joined. */
+/**
+ * Lists the differences, such as "learningRate is 0.001 there and 0.01 here". Environment files and a training loop's model are not
+ * included, because every join compares those.
+ */
 function differences(manifest: RunManifest, proposed: ProposedRun, settings: Own): string[] {
   const theirs = settingsOf(manifest)
   const ours = settingsOf(planOf(proposed, manifest, settings))
   const open = leftOpen(proposed, manifest, settings)
   const names = [...new Set([...Object.keys(ours), ...Object.keys(theirs)])].filter((name) => !open[name] && ours[name] !== theirs[name])
-  // All else follows from these.
+  // If the environment or the algorithm differs, report only that, because the other differences follow from it.
   const causes = names.filter((name) => name === flag('env') || name === flag('algo'))
   return (causes.length > 0 ? causes : names).map((name) => {
     const [there = 'not set', here = 'not set'] = [theirs[name], ours[name]]
@@ -48,15 +54,18 @@ function differences(manifest: RunManifest, proposed: ProposedRun, settings: Own
   })
 }
 
-/** What this peer would have created. */
+/** The plan of the run that this peer would have created. */
 function planOf(proposed: ProposedRun, { averaging }: RunManifest, settings: Own): Plan {
   const random = seededRandom(0, 'nonce')
-  // The creator is the server unless another is named.
+  // With the `server` strategy, the manifest's `partner` is the creator's id unless another server was named.
   const creator = averaging.partner
   return 'program' in proposed ? planProgramRun(proposed.program, random, creator) : planRun(proposed.newRun, random, creator, settings)
 }
 
-/** The settings whose value in `manifest` this command allows: what `auto` comes to depends on the creator's machine and release. */
+/**
+ * The settings whose value in `manifest` is acceptable even if it differs from ours, because `auto` depends on the creator's machine and
+ * version.
+ */
 function leftOpen(proposed: ProposedRun, manifest: RunManifest, { rendezvous }: Own): Readonly<Record<string, boolean>> {
   const { cooperation, presetShrink } = 'program' in proposed ? proposed.program : proposed.newRun
   const { outer, shrink = presetShrink } = manifest.averaging
@@ -71,7 +80,7 @@ function leftOpen(proposed: ProposedRun, manifest: RunManifest, { rendezvous }: 
 
 type Plan = ReturnType<typeof planRun> | ReturnType<typeof planProgramRun>
 
-/** By the name that a person sets them with, as text. */
+/** Settings as text, keyed by the name that a user sets them with. */
 type Settings = Readonly<Record<string, string | undefined>>
 
 function settingsOf(plan: Plan): Settings {

@@ -1,10 +1,10 @@
 /**
- * Going on with the run of a data folder: the newest whole checkpoint is loaded into a learner, and where a trusted peer of the run is found that is
- * ahead, its weights are taken over, so that a peer long absent does not drag the swarm back. Everything else (steps, moments, normalisers,
- * schedules) stays this peer's own. A peer that can trust none takes weights only from the one that the user had it join through.
+ * Resumes the run in a data folder by loading its newest intact checkpoint into a learner. If a trusted peer has newer weights, they are
+ * copied, so that a long-absent peer does not drag the swarm back. Everything else (steps, moments, normalisers, schedules) stays this
+ * peer's own. A peer that cannot trust any other copies weights only from the peer that the user had it join through.
  *
- * Ends with GrapevineErrors of the store (`no_checkpoint`, `bad_checkpoint`), `cannot_join` where the run cannot be had here any more, and
- * `state` where the checkpoint does not fit the settings.
+ * Throws `no_checkpoint` or `bad_checkpoint` from the store, `cannot_join` if this machine can no longer run the manifest, and `state` if
+ * the checkpoint does not fit the settings.
  */
 
 import { savedSnapshot } from '../../learn/state.ts'
@@ -22,11 +22,14 @@ import { knownSecret } from './secret.ts'
 
 export interface ResumedRun {
   readonly run: Run
-  /** The peer whose newer weights were taken over; null where none was ahead. */
+  /** The newer snapshot that was copied from another peer, or null if no peer was ahead. */
   readonly caughtUp: Adopted | null
 }
 
-/** `folder`: its path, as a person reads it. `warn` is told of each checkpoint that was passed over. `link`: the addresses that a browser tab was opened with. */
+/**
+ * `folder` is the data folder's path, for messages. `warn` reports each damaged checkpoint that was skipped. `link` holds the addresses
+ * that a browser tab was opened with.
+ */
 export async function resumeRun(
   settings: PeerSettings,
   ports: PeerPorts,
@@ -47,11 +50,11 @@ export async function resumeRun(
   })
   signal.throwIfAborted()
   await run.learner.restoreState(state)
-  // The members of a search are its own, however far others are.
+  // In a search, a peer keeps its own candidates, however far ahead other peers are.
   if ('search' in run.manifest) return { run, caughtUp: null }
   const given = 'join' in settings.run ? settings.run.join : link
   const { storage } = ports
-  // Hosts may have trained on and finished, and then no peer answers.
+  // Launched hosts may have trained further and finished, so that no peer responds. Use the newest checkpoint fetched from them.
   const fetched = (await leadingFetched(storage, facts, 'newest'))?.checkpoint
   if (fetched !== undefined) await run.learner.adopt(savedSnapshot(fetched.state, {}))
   const rule = replicaRule(run, ports, await grantedTrust(settings, run.id, storage), await knownSecret(settings.run, run.id, storage))

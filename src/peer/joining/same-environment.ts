@@ -1,4 +1,4 @@
-/** Is the environment here the run's? By its files where the manifest lists them, and by its version otherwise. */
+/** Checks whether the local environment is the same as the run's: by its files if the manifest lists them, and otherwise by its version. */
 
 import { type FileDifference, fileClauses, fileDifference, shownNames } from '../../envs/files/difference.ts'
 import { listFiles } from '../../envs/files/listing.ts'
@@ -11,7 +11,10 @@ import { type CommandSettings, successorCommand } from '../../settings/machines/
 import { byCaller, flagsText } from '../../util/advice.ts'
 import type { Manifest } from '../../wire/manifest.ts'
 
-/** Why it is not, with the way out; null: it is. `stored`: the manifest lies in this machine's own data folder. Throws what `listFiles` throws. */
+/**
+ * Returns null if the environments match, and otherwise a message with the difference and how to fix it. `stored` is true if the manifest
+ * comes from this machine's data folder. Throws what `listFiles` throws.
+ */
 export function environmentFault(manifest: Manifest, here: EnvironmentSpec, settings: CommandSettings, stored: boolean): string | null {
   const { id, version, files } = withCurrentDigest(manifest.environment, here)
   const module = settings.modules.find((own) => own.version === here.version)
@@ -21,7 +24,7 @@ export function environmentFault(manifest: Manifest, here: EnvironmentSpec, sett
       : `, or begin a new run with what this one learned: \`${successorCommand(settings, manifest, settings.dataDir)}\``
   const options = optionsHere(manifest.environment, settings.environmentOptions)
   const listing = files === undefined ? null : listFiles(here, options, settings, files.excluded)
-  // Of an environment that a program registered only the version is known, unless the run included files.
+  // An environment registered through the library has no file list, so only its version is compared, unless the run used `--include`.
   if (files !== undefined && (listing !== null || files.included !== undefined)) {
     const difference = fileDifference(withoutArguments(files, manifest), withoutArguments(listing?.files, manifest))
     const clauses = fileClauses(difference)
@@ -52,7 +55,10 @@ export function uncomparedFiles(manifest: Manifest, here: EnvironmentSpec, setti
   return `This run lists no files: its creator's environment used just one, or ran an earlier version. Here it also uses ${shownNames(names)}; make sure that every peer has the same, or the run learns from different environments.`
 }
 
-/** A file that an argument in Python names is compared as that argument: each peer keeps it where it likes, below the folder or not. */
+/**
+ * Leaves out the files named by a Python environment's arguments. Those are compared as arguments, so each peer can keep them wherever it
+ * likes.
+ */
 function withoutArguments(files: ListedFiles | undefined, { environment }: Manifest): ListedFiles['digests'] {
   const options = JSON.stringify(environment.options)
   return files?.digests.filter(([, digest]) => !options.includes(`"sha256:${digest}"`)) ?? []
@@ -68,7 +74,7 @@ function advice({ changed, missing, extra }: FileDifference, run: ListedFiles, h
   return `if you have that file, add ${flags('include', missing.slice(0, 1))}; otherwise ${restore}`
 }
 
-/** A name that a peer chose is offered for pasting only where no shell makes anything of it. */
+/** A file name from another peer goes into a suggested command only if it has no characters that a shell would interpret. */
 function plainWord(name: string): string {
   return /^[\w.][\w./-]*$/.test(name) ? name : 'PATH'
 }

@@ -1,6 +1,6 @@
 /**
- * How a daemon comes to its run's secret: the creator draws it, a joiner takes it from the invite token, and both keep it in the data folder. A run from
- * before there were secrets, and one that was joined by a bare address, has none.
+ * Obtains a daemon's copy of the run's secret. The creator generates it, a joiner takes it from the invite token, and both store it in the
+ * data folder. A peer has no secret if it joined by a plain address, or if the run predates secrets.
  */
 import { fromString } from 'uint8arrays/from-string'
 import type { Storage } from '../../ports/storage.ts'
@@ -14,26 +14,29 @@ import type { PeerPorts } from '../run/run.ts'
 
 type Warn = (code: string, message: string) => void
 
-/** Before joining, so that no checkpoint of the run is ever stored without its secret. */
+/** Stores the invite token's secret. Call this before joining, so that no checkpoint of the run is ever stored without its secret. */
 export async function storeInvitedSecret(choice: RunChoice, storage: Storage): Promise<void> {
   const invited = invitedSecret(choice)
   if (invited !== null && (await stored(storage, invited.run)) === null) await saveRunSecret(storage, invited.run, invited.secret)
 }
 
-/** The invite token's, or else the stored one; null: there is neither. Throws `bad_secret`. */
+/** The invite token's secret, or else the stored one, or null if there is neither. Throws `bad_secret`. */
 export async function knownSecret(choice: RunChoice, run: string, storage: Storage): Promise<Uint8Array | null> {
   const invited = invitedSecret(choice)
   return invited?.run === run ? invited.secret : loadRunSecret(storage, run)
 }
 
-/** For a new run; stored before it is returned. */
+/** Generates and stores the secret of a new run. */
 export async function createSecret(run: string, { storage, random }: Pick<PeerPorts, 'storage' | 'random'>): Promise<Uint8Array> {
   const secret = new Uint8Array(Uint32Array.from({ length: RUN_SECRET_BYTES / 4 }, () => random.uint32()).buffer)
   await saveRunSecret(storage, run, secret)
   return secret
 }
 
-/** A token's secret replaces another stored one only once a peer has proved it, so a wrong token costs nothing. The returned function ends the wait. */
+/**
+ * Replaces a different stored secret with the invite token's, but only once another peer has proved that it has the same one. A wrong token
+ * thus does no harm. The returned function stops waiting.
+ */
 export function storeOnceConfirmed(choice: RunChoice, run: string, trusted: TrustedPeers, storage: Storage, warn: Warn): () => void {
   const invited = invitedSecret(choice)
   if (invited?.run !== run) return () => undefined
@@ -59,7 +62,7 @@ export function invitedSecret(choice: RunChoice): { readonly run: string; readon
   return { run: choice.runId, secret: fromString(choice.secret, 'base16') }
 }
 
-/** For a peer that has a token, a damaged file counts as none. */
+/** Loads the stored secret. A damaged file counts as missing, because the caller has an invite token to replace it from. */
 async function stored(storage: Storage, run: string): Promise<Uint8Array | null> {
   try {
     return await loadRunSecret(storage, run)

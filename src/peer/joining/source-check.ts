@@ -1,6 +1,7 @@
 /**
- * Is a source peer's snapshot where the swarm is? The beacons that a joiner hears before it takes part carry sketches of the replicas of their authors; a
- * snapshot that is far from what all others tell is noticed by them. Bounded: the newest beacon of at most MAX_BEACONS_COMPARED authors.
+ * Checks whether a source peer's snapshot is close to the rest of the swarm. While it joins, a peer receives heartbeats with sketches of
+ * their senders' replicas, which reveal a snapshot that is far from all of them. Only the latest heartbeat from each of at most
+ * MAX_BEACONS_COMPARED senders is kept.
  */
 import { isFarFrom, Sketcher } from '../../average/sketch.ts'
 import type { PeerEvent } from '../../observe/events.ts'
@@ -14,14 +15,14 @@ import { MAX_ADDRESSES_PER_AUTHOR } from '../membership/limits.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
 import { ARRIVAL_CHECK_MS, MAX_BEACONS_COMPARED } from './limits.ts'
 
-/** What of a source peer's snapshot can be compared with beacons. */
+/** The parts of a source peer's snapshot that can be compared with heartbeats. */
 export interface SketchedSnapshot {
   readonly from: PeerId
   readonly version: number
   readonly sketch: Float32Array
 }
 
-/** `unknown`: no peer but the source peer was heard, or none that has trained. */
+/** `unknown` means that no heartbeat has arrived from another peer that has trained. */
 export type SourceVerdict = 'near' | 'far' | 'unknown'
 
 export class SourceCheck {
@@ -32,7 +33,7 @@ export class SourceCheck {
   /** The replicas of a search are far apart on purpose. */
   readonly #isSearch: boolean
 
-  /** Listens from now on, until the peer itself takes the topic over. */
+  /** Subscribes to heartbeats, until the running peer replaces this subscription with its own. */
   constructor(run: Run, { network }: PeerPorts) {
     this.sketcher = new Sketcher(run.id, run.initial)
     this.#initial = run.initial
@@ -42,12 +43,12 @@ export class SourceCheck {
     )
   }
 
-  /** The newest beacon of each author, as it came: the peer need not wait for the next. */
+  /** The latest encoded heartbeat from each sender. The running peer is given these, so that it need not wait for new ones. */
   heard(): ReadonlyMap<PeerId, Uint8Array> {
     return this.#bytes
   }
 
-  /** Where the others say that they can be reached, without those of `asked`. */
+  /** The addresses announced in heartbeats, except those of the peers in `asked` and of peers that are leaving. */
   addresses(asked: ReadonlySet<PeerId>): readonly string[] {
     const others = [...this.#beacons].filter(([id, { leaving }]) => !asked.has(id) && !leaving)
     return others.flatMap(([, { addresses }]) => addresses.slice(0, MAX_ADDRESSES_PER_AUTHOR))
@@ -72,7 +73,7 @@ export class SourceCheck {
   }
 }
 
-/** By the beacons of all peers but the source peer. */
+/** Judges a snapshot against the heartbeats of all peers except its source. */
 export function judgeSource(
   { from, version, sketch }: SketchedSnapshot,
   beacons: ReadonlyMap<PeerId, Pick<Beacon, 'sketch' | 'version' | 'leaving' | 'observing'>>,
@@ -87,8 +88,8 @@ export function judgeSource(
 }
 
 /**
- * Weights that were taken over before anybody else was heard are compared with the swarm's a little later; a person hears where they are far.
- * `initial`: what the run began with. The returned function calls it off.
+ * Schedules a later check of weights that were copied before any other peer's heartbeat arrived, and warns if they are far from the
+ * swarm's. `initial` holds the run's initial parameters. The returned function cancels the check.
  */
 export function compareLater(
   snapshot: SketchedSnapshot,
@@ -104,10 +105,10 @@ export function compareLater(
   })
 }
 
-/** The code of the warning. */
+/** The code of the warning that a source peer's weights are far from the swarm's. */
 export const FAR_SOURCE = 'far_donor'
 
-/** `then`: what was done about it, or what to do. */
+/** The text of that warning. `then` says what was done about it, or what the user should do. */
 export function farSource(from: PeerId, then: string): string {
   return `The weights of peer ${from} are far from where the heartbeats of all other peers say that the swarm is: that peer lies, or has gone astray (${then}).`
 }

@@ -1,7 +1,7 @@
 /**
- * The source peer's side of /grapevine/state/1: gives the manifest to every peer that asks, and to a joiner a frozen copy of the replica, in ranges.
- * A copy is kept until its joiner hangs up, or for FROZEN_SNAPSHOT_MS after it was last asked for; at most MAX_DOWNLOADS_SERVED at once: more
- * joiners hear `busy`.
+ * The source peer's side of /grapevine/state/1. It serves the manifest to any peer that asks, and a frozen copy of the replica, in ranges,
+ * to each joiner. A copy is kept until its joiner finishes or disconnects, or for FROZEN_SNAPSHOT_MS after its last request. At most
+ * MAX_DOWNLOADS_SERVED copies exist at once; further joiners get `busy`.
  */
 
 import { toString as encodeText } from 'uint8arrays/to-string'
@@ -16,7 +16,7 @@ import { FROZEN_SNAPSHOT_MS, MAX_DOWNLOADS_SERVED } from './limits.ts'
 import { answerDownload, type Offered, refusal } from './offered.ts'
 
 interface StateServerOptions extends PeerContext {
-  /** Own rounds and frames so far. */
+  /** This peer's current round number and frame count. */
   readonly order: () => { readonly epoch: number; readonly sequence: number }
 }
 
@@ -30,7 +30,7 @@ export class StateServer {
   readonly #frozen = new Map<PeerId, Frozen>()
   /** Joiners whose copy is being made. */
   readonly #freezing = new Set<PeerId>()
-  /** Joiners that got other peers' addresses with this request, while they stay connected. */
+  /** For each kind of request, the connected joiners that have already been sent other peers' addresses. */
   readonly #introduced = { manifest: new Set<PeerId>(), snapshot: new Set<PeerId>() }
   /** Downloads completed. */
   served = 0
@@ -45,7 +45,7 @@ export class StateServer {
     )
   }
 
-  /** A joiner that is gone needs its copy no more; should it come back, it asks for a newer one. */
+  /** Discards the copy of a joiner that has disconnected. If it returns, it will ask for a newer one. */
   forget(peer: PeerId): void {
     this.#frozen.delete(peer)
     for (const told of Object.values(this.#introduced)) told.delete(peer)
@@ -60,7 +60,7 @@ export class StateServer {
     }
     switch (request.kind) {
       case 'manifest':
-        // It builds its learner before it asks for the weights, and this peer may end meanwhile.
+        // The joiner builds its learner before it asks for the weights, and this peer may stop in the meantime.
         this.#introduce(peer, 'manifest')
         return this.#manifest(request.offset, request.length)
       case 'snapshot':
@@ -90,7 +90,7 @@ export class StateServer {
 
   async #freeze(peer: PeerId): Promise<StateResponse> {
     const { snapshots, compute, clock, order, log } = this.#options
-    // Others may have come since it asked for the manifest.
+    // Introduce again, because more peers may have joined since the manifest request.
     this.#introduce(peer, 'snapshot')
     this.#thaw()
     this.#frozen.delete(peer)
@@ -128,7 +128,7 @@ export class StateServer {
     return { kind: 'done' }
   }
 
-  /** An observer asks for the weights again and again: the event is emitted only the first time. */
+  /** Emits the `served` event. An observer downloads the weights repeatedly, so only its first download is reported. */
   #tellServed(peer: PeerId, { version, parameterDigest }: Offer): void {
     const { authors, emit } = this.#options
     const author = authors.get(peer)

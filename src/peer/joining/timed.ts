@@ -1,14 +1,14 @@
-/** Times the environment of a new run where its way of cooperating depends on that. */
+/** Times the environment of a new run, if the choice of how peers cooperate depends on its speed. */
 import { chooseCooperation } from '../../cooperation/choose.ts'
 import type { TaskTimes } from '../../cooperation/types.ts'
 import type { NewRun } from '../../settings/new-run.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { isLoopback } from '../../util/addresses/address.ts'
 
-/** Null: the environment failed, which its learner will report. */
+/** Returns null if the environment failed. The learner will report that failure. */
 export type TimeTask = (newRun: NewRun, settings: PeerSettings) => Promise<TaskTimes | null>
 
-/** The same settings where no times are needed, or the run has them. */
+/** Adds the timings to the settings. They are returned unchanged if no timings are needed, or they already have them. */
 export async function withTimes(settings: PeerSettings, timeTask: TimeTask): Promise<PeerSettings> {
   const { run, listen, mdns, hosts, rendezvous } = settings
   if (!('newRun' in run) || run.newRun.times !== undefined) return settings

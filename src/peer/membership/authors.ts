@@ -1,7 +1,7 @@
 /**
- * What a peer remembers of each other peer: when it was heard, what its last beacon said, which of its frames waits to be mixed, and which of its
- * messages were refused.
- * Bounded: the least recently heard author is forgotten first, pending frames beyond the limit push out the oldest.
+ * What a peer knows about each other peer (an "author" of messages): when it was last heard, its last heartbeat, its parameter frame that
+ * is waiting to be averaged, and which of its messages were rejected.
+ * Memory is bounded: the least recently heard peer is forgotten first, and the oldest waiting frame is dropped if there are too many.
  */
 import type { PeerState } from '../../observe/events.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -11,20 +11,20 @@ import type { ExchangeId } from '../../wire/exchange.ts'
 import { MAX_ADDRESSES_PER_AUTHOR, MAX_AUTHORS, MAX_PENDING_FRAMES, RECENT_MIX_MS, SAMPLED_PARTNERS } from './limits.ts'
 import { distrusted, newTrust, type Trust, trustAt } from './trust.ts'
 
-/** A frame that passed the gate, decoded, not yet mixed. */
+/** A validated, decoded parameter frame that has not been averaged yet. */
 export interface PendingFrame {
   readonly parameters: Float32Array
-  /** null: none travel. */
+  /** The optimiser moments, or null if the run does not send them. */
   readonly moments: Moments | null
   readonly normalisers: readonly Normaliser[]
   readonly version: number
-  /** The round it belongs to; draws its coordinates. */
+  /** The frame's round number, which also selects its coordinates. */
   readonly epoch: number
   readonly bytes: number
   readonly receivedAtMs: number
 }
 
-/** Steps between an author's last beacons and the time that they took, both as fading sums; `atMs`: when the last came. */
+/** A peer's speed: decaying sums of the steps and the time between its recent heartbeats. `atMs` is when the last one arrived. */
 export interface Pace {
   readonly atMs: number
   readonly steps: number
@@ -33,50 +33,55 @@ export interface Pace {
 
 export interface Author {
   readonly id: PeerId
-  /** Changes by `Authors.change`, as does `beacon`. */
+  /** Change `state` and `beacon` only through `Authors.change`. */
   readonly state: PeerState
   heardAtMs: number
-  /** Order of the last accepted frame and beacon: (incarnation, sequence), never reused by their author. */
+  /** The (incarnation, sequence) of the peer's last accepted frame. An honest peer never reuses such a pair. */
   frame: Order | null
   readonly beacon: Beacon | null
-  /** null before its first beacon. */
+  /** Null until the peer's first heartbeat. */
   pace: Pace | null
-  /** Of its last offer of experience that was taken. */
+  /** The number of the last batch of experience accepted from the peer. */
   experience: Order | null
   pending: PendingFrame | null
-  /** The newest that its frames said of its normalisers; null before. */
+  /** The normaliser statistics from the peer's last averaged frame, or null if there has been none. */
   normalisers: readonly Normaliser[] | null
   lastMixMs: number | null
   mixes: number
-  /** Whether it was given the weights. */
+  /** Whether the peer has downloaded our weights. */
   served: boolean
-  /** Order of its last beacon that came over a relay, which gossip may bring as well; null before. */
+  /**
+   * The number of the peer's last heartbeat that was sent to us directly, and that gossip may deliver again. Null if there has been none.
+   */
   relayed: Order | null
-  /** The last exchange that it proposed; null before. */
+  /** The last exchange that the peer proposed, or null if there has been none. */
   proposed: ExchangeId | null
-  /** Own rounds that its beacon was ahead of ours when it came; null before. */
+  /** The round number in the peer's last heartbeat, minus our own round count when it arrived. Null until the first heartbeat. */
   ahead: number | null
-  /** Refusals by code: the causes of distrust that a user can see. */
+  /** The number of the peer's rejected messages, by code. Users see these as the reasons for a low trust score. */
   readonly refusals: Map<string, number>
   trust: Trust
 }
 
 export class Authors {
   readonly #byId = new Map<PeerId, Author>()
-  /** Frames pushed out before they were mixed. */
+  /** The number of frames that were dropped before they were averaged. */
   dropped = 0
-  /** Frames and beacons that came after a newer one of their author, or after its goodbye. */
+  /** The number of frames and heartbeats that arrived after a newer one from the same peer, or after it had left. */
   late = 0
-  /** Kept up with each change: in a swarm of many, going through all authors takes longer than a round of a small model. */
+  /**
+   * The sorted ids of the live, training peers. It is updated on each change, because in a large swarm scanning all peers takes longer than
+   * a small model's round.
+   */
   readonly #partnerIds: PeerId[] = []
   #aliveCount = 0
-  /** Mixed within RECENT_MIX_MS of the last mix, in the order of their mixes. */
+  /** The peers averaged with within RECENT_MIX_MS of the last averaging step, least recent first. */
   readonly #mixed = new Set<Author>()
-  /** Counts changes of who is among the partners. */
+  /** How often the set of partners has changed. */
   changes = 0
   readonly #onMuted: (author: Author) => void
 
-  /** `onMuted` is told of an author whose word counts no more for a while. */
+  /** `onMuted` is called when a peer's trust score falls so low that its messages are ignored for a while. */
   constructor(onMuted: (author: Author) => void = () => undefined) {
     this.#onMuted = onMuted
   }
@@ -85,7 +90,7 @@ export class Authors {
     return this.#byId.get(id)
   }
 
-  /** The author's record, now the most recently heard; made when new. */
+  /** Returns the peer's record, creating it if needed, and marks the peer as the most recently heard. */
   hear(id: PeerId, nowMs: number): Author {
     let author = this.#byId.get(id)
     if (author === undefined) {
@@ -121,11 +126,11 @@ export class Authors {
     return author
   }
 
-  /** How an author stands, or what its last beacon said. */
+  /** Updates a peer's state or last heartbeat, and the counts that depend on them. */
   change(author: Author, news: Partial<Pick<Author, 'state' | 'beacon'>>): void {
     const [wasPartner, wasAlive] = [isPartner(author), author.state === 'alive']
     Object.assign(author, news)
-    // It may have been forgotten while its frame was read.
+    // The peer may have been forgotten while its frame was being read.
     if (this.#byId.get(author.id) !== author) return
     this.#aliveCount += Number(author.state === 'alive') - Number(wasAlive)
     if (isPartner(author) === wasPartner) return
@@ -135,7 +140,7 @@ export class Authors {
     else this.#partnerIds.splice(place, 0, author.id)
   }
 
-  /** Counts a mix with this author. */
+  /** Records an averaging step with this peer. */
   mixed(author: Author, nowMs: number): void {
     author.mixes++
     author.lastMixMs = nowMs
@@ -147,12 +152,12 @@ export class Authors {
     }
   }
 
-  /** Those that were mixed within RECENT_MIX_MS. */
+  /** The peers that were averaged with in the last RECENT_MIX_MS. */
   mixedLately(nowMs: number): readonly Author[] {
     return [...this.#mixed].filter(({ lastMixMs }) => nowMs - lastMixMs! <= RECENT_MIX_MS)
   }
 
-  /** Keeps `frame` as the newest of its author; an older unmixed one is replaced. */
+  /** Stores `frame` for the next averaging step, replacing any waiting frame from the same peer. */
   hold(author: Author, frame: PendingFrame): void {
     author.pending = frame
     const waiting = this.#all().filter((other) => other.pending !== null)
@@ -162,7 +167,9 @@ export class Authors {
     this.dropped++
   }
 
-  /** Takes every waiting frame not older than `maxAgeMs`, but those of `others`; each is used once. In order of author id. */
+  /**
+   * Removes and returns the waiting frames, sorted by sender id. Frames from `others` stay, and frames older than `maxAgeMs` are dropped.
+   */
   takePending(
     nowMs: number,
     maxAgeMs: number,
@@ -178,18 +185,20 @@ export class Authors {
     return taken.sort((a, b) => (a.author.id < b.author.id ? -1 : 1))
   }
 
-  /** Whether frames wait of anybody but `others`. */
+  /** Whether a frame is waiting from any peer that is not in `others`. */
   hasPending(others: readonly PeerId[] = []): boolean {
     return this.#all().some((author) => author.pending !== null && !others.includes(author.id))
   }
 
-  /** What the latest heard authors know of the normalisers, at most `limit` of them, none silent for longer than `maxAgeMs`. */
+  /**
+   * The normaliser statistics of the `limit` most recently heard peers, leaving out those that have been silent for longer than `maxAgeMs`.
+   */
   normalisers(nowMs: number, maxAgeMs: number, limit: number): (readonly Normaliser[])[] {
     const fresh = this.#all().filter((author) => nowMs - author.heardAtMs <= maxAgeMs)
     return fresh.flatMap(({ normalisers }) => (normalisers === null ? [] : [normalisers])).slice(-limit)
   }
 
-  /** Counts what the author did wrong, and trusts it less. */
+  /** Counts a rejected message from this peer, and lowers its trust score. */
   refuse(author: Author, code: string, nowMs: number): void {
     author.refusals.set(code, (author.refusals.get(code) ?? 0) + 1)
     const before = trustAt(author.trust, nowMs)
@@ -199,7 +208,7 @@ export class Authors {
     this.#onMuted(author)
   }
 
-  /** Whether nothing of this author is looked at now. */
+  /** Whether this peer's trust score is currently so low that its parameters and experience are ignored. */
   isMuted(author: Author, nowMs: number): boolean {
     return author.trust.muted && trustAt(author.trust, nowMs).muted
   }
@@ -212,7 +221,7 @@ export class Authors {
     return this.#all().filter((author) => author.state === 'alive')
   }
 
-  /** Those that learn and average: an observer is alive, too, and no partner. */
+  /** The live peers that train and average. Observers are not included. */
   partners(): readonly Author[] {
     return this.#all().filter(isPartner)
   }
@@ -230,14 +239,14 @@ export class Authors {
     return this.#partnerIds.toSpliced(placeAmong(this.#partnerIds, self), 0, self)
   }
 
-  /** All partners, or of more than SAMPLED_PARTNERS as many, spread evenly over their ids. */
+  /** All partners, or if there are more than SAMPLED_PARTNERS, that many at even intervals of the sorted ids. */
   sample(): readonly Author[] {
     const ids = this.#partnerIds
     const length = Math.min(ids.length, SAMPLED_PARTNERS)
     return Array.from({ length }, (_, i) => this.#byId.get(ids[Math.floor((i * ids.length) / length)]!)!)
   }
 
-  /** The newest beacon of each peer that is there. */
+  /** The latest heartbeat of each live peer. */
   beacons(): ReadonlyMap<PeerId, Beacon> {
     return new Map(this.alive().flatMap(({ id, beacon }) => (beacon === null ? [] : [[id, beacon]])))
   }
@@ -249,7 +258,7 @@ export class Authors {
       .flatMap((author) => author.beacon!.addresses.slice(0, MAX_ADDRESSES_PER_AUTHOR))
   }
 
-  /** Refusals by code, of all that are remembered. */
+  /** The number of rejected messages by code, summed over all remembered peers. */
   refused(): Readonly<Record<string, number>> {
     const counts: Record<string, number> = {}
     for (const author of this.#all()) for (const [code, count] of author.refusals) counts[code] = (counts[code] ?? 0) + count
@@ -281,12 +290,12 @@ interface Order {
   readonly sequence: number
 }
 
-/** Does `next` have the number of what was last accepted? Then its author has used one number twice. */
+/** Whether `next` has the same incarnation and sequence number as the last accepted message. */
 export function isSame(next: Order, last: Order | null): boolean {
   return last !== null && next.incarnation === last.incarnation && next.sequence === last.sequence
 }
 
-/** Is (incarnation, sequence) newer than what was last accepted? */
+/** Whether `next` is newer than the last accepted message, by incarnation and then by sequence number. */
 export function isNewer(next: Order, last: Order | null): boolean {
   if (last === null) return true
   return next.incarnation > last.incarnation || (next.incarnation === last.incarnation && next.sequence > last.sequence)

@@ -1,6 +1,6 @@
 /**
- * Beacons: small messages by which a peer tells others that it is there and how it stands, and what it makes of theirs. They go out every 2 s, or less
- * often where there are many peers, with jitter, soon after a new connection, and once when leaving.
+ * Sends and receives heartbeats ("beacons"): small messages that show that a peer is alive and report its status. One is sent every 2 s
+ * with jitter, or less often in a large swarm. Extra ones are sent soon after a new connection, and on leaving.
  */
 import { consensusDistance, type Sketcher } from '../../average/sketch.ts'
 import type { PeerState } from '../../observe/events.ts'
@@ -36,21 +36,21 @@ import { paceAfter } from './totals.ts'
 
 export interface BeaconsOptions extends PeerContext {
   readonly sketcher: Sketcher
-  /** Partners tell who is gone (missing.ts), so that beacons can be rarer. */
+  /** True if peers report missing partners (missing.ts), which allows less frequent heartbeats. */
   readonly isCalm: boolean
-  /** Epoch of the last own round. */
+  /** The number of this peer's last round, aligned with the other peers' round numbers. */
   readonly epoch: () => number
-  /** Own rounds so far, without what followed the others'. */
+  /** The number of rounds that this peer has made itself, without that alignment. */
   readonly ownRounds: () => number
   readonly onState: (author: Author, state: PeerState) => void
-  /** Another peer has the identity of this one and began later: others hear only that one. */
+  /** Called if a process that started later uses this peer's identity. Other peers then accept only that process's messages. */
   readonly onUsurped: () => void
-  /** A beacon of this peer went out. */
+  /** Called for each heartbeat that this peer publishes. */
   readonly onPublished: (bytes: Uint8Array) => void
 }
 
 export class Beacons {
-  /** Whether gossip had a neighbour to hand the last beacon to. */
+  /** Whether the last heartbeat was sent to at least one gossip neighbour. */
   isHeard = false
   readonly #options: BeaconsOptions
   readonly #own = new Gcra({ perSecond: BEACON_RATE_PER_SECOND, burst: OWN_BEACON_BURST })
@@ -68,7 +68,7 @@ export class Beacons {
     this.#options = options
   }
 
-  /** Until the peer stops; a beacon that fails costs no other. */
+  /** Sends heartbeats until the peer stops. A failed heartbeat does not affect later ones. */
   async run(): Promise<void> {
     const { signal, onFailure } = this.#options
     while (!signal.aborted) {
@@ -83,8 +83,9 @@ export class Beacons {
   }
 
   /**
-   * Waits for a period, and longer where more peers were heard of meanwhile: a newcomer knows few, and would otherwise send as often as in a small swarm.
-   * [RFC 3550, section 6.3.6] A calm peer whose rounds are slow waits for them as well: it has no news before.
+   * Waits for one heartbeat period, and longer if more peers are discovered meanwhile. Otherwise a newcomer, which knows few peers, would
+   * send as often as in a small swarm. [RFC 3550, section 6.3.6] With `isCalm`, it also waits for slow rounds, because there is nothing new
+   * to report before they finish.
    */
   async #pause(signal: AbortSignal): Promise<void> {
     const { clock, random, ownRounds } = this.#options
@@ -98,7 +99,7 @@ export class Beacons {
     for (; ownRounds() < dueRounds && waitedMs < jitter * this.#longestMs; waitedMs += CALM_LOOK_MS) await clock.sleep(CALM_LOOK_MS, signal)
   }
 
-  /** A new connection: the next beacon goes out soon, but not sooner than others accept it. */
+  /** Brings the next heartbeat forward, for example after a new connection, but stays within the rate that other peers accept. */
   greet(): void {
     const { clock } = this.#options
     const delayMs = Math.max(GREETING_DELAY_MS, this.#own.waitMs(clock.now()))
@@ -108,13 +109,16 @@ export class Beacons {
     })
   }
 
-  /** The last beacon of this incarnation: others need not wait for our silence. */
+  /** Sends a final heartbeat that announces this peer's departure, so that others need not wait for a timeout. */
   async leave(): Promise<void> {
     this.#leaving = true
     await this.#publish()
   }
 
-  /** Validates and takes in one beacon; the topic's validator. `overRelay`: it did not come through gossip, which may bring it as well. */
+  /**
+   * Validates and records one heartbeat. This is the topic's validator. `overRelay` is true if the heartbeat was sent directly, in which
+   * case gossip may deliver it again.
+   */
   receive(id: PeerId, bytes: Uint8Array, overRelay = false): Verdict {
     const { authors, clock, network } = this.#options
     if (id === network.id) return this.#ofOurKey(bytes)
@@ -146,20 +150,20 @@ export class Beacons {
   }
 
   /**
-   * A beacon signed with this peer's own key: one of its own that came back, or, where its number is ahead of all that were sent, one of another peer
-   * that has the same key and began later.
+   * Handles a heartbeat signed with this peer's own key. It is either one of ours that came back or, if it is newer than any we sent, from
+   * a process that started later with the same key.
    */
   #ofOurKey(bytes: Uint8Array): Verdict {
     const { incarnation, onUsurped } = this.#options
     try {
       if (isNewer(decodeBeacon(bytes), { incarnation, sequence: this.#sequence })) onUsurped()
     } catch {
-      // It is no beacon, and says nothing of another peer with this key.
+      // An invalid heartbeat is no evidence of another process with this key.
     }
     return 'ignore'
   }
 
-  /** Tells of a change only. */
+  /** Sets a peer's state, and calls `onState` only if it changed. */
   setState(author: Author, state: PeerState): void {
     if (author.state === state) return
     this.#options.authors.change(author, { state })
@@ -167,8 +171,8 @@ export class Beacons {
   }
 
   /**
-   * Estimated root mean square distance of the swarm's replicas from their mean; null until another peer's sketch is known. `identical`: peers
-   * that hold this one's parameters, and whose sketches differ only by their age.
+   * The estimated root mean square distance of the swarm's replicas from their mean, or null until another peer's sketch is known.
+   * `identical` lists the peers known to have this peer's parameters, whose sketches differ only because they are older.
    */
   consensusDistance(identical: readonly PeerId[] = []): number | null {
     const { authors, clock } = this.#options
@@ -177,7 +181,7 @@ export class Beacons {
     const others = authors.mixedLately(clock.now()).filter(({ id }) => !identical.includes(id))
     if (others.length === 0 && identical.length > 0) return 0
     const sketches = [...others.flatMap(({ beacon }) => (beacon === null ? [] : [beacon.sketch])), ...identical.map(() => own)]
-    // An observer holds a copy of another's replica.
+    // An observer's own sketch is left out, because its replica is only a copy of another peer's.
     if (!this.#options.observing) sketches.push(own)
     return sketches.length < 2 ? null : consensusDistance(sketches, this.#options.sketcher.dimension)
   }
@@ -188,7 +192,7 @@ export class Beacons {
     return Math.max(BEACON_PERIOD_MS, (isCalm ? CALM_BEACON_PERIOD_PER_PEER_MS : BEACON_PERIOD_PER_PEER_MS) * (authors.aliveCount + 1))
   }
 
-  /** The same of a peer that makes no rounds. */
+  /** The longest time between two heartbeats, which applies while a peer makes no rounds. */
   get #longestMs(): number {
     const { authors, isCalm } = this.#options
     return Math.max(this.periodMs, isCalm ? Math.min(CALM_LONGEST_MS, CALM_LONGEST_PER_PEER_MS * (authors.aliveCount + 1)) : 0)
@@ -202,7 +206,7 @@ export class Beacons {
     this.isHeard = (await network.publish(beaconTopic(run.id), bytes)) > 0
   }
 
-  /** A beacon of this moment. */
+  /** Encodes a heartbeat with this peer's current status. */
   async next(): Promise<Uint8Array> {
     const { network, learner, epoch, incarnation } = this.#options
     await this.#refresh()
@@ -230,7 +234,8 @@ export class Beacons {
     const periodMs = Math.max(SKETCH_PERIOD_MS, SKETCH_MS_PER_PARAMETER * run.parameterCount)
     if (this.#leaving || clock.now() - this.#sketchedAtMs < periodMs) return
     if (periodMs === SKETCH_PERIOD_MS || this.#sketch === null) return this.#summarise()
-    // That of a large model can take so long that others would call this peer silent, so the beacon goes out with the last one.
+    // Sketching a large model can take so long that others would mark this peer as silent. So it runs in the background, and this heartbeat
+    // uses the previous sketch.
     this.#sketchedAtMs = clock.now()
     this.#summarise().catch(onFailure)
   }

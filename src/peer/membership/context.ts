@@ -1,4 +1,4 @@
-/** What every part of one peer works with: the world, the run, what is known of the others, and where to tell what happens. */
+/** The context that all parts of a peer share: its ports, its run, what it knows about other peers, and callbacks for reporting. */
 import type { PeerEvent } from '../../observe/events.ts'
 import type { Learner } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -21,8 +21,8 @@ export interface PeerContext extends PeerPorts {
   /** Aborts when the peer stops. */
   readonly signal: AbortSignal
   readonly emit: (event: PeerEvent) => void
-  /** Counts against a peer, and tells, what is wrong with a message of its own. */
+  /** Reports an invalid message from `peer`, and lowers that peer's trust score. */
   readonly refuse: (peer: PeerId, code: string) => void
-  /** Tells what failed in the background. */
+  /** Reports an error from a background task. */
   readonly onFailure: (error: unknown) => void
 }

@@ -1,8 +1,10 @@
 /**
- * How peers come to trust each other: each publishes its credential (wire/credential.ts), and notes in trusted.ts what those of the others prove.
- * Credentials have a gossip topic of their own, which untrusted peers forward too and released peers do not subscribe to. One goes out with the first
- * beacons after a peer came, and with every CREDENTIAL_EVERY_BEACONS-th; a trusted newcomer's is answered without waiting for a beacon.
- * A peer that cannot wait for gossip asks directly.
+ * Establishes trust between peers. Each publishes its credential (wire/credential.ts), and records in trusted.ts what the others'
+ * credentials prove.
+ *
+ * Credentials have their own gossip topic, which untrusted peers also forward and older versions do not subscribe to. A credential is
+ * published with the first few heartbeats after a peer joins, and with every CREDENTIAL_EVERY_BEACONS-th heartbeat. A trusted newcomer's
+ * credential is answered without waiting for a heartbeat. A peer that cannot wait for gossip requests a credential directly.
  */
 import { shortId } from '../../observe/format.ts'
 import type { Network, PeerId, Verdict } from '../../ports/network.ts'
@@ -23,14 +25,14 @@ import {
   TOTAL_BEACON_RATE,
 } from './limits.ts'
 
-/** What a peer shows to the others. */
+/** What this peer's credential is made from. */
 export interface OwnCredential {
-  /** The run's; null: this peer has none. */
+  /** The run's secret, or null if this peer does not have it. */
   readonly secret: Uint8Array | null
   readonly name: string | null
 }
 
-/** Fails as a request does, also with peers before 0.3.0. */
+/** Requests a peer's credential. It can fail like any request, and always fails with peers older than 0.3.0. */
 export function requestCredential(network: Network, peer: PeerId, own: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
   return network.request(peer, CREDENTIAL_PROTOCOL, own, { maxResponseBytes: MAX_CREDENTIAL_BYTES, timeoutMs: REQUEST_TIMEOUT_MS, signal })
 }
@@ -62,19 +64,22 @@ export class Credentials {
     })
   }
 
-  /** Afterwards each of the two knows whether it trusts the other. Where this fails, they find out by gossip. */
+  /**
+   * Exchanges credentials with `peer` directly, so that each side knows whether it trusts the other. If this fails, gossip delivers them
+   * later.
+   */
   async exchange(peer: PeerId): Promise<void> {
     const { network, signal } = this.#context
     const theirs = await requestCredential(network, peer, this.#own, signal).catch(() => null)
     if (theirs !== null) this.#receive(peer, theirs)
   }
 
-  /** A peer came that may not have this one's credential. */
+  /** Publishes this peer's credential with the next few heartbeats, for a new peer that may not have it. */
   repeat(): void {
     this.#repeats = CREDENTIAL_REPEATS
   }
 
-  /** An own beacon went out. */
+  /** Call after each heartbeat of this peer. Publishes the credential if it is due. */
   afterBeacon(): void {
     const isDue = ++this.#beacons % CREDENTIAL_EVERY_BEACONS === 0 || this.#repeats > 0
     this.#repeats = Math.max(0, this.#repeats - 1)
@@ -98,7 +103,7 @@ export class Credentials {
       return 'reject'
     }
     const { proof, ...shown } = credential
-    // A flood of untrusted peers' credentials does not keep out those of trusted ones.
+    // The total rate limit applies only to unproved credentials, so that a flood of them cannot block those of trusted peers.
     if (proof !== 'right' && this.#unproved.take(clock.now()) > 0) return 'ignore'
     if (!trusted.note(author, { ...shown, proved: proof === 'right' })) return 'accept'
     this.repeat()
@@ -107,7 +112,10 @@ export class Credentials {
     return 'accept'
   }
 
-  /** One answer serves all who come meanwhile; the more peers answer, the longer each waits. */
+  /**
+   * Publishes our credential after a short delay, once for all peers that arrive meanwhile. The delay grows with the number of peers, since
+   * all of them answer.
+   */
   async #answer(): Promise<void> {
     const { clock, authors, signal } = this.#context
     if (this.#isAnswering) return
@@ -117,7 +125,7 @@ export class Credentials {
     await this.#publish()
   }
 
-  /** Neither of the two can know whose secret is the creator's. */
+  /** Warns that `author` has a different secret. Neither peer can know which of the two secrets is the creator's. */
   #tellWrong(author: PeerId): void {
     if (this.#toldWrong.has(author) || this.#toldWrong.size >= MAX_WRONG_SECRETS_TOLD) return
     this.#toldWrong.add(author)

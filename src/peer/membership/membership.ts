@@ -1,6 +1,6 @@
 /**
- * Which other peers take part in the run, as one peer knows. It says by beacons that it is there, hears theirs over gossip or through a relay, and dials
- * peers again that it lost. How each of them stands is told as the event `peer`.
+ * Tracks which other peers take part in the run. It publishes this peer's heartbeats, receives the others' by gossip or through a relay,
+ * and redials lost peers. Each change in a peer's state is emitted as a `peer` event.
  */
 import { Sketcher } from '../../average/sketch.ts'
 import type { PeerEvent, PeerState } from '../../observe/events.ts'
@@ -22,10 +22,10 @@ import { Relayed } from './relayed.ts'
 interface MembershipOptions extends PeerContext, Pick<BeaconsOptions, 'epoch' | 'ownRounds' | 'onUsurped'> {
   /** Addresses to keep trying besides those that others announce. */
   readonly knownAddresses: readonly string[]
-  /** Absent: this peer shows none, and reads none. */
+  /** If absent, this peer neither sends nor reads credentials. */
   readonly credential?: OwnCredential | undefined
   readonly onAlive: () => void
-  /** A connection ended; its peer may still be heard through others. */
+  /** Called when a connection ends. Its peer may still be heard through gossip. */
   readonly onDisconnected: (peer: PeerId) => void
 }
 
@@ -34,9 +34,12 @@ export class Membership {
   readonly #beacons: Beacons
   readonly #relayed: Relayed
   readonly #credentials: Credentials | null
-  /** Of runs with partners in groups, which are for many; null in others, whose released peers know nothing of it. */
+  /**
+   * Handles missing-peer notices in runs with the partner rule `groups`, which is meant for large swarms. Null in other runs, whose older
+   * peers would not understand the notices.
+   */
   readonly #missing: Missing | null
-  /** New neighbours that get a beacon in a moment. */
+  /** New neighbours that are about to be sent a heartbeat. */
   #greeted = new Set<PeerId>()
 
   constructor(options: MembershipOptions) {
@@ -63,7 +66,10 @@ export class Membership {
     this.#relayed = new Relayed({ ...options, receive: (author, bytes) => void this.#receive(author, bytes, true) })
   }
 
-  /** Hears beacons and connections, those that stand already first; the returned function ends the latter. */
+  /**
+   * Starts receiving heartbeats and watching connections, beginning with those already open. The returned function stops watching
+   * connections.
+   */
   watch(): () => void {
     const { run, network } = this.#options
     network.subscribe(beaconTopic(run.id), MAX_BEACON_BYTES, (author, bytes) => this.#receive(author, bytes))
@@ -74,13 +80,13 @@ export class Membership {
     return release
   }
 
-  /** Own beacons, and dialling, until the peer stops. */
+  /** Starts the heartbeat and redial loops, which run until the peer stops. */
   run(): readonly Promise<void>[] {
     const redialler = new Redialler({ ...this.#options, addresses: () => this.addressBook() })
     return [this.#beacons.run(), redialler.run()]
   }
 
-  /** Takes in a beacon that was heard before this peer took part. */
+  /** Processes a heartbeat that arrived while this peer was still joining. */
   hear(author: PeerId, beacon: Uint8Array): void {
     this.#receive(author, beacon)
   }
@@ -89,23 +95,23 @@ export class Membership {
     await this.#credentials?.exchange(peer)
   }
 
-  /** Says goodbye to all peers. */
+  /** Announces to all peers that this one is leaving. */
   leave(): Promise<void> {
     return this.#beacons.leave()
   }
 
-  /** `author` sent what only a peer of the run can send, so it is there, also when its first beacon is still on its way. */
+  /** Marks `author` as alive because it sent a valid message of this run, even if its first heartbeat has not arrived yet. */
   met(author: Author): void {
     this.#missing?.heard(author)
     this.#beacons.setState(author, 'alive')
   }
 
-  /** A partner did not answer, or could not be connected to. */
+  /** Reports that a partner did not respond or could not be connected to. */
   unreached(id: PeerId): void {
     this.#missing?.tell(id).catch(this.#options.onFailure)
   }
 
-  /** It is kept out from now on: what it sent is dropped. */
+  /** Marks a peer as banned, and discards its waiting frame and normaliser statistics. */
   shutOut(id: PeerId): void {
     const author = this.#options.authors.get(id)
     if (author === undefined) return
@@ -114,12 +120,12 @@ export class Membership {
     this.#beacons.setState(author, 'banned')
   }
 
-  /** Are all peers of the run that are reached at all reached through relays? */
+  /** True if this peer is connected to other peers of the run, but only through relays. */
   get relayedOnly(): boolean {
     return this.#relayed.isAlone
   }
 
-  /** Estimated from beacons; null while it is unknown. */
+  /** The consensus distance estimated from heartbeats, or null while it is unknown. */
   consensusDistance(identical?: readonly PeerId[]): number | null {
     return this.#beacons.consensusDistance(identical)
   }
@@ -130,7 +136,7 @@ export class Membership {
     return distinctNames([[network.id, printableName(credential?.name ?? '')], ...others])
   }
 
-  /** Addresses worth dialling: those that authors announce, then those we were given. */
+  /** The addresses worth dialling: those that other peers announce, followed by those that this peer was given. */
   addressBook(): readonly string[] {
     const { authors, knownAddresses } = this.#options
     return [...new Set([...authors.announced(), ...knownAddresses])]
@@ -141,7 +147,8 @@ export class Membership {
     const known = authors.get(id)
     if (state === 'disconnected') {
       onDisconnected(id)
-      // It never took part: a look at the manifest, a failed join. One that did may still be heard through others.
+      // This peer never took part: it only read the manifest, or failed to join. A peer that did take part keeps its state, because gossip
+      // may still reach it.
       if (known?.state === 'connecting') this.#beacons.setState(known, 'left')
       return
     }
@@ -154,8 +161,8 @@ export class Membership {
   }
 
   /**
-   * Gives a beacon to this new neighbour alone: in a swarm of many, partners change with every round, which is no news to all. All get one where the
-   * last reached nobody.
+   * Sends a heartbeat directly to a new neighbour. In a large swarm, connections change with every round, so telling all peers would be
+   * wasteful. A heartbeat is gossiped only if the last one reached nobody.
    */
   #greet(id: PeerId): void {
     const { clock, signal, onFailure } = this.#options
@@ -190,7 +197,7 @@ export class Membership {
   }
 }
 
-/** What a person should hear when an author is no longer listened to. */
+/** The warning that a peer has been muted. */
 export function muted({ id, refusals, trust }: Author): PeerEvent {
   const causes = [...refusals].map(([code, count]) => `${code} ${count}`).join(', ')
   const message = `Peer ${id} is not listened to for a while: too much of what it sent was refused (${causes}; trust ${trust.score.toFixed(2)}).`

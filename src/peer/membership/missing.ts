@@ -1,8 +1,8 @@
 /**
- * Notices that a peer is gone before its beacons are missed, which in a large swarm takes minutes: partners change with every round, and a peer that does
- * not reach its partner tells all. A peer of which MISSING_WITNESSES say so is silent. One that hears this of itself answers with a beacon; its word counts
- * more, and for EXCUSED_MS nobody calls it missing again. So a peer that some cannot reach costs little, and liars can silence nobody for longer than a
- * beacon takes.
+ * Detects lost peers sooner than missing heartbeats would, which takes minutes in a large swarm. Partners change with every round, and a
+ * peer that cannot reach its partner gossips a notice. Once MISSING_WITNESSES peers have reported the same peer, it is marked silent. A
+ * peer that hears a notice about itself replies with a heartbeat, which overrides the notices and blocks new ones for EXCUSED_MS. A peer
+ * that only some others cannot reach thus causes little traffic, and false notices silence a peer only until its next heartbeat arrives.
  */
 import type { PeerId, Verdict } from '../../ports/network.ts'
 import { Gcra, KeyedGcra } from '../../util/gcra.ts'
@@ -22,9 +22,9 @@ import {
 } from './limits.ts'
 
 interface MissingOptions extends PeerContext {
-  /** So many say that it is gone. */
+  /** Called when MISSING_WITNESSES peers have reported `author` as missing. */
   readonly onMissing: (author: Author) => void
-  /** Others say that this peer is gone. */
+  /** Called when another peer reports this one as missing. */
   readonly onAccused: () => void
 }
 
@@ -33,16 +33,16 @@ export class Missing {
   readonly #own = new Gcra({ perSecond: BEACON_RATE_PER_SECOND, burst: OWN_BEACON_BURST })
   readonly #perWitness = new KeyedGcra({ perSecond: BEACON_RATE_PER_SECOND, burst: BEACON_BURST }, MAX_AUTHORS)
   readonly #total = new Gcra(TOTAL_BEACON_RATE)
-  /** Who says so of a peer in this incarnation, since it was last heard. */
+  /** For each reported peer: its incarnation, and the peers that have reported it since it was last heard. */
   readonly #witnesses = new Map<PeerId, { readonly incarnation: number; readonly ids: Set<PeerId> }>()
-  /** Peers that were called missing and spoke again: when, and their incarnation then. */
+  /** The peers that were reported missing but then responded, with the time and their incarnation then. */
   readonly #excused = new Map<PeerId, { readonly atMs: number; readonly incarnation: number }>()
 
   constructor(options: MissingOptions) {
     this.#options = options
   }
 
-  /** This peer did not reach another, at addresses that it announced. */
+  /** Publishes a notice that this peer could not reach `id` at its announced addresses. */
   async tell(id: PeerId): Promise<void> {
     const { authors, network, run, clock } = this.#options
     const author = authors.get(id)
@@ -53,7 +53,7 @@ export class Missing {
     await network.publish(beaconTopic(run.id), encodeMissing(word))
   }
 
-  /** What another peer says; forwarded while it is news here. */
+  /** Validates another peer's notice. It is forwarded only if it adds new information here. */
   receive(witness: PeerId, bytes: Uint8Array): Verdict {
     const { authors, network, clock, incarnation, refuse, onAccused } = this.#options
     if (witness === network.id) return 'ignore'
@@ -85,11 +85,11 @@ export class Missing {
     return 'accept'
   }
 
-  /** This author sent something. */
+  /** Call when a message from this peer arrives. Clears the notices about it. */
   heard({ id, beacon }: Author): void {
     const incarnation = this.#witnesses.get(id)?.incarnation
     this.#witnesses.delete(id)
-    // One that came back had really been gone.
+    // A peer with a new incarnation has restarted, so it really was gone and is not excused from later notices.
     if (incarnation === undefined || beacon?.incarnation !== incarnation) return
     setLatest(this.#excused, id, { atMs: this.#options.clock.now(), incarnation }, MAX_AUTHORS)
   }

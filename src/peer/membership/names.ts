@@ -1,10 +1,15 @@
-/** Names for a person to tell peers by. */
+/** Display names that let a user tell peers apart. */
 import type { PeerId } from '../../ports/network.ts'
 
-/** Characters of its id that follow a name which several peers have: among a hundred such peers, two have the same in one swarm of 2,000. */
+/**
+ * How many characters of its id are appended to a name that several peers share. With a hundred such peers, two collide in one swarm in
+ * 2,000.
+ */
 const ID_CHARACTERS = 4
 
-/** By peer, without those that have none. A name that several have is followed by the end of each one's id, the same on every peer that shows it. */
+/**
+ * The display name of each peer that has a name. A shared name gets the end of the peer's id appended, so every peer shows the same result.
+ */
 export function distinctNames(names: readonly (readonly [PeerId, string | null])[]): ReadonlyMap<PeerId, string> {
   const named = names.filter((entry): entry is readonly [PeerId, string] => entry[1] !== null)
   const uses = new Map<string, number>()

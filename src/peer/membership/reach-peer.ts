@@ -1,4 +1,4 @@
-/** Connecting to one peer, whichever of its addresses leads there. */
+/** Connects to a peer through whichever of its addresses works. */
 import type { PeerId } from '../../ports/network.ts'
 import { toDial } from '../../util/addresses/address-reach.ts'
 import { withDeadline } from '../../util/deadline.ts'

@@ -1,7 +1,7 @@
 /**
- * Staying connected: whenever fewer peers are connected than wanted, the known addresses of others are dialled, those of several peers at a time, with a
- * pause that grows with every failure; a peer that was connected a moment ago is dialled all the time, because it will be back. A peer that is
- * connected through a relay only is dialled directly all the same. Learning never waits for this.
+ * Keeps the peer connected. While it has fewer than TARGET_CONNECTIONS, it dials other peers' known addresses, several peers at a time,
+ * with exponential backoff. A recently connected peer is redialled without backoff, because it is likely to return. A peer with only a
+ * relayed connection is still dialled directly. Training never waits for any of this.
  */
 import type { PeerId } from '../../ports/network.ts'
 import { isRelayed, peerOf } from '../../util/addresses/address.ts'
@@ -22,7 +22,7 @@ interface Attempt {
   readonly notBeforeMs: number
 }
 
-/** A peer id, or an address that names none. */
+/** A peer id, or an address that contains no peer id. */
 type Target = string
 
 export class Redialler {
@@ -30,14 +30,14 @@ export class Redialler {
   readonly #attempts = new Map<Target, Attempt>()
   readonly #underWay = new Set<Target>()
   readonly #connectedAtMs = new Map<PeerId, number>()
-  /** When the place of each peer on a relay was first known. */
+  /** When each peer's relayed address was first considered for dialling. */
   readonly #relayedSinceMs = new Map<PeerId, number>()
 
   constructor(options: RedialOptions) {
     this.#options = options
   }
 
-  /** Looks once a second, until the peer stops. */
+  /** Checks the connections about once a second, until the peer stops. */
   async run(): Promise<void> {
     const { clock, random, signal } = this.#options
     while (!signal.aborted) {

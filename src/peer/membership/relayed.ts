@@ -1,7 +1,7 @@
 /**
- * Peers of the run that are reached through a relay only. Gossip does not run there, so every other own beacon is handed to them directly; a relayed
- * connection has room for that, and for nothing larger. A peer that reaches others only through relays learns alone: its user is told so once it has
- * lasted RELAYED_ONLY_AFTER_MS, and again each time it begins anew.
+ * Handles peers that are reachable only through a relay. Gossip does not run over relayed connections, so every second heartbeat is sent to
+ * these peers directly; a relay has no capacity for anything larger. A peer with only relayed connections trains alone. Its user is warned
+ * each time that has lasted for RELAYED_ONLY_AFTER_MS.
  */
 
 import { RELAYED_ONLY } from '../../observe/terminal/status-text.ts'
@@ -13,7 +13,7 @@ import type { PeerContext } from './context.ts'
 import { RELAYED_ONLY_AFTER_MS, REQUEST_TIMEOUT_MS } from './limits.ts'
 
 interface RelayedOptions extends PeerContext {
-  /** Takes in a beacon that came directly from its author. */
+  /** Processes a heartbeat that its sender delivered directly. */
   readonly receive: (author: PeerId, bytes: Uint8Array) => void
 }
 
@@ -39,23 +39,23 @@ export class Relayed {
     this.#options.network.serve(this.#protocol, MAX_BEACON_BYTES, receive, { overRelay: true })
   }
 
-  /** An own beacon went out through gossip. */
+  /** Call for each heartbeat that this peer gossips. */
   published(beacon: Uint8Array): void {
     this.#watch()
     if (this.#beacons++ % 2 === 0) this.hand(beacon, relayedPeers(this.#options.network))
   }
 
-  /** Gives a beacon to these peers and no others. */
+  /** Sends a heartbeat directly to these peers only. */
   hand(beacon: Uint8Array, peers: Iterable<PeerId>): void {
     const { network, signal } = this.#options
     for (const id of peers) {
       const options = { maxResponseBytes: 0, timeoutMs: REQUEST_TIMEOUT_MS, signal, overRelay: true }
-      // Of another run, or gone; the next beacon tries again.
+      // A failure means that the peer is in another run or has left. The next heartbeat tries again.
       network.request(id, this.#protocol, beacon, options).catch(() => undefined)
     }
   }
 
-  /** Are there peers of the run, all of them reached through relays? */
+  /** True if this peer is connected to other peers of the run, but only through relays. */
   get isAlone(): boolean {
     const { network, run, authors } = this.#options
     if (network.subscribers(beaconTopic(run.id)).length > 0) return false

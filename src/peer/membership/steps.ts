@@ -4,7 +4,7 @@ import type { StepsByPeer } from '../../store/steps.ts'
 import type { PeerContext } from './context.ts'
 import { MAX_AUTHORS } from './limits.ts'
 
-/** Between two looks at the heartbeats: short beside their own period. */
+/** Milliseconds between two reads of the step counts, which is short compared with the heartbeat period. */
 const LOOK_PERIOD_MS = 250
 
 export class SwarmSteps {
@@ -14,7 +14,7 @@ export class SwarmSteps {
   constructor(context: PeerContext, stored: StepsByPeer = {}) {
     this.#context = context
     this.#byPeer = new Map(Object.entries(stored))
-    // A launcher gives every peer the same list.
+    // A launcher gives every peer the same list, so it can include this peer.
     this.#byPeer.delete(context.network.id)
   }
 
@@ -24,7 +24,7 @@ export class SwarmSteps {
     return Object.fromEntries(this.#byPeer)
   }
 
-  /** Keeps the learner informed until the peer stops. */
+  /** Keeps passing the other peers' step counts to the learner, until the peer stops. */
   async run(): Promise<void> {
     const { clock, learner, signal } = this.#context
     while (!signal.aborted) {
@@ -37,7 +37,7 @@ export class SwarmSteps {
   #others(): OthersSteps {
     const { run, trusted } = this.#context
     const counted = Object.values(this.byPeer())
-    // A peer that can trust nobody has only the others' word for how far the run is.
+    // A peer that cannot trust any other has to rely on untrusted peers' step counts to know how far the run is.
     const followed = trusted.scope === 'none' ? this.#heard().map(({ steps }) => steps) : counted
     return { sum: counted.reduce((sum, steps) => sum + steps, 0), lead: run.joined ? Math.max(0, ...followed) : 0 }
   }

@@ -1,13 +1,13 @@
 /**
- * The swarm's environment steps and steps a second, from what beacons say. Every peer reports only the steps of its own environments, so shared
- * rollouts count once. Peers that left keep their steps in the total for as long as they are remembered.
+ * The swarm's total environment steps and steps per second, computed from heartbeats. Each peer reports only its own environments' steps,
+ * so shared rollouts count once. The steps of a peer that has left stay in the total for as long as it is remembered.
  */
 import type { SwarmTotals } from '../../observe/events.ts'
 import type { Beacon } from '../../wire/beacon.ts'
 import type { Author, Authors, Pace } from './authors.ts'
 import { PACE_FADING } from './limits.ts'
 
-/** The pace of `author` once `beacon` follows its last one. A new incarnation begins again. */
+/** Updates a peer's speed estimate with its new heartbeat. The estimate starts again if the peer has restarted. */
 export function paceAfter({ pace, beacon: last }: Pick<Author, 'pace' | 'beacon'>, beacon: Beacon, atMs: number): Pace {
   if (pace === null || last?.incarnation !== beacon.incarnation) return { atMs, steps: 0, tookMs: 0 }
   return {
@@ -17,7 +17,7 @@ export function paceAfter({ pace, beacon: last }: Pick<Author, 'pace' | 'beacon'
   }
 }
 
-/** `own`: of this peer. What banned and muted peers claim does not count. */
+/** `own` holds this peer's figures. Those of banned and muted peers are not counted. */
 export function swarmTotals(own: SwarmTotals, authors: Authors, nowMs: number): SwarmTotals {
   let { steps, stepsPerSecond } = own
   for (const author of authors.values()) {
@@ -29,7 +29,7 @@ export function swarmTotals(own: SwarmTotals, authors: Authors, nowMs: number): 
   return { steps, stepsPerSecond: stepsPerSecond === null ? null : roundedRate(stepsPerSecond) }
 }
 
-/** Whole, or with one decimal below 10. */
+/** Rounds to an integer, or to one decimal below 10. */
 export function roundedRate(perSecond: number): number {
   return perSecond < 10 ? Number(perSecond.toFixed(1)) : Math.round(perSecond)
 }

@@ -1,6 +1,7 @@
 /**
- * The one place that answers "may this peer give, or get, this kind of message?". A peer is trusted once it has proved the run's secret
- * (credentials.ts), or without a proof where joining/own-trust.ts grants that. The scores of trust.ts are another matter: they count refused messages.
+ * Decides which peers may send or receive each kind of message. A peer is trusted once it has proved that it has the run's secret
+ * (credentials.ts), or without proof if joining/own-trust.ts grants that. This is unrelated to the trust scores in trust.ts, which count
+ * rejected messages.
  */
 
 import { pooling } from '../../cooperation/manifest.ts'
@@ -15,60 +16,67 @@ import { MAX_AUTHORS } from './limits.ts'
 /** Who is trusted without a proof: all peers, none, or all but those that are connected from another machine. */
 export type Granted = boolean | 'loopback'
 
-/** A peer without the secret can only have joined a run that always shares rollouts by trusting all, so it still does when it resumes. */
+/**
+ * Whom this peer can trust. A peer without the secret can only have joined a run that always shares rollouts by trusting all peers, so it
+ * keeps doing so when it resumes.
+ */
 export function trustScope(manifest: RunManifest, trustsAll: boolean, hasSecret: boolean): TrustScope {
   if (trustsAll) return 'all'
   if (hasSecret) return 'invited'
   return pooling(manifest) === 'always' ? 'all' : 'none'
 }
 
-/** `mutual`: trusted peers that trust this one too. `trusted if any`: anybody, where this peer can trust nobody. */
+/**
+ * `mutual` means trusted peers that also trust this one. `trusted if any` means trusted peers, or any peer if this one cannot trust
+ * anybody.
+ */
 type Circle = 'trusted' | 'mutual' | 'trusted if any'
 
 /**
- * Who may give each kind of message to this peer, and who may get it. What joining and averaging need is open to every admitted peer and not
- * listed: the manifest, a copy of this peer's replica, heartbeats, credentials and parameter frames.
+ * For each kind of message, who may send it to this peer (`give`) and who may receive it from this peer (`get`). The messages needed for
+ * joining and averaging are open to every admitted peer, and are not listed: the manifest, a copy of this peer's replica, heartbeats,
+ * credentials and parameter frames.
  */
 export const RIGHTS = {
-  /** Replaces this peer's own. */
+  /** A replica that replaces this peer's own. */
   replica: { give: 'trusted' },
-  /** The same where the user asked for it, by `join` or `--observe`. */
+  /** A replica that replaces this peer's own at the user's request, through `join` or `--observe`. */
   'requested replica': { give: 'trusted if any' },
-  /** Rollouts and transitions, sampled or pooled. */
+  /** Shared rollouts and transitions. */
   experience: { give: 'mutual', get: 'trusted' },
-  /** To a round with a common start. */
+  /** A contribution to a round with a common start. */
   contribution: { give: 'mutual', get: 'mutual' },
   /** Any message of gradient averaging. */
   gradient: { give: 'mutual', get: 'mutual' },
-  /** The best one of a peer. */
+  /** A peer's best policy. */
   policy: { give: 'mutual', get: 'trusted' },
-  /** Of a search: its claimed scores, its state, and a place for it. */
+  /** The messages of a search: a candidate's reported scores and its state, and a joiner's position. */
   member: { give: 'mutual', get: 'trusted' },
   name: { give: 'trusted' },
 } as const satisfies Record<string, { give: Circle; get?: Circle }>
 
 export type MessageKind = keyof typeof RIGHTS
 
-/** What a peer has shown of itself. `proved`: that it has the run's secret. */
+/** A peer's decoded credential. `proved` is true if it proved that the peer has the run's secret. */
 type Standing = Credential & { readonly proved: boolean }
 
 export class TrustedPeers {
   readonly scope: TrustScope
   readonly #authors: Authors
   readonly #loopbackOf: Pick<Network, 'peers'> | null
-  /** Two maps with a bound each, so that invented peers push out no trusted one. */
+  /** Proved and unproved credentials are bounded separately, so that fake peers cannot evict trusted ones. */
   readonly #proved = new Map<PeerId, Standing>()
   readonly #unproved = new Map<PeerId, Standing>()
   readonly #listeners = new Set<() => void>()
 
-  /** With `loopbackOf`, the scope `all` leaves out the peers that this network reaches on other machines. */
+  /** If `loopbackOf` is given, the scope `all` excludes the peers that this network reaches on other machines. */
   constructor(authors: Authors, scope: TrustScope, loopbackOf: Pick<Network, 'peers'> | null = null) {
     this.#loopbackOf = loopbackOf
     this.#authors = authors
     this.scope = scope
   }
 
-  /** Every peer is trusted, whatever it proves. */
+  /** True if peers are trusted without proof. */
   get all(): boolean {
     return this.scope === 'all'
   }
@@ -83,7 +91,7 @@ export class TrustedPeers {
     return this.#proved.has(peer) || (this.all && !this.#isElsewhere(peer))
   }
 
-  /** It is trusted, and trusts this peer as far as is known: a released peer does not say. */
+  /** Whether `peer` is trusted and, as far as we know, trusts this peer. Older versions send no credential, and are assumed to. */
   isMutual(peer: PeerId): boolean {
     return this.has(peer) && this.#unproved.get(peer)?.trustsAll !== false
   }
@@ -93,7 +101,7 @@ export class TrustedPeers {
     return this.#proved.size > 0
   }
 
-  /** The others that are alive and learn, and with which trust is mutual; sorted by id. */
+  /** The sorted ids of the other live, training peers with which trust is mutual. */
   alive(): readonly PeerId[] {
     return this.#authors
       .partners()
@@ -101,12 +109,12 @@ export class TrustedPeers {
       .sort()
   }
 
-  /** null: it is not trusted, or has not given one. Two peers may give the same. */
+  /** The peer's display name, or null if it is untrusted or has not sent one. Names need not be unique. */
   nameOf(peer: PeerId): string | null {
     return this.may(peer, 'give', 'name') ? (this.#standingOf(peer)?.name ?? null) : null
   }
 
-  /** Keeps what `peer` shows in its newest incarnation; returns whether that is news. */
+  /** Records a peer's credential, unless one from the same or a later incarnation is known. Returns whether it was new. */
   note(peer: PeerId, standing: Standing): boolean {
     if (standing.incarnation <= (this.#standingOf(peer)?.incarnation ?? -1)) return false
     this.#proved.delete(peer)
@@ -118,7 +126,7 @@ export class TrustedPeers {
     return true
   }
 
-  /** Tells the listeners that a peer came, went, or showed something new. */
+  /** Notifies the listeners that a peer has joined, left or sent a new credential. */
   changed(): void {
     for (const listener of this.#listeners) listener()
   }

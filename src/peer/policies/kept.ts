@@ -1,4 +1,7 @@
-/** Fetches the best policies of trusted peers into the data folder (store/swarm-policies.ts). A peer that fails costs its own policy, within a deadline. */
+/**
+ * Fetches the best policies of trusted peers into the data folder (store/swarm-policies.ts). Every fetch has a deadline, and a failing peer
+ * affects only its own policy.
+ */
 import { LEAST_MEMBERS } from '../../learn/search/limits.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { checkedPolicy, type KnownPeer, type PolicyShape, policyName, type Roster, saveRoster } from '../../store/swarm-policies.ts'
@@ -14,7 +17,7 @@ import type { PeerPorts } from '../run/run.ts'
 import { FETCHES_AT_ONCE, MAX_KEPT_PEERS } from './limits.ts'
 import { BEST, POLICY_PROTOCOL } from './protocol.ts'
 
-/** For each peer that was asked: why its policy was not fetched, as a clause; null: it was. */
+/** For each peer that was asked: null if its policy was fetched, and otherwise the reason, as a clause for a message. */
 export type Fetched = Readonly<Record<PeerId, string | null>>
 
 export interface KeptOptions {
@@ -23,14 +26,14 @@ export interface KeptOptions {
   readonly run: string
   readonly shape: PolicyShape
   readonly roster: Roster
-  /** Empty where the others hear this peer's by gossip. */
+  /** This peer's encoded credential, to send with each request. It is empty if the other peers already get it by gossip. */
   readonly credential: Uint8Array
   readonly signal: AbortSignal
 }
 
 const SILENT = 'it does not answer'
 
-/** By the code of the error. */
+/** The reason to show for each error code. */
 const PROBLEMS: Readonly<Record<string, string>> = {
   refused: SILENT,
   timeout: SILENT,
@@ -42,14 +45,14 @@ const PROBLEMS: Readonly<Record<string, string>> = {
 
 export class KeptPolicies {
   readonly #options: KeptOptions
-  /** The one that was alive last comes last. */
+  /** The known trusted peers, most recently alive last. */
   readonly #peers: Map<PeerId, KnownPeer>
-  /** The last fetch from each peer, while it is under way. */
+  /** The latest fetch in progress from each peer. */
   readonly #fetching = new Map<PeerId, Promise<string | null>>()
   #saved: { readonly text: string; readonly written: Promise<void> } | null = null
-  /** In one policy, at most. */
+  /** The most replicas that one policy file can contain. */
   readonly #replicas: number
-  /** Downloaded so far. */
+  /** The bytes downloaded so far. */
   bytes = 0
 
   constructor(options: KeptOptions) {
@@ -62,7 +65,10 @@ export class KeptPolicies {
     return [...this.#peers.keys()]
   }
 
-  /** These are alive and trusted now; the longest gone make room for them. Fails with `storage`. */
+  /**
+   * Records the peers that are alive and trusted now. To make room, the peers that have been gone longest are dropped, with their stored
+   * policies. Fails with `storage`.
+   */
   async note(alive: readonly Omit<KnownPeer, 'fetchedAtUnixSeconds'>[]): Promise<void> {
     const { ports, run } = this.#options
     for (const { id, name, addresses } of alive.slice(0, MAX_KEPT_PEERS)) {
@@ -81,7 +87,7 @@ export class KeptPolicies {
     await Promise.all([this.#save(), ...dropped.map((id) => ports.storage.remove(policyName(run, id)))])
   }
 
-  /** Of those among `ids` that are known; dials those that are not connected. Never rejects. */
+  /** Fetches the policies of the known peers among `ids`, dialling those that are not connected. Never rejects. */
   async fetch(ids: readonly PeerId[]): Promise<Fetched> {
     const waiting = ids.filter((id) => this.#peers.has(id))
     const fetched: Record<PeerId, string | null> = {}
@@ -92,7 +98,10 @@ export class KeptPolicies {
     return fetched
   }
 
-  /** After the fetch that is under way, whose policy may be older; a peer that was silent to that one is not waited for twice. */
+  /**
+   * Fetches after any fetch in progress from the same peer, whose policy may be older. If the peer did not respond to that one, it is not
+   * tried again.
+   */
   #inTurn(id: PeerId): Promise<string | null> {
     const turn = (this.#fetching.get(id) ?? Promise.resolve(null)).then((problem) =>
       problem === SILENT ? problem : this.#download(id).then(() => null, problemOf),
@@ -124,7 +133,7 @@ export class KeptPolicies {
     await this.#save()
   }
 
-  /** Settles when the list as it is now is stored. */
+  /** Saves the list of peers, and settles once its current state is stored. */
   #save(): Promise<void> {
     const { ports, run, roster } = this.#options
     const peers = [...this.#peers.values()]
@@ -139,7 +148,7 @@ export class KeptPolicies {
   }
 }
 
-/** Four arrays of doubles each. */
+/** The size of the normalisers in a checkpoint: four float64 arrays each. */
 function normaliserBytes({ normaliserSizes }: PolicyShape): number {
   return normaliserSizes.reduce((sum, size) => sum + 4 * size * Float64Array.BYTES_PER_ELEMENT, 0)
 }

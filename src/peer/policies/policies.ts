@@ -1,6 +1,7 @@
 /**
- * The best policies of a swarm, for `--of swarm`. A running peer serves its own to trusted peers and keeps theirs. It fetches them soon after a peer
- * came, every minute, when it is asked to, and when either of the two stops. So its data folder has them after all have stopped, in whatever order.
+ * Collects a swarm's best policies, for `--of swarm`. A running peer serves its own best policy to trusted peers, and stores theirs. It
+ * fetches them soon after a peer joins, every minute, on request, and when either peer stops. Its data folder therefore has them after all
+ * peers have stopped, in whatever order.
  */
 import { savedMembers } from '../../learn/search/saved.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -24,7 +25,7 @@ export interface SwarmPoliciesOptions {
   readonly peer: Pick<Peer, 'run' | 'trusted' | 'authors' | 'recentSnapshot'>
   readonly ports: PeerPorts
   readonly secret: Uint8Array | null
-  /** As the data folder has it, with this peer's present name and swarm key. */
+  /** The stored list of trusted peers, with this peer's current name and swarm key. */
   readonly roster: Roster
   readonly keeper: Pick<Keeper, 'ofReplica'>
 }
@@ -53,19 +54,19 @@ export class SwarmPolicies {
     const release = this.#options.peer.trusted.onChange(() => this.#note())
     this.#ending.signal.addEventListener('abort', release)
     this.#note()
-    // It ends by the abort.
+    // The loop ends by rejecting when the signal aborts.
     this.#fetchNowAndThen().catch(() => undefined)
   }
 
-  /** From every trusted peer that is or was in the run. Never rejects. */
+  /** Fetches the policy of every trusted peer that is or was in the run. Never rejects. */
   fetchAll(): Promise<Fetched> {
     this.#note()
     const { trusted, authors } = this.#options.peer
-    // One that was trusted may be back as an untrusted peer.
+    // Skip a formerly trusted peer that has rejoined as an untrusted one.
     return this.#kept.fetch(this.#kept.ids.filter((id) => authors.get(id)?.state !== 'alive' || trusted.may(id, 'give', 'policy')))
   }
 
-  /** Exchanges policies with the connected trusted peers for HANDOVER_MS at most, while the learner and the network are still there. */
+  /** Exchanges policies with the connected trusted peers, for at most HANDOVER_MS. The learner and the network must still be running. */
   async stop(): Promise<void> {
     const { network, clock } = this.#options.ports
     const { signal } = this.#ending
@@ -109,7 +110,10 @@ export class SwarmPolicies {
     this.#kept.note(alive).catch((error: unknown) => ports.log.info('the trusted peers could not be stored', { reason: messageOf(error) }))
   }
 
-  /** What `--of best` would take after a checkpoint now, without writing one; in a search, with all members as they are. */
+  /**
+   * The policy that `--of best` would pick if a checkpoint were written now; none is written. In a search, it also includes the current
+   * state of all candidates.
+   */
   async #best(): Promise<Checkpoint> {
     const { peer, ports, keeper } = this.#options
     const digits = digitsOf(peer.run.id)

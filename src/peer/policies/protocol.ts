@@ -1,13 +1,13 @@
 /**
- * /grapevine/policy/1: how a peer gets the best policy of a trusted one. The policy is a sealed checkpoint, and travels as a snapshot does
- * (wire/state.ts): an `offer`, then `range` and `done`. Two requests of one byte are added, whose kinds wire/state.ts does not use.
+ * /grapevine/policy/1, by which a peer fetches a trusted peer's best policy. The policy is a checkpoint file, downloaded like a snapshot
+ * (wire/state.ts): an `offer`, then `range` and `done`. The protocol adds two one-byte request kinds that wire/state.ts does not use.
  */
 import { PROTOCOL_VERSION } from '../../wire/protocol.ts'
 
 export const POLICY_PROTOCOL = `/grapevine/policy/${PROTOCOL_VERSION[0]}`
 
-/** Asks for an offer. A credential (wire/credential.ts) may follow, from an asker whose peer is not running. */
+/** Requests an offer. A requester that is not a running peer appends its credential (wire/credential.ts). */
 export const BEST = 64
 
-/** The asker is about to stop; `done` says that its policy has been fetched. */
+/** Announces that the requester is about to stop. The responder tries to fetch the requester's policy, and then replies `done`. */
 export const LEAVING = 65

@@ -1,4 +1,4 @@
-/** Gives this peer's best policy to trusted peers (protocol.ts). It holds one copy, which all who download at the same time share. */
+/** Serves this peer's best policy to trusted peers (protocol.ts). It holds one copy, which all concurrent downloads share. */
 
 import type { PeerId } from '../../ports/network.ts'
 import { type Checkpoint, checkpointFile } from '../../store/checkpoint-file.ts'
@@ -19,7 +19,7 @@ export interface PolicyServerOptions {
   readonly secret: Uint8Array | null
   readonly trusted: TrustedPeers
   readonly best: () => Promise<Checkpoint>
-  /** Settles when the policy of a peer that is leaving has been fetched, or cannot be. */
+  /** Fetches the policy of a peer that is leaving, and settles when that has succeeded or failed. */
   readonly onLeaving: (peer: PeerId) => Promise<unknown>
 }
 
@@ -40,12 +40,12 @@ export class PolicyServer {
     )
   }
 
-  /** The next offer is made anew, whoever is downloading. */
+  /** Discards the held copy, even during a download, so that the next offer is up to date. */
   expire(): void {
     this.#held = null
   }
 
-  /** A request that cannot be read throws, which resets its stream. */
+  /** Throws on a malformed request, which resets its stream. */
   async #answer(peer: PeerId, bytes: Uint8Array): Promise<StateResponse> {
     const { trusted, onLeaving } = this.#options
     if (bytes[0] === BEST) return trusted.may(peer, 'get', 'policy') || this.#proves(peer, bytes.subarray(1)) ? this.#offer() : REFUSED

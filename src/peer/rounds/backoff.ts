@@ -1,18 +1,24 @@
-/** Stops rounds once `chooseCooperation` has rejected most of the recent ones, and retries after a time that doubles. */
+/**
+ * Stops taking part in rounds with a common start once `chooseCooperation` has rejected most of the recent ones, and retries with
+ * exponential backoff.
+ */
 import { chooseCooperation } from '../../cooperation/choose.ts'
 import { BACKOFF_MS } from '../../cooperation/limits.ts'
 import type { Reason, RoundOutcome } from '../../cooperation/types.ts'
 import { POOR_ROUNDS, R_WEIGHT } from './limits.ts'
 
 export class RoundsBackoff {
-  /** Running mean of the policy's r; null before the first common step. */
+  /**
+   * The running mean of r, which measures how much the peers' policy changes differ (average/rounds/step.ts). Null before the first common
+   * step.
+   */
   r: number | null = null
   /** By how many the poor rounds outnumber the good ones. */
   #poorRounds = 0
   #backoffMs: number = BACKOFF_MS.first
   #stopped: { readonly reason: Reason; readonly untilMs: number } | null = null
 
-  /** Why this peer only averages; null: it takes part in rounds. */
+  /** Why this peer currently only averages parameters, or null if it takes part in rounds. */
   against(nowMs: number): Reason | null {
     return this.#stopped !== null && nowMs < this.#stopped.untilMs ? this.#stopped.reason : null
   }

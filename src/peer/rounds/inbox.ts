@@ -1,6 +1,6 @@
 /**
- * What a peer has received in rounds with a common start: which other peers take part (its mates), and their last contributions. A mate
- * that misses a deadline is not waited for until its next message, so one that is gone costs one deadline.
+ * Holds what a peer has received in rounds with a common start: the other participants ("mates"), and their latest contributions. A
+ * participant that misses a deadline is not waited for again until its next message, so a lost peer costs only one deadline.
  */
 import type { Clock } from '../../ports/clock.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -15,12 +15,12 @@ export interface Arrived extends Contributed {
 }
 
 interface Mate {
-  /** The header of its newest message. */
+  /** The header of the participant's newest message. */
   note: RoundNote
-  /** The last round for which it has sent everything. */
+  /** The last round for which the participant has sent its change, or said that it skips the round. */
   doneRound: number
   contributions: readonly Arrived[]
-  /** Rounds that this peer has ended since that message. */
+  /** The number of rounds that this peer has finished since the participant's newest message. */
   silentRounds: number
   isMissed: boolean
 }
@@ -38,12 +38,12 @@ export class Inbox {
     return [...this.#mates.keys()]
   }
 
-  /** The header of each mate's newest message. */
+  /** The header of each other participant's newest message. */
   notes(): readonly RoundNote[] {
     return [...this.#mates.values()].map(({ note }) => note)
   }
 
-  /** The last round that a mate has contributed to. */
+  /** The latest round that another participant has contributed to. */
   newestRound(): number {
     return Math.max(0, ...this.notes().map(({ round, steps }) => (steps > 0 ? round : 0)))
   }
@@ -52,7 +52,7 @@ export class Inbox {
     return [...this.#mates.values()].flatMap(({ contributions }) => contributions.filter((one) => one.round === round))
   }
 
-  /** When the changes of half of all peers had arrived, not counting this peer's own; null: not yet. */
+  /** The time by which the changes of more than half of the other participants had arrived, or null if they have not yet. */
   halfInAtMs(round: number): number | null {
     const times = this.contributions(round).map(({ atMs }) => atMs)
     return times.sort((a, b) => a - b)[this.#mates.size >> 1] ?? null
@@ -73,7 +73,7 @@ export class Inbox {
     this.#onNews()
   }
 
-  /** Waits until all mates are done with `round`, for `ms` at most. Resolves with the number of those that were not. */
+  /** Waits up to `ms` for all other participants to finish `round`. Returns the number that did not. */
   async gather(round: number, ms: number): Promise<number> {
     const awaited = () => [...this.#mates.values()].filter(({ doneRound, isMissed }) => doneRound < round && !isMissed)
     if (awaited().length > 0) {
@@ -86,7 +86,7 @@ export class Inbox {
     return missed.length
   }
 
-  /** Drops the contributions up to `round`, and mates that have been silent too long. */
+  /** Drops the contributions up to `round`, and the participants that have been silent for too long. */
   ended(round: number): void {
     for (const [id, mate] of this.#mates) {
       mate.contributions = mate.contributions.filter((one) => one.round > round)
@@ -94,7 +94,7 @@ export class Inbox {
     }
   }
 
-  /** Forgets all mates except `peers`. */
+  /** Forgets all participants except `peers`. */
   keep(peers: readonly PeerId[]): void {
     for (const id of this.#mates.keys()) if (!peers.includes(id)) this.#mates.delete(id)
     this.#onNews()

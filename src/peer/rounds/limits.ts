@@ -1,6 +1,9 @@
 /** Limits of rounds with a common start: each with its unit and the reason for its value. */
 
-/** Share of a round's length that a peer waits for others beyond its end: twice the usual wait, which a forwarded message takes, stays within it. */
+/**
+ * How long a peer waits for others after the end of a round, as a fraction of the round's length. It covers twice the usual wait, which is
+ * what a forwarded message takes.
+ */
 export const DEADLINE_SHARE = 1 / 3
 
 /** A round lasts at least this many times the median wait that peers report: waiting then takes an eighth of the time. */
@@ -12,10 +15,14 @@ export const MOST_WORK = 16
 /** The smallest fraction of an iteration that a slow or late peer makes. */
 export const LEAST_WORK = 1 / 8
 
-/** Work stays as it is while the wanted amount is within this share of it: each change allocates a rollout. */
+/**
+ * A peer's work per round changes only if the ideal amount differs by more than this fraction, because each change reallocates a rollout.
+ */
 export const WORK_TOLERANCE = 0.03
 
-/** Work within this share of one iteration is rounded to one: the measured times of equal machines differ by as much. */
+/**
+ * Work within this fraction of one iteration is rounded to exactly one, because the measured times of equal machines differ by that much.
+ */
 export const WHOLE_TOLERANCE = 0.08
 
 /** Weight of the last round in the running means of times: a peer follows a change of speed within a few rounds, and ignores one slow round. */
@@ -30,24 +37,30 @@ export const MATE_ROUNDS = 4
 /** How far, in rounds, a start may lag behind the most advanced one and still be averaged with it; one that lags more is replaced. */
 export const LAG_ROUNDS = 2
 
-/** Largest contribution that goes through gossip, which keeps every message for seconds. Larger ones are announced there and pulled. */
+/**
+ * The largest contribution that is gossiped, in bytes, because gossipsub caches every message for seconds. A larger one is only announced
+ * by gossip, and then fetched.
+ */
 export const MAX_GOSSIP_CONTRIBUTION_BYTES = 262_144
 
 /** Contributions kept per peer, including this one: a peer is at most one round ahead of one that it waits for. */
 export const KEPT_CONTRIBUTIONS = 2
 
 /**
- * Pulling a contribution. A lost request is repeated within the round's deadline: the first attempt may take `times` the longest recent pull,
- * which decays by `fading` per pull, and at least `leastMs`, for which a busy machine may stall. The last may take `mostMs`, in case the link
- * has become slower.
+ * Fetching a large contribution. A lost request is repeated within the round's deadline. The first attempt's timeout is `times` the longest
+ * recent fetch, which decays by `fading` per fetch. It is at least `leastMs`, because a busy machine can stall for that long. The last
+ * attempt gets `mostMs`, in case the link has become slower.
  */
 export const PULL = { attempts: 3, times: 2, fading: 0.9, leastMs: 100, mostMs: 60_000 } as const
 
 /** Milliseconds between two checks for trusted peers that are ready for rounds. */
 export const LOOK_PERIOD_MS = 100
 
-/** By how many poor rounds with a common start must outnumber good ones until a peer only averages: it finds its pace within twenty. */
+/**
+ * A peer falls back to parameter averaging once its poor rounds outnumber its good ones by this many. It needs up to twenty rounds to find
+ * its pace.
+ */
 export const POOR_ROUNDS = 50
 
-/** Weight of the last round in the r that is judged and shown. */
+/** The weight of the last round in the running mean of r (how much the peers' changes differ), which is used for decisions and display. */
 export const R_WEIGHT = 0.1

@@ -1,6 +1,7 @@
 /**
- * How long a round with a common start lasts, and how much a peer does in it so that all finish together. Work is counted in iterations of the size
- * that scaling.ts gives. A round lasts one iteration of the fastest peer, or longer where waiting would take too much of it. The caller keeps the time.
+ * Decides how long a round with a common start lasts, and how much work this peer does in it so that all peers finish together. Work is
+ * counted in iterations of the size that scaling.ts gives. A round lasts for one iteration of the fastest peer, or longer if too much of it
+ * would be spent waiting. The caller measures the times.
  */
 import type { RoundNote } from '../../wire/rounds/contribution.ts'
 import {
@@ -19,9 +20,9 @@ type Times = Pick<RoundNote, 'iterationMs' | 'waitMs'>
 export class RoundPace {
   /** Iterations in the current round. */
   work = 1
-  /** The times that this peer published for that round. */
+  /** The times that this peer published for the current round. */
   times: Times = { iterationMs: 0, waitMs: 0 }
-  /** Iterations in a round that it begins on time. */
+  /** The iterations in a round that this peer begins on time. */
   #usualWork = 1
   #iterationMs: number | null = null
   #waitMs = 0
@@ -35,12 +36,12 @@ export class RoundPace {
     return DEADLINE_SHARE * this.roundMs
   }
 
-  /** Share of its time that this peer has waited recently. */
+  /** The fraction of its time that this peer has recently spent waiting. */
   get waiting(): number {
     return this.#waitMs === 0 ? 0 : this.#waitMs / (this.#waitMs + this.roundMs)
   }
 
-  /** Its work is at the minimum. */
+  /** True if this peer's work per round is already at the minimum. */
   get isAtLeast(): boolean {
     return this.#usualWork === LEAST_WORK
   }
@@ -65,7 +66,10 @@ export class RoundPace {
     this.#roundMs = Math.min(MOST_WORK * fastestMs, Math.max(fastestMs, WAITS_PER_ROUND * waitMs))
   }
 
-  /** Sizes the work of that round, which this peer begins `lateMs` after the others (below 0: before them), in iterations `resized` times as long. */
+  /**
+   * Sets this peer's work for the next round, which it begins `lateMs` after the others (negative if before them). `resized` is the factor
+   * by which an iteration has become longer.
+   */
   plan(lateMs: number, resized: number): void {
     const { roundMs } = this
     this.#iterationMs! *= resized

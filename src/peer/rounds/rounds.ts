@@ -1,13 +1,14 @@
 /**
- * Rounds with a common start, among trusted peers that are ready for them. In each round a peer
+ * Rounds with a common start: synchronous rounds in which trusted peers all begin from the same parameters. In each round, a peer:
  *
- *   1. trains for as long as the others do (pace.ts),
- *   2. publishes its change (transport.ts); if the others have finished the round already, it skips the round and drops its change,
- *   3. waits for theirs, up to a deadline (inbox.ts),
- *   4. and sets its replica to what all of them compute (start.ts).
+ * 1. trains for as long as the others do (pace.ts);
+ * 2. publishes its parameter change (transport.ts), or skips the round and drops the change if the others have already finished;
+ * 3. waits for the others' changes, up to a deadline (inbox.ts);
+ * 4. sets its replica to the result, which all peers compute alike (start.ts).
  *
- * There is no leader: a peer follows the highest round number that it receives. While starts may differ, contributions include them, so that
- * replicas agree again and late peers catch up. Without another ready peer, or where rounds do not pay (backoff.ts), the learner trains without waiting.
+ * There is no leader: a peer follows the highest round number that it receives. While the starting parameters may differ, contributions
+ * include them, so that replicas agree again and late peers catch up. If no other peer is ready, or rounds do not help (backoff.ts), the
+ * learner trains without waiting.
  */
 
 import { squaredDistance, sumOfSquares } from '../../average/distance.ts'
@@ -29,7 +30,7 @@ import { RoundPace } from './pace.ts'
 import { type Contributed, type NextRound, nextRound } from './start.ts'
 import { RoundTransport } from './transport.ts'
 
-/** What `mix` events name as strategy. */
+/** The `strategy` reported in `mix` events. */
 const STRATEGY = 'rounds'
 
 export function roundsOf(context: WayContext): Way | null {
@@ -80,7 +81,7 @@ export class CommonRounds implements Way, TurnTaker {
     this.#inbox.keep([])
   }
 
-  /** Gradient averaging goes first. */
+  /** Runs one round, unless gradient averaging, which has priority, controls the learner. */
   once(): Promise<boolean> {
     const { turns, learner } = this.#options
     const round = async () => {
@@ -121,10 +122,10 @@ export class CommonRounds implements Way, TurnTaker {
     return chooseCooperation(this.#options.run.cooperation, this.#preconditions()).way === 'rounds'
   }
 
-  /** False: the learner is paused, or makes no iterations. */
+  /** Runs one round. Returns false if the learner is paused, or does not work in iterations. */
   async #make(): Promise<boolean> {
     const { learner, clock, driven, signal } = this.#options
-    // The current iteration belongs to no round.
+    // Before the first round, let the learner finish its current iteration, which belongs to no round.
     this.#declines = this.#pace === null && (await learner.iterate(0)) === null
     if (this.#declines) return false
     this.#pace ??= new RoundPace()
@@ -137,7 +138,7 @@ export class CommonRounds implements Way, TurnTaker {
     this.#options.turns.moved(squaredDistance(work.start, work.end))
 
     const { own, isLate } = await this.#contribute(work, pace)
-    // Peers in lock step end at the same instant, one after the other.
+    // In lock step, peers finish at the same virtual time but run one after another. Yield, so that the others can publish.
     if (driven) await clock.sleep(0)
     // An early peer also waits for the planned end of the round, or it would leave the others behind.
     const earlyMs = Math.max(0, beganAtMs - this.#lateMs + pace.roundMs - endedAtMs)
@@ -173,7 +174,10 @@ export class CommonRounds implements Way, TurnTaker {
     return beganAtMs === null ? 0 : Math.min(0, nowMs - beganAtMs - pace.roundMs - pace.times.waitMs)
   }
 
-  /** Whether the others have ended `round` without this peer. A higher number alone does not say so: a peer that was cut off counts faster. */
+  /**
+   * Whether the others have finished `round` without this peer. A higher round number alone does not show that, because a peer that was cut
+   * off counts rounds faster.
+   */
   #isLeftBehind(round: number, scheduleSteps: number, pace: RoundPace): boolean {
     const nowMs = this.#options.clock.now()
     const furthest = Math.max(...this.#inbox.notes().map((note) => (note.round === round && note.steps > 0 ? note.scheduleSteps : -1)))
@@ -197,7 +201,10 @@ export class CommonRounds implements Way, TurnTaker {
     return { own: { ...note, body, author: network.id, incarnation }, isLate }
   }
 
-  /** Sets the start and size of the next round. `next` null: the learner keeps its parameters. `step` null: this peer was in no common step. */
+  /**
+   * Sets the start and the size of the next round. If `next` is null, the learner keeps its parameters. `step` is null if this peer took no
+   * common step.
+   */
   async #prepareNext(next: NextRound | null, step: CommonStep | null, pace: RoundPace): Promise<void> {
     const { learner, scaler, clock, onFailure } = this.#options
     if (step !== null) {

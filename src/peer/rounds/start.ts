@@ -1,8 +1,10 @@
 /**
- * Computes the next round's start from the contributions to this one. Pure: peers with the same contributions in the same order get the same bits.
+ * Computes the next round's starting parameters from the contributions to this round. The function is pure, so peers with the same
+ * contributions in the same order get bit-identical results.
  *
- * Starts differ where a message reached only some peers, or a replica was averaged with an untrusted one. They are averaged then, and the step is
- * added to their mean, so a difference is never multiplied by the step factor. A start that lags by rounds is replaced instead, with its change.
+ * The peers' starts can differ if a message reached only some of them, or if one averaged with an untrusted peer. The starts are then
+ * averaged, and the common step is added to their mean, so their difference is never multiplied by the step factor. A start that lags by
+ * several rounds is ignored instead, along with its change.
  */
 
 import { meanOf } from '../../average/distance.ts'
@@ -26,7 +28,10 @@ export interface NextRound {
   readonly counted: readonly Contributed[]
 }
 
-/** `contributions` are sorted by author; `own` is this peer's start. Null: this peer knows the start of no counted contribution. */
+/**
+ * `contributions` must be sorted by sender, and `own` is this peer's start. Returns null if this peer knows the starting parameters of none
+ * of the counted contributions.
+ */
 export function nextRound(
   groups: readonly ParameterGroup[],
   contributions: readonly Contributed[],
@@ -48,7 +53,10 @@ export function nextRound(
   return { start: { parameters, normalisers, scheduleSteps: furthest + step.steps }, step, counted }
 }
 
-/** All peers hold the last mean and their own new samples, so this has the mean and variance of all their samples, and one peer's share of the count. */
+/**
+ * Merges the peers' normalisers. Each holds the last merged statistics plus its own new samples. The result has the mean and variance of
+ * all of them, and their mean count, so that the shared samples count only once.
+ */
 function meanNormaliser(parts: readonly Normaliser[]): Normaliser {
   const moments = new RunningMoments(parts[0]!.mean.length)
   moments.setOthers(parts)

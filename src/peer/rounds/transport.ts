@@ -1,6 +1,6 @@
 /**
- * How contributions travel: through gossip, or, where they are large, announced there and pulled from their author. Only peers with which trust is
- * mutual are heard and served.
+ * Transports the contributions to rounds with a common start. Small ones are gossiped; large ones are announced by gossip and fetched from
+ * their sender. Only mutually trusted peers are heard and served.
  */
 import type { PeerId, Verdict } from '../../ports/network.ts'
 import { follow } from '../../util/abort.ts'
@@ -28,7 +28,7 @@ interface RoundTransportOptions
 export class RoundTransport {
   readonly #options: RoundTransportOptions
   readonly #topic: string
-  /** Own contributions that others pull, by round. */
+  /** This peer's large contributions, by round, for other peers to fetch. */
   readonly #offered = new Map<number, Uint8Array>()
   readonly #pulls = new Set<{ readonly author: PeerId; readonly round: number; readonly ending: AbortController }>()
   /** Duration of the longest recent pull; null before the first. */
@@ -94,7 +94,10 @@ export class RoundTransport {
     return 'accept'
   }
 
-  /** Cancels pulls of rounds that the author no longer keeps. A failed pull is counted as missed at the round's deadline. */
+  /**
+   * Fetches a large contribution, and cancels fetches of rounds that its sender no longer keeps. A failed fetch counts as missed at the
+   * round's deadline.
+   */
   async #pull(author: PeerId, round: number): Promise<void> {
     const { network, clock, run, signal, onMessage } = this.#options
     const earlier = [...this.#pulls].filter((pull) => pull.author === author)

@@ -24,7 +24,7 @@ import { seededRandom } from '../../util/random.ts'
 import { RUN_PREFIX_BYTES } from '../../wire/frame.ts'
 import { type Manifest, type ProgramManifest, type RunManifest, requireOwn, runId } from '../../wire/manifest.ts'
 
-/** Everything of the world that a peer touches. */
+/** The ports through which a peer reaches the outside world. */
 export interface PeerPorts {
   readonly network: Network
   readonly clock: Clock
@@ -32,7 +32,10 @@ export interface PeerPorts {
   readonly log: Log
   readonly storage: Storage
   readonly workers: Workers
-  /** Adds them to the learner's settings of a run that this peer creates (null), or has created. Absent: it can have none. */
+  /**
+   * Adds the demonstrations to a learner's settings. `run` is the id of a run that this peer created earlier, or null while it is creating
+   * one. Absent if this peer cannot use demonstrations.
+   */
   readonly withDemonstrations?: (settings: LearnerSettings, run: string | null) => Promise<LearnerSettings>
 }
 
@@ -43,18 +46,18 @@ export interface Run {
   readonly prefix: Uint8Array
   readonly manifest: RunManifest
   readonly manifestBytes: Uint8Array
-  /** Only the process that created the run knows all the reasons. */
+  /** How the run's peers cooperate. Only the process that created the run knows all the reasons. */
   readonly cooperation: Cooperation
   readonly choice?: ChoiceText
-  /** null: a program of the user's learns, and has its own. */
+  /** Null if a custom training loop, which has its own environment, does the learning. */
   readonly environment: EnvironmentSpec | null
   readonly learner: Learner
-  /** Whether this peer came to the run of another; false: it created it. */
+  /** True if this peer joined the run, and false if it created it. */
   readonly joined: boolean
   readonly parameterCount: number
-  /** Values of each normaliser of the run's wrappers, innermost first. */
+  /** The number of values in each normaliser of the run's wrappers, innermost first. */
   readonly normaliserSizes: readonly number[]
-  /** The initial parameters, canonical: the origin of every sketch. */
+  /** The initial parameters in canonical order. Every sketch describes the difference from these. */
   readonly initial: Float32Array
 }
 
@@ -83,12 +86,18 @@ export function runOf(
   }
 }
 
-/** The file of a run's `set_attr` in a data folder. It is named by the nonce, since a new run's learner starts before the run has an id. */
+/**
+ * The name of the file in a data folder that holds a run's `set_attr` calls. It uses the nonce, because a new run's learner starts before
+ * the run has an id.
+ */
 export function attributesName({ nonce }: Pick<Manifest, 'nonce'>): string {
   return `attributes-${nonce}.json`
 }
 
-/** What this peer's learner is built from: the manifest's choices and the local settings. `joined`: as of Run. Throws `program_learns`. */
+/**
+ * Combines the manifest and the local settings into the learner's settings. `joined` is false if this peer created the run. Throws
+ * `program_learns`.
+ */
 export function learnerSettings(
   run: Omit<Manifest, 'initialDigest'> | ProgramManifest,
   settings: PeerSettings,
@@ -107,8 +116,8 @@ export function learnerSettings(
     network: manifest.network,
     networkModule: settings.networkModule,
     weightsSeed: manifest.seed,
-    // Every peer explores on its own, by who it is. A deterministic creator does without that, so that the same command gives the same curve in a new data
-    // folder as well; a joiner would be its double.
+    // The seed depends on the peer id, so that each peer explores differently. A deterministic creator uses a fixed seed instead, so that
+    // the same command gives the same results in a new data folder. A joiner must not, or it would duplicate the creator's episodes.
     actorSeed: seededRandom(manifest.seed, 'actor', settings.deterministic && !joined ? 'deterministic' : self).uint32(),
     engine: settings.engine,
     ...(settings.backend && { backend: settings.backend }),
@@ -116,7 +125,7 @@ export function learnerSettings(
     // An observer steps no environment.
     ...(settings.observe ? {} : { cores: settings.cores, chosen: settings.chosen, memoryLimitBytes: settings.memoryLimitBytes }),
     threads: settings.threads,
-    // Actor threads would go on with another member's values.
+    // A search uses no actor threads, because they would keep the previous candidate's hyperparameters.
     actors: manifest.search === undefined ? settings.actors : 0,
     ...(manifest.search && { search: { space: manifest.search, self, isCreator: !joined } }),
     maxStepsPerSecond: settings.maxStepsPerSecond,

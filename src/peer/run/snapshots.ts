@@ -1,6 +1,6 @@
 /**
- * Snapshots of the learner, one at a time: its buffer belongs to the caller only until the next snapshot, so rounds, beacons and source peers take theirs
- * here, in turn, and each gets a copy of its own.
+ * Takes snapshots of the learner one at a time. The learner's buffer is valid only until the next snapshot, so averaging rounds, heartbeats
+ * and downloads all take theirs here in turn, and each gets its own copy.
  */
 import type { Clock } from '../../ports/clock.ts'
 import type { Learner } from '../../ports/learner.ts'
@@ -16,7 +16,7 @@ export class Snapshots {
   readonly #clock: Clock
   #turn: Promise<unknown> = Promise.resolve()
   #latest: TakenSnapshot | null = null
-  /** Those that `recent` handed out, to callers that may keep them. */
+  /** The snapshots that `recent` has returned. Their callers may keep them, so their memory is never recycled. */
   readonly #shared = new WeakSet<TakenSnapshot>()
   #isLatestReleased = false
 
@@ -25,12 +25,12 @@ export class Snapshots {
     this.#clock = clock
   }
 
-  /** Of the last one taken, of any age. */
+  /** The update count of the last snapshot taken, however old it is. */
   get latest(): Pick<TakenSnapshot, 'version'> | null {
     return this.#latest
   }
 
-  /** A copy of the replica, taken after every earlier mix was applied. */
+  /** A copy of the replica, taken after all earlier averaging steps have been applied. */
   take(): Promise<TakenSnapshot> {
     const next = this.#turn.then(async () => {
       const { moments, ...replica } = await this.#learner.snapshot()

@@ -1,4 +1,7 @@
-/** What the trusted peers of a search say of their members, by gossip. Nothing here is believed: a claim only nominates. Values are forced into the space. */
+/**
+ * Publishes and receives claims: gossiped reports of each trusted peer's search candidates ("members") and their scores. A claim is never
+ * taken on trust; it only nominates a candidate for local evaluation. Reported hyperparameters are clamped to the search space.
+ */
 import { withinSpace } from '../../learn/search/space.ts'
 import type { PeerId, Verdict } from '../../ports/network.ts'
 import type { Copy, MemberStanding, SearchStatus } from '../../ports/search.ts'
@@ -14,7 +17,7 @@ export class Claims {
   readonly #space: SearchSpace
   readonly #heard = new Map<PeerId, Claim>()
   readonly #rate = new KeyedGcra(CLAIM_RATE, MAX_AUTHORS)
-  /** Own and heard ones, by what tells them apart. */
+  /** This peer's and other peers' copy events, keyed so that duplicates collapse. */
   readonly #copies = new Map<string, Copy>()
   #ownCopies: readonly Copy[] = []
   #sequence = 0
@@ -39,13 +42,13 @@ export class Claims {
     await network.publish(claimTopic(run.id), encodeClaim({ incarnation, sequence: this.#sequence++, members, copies: this.#ownCopies }))
   }
 
-  /** Of this peer. */
+  /** Records a copy event of one of this peer's candidates. */
   copied(copy: Copy): void {
     this.#ownCopies = [...this.#ownCopies, copy].slice(-CLAIMED_COPIES)
     this.#note(copy)
   }
 
-  /** The other living peers whose members belong to the population. */
+  /** The other live peers whose candidates belong to the population. */
   peers(): readonly PeerId[] {
     const { authors, trusted } = this.#context
     return authors.partners().flatMap(({ id }) => (trusted.may(id, 'give', 'member') ? [id] : []))
@@ -70,7 +73,7 @@ export class Claims {
       refuse(author, 'bad_search')
       return 'reject'
     }
-    // It is forwarded all the same: others may trust its author.
+    // An untrusted peer's claim is still forwarded, because other peers may trust it.
     if (!trusted.may(author, 'give', 'member')) return 'accept'
     const before = this.#heard.get(author)
     if (before !== undefined && (claim.incarnation - before.incarnation || claim.sequence - before.sequence) <= 0) return 'ignore'

@@ -1,37 +1,47 @@
 /** Limits of a search between peers: each with its unit and the reason for its value. */
 
-/** Milliseconds between two looks at who is there, and between two repetitions of a claim for a peer that came: a beacon's period. */
+/**
+ * Milliseconds between checks of which peers are present, and between repeats of a claim for a new peer. It equals the heartbeat period.
+ */
 export const LOOK_MS = 2_000
 
-/** Looks after which an unchanged claim goes out again, for those who missed it. */
+/** An unchanged claim is published again after this many checks, for peers that missed it. */
 export const LOOKS_PER_CLAIM = 15
 
-/** Times that it goes out after a peer came, whose subscription may not be known at first. */
+/** How many times a claim is repeated after a peer joins, because its subscription may not be known at first. */
 export const CLAIM_REPEATS = 2
 
-/** Milliseconds between two own claims, at least: a learner reports no more often. */
+/** The shortest interval between this peer's claims, in milliseconds. The learner reports progress no more often than this. */
 export const CLAIM_GAP_MS = 100
 
-/** Claims that one peer may send: twice what an honest one does. */
+/** The rate limit for one peer's claims: twice what an honest peer sends. */
 export const CLAIM_RATE = { perSecond: 20, burst: 60 }
 
-/** Milliseconds that a joiner waits for its place: its source peer has just sent it a whole snapshot. */
+/**
+ * Milliseconds that a joiner waits to be told its position in the order of joining. That is ample, since its source peer has just sent it a
+ * whole snapshot.
+ */
 export const PLACE_TIMEOUT_MS = 2_000
 
-/** The last place that one byte holds; only the first few have a meaning. */
+/** The highest joining position that fits in one byte. Only the first few positions affect the search. */
 export const LAST_PLACE = 255
 
-/** Peers whose claims are kept: 8 MB at most, and a larger population selects no better. */
+/** The most peers whose claims are kept. They take at most 8 MB, and a larger population does not improve selection. */
 export const MAX_CLAIMANTS = 256
 
-/** Copies that the status shows: those of a whole run of 32 peers. */
+/** The most copy events in the status: enough for a whole run with 32 peers. */
 export const KEPT_COPIES = 160
 
-/** Peers that a member checks for one score: each check takes two evaluations, and one liar must not use up the selection. */
+/**
+ * The most peers whose candidates are checked after each score of a local candidate. Each check takes two evaluations, but one dishonest
+ * peer must not be able to use up a selection.
+ */
 export const CHECKS_PER_SCORE = 3
 
-/** Selections for which a peer is left out after a claim that did not hold, or a member that could not be used; twice as many each further time. */
+/**
+ * For how many selections a peer is excluded after a false claim or an unusable candidate. The number doubles with each further offence.
+ */
 export const BARRED_SELECTIONS = 2
 
-/** How often that doubles: to a dozen times `horizonSteps`. */
+/** The most doublings of a peer's exclusion, which then lasts about a dozen times `horizonSteps`. */
 export const MOST_DOUBLINGS = 6

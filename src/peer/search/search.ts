@@ -1,6 +1,7 @@
 /**
- * A peer's part in a search, whose members live in its learner (learn/search/population.ts). It gives the learner the number of trusted peers, reports
- * what the members do, offers them to the others, and has them check those that are ahead. The learner never waits for any of it.
+ * A peer's part in a hyperparameter search, whose candidates ("members") live in its learner (learn/search/population.ts). It tells the
+ * learner the number of trusted peers, and reports the candidates' events. It offers them to other peers, and has them check the other
+ * peers' candidates that are ahead. The learner never waits for any of this.
  */
 
 import type { PeerId } from '../../ports/network.ts'
@@ -12,7 +13,7 @@ import { CLAIM_GAP_MS, CLAIM_REPEATS, LOOK_MS, LOOKS_PER_CLAIM } from './limits.
 import { Selection } from './selection.ts'
 import { MemberServer } from './transfer.ts'
 
-/** Null where the run is no search. */
+/** Returns null if the run is not a search. */
 export function searchOf(context: WayContext): Search | null {
   const { manifest } = context.run
   return manifest.search === undefined ? null : new Search(context, manifest.search, manifest.algorithm.horizonSteps)
@@ -26,12 +27,12 @@ export class Search implements Way {
   readonly #selection: Selection
   readonly #share: () => void
   readonly #select: () => void
-  /** By member: the steps and values with which it was last offered. */
+  /** For each candidate, the score and hyperparameters with which it was last offered. */
   readonly #offered = new Map<number, string>()
-  /** The number of peers that the learner last got; 0: none yet. */
+  /** The number of peers last sent to the learner, or 0 if none has been sent yet. */
   #peers = 0
   #repeats = 0
-  /** Events of the learner that were emitted. */
+  /** The number of the learner's events that have been emitted. */
   #emitted: number
 
   constructor(context: WayContext, space: SearchSpace, horizonSteps: number) {
@@ -63,7 +64,10 @@ export class Search implements Way {
     }
   }
 
-  /** A joiner asks `source`, whose weights it took, for its place; without an answer it keeps the values that it drew. */
+  /**
+   * A joiner asks `source`, whose weights it copied, for its position in the order of joining. Without an answer, it keeps the
+   * hyperparameters that it sampled.
+   */
   async arrive(source: PeerId | undefined): Promise<void> {
     const { learner, observing, trusted, membership } = this.#context
     if (source !== undefined) await membership.exchangeCredentials(source)
@@ -86,7 +90,7 @@ export class Search implements Way {
     if (hasGrown) this.#repeats = CLAIM_REPEATS
     const isNews = peers !== this.#peers
     this.#peers = peers
-    // A learner whose thread was replaced counts from its last state on.
+    // If the learner's thread was replaced, its event count resumes from its last saved state, and can be lower than `#emitted`.
     const events = own.events.slice(Math.max(0, own.events.length - (own.eventCount - this.#emitted)))
     this.#emitted = own.eventCount
     for (const reported of events) {
@@ -109,7 +113,7 @@ export class Search implements Way {
     return this.#selection.counters
   }
 
-  /** An observer has no members. */
+  /** The progress of this peer's candidates. An observer has none. */
   get #own(): SearchProgress | undefined {
     return this.#context.observing ? undefined : this.#context.learner.progress().search
   }
@@ -130,7 +134,7 @@ export class Search implements Way {
   }
 }
 
-/** Starts `work`; if it is running already, it runs once more afterwards. */
+/** Returns a function that starts `work`. If `work` is already running, it runs once more afterwards. */
 function oneAtATime(work: () => Promise<void>, onFailure: (error: unknown) => void): () => void {
   let isWaiting = false
   let turn = Promise.resolve()

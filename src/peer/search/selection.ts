@@ -1,6 +1,7 @@
 /**
- * Selection between peers: a member that is behind by the claims downloads a nominee, and its learner checks it. The learner goes on meanwhile. A peer
- * whose claim does not hold is left out of the population for a while, as a source and as a rival.
+ * Selection between the peers of a search. If other peers' claims show that a local candidate ("member") is behind, a better candidate is
+ * downloaded and the learner evaluates it. The learner keeps training during the download. A peer whose claim proves false is excluded for
+ * a while: its candidates are neither copied nor used for ranking.
  */
 import { nominees, turnSteps } from '../../learn/search/rule.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -11,16 +12,16 @@ import type { Claims } from './claims.ts'
 import { BARRED_SELECTIONS, CHECKS_PER_SCORE, MAX_CLAIMANTS, MOST_DOUBLINGS } from './limits.ts'
 import { downloadMember } from './transfer.ts'
 
-/** Codes of a download that show nothing against its peer. */
+/** The download errors that are not held against the other peer. */
 const MISHAPS = ['gone', 'timeout', 'reset', 'closed', 'relayed', 'refused']
 
 export class Selection {
   readonly #context: PeerContext
   readonly #claims: Claims
   readonly #horizonSteps: number
-  /** By own member: the peers that it has asked since the score at `steps`. */
+  /** For each local candidate: the peers that it has checked since its score at `steps`. */
   readonly #asked = new Map<number, { readonly steps: number; readonly peers: PeerId[] }>()
-  /** Until this peer has made so many steps. */
+  /** The excluded peers. Each stays excluded until this peer has made `untilSteps` steps; `times` counts its offences. */
   readonly #barred = new Map<PeerId, { readonly untilSteps: number; readonly times: number }>()
   readonly counters = { searchChecks: 0, searchClaimsFailed: 0, searchDownloadsFailed: 0 }
 
@@ -30,7 +31,7 @@ export class Selection {
     this.#horizonSteps = horizonSteps
   }
 
-  /** Until no member has anybody left to check. */
+  /** Runs checks until no local candidate has any left to make. */
   async run(): Promise<void> {
     for (let next = this.#next(); next !== null && !this.#context.signal.aborted; next = this.#next()) {
       const { member, other, claim } = next
@@ -56,7 +57,7 @@ export class Selection {
       const { peers } = this.#asked.get(member)!
       if (peers.length >= CHECKS_PER_SCORE) continue
       const ahead = nominees(own, all.toSpliced(i, 1), this.#horizonSteps, random.uniform())
-      // The learner itself selects among its own.
+      // Only remote candidates are considered here. The learner selects among the local ones itself.
       const nominee = ahead.find(({ other }) => other.peer !== network.id && !peers.includes(other.peer))
       if (nominee === undefined) continue
       peers.push(nominee.other.peer)

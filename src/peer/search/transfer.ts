@@ -1,4 +1,7 @@
-/** /grapevine/search/1: members between trusted peers, and the places of joiners. A member is laid out before its score is claimed, so no request waits for the learner. */
+/**
+ * /grapevine/search/1, which transfers search candidates ("members") between trusted peers, and tells joiners their position in the order
+ * of joining. A candidate is serialised before its score is published, so no request waits for the learner.
+ */
 import type { PeerId } from '../../ports/network.ts'
 import type { MemberState } from '../../ports/search.ts'
 import { MAX_REQUEST_BYTES } from '../../wire/limits.ts'
@@ -14,7 +17,7 @@ import { LAST_PLACE, PLACE_TIMEOUT_MS } from './limits.ts'
 
 export class MemberServer {
   readonly #context: PeerContext
-  /** By member: the latest, and the one before for a download that is under way. */
+  /** For each candidate: its latest serialised state, and the previous one for downloads still in progress. */
   readonly #held = new Map<number, readonly Offered[]>()
   #nextPlace = 0
 
@@ -30,7 +33,10 @@ export class MemberServer {
     })
   }
 
-  /** Null: `source` gives none. Those that join through this peer come after it. */
+  /**
+   * Asks `source` for this peer's position in the order of joining, and returns null if it gives none. Peers that join through this one get
+   * later positions.
+   */
   async takePlace(source: PeerId): Promise<number | null> {
     const { network, signal } = this.#context
     const limits = { maxResponseBytes: 1, timeoutMs: PLACE_TIMEOUT_MS, signal }
@@ -39,19 +45,22 @@ export class MemberServer {
     return place
   }
 
-  /** In the order of the requests. Counting the peers that are there would skip the first places where several join at once. */
+  /**
+   * Assigns positions in the order of the requests. Counting the present peers instead would skip the first positions if several joined at
+   * once.
+   */
   #givePlace(): number {
     return Math.min(this.#nextPlace++, LAST_PLACE)
   }
 
-  /** Null: there is no such member any more. */
+  /** Serialises a candidate for download. A null `state` means that the candidate no longer exists. */
   async hold(member: number, state: MemberState | null): Promise<void> {
     if (state === null) return void this.#held.delete(member)
     const latest = await offered(this.#context.compute, encodeMember(state), { ...state, version: 0 })
     this.#held.set(member, [latest, ...(this.#held.get(member) ?? []).slice(0, 1)])
   }
 
-  /** A request that cannot be read throws, which resets its stream. */
+  /** Throws on a malformed request, which resets its stream. */
   #answer(bytes: Uint8Array): StateResponse {
     if (bytes[0] !== MEMBER) return answerDownload([...this.#held.values()].flat(), decodeStateRequest(bytes))
     const [latest] = this.#held.get(bytes[1]!) ?? []
@@ -63,10 +72,10 @@ export class MemberServer {
 export async function downloadMember(context: PeerContext, peer: PeerId, member: number): Promise<MemberState> {
   const { network, clock, authors, trusted, run, signal } = context
   if (!network.peers().some(({ id }) => id === peer)) await reachPeer(context, authors.get(peer)?.beacon?.addresses ?? [])
-  // Only a connection shows whether it is on this machine.
+  // Trust is checked after connecting, because only a connection shows whether the peer is on this machine.
   if (!trusted.may(peer, 'give', 'member')) throw notTrusted(peer)
   const over = { network, clock, protocol: SEARCH_PROTOCOL }
-  // Two moments are as large as parameters and target.
+  // The factor 2 allows for two optimiser moments, which are as large as the parameters and the target parameters together.
   const maxBytes = 2 * maxBodyBytes(run) + normaliserBytes(run.normaliserSizes)
   const offer = await askForOffer(over, peer, Uint8Array.of(MEMBER, member), maxBytes, signal)
   return decodeMember(await downloadBody(over, peer, offer, signal), run.parameterCount)

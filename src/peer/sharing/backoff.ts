@@ -1,23 +1,27 @@
-/** Stops shared rollouts once `chooseCooperation` has rejected them for several windows in a row, and retries later. The caller keeps the time. */
+/**
+ * Stops sharing rollouts once `chooseCooperation` has rejected that for several time windows in a row, and retries later. The caller
+ * measures the windows.
+ */
 import { chooseCooperation } from '../../cooperation/choose.ts'
 import { BACKOFF_MS } from '../../cooperation/limits.ts'
 import type { Reason, SharingWindow } from '../../cooperation/types.ts'
 import { POOR_WINDOWS, SHARING_WINDOW_MS } from './limits.ts'
 
 export class SharingBackoff {
-  /** Why this peer uses only its own rollouts; null: it uses the others' too. */
+  /** Why this peer uses only its own rollouts, or null if it also uses other peers'. */
   against: Reason | null = null
-  /** Poor windows in a row, or windows since it stopped. */
+  /** While sharing, the number of consecutive poor windows. Otherwise, the number of windows since sharing stopped. */
   #windows = 0
   #backoffMs: number = BACKOFF_MS.first
   #wasAsked = false
 
-  /** `asked`: another peer fetched parts from this one. */
+  /** Judges one time window. `asked` is true if another peer fetched rollout parts from this one during it. */
   judge({ asked, ...window }: SharingWindow & { readonly asked: boolean }): void {
     const isSharing = this.against === null
     const facts = { window: isSharing ? window : { ownSteps: 1, othersSteps: 0, collecting: window.collecting } }
     const { way, reason } = chooseCooperation({ way: 'rollouts', reason: 'manifest' }, facts)
-    // The parts of a peer that does not share are soon too old to use, so all peers retry together.
+    // Retry as soon as another peer starts asking, so that all peers retry together. The parts of a peer that does not share soon become
+    // too old to use.
     const isDue = ++this.#windows * SHARING_WINDOW_MS >= this.#backoffMs || (asked && !this.#wasAsked)
     this.#wasAsked = asked
     if (way === 'rollouts') this.#reset(null, BACKOFF_MS.first)

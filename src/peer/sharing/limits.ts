@@ -1,52 +1,75 @@
 /** Limits of sharing experience: each with its unit and the reason for its value. */
 
-/** Updates between two exchanges of experience: an author's rollouts are used once in 20 updates at most, a hundred batches have room for all offered transitions. */
+/**
+ * The updates between two exchanges of sampled experience. One peer's rollouts are used at most once in 20 updates, and 100 batches have
+ * room for all offered transitions.
+ */
 export const EXPERIENCE_PERIOD_UPDATES = { transitions: 100, rollout: 20 } as const
 
-/** Exchanges of experience come so many times as seldom as averaging rounds may at most: once a second by default, of at most EXPERIENCE_PULLS messages of 256 KiB. */
+/**
+ * The shortest interval between exchanges of sampled experience, as a multiple of the shortest averaging period. By default that is once a
+ * second, with at most EXPERIENCE_PULLS messages of 256 KiB.
+ */
 export const EXPERIENCE_PACE = 5
 
-/** Peers that are asked for experience at a time: as many as may fill the largest share, a fifth, at a twentieth each. */
+/**
+ * The number of peers asked for experience at a time. At a twentieth each, four fill the largest allowed share of foreign experience, a
+ * fifth.
+ */
 export const EXPERIENCE_PULLS = 4
 
-/** Requests for experience that one peer may make, per second and at once: five times what it can use; the answer may have 256 KiB. */
+/** The rate limit for one peer's requests for experience, each of which can return 256 KiB. It is five times what an honest peer needs. */
 export const EXPERIENCE_REQUEST_RATE = { perSecond: 5, burst: 20 }
 
-/** Peers whose parts of rollouts are taken in, where rollouts are pooled: about as many as a peer is connected to. */
+/** With shared rollouts, the most peers whose parts are fetched. It is about the number of connections that a peer keeps. */
 export const MAX_COLLECTORS = 20
 
-/** Parts of rollouts that are kept for others: a rollout of their own holds no more. */
+/** The most rollout parts kept for other peers to fetch. One rollout has no more parts than this. */
 export const KEPT_PARTS = 32
 
-/** Requests for parts that one peer may make, per second and at once: a released peer makes one for each part, of which workers make several every PART_PACE_MS; below the limit for all requests. */
+/**
+ * The rate limit for one peer's requests for rollout parts. Older versions send one request per part, and workers produce several parts
+ * every PART_PACE_MS. It is below the limit for all requests.
+ */
 export const PART_REQUEST_RATE = { perSecond: 350, burst: 700 }
 
-/** Least milliseconds between two turns in which a peer passes parts on: where they come faster, updates take the time, and sharing saves none. */
+/**
+ * The shortest interval at which a peer offers new rollout parts, in milliseconds. If parts come faster than this, updates dominate the
+ * time and sharing saves none.
+ */
 export const PART_PACE_MS = 10
 
-/** Parts of each group of environments that a peer with workers passes on in a turn: one made during the pause, and one while it waits for the learner. */
+/**
+ * How many parts per group of environments a peer with workers offers at a time: one collected during the pause, and one while it waits for
+ * the learner.
+ */
 export const PARTS_AT_ONCE = 2
 
-/** Milliseconds that a request for the next part waits for it: far below the 5 s after which a silent peer is given up. */
+/** Milliseconds for which a request is held until the next part is ready. It is far below the 5 s timeout for a silent peer. */
 export const PART_WAIT_MS = 1_000
 
-/** Milliseconds until a peer that gave no answer is asked for parts again, and the most between two looks for peers that are new. */
+/** Milliseconds until an unresponsive peer is asked for parts again. It is also the longest interval between checks for new peers. */
 export const COLLECTORS_PERIOD_MS = 500
 
-/** Parts that the learner may not have looked at yet, as in the middle of a long update, before others are asked for no more: at most 16 MiB. */
+/**
+ * The most received parts that may be queued for the learner, as during a long update, before fetching pauses. They take at most 16 MiB.
+ */
 export const MAX_PARTS_UNSEEN = 64
 
 /**
- * The deadline of a request for a part: so many `times` the longest wait lately, of which the share `fading` is left after each answer, and `leastMs`,
- * which a busy machine stands still for. After the 5 s of other requests a part would be too old to learn from.
+ * The timeout of a request for parts is `times` the longest recent wait, which decays by `fading` per response. It is at least `leastMs`,
+ * because a busy machine can stall for that long. With the usual 5 s timeout, a part would be too old to learn from.
  */
 export const PART_DEADLINE = { times: 2, fading: 0.9, leastMs: 250 } as const
 
-/** Requests for a part that are repeated at once where they fail: a link that loses some seldom loses three in a row. */
+/** How many failed requests for parts are retried immediately. A lossy link rarely loses three in a row. */
 export const QUICK_RETRIES = 2
 
-/** Milliseconds over which a peer judges whether sharing rollouts pays: as long as the learner remembers its times. */
+/** Milliseconds over which a peer judges whether sharing rollouts helps. The learner's timings cover the same span. */
 export const SHARING_WINDOW_MS = 10_000
 
-/** Windows in a row in which it did not, after which it is given up: longer than a peer needs to be missed, or to catch up. */
+/**
+ * Sharing stops after this many consecutive windows in which it did not help. That is longer than it takes to notice a lost peer, or for a
+ * slow one to catch up.
+ */
 export const POOR_WINDOWS = 3

@@ -1,4 +1,7 @@
-/** The sending side of shared experience: keeps the learner's last offers, encoded beforehand, so that a request costs its answer and nothing else. */
+/**
+ * The sending side of shared experience. It keeps the learner's latest batches ("offers") already encoded, so that a request costs only the
+ * sending of its response.
+ */
 import type { SharedExperience } from '../../ports/experience.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { within } from '../../util/deadline.ts'
@@ -19,20 +22,20 @@ import { MAX_AUTHORS } from '../membership/limits.ts'
 import { protocolOf, type SharingOptions } from './options.ts'
 
 interface OfferLimits {
-  /** Offers that are kept. */
+  /** The number of offers that are kept. */
   readonly kept: number
-  /** Requests that one peer may make. */
+  /** The rate limit for one peer's requests. */
   readonly rate: { readonly perSecond: number; readonly burst: number }
-  /** Milliseconds that a request waits for the next offer where there is no new one; 0: it is answered at once. */
+  /** Milliseconds for which a request is held if there is no new offer. With 0, it is answered immediately. */
   readonly waitMs: number
 }
 
 interface Offer {
   readonly number: OfferNumber
   readonly bytes: Uint8Array
-  /** Transitions, or steps of a rollout. */
+  /** The number of transitions, or of rollout steps. */
   readonly size: number
-  /** Of a part of a rollout: steps behind the policy that acted. */
+  /** For a part of a shared rollout: the schedule position of the policy that collected it, which identifies that policy. */
   readonly policy: number | undefined
 }
 
@@ -41,7 +44,7 @@ export class Offers {
   readonly #options: SharingOptions
   readonly #limits: OfferLimits
   readonly #asked: KeyedGcra
-  /** The newest last. */
+  /** The kept offers, newest last. */
   #offers: readonly Offer[] = []
   #sequence = 0
   /** Wakes the requests that wait for the next offer. */
@@ -72,7 +75,7 @@ export class Offers {
     const number = { incarnation, sequence: this.#sequence + 1 }
     try {
       const bytes = encodeExperienceResponse({ kind: 'experience', runPrefix: run.prefix, number, experience }, format)
-      // What others would refuse, because an environment gave it, is not shown to them.
+      // Validate the offer as a receiver would. Invalid values from an environment are withheld, because other peers would reject them.
       decodeExperienceResponse(bytes, format)
       this.#sequence++
       const policy = experience.kind === 'rollout' ? experience.part?.steps : undefined
@@ -105,8 +108,9 @@ export class Offers {
   }
 
   /**
-   * The offers that are newer, or the oldest of them. A peer that had none before begins with the newest, or with all of the newest policy: without
-   * those its rollouts would be complete later than the others', for good.
+   * The offers to send: all that are newer than `after`, or without `all` the oldest of those. A new requester starts with the newest
+   * offer, or with `all`, every offer from the newest policy. Without those, its rollouts would permanently complete later than the other
+   * peers'.
    */
   #due({ after, all = false }: ExperienceRequest): readonly Offer[] {
     const offers = this.#offers

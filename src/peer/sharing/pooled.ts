@@ -1,8 +1,8 @@
 /**
- * Shared rollouts: every part reaches every trusted peer as soon as it is made, because a request for the next ones waits until there is one.
- * An answer brings all that were made meanwhile, so a slow link or a busy machine delays parts by one round trip and builds up no queue. A
- * request's deadline is learned from the last answers, so that a lost one costs a few parts' time. In an adaptive run, other peers are followed only while
- * that pays (backoff.ts). Untrusted peers are neither asked nor answered.
+ * Shared rollouts. Each part of a rollout reaches every trusted peer as soon as it is collected, because a request for new parts is held
+ * until there is one. A response contains all parts collected since the last, so a slow link or a busy machine delays parts by one round
+ * trip without building up a queue. A request's timeout adapts to recent response times, so a lost request costs only a few parts' time. In
+ * an adaptive run, parts are fetched only while that helps (backoff.ts). Untrusted peers are neither asked nor answered.
  */
 
 import { chooseCooperation } from '../../cooperation/choose.ts'
@@ -32,7 +32,10 @@ import { Offers } from './offers.ts'
 import type { SharingOptions } from './options.ts'
 import { Pulls } from './pulls.ts'
 
-/** Counts at the beginning or end of a window. `taken`: steps of others that came in time; `given`: steps given to others. */
+/**
+ * The counters at the start or end of a time window. `taken` counts other peers' steps that arrived in time, and `given` counts the steps
+ * sent to other peers.
+ */
 type Counts = Readonly<Record<'atMs' | 'updates' | 'steps' | 'taken' | 'given', number>>
 
 export class PooledSharing implements Way {
@@ -40,10 +43,10 @@ export class PooledSharing implements Way {
   readonly #offers: Offers
   readonly #pulls: Pulls
   readonly #followed = new Set<PeerId>()
-  /** null: the run always pools. */
+  /** Null if the run always shares rollouts. */
   readonly #backoff: SharingBackoff | null
   #before: Counts | null = null
-  /** Parts on their way to the learner. */
+  /** The number of parts queued for the learner. */
   #unseen = 0
 
   constructor(options: SharingOptions) {
@@ -56,7 +59,7 @@ export class PooledSharing implements Way {
   facts(): Facts {
     const { network, trusted, view } = this.#options
     const others = view().filter((id) => id !== network.id)
-    // A peer that is still alone lacks nobody's trust.
+    // A peer that is still alone reports no count, because 0 would mean that it trusts none of the others.
     const trustedPeers = others.length === 0 ? undefined : others.filter((id) => trusted.may(id, 'give', 'experience')).length
     return { trustedPeers, backoff: this.#backoff?.against }
   }
@@ -105,7 +108,7 @@ export class PooledSharing implements Way {
     }
   }
 
-  /** For COLLECTORS_PERIOD_MS, or until there is news. */
+  /** Waits for COLLECTORS_PERIOD_MS, or until `onNews` wakes it. */
   async #rest(onNews: (wake: () => void) => () => void): Promise<void> {
     const { clock, signal } = this.#options
     const woken = new AbortController()
@@ -114,7 +117,7 @@ export class PooledSharing implements Way {
     for (const release of releases) release()
   }
 
-  /** Takes the parts of this peer for as long as it is there. */
+  /** Keeps fetching parts from peer `id` while it is present and this peer shares rollouts. */
   async #follow(id: PeerId): Promise<void> {
     const { clock, signal } = this.#options
     const { times, leastMs, fading } = PART_DEADLINE
@@ -130,7 +133,7 @@ export class PooledSharing implements Way {
     }
   }
 
-  /** Does not wait: the next part can come while the learner is busy. */
+  /** Passes a part to the learner without waiting, so that the next part can arrive while the learner is busy. */
   #handOver(id: PeerId, part: SharedExperience): void {
     this.#unseen++
     this.#pulls
@@ -139,10 +142,13 @@ export class PooledSharing implements Way {
       .catch(this.#options.onFailure)
   }
 
-  /** A window lasts until updates were made in it, and begins again while this peer or all others do not learn. */
+  /**
+   * Judges the current time window once it is over. A window is extended until it contains an update, and restarts while this peer or all
+   * others are paused.
+   */
   #judge(backoff: SharingBackoff): void {
     const { learner, clock, authors, emit } = this.#options
-    // Simulated updates take no time of their own.
+    // `collecting` defaults to 1, because simulated updates take no time.
     const { steps, updates, holding, collecting = 1, lateSteps = 0 } = learner.progress()
     const [taken, given] = [this.#pulls.counts.experienceIn - lateSteps, this.#offers.counts.experienceOut]
     const now = { atMs: clock.now(), steps, updates, taken, given }

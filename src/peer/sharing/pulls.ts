@@ -1,6 +1,7 @@
 /**
- * The receiving side of shared experience: requests a peer's next offers, checks them, and hands them to the learner. An answer that breaks the protocol is refused with
- * `bad_experience`, one of impossible rewards with `implausible_experience`; both cost trust, and a muted peer is not asked.
+ * The receiving side of shared experience. It requests a peer's next batches ("offers"), validates them, and passes them to the learner. A
+ * response that violates the protocol is rejected as `bad_experience`, and one with impossible rewards as `implausible_experience`. Both
+ * lower the sender's trust score, and a muted peer is not asked.
  */
 import type { SharedExperience } from '../../ports/experience.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -19,17 +20,17 @@ import { protocolOf, type SharingOptions } from './options.ts'
 
 const NONE: OfferNumber = { incarnation: 0, sequence: 0 }
 
-/** Gets what passed the checks; the pull lasts as long as what it returns. */
+/** Receives validated experience. If it returns a promise, the fetch waits for it. */
 type Use = (experience: SharedExperience) => Promise<void> | void
 
 export class Pulls {
   readonly counts = { experienceIn: 0, experienceRefused: 0, experienceUnanswered: 0 }
   readonly #options: SharingOptions
   readonly #most: number
-  /** Peers that give one offer at a time: released ones. */
+  /** The peers with older versions, which send only one offer per response. */
   readonly #singly = new WeakSet<Author>()
 
-  /** `most`: offers in one answer. */
+  /** `most` is the largest number of offers in one response. */
   constructor(options: SharingOptions, most = 1) {
     this.#options = options
     this.#most = most
@@ -45,7 +46,7 @@ export class Pulls {
     })
   }
 
-  /** False where there was no usable answer. */
+  /** Fetches new experience from `peer` and passes it to `use`. Returns false if there was no usable response. */
   async from(peer: PeerId, timeoutMs: number, use: Use): Promise<boolean> {
     const { network, authors, format, signal } = this.#options
     const known = authors.get(peer)
@@ -55,7 +56,7 @@ export class Pulls {
       const limits = { maxResponseBytes: MAX_EXPERIENCE_BYTES, timeoutMs, signal }
       bytes = await network.request(peer, protocolOf(format), encodeExperienceRequest(request), limits)
     } catch (error) {
-      // An answer over the limit is a message like any other that no honest peer sends.
+      // An oversized response counts like any other message that no honest peer would send.
       if (error instanceof GrapevineError && error.code === 'too_large') this.#refuse(peer, 'bad_experience')
       else this.counts.experienceUnanswered++
       return false
@@ -71,7 +72,7 @@ export class Pulls {
     return true
   }
 
-  /** Resolves when the learner has looked at it, between two updates. */
+  /** Passes experience to the learner, and resolves once the learner has processed it between two updates. */
   async teach(peer: PeerId, experience: SharedExperience): Promise<void> {
     if (await this.#options.learner.takeExperience(peer, experience)) this.counts.experienceIn += experience.rewards.length
     else this.#refuse(peer, 'implausible_experience')

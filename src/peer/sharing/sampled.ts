@@ -10,7 +10,7 @@ export class SampledSharing implements Way {
   readonly #options: SharingOptions
   readonly #offers: Offers
   readonly #pulls: Pulls
-  /** Updates made when experience was last exchanged. */
+  /** The learner's update count at the last exchange of experience. */
   #at = 0
 
   constructor(options: SharingOptions) {
@@ -45,13 +45,13 @@ export class SampledSharing implements Way {
     return EXPERIENCE_PERIOD_UPDATES[this.#options.format.kind]
   }
 
-  /** Makes what others may pull from now on. */
+  /** Prepares a new batch of experience for other peers to fetch. */
   offer(): Promise<void> {
     this.#at = this.#options.learner.progress().updates
     return this.#offers.make()
   }
 
-  /** Asks some others, at random, for what is new. */
+  /** Fetches new experience from a few randomly chosen peers. */
   async pull(): Promise<void> {
     const { random } = this.#options
     const pulls = this.#pulls

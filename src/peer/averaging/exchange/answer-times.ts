@@ -1,12 +1,12 @@
 /**
- * How long partners take to answer a proposal, and which of them are slow: whose last answer took several times as long as that of most. An
- * exchange with one of those may go on beside others, so that a far peer costs its partners no rounds.
+ * Tracks how long each partner takes to answer a proposed exchange. A partner is slow if its last answer took several times the median. An
+ * exchange with a slow partner may run in parallel with another, so that a distant peer does not cost its partners any rounds.
  */
 import type { PeerId } from '../../../ports/network.ts'
 import { MAX_ANSWER_TIMES, SLOW_LEAST_MS, SLOW_LEAST_PARTNERS, SLOW_TIMES } from './limits.ts'
 
 export class AnswerTimes {
-  /** Of the last answer of each partner, the latest last. */
+  /** Each partner's last response time, most recently measured last. */
   readonly #byPartner = new Map<PeerId, number>()
 
   took(partner: PeerId, ms: number): void {

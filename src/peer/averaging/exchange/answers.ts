@@ -1,6 +1,6 @@
 /**
- * The responder's side of exchanges: takes a proposal where no other exchange is under way, lets a patient one wait for its turn, decides at the
- * commit, and answers what became of it.
+ * The responder's side of pairwise exchanges. It accepts a proposal if no other exchange is in progress, and queues a `patient` proposal
+ * until its round comes. It applies its half on `commit`, and answers later queries about the result.
  */
 import type { PeerId } from '../../../ports/network.ts'
 import { within } from '../../../util/deadline.ts'
@@ -37,7 +37,7 @@ export interface AnswersParts {
 
 export class Answers {
   readonly #parts: AnswersParts
-  /** Exchanges whose half was applied here. */
+  /** The number of exchanges in which this peer, as responder, applied its half. */
   count = 0
 
   constructor(parts: AnswersParts) {
@@ -81,7 +81,7 @@ export class Answers {
     outcomes.settle(peer, request.settled)
     if (slots.answering(peer, id) === null) {
       const { proposed } = context.authors.hear(peer, context.clock.now())
-      // A proposal that comes twice, or after a newer one.
+      // Reject a duplicate proposal, or one that arrives after a newer one.
       if (proposed !== null && !isLater(id, proposed)) return this.#error('gone')
       if (!context.expects(peer, request.frameBytes)) return this.#error('refused')
       const waits = patient && slots.with(peer) === null && turns.turnOf(draw) !== 'far'
@@ -101,8 +101,9 @@ export class Answers {
   }
 
   /**
-   * When two peers propose to each other at once, the proposal of the lower peer id is kept. Where that is ours, it may not have been sent yet: a
-   * partner that heard `busy` before it arrives would turn to other peers, which have partners of their own. So the answer waits for the exchange.
+   * When two peers propose to each other at once, the proposal from the lower peer id wins. If ours wins, it may not have been sent yet. A
+   * partner that got `busy` before then would turn to other peers, which have their own partners. So the reply is delayed until our
+   * exchange ends.
    */
   async #untilCrossed(peer: PeerId, patient: boolean): Promise<void> {
     const { slots, context } = this.#parts
@@ -110,18 +111,21 @@ export class Answers {
     if (patient && ours?.role === 'initiator') await within(context.clock, PATIENCE_MS, ours.ended.promise)
   }
 
-  /** Can a proposal of `peer` be taken now? */
+  /** Whether a proposal from `peer` can be accepted now. */
   #yields(peer: PeerId, patient: boolean): boolean {
     const { slots, context } = this.#parts
     const before = slots.with(peer)
     if (before === null) return slots.isFree(this.#goesAside(peer, patient))
     if (before.committed) return false
-    // A peer that proposes anew has given up what it proposed before.
+    // A peer that makes a new proposal has abandoned its previous one.
     if (before.role === 'responder') return true
     return !before.accepted && peer < context.network.id
   }
 
-  /** An exchange with a slow partner goes beside the others, unless the rule pairs the two: pairs meet one after the other. */
+  /**
+   * Whether the exchange uses the second slot, which is for slow partners. Pairs chosen by the partner rule never do, because they must
+   * meet in order.
+   */
   #goesAside(peer: PeerId, patient: boolean): boolean {
     return !patient && this.#parts.times.isSlow(peer)
   }
@@ -135,7 +139,7 @@ export class Answers {
     outcomes.dropBefore(peer, id.incarnation)
     const exchange = slots.begin({ role: 'responder', partner: peer, id, draw, paired: patient, aside })
     exchange.cancelExpiry = context.clock.after(exchangeTimeoutMs(frameBytes), () => slots.end(exchange))
-    // Where an own proposal gives way to this one, its frame can be used again: nothing was applied since.
+    // If our own proposal is replaced by this one, its frame can be reused, because no difference has been applied since.
     exchange.making = (before?.draw === draw ? before.making : null) ?? context.ownFrame(draw)
     const ready = exchange.making.then((own) => {
       exchange.own = own
@@ -164,7 +168,7 @@ export class Answers {
     return this.#known(peer, id)
   }
 
-  /** From here on the exchange has happened: applies our half and remembers it. */
+  /** The commit point: applies this peer's half of the difference, and records the result for later queries. */
   #decide(exchange: Exchange, theirs: Theirs, factor: number): void {
     const { context, slots, turns, ledger, outcomes } = this.#parts
     const { partner, id, draw, paired } = exchange
@@ -205,7 +209,7 @@ export class Answers {
     const { outcomes } = this.#parts
     const outcome = outcomes.get(peer, id)
     if (outcome === undefined) return this.#error(outcomes.mayHaveDropped(peer, id) ? 'forgotten' : 'gone')
-    // A half that cannot be applied resets the request, and the next question finds no outcome.
+    // If applying the half fails, this request is reset, and the initiator's next query finds no result.
     if (!(await this.#patiently(outcome.applied))) return { kind: 'wait' }
     return { kind: 'done', factor: outcome.factor }
   }
@@ -219,7 +223,7 @@ export class Answers {
     return { kind: 'range', bytes: bytes.subarray(offset, offset + length) }
   }
 
-  /** True once `work` is done; false when that takes longer than a request may be held. */
+  /** Waits up to PATIENCE_MS for `work`, and returns whether it finished. */
   async #patiently(work: Promise<unknown>): Promise<boolean> {
     let done = false
     await within(

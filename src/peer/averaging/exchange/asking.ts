@@ -1,6 +1,6 @@
 /**
- * Requests of the exchange protocol: one question and its answer, again while the answer is `wait`; and whole frames, pulled in ranges,
- * a few at a time. Partners that this peer is not connected to yet, as it heard of them through others, are dialled when they are needed.
+ * Sends the requests of the exchange protocol. A request is repeated while the response is `wait`, and a large frame is fetched in ranges,
+ * a few at a time. A partner that is known only through gossip is dialled when it is needed.
  */
 import type { Clock } from '../../../ports/clock.ts'
 import type { Network, PeerId } from '../../../ports/network.ts'
@@ -32,18 +32,21 @@ import {
 export interface AskingPorts {
   readonly network: Network
   readonly clock: Clock
-  /** Of each frame of the run. */
+  /** The size of every parameter frame in this run. */
   readonly frameBytes: number
   /** Aborts when the peer stops. */
   readonly signal: AbortSignal
 }
 
-/** Time for a whole exchange of frames of so many bytes, in milliseconds. */
+/** The timeout for a whole exchange of frames of this size, in milliseconds. */
 export function exchangeTimeoutMs(frameBytes: number): number {
   return EXCHANGE_BASE_MS + (2_000 * frameBytes) / EXCHANGE_BYTES_PER_SECOND
 }
 
-/** Time for a partner to come to the round that brings both together: the exchange that it may be in, at 1 MiB/s, and a second. */
+/**
+ * How long to wait for a partner to reach the round that pairs it with us: one second, plus the time to finish its current exchange at 1
+ * MiB/s.
+ */
 export function pairTimeoutMs(frameBytes: number): number {
   return PAIR_BASE_MS + (2_000 * frameBytes) / EXCHANGE_BYTES_PER_SECOND
 }
@@ -52,7 +55,9 @@ export async function ask(ports: AskingPorts, peer: PeerId, request: ExchangeReq
   return decodeExchangeResponse(await send(ports, peer, encodeExchangeRequest(request)))
 }
 
-/** Until the answer is another than `wait`, or `untilMs` on the clock. Throws a network failure, `bad_message`, or `timeout`. */
+/**
+ * Repeats `request` until the response is not `wait`, or the clock passes `untilMs`. Throws a network error, `bad_message` or `timeout`.
+ */
 export async function askPatiently(ports: AskingPorts, peer: PeerId, request: ExchangeRequest, untilMs: number): Promise<ExchangeResponse> {
   const bytes = encodeExchangeRequest(request)
   for (let pauseMs = WAIT_FIRST_MS; ; pauseMs = Math.min(2 * pauseMs, WAIT_LAST_MS)) {
@@ -63,7 +68,10 @@ export async function askPatiently(ports: AskingPorts, peer: PeerId, request: Ex
   }
 }
 
-/** The whole frame of exchange `id`, of which `head` came already: itself where that is all. May be given back (util/memory.ts). */
+/**
+ * Fetches the rest of the frame of exchange `id`, whose first range is `head`. Returns `head` itself if that is the whole frame. The result
+ * can be recycled with `giveBack` (util/memory.ts).
+ */
 export async function pullFrame(
   ports: AskingPorts,
   peer: PeerId,
@@ -84,7 +92,7 @@ export async function pullFrame(
       next += length
       const [kind, range] = [new Uint8Array(RANGE_HEAD_BYTES), frame.subarray(offset, offset + length)]
       const bytes = await send(ports, peer, encodeExchangeRequest({ kind: 'range', id, offset, length }), [kind, range])
-      // A range that is where it belongs left its head here.
+      // If the network wrote the range directly into `frame`, `bytes` is only the response's header.
       const answer = decodeExchangeResponse(bytes)
       if (answer.kind !== 'range') throw unexpected(peer)
       if (bytes !== kind) {
@@ -117,11 +125,14 @@ function send(ports: AskingPorts, peer: PeerId, body: Uint8Array, into: readonly
 
 interface ReachingContext extends AskingPorts {
   readonly authors: Authors
-  /** Told of a peer that did not answer, or could not be connected to. */
+  /** Called when a peer does not respond or cannot be connected to. */
   readonly unreached: (peer: PeerId) => void
 }
 
-/** Runs `work` on a connection to `peer`; where there is none, dials the addresses that its beacons tell, once. Throws `refused` where nothing was sent. */
+/**
+ * Runs `work`, which sends a request to `peer`. If the peer is not connected, this dials the addresses from its heartbeat and tries once
+ * more. The error `refused` means that nothing was sent.
+ */
 export async function reaching<T>(context: ReachingContext, peer: PeerId, work: () => Promise<T>): Promise<T> {
   try {
     return await work().catch(async (error: unknown) => {
@@ -143,7 +154,7 @@ function isUnanswered(error: unknown): boolean {
   return error instanceof GrapevineError && error.code === 'timeout' && error.fault === 'network'
 }
 
-/** Is this the failure of a request that never left? */
+/** Whether `error` means that the request was never sent, because the peer is not connected. */
 export function isUnconnected(error: unknown): boolean {
   return error instanceof GrapevineError && error.code === 'refused'
 }

@@ -1,14 +1,15 @@
 /**
- * Exchanges of one peer: two replicas swap snapshots and both apply half the difference, or neither does.
+ * One peer's pairwise exchanges. Two peers swap parameter snapshots, and either both apply half the difference or neither does.
  *
- * 1. OPEN with the initiator's frame; the responder takes a snapshot of its own and answers with its frame.   2. Both pull what did not fit
- * into one message and pass it through the gate (taking.ts).   3. COMMIT with the initiator's clip factor; the responder takes the smaller of
- * both, applies c/2 (Q(theirs) - Q(mine)), remembers (exchange, c) and answers (answers.ts).   4. The initiator applies the same c; when the
- * answer is lost it asks for it until it knows (unsettled.ts).
+ * 1. The initiator sends `open` with its frame. The responder takes a snapshot and replies with its own frame.
+ * 2. Each side fetches whatever did not fit into one message, and validates the frame (taking.ts).
+ * 3. The initiator sends `commit` with its clip factor. The responder takes the smaller of the two factors as c, applies c/2 (theirs -
+ *    mine), records c, and replies (answers.ts).
+ * 4. The initiator applies its half with the same c. If the reply is lost, it keeps asking for the result (unsettled.ts).
  *
- * At most one exchange is under way, in either direction, and one more with a partner that is slow to answer (slots.ts). Other proposals are
- * answered with `busy`, except that a partner that the rule names for this round or one soon after waits for its turn (pair-turns.ts). When two peers
- * propose to each other at once, the proposal of the lower peer id is kept. An exchange that was not committed in time ends without a trace.
+ * At most one exchange is in progress, in either direction, plus one with a slow partner (slots.ts). Other proposals get `busy`, unless the
+ * partner rule pairs their sender with us in this round or soon after; those wait for their turn (pair-turns.ts). When two peers propose to
+ * each other at once, the proposal from the lower peer id wins. An exchange that is not committed in time has no effect.
  */
 import type { PeerId } from '../../../ports/network.ts'
 import { type ExchangeRequest, type ExchangeResponse, exchangeResponseParts } from '../../../wire/exchange.ts'
@@ -27,16 +28,20 @@ import { applyHalf, type Theirs, takeTheirs } from './taking.ts'
 import { type Committed, Unsettled } from './unsettled.ts'
 
 /**
- * How a proposal ended. busy: it has another exchange; absent: it cannot be reached, or its turn did not come; crossed: it proposed one itself,
- * which took its place; failed: it broke off, or sent what does not pass the gate; unsettled: committed, and its answer was lost; slow: it
- * takes long to answer, and how it ends is not waited for.
+ * How a proposed exchange ended, besides `done`:
+ * - `busy`: the partner is in another exchange.
+ * - `absent`: the partner is unreachable, or did not reach this round in time.
+ * - `crossed`: the partner made its own proposal, which replaced ours.
+ * - `failed`: the partner aborted, or its frame was rejected.
+ * - `unsettled`: the commit was sent, but the reply was lost.
+ * - `slow`: the partner is slow, so the exchange continues in the background.
  */
 export type Proposal = 'done' | 'busy' | 'absent' | 'crossed' | 'failed' | 'unsettled' | 'slow'
 
 export interface ProposalOptions {
-  /** The partner rule brings the two together in this round: both come to it, and wait for each other. */
+  /** True if the partner rule pairs the two peers in this round, so that each waits for the other. */
   readonly paired?: boolean
-  /** An exchange with a slow partner may go on beside others. */
+  /** Allows an exchange with a slow partner to run in parallel with others. */
   readonly mayGoAside?: boolean
 }
 
@@ -101,12 +106,14 @@ export class Exchanges {
     }
   }
 
-  /** Of all that is not settled yet and all that never was. */
+  /** The ledger entries of all exchanges that are not yet settled, or never were. */
   ledger(): readonly LedgerEntry[] {
     return [...this.#ledger.entries, ...this.#outcomes.entries(), ...this.#unsettled.entries()]
   }
 
-  /** One exchange with `partner`, after the one under way; resolves when it is over for this peer, or goes on beside others. */
+  /**
+   * Proposes an exchange to `partner`, after the one in progress. Resolves when it is over for this peer, or continues in the background.
+   */
   async propose(partner: PeerId, { paired = false, mayGoAside = false }: ProposalOptions = {}): Promise<Proposal> {
     const draw = this.#context.epoch()
     const aside = mayGoAside && !paired && this.#times.isSlow(partner)
@@ -146,7 +153,8 @@ export class Exchanges {
     const timeoutMs = exchangeTimeoutMs(own.bytes.length)
     const answer = await this.#open(exchange, own, paired ? pairTimeoutMs(own.bytes.length) : timeoutMs)
     if (!this.#slots.holds(exchange)) {
-      // It arrived when the exchange that took its place was over, and the partner would keep its slot for it.
+      // The partner accepted our proposal after the exchange that replaced it had ended. Abort, or the partner would keep its slot
+      // reserved.
       if (answer?.kind === 'accept') this.#abort(exchange)
       return this.#crossed(exchange)
     }
@@ -166,7 +174,7 @@ export class Exchanges {
     return this.#commit(exchange, own, theirs, untilMs)
   }
 
-  /** null: it could not be reached, or proposed an exchange itself while it was dialled. */
+  /** Sends `open`. Returns null if the partner is unreachable, or made its own proposal while we were dialling it. */
   async #open(exchange: Exchange, own: OwnFrame, timeoutMs: number): Promise<ExchangeResponse | null> {
     const { partner, id, draw, paired } = exchange
     const settled = this.#unsettled.settledWith(partner)
@@ -181,7 +189,7 @@ export class Exchanges {
         return this.#slots.holds(exchange) ? askPatiently(this.#context, partner, request, untilMs) : null
       })
       if (answer === null) return null
-      // A partner that waits for its turn is not slow.
+      // A paired exchange is not timed, because the partner may just be waiting for that round.
       if (!paired) this.#times.took(partner, clock.now() - askedAtMs)
       this.#unsettled.told(partner, settled)
       return answer
@@ -190,7 +198,7 @@ export class Exchanges {
     }
   }
 
-  /** The proposal that took the place of ours. */
+  /** Waits for the partner's proposal that replaced ours to finish. */
   async #crossed({ partner }: Exchange): Promise<Proposal> {
     await this.#slots.with(partner)?.ended.promise
     return 'crossed'
@@ -216,7 +224,7 @@ export class Exchanges {
     return 'unsettled'
   }
 
-  /** Lets the other side go at once; it would find out by itself in the end. */
+  /** Frees the partner's slot immediately. Without this message, its timeout would do so later. */
   #abort({ partner, id }: Exchange): void {
     ask(this.#context, partner, { kind: 'abort', id }).catch(() => undefined)
   }

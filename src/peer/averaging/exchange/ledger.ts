@@ -1,24 +1,25 @@
 /**
- * What exchanges left unsettled. The responder applies its half first and the initiator applies the same when it learns of it, so the mean of a
- * swarm drifts by exactly those halves that a responder applied and its initiator never did: the ledgers of all peers account for it.
+ * A record of pairwise exchanges that were left unsettled. The responder applies its half first, and the initiator applies its own on
+ * learning of that. The swarm's mean therefore drifts by exactly the halves that a responder applied and its initiator never did. The
+ * ledgers of all peers together account for that drift.
  */
 import type { PeerId } from '../../../ports/network.ts'
 import { MAX_LEDGER_ENTRIES } from './limits.ts'
 
 export interface LedgerEntry {
-  /** Names the exchange in the whole swarm: initiator, its incarnation, its number. */
+  /** A swarm-wide id of the exchange: the initiator's id, its incarnation, and the exchange's number. */
   readonly exchange: string
   readonly partner: PeerId
   readonly role: 'initiator' | 'responder'
-  /** Did this side apply its half? */
+  /** Whether this peer applied its half. */
   readonly applied: boolean
   /** Norm of this side's half. */
   readonly norm: number
-  /** This side's half itself; kept for simulations only, and only where it was applied. */
+  /** This peer's half of the difference. It is kept only in simulations, and only if it was applied. */
   readonly delta: Float32Array | null
 }
 
-/** The latest MAX_LEDGER_ENTRIES, all of them in a simulation; and the count and norms of all. */
+/** Keeps the latest MAX_LEDGER_ENTRIES entries (all of them in a simulation), and the count and summed norms of all entries. */
 export class Ledger {
   readonly keepsDeltas: boolean
   readonly #entries: LedgerEntry[] = []
@@ -42,8 +43,8 @@ export class Ledger {
 }
 
 /**
- * Drift of the sum of a swarm's replicas, [dimension], that the ledgers account for: of all peers there ever were, crashed incarnations
- * included, with their deltas kept.
+ * The drift [dimension] in the sum of a swarm's replicas that these entries account for. `entries` must come from all peers, including
+ * crashed ones, and include their deltas.
  */
 export function driftOf(entries: readonly LedgerEntry[], dimension: number): Float64Array {
   const applied = entries.filter((entry) => entry.applied)

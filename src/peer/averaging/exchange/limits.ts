@@ -1,59 +1,80 @@
-/** Limits of exchanges and pushes of parameters over direct requests: each with its unit and the reason for its value. */
+/** Limits of pairwise exchanges and push-sum messages, each with its unit and the reason for its value. */
 
-/** An exchange of frames of n bytes takes at most 10 s, plus 2 s for each MiB: both frames at 1 MiB/s. One that takes longer is given up, so that others get their turn. */
+/**
+ * An exchange may take 10 s, plus 2 s per MiB of frame size (both frames at 1 MiB/s). A slower one is abandoned, so that other peers get
+ * their turn.
+ */
 export const EXCHANGE_BASE_MS = 10_000
 export const EXCHANGE_BYTES_PER_SECOND = 1_048_576
 
-/** Each request may take a second longer for so many bytes of a frame: a partner answers nobody while it adds a large model to another. */
+/**
+ * A request's timeout grows by one second for this many bytes of frame size, because a partner cannot respond while it is adding two large
+ * models.
+ */
 export const FRAME_BYTES_PER_WORK_SECOND = 8_388_608
 
-/** Ranges of a frame asked for at once: the next are on their way while one is taken in. */
+/** The number of ranges of a frame that are requested at once, so that the next ones are in flight while one is being read. */
 export const RANGES_AT_ONCE = 4
 
-/** Times that a partner may ask for the whole of a frame: once, and what was lost again. */
+/** How many times over a partner may request a frame's bytes: once, and once more to replace losses. */
 export const MAX_PULLS = 2
 
-/** Waiting for the partner that the rule names, in milliseconds, besides the time of an exchange: several rounds of a swarm in step, and no more than a slow one costs others. */
+/**
+ * Milliseconds to wait for the partner that the rule assigns, in addition to the transfer time. This covers several rounds of a
+ * synchronised swarm, and limits the delay that a slow partner causes.
+ */
 export const PAIR_BASE_MS = 1_000
 
-/** Rounds that a partner may be behind and is still waited for: with `exponential`, peers that start together can be log2 n rounds apart, 8 in a swarm of 256. */
+/**
+ * The most rounds by which a partner may lag and still be waited for. With `exponential`, n peers that start together can be log2 n rounds
+ * apart, which is 8 for 256 peers.
+ */
 export const MAX_ROUNDS_WAITED = 8
 
 /**
- * A partner is slow when its last answer took longer than this many times the median of at least so many partners, and longer than an exchange of
- * two answers can take without costing a round of 200 ms. Answers of partners that are alike differ by less.
+ * A partner is slow if its last response took more than SLOW_TIMES the median of at least SLOW_LEAST_PARTNERS partners; similar partners
+ * differ by less. It must also have taken over SLOW_LEAST_MS, because below that the two responses of an exchange fit into a 200 ms round.
  */
 export const SLOW_TIMES = 4
 export const SLOW_LEAST_PARTNERS = 3
 export const SLOW_LEAST_MS = 100
 
-/** Partners whose last answer times are kept: as many as a peer is connected to. */
+/** The most partners whose last response time is kept. It equals the connection limit. */
 export const MAX_ANSWER_TIMES = 64
 
-/** Partners whose exchange was answered before the own round came to it: as many as a peer is connected to. */
+/** The most partners for which we remember an exchange that was completed before we reached its round. It equals the connection limit. */
 export const MAX_PAIRS_ANSWERED = 64
 
-/** Longest that a request is held while a snapshot or a digest is made, in milliseconds: well below the silence that ends a request. */
+/**
+ * The longest that a responder holds a request while it prepares a snapshot or digest, in milliseconds. It is well below the requester's
+ * timeout.
+ */
 export const PATIENCE_MS = 2_000
 
-/** Pauses between questions that were answered by `wait`, in milliseconds, doubling from the first to the last. */
+/** The pause before repeating a request that was answered with `wait`, in milliseconds. It doubles from the first value to the last. */
 export const WAIT_FIRST_MS = 10
 export const WAIT_LAST_MS = 500
 
-/** Committed exchanges whose initiator has not said that they are settled; the design's limit. At 5 exchanges a second, a minute's worth. */
+/**
+ * The most committed exchanges whose results a responder keeps until their initiators confirm them. At 5 exchanges a second, that is about
+ * a minute's worth.
+ */
 export const MAX_OUTCOMES = 256
 
-/** Asking for a lost outcome: first and last pause in milliseconds, doubling; given up after ten minutes, when most crashed peers are back. */
+/**
+ * Queries for a lost result are repeated after a pause, in milliseconds, that doubles from the first value to the last. They stop after ten
+ * minutes, by which time most crashed peers have restarted.
+ */
 export const ASK_AGAIN_FIRST_MS = 500
 export const ASK_AGAIN_LAST_MS = 30_000
 export const GIVE_UP_MS = 600_000
 
-/** Differences kept for exchanges whose outcome is unknown, in bytes: one model of the largest size. */
+/** The most bytes of differences that are kept for exchanges with an unknown result. It fits one model of the largest size. */
 export const MAX_UNSETTLED_BYTES = 268_435_456
 
-/** Exchanges are told as settled together: after this many milliseconds, or at once when there are so many. */
+/** Confirmations of settled exchanges are sent in batches: after SETTLED_DELAY_MS, or immediately once there are SETTLED_MANY. */
 export const SETTLED_DELAY_MS = 5_000
 export const SETTLED_MANY = 64
 
-/** Exchanges that never settled and are remembered one by one: a person looks at the latest few, sums are kept of all. */
+/** The most never-settled exchanges that are stored individually. Only the latest few are of interest, and totals are kept for all. */
 export const MAX_LEDGER_ENTRIES = 256

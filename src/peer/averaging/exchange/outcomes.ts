@@ -1,6 +1,7 @@
 /**
- * The responder's log: of every exchange that it committed, the factor that counts, until the initiator says that it is settled. At most
- * MAX_OUTCOMES: the oldest goes to the ledger then, and of the exchanges up to it of that initiator nothing certain can be said any more.
+ * The responder's log of committed exchanges. It keeps each agreed clip factor until the initiator confirms that the exchange is settled.
+ * Beyond MAX_OUTCOMES, the oldest entry moves to the ledger. The responder can then no longer be sure about that initiator's exchanges up
+ * to that one.
  */
 import type { PeerId } from '../../../ports/network.ts'
 import type { ExchangeId } from '../../../wire/exchange.ts'
@@ -9,7 +10,7 @@ import { MAX_OUTCOMES } from './limits.ts'
 
 export interface Outcome {
   readonly factor: number
-  /** Settles when the own half is applied; rejects when that failed. */
+  /** Resolves when this peer's half has been applied, and rejects if that fails. */
   readonly applied: Promise<void>
   readonly entry: LedgerEntry
   readonly initiator: PeerId
@@ -19,7 +20,7 @@ export interface Outcome {
 export class Outcomes {
   readonly #ledger: Ledger
   readonly #byName = new Map<string, Outcome>()
-  /** Last exchange of each initiator that was dropped unsettled. */
+  /** For each initiator, the latest exchange that was dropped from the log while still unsettled. */
   readonly #dropped = new Map<PeerId, ExchangeId>()
 
   constructor(ledger: Ledger) {
@@ -41,24 +42,24 @@ export class Outcomes {
     this.#drop(oldest!)
   }
 
-  /** The initiator needs it no more. */
+  /** Forgets the results that the initiator has confirmed. */
   settle(initiator: PeerId, ids: readonly ExchangeId[]): void {
     for (const id of ids) this.#byName.delete(exchangeName(initiator, id))
   }
 
-  /** It did not come to pass after all. */
+  /** Removes the result of an exchange whose half could not be applied. */
   remove(outcome: Outcome): void {
     this.#byName.delete(outcome.entry.exchange)
   }
 
-  /** An initiator with a new incarnation asks for nothing of its earlier ones. */
+  /** Drops the results from before an initiator's restart, because it will never ask for them. */
   dropBefore(initiator: PeerId, incarnation: number): void {
     for (const outcome of this.#byName.values()) {
       if (outcome.initiator === initiator && outcome.id.incarnation < incarnation) this.#drop(outcome)
     }
   }
 
-  /** May this exchange have been committed and dropped? */
+  /** Whether this exchange may have been committed and then dropped from the log. */
   mayHaveDropped(initiator: PeerId, id: ExchangeId): boolean {
     const last = this.#dropped.get(initiator)
     return last !== undefined && !isLater(id, last)

@@ -1,28 +1,31 @@
 /**
- * The order in which a peer meets the partners that its rule names round by round. A proposal for a round waits until the rounds before it are over
- * here, so that all peers meet their partners in the same order. One that is too many rounds ahead is not kept waiting: its turn would come too late.
+ * Orders the exchanges with the partners that the partner rule assigns in each round. A proposal for a round waits until this peer has
+ * finished all earlier rounds, so that all peers meet their partners in the same order. A proposal that is too many rounds ahead is not
+ * queued, because its turn would come too late.
  */
 import type { PeerId } from '../../../ports/network.ts'
 import { MAX_PAIRS_ANSWERED, MAX_ROUNDS_WAITED } from './limits.ts'
 
 export class PairTurns {
   readonly #onOver: () => void
-  /** Whose proposal for which round was answered. */
+  /** For each partner, the round of its last proposal that this peer completed. */
   readonly #answered = new Map<PeerId, number>()
-  /** Last round that is over: an own one, or one whose exchange was answered before it began here. The first is 1. */
+  /**
+   * The last finished round; the first round is 1. A round also counts as finished if its exchange was completed before this peer began it.
+   */
   #over = 0
 
-  /** `onOver` is told when a round is over. */
+  /** `onOver` is called whenever a round finishes. */
   constructor(onOver: () => void) {
     this.#onOver = onOver
   }
 
-  /** Has the exchange with `partner` in round `epoch`, or a later one, come to pass? */
+  /** Whether `partner` has already completed an exchange with us for round `epoch` or a later one. */
   hasAnswered(partner: PeerId, epoch: number): boolean {
     return (this.#answered.get(partner) ?? Number.NEGATIVE_INFINITY) >= epoch
   }
 
-  /** An exchange that `partner` proposed came to pass. `paired`: its rule named us, and ours names it then. */
+  /** Records a completed exchange that `partner` proposed. `paired` is true if the partner rule pairs the two of us in that round. */
   answered(partner: PeerId, epoch: number, paired: boolean): void {
     this.#answered.delete(partner)
     this.#answered.set(partner, epoch)
@@ -30,13 +33,13 @@ export class PairTurns {
     if (paired && epoch === this.#over + 1) this.#next(epoch)
   }
 
-  /** An own round is over. */
+  /** Records that this peer has finished round `epoch`. */
   roundOver(epoch: number): void {
     for (const [partner, answered] of this.#answered) if (answered <= epoch) this.#answered.delete(partner)
     if (epoch > this.#over) this.#next(epoch)
   }
 
-  /** `now`: it may begin; `soon`: when rounds here are over; `far`: that would take too long. */
+  /** When an exchange for round `epoch` can begin: `now`, `soon` (after this peer's earlier rounds), or `far` (too late to wait for). */
   turnOf(epoch: number): 'now' | 'soon' | 'far' {
     if (epoch <= this.#over + 1) return 'now'
     return epoch <= this.#over + 1 + MAX_ROUNDS_WAITED ? 'soon' : 'far'

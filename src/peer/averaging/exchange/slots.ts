@@ -1,7 +1,7 @@
 /**
- * The exchange under way, in either direction, and the proposals that wait for it to end: then the first of them whose turn has come is let in before
- * any other. A second slot is for an exchange with a slow partner (answer-times.ts), which waits for the network most of the time. There are never two
- * exchanges with one partner.
+ * Tracks the exchange in progress, in either direction, and the proposals that wait for it to end. When it ends, the first waiting proposal
+ * whose round has come goes next. A second slot holds an exchange with a slow partner (answer-times.ts), which mostly waits for the
+ * network. There are never two exchanges with the same partner.
  */
 import type { Clock } from '../../../ports/clock.ts'
 import type { PeerId } from '../../../ports/network.ts'
@@ -16,9 +16,9 @@ export interface ExchangeName {
   readonly id: ExchangeId
   /** The initiator's round. */
   readonly draw: number
-  /** The partner rule brings the two together in that round. */
+  /** True if the partner rule pairs the two peers in the round `draw`. */
   readonly paired: boolean
-  /** It has the second slot, for slow partners. */
+  /** True if the exchange uses the second slot, which is for slow partners. */
   readonly aside: boolean
 }
 
@@ -26,15 +26,17 @@ export interface ExchangeName {
 export interface Exchange extends ExchangeName {
   readonly ended: PromiseWithResolvers<void>
   own: OwnFrame | null
-  /** The same from the moment when it is begun. */
+  /** The promise of `own`, set as soon as this peer starts to create its frame. */
   making: Promise<OwnFrame> | null
-  /** Responder: its own frame made, and theirs checked; null where that failed. */
+  /**
+   * On the responder, `ready` resolves when its own frame exists. `theirs` resolves with the partner's validated frame, or null on failure.
+   */
   ready: Promise<unknown>
   theirs: Promise<Theirs | null>
-  /** Initiator: the partner has accepted. */
+  /** On the initiator: true once the partner has accepted. */
   accepted: boolean
   committed: boolean
-  /** Bytes of the own frame that the partner has asked for. */
+  /** The bytes of this peer's frame that the partner has requested so far. */
   pulledBytes: number
   cancelExpiry: () => void
 }
@@ -68,7 +70,7 @@ export class ExchangeSlots {
     return (aside ? this.#aside : this.#current) === null
   }
 
-  /** Takes a slot, which is free. */
+  /** Starts an exchange in its slot, which must be free. */
   begin(name: ExchangeName): Exchange {
     const exchange: Exchange = {
       ...name,
@@ -92,7 +94,7 @@ export class ExchangeSlots {
     this.letIn()
   }
 
-  /** Frees its slot for an exchange that takes it at once. */
+  /** Frees the exchange's slot without admitting a waiting proposal, because the caller is about to use the slot. */
   giveWay(exchange: Exchange): void {
     if (this.#current === exchange) this.#current = null
     if (this.#aside === exchange) this.#aside = null
@@ -100,7 +102,7 @@ export class ExchangeSlots {
     exchange.ended.resolve()
   }
 
-  /** The connection to this peer has ended: what it proposed and did not commit keeps nobody else waiting. */
+  /** Call when `peer` disconnects. Cancels its waiting or uncommitted proposal, so that it does not block others. */
   lose(peer: PeerId): void {
     this.#waiting.get(peer)?.leave(false)
     const exchange = this.with(peer)
@@ -111,13 +113,16 @@ export class ExchangeSlots {
     return this.#current === exchange || this.#aside === exchange
   }
 
-  /** The exchange that this peer has proposed under this name; null: it is not under way. */
+  /** The exchange in progress that `peer` proposed with this id, or null if there is none. */
   answering(peer: PeerId, id: ExchangeId): Exchange | null {
     const exchange = this.with(peer)
     return exchange?.role === 'responder' && isSameExchange(exchange.id, id) ? exchange : null
   }
 
-  /** Calls `enter`, which takes the slot, once it is free and `ready`; false after `ms`, or when the peer waits anew. */
+  /**
+   * Waits until the slot is free and `ready` returns true, and then calls `enter`, which must take the slot. Returns false after `ms`, or
+   * if `peer` starts another wait.
+   */
   async wait(peer: PeerId, ms: number, ready: () => boolean, enter: () => void): Promise<boolean> {
     this.#waiting.get(peer)?.leave(false)
     const { promise, resolve } = Promise.withResolvers<boolean>()
@@ -136,7 +141,7 @@ export class ExchangeSlots {
     return entered
   }
 
-  /** Lets in the first waiting proposal whose turn has come, where the slot is free. */
+  /** If the slot is free, admits the first waiting proposal whose round has come. */
   letIn(): void {
     for (const waiter of [...this.#waiting.values()]) {
       if (this.#current !== null) return

@@ -1,4 +1,4 @@
-/** The other side's half of an exchange: pulled, passed through the gate, made a difference, and applied. */
+/** Handles the partner's frame in a pairwise exchange: fetches it, validates it, computes the difference, and applies half of that. */
 import { scalePass } from '../../../average/threaded-passes.ts'
 import type { PeerId } from '../../../ports/network.ts'
 import type { Moments } from '../../../ports/replica.ts'
@@ -9,28 +9,31 @@ import type { OwnFrame } from '../own-frames.ts'
 import type { StrategyContext } from '../strategies/strategy.ts'
 import { pullFrame } from './asking.ts'
 
-/** The other side's snapshot, checked, as its difference from ours. */
+/** The partner's validated snapshot, as its difference from ours. */
 export interface Theirs {
   readonly incarnation: number
   /** (theirs - mine) / 2 */
   readonly half: Float32Array
-  /** Of the whole difference. */
+  /** The norm of the whole difference, theirs - mine. */
   readonly norm: number
   readonly factor: number
   readonly moments: Moments | null
   readonly mixed: Mixed
 }
 
-/** What the other side offers. */
+/** The frame that the partner offers. */
 export interface Offered {
-  /** First range of its frame. */
+  /** The first range of the frame. */
   readonly head: Uint8Array
   readonly frameBytes: number
-  /** The coordinates that both frames carry. */
+  /** Selects the coordinates that both frames contain. */
   readonly draw: number
 }
 
-/** The whole frame of `exchange`'s partner as a difference from `own`; null when anything is wrong with it, or it is not `wanted` any more. */
+/**
+ * Fetches the partner's whole frame and returns its difference from `own`. Returns null if the transfer or the validation fails, or if
+ * `wanted` turns false.
+ */
 export async function takeTheirs(
   context: StrategyContext,
   { partner, id }: { readonly partner: PeerId; readonly id: ExchangeId },
@@ -58,8 +61,8 @@ export async function takeTheirs(
 }
 
 /**
- * Adds c/2 times the difference to the replica, once: the half becomes what is returned. Both sides have each other's frame by now; the own one and,
- * unless deltas are kept, the half are given back.
+ * Adds `factor` times half the difference to the replica, and returns that delta. Call it only once, because it scales `theirs.half` in
+ * place. Both sides have each other's frame by now, so the memory of `own` is recycled, and so is the delta's unless `keepDeltas` is set.
  */
 export async function applyHalf(context: StrategyContext, factor: number, own: OwnFrame, theirs: Theirs): Promise<Float32Array> {
   const { compute, clip, keepDeltas } = context

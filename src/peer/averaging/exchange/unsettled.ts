@@ -1,6 +1,6 @@
 /**
- * What the initiator of exchanges has still to settle. An exchange that it committed and whose answer was lost: it asks, less and less often, until the
- * outcome is known or its responder has begun anew. An exchange that it applied: it tells the responder that it may forget the outcome.
+ * The initiator's follow-up work after a commit. If the reply to a commit was lost, the initiator asks again at growing intervals, until it
+ * learns the result or the responder restarts. Once it has applied its half, it tells the responder that the result can be forgotten.
  */
 import type { PeerId } from '../../../ports/network.ts'
 import type { ExchangeId } from '../../../wire/exchange.ts'
@@ -18,25 +18,25 @@ import {
 } from './limits.ts'
 import { exchangeName } from './outcomes.ts'
 
-/** An exchange of which the initiator has sent its commit. */
+/** An exchange for which the initiator has sent `commit`. */
 export interface Committed {
   readonly partner: PeerId
   readonly id: ExchangeId
-  /** Of the partner, when it accepted. */
+  /** The partner's incarnation when it accepted the exchange. */
   readonly incarnation: number
-  /** The factor that we asked for. */
+  /** The clip factor that this peer asked for. */
   readonly factor: number
-  /** Norm and bytes of the difference. */
+  /** The norm of the difference. `bytes` is its size in memory. */
   readonly norm: number
   readonly bytes: number
-  /** Adds our half, by this factor. */
+  /** Applies this peer's half, scaled by `factor`. */
   apply(factor: number): Promise<void>
 }
 
 export interface UnsettledOptions extends AskingPorts {
   readonly ledger: Ledger
   readonly self: PeerId
-  /** Newest incarnation heard of a peer; `Infinity` once it said goodbye; null: unknown. */
+  /** The latest known incarnation of a peer, plus 1 if the peer has announced that it is leaving. Null if none is known. */
   readonly incarnationOf: (peer: PeerId) => number | null
   readonly onFailure: (error: unknown) => void
 }
@@ -56,7 +56,7 @@ export class Unsettled {
     return this.#open.size
   }
 
-  /** The answer to a commit was lost: asks until it is known. */
+  /** Starts asking for the result of an exchange whose reply to `commit` was lost. */
   add(committed: Committed): void {
     this.#open.add(committed)
     let bytes = 0
@@ -70,7 +70,10 @@ export class Unsettled {
     })
   }
 
-  /** Takes in what the responder answered: `applied` on both sides, `never` here, or `unknown`, as the answer does not say. */
+  /**
+   * Handles the responder's reply. Returns `applied` if both halves are now applied, `never` if ours never will be, and `unknown` if the
+   * reply does not say.
+   */
   async conclude(committed: Committed, answer: Awaited<ReturnType<typeof ask>>): Promise<'applied' | 'never' | 'unknown'> {
     const { partner, id, factor, incarnation } = committed
     if (answer.kind === 'done') {
@@ -84,7 +87,7 @@ export class Unsettled {
     return 'never'
   }
 
-  /** Of exchanges with `partner` that an `open` to it may carry; `told` takes them off once it arrived. */
+  /** The settled exchanges with `partner` to include in the next `open` message. Call `told` once that message has arrived. */
   settledWith(partner: PeerId): readonly ExchangeId[] {
     return this.#applied.get(partner)?.slice(0, MAX_SETTLED_WITH_OPEN) ?? NONE
   }
@@ -138,7 +141,10 @@ export class Unsettled {
     return { exchange: exchangeName(this.#options.self, id), partner, role: 'initiator', applied, norm: (factor / 2) * norm, delta: null }
   }
 
-  /** Later, with others, or with the next `open` to that peer: a message for each exchange would be a third of the traffic. */
+  /**
+   * Queues a confirmation, to be sent in a batch or with the next `open` to that peer. A separate message for each exchange would be a
+   * third of the traffic.
+   */
   #tell(partner: PeerId, id: ExchangeId): void {
     const ids = this.#applied.get(partner)
     if (ids === undefined) this.#applied.set(partner, [id])
@@ -169,14 +175,15 @@ export class Unsettled {
       try {
         await ask(this.#options, partner, { kind: 'settled', settled })
       } catch {
-        // It asks for nothing: its log drops the oldest by itself. Only a simulation wants to know it to the end.
+        // A lost confirmation is harmless, because the responder's log drops old entries by itself. Only a simulation retries, to keep
+        // exact accounts.
         if (ledger.keepsDeltas) continue
       }
       this.told(partner, settled)
     }
   }
 
-  /** Ends the timer. */
+  /** Cancels the timer for sending confirmations. */
   stop(): void {
     this.#telling?.()
   }

@@ -1,17 +1,18 @@
 /**
- * Where a received snapshot is accepted or refused. Nothing is mixed that did not pass, and no snapshot is refused anywhere else;
- * what travels beside one, such as the weight of push-sum, is checked where it is read. In this order:
+ * Validates received parameter snapshots. Nothing is averaged unless it passes here, and snapshots are rejected nowhere else. Data sent
+ * alongside one, such as a push-sum weight, is checked where it is read. The checks run in this order:
  *
- * 1. Before anything of it is read: it is this peer's own and came back; its author is muted (trust.ts), or sends too much (quota.ts).
- *    Of a frame that is asked for, the announced length, before the rest of it is pulled.
- * 2. Without a pass over the payload: the frame decodes, its author is the authenticated sender, run, codec, element count and byte length are
- *    those of the manifest.
- * 3. With one: the digest is right, normalisers have the run's sizes, all values are finite, moments are as they can be, (incarnation, sequence) is
- *    newer than the last accepted of that author, the norm is at most MAX_NORM_RATIO times our own.
- * 4. What is sound and not mixed all the same: it was sent before its author's goodbye; too many authors of its address are mixed already
- *    (quota.ts); it carries other coordinates than it is to be compared with.
+ * 1. Before the frame is read: it must not be this peer's own, and its sender must not be muted (trust.ts) or over its rate limit
+ *    (quota.ts). For a frame that is fetched, the announced length is checked before the download.
+ * 2. Without reading the payload: the frame must decode, and its author must be the authenticated sender. Its run, codec, element count and
+ *    byte length must match the manifest.
+ * 3. With one pass over the payload: the digest must match, the normalisers must have the run's sizes, and all values and moments must be
+ *    valid. Its (incarnation, sequence) must be newer than the sender's last accepted one, and its norm at most MAX_NORM_RATIO times ours.
+ * 4. A valid frame is still not averaged if its sender has since left, if too many senders share its IP address (quota.ts), or if it
+ *    contains other coordinates than the frame that it is compared with.
  *
- * Every refusal has a code. It is counted against the author and told, unless it is no fault, as when gossip delivers an older frame after a newer one.
+ * Every rejection has a code. It lowers the sender's trust score and is reported, unless the sender is not at fault, as when gossip
+ * delivers frames out of order.
  */
 import { type Codec, payloadBytes } from '../../../average/codecs.ts'
 import { type InspectedPayload, inspectPayload, payloadPass } from '../../../average/threaded-passes.ts'
@@ -31,33 +32,33 @@ export type ReceivedFrame =
       readonly ok: true
       readonly author: Author
       readonly frame: Frame
-      /** Or half the difference from `mine`, where that was given. */
+      /** The decoded parameters, or half their difference from `mine` if `VerifyOptions.mine` was given. */
       readonly parameters: Float32Array
-      /** Norm of the difference from `mine`; 0 where none was given. */
+      /** The norm of the difference from `mine`, or 0 if `mine` was not given. */
       readonly distance: number
-      /** null: none travel. */
+      /** The optimiser moments, or null if the run does not send them. */
       readonly moments: Moments | null
     }
-  /** How the network is to treat its bearer. */
+  /** `verdict` tells the network how to treat the neighbour that delivered the frame. */
   | { readonly ok: false; readonly code: string; readonly verdict: Exclude<Verdict, 'accept'> }
 
 export interface VerifyOptions {
-  /** Also one that is older than the last. */
+  /** Also accepts a frame that is older than the sender's last accepted one. */
   readonly anyOrder?: boolean
-  /** What is wanted is the difference from these parameters [n]. */
+  /** If given, the result is the difference from these parameters [n]. */
   readonly mine?: Float32Array
-  /** The coordinates that it must carry, or their difference means nothing; absent: any. */
+  /** The draw that the frame must have, so that it contains the same coordinates as `mine`. If absent, any draw is accepted. */
   readonly draw?: number
 }
 
 export interface GateOptions extends FrameContext {
-  /** Norm of the own parameters. */
+  /** The norm of this peer's parameters. */
   readonly ownNorm: () => number
-  /** Quotas of authors per address hold for private and loopback addresses, too. */
+  /** Applies the quota of senders per IP address to private and loopback addresses too. */
   readonly strictQuotas: boolean
-  /** Rounds come only when a caller drives them: they take no time, so that bytes per second mean nothing. */
+  /** True if a caller drives the rounds in lock step. They then take no time, so byte rates are not limited. */
   readonly driven: boolean
-  /** The author of an accepted frame takes part in the run, also when its first beacon is still on its way. */
+  /** Called for the sender of each accepted frame, which proves that it is in the run even before its first heartbeat arrives. */
   readonly onHeard: (author: Author) => void
 }
 
@@ -71,7 +72,7 @@ export class Gate {
     this.#quota = MixQuota.over(options.network, options.strictQuotas)
   }
 
-  /** Of a frame that came through gossip: judged at once. */
+  /** Validates a frame that arrived by gossip, synchronously. */
   receive(id: PeerId, bytes: Uint8Array): ReceivedFrame {
     const { network, authors, clock, driven } = this.#options
     const nowMs = clock.now()
@@ -83,14 +84,14 @@ export class Gate {
     return this.#judged(author, judgeFrame(id, bytes, this.#context(author)))
   }
 
-  /** Has a frame that `id` offers the length of this run's? One that has not need not be pulled. */
+  /** Whether a frame that `id` offers has this run's frame size. If not, the offer is counted as a rejection and need not be fetched. */
   expects(id: PeerId, frameBytes: number): boolean {
     if (frameBytes === this.#options.frameBytes) return true
     this.#options.refuse(id, 'manifest_mismatch')
     return false
   }
 
-  /** Of a frame that was asked for; passes over large ones run in a helper thread. */
+  /** Validates a frame that was fetched by request. A large frame is processed in a helper thread. */
   async verify(id: PeerId, bytes: Uint8Array, { anyOrder = false, mine, draw }: VerifyOptions = {}): Promise<ReceivedFrame> {
     const { authors, compute, clock } = this.#options
     const author = authors.hear(id, clock.now())
@@ -103,14 +104,14 @@ export class Gate {
     const input = { payload: frame.payload, digest: frame.digest, codec, mine: mine ?? null, into: parameters }
     const inspected = await compute.pass(payloadPass, input, passBytes)
     const context = anyOrder ? { ...this.#context(author), last: null } : this.#context(author)
-    // What comes back from a thread is another view of the same memory.
+    // A helper thread returns a different view of the same memory, so use our own view.
     const here = { ...inspected, parameters: inspected.parameters === null ? null : parameters }
     const received = this.#judged(author, judgeOpened(frame, here, context), draw, inspected.distance)
     if (!received.ok) giveBack(parameters)
     return received
   }
 
-  /** May what this author sends be used? If so it counts among those of its address. */
+  /** Whether the quota per IP address allows data from this sender. If so, the sender now occupies one of its address's slots. */
   admits(id: PeerId): boolean {
     return this.#quota.admit(id, this.#options.clock.now())
   }
@@ -151,9 +152,9 @@ export interface GateContext {
   readonly runPrefix: Uint8Array
   readonly codec: Codec
   readonly parameterCount: number
-  /** Values of each of the run's normalisers. */
+  /** The number of values in each of the run's normalisers. */
   readonly normaliserSizes: readonly number[]
-  /** Order of the last frame accepted of this author; null when there was none. */
+  /** The incarnation and sequence number of this sender's last accepted frame, or null if there was none. */
   readonly last: { readonly incarnation: number; readonly sequence: number } | null
   /** Euclidean norm of our own parameters. */
   readonly ownNorm: number
@@ -161,7 +162,10 @@ export interface GateContext {
 
 export type GateResult =
   | { readonly ok: true; readonly frame: Frame; readonly parameters: Float32Array; readonly moments: Moments | null }
-  /** `hostile`: no honest peer sends this. `late` is no fault at all: gossip delivered an older frame after a newer one. */
+  /**
+   * `hostile` is true if no honest peer would send this frame. The code `late` is not the sender's fault: gossip delivered frames out of
+   * order.
+   */
   | { readonly ok: false; readonly code: string; readonly hostile: boolean }
 
 export function judgeFrame(author: PeerId, bytes: Uint8Array, context: GateContext): GateResult {
@@ -172,7 +176,7 @@ export function judgeFrame(author: PeerId, bytes: Uint8Array, context: GateConte
   return judgeOpened(frame, inspectPayload(frame.payload, frame.digest, context.codec, frame.epoch, parameters), context)
 }
 
-/** What can be said without a pass over the payload. */
+/** Runs the checks that do not need to read the payload. */
 function openFrame(
   author: PeerId,
   bytes: Uint8Array,

@@ -1,25 +1,34 @@
 /** Limits on snapshots that others send: each with its unit and the reason for its value. */
 
-/** A frame whose norm passes this multiple of our own parameters' is refused: no honest replica of one run is a thousand times another. */
+/**
+ * A frame is rejected if its norm exceeds this multiple of our own parameters' norm. Honest replicas of one run never differ by a factor of
+ * a thousand.
+ */
 export const MAX_NORM_RATIO = 1_000
 
 /**
- * Bytes of parameter frames, per second and at once, of one author and of all: each costs its digest and two passes on the main thread. A frame
- * counts as MIN_FRAME_COST_BYTES at least, so that small ones are bounded in number: 256 a second.
+ * Rate limits for parameter frames in bytes, per sender and in total. Each frame costs a hash and two passes over its data on the main
+ * thread. A frame counts as at least MIN_FRAME_COST_BYTES, which limits a sender to 256 small frames a second.
  */
 export const FRAME_BYTE_RATE = { perSecond: 4_194_304, burst: 8_388_608 }
 export const TOTAL_FRAME_BYTE_RATE = { perSecond: 33_554_432, burst: 67_108_864 }
 export const MIN_FRAME_COST_BYTES = 16_384
 
-/** Beyond this an author floods, and where it is a neighbour the network lowers its score: four times what is taken. */
+/** A sender above this rate, four times FRAME_BYTE_RATE, is flooding. If it is a direct neighbour, the network lowers its score. */
 export const FLOOD_BYTE_RATE = { perSecond: 16_777_216, burst: 33_554_432 }
 
-/** Authors of one public address, and of one subnet, whose snapshots are mixed: enough for a household or a laboratory, and few for one attacker with many identities. */
+/**
+ * The most senders from one public IP address, and from one subnet, whose snapshots are averaged. That is enough for a household or a lab,
+ * but limits an attacker with many identities.
+ */
 export const MAX_AUTHORS_PER_ADDRESS = 4
 export const MAX_AUTHORS_PER_SUBNET = 8
 
-/** Milliseconds after which an author that was not mixed gives its place up. */
+/** Milliseconds after its last accepted snapshot at which a sender loses its slot in the quota. */
 export const QUOTA_MEMORY_MS = 60_000
 
-/** `refused` events, per second and at once: a person reads no more, and a flood of messages must not become a flood of events. Counters miss none. */
+/**
+ * The rate limit for `refused` events, so that a flood of bad messages does not become a flood of events. The counters still count every
+ * rejection.
+ */
 export const TOLD_REFUSALS = { perSecond: 5, burst: 50 }

@@ -1,6 +1,6 @@
 /**
- * What bounds the work that others can make us do with their parameters: how many bytes a second are read, and how many peers of one address are
- * mixed.
+ * Limits the work that other peers' parameter frames can cause: the bytes read per second, and the number of senders per IP address that
+ * are averaged with.
  */
 import type { Network, PeerId } from '../../../ports/network.ts'
 import { networkOf } from '../../../util/addresses/address-range.ts'
@@ -16,13 +16,13 @@ import {
   TOTAL_FRAME_BYTE_RATE,
 } from './limits.ts'
 
-/** Bytes per second of one author and of all. */
+/** Limits the bytes per second from each sender, and from all senders together. */
 export class FrameRates {
   readonly #perAuthor = new KeyedGcra(FRAME_BYTE_RATE, MAX_AUTHORS)
   readonly #floods = new KeyedGcra(FLOOD_BYTE_RATE, MAX_AUTHORS)
   readonly #total = new Gcra(TOTAL_FRAME_BYTE_RATE)
 
-  /** How the network is to treat a frame that is too much; null: it is not, and counts. */
+  /** Returns null and counts the frame if it is within the limits. Otherwise returns the verdict for the network. */
   over(author: PeerId, bytes: number, nowMs: number): 'ignore' | 'excess' | null {
     const cost = Math.max(bytes, MIN_FRAME_COST_BYTES)
     if (this.#floods.take(author, nowMs, cost) > 0) return 'excess'
@@ -32,9 +32,9 @@ export class FrameRates {
 
 interface QuotaOptions {
   readonly strict: boolean
-  /** Where an author's connection comes from (multiaddr); null when it has none. */
+  /** The multiaddr that a sender's connection comes from, or null if it has no direct connection to us. */
   readonly observed: (author: PeerId) => string | null
-  /** Does any connection come from a public address? */
+  /** Whether any connection comes from a public IP address. */
   readonly anyPublic: () => boolean
 }
 
@@ -47,28 +47,29 @@ interface Origin {
 }
 
 /**
- * How many peers of one address may take part in our averages. Identities cost nothing, public addresses do: so of one public IPv4 address (of
- * one /64 of IPv6) MAX_AUTHORS_PER_ADDRESS authors are mixed, and MAX_AUTHORS_PER_SUBNET of one /24 (/48), first come, first served; a place
- * is free again when its author was not mixed for QUOTA_MEMORY_MS. Private and loopback addresses, which cost nothing either but whose owner
- * is nearby, are exempt unless `strict`. Authors without a connection to us share the places of one address wherever we have public neighbours.
+ * Limits how many peers from one IP address this peer averages with, because identities are free but public addresses are not. It admits
+ * MAX_AUTHORS_PER_ADDRESS senders per public IPv4 address (or IPv6 /64), and MAX_AUTHORS_PER_SUBNET per /24 (or /48), first come, first
+ * served. A slot is freed once its sender has not been admitted for QUOTA_MEMORY_MS. Private and loopback addresses are free too, but their
+ * owner is nearby, so they are exempt unless `strict` is set. If this peer has any public neighbours, all senders without a direct
+ * connection to it count as one address.
  */
 export class MixQuota {
   readonly #options: QuotaOptions
-  /** Authors that hold a place, with where it is. */
+  /** The senders that hold a slot, each with its address and subnet. */
   readonly #places = new Map<PeerId, Origin>()
 
   constructor(options: QuotaOptions) {
     this.#options = options
   }
 
-  /** By where the connections of `network` come from. */
+  /** Creates a quota that looks up senders' addresses in the connections of `network`. */
   static over(network: Network, strict: boolean): MixQuota {
     const observed = (author: PeerId) => network.peers().find(({ id }) => id === author)?.observed ?? null
     const anyPublic = () => network.peers().some((peer) => peer.observed !== undefined && networkOf(peer.observed)?.isPublic === true)
     return new MixQuota({ strict, observed, anyPublic })
   }
 
-  /** May what this author sent be mixed? If so it holds its place from now on. */
+  /** Whether this sender's data may be averaged. If so, the sender takes or renews its slot. */
   admit(author: PeerId, nowMs: number): boolean {
     for (const [holder, { mixedAtMs }] of this.#places) if (nowMs - mixedAtMs > QUOTA_MEMORY_MS) this.#places.delete(holder)
     const where = this.#originOf(author)
@@ -86,7 +87,7 @@ export class MixQuota {
     return true
   }
 
-  /** Null: exempt. */
+  /** The address and subnet that a sender counts towards, or null if it is exempt. */
   #originOf(author: PeerId): { readonly address: string; readonly subnet: string } | null {
     const { strict, observed, anyPublic } = this.#options
     const from = observed(author)

@@ -1,13 +1,15 @@
 /**
- * `broadcast`: each peer publishes its snapshot over gossip once a round, and mixes the newest unused snapshot of each of the k authors it heard:
- * x += sum_j c_j (Q(theirs_j) - Q(mine)) / (k + 1), or what another robust rule makes of them. `mine` is the own snapshot of the moment when theirs
- * came, if rounds come evenly (average/forward.ts). Each pair is used once. With the partner rule `ring` only the two neighbours are heard, with a
- * graph those of the graph.
+ * The `broadcast` strategy. Each peer gossips its snapshot once per round, and averages with the newest unused snapshot of each of the k
+ * senders that it heard:
+ *   x += sum_j c_j (theirs_j - mine) / (k + 1)
+ * Here c_j are the clip factors, and both vectors are decoded payloads. Other robust rules combine the differences differently. If rounds
+ * are evenly spaced, `mine` is this peer's snapshot as of the moment when theirs arrived (average/forward.ts). Each snapshot is used once.
+ * With the partner rule `ring` or a graph, only the neighbours' snapshots are used.
  *
- * Peers that go at their own pace receive snapshots at any time between two rounds. They mix what came MIXES_PER_ROUND times in each round, and k
- * counts the authors of all mixes of the round; an author that publishes all the time is mixed in every third of them. Replicas stay closer the less
- * a snapshot waits: for random walks, the squared distance is 1.6 times that of lock step with one mix in a round, 1.2 times with two, and the
- * same with four.
+ * Peers that are not in lock step receive snapshots at any time, so they average MIXES_PER_ROUND times per round, and k counts the senders
+ * of the whole round. A sender that publishes constantly is included in only every third of these steps. The less a snapshot waits, the
+ * closer replicas stay: for random walks, the squared distance is 1.6 times that of lock step with one step per round, 1.2 times with two,
+ * and the same with four.
  */
 import { robustDelta } from '../../../average/combine.ts'
 import { squaredDistance } from '../../../average/distance.ts'
@@ -33,22 +35,26 @@ export const broadcast: Strategy = {
     const topic = parameterTopic(run.id)
     let published = 0
     let undelivered = 0
-    /** When the last EVEN_ROUNDS own snapshots were taken. */
+    /** When this peer took its last EVEN_ROUNDS end-of-round snapshots. */
     let roundsAtMs: readonly number[] = []
     /** How far our own updates moved us in the last round. */
     let moved: number | null = null
-    /** The authors of each of the last mixes, which together with the next mix make a round. */
+    /** The senders in each of the last few averaging steps, newest first. Together with the next step, these make one round. */
     let lately: readonly (readonly PeerId[])[] = []
-    // Medians need all snapshots at once, and momentum goes from round to round. A program learns in bursts: what one of them brought would be passed
-    // back to it before it is mixed, and count for more than its share.
+    // Some runs average only once per round. Medians need all snapshots at once, and outer momentum works from round to round. A custom
+    // training loop updates in bursts; a burst's change would come back from other peers before the loop had averaged, and would count for
+    // more than its share.
     const waits =
       (robust !== 'clip' && robust !== 'none') || !isPlainAveraging(run.manifest.averaging.outer ?? NO_OUTER_STEP) || run.manifest.program
     const mixesPerRound = waits ? 1 : MIXES_PER_ROUND
-    // Where a codec sends a part of the coordinates, each is mixed too seldom for a round's way to matter.
+    // If the codec sends only some coordinates, each is averaged too rarely for the drift within one round to matter.
     const whole = codec.coordinates(run.parameterCount) === null
     network.subscribe(topic, context.frameBytes, (author, bytes) => receive(context, author, bytes))
 
-    /** Authors whose next snapshot waits, because they were mixed in this round: one mix less than a round, as rounds are not of equal length. */
+    /**
+     * The senders whose next snapshot must wait because they were already averaged in this round. The window is one step short of a round,
+     * since rounds vary in length.
+     */
     const hadTheirSay = () => lately.slice(0, Math.max(0, mixesPerRound - 2)).flat()
     const mixAll = async (own: OwnFrame, within: boolean) => {
       const options = { evenly: whole && cameEvenly(roundsAtMs), earlier: lately.flat(), except: hadTheirSay(), within }
@@ -83,7 +89,7 @@ export const broadcast: Strategy = {
   },
 }
 
-/** Keeps a frame that passes the gate (gate.ts) until it is mixed: it waits in authors.ts. */
+/** Validates a gossiped frame (gate.ts), and stores it in `authors` until the next averaging step. */
 function receive(context: StrategyContext, id: PeerId, bytes: Uint8Array): Verdict {
   const { authors, clock } = context
   const result = context.receive(id, bytes)
@@ -95,28 +101,29 @@ function receive(context: StrategyContext, id: PeerId, bytes: Uint8Array): Verdi
 }
 
 interface MixOptions {
-  /** Whether own rounds do, so that what waited can be brought forward. */
+  /** Whether this peer's rounds are evenly spaced, so that snapshots that have waited can be extrapolated to the present. */
   readonly evenly: boolean
-  /** Authors of the other mixes of this round: they count in the weight of each. */
+  /** The senders in this round's other averaging steps. They count towards k in each sender's weight. */
   readonly earlier: readonly PeerId[]
-  /** Authors that are not mixed now. */
+  /** The senders to leave out of this averaging step. */
   readonly except: readonly PeerId[]
   readonly within: boolean
 }
 
-/** Resolves with the authors that were mixed. */
+/** Makes one averaging step, and returns the senders that it included. */
 async function mix(context: StrategyContext, own: OwnFrame, { evenly, earlier, except, within }: MixOptions): Promise<readonly PeerId[]> {
   const { authors, clock, clip, robust } = context
   const heard = heardBy(context)
   const pending = authors.takePending(clock.now(), MAX_FRAME_AGE_MS, except)
-  // Between peers that make the same updates, an older snapshot that cannot be brought forward would only undo some of them.
+  // Peers that share rollouts make the same updates. Averaging with an older snapshot that cannot be extrapolated would only undo some of
+  // them.
   const isOutdated = (id: PeerId, { version }: PendingFrame) => !evenly && context.poolsWith(id) && version < own.snapshot.version
   const received = pending.filter(
     ({ author: { id }, frame }) => (heard?.includes(id) ?? true) && !context.isMate(id) && !isOutdated(id, frame),
   )
   const { mine } = own
   if (received.length === 0) {
-    // What was mixed within the round that is over belongs to it.
+    // Apply an empty step to close the round, so that its earlier averaging steps are not counted towards the next one.
     if (!within && earlier.length > 0) {
       await context.apply(new Float32Array(mine.length), own, [])
       clip.mixed(own, [], [])
@@ -155,19 +162,22 @@ async function mix(context: StrategyContext, own: OwnFrame, { evenly, earlier, e
   return received.map(({ author }) => author.id)
 }
 
-/** The peers whose snapshots are mixed; null: all. */
+/** The peers whose snapshots this peer averages with, or null for all. */
 function heardBy({ rule, network, view }: StrategyContext): readonly PeerId[] | null {
   const graph = graphNamed(rule)
   if (graph !== null) return graphNeighbours(graph, view(), network.id)
   return rule === 'ring' ? ringNeighbours(view(), network.id) : null
 }
 
-/** Their parameters as if drawn like `mine`: what differs is what differs from `mineThere`, our own as drawn like theirs. */
+/**
+ * Returns mine + (theirs - mineThere), so that subtracting `mine` gives the right difference even if their frame has other coordinates.
+ * `mineThere` is our own vector with their frame's coordinates.
+ */
 function against(mine: Float32Array, mineThere: Float32Array, theirs: Float32Array): Float32Array {
   return mineThere === mine ? theirs : theirs.map((value, i) => mine[i]! + (value - mineThere[i]!))
 }
 
-/** What was sent, as if its authors had moved since it came as we have. */
+/** Extrapolates the received snapshots, assuming that each sender has moved as this peer has since its snapshot arrived. */
 async function asOfNow({ snapshot, lastMix }: OwnFrame, frames: readonly PendingFrame[], sent: readonly Float32Array[]) {
   if (frames.every(({ receivedAtMs }) => receivedAtMs >= snapshot.takenAtMs)) return sent
   const last = await lastMix()

@@ -1,7 +1,7 @@
 /**
- * `pairwise`: once a round, a peer proposes an exchange to the partner that the rule names; both apply half the difference, or neither does. A
- * partner that is busy or away is replaced by others at random. So is one that is slow to answer, while the exchange with it goes on. The swarm's mean
- * is kept exactly once all exchanges are settled.
+ * The `pairwise` strategy. Once per round, a peer proposes an exchange to the partner that the partner rule assigns; either both apply half
+ * the difference, or neither does. If the partner is busy or absent, random others are tried. The same happens if it is slow, while the
+ * exchange with it continues in the background. Once all exchanges are settled, the swarm's mean is exactly preserved.
  */
 import { GRAPH_RULE, graphNamed, graphNeighbours } from '../../../average/partners/graph.ts'
 import { PAIR_RULES, randomPartner } from '../../../average/partners.ts'
@@ -39,7 +39,7 @@ async function propose(context: StrategyContext, exchanges: Exchanges, lockStep:
   const { network, random } = context
   const choice = context.partner()
   if (choice === null) return
-  // Both of a pair have a round, and one exchange is enough for the two: the one that comes to its round first proposes.
+  // A pair needs only one exchange per round. The peer that reaches the round first proposes it, or in lock step the one with the lower id.
   if (choice.mutual && (lockStep ? choice.id < network.id : exchanges.turns.hasAnswered(choice.id, context.epoch()))) return
   const tried = new Set<PeerId>()
   for (let next: PeerId | null = choice.id; next !== null && tried.size <= FALLBACK_PARTNERS; ) {

@@ -1,19 +1,19 @@
-/** Where the weight of push-sum is, as one peer knows: simulations check with it that none is lost. */
+/** One peer's view of its push-sum weight. Simulations use it to check that no weight is lost. */
 
-/** Half of a replica on its way: w_r and z_r. */
+/** A push-sum message: half of the sender's weight, and its parameters. */
 export interface Push {
-  /** Names it in the whole swarm. */
+  /** A swarm-wide id of the message. */
   readonly name: string
   readonly weight: number
   readonly values: Float32Array
 }
 
 export interface Mass {
-  /** Of the own replica. */
+  /** The weight of this peer's own replica. */
   readonly weight: number
-  /** Taken, and not mixed yet. */
+  /** Messages that were accepted but not yet averaged. */
   readonly arrived: readonly Push[]
-  /** Sent, and not answered yet: on their way, unless the receiver has taken them. */
+  /** Messages that were sent but not yet acknowledged. Their weight is in transit, unless the receiver has already accepted them. */
   readonly sent: readonly Push[]
   hasTaken(name: string): boolean
 }

@@ -1,9 +1,10 @@
 /**
- * `push-sum`: each peer holds a weight w, 1 at first, and parameters z = x / w. Once a round it keeps half of (x, w), sends the other half to the
- * partner that the rule names, and adds what arrived: z += w_r / (w + w_r) (z_r - z), w += w_r. The sums of x and of w over the swarm, what is
- * on its way included, stay as they are whatever the delays. Nothing is clipped, so this is for peers that trust each other.
- *
- * A message is sent until it is answered, taken once, and comes back to its sender when it is refused. [Kempe, Dobra, Gehrke 2003]
+ * The `push-sum` strategy. Each peer holds a weight w, initially 1, and parameters z = x / w. Once per round it keeps half of (x, w), sends
+ * the other half to the partner that the partner rule assigns, and adds each message r that has arrived: z += w_r / (w + w_r) (z_r - z), w
+ * += w_r. The swarm's sums of x and w, including messages in transit, stay constant whatever the delays. Nothing is clipped, so the peers
+ * must trust each other.
+ * A message is resent until it is answered, and is accepted only once. If it is refused, its weight returns to the sender. [Kempe, Dobra,
+ * Gehrke 2003]
  */
 
 import { GRAPH_RULE } from '../../../average/partners/graph.ts'
@@ -42,7 +43,7 @@ export const pushSum: Strategy = {
 }
 
 interface Arrived extends Push {
-  /** null: our own, come back. */
+  /** Null for one of our own messages that was refused and taken back. */
   readonly author: Author | null
   readonly moments: Moments | null
   /** The round that the message belongs to. */
@@ -57,7 +58,7 @@ class PushSum implements RunningStrategy {
   readonly #context: StrategyContext
   readonly #counts = { pushes: 0, pushesTaken: 0, pushesRefused: 0, pushesLost: 0 }
   readonly #sent = new Map<string, Push & { readonly partner: PeerId; readonly bytes: Uint8Array }>()
-  /** Names of messages taken, the latest last. */
+  /** The ids of accepted messages, newest last. */
   readonly #taken = new Set<string>()
   readonly #taking = new Map<string, Promise<ExchangeResponse>>()
   #arrived: Arrived[] = []
@@ -90,7 +91,9 @@ class PushSum implements RunningStrategy {
     await this.#mix(own)
   }
 
-  /** Sends half of the weight and replica; what the codec rounds off the half that is sent stays in the own replica. */
+  /**
+   * Sends half of this peer's weight with its parameters. The codec's rounding error in the sent half is added back to this peer's replica.
+   */
   async #send(partner: PeerId, own: OwnFrame): Promise<void> {
     const half = this.#weight / 2
     if (half < MIN_PUSH_WEIGHT || this.#sent.size >= MAX_PUSHES_KEPT) return
@@ -112,14 +115,17 @@ class PushSum implements RunningStrategy {
     await this.#context.apply(difference, own, [])
   }
 
-  /** Sends a half until it is answered: then the partner has it, or it comes back. */
+  /**
+   * Resends a message until the partner accepts it, or refuses it and its weight is taken back. If the partner restarts or never answers,
+   * the weight is lost.
+   */
   async #deliver(partner: PeerId, id: ExchangeId, name: string, weight: number, own: OwnFrame): Promise<void> {
     const { clock, signal, authors, incarnation } = this.#context
     const frameBytes = own.bytes.length
     const request: ExchangeRequest = { kind: 'push', id, weight, frameBytes, head: own.bytes.subarray(0, RANGE_BYTES) }
     const untilMs = clock.now() + GIVE_UP_MS
     const known = authors.get(partner)?.beacon?.incarnation ?? incarnation
-    /** A request was under way: the partner may have taken it. */
+    /** True once a request may have reached the partner, which may therefore have accepted it. */
     let left = false
     for (let pauseMs = ASK_AGAIN_FIRST_MS; ; pauseMs = Math.min(2 * pauseMs, ASK_AGAIN_LAST_MS)) {
       try {
@@ -145,7 +151,7 @@ class PushSum implements RunningStrategy {
     }
   }
 
-  /** What was not taken is mixed like what arrived. */
+  /** Queues a refused message of ours to be averaged like a received one, which restores its weight. */
   #takeBack(name: string, weight: number, own: OwnFrame): void {
     this.#sent.delete(name)
     this.#counts.pushesRefused++
@@ -200,7 +206,7 @@ class PushSum implements RunningStrategy {
     if (request.kind !== 'push') return this.#error('refused')
     const name = exchangeName(peer, request.id)
     if (this.#taken.has(name)) return TAKEN
-    // The same message, sent again while the first is being looked at.
+    // A duplicate that arrives while the original is still being processed gets the same response.
     const taking = this.#taking.get(name) ?? this.#take(peer, name, request).finally(() => this.#taking.delete(name))
     this.#taking.set(name, taking)
     return taking

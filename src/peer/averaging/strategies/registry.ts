@@ -1,4 +1,4 @@
-/** Averaging strategies of this build, and how `auto` chooses among them. */
+/** The registry of averaging strategies, and the rule by which `auto` chooses one. */
 
 import { codecNamed, payloadBytes } from '../../../average/codecs.ts'
 import { BROADCAST_PEERS } from '../../../average/limits.ts'
@@ -24,7 +24,7 @@ const none: Strategy = { name: 'none', rules: ['all'], start: () => null }
 
 const strategies = new Map<string, Strategy>([broadcast, pairwise, pushSum, server, none].map((strategy) => [strategy.name, strategy]))
 
-/** Throws `unknown_strategy` (fault local): settings are checked when a run is created or joined. */
+/** Throws `unknown_strategy` (fault local, because the name is validated when a run is created or joined). */
 export function strategyNamed(name: string): Strategy {
   const strategy = strategies.get(name)
   if (strategy !== undefined) return strategy
@@ -33,9 +33,9 @@ export function strategyNamed(name: string): Strategy {
 }
 
 /**
- * Makes a strategy of one's own known in this process under `name`, for `strategy` of settings and manifests: every peer of such
- * a run must register it before it joins. Throws `usage` (fault local) for a name that is taken, or that is no word in lower case, and for what is no
- * strategy.
+ * Registers a custom strategy in this process, so that settings and manifests can use `name` as their `strategy`. Every peer of such a run
+ * must register it before joining. Throws `usage` (fault local) if the name is taken or is not a lower-case word, or if `strategy` is not a
+ * valid strategy.
  */
 export function registerStrategy(name: string, strategy: Omit<Strategy, 'name'>): void {
   if (typeof name !== 'string' || !/^[a-z][a-z0-9-]{0,31}$/.test(name)) {
@@ -50,17 +50,20 @@ export function registerStrategy(name: string, strategy: Omit<Strategy, 'name'>)
   addStrategyName(name)
 }
 
-/** What is wrong with `partner` as the partner of `strategy`, as a list of what there is; null: nothing. */
+/** Returns null if `strategy` supports `partner`. Otherwise it returns the valid choices, as text for an error message. */
 export function partnerFault(strategy: Strategy, partner: string): string | null {
   if (strategy.rules === 'a peer') return peerIdBytes(partner) === null ? 'the id of a peer' : null
   const rule = graphNamed(partner) === null ? partner : GRAPH_RULE
   return strategy.rules.includes(rule) ? null : strategy.rules.join(', ')
 }
 
-/** Which peers average with which, as a manifest has it. */
+/** The manifest fields that determine which peers average with which. */
 export type AgreedPartners = Pick<RunManifest['averaging'], 'strategy' | 'partner' | 'stretch'>
 
-/** The strategy and partner rule of a new run of a model of this size, `auto` and what was left open decided. Throws `usage` (fault local). */
+/**
+ * Chooses the strategy and partner rule for a new run with a model of this size, resolving `auto` and unset options. Throws `usage` (fault
+ * local).
+ */
 export function resolveAveraging(
   chosen: {
     readonly strategy: string

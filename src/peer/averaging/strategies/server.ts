@@ -1,6 +1,6 @@
 /**
- * `server`: each peer exchanges with one named peer once a round, and with no other: the parameter server to compare with. The server takes one
- * exchange at a time; a peer that it answers with `busy` tries again a little later.
+ * The `server` strategy, a parameter-server baseline for comparisons. Once per round, each peer makes an exchange with one designated peer,
+ * and with no other. The server handles one exchange at a time; a peer that gets `busy` retries shortly afterwards.
  */
 import type { PeerId } from '../../../ports/network.ts'
 import { Exchanges } from '../exchange/exchanges.ts'

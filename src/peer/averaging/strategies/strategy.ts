@@ -1,10 +1,14 @@
 /**
- * What a strategy is: how one peer averages with others, once a round. Other files decide when a round comes (rounds.ts), what a received frame must
- * be (gate/gate.ts) and how far the snapshots of strangers may move this peer (clip.ts).
+ * The interface of an averaging strategy: what one peer does in each round. Other files decide when a round starts (rounds.ts), which
+ * frames are valid (gate/gate.ts), and how far untrusted peers' snapshots may move this peer (clip.ts).
  *
- *     const strategy = { name: 'mine', rules: ['all'], start: (context) => ({ round: async () => { ... context.apply(delta, [...]) }, counters: () => ({}) }) }
+ *   const strategy = {
+ *     name: 'mine',
+ *     rules: ['all'],
+ *     start: (context) => ({ round: async () => { ... context.apply(delta, own, [...]) }, counters: () => ({}) }),
+ *   }
  *
- * `start` may subscribe and serve; everything ends when `context.signal` aborts.
+ * `start` may subscribe to topics and serve protocols. Everything must end when `context.signal` aborts.
  */
 import type { RobustRule } from '../../../average/combine.ts'
 import type { PeerId } from '../../../ports/network.ts'
@@ -15,35 +19,39 @@ import type { Mixed } from '../mixing.ts'
 import type { FrameContext, OwnFrame } from '../own-frames.ts'
 import type { Mass } from './push-sum-mass.ts'
 
-/** One way of averaging, by name. */
+/** A named averaging strategy. */
 export interface Strategy {
   readonly name: string
-  /** Partner rules that it goes by, its default first; or that the manifest names one peer in a rule's place. */
+  /** The supported partner rules, with the default first. `'a peer'` means that the manifest gives a peer id instead of a rule. */
   readonly rules: readonly string[] | 'a peer'
-  /** null: this strategy has no rounds. */
+  /** Returns null if this strategy has no rounds. */
   start(context: StrategyContext): RunningStrategy | null
 }
 
-/** A strategy at work in one peer. */
+/** A strategy that is running in one peer. */
 export interface RunningStrategy {
-  /** One round; resolves when it is over. A throw ends this round and no other. */
+  /** Runs one round. If it throws, only this round fails. */
   round(options: RoundOptions): Promise<void>
-  /** Mixes what came since, within a round; absent: all waits for the next round. Not called in lock step. */
+  /**
+   * Averages with the snapshots that have arrived so far, in the middle of a round. If absent, they wait for the next round. It is not
+   * called in lock step.
+   */
   takeIn?(): Promise<void>
   counters(): Readonly<Record<string, number>>
-  /** Exchanges that are not settled, or never were. */
+  /** The pairwise exchanges that are not yet settled, or never were. */
   ledger?(): readonly LedgerEntry[]
-  /** Where push-sum's weight is. */
+  /** The state of this peer's push-sum weight. */
   mass?(): Mass
 }
 
-/** Of a round that a caller drives in lock step; both absent otherwise. */
+/** Options for a round that a caller drives in lock step. Otherwise both are absent. */
 export interface RoundOptions {
   /** The only peer to average with; the partner rule's choice when absent. */
   readonly partner?: PeerId
   /**
-   * Given where all peers make the round at once. Strategies that publish await it between publishing and mixing: it resolves when the publications
-   * of all peers have arrived. Of each pair one peer proposes, and none falls back to others.
+   * Given if all peers make the round simultaneously. It resolves once every peer's snapshot has been delivered, so a strategy that
+   * publishes awaits it before averaging. In a pairwise strategy, only one peer of each pair then proposes, and none falls back to other
+   * partners.
    */
   readonly delivered?: () => Promise<void>
 }
@@ -54,34 +62,42 @@ type SharedWithStrategies =
 
 /** What a strategy works with: the peer's ports, the run, and the steps of a round that are the same for all strategies. */
 export interface StrategyContext extends Pick<FrameContext, SharedWithStrategies> {
-  /** The manifest's partner rule, or the peer that it names. */
+  /** The manifest's partner rule, or the peer id that it gives instead. */
   readonly rule: string
-  /** Simulations ask for the deltas of what never settles, to compare them with the drift. */
+  /** Set in simulations, which compare the deltas of never-settled exchanges with the drift of the swarm's mean. */
   readonly keepDeltas: boolean
   readonly clip: Clip
   readonly robust: RobustRule
-  /** All peers that take part and are there, this one included, sorted. */
+  /** The sorted ids of all live, participating peers, including this one. */
   view(): readonly PeerId[]
-  /** Is it in rounds with a common start with this peer? Then there is nothing to average with it. */
+  /** Whether `peer` is in this peer's synchronous group. If so, the two already have the same parameters and need not average. */
   isMate(peer: PeerId): boolean
-  /** Whether this peer learns from the same rollouts as that one at present, and so makes the same updates, many between two rounds. */
+  /** Whether this peer currently shares rollouts with `peer`. The two then make the same updates, many of them between two rounds. */
   poolsWith(peer: PeerId): boolean
-  /** Own rounds so far, this one included. */
+  /** The number of the current round, aligned with the other peers' round numbers. */
   epoch(): number
-  /** The rule's choice for this round; null: none. `mutual`: where both have the same view and epoch, that peer's choice is this one. */
+  /**
+   * The partner that the rule assigns for this round, or null. `mutual` is true if that peer is also assigned this one, given the same view
+   * and epoch.
+   */
   partner(): { readonly id: PeerId; readonly mutual: boolean } | null
-  /** A new snapshot, after every earlier delta was applied, encoded. `epoch`: the round that it belongs to; the own one when absent. */
+  /**
+   * Takes and encodes a new snapshot, after all earlier deltas have been applied. `epoch` is the frame's round, by default the current one.
+   */
   ownFrame(epoch?: number): Promise<OwnFrame>
-  /** Passes a received frame through the gate (gate.ts); a refused one is counted and told. */
+  /** Validates a gossiped frame (gate.ts). A rejected frame is counted and reported. */
   receive(author: PeerId, bytes: Uint8Array): ReceivedFrame
-  /** The same for a frame that was asked for, of any size. `anyOrder`: also one that is older than the newest of its author. */
+  /** Validates a frame of any size that was fetched by request. With `anyOrder`, a frame older than the sender's newest is accepted too. */
   verify(author: PeerId, bytes: Uint8Array, options?: VerifyOptions): Promise<ReceivedFrame>
-  /** Has a frame that is offered the length of this run's? If not, that is refused. */
+  /** Whether an offered frame has this run's frame size. If not, the offer is counted as a rejection. */
   expects(peer: PeerId, frameBytes: number): boolean
-  /** Counts against a peer, and tells, what is wrong with a message of its own. */
+  /** Reports an invalid message from `peer`, and lowers that peer's trust score. */
   refuse(peer: PeerId, code: string): void
-  /** A partner did not answer, or could not be connected to. */
+  /** Reports that a partner did not respond or could not be connected to. */
   unreached(peer: PeerId): void
-  /** Adds `delta` to the replica and takes in what came along with it: normalisers, counts, one `mix` event for each author. `within` a round: see takeIn. */
+  /**
+   * Adds `delta` to the replica, merges the senders' normaliser statistics, updates the counters, and emits one `mix` event per sender.
+   * `within` is true for a step in the middle of a round (see `takeIn`).
+   */
   apply(delta: Float32Array, own: OwnFrame, mixed: readonly Mixed[], within?: boolean): Promise<void>
 }
