@@ -1,17 +1,17 @@
 /**
- * Virtual time. Timers fire in the order of their due times, then of their creation. Between two timers every promise that can go on does so (one
- * real `setImmediate` drains the microtasks). Time passes only in `run`.
+ * A virtual clock. Timers fire in the order of their due times, and then of their creation. Between two timers, all pending promise
+ * callbacks run (one real `setImmediate` drains the microtasks). Time passes only inside `run`.
  */
 import type { Clock } from '../ports/clock.ts'
 import { sleepOn } from '../util/abort.ts'
 
-/** Cancelled timers that are not worth a sweep. */
+/** Cancelled timers are removed from the heap only once there are more than this many. */
 const MIN_SWEPT_TIMERS = 1_024
 
 interface Timer {
   readonly dueMs: number
   readonly order: number
-  /** null once cancelled. */
+  /** The callback, or null once the timer has been cancelled or has fired. */
   fire: (() => void) | null
 }
 
@@ -46,7 +46,7 @@ export class VirtualClock implements Clock {
     }
   }
 
-  /** Lets `ms` of virtual time pass, or less when `until` says so before a timer fires. */
+  /** Advances virtual time by `ms`, but stops early once `until` returns true. `until` is checked before each timer. */
   async run(ms: number, until: () => boolean = () => false): Promise<void> {
     const endMs = this.#nowMs + ms
     await settle()
@@ -59,7 +59,7 @@ export class VirtualClock implements Clock {
         this.#cancelled--
         continue
       }
-      // Fired: cancelling it is too late.
+      // Mark the timer as fired, so that cancelling it does nothing.
       next.fire = null
       this.#nowMs = next.dueMs
       fire()
@@ -68,7 +68,7 @@ export class VirtualClock implements Clock {
     if (!until()) this.#nowMs = endMs
   }
 
-  /** Lets virtual time pass until `work` is settled, no more than it needs, and returns or throws what it did. Throws when `limitMs` pass first. */
+  /** Advances virtual time just until `work` settles, and returns or throws its result. Throws if `limitMs` passes first. */
   async during<T>(work: Promise<T>, limitMs: number): Promise<T> {
     let settled = false
     const done = work.finally(() => {
@@ -85,7 +85,7 @@ export class VirtualClock implements Clock {
     const waiting = this.#timers.filter((timer) => timer.fire !== null)
     this.#timers.length = 0
     this.#cancelled = 0
-    // In order they are a heap already.
+    // A sorted array is a valid heap.
     for (const timer of waiting.sort((a, b) => (before(a, b) ? -1 : 1))) this.#timers.push(timer)
   }
 

@@ -1,16 +1,19 @@
-/** What the mean of a swarm is compared with at the end: the weight of every replica, and how far exchanges and crashes moved the mean. */
+/**
+ * Accounts for the swarm's mean at the end of a simulation: the weight of every replica, and how far unsettled exchanges and crashes have
+ * moved the mean.
+ */
 import { driftOf } from '../peer/averaging/exchange/ledger.ts'
 import type { SimulatedNode } from './node.ts'
 
-/** The mean of the honest replicas now, [n], and how far it is known to have moved. */
+/** `mean` [n] is the current mean of the honest replicas. `ledger` is the part of its drift that is accounted for. */
 export interface Account {
   readonly mean: Float64Array
   readonly ledger: Float64Array
-  /** Sum of the weights over the number of peers, less 1: what push-sum lost or made; 0 elsewhere. */
+  /** The mean push-sum weight per peer minus 1, which is the weight that was lost or created. It is 0 with other strategies. */
   readonly weightError: number
 }
 
-/** null: not known, because weight went down with a peer. */
+/** Returns null if the mean is unknown, because push-sum weight was lost in a crash. */
 export function accountOf(nodes: readonly SimulatedNode[]): Account | null {
   const count = nodes[0]!.core!.description.parameterCount
   const masses = nodes.map(({ peer }) => peer?.mass() ?? null)
@@ -24,7 +27,7 @@ export function accountOf(nodes: readonly SimulatedNode[]): Account | null {
   return { mean, ledger: byWeight ? new Float64Array(count) : ledgerOf(nodes), weightError }
 }
 
-/** Everything that has a weight: replicas, what arrived and waits, and what is on its way. */
+/** Everything that carries push-sum weight: the replicas, received messages that wait to be averaged, and messages in transit. */
 function pushes(nodes: readonly SimulatedNode[]): readonly { readonly weight: number; readonly values: Float32Array }[] {
   const masses = nodes.map(({ peer }) => peer!.mass()!)
   return nodes.flatMap((node, i) => {
@@ -34,7 +37,10 @@ function pushes(nodes: readonly SimulatedNode[]): readonly { readonly weight: nu
   })
 }
 
-/** A peer that applied its half of an exchange tells so only until the other side knows, so this looks for it while it does. */
+/**
+ * Settles the exchanges that crashed peers left open, if their initiators did apply them. An initiator lists such an exchange only until it
+ * has confirmed it, so this must be called after every round.
+ */
 export function settleCrashed(nodes: readonly SimulatedNode[]): void {
   const crashed = nodes.filter((node) => node.crashed)
   if (crashed.length === 0) return
@@ -43,7 +49,7 @@ export function settleCrashed(nodes: readonly SimulatedNode[]): void {
   for (const node of crashed) node.settle(names)
 }
 
-/** How far exchanges that one side applied and the other did not, and returns after crashes, have moved the mean. */
+/** How far the mean has been moved by exchanges that only one side applied, and by peers that rejoined after a crash. */
 function ledgerOf(nodes: readonly SimulatedNode[]): Float64Array {
   const entries = nodes.flatMap(({ ledger }) => ledger)
   const drift = driftOf(entries, nodes[0]!.core!.description.parameterCount)

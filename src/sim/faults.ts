@@ -1,17 +1,17 @@
 /**
- * Makes the steps of a scenario happen: cuts and wires, crashes and pauses, each at its time and undone when it is over. Each fault is kept for the
- * report, with the peers that it hit.
+ * Carries out the steps of a scenario: partitions, link faults, crashes and pauses. Each starts at its time, and is undone when its
+ * duration is over. Every fault is recorded for the report, with the peers that it affected.
  */
 import type { VirtualClock } from './clock.ts'
 import type { Cut, FaultyWires, WireState } from './network/faulty-wires.ts'
 import type { SimulatedNode } from './node.ts'
 import type { ScenarioStep } from './scenario.ts'
 
-/** One fault that a scenario did to a swarm. */
+/** One fault that a scenario injected into a swarm. */
 export interface FaultRecord {
   /** Virtual seconds since the start. */
   readonly seconds: number
-  /** When it was undone; null: never. */
+  /** When the fault is undone, in virtual seconds, or null if it has no set duration. */
   readonly untilSeconds: number | null
   readonly do:
     | 'partition'
@@ -35,19 +35,19 @@ export interface FaultSurroundings {
   readonly clock: VirtualClock
   readonly wires: FaultyWires
   readonly nodes: readonly SimulatedNode[]
-  /** Connections over ways that were just cut are given up after a while. */
+  /** Call after a cut. Connections across it are closed after the keep-alive timeout. */
   readonly watchSevered: () => void
   readonly onFault: (record: FaultRecord) => void
 }
 
 export class Faults {
-  /** A crash or restart that failed. This is a fault of the program, which the user of the simulation has to see. */
+  /** The error from a simulated crash or restart that itself failed. That is a bug in Grapevine, and must be shown to the user. */
   failure: { readonly error: unknown } | null = null
   readonly #around: FaultSurroundings
   readonly #everybody: readonly number[]
   readonly #startMs: number
 
-  /** Plans all steps; times count from now. */
+  /** Schedules all steps, with their times counted from now. */
   constructor(steps: readonly ScenarioStep[], around: FaultSurroundings) {
     this.#around = around
     this.#everybody = around.nodes.map(({ index }) => index)
@@ -64,7 +64,7 @@ export class Faults {
     if (forMs !== undefined && undo !== null) this.#around.clock.after(forMs, undo)
   }
 
-  /** Returns what undoes it; null where nothing does. */
+  /** Injects one fault. Returns a function that undoes it, or null if it cannot be undone. */
   #apply(step: ScenarioStep, peers: readonly number[]): (() => void) | null {
     const { wires, nodes } = this.#around
     switch (step.do) {
@@ -128,7 +128,7 @@ export class Faults {
     }
   }
 
-  /** Cut and whole in turn, each for `everyMs`. */
+  /** Alternately cuts and restores the links, for `everyMs` each. */
   #flap(peers: readonly number[], everyMs: number): () => void {
     const { clock } = this.#around
     let heal: (() => void) | null = null
@@ -166,7 +166,7 @@ export class Faults {
     }
   }
 
-  /** Crashes and restarts take virtual time. */
+  /** Runs a crash or restart in the background, since both take virtual time, and records its failure. */
   #go(work: Promise<void>): void {
     work.catch((error: unknown) => {
       this.failure ??= { error }

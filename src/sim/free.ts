@@ -1,6 +1,7 @@
 /**
- * Free running: every peer goes its own way, with beacons, rounds at its own pace, dialling and joining, on a network with latency and faults. One
- * round of the simulation is the time that `period` updates take. Where steps a second are limited, they are those of the first peer that is up.
+ * Free-running mode: every peer runs independently, with its own heartbeats, rounds, dialling and joining, on a network with latency and
+ * faults. One round of the simulation is the time that `period` updates take. If the step rate is limited, these are the updates of the
+ * first peer that is up.
  */
 import { seededRandom } from '../util/random.ts'
 import { Faults } from './faults.ts'
@@ -10,7 +11,7 @@ import { memoryNetwork } from './network/network.ts'
 import type { SimulatedNode } from './node.ts'
 import { populate, type Swarm, type SwarmContext } from './swarm.ts'
 
-/** All peers, connected and running. */
+/** Creates all peers, connects them and starts them. */
 export async function freeSwarm(context: SwarmContext): Promise<Swarm> {
   const { clock, settings, seed } = context
   const { nodes: count, latencyMs, bytesPerMs, loss, slow } = settings
@@ -27,13 +28,13 @@ export async function freeSwarm(context: SwarmContext): Promise<Swarm> {
   const dials = new AbortController()
   const overdue = clock.after(FIRST_DIALS_MS, () => dials.abort())
   const dialled = nodes.flatMap(({ network }, i) => partners[i]!.map((slot) => network!.dial(`/memory/${slot}`, dials.signal)))
-  // A peer that gets no answer now dials again by itself.
+  // Failed dials are ignored, because each peer redials by itself.
   await clock.during(Promise.allSettled(dialled), 2 * FIRST_DIALS_MS)
   overdue()
   const { maxStepsPerSecond } = settings.peer
   const starts = seededRandom(seed, 'starts')
   for (const [i, node] of nodes.entries()) {
-    // Peers held to one pace would stay in step for ever, which real machines do not.
+    // Stagger the starts. Peers with the same step rate would otherwise stay in step forever, which real machines do not.
     if (maxStepsPerSecond !== null && i > 0) await clock.run(START_GAP_MS * starts.uniform())
     if (slow !== null && i >= 1 && i <= slow.count) node.slowness = slow.times
     await node.peer!.start()
@@ -58,7 +59,7 @@ export async function freeSwarm(context: SwarmContext): Promise<Swarm> {
   }
 }
 
-/** The peers that each peer dials before the start: its neighbour on a ring, so that none is left out, and some at random. */
+/** The peers that each peer dials before the start: its neighbour on a ring, so that the swarm is connected, and some at random. */
 function firstConnections(count: number, seed: number): readonly (readonly number[])[] {
   const random = seededRandom(seed, 'connections')
   return Array.from({ length: count }, (_, i) => {

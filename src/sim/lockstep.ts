@@ -1,10 +1,10 @@
 /**
- * Lock step: all peers make `period` updates, then one averaging step with one view of the peers. Averaging takes no time.
+ * Lock-step mode: all peers make `period` updates, and then one averaging step, all with the same list of peers. Averaging takes no time.
  *
- * A step of `pairwise` with the partner rule `random` is n/2 exchanges, one after the other, each of a uniformly random pair. With the other rules it
- * is one exchange of each pair that the rule brings together. With every other strategy all peers make their round at once. Experience is shared
- * whenever its own number of updates is over, also within rounds. Peers that average gradients, or take rounds with a common start, do so
- * in each iteration.
+ * With `pairwise` and the partner rule `random`, a step is n/2 consecutive exchanges, each between a uniformly random pair. With other
+ * partner rules, it is one exchange for each pair that the rule forms. With any other strategy, all peers make their round simultaneously.
+ * Experience is shared at its own interval of updates, even within a round. Peers that average gradients, or use rounds with a common
+ * start, do so in every iteration.
  */
 
 import { matching, pairRuleNamed, partnerBy } from '../average/partners.ts'
@@ -19,7 +19,7 @@ import { LockstepHub } from './network/lockstep-network.ts'
 import type { SimulatedNode } from './node.ts'
 import { populate, type Swarm, type SwarmContext } from './swarm.ts'
 
-/** All peers, at the start. */
+/** Creates and starts all peers, with their learners paused. */
 export async function lockstepSwarm(context: SwarmContext): Promise<Swarm> {
   const { clock, settings, seed } = context
   const hub = new LockstepHub({
@@ -62,7 +62,7 @@ export async function lockstepSwarm(context: SwarmContext): Promise<Swarm> {
   }
 }
 
-/** All peers, from one update to another, with pauses where experience is shared or a hook wants to look. */
+/** Trains all peers from update `from` to update `to`, pausing whenever experience is shared or the `between` hook is due. */
 async function learn(
   { clock, between }: SwarmContext,
   hub: LockstepHub,
@@ -83,14 +83,17 @@ async function learn(
   }
 }
 
-/** Every peer offers what it experienced, then every peer takes what some others offer. */
+/** Every peer offers its experience, and then every peer fetches that of some others. */
 async function experience(clock: VirtualClock, hub: LockstepHub, nodes: readonly SimulatedNode[]): Promise<void> {
   hub.step()
   for (const { peer } of nodes) await clock.during(peer!.way(SampledSharing)!.offer(), STEP_LIMIT_MS)
   for (const { peer } of nodes) await clock.during(peer!.way(SampledSharing)!.pull(), STEP_LIMIT_MS)
 }
 
-/** Until all peers that take part in them have made the steps that one peer makes until the update with this number. */
+/**
+ * Runs gradient averaging or rounds with a common start, until each participating peer has made as many steps as a single peer would by
+ * update `number`.
+ */
 async function commonRounds(clock: VirtualClock, hub: LockstepHub, nodes: readonly SimulatedNode[], number: number): Promise<void> {
   const round = async ({ learner, peer }: SimulatedNode) => {
     await learner!.run()
@@ -105,7 +108,7 @@ async function commonRounds(clock: VirtualClock, hub: LockstepHub, nodes: readon
   }
 }
 
-/** Up to the update with this number. */
+/** Trains one peer until it has made `number` updates. */
 async function update({ learner }: SimulatedNode, number: number): Promise<void> {
   await learner!.run()
   await learner!.reach(number)
@@ -122,7 +125,7 @@ async function ticks(clock: VirtualClock, hub: LockstepHub, nodes: readonly Simu
   }
 }
 
-/** One exchange of each pair, all at once. A pair whose exchange fails does not look for others, as free peers would. */
+/** Runs one exchange for each pair, all at once. Unlike free-running peers, a pair whose exchange fails does not try other partners. */
 async function pairs(
   clock: VirtualClock,
   byId: ReadonlyMap<PeerId, SimulatedNode>,
@@ -153,12 +156,12 @@ function pairsOf(
   return chosen
 }
 
-/** Every peer makes a round. Publications arrive before any peer mixes. */
+/** Every peer makes a round. All snapshots are delivered before any peer averages. */
 async function together(clock: VirtualClock, nodes: readonly SimulatedNode[]): Promise<void> {
   const published = Promise.withResolvers<void>()
   const all = Promise.all(nodes.map(({ peer }) => peer!.round({ delivered: () => published.promise })))
   all.catch(() => undefined)
-  // Publishing takes no time: once no promise can go on, everything has arrived.
+  // Publishing takes no virtual time, so everything has arrived once all pending promise callbacks have run.
   await clock.run(0)
   published.resolve()
   await clock.during(all, STEP_LIMIT_MS)

@@ -1,6 +1,7 @@
 /**
- * The clock of one simulated peer: the swarm's virtual time, with a wall clock of the peer's own, which may be wrong, and pauses. While it is held (a
- * stopped process, a sleeping machine) time goes on but no timer fires. Timers that fell due meanwhile fire on release, in order.
+ * The clock of one simulated peer. It follows the swarm's virtual time, but its wall clock can be skewed and it can be paused. While it is
+ * paused (`hold`), like a stopped process or a sleeping machine, time passes but no timer fires. Timers that became due meanwhile fire in
+ * order on `release`.
  */
 import type { Clock } from '../ports/clock.ts'
 import { sleepOn } from '../util/abort.ts'
@@ -34,7 +35,7 @@ export class NodeClock implements Clock {
     }
   }
 
-  /** Runs `act` now, or on release. */
+  /** Runs `act` now or, if the clock is paused, when it is released. */
   admit(act: () => void): void {
     if (this.#held) this.#waiting.push(act)
     else act()
@@ -48,7 +49,7 @@ export class NodeClock implements Clock {
     this.#held = false
     const waiting = this.#waiting
     this.#waiting = []
-    // One timer each, so that promises go on in between as they would have.
+    // Use one timer each, so that promise callbacks run between them as they normally would.
     for (const act of waiting) this.#clock.after(0, () => this.admit(act))
   }
 }

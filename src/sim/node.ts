@@ -1,6 +1,4 @@
-/**
- * One simulated machine: its clock, its pace, its place on the network, and the real peer that runs on it, which may crash and come back.
- */
+/** One simulated machine: its clock, its speed, its network address, and the real peer that runs on it. The peer can crash and restart. */
 
 import { hasRounds } from '../cooperation/manifest.ts'
 import type { PacedCore } from '../learn/calls.ts'
@@ -35,10 +33,10 @@ export interface NodeContext {
   readonly makeCore: (settings: LearnerSettings) => Promise<PacedCore>
   readonly network: (node: SimulatedNode) => Network
   readonly peerOptions: Partial<Pick<PeerOptions, 'pace' | 'view' | 'keepDeltas'>>
-  /** Addresses of all that are up, for a node which comes back. */
+  /** The addresses of all running nodes, for a node that restarts. */
   readonly addresses: () => readonly string[]
   readonly emit: (node: number, event: PeerEvent) => void
-  /** How this node attacks; null: it is honest. */
+  /** How the node with this index attacks, or null if it is honest. */
   readonly attack: (node: number) => { readonly attack: Attack; readonly knowledge: Knowledge } | null
 }
 
@@ -49,29 +47,29 @@ export class SimulatedNode {
   readonly index: number
   readonly id: PeerId
   readonly clock: NodeClock
-  /** How many times slower than the others it computes. */
+  /** The factor by which this node computes more slowly than the others. */
   slowness = 1
   readonly #context: NodeContext
   readonly #hostility: ReturnType<NodeContext['attack']>
   #incarnation = 0
   #life: { readonly ports: PeerPorts; readonly run: Run; readonly peer: Peer } | null = null
-  /** What learned last. */
+  /** The node's current or most recent learner core. */
   #core: PacedCore | null = null
-  /** The replica of a node that is down: what it was. */
+  /** While the node is down, the parameters that it had when it crashed. */
   #lost: Float32Array | null = null
-  /** What the next life will learn with. */
+  /** The learner core that was created for the node's next start. */
   #nextCore: PacedCore | null = null
-  /** Sum over all its comebacks of what it took up minus what it had lost. */
+  /** The sum, over all restarts, of the parameters after rejoining minus those lost in the crash. */
   #taken: Float64Array | null = null
-  /** What exchanges of earlier lives left unsettled. */
+  /** The exchanges that were unsettled when the node crashed. */
   #ledgerBefore: LedgerEntry[] = []
-  /** Counts starts and crashes, so that a restart in vain ends with the next crash. */
+  /** Counts starts and crashes, so that a restart which keeps failing to join is cancelled by the next crash. */
   #turns = 0
   #bytesBefore = 0
-  /** The network of its last restart, which a crash ends also before it has joined. */
+  /** The network of the node's last restart, so that a crash can stop it even before the node has joined. */
   #joining: Network | null = null
 
-  /** `id`: one drawn for its number when absent. */
+  /** By default, `id` is derived from the seed and `index`. */
   constructor(context: NodeContext, index: number, id = simulatedPeerId(context.seed, index)) {
     this.#context = context
     this.index = index
@@ -84,7 +82,7 @@ export class SimulatedNode {
     return this.#hostility === null
   }
 
-  /** These are null while the node is down. */
+  /** `peer`, `network`, `run` and `learner` are null while the node is down. */
   get peer(): Peer | null {
     return this.#life?.peer ?? null
   }
@@ -101,12 +99,15 @@ export class SimulatedNode {
     return this.#life?.run.learner ?? null
   }
 
-  /** What learns here, or did before it went down; null before the first start. Of the replica, ask `replica`. */
+  /** The node's learner core, which is kept after a crash. Null before the first start. Use `replica` to read the parameters. */
   get core(): PacedCore | null {
     return this.#core
   }
 
-  /** Updates as rounds count them: peers that divide their rollouts make more than their own steps account for. */
+  /**
+   * The update count for pacing rounds. A peer that shares its iterations with others makes more updates than its own steps would give, so
+   * the count is capped by its steps.
+   */
   get pacedUpdates(): number {
     const {
       updates,
@@ -116,19 +117,22 @@ export class SimulatedNode {
     return group === undefined ? updates : Math.min(updates, (steps * group.updates) / group.steps)
   }
 
-  /** The parameters, also of a node that is down, into `into` [n]. */
+  /** Copies the node's parameters into `into` [n], even if the node is down. */
   replica(into: Float32Array): Float32Array {
     if (this.#lost !== null) into.set(this.#lost)
     else this.#core!.snapshot({ parameters: into, target: null })
     return into
   }
 
-  /** What exchanges of all its lives left unsettled, with their deltas. */
+  /** The node's unsettled exchanges, including those from before any crash, with their deltas. */
   get ledger(): readonly LedgerEntry[] {
     return [...this.#ledgerBefore, ...(this.#life?.peer.ledger() ?? [])]
   }
 
-  /** Of exchanges that a crash left open here, these came to pass: an answer was still on its way, and the other side applied its half. */
+  /**
+   * Settles the exchanges that a crash left open here, if they are in `applied`. Their response was still in flight, and the initiator did
+   * apply its half.
+   */
   settle(applied: ReadonlySet<string>): void {
     this.#ledgerBefore = this.#ledgerBefore.filter(({ role, exchange }) => role === 'initiator' || !applied.has(exchange))
   }
@@ -137,17 +141,17 @@ export class SimulatedNode {
     return this.#ledgerBefore.length > 0
   }
 
-  /** How far this replica was moved by coming back after crashes; null: it never crashed. */
+  /** The total change in this replica that was caused by rejoining after crashes. Null if the node has never rejoined. */
   get taken(): Float64Array | null {
     return this.#taken
   }
 
-  /** Bytes sent in all its lives. */
+  /** The bytes that the node has sent, including those before any crash. */
   get bytesOut(): number {
     return this.#bytesBefore + (this.network?.counters().bytesOut ?? 0)
   }
 
-  /** The ports of a new life, its network started. */
+  /** Creates the ports for a start or restart, and starts the network. */
   async open(): Promise<PeerPorts> {
     const { clock } = this
     const { seed, updateMs, makeCore, settings: own } = this.#context
@@ -180,15 +184,15 @@ export class SimulatedNode {
     return { network, clock, random, log: NO_LOG, storage: new MemoryStorage(), workers }
   }
 
-  /** `run` with a learner of this node's own. */
+  /** A copy of `run` with a new learner for this node. */
   async ownCopy(run: Run, ports: PeerPorts): Promise<Run> {
     const learner = await ports.workers.learner(learnerSettings(run.manifest, this.#context.settings, this.id, this.index > 0))
-    // They all start at once, before any has heard of another.
+    // Set the joining position directly, because all peers start at once, before any has heard of another.
     await learner.search({ kind: 'place', place: this.index - 1 })
     return { ...run, learner: this.#disguised(learner) }
   }
 
-  /** The peer of a new life, not started. */
+  /** Creates the peer for a start or restart, without starting it. */
   begin(run: Run, ports: PeerPorts, knownAddresses: readonly string[]): void {
     const { settings, peerOptions, emit } = this.#context
     this.#incarnation = Math.max(this.#incarnation + 1, this.clock.unixSeconds())
@@ -220,7 +224,7 @@ export class SimulatedNode {
     for (let i = 0; i < before.length; i++) this.#taken[i]! += after[i]! - before[i]!
   }
 
-  /** An attacker shows others what it wants them to see. */
+  /** On an attacker, wraps the learner so that its snapshots are false. */
   #disguised(learner: Learner): Learner {
     return this.#hostility === null ? learner : hostileLearner(learner, this.#hostility.attack, this.#hostility.knowledge)
   }
@@ -234,7 +238,7 @@ export class SimulatedNode {
     this.#joining = null
     if (life === null) return joining?.stop()
     const { network, workers } = life.ports
-    // Its memory is given back below.
+    // Copy the parameters now, because stopping the workers below frees their memory.
     this.#lost = this.replica(new Float32Array(life.run.parameterCount))
     this.#bytesBefore += network.counters().bytesOut
     this.#ledgerBefore.push(...life.peer.ledger())
@@ -243,11 +247,11 @@ export class SimulatedNode {
     await workers.stop()
   }
 
-  /** Comes back as a joiner of the swarm, and tries until a peer lets it in. */
+  /** Restarts the node as a joiner, retrying until it gets into the swarm. */
   async restart(): Promise<void> {
     if (this.#life !== null || this.#joining !== null) return
     const { addresses, emit } = this.#context
-    // The run is this simulation's own, so a task in Python is the one that its user named.
+    // Python is allowed, because the run belongs to this simulation and its user named the environment.
     const settings = { ...this.#context.settings, allowPython: true }
     const ports = await this.open()
     this.#joining = ports.network

@@ -1,9 +1,11 @@
 /**
- * The settings of a simulation: its own flags, and those of `start` that decide a run. All faults are reported at once, as `start` does.
+ * Resolves the settings of a simulation: its own flags, and the flags of `start` that define a run. As with `start`, all errors are
+ * reported at once.
  *
- * Mode: in lock step all peers make `period` updates, then one averaging step with one view of the peers, and only updates take time. Free running
- * has peers go their own way on a network with latency, joins, beacons and faults. Lock step is the default. `--latency`, `--bandwidth`, `--slow`,
- * `--scenario`, `--search` and `--share-experience all` need time, and mean free running where no `--mode` is given.
+ * There are two modes. In lock step, the default, all peers make `period` updates and then one averaging step together, and only updates
+ * take time. In free-running mode, peers run independently on a network with latency, joins, heartbeats and faults. `--latency`,
+ * `--bandwidth`, `--slow`, `--scenario`, `--search` and `--share-experience all` need network time, so they select free-running mode unless
+ * `--mode` is given.
  */
 
 import { stringify } from 'yaml'
@@ -40,45 +42,45 @@ export type Mode = 'lockstep' | 'free'
 
 export interface SimulateSettings {
   readonly nodes: number
-  /** Rounds at most. */
+  /** The most rounds to simulate. */
   readonly rounds: number
-  /** The end comes earlier when the mean over peers of their mean returns reaches this; null: never. */
+  /** The simulation ends early once the peers' mean return reaches this. If null, it does not end early. */
   readonly untilReturn: number | null
   readonly mode: Mode
   readonly learning: boolean
   readonly init: 'shared' | 'independent'
-  /** Parameters of replicas that do not learn; null: those of the environment's network. */
+  /** The number of parameters of replicas that do not learn, or null to use the environment's network. */
   readonly dimension: number | null
   /** Virtual milliseconds of one update. */
   readonly updateMs: number
   readonly loss: number
-  /** In lock step, rounds until what push-sum sends arrives, drawn for each message between the two; null: in the same round. */
+  /** In lock step, the range from which each push-sum message's delay in rounds is drawn. If null, messages arrive in the same round. */
   readonly delayRounds: readonly [number, number] | null
-  /** Virtual milliseconds from one peer to another, drawn for each message between the two. */
+  /** The range from which each message's latency is drawn, in virtual milliseconds. */
   readonly latencyMs: readonly [number, number]
-  /** Of what leaves a peer; null: without bound. */
+  /** Each peer's outgoing bandwidth, or null if it is unlimited. */
   readonly bytesPerMs: number | null
-  /** The first peers after the creator, so many, are so many times slower. */
+  /** The first `count` peers after the creator are slower by the factor `times`. */
   readonly slow: { readonly count: number; readonly times: number } | null
-  /** The last peers, so many, attack. */
+  /** The last `count` peers are attackers of this `kind`. */
   readonly hostile: { readonly count: number; readonly kind: string } | null
   readonly scenario: readonly ScenarioStep[]
-  /** Whether peers average along a graph, which names them by their numbers here. */
+  /** Whether peers average along a graph, whose vertices are the simulated peers' indices. */
   readonly graph: boolean
-  /** What every peer is set to; the run to create among it. */
+  /** The settings of every peer, including the run to create. */
   readonly peer: PeerSettings
 }
 
-/** Flags of `grapevine simulate` under their own names, without the dashes in front; `untilReturn` is `until-return` as well. */
+/** The flags of `grapevine simulate` by name, without the leading dashes. `untilReturn` is accepted for `until-return`. */
 export type SimulateFlags = Readonly<Record<string, unknown>>
 
 const DEFAULT_NODES = 8
 const DEFAULT_ROUNDS = 100
-/** Rounds at most where a return is to be reached. */
+/** The default limit on rounds if `--until-return` is given. */
 const PATIENT_ROUNDS = 10_000
-/** The same command gives the same simulation, so the seed is not drawn. */
+/** The default seed is fixed, so that the same command gives the same simulation. */
 const DEFAULT_SEED = 1
-/** Parameters of replicas that do not learn where none are given: large enough for the law of large numbers. */
+/** The default number of parameters of replicas that do not learn. It is large enough for the law of large numbers to apply. */
 const DEFAULT_DIMENSION = 1_000
 
 const shape = {
@@ -99,20 +101,20 @@ const shape = {
   scenario: field(readScenarioText),
 }
 
-/** They need time. */
+/** The flags that need time to pass on the network, which rules out lock step. */
 const TIMED = ['latency', 'bandwidth', 'slow', 'scenario'] as const
 
 export const simulationSchema = z.strictObject(shape)
 type Given = z.output<typeof simulationSchema>
 
-/** Of `start`, what decides a run, and how it learns. */
+/** The flags of `start` that a simulation accepts: those that define a run and how it learns. */
 const OF_START: readonly string[] = [...NEW_RUN_NAMES.filter((name) => name !== 'demonstrations'), 'set', 'threshold']
 
 function simulateFlagNames(): readonly string[] {
   return [...Object.keys(shape), ...OF_START]
 }
 
-/** Throws one GrapevineError for all faults, as `resolveSettings` does; `found`: what the caller found wrong already. */
+/** Throws one GrapevineError for all errors, as `resolveSettings` does. `newRun` holds the errors that the caller has already found. */
 export function resolveSimulation(flags: SimulateFlags, newRun: readonly Fault[] = []): SimulateSettings {
   const faults: Fault[] = [...newRun]
   const own: Record<string, unknown> = {}
@@ -185,7 +187,7 @@ export function resolveSimulation(flags: SimulateFlags, newRun: readonly Fault[]
   }
 }
 
-/** Simulated steps take the time that `maxStepsPerSecond` gives them, and all of it; null: none. */
+/** The timings of a simulated environment: all time goes into steps, at the rate `maxStepsPerSecond`. Null if there is no such rate. */
 function timesAt(stepsPerSecond: number | null): TaskTimes | null {
   return stepsPerSecond === null ? null : { stepMs: 1_000 / stepsPerSecond, collecting: 1, bytesPerSecond: 0, partBytes: 0 }
 }
@@ -200,7 +202,7 @@ function readOwn(own: Record<string, unknown>, faults: Fault[]): Given {
   return simulationSchema.parse(own)
 }
 
-/** Settings that are right alone and make no sense together. */
+/** Reports settings that are valid individually but conflict with each other. */
 function checkTogether(given: Given, ofStart: Readonly<Record<string, unknown>>, faults: Fault[]): void {
   const fault = (message: string) => faults.push({ code: 'usage', message })
   const learning = given.learning !== 'off'
@@ -232,7 +234,7 @@ function checkTogether(given: Given, ofStart: Readonly<Record<string, unknown>>,
   }
 }
 
-/** Simulated time costs nothing: rounds come as often as `period` says, unless a pace is asked for. */
+/** Defaults `minPeriodMs` to 0. Simulated time is free, so rounds can come as often as `period` says. */
 function withoutPace(set: unknown): unknown {
   const first = 'minPeriodMs=0'
   if (set === undefined) return [first]
@@ -247,7 +249,7 @@ function suggestion(name: string): string {
   return close === undefined ? 'see grapevine simulate --help.' : `did you mean ${close}?`
 }
 
-/** `2`, or `1-4`, in rounds. */
+/** Parses a delay in rounds, such as `2` or `1-4`. */
 function readDelay(value: unknown): Read<readonly [number, number]> {
   const [, low = '', high = low] = /^(\d+)(?:-(\d+))?$/.exec(String(value)) ?? []
   const [from, to] = [wholeNumber(low, 0, MAX_DELAY_ROUNDS), wholeNumber(high, 0, MAX_DELAY_ROUNDS)]
@@ -257,7 +259,7 @@ function readDelay(value: unknown): Read<readonly [number, number]> {
   return { value: [from.value, to.value] }
 }
 
-/** `2:10`: two peers, ten times slower. */
+/** Parses a value such as `2:10`, which makes two peers ten times slower. */
 function readSlow(value: unknown): Read<{ readonly count: number; readonly times: number }> {
   const [, count = '', times = ''] = typeof value === 'string' ? (/^(\d+):(.+)$/.exec(value) ?? []) : []
   const peers = wholeNumber(count, 1, MAX_NODES)
@@ -268,7 +270,7 @@ function readSlow(value: unknown): Read<{ readonly count: number; readonly times
   return { value: { count: peers.value, times: factor.value } }
 }
 
-/** `2:sign-flip`: two peers that attack in this way. */
+/** Parses a value such as `2:sign-flip`, which makes two peers attack in that way. */
 function readHostile(value: unknown): Read<{ readonly count: number; readonly kind: string }> {
   const [, count = '', kind = ''] = typeof value === 'string' ? (/^(\d+):(.+)$/.exec(value) ?? []) : []
   const peers = wholeNumber(count, 1, MAX_NODES)
@@ -277,7 +279,7 @@ function readHostile(value: unknown): Read<{ readonly count: number; readonly ki
   return 'fault' in known ? known : { value: { count: peers.value, kind: known.value } }
 }
 
-/** The text of a file and what it is called, or the steps themselves. */
+/** Accepts either a scenario file's name and text, or a list of steps. */
 function readScenarioText(value: unknown): Read<{ readonly name: string; readonly text: string }> {
   if (Array.isArray(value)) return { value: { name: 'scenario', text: stringify(value) } }
   const { name, text } = Object(value) as Record<string, unknown>
@@ -295,7 +297,7 @@ function steps({ name, text }: { readonly name: string; readonly text: string },
   }
 }
 
-/** For the library, whose caller has no command line. */
+/** Checks that a library caller passed an object of settings. */
 export function requireSimulation(value: unknown): asserts value is SimulateFlags {
   if (value !== null && typeof value === 'object' && !Array.isArray(value)) return
   throw new GrapevineError('usage', 'local', `A simulation takes an object of settings, such as { nodes: 8 }, not ${shown(value)}.`)

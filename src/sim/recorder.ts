@@ -1,6 +1,6 @@
 /**
- * What a simulation reports: the swarm measured exactly, from outside, after every round. Nothing here disturbs a peer. Curves and returns
- * are of the honest peers; the digest is of all.
+ * Records a simulation's results by measuring the swarm exactly after every round, without affecting any peer. Distances, returns and steps
+ * cover the honest peers; bytes and the digest cover all.
  */
 import { toString as encodeText } from 'uint8arrays/to-string'
 import { exactConsensusDistance, meanOf, sumOfSquares } from '../average/distance.ts'
@@ -8,19 +8,19 @@ import { parameterDigest } from '../util/sha256.ts'
 import type { Account } from './drift.ts'
 import type { SimulatedNode } from './node.ts'
 
-/** One point after each round, the start first. */
+/** Each curve has one point for the start, and one after each round. */
 export interface Curves {
   readonly virtualSeconds: readonly number[]
   /** Root mean square over parameters and replicas of (x_i - mean). */
   readonly consensusDistance: readonly number[]
   /** Mean over the peers of their mean return of the last 100 episodes; null before any. */
   readonly returnMean: readonly (number | null)[]
-  /** Lowest and highest of them. */
+  /** The lowest of the peers' mean returns. `returnHigh` is the highest. */
   readonly returnLow: readonly (number | null)[]
   readonly returnHigh: readonly (number | null)[]
   /** Bytes sent by all peers so far. */
   readonly bytes: readonly number[]
-  /** Environment steps of all peers so far. */
+  /** The environment steps of all honest peers so far. */
   readonly steps: readonly number[]
 }
 
@@ -29,7 +29,7 @@ type Growing = { -readonly [K in keyof Curves]: Curves[K][number][] }
 export class Recorder {
   readonly #nodes: readonly SimulatedNode[]
   readonly #honest: readonly SimulatedNode[]
-  /** Of the honest peers. */
+  /** Copies of the honest peers' parameters. */
   readonly #replicas: readonly Float32Array[]
   readonly #curves: Growing = {
     virtualSeconds: [],
@@ -53,7 +53,7 @@ export class Recorder {
     this.#norm0 = Math.sqrt(this.#replicas.reduce((sum, replica) => sum + sumOfSquares(replica), 0) / this.#replicas.length)
   }
 
-  /** Of the honest peers, as of the last record; not to be kept or changed. */
+  /** The honest peers' parameters as of the last `record`. Do not keep or modify the arrays. */
   get replicas(): readonly Float32Array[] {
     return this.#replicas
   }
@@ -81,7 +81,10 @@ export class Recorder {
     curves.steps.push(progress.reduce((sum, { steps }) => sum + steps, 0))
   }
 
-  /** norm(mean now - mean at the start - ledger), or what the weights are wrong by, over the root mean square norm at the start; null where all was zero. */
+  /**
+   * The unexplained drift of the swarm's mean: norm(mean now - initial mean - ledger), divided by the replicas' initial root mean square
+   * norm. The push-sum weight error is returned instead if it is larger. Null if the initial replicas were zero, or `account` is null.
+   */
   meanDrift(account: Account | null): number | null {
     if (this.#norm0 === 0 || account === null) return null
     const drift = account.mean.map((value, i) => value - this.#mean0[i]! - account.ledger[i]!)

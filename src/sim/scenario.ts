@@ -1,11 +1,11 @@
 /**
- * A scenario: what goes wrong in a simulation, and when. It is YAML, a list of steps in the order of their times:
+ * A scenario says which faults happen in a simulation, and when. It is a YAML list of steps in time order:
  *
- *     - { at: 5s, do: partition, peers: 0-3, for: 10s }   # those against all others
- *     - { at: 20s, do: crash, peers: [1, 4-5], for: 3s }
- *     - { at: 30s, do: loss, probability: 0.2 }           # of all peers, until the end
+ *   - { at: 5s, do: partition, peers: 0-3, for: 10s }   # cuts these peers off from all others
+ *   - { at: 20s, do: crash, peers: [1, 4-5], for: 3s }
+ *   - { at: 30s, do: loss, probability: 0.2 }           # affects all peers, until the end
  *
- * All faults of a file are reported at once, each with its line (code `scenario`, fault local).
+ * All errors in a file are reported at once, each with its line (code `scenario`, fault local).
  */
 import { isAlias, isMap, isSeq, LineCounter, type Node, parseDocument } from 'yaml'
 import * as z from 'zod'
@@ -15,7 +15,7 @@ import { nearest } from '../util/nearest.ts'
 import { MAX_SCENARIO_STEPS } from './limits.ts'
 import { readBandwidth, readDuration, readLatency, readProbability, readSignedDuration, readTimes } from './units.ts'
 
-/** Times in virtual milliseconds since the start; `for` undefined: until the end, or until another step undoes it. */
+/** Times are in virtual milliseconds since the start. Without `for`, a fault lasts until the end, or until another step undoes it. */
 export type ScenarioStep = z.output<ReturnType<typeof stepSchema>>
 
 function stepSchema(nodes: number) {
@@ -46,13 +46,13 @@ function stepSchema(nodes: number) {
 
 type StepSchema = ReturnType<typeof stepSchema>
 
-/** `name`: what the file is called in messages. Throws one GrapevineError `scenario` for all faults; `data.faults` lists them. */
+/** `name` is the file's name for messages. Throws one GrapevineError `scenario` for all errors, which `data.faults` lists. */
 export function readScenario(text: string, name: string, nodes: number): readonly ScenarioStep[] {
   const lines = new LineCounter()
   const document = parseDocument(text, { lineCounter: lines, merge: true })
   const faults: { readonly line: number; readonly message: string }[] = []
   const add: AddFault = (offset, message) => faults.push({ line: lines.linePos(offset ?? 0).line, message })
-  // The first fault brings the others about.
+  // Report only the first syntax error, because it usually causes the others.
   const [broken] = document.errors
   const tab = text.search(/^ *\t/m)
   if (broken !== undefined && tab >= 0) add(tab, 'A tab indents this line, and YAML takes spaces only.')
@@ -65,7 +65,7 @@ export function readScenario(text: string, name: string, nodes: number): readonl
     const schema = stepSchema(nodes)
     let lastMs = 0
     for (const item of list.items.slice(0, MAX_SCENARIO_STEPS)) {
-      // Anchors belong to the document.
+      // The document is needed to resolve YAML anchors.
       const value: unknown = isMap(item) || isAlias(item) ? item.toJS(document) : null
       const step = readStep(item, value, schema, add)
       const given: unknown = Object(value).at
@@ -116,7 +116,7 @@ function offsetOf(item: Node, key: string): number | undefined {
   return pair?.key.range?.[0]
 }
 
-/** As `field`, but it must be there. */
+/** Like `field`, but the value is required. */
 function required<T>(read: (value: unknown) => Read<T>) {
   return z.unknown().transform((value, context) => {
     const result: Read<T> = value === undefined ? { fault: 'is missing' } : read(value)
@@ -126,7 +126,7 @@ function required<T>(read: (value: unknown) => Read<T>) {
   })
 }
 
-/** `3`, `0-31`, or a list of such; each once, in order. */
+/** Parses `3`, `0-31`, or a list of these, into sorted peer indices without duplicates. */
 function readPeers(value: unknown, nodes: number): Read<readonly number[]> {
   const parts = Array.isArray(value) ? value : [value]
   const peers = new Set<number>()

@@ -1,11 +1,14 @@
-/** What a simulated search needs beside a simulation's settings: schedules that end with it, and time in which peers hear of each other's scores. */
+/**
+ * Extra settings for a simulated search: schedules that end when the simulation does, and a step rate that gives peers time to hear each
+ * other's scores.
+ */
 import { planTask } from '../learn/task-plan.ts'
 import type { NewRun } from '../settings/new-run.ts'
 
-/** Environment steps per virtual second unless said otherwise: a short run then lasts minutes, and so outlasts many heartbeats. */
+/** The default environment steps per virtual second. Even a short run then lasts minutes, and spans many heartbeats. */
 export const SEARCH_STEPS_PER_SECOND = 200
 
-/** Environment steps behind one update, with the values that the creator begins with. */
+/** The environment steps per update, with the creator's initial hyperparameters. */
 export function stepsPerUpdate(newRun: NewRun): number {
   const { hyperparameters } = newRun.adapts ? planTask(newRun) : newRun
   const { updatesPerStep, environments, rolloutLength, epochs = 1, batchSize } = hyperparameters
@@ -14,10 +17,13 @@ export function stepsPerUpdate(newRun: NewRun): number {
   return rollout / (Number(epochs) * Math.ceil(rollout / Number(batchSize ?? rollout)))
 }
 
-/** Default batches grow with the root of the horizon, so each pass halves the error of its logarithm. */
+/**
+ * The fixed-point iterations for finding the horizon. Default batch sizes grow with its square root, so each pass halves the error in its
+ * logarithm.
+ */
 const HORIZON_PASSES = 6
 
-/** With a horizon of so many rounds, over which its selections are spread. */
+/** Sets the run's horizon to the steps of this many rounds. A search spreads its selections over the horizon. */
 export function endingAfter(rounds: number, newRun: NewRun): NewRun {
   let ending = newRun
   for (let pass = 0; pass < HORIZON_PASSES; pass++)

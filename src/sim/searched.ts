@@ -1,10 +1,10 @@
-/** A simulated search as its first living peer hears of it. It only reads, so the simulation stays the same bit for bit. */
+/** Records a simulated search as its first live peer sees it. It only reads state, so the simulation stays bit-identical. */
 import type { SearchHistory } from '../observe/search/history.ts'
 import { peerStatus } from '../peer/status.ts'
 import type { SimulatedNode } from './node.ts'
 import type { SimulationHooks } from './simulate.ts'
 
-/** `hooks`, which also fill `history` after every round; each peer is named by its number. */
+/** Wraps `hooks` so that they also update `history` after every round. Each peer is named by its index. */
 export function followingSearch(hooks: SimulationHooks, history: SearchHistory): SimulationHooks {
   let nodes: readonly SimulatedNode[] = []
   const nameOf = (peer: string) => `node-${nodes.findIndex(({ id }) => id === peer)}`

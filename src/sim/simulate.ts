@@ -1,6 +1,6 @@
 /**
- * Simulates a swarm: N real peers (the daemon's own core) on virtual time and a network in memory, all from one seed. Two simulations with
- * the same settings are the same bit for bit, on any machine.
+ * Simulates a swarm of N real peers, running the daemon's own code, on virtual time and an in-memory network, all from one seed. Two
+ * simulations with the same settings are bit-identical, on any machine.
  */
 
 import { createEngine } from '../engines/create.ts'
@@ -36,44 +36,44 @@ export interface SimulationSummary {
   /** Rounds made. */
   readonly rounds: number
   readonly seed: number
-  /** At the start, then after each round. */
+  /** The consensus distance at the start, and after each round. */
   readonly consensusDistance: readonly number[]
   /**
-   * With learning off: norm(mean at the end - mean at the start - ledger) / root mean square norm at the start, the mean of push-sum by weight,
-   * what is on its way included; else, and where push-sum lost peers, null.
+   * With learning off, the unexplained drift of the swarm's mean: norm(final mean - initial mean - ledger) / initial root mean square norm.
+   * For push-sum, the mean is weighted and includes messages in transit. Null with learning on, or if a push-sum peer crashed.
    */
   readonly meanDrift: number | null
   /** Mean return of the last 100 episodes of each peer. */
   readonly returns: readonly (number | null)[]
-  /** Sent by all peers. */
+  /** The bytes sent by all peers. */
   readonly bytes: number
   readonly virtualSeconds: number
   /** SHA-256 (hex) over the parameters of all replicas, in the order of the peers. */
   readonly digest: string
 }
 
-/** What a simulation gives beside its summary. */
+/** A simulation's summary and detailed results. */
 export interface SimulationResult {
   readonly summary: SimulationSummary
   readonly curves: Curves
-  /** As the run's manifest has it: `auto` resolved. */
+  /** The averaging settings from the run's manifest, with `auto` resolved. */
   readonly averaging: Manifest['averaging']
-  /** What the scenario did. */
+  /** The faults that the scenario injected. */
   readonly faults: readonly FaultRecord[]
 }
 
-/** An event of one peer (its number, the creator 0), and when it happened. */
+/** A peer's event, with the peer's index (0 for the creator) and the virtual time. */
 export type NodeEvent = PeerEvent & { readonly node: number; readonly seconds: number }
 
-/** What is told, and may be held, while a simulation runs. */
+/** Callbacks for observing, pausing and stopping a running simulation. */
 export interface SimulationHooks {
   readonly onEvent?: (event: NodeEvent) => void
   readonly onFault?: (record: FaultRecord) => void
-  /** After the start and after every round. */
+  /** Called after the start and after every round. */
   readonly onRound?: (round: number, curves: Curves, replicas: readonly Float32Array[]) => void
-  /** Once, before the first round. */
+  /** Called once, before the first round. */
   readonly onSwarm?: (nodes: readonly SimulatedNode[]) => void
-  /** Asked before each round, which waits for what it returns; null: go on. */
+  /** Called before each round. If it returns a promise, the round waits for it. */
   readonly held?: () => Promise<void> | null
   readonly between?: Between
   /** Ends the simulation after the round under way. */
@@ -84,7 +84,7 @@ export interface SimulationHooks {
 export async function runSimulation(settings: SimulateSettings, hooks: SimulationHooks = {}): Promise<SimulationResult> {
   const clock = new VirtualClock()
   const faults: FaultRecord[] = []
-  /** Taking the swarm down is no part of the simulation. */
+  /** Set during teardown, whose events are not reported. */
   let over = false
   const { newRun } = settings.peer.run as { readonly newRun: NewRun }
   const created: NewRun = settings.dimension === null ? newRun : { ...newRun, network: plainNetwork(settings.dimension, newRun) }
@@ -110,7 +110,7 @@ export async function runSimulation(settings: SimulateSettings, hooks: Simulatio
     return { ...(await measure(swarm, settings, newRun.seed, clock, hooks)), faults }
   } finally {
     over = true
-    // What peers wait for while they stop may need time to pass.
+    // Keep the virtual clock running, because stopping peers may wait for timers.
     await clock.during(Promise.all(swarm.nodes.map((node) => node.crash())), STOP_LIMIT_MS)
   }
 }
@@ -154,21 +154,21 @@ async function measure(
   return { summary, curves, averaging: swarm.averaging }
 }
 
-/** One engine, and one memory, for all peers: each has its own network on it. */
+/** All peers share one engine and its memory. Each has its own network in it. */
 async function coreMaker({ learning }: SimulateSettings): Promise<(settings: LearnerSettings) => Promise<PacedCore>> {
   if (!learning) return async (settings) => new StillCore(settings)
   const engine = await createEngine('wasm', { deterministic: true })
   return (settings) => createLearner(settings, engine)
 }
 
-/** Parameters of this peer's own: independent, each from N(0, 1). */
+/** Gives this peer its own random parameters, each drawn independently from N(0, 1). */
 async function adoptOwn(seed: number, node: number, { learner, parameterCount }: Run): Promise<void> {
   const parameters = new Float32Array(parameterCount)
   sampleGaussian(new Float32Array(parameterCount), new Float32Array(1), seededRandom(seed, 'replica', node), parameters)
   await learner.adopt({ parameters, target: null, version: 0, steps: 0, normalisers: [] })
 }
 
-/** A network of this many parameters that fits the environment of the run: a small output, and everything else in one vector. */
+/** A network with this many parameters that fits the run's environment: a minimal output layer, and one free vector for the rest. */
 function plainNetwork(parameters: number, { algorithm, environment, environmentOptions }: NewRun): NetworkSpec {
   const { input } = presetNetwork(algorithm, preset(algorithm, environment).network, environment, environmentOptions)
   const output = input.reduce((product, size) => product * size, 1) + 1

@@ -1,6 +1,6 @@
 /**
- * A replica that does not learn, for the bench of averaging: updates pass and change nothing. It starts from zeros, which all peers of a run
- * share; other values are adopted.
+ * A learner core that does not learn, for benchmarking averaging alone. Its updates are counted but change nothing. It starts from zeros on
+ * all peers, unless other parameters are adopted.
  */
 
 import { layout } from '../engines/layout/layout.ts'

@@ -1,4 +1,4 @@
-/** What lock step and free running have in common: the peers, and the steps of a simulation. */
+/** What lock-step and free-running mode have in common: the interface of a simulated swarm, and the creation of its peers. */
 import type { PacedCore } from '../learn/calls.ts'
 import type { PeerEvent } from '../observe/events.ts'
 import type { PeerPorts, Run } from '../peer/run/run.ts'
@@ -11,9 +11,12 @@ import { attackOf } from './hostile/kinds.ts'
 import { type NodeContext, SimulatedNode, simulatedPeerId } from './node.ts'
 import type { SimulateSettings } from './options.ts'
 
-/** Pauses after each round and within rounds; in lock step with all peers at the same update. Looking changes nothing of what they learn. */
+/**
+ * A hook that inspects the peers after each round and at pauses within rounds. In lock step, all peers are then at the same update.
+ * Inspecting does not affect what they learn.
+ */
 export interface Between {
-  /** Updates from here to the next pause, one at least; a round's end comes anyway. */
+  /** The number of updates until the next pause, at least 1. There is always a pause at the end of a round. */
   updates(): number
   look(nodes: readonly SimulatedNode[]): void
 }
@@ -35,7 +38,7 @@ export interface SwarmContext {
 export interface Swarm {
   readonly nodes: readonly SimulatedNode[]
   readonly averaging: Manifest['averaging']
-  /** Goes on to the end of this round, counted from 1. */
+  /** Runs the simulation to the end of this round. Rounds are numbered from 1. */
   round(number: number): Promise<void>
 }
 
@@ -44,7 +47,7 @@ export interface Surroundings extends Pick<NodeContext, 'network' | 'peerOptions
   readonly known: (node: SimulatedNode) => readonly string[]
 }
 
-/** All peers of one run, from the same weights, not started. */
+/** Creates all peers of one run, without starting them. They share the initial weights unless `prepare` replaces those. */
 export async function populate(context: SwarmContext, { known, ...surroundings }: Surroundings): Promise<SimulatedNode[]> {
   const { clock, settings, seed, makeCore, emit } = context
   const attackers = settings.hostile?.count ?? 0

@@ -1,4 +1,4 @@
-/** Times and rates as people write them. */
+/** Parses durations, rates and probabilities as users write them. */
 import { asNumber, type Read, shown } from '../settings/values.ts'
 
 const MS_PER: Readonly<Record<string, number>> = { ms: 1, s: 1_000, min: 60_000, h: 3_600_000 }
@@ -6,13 +6,13 @@ const MS_PER: Readonly<Record<string, number>> = { ms: 1, s: 1_000, min: 60_000,
 /** Bits per second. */
 const BITS_PER: Readonly<Record<string, number>> = { 'kbit/s': 1e3, 'Mbit/s': 1e6, 'Gbit/s': 1e9 }
 
-/** Slowest that a peer can be made. */
+/** The largest factor by which a peer can be slowed down. */
 const MAX_TIMES = 1_000_000
 
-/** Longest time that is understood: a month of virtual time, in milliseconds. */
+/** The longest accepted duration: a month of virtual time, in milliseconds. */
 const MAX_DURATION_MS = 2_678_400_000
 
-/** `20ms`, `1.5s`, `2min`, `1h` in milliseconds; 0 needs no unit. */
+/** Parses a duration such as `20ms`, `1.5s`, `2min` or `1h` into milliseconds. 0 needs no unit. */
 export function readDuration(value: unknown, maxMs = MAX_DURATION_MS): Read<number> {
   if (asNumber(value) === 0) return { value: 0 }
   const [, amount, unit = ''] = typeof value === 'string' ? (/^([\d._]+(?:e[+-]?\d+)?) ?([a-zA-Z/]+)$/.exec(value.trim()) ?? []) : []
@@ -24,7 +24,7 @@ export function readDuration(value: unknown, maxMs = MAX_DURATION_MS): Read<numb
   return { fault: `must be a time such as 20ms, 1.5s or 2min, not ${shown(value)}` }
 }
 
-/** `10Mbit/s` in bytes per millisecond. */
+/** Parses a bandwidth such as `10Mbit/s` into bytes per millisecond. */
 export function readBandwidth(value: unknown): Read<number> {
   const [, amount, unit = ''] = typeof value === 'string' ? (/^([\d._]+(?:e[+-]?\d+)?) ?([a-zA-Z/]+)$/.exec(value.trim()) ?? []) : []
   const factor = Object.hasOwn(BITS_PER, unit) ? BITS_PER[unit] : undefined
@@ -39,7 +39,7 @@ export function readProbability(value: unknown): Read<number> {
   return { fault: `must be a probability from 0 to below 1, not ${shown(value)}` }
 }
 
-/** `20ms`, or `10ms-50ms` for one drawn between the two for each message. */
+/** Parses a latency such as `20ms`, or a range such as `10ms-50ms` from which each message's latency is drawn. */
 export function readLatency(value: unknown): Read<readonly [number, number]> {
   const [low, high = low] = typeof value === 'string' ? value.split('-') : [value]
   const [from, to] = [readDuration(low), readDuration(high)]
@@ -48,13 +48,13 @@ export function readLatency(value: unknown): Read<readonly [number, number]> {
   return { value: [from.value, to.value] }
 }
 
-/** How many times slower. */
+/** Parses a slowdown factor. */
 export function readTimes(value: unknown): Read<number> {
   const number = asNumber(value)
   return number >= 1 && number <= MAX_TIMES ? { value: number } : { fault: `must be a number from 1 to ${MAX_TIMES}, not ${shown(value)}` }
 }
 
-/** A duration that may be negative, in seconds. */
+/** Parses a duration that may be negative into whole seconds. */
 export function readSignedDuration(value: unknown): Read<number> {
   const negative = typeof value === 'string' && value.startsWith('-')
   const read = readDuration(negative ? value.slice(1) : value)

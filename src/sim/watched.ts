@@ -1,6 +1,6 @@
 /**
- * A simulated swarm as the dashboard sees it. The creator is "this peer"; what it could not know of the others in a real swarm is read from them. It
- * only reads, so a simulation that is watched is the same bit for bit.
+ * Presents a simulated swarm to the dashboard. The creator is shown as "this peer". Details about other peers that it could not know in a
+ * real swarm are read from them directly. Watching only reads state, so the simulation stays bit-identical.
  */
 import { consensusLevels } from '../average/period.ts'
 import type { Link, Observed } from '../observe/dashboard/source.ts'
@@ -20,11 +20,11 @@ import type { NodeEvent } from './simulate.ts'
 
 type Row = PeerStatus['peers'][number]
 
-/** What of the real world a page needs. */
+/** What the dashboard needs from outside the simulation. */
 export interface Onlooker {
   /** Milliseconds of a real, monotonic clock. */
   readonly now: () => number
-  /** What the simulation was told, for the page to list. */
+  /** The simulation's settings, for the page to list. */
   readonly settings: unknown
   /** Lets the creator's policy play in real time; the returned function ends it. */
   readonly play: (
@@ -33,7 +33,7 @@ export interface Onlooker {
     show: Parameters<NonNullable<Observed['watch']>>[0],
     failed: (message: string) => void,
   ) => () => void
-  /** The end was asked for. */
+  /** Called when the viewer asks to end the simulation. */
   readonly stop: () => void
 }
 
@@ -45,14 +45,14 @@ export class WatchedSwarm implements Observed {
   readonly #onlooker: Onlooker
   readonly #listeners = new Set<(event: PeerEvent) => void>()
   readonly #startedAtMs: number
-  /** Since the last figures were sent: the pairs that mixed, and the mixes of the creator that were shown. */
+  /** The pairs of peers that have averaged since the last `stats` event. `#shown` counts the creator's `mix` events since then. */
   #mixed = new Map<string, Link>()
   #shown = 0
   #links: readonly Link[] = []
   #told: { readonly atMs: number; readonly steps: number } | null = null
   #stepsPerSecond: number | null = null
   #distance: number | null = null
-  /** The creator as it last stood, while it is down. */
+  /** The creator's last known status, which is shown while it is down. */
   #last: PeerStatus | null = null
   #pause: PromiseWithResolvers<void> | null = null
   #over = false
@@ -78,7 +78,7 @@ export class WatchedSwarm implements Observed {
     this.watch = (show, failed) => onlooker.play(learner, () => this.#replica(), show, failed)
   }
 
-  /** Held between two rounds; null: it goes on. */
+  /** While the viewer has paused the simulation, a promise that resolves on resume. Otherwise null. */
   get held(): Promise<void> | null {
     return this.#pause?.promise ?? null
   }
@@ -126,7 +126,10 @@ export class WatchedSwarm implements Observed {
     return () => this.#listeners.delete(listener)
   }
 
-  /** What a peer tells. Mixes come by the thousand in a second: a part of the creator's is shown, and the others' as lines. */
+  /**
+   * Handles a simulated peer's event. There are thousands of `mix` events a second, so only some of the creator's are passed on; the rest
+   * appear as links between peers.
+   */
   take({ node, seconds: _, ...event }: NodeEvent): void {
     if (event.event === 'mix') {
       const [a, b] = [this.#nodes[node]!.id, event.with]
@@ -141,7 +144,7 @@ export class WatchedSwarm implements Observed {
     this.#tell({ event: 'warning', code: 'fault', message: `At ${record.seconds.toFixed(1)} s of the simulation: ${record.do}${peers}.` })
   }
 
-  /** Figures of the creator after a round, the distance exact; at most once in `periodMs` of real time. */
+  /** Emits the creator's `stats` after a round, with the exact consensus distance, at most once per `periodMs` of real time. */
   round(curves: Curves, periodMs: number): void {
     const nowMs = this.#onlooker.now()
     if (this.#told !== null && nowMs - this.#told.atMs < periodMs) return
@@ -167,7 +170,7 @@ export class WatchedSwarm implements Observed {
     })
   }
 
-  /** No round follows; the page keeps what it shows. */
+  /** Call when the simulation is over. The page keeps showing its last state. */
   end(rounds: number): void {
     if (this.#over) return
     const { steps } = this.status()
@@ -186,7 +189,7 @@ export class WatchedSwarm implements Observed {
   }
 }
 
-/** Another peer, as it really stands; its trust and refusals are those of the creator. */
+/** Another peer's row, with its true state and progress. Its trust score and refusals are as the creator sees them. */
 function rowOf(node: SimulatedNode, creator: PeerStatus): Row {
   const known = creator.peers.find(({ id }) => id === node.id)
   const progress = node.learner?.progress() ?? null

@@ -1,6 +1,6 @@
 /**
- * One run of a comparison: simulates one swarm until it holds the threshold, or its steps are over, and evaluates its peers one after the other
- * meanwhile, within rounds as well.
+ * One run ("cell") of a comparison. It simulates one swarm until the return threshold is reached and sustained, or the steps run out. The
+ * peers are evaluated in turn at regular step intervals, even in the middle of a round.
  */
 
 import { createEngine } from '../../engines/create.ts'
@@ -20,57 +20,57 @@ import { SUSTAINED_EPISODES, Sustained } from './sustained.ts'
 
 export interface Cell {
   readonly algo: string
-  /** Its id, or what names a task of one's own. */
+  /** The environment's id, or the user's name for a custom environment. */
   readonly env: string
-  /** Digest of a task of one's own: another version of it is another cell. */
+  /** The digest of a custom environment, so that a changed environment makes a different cell. */
   readonly task?: string
   readonly nodes: number
   readonly seed: number
-  /** Flags of `simulate` beside these; those that begin with `set.` are assignments of --set. */
+  /** Further flags for `simulate`. Names that begin with `set.` are `--set` assignments. */
   readonly flags: Readonly<Record<string, string>>
-  /** What one peer and several have in common, where they are compared with flags of their own. */
+  /** The flags that this run shares with its single-peer baseline. If absent, `flags` is used. */
   readonly study?: Readonly<Record<string, string>>
-  /** Environment steps of each peer at most. */
+  /** The most environment steps per peer. */
   readonly steps: number
-  /** Environment steps of a peer between evaluations, to the next update. */
+  /** The environment steps per peer between evaluations, rounded up to the next update. */
   readonly evalEvery: number
-  /** Episodes of an evaluation; absent: SUSTAINED_EPISODES. */
+  /** The episodes per evaluation. The default is SUSTAINED_EPISODES. */
   readonly episodes?: number
-  /** Evaluations take greedy actions; absent: sampled ones. */
+  /** If set, evaluations use greedy actions instead of sampled ones. */
   readonly greedy?: true
-  /** null: the environment's. */
+  /** The return threshold, or null to use the environment's. */
   readonly threshold: number | null
-  /** The success rate stands wherever a mean return would: in the threshold, and in the result. */
+  /** If set, the success rate replaces the mean return, both in the threshold and in the result. */
   readonly ofSuccess?: true
-  /** Goes on to its last step when the threshold is held, and needs none. */
+  /** If set, the run continues to its last step even after it reaches the threshold, and no threshold is required. */
   readonly whole?: true
 }
 
 export interface CellResult {
   readonly cell: Cell
-  /** Environment steps of each peer when the threshold was held; null: never. */
+  /** The environment steps per peer at which the threshold was reached and sustained, or null if it never was. */
   readonly sustained: number | null
   readonly steps: number
-  /** Sent by all peers. */
+  /** The bytes sent by all peers. */
   readonly bytes: number
   /** Mean of the last eight evaluations. */
   readonly finalReturn: number
-  /** [environment steps of each peer, mean return] of every evaluation, whole numbers of steps and hundredths. */
+  /** [environment steps per peer, mean return] of every evaluation. Steps are rounded to integers, and returns to two decimals. */
   readonly curve: readonly (readonly [number, number])[]
   readonly rounds: number
-  /** Virtual seconds in which `steps` were made; files of older results lack them. */
+  /** The virtual seconds that `steps` took. Absent in older result files. */
   readonly seconds?: number
   /** Virtual seconds until the threshold was sustained; absent: it never was. */
   readonly sustainedSeconds?: number
 }
 
-/** Seeds of evaluations: far from those of training. */
+/** The base of the evaluation seeds, far from the seeds used in training. */
 const EVALUATION_SEED = 1_000_000
 
-/** What peers collect together takes time, and it is made for tasks that take some: 5 ms a step, unless said otherwise. */
+/** Shared rollouts are meant for slow environments, and need time to pass. So a step takes 5 ms unless the flags say otherwise. */
 const SLOW_TASK = { 'set.maxStepsPerSecond': '200' }
 
-/** Peers of a search make more or fewer updates a step; at one pace they still make the same steps. */
+/** The peers of a search make different numbers of updates per step. A common step rate keeps their step counts equal. */
 const EQUAL_STEPS = { 'set.maxStepsPerSecond': String(SEARCH_STEPS_PER_SECOND) }
 
 /** What the runs of a comparison are judged by. */
@@ -85,11 +85,14 @@ export function nameOf(cell: Cell): string {
 export interface CellPlan {
   readonly environment: string
   readonly settings: SimulateSettings
-  /** The return to be held; infinite where there is none. */
+  /** The return to reach and sustain. It is infinite if there is no threshold. */
   readonly threshold: number
 }
 
-/** What a cell simulates in `environment`, the id under which its `env` is registered here. Throws GrapevineError where there is no such thing. */
+/**
+ * Resolves a cell's simulation settings. `environment` is the id under which the cell's `env` is registered in this process. Throws a
+ * GrapevineError if the settings are invalid.
+ */
 export function planCell(cell: Cell, environment: string): CellPlan {
   const { algo, nodes, seed, flags } = cell
   const { scenario, ...others } = flags
@@ -109,7 +112,10 @@ export function planCell(cell: Cell, environment: string): CellPlan {
   throw new GrapevineError('usage', 'local', `${environment} has no default threshold; give one with --threshold.`)
 }
 
-/** Evaluates replicas of such a cell, by the number of the evaluation: mean raw return of whole episodes. */
+/**
+ * Creates the cell's evaluation function. Given a replica and the evaluation's index, it returns the mean unnormalised return of whole
+ * episodes, or the success rate.
+ */
 export async function evaluatorFor(
   { environment, settings }: CellPlan,
   { seed, episodes = SUSTAINED_EPISODES, ofSuccess, greedy }: Cell,
@@ -133,7 +139,7 @@ export async function evaluatorFor(
   }
 }
 
-/** Runs it in this process, with `environment` as planCell takes it. Of a search, the member with the best score is evaluated. */
+/** Runs a cell in this process. `environment` is as for `planCell`. In a search, the candidate with the best score is evaluated. */
 export async function runCell(cell: Cell, environment: string, atEnd?: (peers: readonly SimulatedNode[]) => void): Promise<CellResult> {
   const { nodes, steps, evalEvery } = cell
   const planned = planCell(cell, environment)
@@ -192,7 +198,7 @@ export function replicaOf(node: SimulatedNode): ActingReplica {
   return { parameters: node.replica(new Float32Array(core.description.parameterCount)), normalisers: core.normalisers().all }
 }
 
-/** What each peer has made, also before it was replaced by one that began anew. */
+/** Accumulates a counter for each peer across restarts, which reset the peer's own count. */
 class Made {
   readonly #before: number[]
   readonly #last: number[]
@@ -202,7 +208,7 @@ class Made {
     this.#last = new Array<number>(peers).fill(0)
   }
 
-  /** Mean over the peers; `now`: of their present lives. */
+  /** The mean total over all peers. `now` holds each peer's count since its last restart. */
   mean(now: readonly number[]): number {
     for (const [i, value] of now.entries()) {
       if (value < this.#last[i]!) this.#before[i]! += this.#last[i]!

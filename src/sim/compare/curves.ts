@@ -1,4 +1,7 @@
-/** Learning curves of a comparison: medians and quartiles over the seeds of each group, put into panels that a reader can tell apart. */
+/**
+ * The learning curves of a comparison: medians and quartiles over each configuration's seeds, arranged in panels so that they stay
+ * readable.
+ */
 import type { CellResult } from './cell.ts'
 import { type Group, groupsOf, quantile } from './groups.ts'
 
@@ -10,7 +13,7 @@ export interface CurvePoint {
 }
 
 export interface Curve {
-  /** What the legend calls it: the same name has the same colour in every panel. */
+  /** The curve's name in the legend. Curves with the same name have the same colour in every panel. */
   readonly name: string
   readonly points: readonly CurvePoint[]
 }
@@ -20,12 +23,12 @@ export interface Panel {
   readonly curves: readonly Curve[]
 }
 
-/** Points of a curve: what a panel can show. */
+/** The number of points per curve, which is about as many as a panel can resolve. */
 const POINTS = 60
 
 /**
- * A panel for each way to average with a curve for each number of peers; one panel for all where only one number of several peers was tried. One peer
- * alone is in each panel that it is compared with.
+ * One panel per averaging configuration, with a curve for each number of peers. If only one swarm size was tried, all curves share one
+ * panel. A single-peer baseline appears in every panel that it is compared with.
  */
 export function panelsOf(results: readonly CellResult[]): readonly Panel[] {
   const groups = groupsOf(results)
@@ -48,7 +51,10 @@ export function panelsOf(results: readonly CellResult[]): readonly Panel[] {
   })
 }
 
-/** At equal distances up to the last evaluation; a run that ended before the others keeps its last return. */
+/**
+ * Samples the median and quartiles at even step intervals up to the last evaluation. A run that ended before the others keeps its last
+ * return.
+ */
 export function curveOf({ results }: { readonly results: readonly Pick<CellResult, 'curve'>[] }): readonly CurvePoint[] {
   const curves = results.map(({ curve }) => curve).filter(({ length }) => length > 0)
   const end = Math.max(0, ...curves.map((curve) => curve.at(-1)![0]))
@@ -59,7 +65,7 @@ export function curveOf({ results }: { readonly results: readonly Pick<CellResul
   })
 }
 
-/** The mean of the evaluations less than `width` away, or else what lies between the two beside `steps`. */
+/** The mean of the evaluations within `width` of `steps`. If there are none, it interpolates between the two neighbouring ones. */
 function valueAt(curve: CellResult['curve'], steps: number, width: number): number {
   const near = curve.filter(([at]) => Math.abs(at - steps) < width)
   if (near.length > 0) return near.reduce((sum, [, value]) => sum + value, 0) / near.length

@@ -1,6 +1,7 @@
 /**
- * The runs of a comparison: every combination of the values that its flags list, for each number of peers and each seed. One peer alone averages with
- * nobody, so it runs once for each way to learn. The seeds come one after the other, so that a comparison that is broken off has whole rows.
+ * Lists the runs of a comparison: every combination of its flags' values, for each number of peers and each seed. A single peer does not
+ * average, so it runs only once per learning configuration. Runs are ordered by seed, so an interrupted comparison still covers every
+ * configuration.
  */
 
 import { hasPreset } from '../../learn/presets.ts'
@@ -15,18 +16,20 @@ import { MAX_NODES } from '../limits.ts'
 import type { Cell } from './cell.ts'
 import { DEFAULT_STEPS, EVALUATIONS_OF_A_RUN, MAX_CELLS, MAX_EPISODES, MAX_SEEDS } from './limits.ts'
 
-/** How a peer learns: the same for one peer and for several. */
+/** The flags that affect how a peer learns. They apply to a single peer and to swarms alike. */
 const OF_LEARNING = ['preset']
-/** How peers average, and what they have to bear: nothing to one peer alone. */
+/** The flags for how peers average, and (in CONDITIONS) for the faults that they face. Neither applies to a single peer. */
 const OF_SWARMS = ['strategy', 'partner', 'codec', 'period', 'robust', 'moments', 'outer', 'share-experience']
 const CONDITIONS = ['mode', 'loss', 'latency', 'bandwidth', 'slow', 'hostile', 'scenario', 'update-time']
 
-/** What was given, by the names of the flags, as text; `set` and `vary` are lists of KEY=VALUE. */
+/** The given flags by name, as text. `set` and `vary` are lists of KEY=VALUE. */
 export type Given = Readonly<Record<string, unknown>>
 
 type Flags = Readonly<Record<string, string>>
 
-/** `task`: what --env names, with the digest of a task of one's own. Throws `usage` where a flag of the grid itself is wrong. */
+/**
+ * `task` is the value of `--env`, with the digest of a custom environment. Throws `usage` if one of the comparison's own flags is invalid.
+ */
 export function gridOf(given: Given, task: { readonly env: string; readonly digest?: string }): readonly Cell[] {
   const peers = list(given.peers ?? '1,2,4').map((text) => read('peers', wholeNumber(text, 1, MAX_NODES)))
   const seeds = read('seeds', wholeNumber(given.seeds ?? 3, 1, MAX_SEEDS))
@@ -53,7 +56,8 @@ export function gridOf(given: Given, task: { readonly env: string; readonly dige
   for (let seed = first; seed < first + seeds; seed++) {
     for (const algo of given.algo === undefined ? [usualAlgorithm(task.env, given, [...sets, ...varied])] : list(given.algo)) {
       for (const study of combinations([...listed(given, OF_LEARNING), ...searches, ...sets, ...varied])) {
-        // A task that nobody tuned has no horizon of its own, and a search spreads its selections over the steps that it has.
+        // Use the run's length as the horizon if the environment has no preset, or if this is a search, which spreads its selections over
+        // the horizon.
         const isSearch = asksForSearch(study.search)
         const hasHorizon = 'set.horizonSteps' in study || (hasPreset(algo, task.env) && !isSearch)
         const learning = (nodes: number): Flags => ({
@@ -62,7 +66,7 @@ export function gridOf(given: Given, task: { readonly env: string; readonly dige
         })
         const cell = (nodes: number, swarm: Flags): Cell => ({
           ...{ algo, env: task.env, nodes, seed, flags: { ...learning(nodes), ...swarm }, study: learning(1), steps: stepsOf(nodes) },
-          // As often in all: what several peers learn in a while one needs longer for.
+          // Keep the interval the same in total steps, because a swarm learns in fewer steps per peer than a single peer does.
           evalEvery: Math.ceil(every / nodes),
           ...common,
         })
@@ -77,7 +81,7 @@ export function gridOf(given: Given, task: { readonly env: string; readonly dige
   return cells
 }
 
-/** Every choice of one value for each name. */
+/** The Cartesian product: every way to pick one value for each name. */
 export function combinations(choices: readonly (readonly [string, readonly string[]])[]): readonly Flags[] {
   return choices.reduce<readonly Flags[]>(
     (all, [name, values]) => all.flatMap((flags) => values.map((value) => ({ ...flags, [name]: value }))),
@@ -89,14 +93,14 @@ function listed(given: Given, names: readonly string[]): readonly (readonly [str
   return names.flatMap((name) => (given[name] === undefined ? [] : [[name, list(given[name])] as const]))
 }
 
-/** Ranges have commas of their own, so only `off,on` is a list of values. */
+/** Reads `--search`. Search ranges contain commas themselves, so only on/off values, as in `off,on`, are treated as a list. */
 function searchesOf(value: unknown): readonly (readonly [string, readonly string[]])[] {
   if (value === undefined) return []
   const said = list(value).map(yesOrNo)
   return [['search', said.every((one) => 'value' in one) ? [...new Set(said.map((one) => (one.value ? 'on' : 'off')))] : [String(value)]]]
 }
 
-/** One for all runs, so that they differ only in what is compared. */
+/** Chooses one default algorithm for all runs, so that they differ only in what is being compared. */
 function usualAlgorithm(environment: string, given: Given, choices: readonly (readonly [string, readonly string[]])[]): string {
   const read = readSearch(given.search ?? false)
   const presets = given.preset === undefined ? [] : list(given.preset)
@@ -121,7 +125,10 @@ function assignments(flag: 'set' | 'vary', value: unknown): readonly (readonly [
   })
 }
 
-/** `isTotal`: the peers divide the steps; `solved`: a run ends at a threshold; `rate`: that is a success rate. */
+/**
+ * Reads `--until`. With `isTotal`, the peers divide the steps among them. With `solved`, a run ends at a threshold, which is the success
+ * rate `rate` if that is not null.
+ */
 function endOf(value: unknown): {
   readonly steps: number
   readonly isTotal: boolean

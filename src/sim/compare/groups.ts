@@ -1,21 +1,21 @@
-/** The runs of a comparison that differ in their seeds alone, with what they are called beside the others, and statistics over them. */
+/** Groups the runs of a comparison that differ only in their seeds, labels each group, and computes statistics over its runs. */
 import { graphNamed } from '../../average/partners/graph.ts'
 import { seededRandom } from '../../util/random.ts'
 import type { Cell, CellResult } from './cell.ts'
 import { mostHeld, Sustained } from './sustained.ts'
 
 export interface Group {
-  /** What one peer and several have in common: they are compared where it is the same. */
+  /** A key for the learning configuration. A swarm is compared with the single peer that has the same key. */
   readonly study: string
-  /** What tells it from the other groups with more or less peers. */
+  /** The settings that distinguish this group from the others, apart from the number of peers. */
   readonly label: string
   readonly nodes: number
   readonly results: readonly CellResult[]
-  /** Environment steps of each peer until the threshold was held; infinite where it was not. */
+  /** For each run, the environment steps per peer until the threshold was reached and sustained, or Infinity if it never was. */
   readonly steps: readonly number[]
 }
 
-/** In the order in which they first come. */
+/** Returns the groups in order of first appearance. */
 export function groupsOf(results: readonly CellResult[]): readonly Group[] {
   const common = commonChoices(results.map(({ cell }) => cell))
   const byKey = new Map<string, { readonly cell: Cell; readonly runs: CellResult[] }>()
@@ -52,20 +52,25 @@ function named(name: string, value: string): string {
   return `${name.replace(/^set\./, '')} ${shown}`
 }
 
-/** A horizon as long as the run is nothing that was chosen. */
+/** A run's settings, for labels. A horizon equal to the run's length is left out, because it was set automatically. */
 function choicesOf({ env, algo, flags, steps }: Cell): Readonly<Record<string, string>> {
   const { 'set.horizonSteps': horizon, 'set.horizonCounts': counts = 'peer', ...others } = flags
   return { env, algo, ...(horizon === String(steps) && counts === 'peer' ? others : flags) }
 }
 
-/** Those of swarms: one peer alone has no choice of how to average. */
+/**
+ * The settings that all swarm runs share. Single-peer runs are ignored if there are any others, because they have no averaging settings.
+ */
 function commonChoices(cells: readonly Cell[]): Readonly<Record<string, string>> {
   const swarms = cells.filter(({ nodes }) => nodes > 1)
   const [first, ...others] = (swarms.length > 0 ? swarms : cells).map(choicesOf)
   return Object.fromEntries(Object.entries(first ?? {}).filter(([name, value]) => others.every((other) => other[name] === value)))
 }
 
-/** What a run shows of another threshold, read off its evaluations; the traffic until then as the share of the steps. */
+/**
+ * Recomputes a run's result for a different threshold from its recorded evaluations. The traffic up to that point is estimated in
+ * proportion to the steps.
+ */
 export function heldAt(result: CellResult, threshold: number): CellResult {
   const returns = new Sustained(threshold)
   const [sustained] = result.curve.find(([steps, value]) => returns.add(steps, value)) ?? [null]
@@ -74,8 +79,8 @@ export function heldAt(result: CellResult, threshold: number): CellResult {
 }
 
 /**
- * The return by which runs are compared: where the task is solved, or, where the fewest peers do not all come so far or there is no such return, what every
- * run of theirs held at some time.
+ * The return at which runs are compared. It is `solved`, unless that is null or some run with the fewest peers never sustains it. Then it
+ * is the highest return that all those runs sustained at some point.
  */
 export function goalOf(results: readonly CellResult[], solved: number | null): number {
   const fewest = Math.min(...results.map(({ cell }) => cell.nodes))
@@ -83,7 +88,10 @@ export function goalOf(results: readonly CellResult[], solved: number | null): n
   return Math.min(best, solved ?? best)
 }
 
-/** Nearest rank, so that infinite values stay apart; the mean of the two middle ones for an even median. */
+/**
+ * The quantile by nearest rank, which avoids interpolating with infinite values. The median of an even number of values is the mean of the
+ * middle two.
+ */
 export function quantile(values: readonly number[], share: number): number {
   const sorted = [...values].sort((a, b) => a - b)
   if (share === 0.5 && sorted.length % 2 === 0) return (sorted[sorted.length / 2 - 1]! + sorted[sorted.length / 2]!) / 2
@@ -92,7 +100,10 @@ export function quantile(values: readonly number[], share: number): number {
 
 const RESAMPLES = 2_000
 
-/** How many times fewer steps `together` needs than `alone`: the ratio of the medians, and that of resampled runs (bootstrap, a fixed seed). */
+/**
+ * The factor by which `together` needs fewer steps than `alone`. `best` is the ratio of the medians, and `ratios` are bootstrap samples of
+ * it, from a fixed seed.
+ */
 export function timesFewer(alone: readonly number[], together: readonly number[]): { readonly best: number; readonly ratios: number[] } {
   const random = seededRandom('bootstrap')
   const resampled = (values: readonly number[]) => values.map(() => values[random.below(values.length)]!)

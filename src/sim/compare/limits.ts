@@ -1,16 +1,16 @@
 /** Limits of comparisons: each with its unit and the reason for its value. */
 
-/** Environment steps of each peer where --until says nothing: small tasks are learned by then. */
+/** The environment steps per peer if `--until` gives none. Small environments are solved by then. */
 export const DEFAULT_STEPS = 100_000
 
-/** Evaluations of one peer alone: eight in a row, which tell that it holds a return, are a sixth of its run. */
+/** The number of evaluations in a single-peer run. The eight consecutive ones that show a sustained return then span a sixth of the run. */
 export const EVALUATIONS_OF_A_RUN = 48
 
-/** Episodes of one evaluation: more than a hundred times the usual number are a slip. */
+/** The most episodes per evaluation. A number that far above the usual one is probably a typo. */
 export const MAX_EPISODES = 10_000
 
-/** Seeds: statistics need no more, and a larger number is a mistyped one. */
+/** The most seeds. Statistics need no more, and a larger number is probably a typo. */
 export const MAX_SEEDS = 1_000
 
-/** Runs of one comparison: days of them. */
+/** The most runs in one comparison. This many already take days. */
 export const MAX_CELLS = 10_000

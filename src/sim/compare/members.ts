@@ -1,8 +1,8 @@
-/** The members of a simulated search, which a comparison evaluates in the place of its peers' replicas. */
+/** The candidates of a simulated search, which a comparison evaluates instead of the peers' replicas. */
 import { type SavedMember, savedMembers } from '../../learn/search/saved.ts'
 import type { SimulatedNode } from '../node.ts'
 
-/** Of all peers that are up, the highest latest score first; none where the run is no search. */
+/** The candidates of all simulated peers, highest latest score first. Empty if the run is not a search. */
 export function membersOf(peers: readonly SimulatedNode[]): SavedMember[] {
   const score = ({ scores }: SavedMember) => scores.at(-1)?.mean ?? -Number.MAX_VALUE
   return peers

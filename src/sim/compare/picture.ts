@@ -1,6 +1,6 @@
 /**
- * Learning curves as an SVG that stands alone: medians with bands, axes with names, a legend, and the command that made them. It follows the reader's
- * choice of light or dark, and brings its own ground, so that it is legible on any page.
+ * Draws learning curves as a self-contained SVG: medians with bands, labelled axes, a legend, and the command that produced them. It
+ * follows the viewer's light or dark theme, and has its own background so that it is legible on any page.
  */
 import type { Curve, Panel } from './curves.ts'
 
@@ -9,17 +9,17 @@ type Labels = Readonly<Record<'x' | 'y' | 'band', string>>
 export interface Picture {
   readonly title: string
   readonly panels: readonly Panel[]
-  /** A dashed line where the task counts as solved; null: none. */
+  /** The return at which the task counts as solved, drawn as a dashed line. Null for no line. */
   readonly threshold: number | null
-  /** What the curves are the mean of (return). */
+  /** The quantity whose mean the curves show. The default is "return". */
   readonly measure?: string
-  /** Of the axes and the bands, where they are not steps, that mean, and quartiles over seeds. */
+  /** Labels for the axes and the bands. The defaults are steps, the mean of `measure`, and quartiles over seeds. */
   readonly labels?: Labels
-  /** Below the curves. */
+  /** The command, which is printed below the curves. */
   readonly command: string
 }
 
-/** [light, dark], for as many curves as can be told apart. */
+/** The curve colours as [light theme, dark theme]. More than these could not be told apart. */
 const COLOURS = [
   ['#5e5873', '#b0a9c6'],
   ['#6b3fc4', '#b79bf5'],
@@ -33,12 +33,12 @@ const COLOURS = [
 
 const WIDTH = 880
 const EDGE = 24
-/** Of the room of one panel: what its names and numbers take. */
+/** The margins within a panel, in pixels, which hold its title and axis labels. */
 const MARGIN = { left: 64, right: 12, top: 30, bottom: 48 }
 const LINE = 18
 /** Characters of the command that fit into a line. */
 const COMMAND_COLUMNS = 112
-/** Characters of the legend are about so wide. */
+/** The approximate width of one character of the legend, in pixels. */
 const LETTER = 7.2
 
 export function drawPicture({ title, panels, threshold, measure = 'return', labels: given, command }: Picture): string {
@@ -80,7 +80,7 @@ interface Scale {
   readonly threshold: number | null
 }
 
-/** One for all panels, so that they can be compared. */
+/** One scale for all panels, so that they can be compared. */
 function scaleOf(panels: readonly Panel[], threshold: number | null, width: number, height: number): Scale {
   const points = panels.flatMap(({ curves }) => curves.flatMap(({ points }) => points))
   const values = [...points.flatMap(({ low, high }) => [low, high]), ...(threshold === null ? [] : [threshold])]
@@ -138,7 +138,7 @@ function band({ points }: Curve, index: number, { x, y }: Scale): string {
   return `<polygon class="${colour(index)}" points="${[...there, ...back].join(' ')}"/>`
 }
 
-/** A second round of the colours is dashed. */
+/** The CSS classes of a curve. Once the colours run out, they are reused with dashed lines. */
 function colour(index: number): string {
   return `c${index % COLOURS.length}${index >= COLOURS.length ? ' more' : ''}`
 }
@@ -171,7 +171,7 @@ function styles(): string {
   return `${shapes}${rules(0)}@media (prefers-color-scheme:dark){${rules(1)}}`
 }
 
-/** Round numbers from `low` or below to `high` or above, about five steps. */
+/** Axis ticks at round numbers that cover `low` to `high` in about five intervals. */
 function ticks(low: number, high: number): readonly number[] {
   const span = high > low ? high - low : Math.max(1, Math.abs(high))
   const rough = span / 5
@@ -189,7 +189,7 @@ function short(value: number): string {
   return String(Number(value.toPrecision(3)))
 }
 
-/** Before flags, with a backslash where the command goes on, so that it can be copied. */
+/** Wraps a command before its flags, with trailing backslashes so that it can still be pasted into a shell. */
 function wrapped(text: string, columns: number): readonly string[] {
   const lines: string[] = []
   for (const word of text.split(/ (?=-)/)) {

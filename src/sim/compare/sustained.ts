@@ -1,12 +1,13 @@
 /**
- * When a learner holds a return: the first time that the mean of 8 consecutive evaluations of 20 stochastic episodes reaches the threshold.
- * The usual mean of the last 100 training episodes lags by tens of thousands of steps in CartPole.
+ * Detects when a return is reached and sustained: the first time that the mean of 8 consecutive evaluations reaches the threshold. By
+ * default each has 20 episodes with sampled actions. The usual mean of the last 100 training episodes is not used, because on CartPole it
+ * lags by tens of thousands of steps.
  */
 
 /** Evaluations in a row whose mean must reach the threshold. */
 const EVALUATIONS = 8
 
-/** Stochastic episodes of each. */
+/** The default number of episodes per evaluation. */
 export const SUSTAINED_EPISODES = 20
 
 export class Sustained {
@@ -18,14 +19,14 @@ export class Sustained {
     this.#threshold = threshold
   }
 
-  /** Takes the mean return of the evaluation at `steps`; true where the threshold is held with it. */
+  /** Records the mean return of the evaluation at `steps`. Returns true if the threshold is now sustained. */
   add(steps: number, meanReturn: number): boolean {
     this.evaluations.push([steps, meanReturn])
     return this.evaluations.length >= EVALUATIONS && meanOf(this.evaluations.slice(-EVALUATIONS)) >= this.#threshold
   }
 }
 
-/** The highest return that was held at any time: of all evaluations where there are too few. */
+/** The highest return that was sustained at any time. With fewer than EVALUATIONS evaluations, it is their mean. */
 export function mostHeld(evaluations: readonly (readonly [number, number])[]): number {
   const last = Math.max(0, evaluations.length - EVALUATIONS)
   return Math.max(...Array.from({ length: last + 1 }, (_, i) => meanOf(evaluations.slice(i, i + EVALUATIONS))))

@@ -6,11 +6,11 @@ import { type Group, groupsOf, quantile, timesFewer } from './groups.ts'
 
 interface Column {
   readonly name: string
-  /** `alone`: one peer of the same study; undefined where there is none, and for itself. */
+  /** Formats a group's cell. `alone` is its single-peer baseline, and is undefined if there is none or the group is that baseline. */
   readonly of: (group: Group, alone: Group | undefined) => string
 }
 
-/** Seeds on each side that an interval needs: resampling two values gives no more than their range. */
+/** The fewest seeds on each side for a confidence interval. Resampling two values would only give their range. */
 export const MIN_INTERVAL_SEEDS = 3
 
 const INTERVAL = ' [95 %]'
@@ -78,7 +78,7 @@ export function short(value: number): string {
   return Number.isFinite(value) ? String(Number(value.toPrecision(3))) : 'never'
 }
 
-/** A line for each evaluation: what the run was, the environment steps of each peer, and the mean return. */
+/** One line per evaluation, with the run's settings, the environment steps per peer, and the mean return. */
 export function comparisonCsv(results: readonly CellResult[]): string {
   const names = [...new Set(results.flatMap(({ cell }) => Object.keys(cell.flags)))].filter((name) => name !== 'scenario')
   const lines = results.flatMap(({ cell, curve }) => {

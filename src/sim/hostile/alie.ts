@@ -1,6 +1,6 @@
 /**
- * A Little Is Enough: the honest mean minus some standard deviations of every coordinate, so that the lie is within the spread of honest replicas.
- * [arXiv 1902.06156]
+ * The attack "A Little Is Enough": the honest mean minus a few standard deviations in every coordinate, so that the forged replica stays
+ * within the spread of the honest ones. [arXiv 1902.06156]
  */
 import { type Attack, honestMoments } from './attack.ts'
 

@@ -1,20 +1,20 @@
 /**
- * Attackers for simulations: real peers that lie. A lie replaces the parameters that the peer shows to others, whatever the strategy. A forgery
- * replaces the frames that it publishes. Attackers know the replicas of all honest peers, and each other.
+ * Attackers for simulations: real peers that send false data. A `lie` replaces the parameters that the peer shows to others, whatever the
+ * strategy. A `forge` replaces the frames that it publishes. Attackers know all honest peers' replicas, and know about each other.
  */
 import type { Random } from '../../ports/random.ts'
 
 export interface Knowledge {
-  /** Which of the attackers this one is, from 0, and how many they are. */
+  /** This attacker's index, starting at 0. `attackers` is their total number. */
   readonly index: number
   readonly attackers: number
-  /** Replicas of the honest peers, as they are now: at least one, each [n], not to be kept. */
+  /** The honest peers' current replicas, each [n]. There is at least one. Do not keep the arrays. */
   honest(): readonly Float32Array[]
   readonly random: Random
 }
 
 export interface Attack {
-  /** What to show instead of the own parameters `own` [n]: a new array. */
+  /** Returns a new array with the parameters to show instead of the attacker's real ones, `own` [n]. */
   readonly lie?: (own: Float32Array, knowledge: Knowledge) => Float32Array
   /** Frames to publish instead of `frame`. */
   readonly forge?: (frame: Uint8Array, knowledge: Knowledge) => readonly Uint8Array[]

@@ -1,6 +1,6 @@
 /**
- * Dissensus: away from the mean, in the direction of the honest replica that is farthest from it already, so that replicas drift apart. [arXiv
- * 2202.01545]
+ * The dissensus attack, which drives replicas apart. It pushes away from the mean, in the direction of the honest replica that is already
+ * farthest from it. [arXiv 2202.01545]
  */
 import { squaredDistance } from '../../average/distance.ts'
 import { type Attack, honestMoments } from './attack.ts'

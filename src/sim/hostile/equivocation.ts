@@ -1,4 +1,7 @@
-/** Two different frames under one number, so that some peers accept another one than the rest. The second carries the payload backwards. */
+/**
+ * Publishes two different frames with the same sequence number, so that peers disagree about which one they accepted. The second has its
+ * payload bytes reversed.
+ */
 import { decodeFrame, encodeFrame } from '../../wire/frame.ts'
 import type { Attack } from './attack.ts'
 

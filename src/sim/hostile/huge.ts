@@ -1,4 +1,4 @@
-/** The own parameters times a million: one attacker outweighs any mean. */
+/** Shows the attacker's parameters multiplied by a million, so that one attacker dominates any plain mean. */
 import type { Attack } from './attack.ts'
 
 const FACTOR = 1e6

@@ -1,10 +1,10 @@
 /**
- * Inner-product manipulation: the move of the honest peers since the last time, turned around, and long enough that the mean of all goes backwards.
- * [Fall of Empires, arXiv 1903.03936]
+ * Inner-product manipulation: the honest peers' movement since the last snapshot, reversed and scaled up so that the overall mean moves
+ * backwards. [Fall of Empires, arXiv 1903.03936]
  */
 import { type Attack, honestMoments } from './attack.ts'
 
-/** How much longer the move is than what would just cancel the mean. */
+/** The factor by which the reversed movement exceeds the length that would just cancel the honest peers' progress. */
 const EXCESS = 1.5
 
 export function innerProduct(): Attack {

@@ -1,4 +1,4 @@
-/** Attacks by name, and what makes a peer of a simulation hostile. */
+/** The attacks by name, and the wrappers that turn a simulated peer into an attacker. */
 import type { Learner } from '../../ports/learner.ts'
 import type { Network } from '../../ports/network.ts'
 import { alie } from './alie.ts'
@@ -30,14 +30,14 @@ const KINDS: Readonly<Record<string, () => Attack>> = {
 
 export const ATTACK_KINDS: readonly string[] = Object.keys(KINDS)
 
-/** A new attacker of this kind, with a memory of its own; undefined: no such kind. */
+/** Creates an attacker of this kind, with its own state. Returns undefined for an unknown kind. */
 export function attackOf(kind: string): Attack | undefined {
   return Object.hasOwn(KINDS, kind) ? KINDS[kind]!() : undefined
 }
 
 /**
- * The learner of an attacker: others see the lie instead of its snapshot. It takes nothing from others, because the differences that reach it are
- * taken from the lie.
+ * Wraps an attacker's learner, so that its snapshots contain the false parameters. It ignores averaging steps, because their deltas are
+ * computed from those false parameters.
  */
 export function hostileLearner(learner: Learner, attack: Attack, knowledge: Knowledge): Learner {
   const { lie } = attack
@@ -54,7 +54,7 @@ export function hostileLearner(learner: Learner, attack: Attack, knowledge: Know
 /** First bytes of a parameter frame. */
 const FRAME_MAGIC = [0x47, 0x56, 0x50, 0x46]
 
-/** The network of an attacker: forges the parameter frames that it publishes. */
+/** Wraps an attacker's network, so that the parameter frames it publishes are forged. */
 export function hostileNetwork(network: Network, attack: Attack, knowledge: Knowledge): Network {
   const { forge } = attack
   if (forge === undefined) return network

@@ -1,4 +1,4 @@
-/** One parameter that is not a number: enough to poison a mean for good. */
+/** Sets one parameter to NaN, which is enough to corrupt a mean permanently. */
 import type { Attack } from './attack.ts'
 
 export function nan(): Attack {

@@ -1,4 +1,4 @@
-/** The honest mean with its sign turned: of ordinary size, and pointing the other way. */
+/** Shows the negated honest mean, which has a normal norm but points the opposite way. */
 import { type Attack, honestMoments } from './attack.ts'
 
 export function signFlip(): Attack {

@@ -1,4 +1,4 @@
-/** Replays what the attacker once sent: the very frame, and its first parameters under new numbers. */
+/** Replays the attacker's first frame unchanged, and also resends its first parameters with new sequence numbers. */
 import type { Attack } from './attack.ts'
 
 export function staleReplay(): Attack {

@@ -1,6 +1,6 @@
 /**
- * One attacker with many identities: all send the very same replica, a few typical distances from the honest mean in one fixed direction, so that
- * they look like agreement. With enough identities one machine is a majority.
+ * A Sybil attack: one attacker with many identities. All send the same replica, a few typical distances from the honest mean in a fixed
+ * direction, so that they look like a consensus. With enough identities, one machine is a majority.
  */
 import { sumOfSquares } from '../../average/distance.ts'
 import { seededRandom } from '../../util/random.ts'

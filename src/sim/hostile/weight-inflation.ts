@@ -1,5 +1,6 @@
 /**
- * Inflated claims: more updates and rounds than any other peer, and normalisers of more samples than there are, with a mean of the attacker's choice.
+ * Flips signs, and inflates the frame's counts: it claims more updates and rounds than any other peer, and normalisers with an impossible
+ * sample count and a huge mean.
  */
 import { decodeFrame, encodeFrame } from '../../wire/frame.ts'
 import type { Attack } from './attack.ts'

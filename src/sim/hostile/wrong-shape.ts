@@ -1,4 +1,7 @@
-/** Frames that lie about themselves, in turn: a parameter too few, a payload cut short, a digest of something else, a codec of another run. */
+/**
+ * Publishes malformed frames in turn: one parameter too few, a truncated payload, a payload that does not match its digest, and the wrong
+ * codec.
+ */
 import { decodeFrame, encodeFrame } from '../../wire/frame.ts'
 import type { Attack } from './attack.ts'
 

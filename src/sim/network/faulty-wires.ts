@@ -1,26 +1,26 @@
 /**
- * Wires with everything that goes wrong on them, all drawn from one seed. Messages from one peer to another arrive in the order in which they
- * were sent, except those that are made to be overtaken. A peer's messages leave it one after the other at its bandwidth.
- * Lost gossip is gone; a lost request or answer breaks off or stalls, one as often as the other.
+ * Simulated network links ("wires") with faults, all drawn from one seed. Messages between two peers arrive in the order in which they were
+ * sent, unless they are chosen for reordering. A peer sends its messages one after another, at its bandwidth.
+ * A lost gossip message just disappears. A lost request or response is reset or stalls, with equal probability.
  */
 import type { Clock } from '../../ports/clock.ts'
 import type { Random } from '../../ports/random.ts'
 import type { StreamFate, Wires } from './wires.ts'
 
-/** What may be wrong with the wires of one peer; what passes between two peers suffers from the worse end. */
+/** The fault settings of one peer's links. Traffic between two peers gets the worse of their two settings. */
 export interface WireState {
-  /** Milliseconds, drawn uniformly for each message; null: the swarm's. */
+  /** The range from which each message's latency is drawn uniformly, or null to use the swarm's. */
   latencyMs: readonly [number, number] | null
-  /** Of what leaves; null: without bound. */
+  /** The peer's outgoing bandwidth, or null if it is unlimited. */
   bytesPerMs: number | null
   loss: number
   duplication: number
-  /** How probable it is that a gossip message is overtaken, and by how much it is late. */
+  /** The probability that a gossip message is delayed so that others overtake it. `reorderingMs` is that delay. */
   reordering: number
   reorderingMs: number
 }
 
-/** Nothing passes from one side to the other. `silent`: neither side is told, so that connections seem to live. */
+/** Blocks all traffic from one set of peers to another. If the cut is `silent`, neither side notices, and their connections stay open. */
 export interface Cut {
   readonly from: ReadonlySet<number>
   readonly to: ReadonlySet<number>
@@ -38,14 +38,14 @@ export interface FaultyWiresOptions {
 
 export class FaultyWires implements Wires {
   readonly peers: readonly WireState[]
-  /** In force. */
+  /** The cuts that are currently active. */
   readonly cuts = new Set<Cut>()
-  /** What the wires did, so that a test can see that a fault happened. */
+  /** Counts of the injected faults, so that a test can check that they happened. */
   readonly counts = { lost: 0, duplicated: 0, reordered: 0, reset: 0, stalled: 0 }
   readonly #options: FaultyWiresOptions
-  /** When the last message over each way arrives [from, to]. */
+  /** The arrival time of the last message on each link, indexed [from, to]. */
   readonly #arrivals: Float64Array
-  /** When each peer has sent what it was given. */
+  /** The time at which each peer will have finished sending its queued messages. */
   readonly #busyUntil: Float64Array
 
   constructor(options: FaultyWiresOptions) {
@@ -98,7 +98,7 @@ export class FaultyWires implements Wires {
     return false
   }
 
-  /** Milliseconds until what is sent now has arrived, after everything sent before it over the same way. */
+  /** The milliseconds until a message sent now arrives. It never overtakes earlier messages on the same link. */
   #travel(from: number, to: number, bytes: number): number {
     const nowMs = this.#options.clock.now()
     const { bytesPerMs } = this.peers[from]!

@@ -1,9 +1,8 @@
 /**
- * The network of lock step: no time passes on it, and there are no connections. A request reaches the peer that it names, and a publication reaches
- * all subscribers, at once.
- *
- * With loss, everything between two peers in one step passes or fails as a whole: the fate of a pair (for publications, of a direction) is drawn once
- * a step. With delays a request arrives that many steps later, and its answer comes back at once.
+ * The network for lock-step mode. It has no connections and takes no time: a request reaches its peer, and a published message reaches all
+ * subscribers, immediately.
+ * With loss, all traffic between two peers in one step succeeds or fails together. That is drawn once per step and pair, or per direction
+ * for published messages. With delays, a request arrives that many steps later, and its response returns immediately.
  */
 import type {
   ChannelOptions,
@@ -20,12 +19,12 @@ import { joined } from '../../util/bytes.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
 export interface LockstepHubOptions {
-  /** In [0, 1): how probable it is that an exchange or a publication fails. */
+  /** The probability, in [0, 1), that an exchange or a published message is lost. */
   readonly loss: number
   readonly random: Random
-  /** Steps until a request arrives, drawn uniformly for each; null: at once. */
+  /** The range from which each request's delay in steps is drawn uniformly, or null for no delay. */
   readonly delaySteps: { readonly range: readonly [number, number]; readonly random: Random } | null
-  /** Topics that are carried; others have no listeners. */
+  /** Whether a topic is simulated. Other topics have no subscribers. */
   readonly carries: (topic: string) => boolean
 }
 
@@ -40,7 +39,7 @@ export class LockstepHub {
   readonly byId = new Map<PeerId, LockstepNetwork>()
   readonly #lost = new Map<string, boolean>()
   #step = 0
-  /** What arrives in later steps. */
+  /** The delayed requests, by the step in which they arrive. */
   readonly #arriving = new Map<number, (() => void)[]>()
 
   constructor(options: LockstepHubOptions) {
@@ -54,7 +53,7 @@ export class LockstepHub {
     return network
   }
 
-  /** A new step: fates are drawn anew, and what was sent for it arrives. */
+  /** Starts a new step: losses are drawn again, and the requests that were delayed until now arrive. */
   step(): void {
     this.#lost.clear()
     this.#step++
@@ -80,7 +79,7 @@ export class LockstepHub {
     })
   }
 
-  /** The fate of `what` in this step. */
+  /** Whether the traffic identified by `what` is lost in this step. */
   lost(what: string): boolean {
     const { loss, random } = this.options
     if (loss === 0) return false
@@ -171,7 +170,9 @@ class LockstepNetwork implements Network {
     return answer
   }
 
-  /** Loss and delays are drawn for whole steps, within which a channel would carry many messages; so there is none with them. */
+  /**
+   * Channels are unavailable with loss or delays, because those are drawn per step, and a channel carries many messages within one step.
+   */
   get channel(): Network['channel'] {
     if (this.#hub.options.loss > 0 || this.#hub.options.delaySteps !== null) return undefined
     return (protocol, options) => {

@@ -1,9 +1,9 @@
 /**
- * One peer of the network in memory. The hub's wires decide whether and when a message arrives; nothing else takes time on the injected clock. Gossip
- * goes over the connections between subscribers, hop by hop: to all of them, or as FLOOD_NEIGHBOURS says. Each hop validates before it forwards, and
- * stops listening to a neighbour that sent it a few bad messages. Of more than KEPT_CONNECTIONS one ends for each that is made.
- *
- * Counted bytes are those of messages, requests and answers, without framing.
+ * One peer of the in-memory network. The hub's simulated links (`Wires`) decide whether and when a message arrives; nothing else takes
+ * time. Gossip travels hop by hop between connected subscribers, to all of them or as FLOOD_NEIGHBOURS describes. Each hop validates a
+ * message before forwarding it, and ignores a neighbour after a few invalid messages. Beyond KEPT_CONNECTIONS, each new connection closes
+ * an old one.
+ * The byte counters cover messages, requests and responses, without framing.
  */
 
 import type { Clock } from '../../ports/clock.ts'
@@ -29,16 +29,16 @@ import { Pending } from './pending.ts'
 import { Rejections } from './rejections.ts'
 import type { StreamFate, Wires } from './wires.ts'
 
-/** Does what reached a peer: at once, or when a peer that is held up goes on. */
+/** Runs the handler of something that reached a peer: immediately, or when a paused peer resumes. */
 export type Admit = (act: () => void) => void
 
-/** What surrounds a peer. */
+/** The shared network that a `MemoryPeer` belongs to. */
 export interface Hub {
   readonly clock: Clock
   readonly wires: Wires
   /** Whether these reach each other through a relay only. */
   isRelayed(a: PeerId, b: PeerId): boolean
-  /** The peer in this place. */
+  /** The peer in this slot, which is the number in its `/memory/` address. */
   at(slot: number): MemoryPeer | undefined
 }
 
@@ -46,7 +46,7 @@ export interface Hub {
 const SEEN_MS = 120_000
 
 interface Message {
-  /** When each peer first saw it. The message keeps that, so nothing is left when its last copy has arrived. */
+  /** When each peer first saw the message. This is stored on the message, so that it is garbage-collected with the last copy. */
   readonly seenAtMs: Map<MemoryPeer, number>
   readonly author: PeerId
   readonly topic: string
@@ -61,7 +61,7 @@ interface Topic {
 interface Link {
   readonly peer: MemoryPeer
   readonly rejections: Rejections
-  /** When it was made, or a request last went over it. */
+  /** When the connection was opened, or last carried a request or a channel message. */
   usedAtMs: number
 }
 
@@ -77,7 +77,7 @@ export class MemoryPeer implements Network {
   readonly #listeners = new Set<(change: PeerChange) => void>()
   readonly #pending: Pending
   #state: 'new' | 'running' | 'stopped' = 'new'
-  /** Sent: copies of gossip, requests and answers. */
+  /** The number of gossip copies, requests, responses and channel messages sent. */
   messagesOut = 0
   #turn = 0
   #bytesIn = 0
@@ -99,7 +99,7 @@ export class MemoryPeer implements Network {
     return [...this.#links.values()].map(({ peer }) => peer)
   }
 
-  /** The connection to `peer` is found to be dead. */
+  /** Closes the connection to `peer` after it was found to be dead. */
   lose(peer: MemoryPeer): void {
     this.#admit(() => this.#disconnect(peer))
   }
@@ -246,7 +246,7 @@ export class MemoryPeer implements Network {
     this.#disconnect(link.peer)
     const notice = () => link.peer.#disconnect(this)
     const fate = this.#hub.wires.stream(this.slot, link.peer.slot, 0)
-    // A goodbye that is lost is noticed by the keep-alive.
+    // If the close notification is lost, the other side notices after the keep-alive timeout.
     this.#hub.clock.after(typeof fate === 'number' ? fate : KEEP_ALIVE_MS, () => link.peer.#admit(notice))
   }
 
@@ -285,7 +285,7 @@ export class MemoryPeer implements Network {
     return answer
   }
 
-  /** One way over a stream: `arrive` happens at `to`, or `broken` here. */
+  /** Sends one direction of a stream. Either `arrive` runs at `to`, `broken` runs here, or the stream stalls and neither does. */
   #send(to: MemoryPeer, bytes: number, arrive: () => void, broken: () => void): void {
     const fate: StreamFate = this.#hub.wires.stream(this.slot, to.slot, bytes)
     if (typeof fate === 'number') this.#hub.clock.after(fate, () => to.#admit(arrive))
@@ -307,7 +307,7 @@ export class MemoryPeer implements Network {
     return true
   }
 
-  /** Passes on what came from a neighbour. */
+  /** Forwards a gossip message that came from the neighbour `from`. */
   #forward(message: Message, from: PeerId): void {
     if (this.#links.size <= FLOOD_NEIGHBOURS) {
       for (const peer of this.neighbours()) if (peer.id !== from && this.#mayGet(peer, message)) this.#hand(message, peer)
@@ -316,7 +316,7 @@ export class MemoryPeer implements Network {
     this.#hub.clock.after(this.#holdMs(message), () => {
       if (this.#state !== 'running') return
       const without = this.neighbours().filter((peer) => !message.seenAtMs.has(peer) && this.#mayGet(peer, message))
-      // Others each time, so that nobody is always left out.
+      // Rotate the starting neighbour, so that none is always left out.
       const first = this.#turn++
       for (let i = 0; i < Math.min(MESH_DEGREE, without.length); i++) this.#hand(message, without[(first + i) % without.length]!)
     })
@@ -324,20 +324,20 @@ export class MemoryPeer implements Network {
 
   #holdMs({ bytes }: Message): number {
     if (bytes.length > MAX_BEACON_BYTES) return FORWARD_HOLD_MS
-    // A step that shares no factor with the beat spreads the peers over it.
+    // 617 is coprime with the period, so the peers' timers are spread evenly over it.
     return 2 * BEACON_BEAT_MS - ((this.#hub.clock.now() + 617 * this.slot) % BEACON_BEAT_MS)
   }
 
   #hand(message: Message, peer: MemoryPeer): void {
     this.#count(message.bytes)
     for (const [copy, afterMs] of this.#hub.wires.gossip(this.slot, peer.slot, message.bytes.length).entries()) {
-      // Half of a flood goes to peers that have the message, and would cost a timer each.
+      // Half of all flooded copies go to peers that already have the message. Count their bytes without the cost of a timer.
       if (copy === 0 && message.seenAtMs.has(peer)) peer.#bytesIn += message.bytes.length
       else this.#hub.clock.after(afterMs, () => peer.#admit(() => peer.#receive(message, this.id, copy > 0)))
     }
   }
 
-  /** `again`: a copy that comes when it is forgotten that the first was seen. */
+  /** `again` marks an injected duplicate, which is delivered as if the first copy had expired from the seen cache. */
   #receive(message: Message, from: PeerId, again: boolean): void {
     const nowMs = this.#hub.clock.now()
     const link = this.#links.get(from)
@@ -365,7 +365,7 @@ export class MemoryPeer implements Network {
 
   #disconnect(peer: MemoryPeer): void {
     const { id } = peer
-    // It may have come back meanwhile, over a new connection.
+    // The peer may have reconnected in the meantime, and its new connection must stay.
     if (this.#links.get(id)?.peer !== peer) return
     this.#links.delete(id)
     this.#pending.failOf(id, failure('reset', `The connection to peer ${id} ended.`))

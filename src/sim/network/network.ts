@@ -1,5 +1,6 @@
 /**
- * The hub of the network in memory: peers join it, and its wires say whether and when a message arrives. For tests and for the simulator.
+ * The hub of the in-memory network, for tests and the simulator. Peers join it, and its simulated links (`Wires`) decide whether and when a
+ * message arrives.
  */
 import type { Clock } from '../../ports/clock.ts'
 import type { Network, PeerId } from '../../ports/network.ts'
@@ -8,15 +9,18 @@ import { type Admit, type Hub, MemoryPeer } from './memory-peer.ts'
 import { perfectWires, type Wires } from './wires.ts'
 
 export interface MemoryHub {
-  /** A new peer of this hub, not started, in the next place or in that of the stopped peer whose `id` it takes up. `admit`: see Admit. */
+  /**
+   * Adds a peer, which is not started yet. It gets the next slot, or that of a stopped peer with the same `id`. `admit` can delay its
+   * incoming events.
+   */
   join(id: PeerId, admit?: Admit): Network
-  /** From now on these two reach each other through a relay only, or directly again: no gossip between them, and small requests. */
+  /** Sets whether two peers reach each other only through a relay. If so, they exchange no gossip, and only requests that allow a relay. */
   relay(a: PeerId, b: PeerId, through: boolean): void
-  /** What was severed just now and still is when the connections' keep-alive looks is disconnected on both sides. */
+  /** Closes, on both sides, the connections that are cut now and are still cut after KEEP_ALIVE_MS. */
   watchSevered(): void
 }
 
-/** Virtual milliseconds from one peer to another, for a network without faults, or the wires. */
+/** Either a fixed latency in virtual milliseconds, for a network without faults, or custom links. */
 export type MemoryHubOptions = { readonly delayMs: number } | { readonly wires: Wires }
 
 export function memoryNetwork(clock: Clock, options: MemoryHubOptions): MemoryHub {
@@ -66,7 +70,7 @@ class WiredHub implements MemoryHub, Hub {
     })
   }
 
-  /** Connected pairs, from either side, of which one cannot reach the other. */
+  /** The connected pairs, in both orders, in which one peer cannot reach the other. */
   #severed(): [MemoryPeer, MemoryPeer][] {
     const dead = (a: MemoryPeer, b: MemoryPeer) => this.wires.severed(a.slot, b.slot) || this.wires.severed(b.slot, a.slot)
     return this.#peers.flatMap((peer) =>

@@ -1,4 +1,4 @@
-/** Operations of one simulated peer that wait for others, so that a timeout, a signal, a lost connection or the peer's own end can fail them. */
+/** Tracks a simulated peer's pending dials and requests, so that a timeout, a signal, a lost connection or a shutdown can fail them. */
 import type { Clock } from '../../ports/clock.ts'
 import type { NetworkErrorCode, PeerId } from '../../ports/network.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -7,7 +7,7 @@ type Failure = GrapevineError<NetworkErrorCode>
 
 export interface PendingOperation<T> {
   readonly promise: Promise<T>
-  /** Of these two, the first call counts. */
+  /** Only the first call of `succeed` or `fail` has an effect. */
   readonly succeed: (value: T) => void
   readonly fail: (error: Failure) => void
 }
@@ -16,7 +16,7 @@ export interface PendingOptions {
   /** null: no timeout. */
   readonly timeoutMs: number | null
   readonly signal: AbortSignal | undefined
-  /** The peer whose connection it depends on; null: none. */
+  /** The peer whose connection the operation depends on, or null if there is none. */
   readonly peer: PeerId | null
 }
 

@@ -1,4 +1,4 @@
-/** The rejected messages of one neighbour: after more than a few in a short time, the neighbour is not heard for a while. */
+/** Counts one neighbour's rejected messages. After more than a few in a short time, the neighbour is ignored for a while. */
 
 const TOLERATED_REJECTIONS = 2
 /** Milliseconds in which one rejection is forgiven. */

@@ -1,21 +1,25 @@
 /**
- * What lies between two simulated peers: for each message, whether and when it arrives. Peers are named by their place on the hub.
- * A gossip message may be lost, copied or overtaken; a stream keeps its order and either delivers, breaks off or stalls.
+ * The interface of simulated network links ("wires"), which decide whether and when each message arrives. Peers are identified by their
+ * slot on the hub.
+ * A gossip message may be lost, duplicated or reordered. A stream keeps its order, and either delivers, is reset or stalls.
  */
 
-/** Milliseconds until one way of a request is through, or how it fails: the asker is told (`reset`), or waits in vain (`stall`). */
+/**
+ * The milliseconds until one direction of a request has arrived, or how it fails: with an error (`reset`), or with no response at all
+ * (`stall`).
+ */
 export type StreamFate = number | 'reset' | 'stall'
 
 export interface Wires {
-  /** One gossip message from one peer to its neighbour: milliseconds until each copy arrives; none where it is lost. */
+  /** For one gossip message to a neighbour, the milliseconds until each copy arrives. The list is empty if the message is lost. */
   gossip(from: number, to: number, bytes: number): readonly number[]
-  /** One way of a request or its answer, of a dial or a goodbye. */
+  /** The outcome of one direction of a request, a response, a dial or a close notification. */
   stream(from: number, to: number, bytes: number): StreamFate
-  /** Whether nothing passes from one to the other, and both notice: a connection over such a way is given up after KEEP_ALIVE_MS. */
+  /** Whether the link is cut in a way that both peers notice. A connection over such a link is closed after KEEP_ALIVE_MS. */
   severed(from: number, to: number): boolean
 }
 
-/** Everything arrives, each message after the same time. */
+/** Links on which every message arrives, after the same delay. */
 export function perfectWires(delayMs: number): Wires {
   const arrival = [delayMs]
   return { gossip: () => arrival, stream: () => delayMs, severed: () => false }
