@@ -1,6 +1,6 @@
 /**
- * Addresses of other peers of a run, kept across restarts in `addresses.json`, newest first and bounded. They are hints: a file that
- * cannot be understood counts as empty.
+ * Stores other peers' addresses for each run in `addresses.json`, newest first and limited in number. They are only hints, so a malformed
+ * file counts as empty.
  */
 import * as z from 'zod/mini'
 import type { Storage } from '../ports/storage.ts'
@@ -11,18 +11,21 @@ const FILE = 'addresses.json'
 const schema = z.array(z.object({ run: z.string(), addresses: z.array(z.string()) }))
 type Stored = z.infer<typeof schema>
 
-/** Addresses stored for `run` (its id in hex), newest first; none when it is not known. */
+/** The addresses stored for `run` (its id in hex), newest first. Empty if the run is unknown. */
 export async function loadAddresses(storage: Storage, run: string): Promise<readonly string[]> {
   const stored = await load(storage)
   return stored.find((entry) => entry.run === run)?.addresses ?? []
 }
 
-/** The run that was taken part in last, with the addresses stored for it; null when there is none. */
+/** The run that this peer took part in most recently, with its stored addresses, or null if there is none. */
 export async function storedRun(storage: Storage): Promise<{ readonly run: string; readonly addresses: readonly string[] } | null> {
   return (await load(storage))[0] ?? null
 }
 
-/** Puts `addresses` (newest first) before those already stored for `run`, and the run before the others; what is over the limits is forgotten. */
+/**
+ * Stores `addresses` (newest first) ahead of those already stored for `run`, and makes it the most recent run. Entries beyond the limits
+ * are dropped.
+ */
 export async function saveAddresses(storage: Storage, run: string, addresses: readonly string[]): Promise<void> {
   const stored = await load(storage)
   const older = stored.find((entry) => entry.run === run)?.addresses ?? []

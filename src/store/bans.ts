@@ -1,6 +1,6 @@
 /**
- * Peers that are kept out, in `bans.json`, so that a restart does not let them in again. A file that cannot be understood is an error (`bad_bans`),
- * because taking it for empty would let every banned peer in.
+ * Stores banned peers in `bans.json`, so that bans survive a restart. A malformed file is an error (`bad_bans`), because treating it as
+ * empty would let every banned peer in.
  */
 import * as z from 'zod'
 import type { PeerId } from '../ports/network.ts'
@@ -14,14 +14,14 @@ const schema = z.array(z.object({ peer: z.string(), why: z.string(), sinceSecond
 
 export interface Ban {
   readonly peer: PeerId
-  /** The cause, for a person. */
+  /** The reason for the ban, for display. */
   readonly why: string
-  /** Unix seconds. `untilSeconds` null: until it is taken back. */
+  /** The ban's start and end in Unix seconds. If `untilSeconds` is null, the ban lasts until it is lifted. */
   readonly sinceSeconds: number
   readonly untilSeconds: number | null
 }
 
-/** In the order in which they were made. */
+/** Returns the bans, oldest first. */
 export async function loadBans(storage: Storage): Promise<readonly Ban[]> {
   const bytes = await storage.read(FILE)
   if (bytes === null) return []
@@ -33,7 +33,7 @@ export async function loadBans(storage: Storage): Promise<readonly Ban[]> {
   }
 }
 
-/** Over MAX_STORED_BANS the oldest are forgotten. */
+/** Keeps only the newest MAX_STORED_BANS. */
 export async function saveBans(storage: Storage, bans: readonly Ban[]): Promise<void> {
   await storage.write(FILE, new TextEncoder().encode(`${JSON.stringify(bans.slice(-MAX_STORED_BANS), null, 2)}\n`))
 }

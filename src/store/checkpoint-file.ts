@@ -1,6 +1,7 @@
 /**
- * One checkpoint as bytes: a sealed safetensors file with the learner's state as tensors, and in its metadata, as JSON, the run and progress that the
- * state belongs to. Throws `bad_checkpoint`, with the problem in `data`, where bytes are no checkpoint.
+ * Encodes and decodes one checkpoint: a safetensors file with a checksum ("sealed"). Its tensors are the learner's state, and its metadata
+ * holds the run and the training progress as JSON. Decoding throws `bad_checkpoint`, with the problem in `data`, if the bytes are not a
+ * valid checkpoint.
  */
 import { fromString as decodeText } from 'uint8arrays/from-string'
 import { toString as encodeText } from 'uint8arrays/to-string'
@@ -11,40 +12,40 @@ import { GrapevineError } from '../util/errors.ts'
 import { decodeSafetensors } from './formats/safetensors.ts'
 import { openSealed, vectors } from './formats/sealed-tensors.ts'
 
-/** Changes when older programs cannot read what newer ones write. */
+/** The version number in FORMAT changes whenever older programs could not read the new files. */
 const KIND = 'grapevine checkpoint'
 const FORMAT = `${KIND} 1`
 
-/** Returns of whole episodes under the parameters of a checkpoint. */
+/** The result of evaluating a checkpoint's parameters on whole episodes. */
 export interface Evaluated {
   readonly mean: number
   readonly episodes: number
 }
 
-/** What a state belongs to and how far it is. */
+/** The run and the peer that a saved state belongs to, and its training progress. */
 export interface CheckpointFacts {
   /** Run id, hex. */
   readonly run: string
   readonly peer: string
   readonly incarnation: number
   readonly savedAtUnixSeconds: number
-  /** Updates behind the replica. */
+  /** The number of updates that produced the replica, including those made by peers that it was copied from. */
   readonly version: number
-  /** Of this peer. */
+  /** `steps`, `updates` and `episodes` count this peer's own training. */
   readonly steps: number
   readonly updates: number
   readonly episodes: number
-  /** Of the last 100 training episodes. */
+  /** The mean return of the last 100 training episodes. */
   readonly returnMean: number | null
-  /** null: it was not evaluated. */
+  /** Null if the checkpoint was not evaluated. */
   readonly evaluation: Evaluated | null
-  /** Of a peer that came to the run of another; absent of its creator, and in older files. */
+  /** Set if this peer joined the run. Absent for the run's creator, and in older files. */
   readonly joined?: true | undefined
 }
 
 export interface CheckpointHeader {
   readonly facts: CheckpointFacts
-  /** As encoded by the run's creator. */
+  /** The manifest, exactly as the run's creator encoded it. */
   readonly manifestBytes: Uint8Array
 }
 
@@ -68,13 +69,13 @@ const schema = z.object({
   manifest: z.base64(),
 })
 
-/** To be sealed. */
+/** The checkpoint's tensors and metadata, ready for `sealTensors`. */
 export function checkpointFile({ facts, manifestBytes, state }: Checkpoint): TensorFile {
   const header = JSON.stringify({ ...facts, manifest: encodeText(manifestBytes, 'base64pad') })
   return { tensors: vectors(state), metadata: { format: FORMAT, header } }
 }
 
-/** Whether these bytes say that they are a checkpoint, of whatever version. */
+/** Whether these bytes declare themselves a checkpoint, of any format version. */
 export function isCheckpoint(bytes: Uint8Array): boolean {
   try {
     return decodeSafetensors(bytes).metadata.format?.startsWith(KIND) === true

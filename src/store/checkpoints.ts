@@ -1,7 +1,7 @@
 /**
- * The checkpoints of a data folder, in `checkpoints/`: the last KEPT_CHECKPOINTS of each run, numbered across all runs, and its best one. A file is
- * replaced whole or not at all (Storage.write), so a crash leaves the one before. A damaged checkpoint is named and passed over for the one before. A
- * run without any whole checkpoint is an error, never a fresh start.
+ * The checkpoints in a data folder's `checkpoints/`: each run's best one and its last KEPT_CHECKPOINTS, numbered across all runs. Files are
+ * written atomically (`Storage.write`), so a crash leaves the previous one intact. A damaged checkpoint is reported, and the previous one
+ * is used instead. A run with no intact checkpoint is an error, never a fresh start.
  */
 
 import type { Storage } from '../ports/storage.ts'
@@ -26,8 +26,8 @@ export function listCheckpoints(storage: Storage): Promise<readonly Numbered[]> 
 }
 
 /**
- * The newest whole checkpoint of the run that was saved last, or of the one whose id begins with `digits`. Throws `no_checkpoint`, or `bad_checkpoint`
- * when none of that run is whole; both name `folder`, the path of the data folder.
+ * The newest intact checkpoint of the most recently saved run, or of the run whose id starts with `digits`. Throws `no_checkpoint`, or
+ * `bad_checkpoint` if all of that run's are damaged. Both messages name `folder`, the data folder's path.
  */
 export async function loadCheckpoint(storage: Storage, folder: string, digits = ''): Promise<LoadedCheckpoint> {
   const all = await listCheckpoints(storage)
@@ -57,7 +57,10 @@ export async function loadCheckpoint(storage: Storage, folder: string, digits = 
   )
 }
 
-/** The best checkpoint of the run that `loadCheckpoint` takes; null where none was scored. Throws `bad_checkpoint` when it is damaged. */
+/**
+ * The best checkpoint of the run that `loadCheckpoint` would choose, or null if none has been scored. Throws `bad_checkpoint` if it is
+ * damaged.
+ */
 export async function loadBest(storage: Storage, digits = ''): Promise<(Checkpoint & { readonly name: string }) | null> {
   const newest = (await listCheckpoints(storage)).find(({ run }) => run.startsWith(digitsOf(digits)))
   if (newest === undefined) return null
@@ -76,7 +79,7 @@ export async function loadBest(storage: Storage, digits = ''): Promise<(Checkpoi
 export class CheckpointWriter {
   readonly #storage: Storage
   readonly #run: string
-  /** The highest score so far; null before it was looked at. */
+  /** The highest score so far, or null until the stored best checkpoint has been read. */
   #best: number | null = null
 
   /** `run`: id in hex. */
@@ -85,7 +88,10 @@ export class CheckpointWriter {
     this.#run = digitsOf(run)
   }
 
-  /** Stores a sealed checkpoint and removes what is over the limit. Returns its name. Fails with `storage` or `checkpoint_size`; older ones stay then. `slack`: as of `keepBest`. */
+  /**
+   * Stores an encoded checkpoint, removes old ones beyond the limit, and returns its name. Fails with `storage` or `checkpoint_size`, in
+   * which case older checkpoints are kept. `slack` is passed to `keepBest`.
+   */
   async write(bytes: Uint8Array, facts: CheckpointFacts, slack = 0): Promise<string> {
     if (bytes.length > MAX_CHECKPOINT_BYTES) {
       throw new GrapevineError(
@@ -103,12 +109,15 @@ export class CheckpointWriter {
     return name
   }
 
-  /** Keeps a sealed checkpoint, which need not hold more than the replica, as the best where it is at least as good as the best so far, or worse by `slack` at most. */
+  /**
+   * Stores an encoded checkpoint as the run's best, if its score is at most `slack` below the best so far. It only needs to contain the
+   * replica.
+   */
   async keepBest(bytes: Uint8Array, facts: CheckpointFacts, slack = 0): Promise<void> {
     const score = scoreOf(facts)
     if (score === null) return
     this.#best ??= await this.#storedScore()
-    // Of two that are equal, the later one has learned more.
+    // On a tie the later checkpoint wins, because it has trained for longer.
     if (score + slack < this.#best) return
     await this.#storage.write(bestName(this.#run), bytes)
     this.#best = Math.max(this.#best, score)
@@ -121,25 +130,25 @@ export class CheckpointWriter {
 }
 
 /**
- * Mean return of an evaluation or, without one, of many episodes of training. The two compare: training explores, so its returns promise no more than
- * an evaluation would find.
+ * A checkpoint's score: its evaluation's mean return or, without one, the mean over at least SCORED_EPISODES training episodes. Comparing
+ * the two is safe, because exploration keeps training returns from overstating what an evaluation would find.
  */
 export function scoreOf({ evaluation, returnMean, episodes }: CheckpointFacts): number | null {
   if (evaluation !== null) return evaluation.mean
   return episodes < SCORED_EPISODES ? null : returnMean
 }
 
-/** Where the best checkpoint of a run (first digits of its id) lies, if there is one. */
+/** The file name of a run's best checkpoint. `run` is the first digits of the run's id. */
 export function bestName(run: string): string {
   return `${FOLDER}/best-${run}.${ENDING}`
 }
 
-/** What became of reading one checkpoint; `size` in bytes, 0 where nothing could be read. */
+/** The result of reading one checkpoint. `size` is in bytes, and is 0 if the file could not be read. */
 export type ReadCheckpoint =
   | { readonly checkpoint: Checkpoint; readonly problem: null; readonly missing: false; readonly size: number }
   | { readonly checkpoint: null; readonly problem: string; readonly missing: boolean; readonly size: number }
 
-/** `run`: first digits of the id of the run that it should be of. */
+/** `run` is the first digits of the id of the run that the checkpoint must belong to. */
 export async function readCheckpoint(storage: Storage, name: string, run: string): Promise<ReadCheckpoint> {
   let size = 0
   try {

@@ -1,6 +1,6 @@
 /**
- * What a launcher's data folder keeps of the hosts of a run, in `swarm/RUN/hosts/`: a JSON file for each host with its last answer, and the
- * files fetched from each peer. Any command may write them, also beside a running daemon. A file that cannot be read counts as absent.
+ * What a launcher's data folder stores about a run's hosts, in `swarm/RUN/hosts/`: a JSON file with each host's last status, and the files
+ * fetched from each peer. Any command may write them, even while a daemon is running. An unreadable file counts as absent.
  */
 import * as z from 'zod/mini'
 import type { HostPeer, HostRow } from '../ports/hosts.ts'
@@ -9,7 +9,10 @@ import type { Checkpoint } from './checkpoint-file.ts'
 import { readCheckpoint } from './checkpoints.ts'
 import { digitsOf } from './numbered-files.ts'
 
-/** `policy` is as in swarm-policies.ts; `newest` is the last checkpoint without its replay buffer. */
+/**
+ * The endings of the fetched files. `policy` is a peer's best policy (see swarm-policies.ts), and `newest` is its last checkpoint without
+ * the replay buffer.
+ */
 const ENDINGS = { policy: 'safetensors', newest: 'newest.safetensors', record: 'jsonl' } as const
 
 const [text, number] = [z.nullable(z.string()), z.nullable(z.number())]
@@ -38,16 +41,19 @@ const schema = z.object({
 })
 
 export interface KnownHost {
-  /** Its entry of `--hosts`. */
+  /** The host's entry in `--hosts`. */
   readonly host: { readonly name: string; readonly peers: number }
   readonly peers: readonly HostPeer[]
-  /** Why the last launcher could not start peers there. */
+  /** Why the most recent launcher could not start peers on this host. */
   readonly failure: string | null
-  /** By this machine's clock; null: never. */
+  /**
+   * When the host was last queried, by this machine's clock, or null if it never was. `fetchedAtUnixSeconds` is the same for fetching its
+   * files.
+   */
   readonly askedAtUnixSeconds: number | null
   readonly fetchedAtUnixSeconds: number | null
   readonly clockAheadSeconds: number
-  /** No peer runs there, and all results are here. */
+  /** True if no peer is running on the host, and all its results have been fetched. */
   readonly isFinal: boolean
 }
 
@@ -55,7 +61,7 @@ export function unaskedHost(host: KnownHost['host']): KnownHost {
   return { host, peers: [], failure: null, askedAtUnixSeconds: null, fetchedAtUnixSeconds: null, clockAheadSeconds: 0, isFinal: false }
 }
 
-/** `run`: its id in hex, or the digits that stand for it, here and below. */
+/** `run` is the run's id in hex, or its first digits as used in file names. */
 export async function loadHosts(storage: Storage, run: string): Promise<KnownHost[]> {
   const hosts: KnownHost[] = []
   for (const name of await storage.list(folderOf(run))) {
@@ -64,13 +70,13 @@ export async function loadHosts(storage: Storage, run: string): Promise<KnownHos
     try {
       hosts.push(schema.parse(JSON.parse(new TextDecoder().decode(bytes ?? undefined))))
     } catch {
-      // The host's next answer replaces it.
+      // A damaged file is skipped. The host's next status replaces it.
     }
   }
   return hosts
 }
 
-/** `owner`: a plain name for the host. */
+/** `owner` is a name for the host that is safe to use as a file name. */
 export function saveHost(storage: Storage, run: string, owner: string, known: KnownHost): Promise<void> {
   return storage.write(`${folderOf(run)}/${owner}.json`, new TextEncoder().encode(`${JSON.stringify(known, null, 2)}\n`))
 }
@@ -91,7 +97,7 @@ export async function launchedRows(storage: Storage, run: string): Promise<HostR
   ])
 }
 
-/** The fetched checkpoint that beats `own` and all others, with its peer's name; null: none beats `own`. */
+/** The best of the checkpoints fetched from launched peers, according to `beats`, with its peer's name. Null if none beats `own`. */
 export async function leadingFetched(
   storage: Storage,
   own: Checkpoint['facts'],

@@ -1,6 +1,6 @@
 /**
- * The identity of a peer: the 32-byte seed of its Ed25519 key (RFC 8032) in `identity.key`, readable by its owner only. The first four bytes of its
- * SHA-256 follow the seed, so that a damaged file is not taken for another identity.
+ * A peer's identity: the 32-byte seed of its Ed25519 key (RFC 8032), stored in `identity.key` and readable only by its owner. The first
+ * four bytes of the seed's SHA-256 follow it, so that a damaged file is not mistaken for a different identity.
  */
 import type { Random } from '../ports/random.ts'
 import type { Storage } from '../ports/storage.ts'
@@ -12,7 +12,10 @@ const FILE = 'identity.key'
 const SEED_BYTES = 32
 const CHECK_BYTES = 4
 
-/** The stored seed; on the first call a new one from `random`, stored before it is returned. Throws `bad_identity` when the file is damaged. */
+/**
+ * Returns the stored seed. If there is none, a new one is drawn from `random` and stored first. Throws `bad_identity` if the file is
+ * damaged.
+ */
 export async function loadIdentity(storage: Storage, random: Random): Promise<Uint8Array> {
   const stored = await storage.read(FILE)
   if (stored !== null) return checkedSeed(stored)

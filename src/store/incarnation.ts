@@ -1,6 +1,6 @@
 /**
- * The incarnation orders the lives of one identity: everything a peer says carries a higher number than what it said in earlier lives, also when its
- * clock was set back. It is one decimal number in the file `incarnation`.
+ * The incarnation is a number that rises each time a peer starts, even if its clock was set back. Messages carry it, so that those from
+ * before a restart can be recognised as older. It is stored as a decimal number in the file `incarnation`.
  */
 import type { Storage } from '../ports/storage.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -8,8 +8,8 @@ import { GrapevineError } from '../util/errors.ts'
 const FILE = 'incarnation'
 
 /**
- * max(stored + 1, `unixSeconds`), written durably before it is returned: a number that was announced is never used again. Throws
- * `bad_incarnation` when the file is damaged, because a guess could repeat one.
+ * Returns max(stored + 1, `unixSeconds`). The number is written durably first, so that one that was announced is never reused. Throws
+ * `bad_incarnation` if the file is damaged, because a guess could repeat an earlier number.
  */
 export async function nextIncarnation(storage: Storage, unixSeconds: number): Promise<number> {
   const stored = await storage.read(FILE)
@@ -21,7 +21,7 @@ export async function nextIncarnation(storage: Storage, unixSeconds: number): Pr
 function parse(file: Uint8Array): number {
   const text = new TextDecoder().decode(file)
   const value = Number(text)
-  // One less than the largest, so that there is a next one.
+  // The value must be below the largest safe integer, so that it can still be incremented.
   if (!/^\d{1,16}\n$/.test(text) || value >= Number.MAX_SAFE_INTEGER) {
     const message = `The file ${FILE} in the data folder is damaged: delete it and identity.key to continue as a new peer.`
     throw new GrapevineError('bad_incarnation', 'local', message, { file: FILE })

@@ -1,24 +1,33 @@
 /** Limits of what is stored: each with its unit and the reason for its value. */
 
-/** Addresses kept for one run: enough to find a swarm again of which most have moved; dialling them all takes a minute. */
+/**
+ * The most addresses stored per run. They are enough to find a swarm again after most of its peers have moved, and dialling them all takes
+ * a minute.
+ */
 export const MAX_STORED_ADDRESSES = 128
 
-/** Runs whose addresses are kept, the latest first: a data folder may have created many. */
+/** The most runs whose addresses are stored. A data folder may have been used for many runs, and only the latest are kept. */
 export const MAX_STORED_RUNS = 8
 
-/** Bans kept: one sybil attack of a night; each is about 200 bytes. */
+/** The most stored bans, at about 200 bytes each. That covers one night of a Sybil attack. */
 export const MAX_STORED_BANS = 4_096
-/** Checkpoints kept of one run beside the best: the last may be damaged by a failing disk, and the one before may be, too. */
+/** The checkpoints kept per run, besides the best. A failing disk may damage the last one, and the one before it too. */
 export const KEPT_CHECKPOINTS = 3
 
-/** Training episodes behind a mean return that tells a good replica: the mean of the first few is luck. */
+/** The training episodes needed before their mean return counts as a checkpoint's score. The mean of the first few is mostly luck. */
 export const SCORED_EPISODES = 100
 
-/** Bytes of one checkpoint: Node reads no file of 2 GiB at once. */
+/** The largest checkpoint, in bytes. Node cannot read a file of 2 GiB or more in one call. */
 export const MAX_CHECKPOINT_BYTES = 2_147_483_647
 
-/** Records kept in one data folder of runs whose checkpoints are gone, each up to some 2 MB: what a month of trying brings. */
+/**
+ * The most run records that a data folder keeps, unless older runs still have checkpoints. Each takes up to about 2 MB, and this many cover
+ * a month of experiments.
+ */
 export const KEPT_RECORDS = 16
 
-/** Factor by which a run's steps grow between two snapshots: one then lies within 42 to 58 % of the run, and a billion steps take 40 writes. */
+/**
+ * The factor by which a run's step count grows between two stored snapshots. One snapshot then always lies between 42 and 58 % of the run,
+ * and a billion steps take 40 writes.
+ */
 export const SNAPSHOT_GROWTH = 1.4

@@ -1,15 +1,16 @@
 /**
- * The members of a search in the policy that a peer gives to trusted peers: of each `member/N/parameters`, and in `member/N/numbers` its steps, its
- * values in the order of their names, and of each normaliser the count, the means and the sums of squares.
+ * Stores the candidates ("members") of a search in the policy file that a peer serves to trusted peers. Candidate N has two tensors.
+ * `member/N/parameters` holds its weights. `member/N/numbers` holds its steps, its hyperparameters sorted by name, and each normaliser's
+ * count, means and sums of squares.
  */
 import type { LearnerState, Normaliser } from '../ports/replica.ts'
 import type { SearchSpace, SearchValues } from '../ports/search-space.ts'
 
 export interface MemberPolicy {
   readonly member: number
-  /** Environment steps behind its weights. */
+  /** The environment steps that the candidate's weights were trained for. */
   readonly steps: number
-  /** Those that it last learned with. */
+  /** The hyperparameters with which the candidate was last trained. */
   readonly values: SearchValues
   readonly parameters: Float32Array
   readonly normalisers: readonly Normaliser[]
@@ -21,14 +22,14 @@ interface MemberShape {
   readonly normaliserSizes: readonly number[]
 }
 
-/** A peer has four members at most. */
+/** Matches a candidate's tensor names. A peer has at most four candidates. */
 const FIELD = /^member\/([0-3])\/(parameters|numbers)$/
 
 export function isMemberField(name: string): boolean {
   return FIELD.test(name)
 }
 
-/** Without members that hold a number that is not finite, for which the whole policy would be refused. */
+/** Encodes candidates as tensors. One with a non-finite value is left out, because receivers would reject the whole policy. */
 export function memberFields(members: readonly MemberPolicy[]): LearnerState {
   return Object.fromEntries(
     members.flatMap(({ member, steps, values, parameters, normalisers }) => {
@@ -42,7 +43,7 @@ export function memberFields(members: readonly MemberPolicy[]): LearnerState {
   )
 }
 
-/** The lengths that the fields of the members in `state` must have. */
+/** The required length of each candidate's tensors in `state`. */
 export function memberLengths(state: LearnerState, { space, parameterCount, normaliserSizes }: MemberShape): [string, number][] {
   const numbers = normaliserSizes.reduce((sum, size) => sum + 1 + 2 * size, 1 + Object.keys(space).length)
   return numbersIn(state).flatMap((member): [string, number][] => [
@@ -51,7 +52,7 @@ export function memberLengths(state: LearnerState, { space, parameterCount, norm
   ])
 }
 
-/** Of a state whose lengths were checked. */
+/** Decodes the candidates in `state`, whose tensor lengths must already have been checked. */
 export function membersIn(state: LearnerState, { space, normaliserSizes }: MemberShape): MemberPolicy[] {
   return numbersIn(state).map((member) => {
     const numbers = Float64Array.from(state[`member/${member}/numbers`]!)

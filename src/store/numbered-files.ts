@@ -1,4 +1,7 @@
-/** Files of runs in one folder of a data folder: NUMBER-RUN.ENDING, where a later file has a higher number. */
+/**
+ * Names and lists the numbered files of runs in a subfolder of the data folder. Names have the form NUMBER-RUN.ENDING, and a later file has
+ * a higher number.
+ */
 import type { Storage } from '../ports/storage.ts'
 
 /** Digits of a run's id in the names of its files. */
@@ -11,12 +14,12 @@ export interface Numbered {
   readonly run: string
 }
 
-/** What stands for the run (id in hex) in the names of its files. */
+/** The prefix of a run's id (in hex) that identifies the run in file names. */
 export function digitsOf(run: string): string {
   return run.slice(0, RUN_DIGITS)
 }
 
-/** Newest first; other files are passed over. `ending`: letters. */
+/** Lists the matching files, newest first. `ending` must consist of letters only. */
 export async function listNumbered(storage: Storage, folder: string, ending: string): Promise<readonly Numbered[]> {
   const pattern = new RegExp(`^(\\d{1,15})-([0-9a-f]{${RUN_DIGITS}})\\.${ending}$`)
   const found: Numbered[] = []
@@ -27,7 +30,7 @@ export async function listNumbered(storage: Storage, folder: string, ending: str
   return found.sort((a, b) => b.number - a.number)
 }
 
-/** The name of the next file of the run that these digits stand for, after `all` there are, newest first. */
+/** The name for the next file of the run `digits`. `all` must list the folder's existing files, newest first. */
 export function nextName(all: readonly Numbered[], folder: string, digits: string, ending: string): string {
   return numberedName(folder, (all[0]?.number ?? 0) + 1, digits, ending)
 }

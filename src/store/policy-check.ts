@@ -1,9 +1,9 @@
-/** Whether what a file says of a policy has the form of PolicyFacts where acting depends on it. The file may come from anywhere. */
+/** Validates the parts of a policy file's metadata (`PolicyFacts`) that acting depends on. The file may come from an untrusted source. */
 
-/** Values of one observation, and of one action: what a network may take at most (learn/limits.ts) is less. */
+/** The most values in one observation or action. The limit on a network's size (learn/limits.ts) is lower. */
 const MAX_VALUES = 16 * 1_048_576
 
-/** The name of the first field that is malformed; null: none. Networks are judged where they are laid out. */
+/** The name of the first malformed field, or null if there is none. The network is validated later, when its layout is computed. */
 export function malformedField(facts: unknown): string | null {
   if (!isObject(facts)) return 'policy'
   const { network, observationShape, observe, action } = facts

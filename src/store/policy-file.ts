@@ -1,6 +1,6 @@
 /**
- * A trained policy as a safetensors file: one tensor for each named slice of its network, and in the metadata, as JSON, what acting needs.
- * Reading runs in Node and in a browser. Throws `bad_policy` where a file is none.
+ * A trained policy as a safetensors file. It has one tensor for each named slice of the network, and JSON metadata with everything else
+ * needed to act. Reading works in Node and in a browser, and throws `bad_policy` if the file is not a valid policy.
  */
 import type { NetworkSpec, Slice } from '../ports/model.ts'
 import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
@@ -11,10 +11,13 @@ import { malformedField } from './policy-check.ts'
 
 const FORMAT = 'grapevine policy 1'
 
-/** Before the names of the tensors of `PolicyFile.critics`. It differs from a replica's `critics/`, so that no run takes them as initial weights. */
+/**
+ * The prefix of the tensor names of `PolicyFile.critics`. It differs from a replica's `critics/`, so that no run loads these tensors as
+ * initial weights.
+ */
 export const CRITICS_PREFIX = 'soft-q/'
 
-/** To be sealed. `slices`: of the network, whose parameters are canonical. */
+/** The policy's tensors and metadata, ready for `sealTensors`. `slices` is the layout of its parameter vector. */
 export function policyTensors({ facts, parameters, critics }: PolicyFile, slices: readonly Slice[]): TensorFile {
   return {
     tensors: { ...tensorsOf(parameters, slices, ''), ...(critics && tensorsOf(critics.parameters, critics.slices, CRITICS_PREFIX)) },
@@ -32,13 +35,13 @@ export function isPolicy({ metadata }: TensorFile): boolean {
   return metadata.format === FORMAT
 }
 
-/** Throws `bad_policy` unless the checksum that a file carries is the one it has. */
+/** Throws `bad_policy` unless the checksum stored in a file equals the one computed from it. */
 export function requireDigest(carried: string, actual: string): void {
   if (carried !== actual)
     throw bad('its checksum does not match its bytes, so it is damaged (or was changed: then take sha256 out of its metadata)')
 }
 
-/** `slicesOf`: the slices of a network, with which its tensors must agree. */
+/** `slicesOf` computes a network's layout, which the file's tensors must match. */
 export function decodePolicy(bytes: Uint8Array, slicesOf: (network: NetworkSpec) => readonly Slice[]): PolicyFile {
   const file = opened(bytes)
   if (!isPolicy(file)) throw bad(`it is "${file.metadata.format ?? 'of another program'}" where "${FORMAT}" is read`)
@@ -83,7 +86,7 @@ function checked(facts: unknown): PolicyFacts {
   return facts as PolicyFacts
 }
 
-/** Throws `bad_network` of a network that cannot be, and `bad_policy` of what is none. */
+/** Throws `bad_network` for an impossible network, and `bad_policy` if the value is not a network description at all. */
 function slicesIn(network: NetworkSpec, slicesOf: (network: NetworkSpec) => readonly Slice[]): readonly Slice[] {
   try {
     return slicesOf(network)

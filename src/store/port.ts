@@ -1,6 +1,6 @@
 /**
- * The port that a peer listened on last, in the file `port` of the data folder: taken again, so that others find the peer where they knew it. It is
- * a hint; a file that cannot be understood counts as none.
+ * Stores the port that a peer last listened on, in the data folder's file `port`. The peer reuses it, so that others find it at its known
+ * address. It is only a hint, so a malformed file is ignored.
  */
 import type { Storage } from '../ports/storage.ts'
 
@@ -13,7 +13,7 @@ export async function loadPort(storage: Storage): Promise<number | null> {
   return Number.isInteger(port) && port >= 1 && port <= MAX_PORT ? port : null
 }
 
-/** `addresses`: where the peer listens now. Writes nothing where that is the port of before. */
+/** Stores the port of `addresses`, the peer's current addresses. Nothing is written if the port has not changed. */
 export async function savePort(storage: Storage, addresses: readonly string[]): Promise<void> {
   const own = addresses.find((address) => !address.includes('/p2p-circuit'))
   const port = /\/tcp\/(\d+)/.exec(own ?? '')?.[1]

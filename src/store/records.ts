@@ -1,6 +1,6 @@
 /**
- * Records of runs in a data folder, in `records/`: one file for each run, numbered in the order in which the runs began here, for as
- * long as the run has a checkpoint there, and the latest KEPT_RECORDS in any case. They are for reports; nothing else depends on them.
+ * The run records in a data folder's `records/`, which only reports use. Each run has one file, numbered in the order in which the runs
+ * started here. A record is kept while its run has a checkpoint, and the latest KEPT_RECORDS are always kept.
  */
 import type { Storage } from '../ports/storage.ts'
 import { listCheckpoints } from './checkpoints.ts'
@@ -15,7 +15,10 @@ export function listRecords(storage: Storage): Promise<readonly Numbered[]> {
   return listNumbered(storage, FOLDER, ENDING)
 }
 
-/** The name of the record of `run` (id in hex), whether there is one yet or not; records over the limit are removed. */
+/**
+ * The file name for the record of `run` (its id in hex), whether or not it exists yet. For a new record, old ones beyond the limit are
+ * removed.
+ */
 export async function recordOf(storage: Storage, run: string): Promise<string> {
   const all = await listRecords(storage)
   const digits = digitsOf(run)

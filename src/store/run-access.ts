@@ -1,17 +1,20 @@
-/** How this peer has met the others of a run, in `access/<run id>.json`, so that a resume trusts no peer that was untrusted before. */
+/**
+ * Records in `access/<run id>.json` how this peer has connected to a run's other peers, so that resuming never trusts a peer that was
+ * untrusted before.
+ */
 import * as z from 'zod/mini'
 import type { Storage } from '../ports/storage.ts'
 
 const schema = z.object({
-  /** It has been open to other machines, or has joined one. */
+  /** True if this peer has ever listened for other machines in this run, or joined through one. */
   open: z.boolean(),
-  /** The peer that it last joined through; null for the run's creator. */
+  /** The peer that this one last joined through, or null for the run's creator. */
   source: z.nullable(z.string()),
 })
 
 export type RunAccess = z.infer<typeof schema>
 
-/** A damaged file counts as the one that grants least. */
+/** A damaged file is read as the values that grant the least trust. */
 export async function loadRunAccess(storage: Storage, run: string): Promise<RunAccess> {
   const bytes = await storage.read(fileOf(run))
   if (bytes === null) return { open: false, source: null }

@@ -5,7 +5,7 @@ import type { Storage } from '../ports/storage.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { RUN_SECRET_BYTES } from '../wire/limits.ts'
 
-/** null: none is stored for `run` (its id in hex). Throws `bad_secret` when the file is damaged. */
+/** Returns null if no secret is stored for `run` (its id in hex). Throws `bad_secret` if the file is damaged. */
 export async function loadRunSecret(storage: Storage, run: string): Promise<Uint8Array | null> {
   const stored = await storage.read(fileOf(run))
   if (stored === null) return null

@@ -10,7 +10,7 @@ const schema = z.record(z.string(), z.int().check(z.nonnegative()))
 
 const fileOf = (run: string) => `steps/${run}.json`
 
-/** With what hosts have reported since. */
+/** The stored step counts, updated with any higher ones that launched hosts have reported since. */
 export async function loadSteps(storage: Storage, run: string): Promise<StepsByPeer> {
   const all = { ...(await savedSteps(storage, run)) }
   for (const { id, steps } of await launchedPeers(storage, run)) all[id] = Math.max(all[id] ?? 0, steps)

@@ -1,6 +1,7 @@
 /**
- * What a data folder keeps of the trusted peers of a run, in `swarm/RUN/`: `peers.json` says who they are and where they were last seen, and
- * `PEER.safetensors` is the best checkpoint of each, without what only training needs, and in a search with its members. The list is a hint: one that cannot be read counts as empty.
+ * What a data folder stores about a run's trusted peers, in `swarm/RUN/`. `peers.json` lists them with their last known addresses; it is
+ * only a hint, so an unreadable list counts as empty. `PEER.safetensors` is each peer's best checkpoint, without the state that only
+ * training needs. In a search, it includes that peer's candidates.
  */
 import * as z from 'zod/mini'
 import type { LearnerState } from '../ports/replica.ts'
@@ -12,21 +13,21 @@ import { type Checkpoint, decodeCheckpoint } from './checkpoint-file.ts'
 import { isMemberField, memberLengths } from './member-policies.ts'
 import { digitsOf } from './numbered-files.ts'
 
-/** Arrays of one normaliser in a saved state: the first holds two counts, each of the others one number per value. */
+/** The number of arrays per normaliser in a saved state. The first holds two counts, and each of the others has one number per value. */
 const NORMALISER_PARTS = 5
 
 const peerSchema = z.object({
   id: z.string().check(z.regex(/^\w+$/)),
   name: z.nullable(z.string()),
   addresses: z.array(z.string()),
-  /** By this machine's clock; null: no policy of it is kept. */
+  /** When the peer's policy was last fetched, by this machine's clock, or null if none is stored. */
   fetchedAtUnixSeconds: z.nullable(z.number()),
 })
 
 const rosterSchema = z.object({
-  /** Of the folder's own peer. */
+  /** The name of the peer that owns this data folder. */
   name: z.nullable(z.string()),
-  /** Absolute; null: the swarm has no key, or it was not given as a file. */
+  /** The absolute path of the swarm key's file. Null if the swarm has no key, or it was not given as a file. */
   swarmKeyFile: z.nullable(z.string()),
   peers: z.array(peerSchema),
 })
@@ -34,15 +35,15 @@ const rosterSchema = z.object({
 export type KnownPeer = z.infer<typeof peerSchema>
 export type Roster = z.infer<typeof rosterSchema>
 
-/** What a checkpoint must agree with to be played as one of a run. */
+/** What a checkpoint must match in order to be played as a policy of a run. */
 export interface PolicyShape {
   readonly manifestBytes: Uint8Array
   readonly parameterCount: number
-  /** Values of each normaliser. */
+  /** The number of values in each normaliser. */
   readonly normaliserSizes: readonly number[]
 }
 
-/** `run`: its id in hex, here and below. */
+/** `run` is the run's id in hex. */
 export async function loadRoster(storage: Storage, run: string): Promise<Roster> {
   const bytes = await storage.read(rosterName(run))
   try {
@@ -60,7 +61,7 @@ export function policyName(run: string, peer: string): string {
   return `swarm/${digitsOf(run)}/${peer}.safetensors`
 }
 
-/** What acting needs of a saved state. */
+/** The parts of a saved state that are needed to act. */
 export function actingState(state: LearnerState): LearnerState {
   return Object.fromEntries(
     Object.entries(state).filter(([name]) => name === 'parameters' || name.startsWith('normaliser/') || isMemberField(name)),
@@ -74,7 +75,10 @@ export function shapeOf({ manifestBytes, state }: Checkpoint): PolicyShape {
   return { manifestBytes, parameterCount: state.parameters!.length, normaliserSizes }
 }
 
-/** Another peer's policy. Throws `bad_checkpoint` unless it is whole, of this very run, and holds the finite numbers that `shape` calls for, and no more. */
+/**
+ * Decodes and validates another peer's policy. Throws `bad_checkpoint` unless it is intact, belongs to this run, and has exactly the
+ * tensors that `shape` requires, with finite values.
+ */
 export function checkedPolicy(bytes: Uint8Array, shape: PolicyShape): Checkpoint {
   const checkpoint = decodeCheckpoint(bytes)
   const { facts, state, manifestBytes } = checkpoint

@@ -1,6 +1,6 @@
 /**
- * Reads NumPy's .npz, a zip file of .npy arrays, compressed or not. Only arrays of numbers are read, so nothing is ever unpickled. Throws Errors
- * whose message follows "Cannot read ...: ".
+ * Reads NumPy's .npz format: a zip file of .npy arrays, compressed or not. Only numeric arrays are read, so nothing is ever unpickled. Its
+ * error messages are written to follow "Cannot read ...: ".
  */
 import { crc32, inflateRawSync } from 'node:zlib'
 import type { NamedArrays, NumericArray } from '../../ports/demonstrations.ts'
@@ -20,7 +20,7 @@ interface Entry {
   readonly offset: number
 }
 
-/** `maxBytes`: of all arrays, unpacked; checked before any is. */
+/** `maxBytes` limits the total unpacked size of the arrays, and is checked before any is unpacked. */
 export function decodeNpz(bytes: Uint8Array, maxBytes: number): NamedArrays {
   const file = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const entries = attempt(() => entriesOf(file), 'it is no .npz file, or it is cut short; write one with numpy.savez')
@@ -63,7 +63,7 @@ function unpacked(file: Buffer, { name, method, checksum, size, packedSize, offs
 
 const damaged = (name: string) => `its array "${name}" is damaged; save the file again`
 
-/** By NumPy's kind and bytes. */
+/** The reader for each NumPy dtype, by its kind and size in bytes. */
 const ELEMENTS: Readonly<Record<string, (view: DataView, at: number, little: boolean) => number>> = {
   b1: (view, at) => view.getUint8(at),
   u1: (view, at) => view.getUint8(at),
@@ -107,7 +107,7 @@ function arrayOf(name: string, bytes: Buffer): NumericArray {
   return { shape, data }
 }
 
-/** Where the element with this row-major index lies. */
+/** Converts an element's row-major index to its column-major index. */
 function columnMajor(index: number, shape: readonly number[]): number {
   let [rest, place] = [index, 0]
   for (let axis = shape.length - 1; axis >= 0; axis--) {

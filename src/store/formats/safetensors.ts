@@ -23,7 +23,7 @@ interface Entry {
   readonly data_offsets: readonly [number, number]
 }
 
-/** `metadata` comes first in the header, in the order of its keys. Names may not be `__metadata__`. */
+/** `metadata` comes first in the header, in the order of its keys. No tensor may be named `__metadata__`. */
 export function encodeSafetensors({ tensors, metadata }: TensorFile): Uint8Array {
   // Wide elements first, so that every tensor is aligned.
   const rank = ({ data }: Tensor) => TYPES.findIndex(({ array }) => data instanceof array)
@@ -82,7 +82,10 @@ export function decodeSafetensors(bytes: Uint8Array): TensorFile {
   return { tensors, metadata }
 }
 
-/** How long a file is by its first bytes, as far as they tell; 0 where they begin no safetensors file. */
+/**
+ * The file length that `head`, the start of a safetensors file, implies. If `head` lacks part of the header, this is the length needed to
+ * read more of it. It is 0 if the bytes are not safetensors.
+ */
 export function declaredBytes(head: Uint8Array): number {
   if (head.length < LENGTH_BYTES) return LENGTH_BYTES
   const headerBytes = Number(new DataView(head.buffer, head.byteOffset, LENGTH_BYTES).getBigUint64(0, true))
@@ -97,7 +100,7 @@ export function declaredBytes(head: Uint8Array): number {
   }
 }
 
-/** The metadata of a file of `size` bytes, from its first bytes, which hold its header. No tensor is checked. */
+/** Reads the metadata of a file of `size` bytes from `head`, which must contain its whole header. The tensors are not checked. */
 export function decodeMetadata(head: Uint8Array, size: number): TensorFile['metadata'] {
   const declared = declaredBytes(head)
   if (declared !== size || size <= LENGTH_BYTES) throw bad(declared > size ? 'it is cut short' : 'it does not begin like one')
@@ -112,7 +115,7 @@ function parseHeader(bytes: Uint8Array): Record<string, unknown> {
     const header: unknown = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes))
     if (header !== null && typeof header === 'object' && !Array.isArray(header)) return header as Record<string, unknown>
   } catch {
-    // Refused below.
+    // Falls through to the error below.
   }
   throw bad('its header is not a JSON object')
 }

@@ -1,13 +1,13 @@
 /**
- * Where a sealed safetensors file carries its checksum: its metadata begins with the SHA-256 of the whole file, computed with zeros in its place.
- * Computing it is left to the caller: browsers and Node do it differently.
+ * Locates the checksum of a "sealed" safetensors file. Its metadata begins with the SHA-256 of the whole file, computed with zero digits in
+ * place of the checksum. The caller computes the hash, because browsers and Node do that differently.
  */
 const PREFIX = '{"__metadata__":{"sha256":"'
 export const SEAL_DIGITS = 64
-/** After the length of the header. */
+/** The checksum's offset in the file: after the 8-byte header length and PREFIX. */
 export const SEAL_AT = 8 + PREFIX.length
 
-/** The checksum in hex and the bytes it is of; null: the file has none. */
+/** The file's checksum in hex, and the bytes to hash in order to verify it. Null if the file has no checksum. */
 export function sealIn(bytes: Uint8Array): { readonly sha256: string; readonly of: Uint8Array<ArrayBuffer> } | null {
   const text = new TextDecoder('latin1').decode(bytes.subarray(8, SEAL_AT + SEAL_DIGITS))
   if (!text.startsWith(PREFIX)) return null

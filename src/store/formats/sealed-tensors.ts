@@ -1,4 +1,6 @@
-/** Safetensors files that know when they are damaged (seal.ts). Any reader of safetensors reads them. */
+/**
+ * Safetensors files with a checksum ("sealed", see seal.ts), so that damage can be detected. Any safetensors reader can still read them.
+ */
 import type { StateArray } from '../../ports/replica.ts'
 import type { TensorFile } from '../../ports/tensors.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -12,12 +14,12 @@ export function sealTensors({ tensors, metadata }: TensorFile): Uint8Array {
   return bytes
 }
 
-/** One-dimensional tensors. */
+/** Wraps each array as a one-dimensional tensor. */
 export function vectors(arrays: Readonly<Record<string, StateArray>>): TensorFile['tensors'] {
   return Object.fromEntries(Object.entries(arrays).map(([name, data]) => [name, { shape: [data.length], data }]))
 }
 
-/** Throws `bad_tensors` where the file is damaged or was not sealed. */
+/** Verifies and decodes a file. Throws `bad_tensors` if it is damaged or has no checksum. */
 export function openSealed(bytes: Uint8Array): TensorFile {
   const seal = sealIn(bytes)
   if (seal === null) throw bad('it has no checksum')

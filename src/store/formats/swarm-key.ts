@@ -1,5 +1,5 @@
 /**
- * The file of a private swarm's key, as all of libp2p writes it: two header lines and the key in hex, 95 bytes. [libp2p specs, pnet,
+ * The key file of a private swarm, in libp2p's standard format: two header lines and the key in hex, 95 bytes in all. [libp2p specs, pnet,
  * "Private Networks", section PSK file format]
  */
 import { fromString } from 'uint8arrays/from-string'
@@ -13,7 +13,7 @@ export function encodeSwarmKey(key: Uint8Array): Uint8Array {
   return new TextEncoder().encode(HEADER + asText(key, 'base16'))
 }
 
-/** The key in a file's bytes; null when they are no such file. A newline at the end, which editors add, and upper case are taken. */
+/** The key in a key file, or null if the bytes are not one. Upper-case hex, and the trailing newline that editors add, are accepted. */
 export function decodeSwarmKey(file: Uint8Array): Uint8Array | null {
   const text = new TextDecoder().decode(file.subarray(0, 4 * (HEADER.length + 2 * SWARM_KEY_BYTES)))
   const [, hex] = /^\/key\/swarm\/psk\/1\.0\.0\/\r?\n\/base16\/\r?\n([0-9a-fA-F]{64})\s*$/.exec(text) ?? []
