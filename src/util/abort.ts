@@ -1,6 +1,6 @@
 /**
- * Aborts `child` when `parent` aborts; the returned function unlinks them. For parents that outlive many children: `AbortSignal.any` leaves
- * a trace of every child in its parents for ever (Node 22, measured: 240 bytes each, 1.2 kB with a listener).
+ * Aborts `child` when `parent` aborts; the returned function unlinks them. Use this for a parent that outlives many children, because
+ * `AbortSignal.any` leaks memory in the parent for every child (measured on Node 22: 240 bytes each, 1.2 kB with a listener).
  */
 export function follow(parent: AbortSignal, child: AbortController): () => void {
   const abort = () => child.abort(parent.reason)
@@ -9,7 +9,9 @@ export function follow(parent: AbortSignal, child: AbortController): () => void 
   return () => parent.removeEventListener('abort', abort)
 }
 
-/** The `sleep` of a clock whose `after` is given: resolves after `ms`, or rejects with the reason of `signal` when it aborts first. */
+/**
+ * Builds a clock's `sleep` from its `after`. The sleep resolves after `ms`, or rejects with the reason of `signal` if that aborts first.
+ */
 export function sleepOn(after: (ms: number, run: () => void) => () => void): (ms: number, signal?: AbortSignal) => Promise<void> {
   return (ms, signal) =>
     new Promise((resolve, reject) => {

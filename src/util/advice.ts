@@ -1,15 +1,18 @@
 /**
- * How a message names a setting: from its name and value, in the words of the interface that started this process. A message never spells a flag
- * itself, so that its advice can be followed from Python too.
+ * Formats a setting for a message in the syntax of the interface that started this process. Messages never spell out a flag themselves, so
+ * that their advice also works from Python.
  *
- *                                     shell                  train, policy            loop
- *   flag('max-memory', '6GiB')        --max-memory 6GiB      max_memory="6GiB"        flags=["--max-memory", "6GiB"]
- *   assignment('env.fee', 0.1)        --set env.fee=0.1      env_kwargs={"fee": 0.1}
- *   assignedName('batchSize')         batchSize (--set)      batch_size
+ *                                 shell                  train, policy            loop
+ *   flag('max-memory', '6GiB')    --max-memory 6GiB      max_memory="6GiB"        flags=["--max-memory", "6GiB"]
+ *   assignment('env.fee', 0.1)    --set env.fee=0.1      env_kwargs={"fee": 0.1}
+ *   assignedName('batchSize')     batchSize (--set)      batch_size
  */
 import { type Flags, flagWords } from './shell/command.ts'
 
-/** The command line (and the library, whose options are its flags), or in Python `grapevine.train`, a `Policy`, or a training loop's `Swarm`. */
+/**
+ * The interface that started this process. `shell` is the command line, or the library, whose options are the same flags. The others are
+ * Python's `grapevine.train`, a `Policy`, and a training loop's `Swarm`.
+ */
 export type Caller = 'shell' | 'train' | 'policy' | 'loop'
 
 /** The environment variable in which the Python package names the caller. Threads and launched peers inherit it. */
@@ -17,20 +20,20 @@ export const CALLER_VARIABLE = 'GRAPEVINE_CALLER'
 
 type Value = string | number | boolean
 
-/** Flags that `train` does not take: it decides them, or has nothing to return with them. */
+/** The flags that `grapevine.train` does not accept, because it sets them itself or could return no policy with them. */
 export const NOT_IN_TRAIN: readonly string[] = ['set', 'resume', 'continue', 'observe', 'network', 'program']
 
 /** The flags that are keywords of `Policy.evaluate`, and of `Swarm`. */
 const OF_POLICY = ['env', 'episodes', 'n-envs', 'seed', 'deterministic', 'opponent']
 const OF_LOOP = ['lan', 'rendezvous', 'swarm-key', 'data-dir', 'hosts', 'requirements', 'include']
 
-/** Assignments whose keyword is not their name in snake case. */
+/** The `--set` names whose Python keyword is not simply the name in snake case. */
 const KEYWORDS: ReadonlyMap<string, string> = new Map([
   ['environments', 'n_envs'],
   ['env.processes', 'processes'],
 ])
 
-/** What the reader replaces. */
+/** Matches placeholders that the user is meant to replace. They are not quoted. */
 const PLACEHOLDER = /^(?:N|VALUE|FILE|KEY-FILE|PATH|\.\.\.)$/
 
 export function caller(): Caller {
@@ -38,12 +41,12 @@ export function caller(): Caller {
   return named === 'train' || named === 'policy' || named === 'loop' ? named : 'shell'
 }
 
-/** Where the remedy itself differs. `python` stands for each of its callers that has no text. */
+/** Picks the text for the current caller, for advice that differs in more than syntax. `python` is the fallback for all Python callers. */
 export function byCaller(texts: { readonly shell: string } & { readonly [Name in Caller | 'python']?: string }): string {
   return texts[caller()] ?? texts.python ?? texts.shell
 }
 
-/** A flag by its name without dashes. `value`: true for a switch; without one the flag is only mentioned. */
+/** Formats a flag, given its name without dashes. Pass true as `value` for a switch, or no value just to mention the flag. */
 export function flag(name: string, value?: Value): string {
   const words = value === undefined || value === true ? [`--${name}`] : [`--${name}`, `${value}`]
   const from = caller()
@@ -53,14 +56,14 @@ export function flag(name: string, value?: Value): string {
   return `flags=[${[...words.map((word) => JSON.stringify(word)), ...(value === undefined ? ['...'] : [])].join(', ')}]`
 }
 
-/** What `--set` takes: a hyperparameter, or `env.OPTION`. */
+/** Formats a `--set` assignment of a hyperparameter or of `env.OPTION`. */
 export function assignment(name: string, value?: Value): string {
   if (takesAssignments()) return assignmentKeywords([[name, value]]).join('')
   const text = value === undefined ? name : `${name}=${value}`
   return flag('set', caller() === 'shell' && text.includes('{') ? `"${text}"` : text)
 }
 
-/** The same as the subject or object of a sentence. `names` may be several, or quoted. */
+/** Formats the name of a `--set` setting for use within a sentence. `names` may contain several names, or quotes. */
 export function assignedName(names: string): string {
   return takesAssignments() ? names.replace(/\w+/g, spelled) : `${names} (--set)`
 }
@@ -82,12 +85,12 @@ export function flagsText(flags: Flags): string {
   return keywords.join(', ')
 }
 
-/** How a run that has stopped goes on. */
+/** The option that resumes a stopped run, in the caller's syntax. */
 export function resuming(): string {
   return byCaller({ shell: 'start --resume', python: 'data_dir= with this folder' })
 }
 
-/** Ends a sentence about an environment that failed. Python's caller has no file to check, and gets the traceback instead. */
+/** Advice that ends a message about a failed environment. A Python caller has no file to check, and gets the traceback instead. */
 export function checking(): string {
   return byCaller({ shell: 'correct it, then try it with `grapevine envs --check`', python: 'correct it, and try again' })
 }
@@ -104,7 +107,7 @@ function takesAssignments(): boolean {
   return caller() === 'train' || caller() === 'policy'
 }
 
-/** A call takes `env_kwargs` once, so the environment's options come together. */
+/** Formats assignments as Python keywords. The environment's options are merged, because a call can have only one `env_kwargs`. */
 function assignmentKeywords(assigned: readonly (readonly [name: string, value: unknown])[]): string[] {
   const { options = [], own = [] } = Object.groupBy(assigned, ([name]) =>
     name.startsWith('env.') && !KEYWORDS.has(name) ? 'options' : 'own',
@@ -116,7 +119,7 @@ function assignmentKeywords(assigned: readonly (readonly [name: string, value: u
   ]
 }
 
-/** Of NAME=VALUE, whose value is JSON or a bare text. */
+/** Splits NAME=VALUE. The value is parsed as JSON if possible, and is otherwise kept as text. */
 function assignmentIn(text: string): [name: string, value: unknown] {
   const [name = '', value = ''] = text.split(/=(.*)/s)
   try {
@@ -126,7 +129,7 @@ function assignmentIn(text: string): [name: string, value: unknown] {
   }
 }
 
-/** As Python writes it. */
+/** Formats a value as a Python literal. */
 function literal(value: unknown): string {
   if (value === undefined) return ''
   if (value === null) return 'None'

@@ -1,4 +1,4 @@
-/** Sizes as messages give them. */
+/** Formats sizes in bytes for messages. */
 
 const UNITS = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'] as const
 

@@ -1,4 +1,4 @@
-/** Whether this machine keeps numbers as the wire formats do. */
+/** Whether this machine is little-endian, like the wire formats. */
 export const LITTLE_ENDIAN = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1
 
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {

@@ -1,9 +1,9 @@
-/** Copies of the few floats that one step of some environments has. */
+/** Fast copies of short float arrays, such as the observation of one environment step. */
 
-/** Floats up to which a loop is faster than `set`, which for shared memory is a call into V8's runtime. */
+/** The length up to which a loop is faster than `set`, which calls into V8's runtime for shared memory. */
 export const SHORT_COPY = 32
 
-/** As `into.set(from, at)`, for arrays that do not overlap and where there is room. */
+/** Like `into.set(from, at)`. The arrays must not overlap, and `into` must have room. */
 export function copy(from: Float32Array, into: Float32Array, at = 0): void {
   if (from.length > SHORT_COPY) into.set(from, at)
   else for (let i = 0; i < from.length; i++) into[at + i] = from[i]!

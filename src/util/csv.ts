@@ -1,11 +1,14 @@
-/** Lines of CSV (RFC 4180) that a spreadsheet opens without running anything. */
+/** Writes CSV lines (RFC 4180) that are safe from formula injection in spreadsheets. */
 
 const NUMBER = /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i
 
-/** Spreadsheets read a cell that begins so as a formula, also after white space. */
+/** Spreadsheets treat a cell that starts with one of these characters as a formula, even after white space. */
 const FORMULA = /^\s*[=+\-@]/
 
-/** With its line feed. A cell that would be read as a formula and is no number gets an apostrophe in front, which marks it as text. */
+/**
+ * One CSV line, including its line feed. A non-numeric cell that would be read as a formula gets a leading apostrophe, which marks it as
+ * text.
+ */
 export function csvLine(cells: readonly (string | number)[]): string {
   return `${cells.map(csvCell).join(',')}\n`
 }
@@ -13,6 +16,6 @@ export function csvLine(cells: readonly (string | number)[]): string {
 function csvCell(value: string | number): string {
   const written = String(value)
   const text = FORMULA.test(written) && !NUMBER.test(written) ? `'${written}` : written
-  // Some locales split at semicolons or tabs, and what follows one would begin a cell.
+  // Semicolons and tabs are quoted too, because some locales treat them as separators.
   return /[",;\t\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
 }

@@ -1,4 +1,4 @@
-/** Work that may not take longer than it should. Time is the caller's: a clock of ports, real or virtual. */
+/** Timeouts for asynchronous work. The caller supplies the clock, which may be real or virtual. */
 import { follow } from './abort.ts'
 
 interface Timer {
@@ -6,7 +6,7 @@ interface Timer {
   after(ms: number, callback: () => void): () => void
 }
 
-/** Waits for `work`, which never rejects, but not longer than `ms`. */
+/** Waits for `work`, but no longer than `ms`. `work` should not reject. */
 export async function within(timer: Timer, ms: number, work: Promise<unknown>): Promise<void> {
   const late = Promise.withResolvers<void>()
   const cancel = timer.after(ms, late.resolve)
@@ -14,7 +14,9 @@ export async function within(timer: Timer, ms: number, work: Promise<unknown>): 
   cancel()
 }
 
-/** Runs `work` with a signal that aborts when `parent` does, or with `late` after `ms`. Neither a timer nor a listener stays behind. */
+/**
+ * Runs `work` with a signal that aborts when `parent` does, or with the reason `late` after `ms`. It leaves no timer or listener behind.
+ */
 export async function withDeadline<T>(
   timer: Timer,
   ms: number,

@@ -1,4 +1,4 @@
-/** Tells arrays apart that differ by accident; not cryptographic. [FNV-1a over words] */
+/** A fast 32-bit hash that detects accidental differences between arrays. It is not cryptographic. [FNV-1a over words] */
 export function digestOf(...arrays: readonly (Float32Array | Float64Array)[]): number {
   let digest = 0x811c9dc5 | 0
   for (const { buffer, byteOffset, byteLength } of arrays) {

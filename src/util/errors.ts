@@ -1,4 +1,4 @@
-/** Errors as values: one class for all, and what to make of anything else that is thrown. */
+/** Grapevine's error class, and helpers for handling any other thrown value. */
 export type Fault = 'local' | 'peer' | 'network'
 
 /**
@@ -19,12 +19,12 @@ export class GrapevineError<Code extends string = string> extends Error {
   }
 }
 
-/** What anything that was thrown says: its message, or itself as text. */
+/** The message of a thrown error, or any other thrown value as text. */
 export function messageOf(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown)
 }
 
-/** Anything that was thrown as an error: itself where it is one. */
+/** Returns a thrown value as an Error, wrapping it if it is not one. */
 export function asError(thrown: unknown): Error {
   return thrown instanceof Error ? thrown : new Error(String(thrown))
 }

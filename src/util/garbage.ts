@@ -1,16 +1,21 @@
 /**
- * Collects this thread's garbage on demand. V8 looks at the memory behind buffers late. It does not count shared memory, so a thread that allocates
- * little else keeps it for ever. For some ten MiB of other buffers it marks the whole heap, where a look at the young objects would do.
+ * Triggers garbage collection in this thread on demand, because V8 frees the memory of buffers late. V8 does not count shared memory at
+ * all, so a thread that allocates little else never frees it. For other buffers, some tens of MiB trigger a full collection, where a
+ * young-generation one would be enough.
  */
 import { runInNewContext } from 'node:vm'
 import { setFlag, withFlags } from './threads/v8-flags.ts'
 
 type Collect = (options: { type: 'minor' | 'major' }) => void
 
-/** Made at first use: that takes a new context, and waits for a thread that compiles kernels. */
+/**
+ * V8's `gc` function. It is obtained on first use, because that needs a new context and may wait for a thread that is compiling kernels.
+ */
 let gc: Collect | null = null
 
-/** The inspector collects everything or nothing; young objects are left to V8. */
+/**
+ * The fallback if V8's `gc` function is unavailable. The inspector can only run a full collection, so young-generation ones are left to V8.
+ */
 function collectWithoutFlag({ type }: Parameters<Collect>[0]): void {
   if (type === 'minor' || !process.features.inspector) return
   const session = new (process.getBuiltinModule('node:inspector').Session)()
@@ -19,14 +24,17 @@ function collectWithoutFlag({ type }: Parameters<Collect>[0]): void {
 }
 
 /**
- * Heaps of this process may grow to four times what is alive before all of it is marked. Otherwise V8 counts large buffers against its limit, marks
- * 25 MB of live objects at every second exchange of 4 MB, and drops compiled code with them.
+ * Lets this process's heaps grow to four times their live size before a full collection. Otherwise V8 counts large buffers towards its
+ * limit, marks 25 MB of live objects at every second exchange of 4 MB, and discards compiled code each time.
  */
 export function markSeldom(): void {
   setFlag('--heap-growing-percent=300')
 }
 
-/** Collects what is young, or with `all` everything, in the next turn of the event loop after every `atBytes` of garbage. */
+/**
+ * After every `atBytes` of reported garbage, runs a collection in the next turn of the event loop. It covers the young generation, or with
+ * `all` the whole heap.
+ */
 export class Garbage {
   readonly #atBytes: number
   readonly #type: 'minor' | 'major'
@@ -38,7 +46,7 @@ export class Garbage {
     this.#type = all ? 'major' : 'minor'
   }
 
-  /** So many bytes of buffers were made that will soon be of no use. */
+  /** Reports `bytes` of buffers that will soon be garbage. */
   add(bytes: number): void {
     this.#bytes += bytes
     if (this.#bytes < this.#atBytes || this.#due) return
@@ -52,7 +60,7 @@ export class Garbage {
   }
 }
 
-/** Of the arrays in a value, in bytes. */
+/** The size in bytes of a typed array, or the total of an object's typed-array properties. */
 export function arrayBytes(value: unknown): number {
   const values = ArrayBuffer.isView(value) ? [value] : Object.values(Object(value))
   return values.reduce((sum: number, each) => sum + (ArrayBuffer.isView(each) ? each.byteLength : 0), 0)

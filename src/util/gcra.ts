@@ -1,15 +1,15 @@
 /**
- * Rate limits by the generic cell rate algorithm: one number per key, no timer. Only units that conform are counted, so that a flood does not
- * lengthen its own wait. Times are monotonic milliseconds. [ITU-T I.371, annex A; as Lodestar limits requests]
+ * Rate limiting by the generic cell rate algorithm, which needs one number per key and no timer. Rejected units are not counted, so a flood
+ * does not lengthen its own wait. Times are monotonic milliseconds. [ITU-T I.371, annex A; as Lodestar limits requests]
  */
 export interface Rate {
-  /** Units per second that may come on average. */
+  /** The sustained rate, in units per second. */
   readonly perSecond: number
-  /** Units that may come at once after silence. */
+  /** The units that are allowed at once after an idle period. */
   readonly burst: number
 }
 
-/** One limit over everything. */
+/** A single rate limit. */
 export class Gcra {
   readonly #emissionMs: number
   readonly #toleranceMs: number
@@ -21,26 +21,26 @@ export class Gcra {
     this.#toleranceMs = burst * this.#emissionMs
   }
 
-  /** 0 when `units` more conform, which counts them; else the milliseconds until they would. */
+  /** If `units` more are within the limit, counts them and returns 0. Otherwise returns the milliseconds until they would be. */
   take(nowMs: number, units = 1): number {
     const waitMs = this.waitMs(nowMs, units)
     if (waitMs === 0) this.spend(nowMs, units)
     return waitMs
   }
 
-  /** Milliseconds until `units` more conform; nothing is counted. */
+  /** The milliseconds until `units` more are within the limit. Nothing is counted. */
   waitMs(nowMs: number, units = 1): number {
     const waitMs = this.#after(nowMs, units) - nowMs - this.#toleranceMs
-    // Units so small that they round away must not wait for ever.
+    // A wait that is only rounding error counts as 0, or the caller could wait forever.
     return waitMs > 1e-6 ? waitMs : 0
   }
 
-  /** Counts `units` whether they conform or not: our own. */
+  /** Counts `units` even if they exceed the limit, as for messages that this peer has already sent. */
   spend(nowMs: number, units = 1): void {
     this.#arrivalMs = this.#after(nowMs, units)
   }
 
-  /** Whether nothing is left of what came before. */
+  /** Whether the limit has fully recovered from all earlier units. */
   isIdle(nowMs: number): boolean {
     return this.#arrivalMs <= nowMs
   }
@@ -50,7 +50,9 @@ export class Gcra {
   }
 }
 
-/** The same limit for each of at most `maxKeys` keys; beyond, the least recently used is forgotten, idle ones first. */
+/**
+ * A separate rate limit for each of at most `maxKeys` keys. Beyond that, idle keys are forgotten first, and then the least recently used.
+ */
 export class KeyedGcra {
   readonly #rate: Rate
   readonly #maxKeys: number

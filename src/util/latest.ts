@@ -1,6 +1,6 @@
-/** Maps that remember the latest few keys. */
+/** Maps that keep only their most recently set keys. */
 
-/** Sets `key` as the latest of `map`, and forgets the oldest keys beyond `most`. */
+/** Sets `key` as the newest entry of `map`, and deletes the oldest entries beyond `most`. */
 export function setLatest<Key, Value>(map: Map<Key, Value>, key: Key, value: Value, most: number): void {
   map.delete(key)
   map.set(key, value)

@@ -60,7 +60,7 @@ function cosTail(x: number, tail: number): number {
   return w + (1 - w - half + (z * z * (C1 + z * (C2 + z * (C3 + z * (C4 + z * (C5 + z * C6))))) - x * tail))
 }
 
-/** sin of (quadrant * pi/2 + x): which quarter turn decides function and sign. */
+/** sin(quadrant * pi/2 + x + tail). The quadrant selects sine or cosine, and the sign. */
 function quadrantSin(quadrant: number, x: number, tail: number): number {
   const value = (quadrant & 1) === 0 ? sinTail(x, tail) : cosTail(x, tail)
   return (quadrant & 2) === 0 ? value : -value
@@ -121,7 +121,7 @@ function expTail(x: number, tail: number): number {
   const c = r - z * (P1 + z * (P2 + z * (P3 + z * (P4 + z * P5))))
   const value = 1 - (low - (r * c) / (2 - c) - high)
   if (n > 1023) return value * 2 * POWERS[n + 1073]!
-  // Below the normal range the last factor rounds once.
+  // For a subnormal result, scale in two steps, so that only the last multiplication rounds.
   if (n < -1022) return value * POWERS[n + 1128]! * 5.551115123125783e-17
   return value * POWERS[n + 1074]!
 }

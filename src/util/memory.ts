@@ -1,20 +1,18 @@
-/**
- * Arrays that helper threads may be given: large ones lie in shared memory, which a message hands over without a copy.
- */
+/** Allocates arrays that can be passed to helper threads. Large ones are in shared memory, so that a message passes them without a copy. */
 
-/** Bytes above which a pass over an array leaves the main thread: 1 MiB takes SHA-256 about a millisecond. */
+/** An operation on an array larger than this many bytes runs in a helper thread. Hashing 1 MiB with SHA-256 takes about a millisecond. */
 export const LARGE_BYTES = 1_048_576
 
 export function allocateFloats(count: number): Float32Array {
   return new Float32Array(allocateBuffer(4 * count))
 }
 
-/** Zeros, whatever their number, in shared memory where there is any. */
+/** Allocates zeroed shared memory, whatever the size. */
 export function allocateShared(bytes: number): ArrayBufferLike {
   return new SharedArrayBuffer(bytes)
 }
 
-/** A copy. */
+/** Copies `values`, into shared memory if the array is large. */
 export function copyFloats(values: Float32Array): Float32Array {
   const copy = allocateFloats(values.length)
   copy.set(values)
@@ -22,8 +20,8 @@ export function copyFloats(values: Float32Array): Float32Array {
 }
 
 /**
- * `into.set(bytes, at)`. V8 copies into shared memory byte by byte unless both sides are aligned alike; `fill` with a pattern of the full length
- * is one `memcpy`.
+ * A faster `into.set(bytes, at)`. V8 copies into shared memory byte by byte unless both sides have the same alignment, whereas `fill` with
+ * a full-length pattern is one `memcpy`.
  */
 export function setBytes(into: Uint8Array, bytes: Uint8Array, at: number): void {
   Buffer.from(into.buffer, into.byteOffset, into.length).fill(bytes, at, at + bytes.length)
@@ -33,37 +31,44 @@ function allocateBuffer(bytes: number): ArrayBufferLike {
   return bytes > LARGE_BYTES ? makeShared(bytes) : new ArrayBuffer(bytes)
 }
 
-// Memory that is used again. New shared memory costs a page fault for every 4 KiB. Freeing it takes a collection of the whole heap, after which V8
-// may drop compiled code (code that mentions shapes of which no object is left).
+// A pool of reusable buffers. New shared memory costs a page fault for every 4 KiB, and freeing it takes a full garbage collection. After
+// one of those, V8 may discard compiled code that refers to object shapes which no longer have instances.
 
-/** Sizes are multiples of this, so that a vector and the frame that carries it fit into the same. */
+/**
+ * The sizes of large pooled buffers are rounded up to a multiple of this, so that a vector and the frame that carries it can use the same
+ * buffers.
+ */
 const REUSED_MULTIPLE_BYTES = 65_536
 
-/** What one exchange has at a time: a snapshot, two frames, a difference, and where the last mix left the replica. */
+/**
+ * The most spare large buffers. One exchange uses five: a snapshot, two frames, a difference, and the replica after the last averaging
+ * step.
+ */
 const MOST_SPARE = 5
 
-/** The simulator has both sides of an exchange in one thread. */
+/** The most spare small buffers. It is doubled because the simulator runs both sides of an exchange in one thread. */
 const MOST_SPARE_SMALL = 2 * MOST_SPARE
 
-/** Given back, the longest ago first. Small buffers have their own list, so that they never push out a large one. */
+/** The spare buffers, oldest first. Small buffers have their own list, so that they never evict a large one. */
 const spareShared: ArrayBufferLike[] = []
 const spareSmall: ArrayBufferLike[] = []
 const reusable = new WeakSet<ArrayBufferLike>()
 
 /**
- * [count], of any content. It takes memory that was given back, where there is some of this size. `beside`: bytes of the largest array of the pass
- * that writes into it. What a pass in a helper thread writes must lie in shared memory, however small it is; otherwise it would stay in that thread.
+ * Returns an array [count] with arbitrary contents, from the pool if it has a buffer of this size. `beside` is the size in bytes of the
+ * largest array in the operation that will write to it. If that operation is large enough for a helper thread, even a small result must be
+ * in shared memory, or the caller would never see it.
  */
 export function reuseFloats(count: number, beside = 0): Float32Array {
   return new Float32Array(reuseBuffer(4 * count, beside), 0, count)
 }
 
-/** [length], of any content; `beside` as for `reuseFloats`. */
+/** Like `reuseFloats`, for `length` bytes. */
 export function reuseBytes(length: number, beside = 0): Uint8Array {
   return new Uint8Array(reuseBuffer(length, beside), 0, length)
 }
 
-/** Takes back an array of `reuseFloats` or `reuseBytes` that will not be read or written again. Any other array is left alone. */
+/** Returns an array from `reuseFloats` or `reuseBytes` to the pool. It must not be used afterwards. Any other array is ignored. */
 export function giveBack({ buffer }: Float32Array | Uint8Array): void {
   const spare = buffer instanceof ArrayBuffer ? spareSmall : spareShared
   if (!reusable.has(buffer) || spare.includes(buffer)) return
@@ -89,7 +94,7 @@ function makeShared(bytes: number): SharedArrayBuffer {
   return new SharedArrayBuffer(bytes)
 }
 
-/** Bytes of shared memory that this thread has made since it was last asked. */
+/** The bytes of shared memory that this thread has allocated since the last call. */
 export function takeMadeBytes(): number {
   const made = madeBytes
   madeBytes = 0

@@ -1,10 +1,10 @@
-/** Characters by which a further suggestion may differ more than the best one; beyond that it is only noise. */
+/** The most by which a further suggestion's edit distance may exceed the best one's. Worse suggestions are only noise. */
 const MOST_WORSE = 4
 
 /**
- * The entries of `choices` most like `word`, best first, at most `most`: for messages such as "did you mean CartPole-v1?". An entry that `word`
- * begins, or that begins `word`, counts as differing by one character; what the entry has before its last slash may be left out for that. An entry of
- * which more than half differs is left out, not counting a flag's dashes, and so is one that is much less alike than the best.
+ * Up to `most` entries of `choices` that are most similar to `word`, best first, for messages such as "did you mean CartPole-v1?". If
+ * either string is a prefix of the other, they count as one edit apart; an entry's part up to its last slash may be ignored for that. An
+ * entry is left out if more than half of it differs, not counting a flag's dashes, or if it is much worse than the best.
  */
 export function nearest(word: string, choices: readonly string[], most = 3): string[] {
   const wanted = word.toLowerCase()
@@ -26,12 +26,12 @@ function unlike(wanted: string, choice: string): number {
   return begins ? Math.min(1, Math.abs(choice.length - wanted.length)) : distance(wanted, choice)
 }
 
-/** Whether one begins the other, with more than a letter. */
+/** Whether one string is a prefix of the other, and both have at least two characters besides leading dashes. */
 function begin(a: string, b: string): boolean {
   return Math.min(bare(a).length, bare(b).length) > 1 && (a.startsWith(b) || b.startsWith(a))
 }
 
-/** Insertions, deletions and substitutions of one character each, and swaps of two neighbours (optimal string alignment). */
+/** The edit distance, counting insertions, deletions, substitutions and swaps of adjacent characters (optimal string alignment). */
 function distance(a: string, b: string): number {
   let before: number[] = []
   let row = Array.from({ length: b.length + 1 }, (_, j) => j)

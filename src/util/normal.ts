@@ -1,4 +1,4 @@
-/** Normal numbers from uniform ones, by our own maths: the same bits on every machine. */
+/** Normally distributed random numbers. They use the deterministic functions of maths.ts, and so are bit-identical on every machine. */
 import { cos, log } from './maths.ts'
 
 /** A standard normal number from two uniform ones. [Box and Muller 1958]; 1 - u keeps the logarithm finite. */

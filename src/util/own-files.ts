@@ -1,9 +1,9 @@
 /**
- * Grapevine's own files, by their paths below `src`, which the built package has below `lib`. Bundling moves modules, so no other one may use its own
- * URL. This one is one folder deep in both trees; scripts/build-bundle.ts checks that.
+ * Locates Grapevine's own files by their paths below `src`, which is `lib` in the built package. Bundling moves modules, so no other module
+ * may rely on its own URL. This module is one folder deep in both trees, which scripts/build-bundle.ts checks.
  */
 
-/** Whether the sources run, not the built package. */
+/** True if Grapevine is running from its TypeScript sources, and false in the built package. */
 export const IS_SOURCE: boolean = import.meta.url.endsWith('.ts')
 
 export function ownFile(path: string): URL {

@@ -1,15 +1,15 @@
 /**
- * What a user's own code prints, as it is shown: on the error output, so that events on the output stay what programs read, and a few lines a second at
- * most: one in every step would slow training down and tell nobody anything.
+ * Shows what a user's code prints. It goes to stderr, so that stdout keeps only the events that programs parse. It is limited to a few
+ * lines a second, because a line in every step would slow training down and be unreadable.
  */
 import { isatty } from 'node:tty'
 
-/** Lines that are shown in a second of each thread: enough to follow, and no cost to training. */
+/** The lines shown per second and thread: enough to follow, but too few to slow training. */
 export const PRINTED_LINES_PER_SECOND = 10
 
 const SECOND_MS = 1_000
 
-/** What takes a terminal's live line away, which is drawn again soon. */
+/** The escape sequence that clears a terminal's live status line, which is soon redrawn. */
 const CLEAR_LINE = '\r\u001b[2K'
 
 const limited = lineLimit(() => performance.now())
@@ -19,17 +19,20 @@ let show = (text: string): void => {
   if (shown !== null) process.stderr.write((isatty(1) && isatty(2) ? CLEAR_LINE : '') + shown)
 }
 
-/** From now on `to` gets what this thread would show, for another thread to show it. */
+/** Redirects this thread's printed text to `to`, so that another thread can show it. */
 export function passPrintsOn(to: (text: string) => void): void {
   show = to
 }
 
-/** A line, or several that belong together. */
+/** Shows one line, or several lines that belong together. */
 export function showPrinted(text: string): void {
   show(text)
 }
 
-/** What of a text is shown: null where it is one too many in its second; the next one that is shown says how many were left out. */
+/**
+ * Creates a rate limiter for printed text. It returns null for a text over the limit, and prefixes the next shown text with the number that
+ * were dropped.
+ */
 export function lineLimit(nowMs: () => number): (text: string) => string | null {
   let beganMs = Number.NEGATIVE_INFINITY
   let shown = 0

@@ -3,7 +3,7 @@
  * The same key gives the same stream on every machine.
  */
 
-/** State as four words, so that a stream can be saved and go on. */
+/** The generator's state as four words, so that a stream can be saved and resumed. */
 export type RandomState = readonly [number, number, number, number]
 
 export class SeededRandom {
@@ -46,13 +46,13 @@ export class SeededRandom {
   below(n: number): number {
     for (;;) {
       const word = this.uint32()
-      // Exact, and several times as fast as the remainder of doubles.
+      // This is exact, and several times faster than the % operator on doubles.
       const first = Math.floor(word / n) * n
       if (first + n <= 4_294_967_296) return word - first
     }
   }
 
-  /** The stream named by `name` and where this one is, which stays there. */
+  /** A new stream derived from `name` and this generator's current state, which is not advanced. */
   fork(name: string): SeededRandom {
     return seededRandom('fork', name, ...this.state)
   }

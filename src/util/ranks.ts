@@ -1,13 +1,19 @@
-/** The processes that torchrun or srun started on this node, and the cores of each. Pure. A variable that is no count is ignored. */
+/**
+ * Finds how many processes torchrun or srun started on this node, and each one's share of the cores. The functions are pure. An environment
+ * variable that is not a valid count is ignored.
+ */
 
 type Variables = Readonly<Record<string, string | undefined>>
 
-/** This process included. Scripts copy srun's number into torchrun's variable, so the two are not multiplied. */
+/**
+ * The number of processes on this node, including this one. Scripts often copy srun's number into torchrun's variable, so the two are not
+ * multiplied.
+ */
 export function ranksOnNode(variables: Variables): number {
   return Math.max(slurmTasks(variables) ?? 1, countOf(variables.LOCAL_WORLD_SIZE) ?? 1)
 }
 
-/** This rank's share of the `available` cores; null: it has them all to itself. SLURM may have bound each task to its share already. */
+/** This process's share of the `available` cores, or null if it has them all. SLURM may already have bound each task to its share. */
 export function coresOfRank(available: number, variables: Variables): number | null {
   const tasks = slurmTasks(variables)
   const ranks = ranksOnNode(variables)
@@ -16,7 +22,9 @@ export function coresOfRank(available: number, variables: Variables): number | n
   return ranks === 1 && ofTask >= available ? null : shareOf(Math.min(available, ofTask), ranks / tasks)
 }
 
-/** null: outside of srun. `2(x3),1` means two tasks on each of three nodes, and one on the fourth. */
+/**
+ * The number of SLURM tasks on this node, or null outside srun. `2(x3),1` means two tasks on each of three nodes, and one on the fourth.
+ */
 function slurmTasks({ SLURM_STEP_TASKS_PER_NODE = '', SLURM_NODEID = '0' }: Variables): number | null {
   let nodes = 0
   for (const [, tasks, times = 1] of SLURM_STEP_TASKS_PER_NODE.matchAll(/(\d+)(?:\(x(\d+)\))?/g)) {

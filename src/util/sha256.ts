@@ -1,6 +1,4 @@
-/**
- * SHA-256 of bytes and of float32 vectors. Synchronous: callers keep passes over more than 1 MiB off the main thread.
- */
+/** SHA-256 of bytes and of float32 vectors. The functions are synchronous, so callers hash anything over 1 MiB off the main thread. */
 import { createHash } from 'node:crypto'
 import { LITTLE_ENDIAN } from './bytes.ts'
 
@@ -8,7 +6,7 @@ import { LITTLE_ENDIAN } from './bytes.ts'
 export const SHA256_BYTES = 32
 
 export function sha256(bytes: Uint8Array): Uint8Array {
-  // A plain Uint8Array of its own memory: Buffers compare unequal to it in deep comparisons and share a pool.
+  // Copy into a plain Uint8Array. A Buffer would be unequal to one in deep comparisons, and may share pooled memory.
   return new Uint8Array(createHash('sha256').update(bytes).digest())
 }
 
@@ -16,7 +14,10 @@ export function sha256Hex(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex')
 }
 
-/** SHA-256 over the little-endian float32 bytes of `values`, one vector after the other: the same on every machine. No copy on little-endian ones. */
+/**
+ * The SHA-256 of the vectors' little-endian float32 bytes, concatenated, which is the same on every machine. Little-endian machines make no
+ * copy.
+ */
 export function parameterDigest(...vectors: readonly Float32Array[]): Uint8Array {
   const hash = createHash('sha256')
   for (const values of vectors) {

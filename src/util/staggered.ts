@@ -1,4 +1,7 @@
-/** Several ways to the same end, tried side by side without haste. [RFC 8305, section 5] */
+/**
+ * Tries several alternatives ("ways"), such as a peer's addresses, in parallel with staggered starts (Happy Eyeballs). [RFC 8305, section
+ * 5]
+ */
 
 interface Timer {
   after(ms: number, run: () => void): () => void
@@ -6,16 +9,16 @@ interface Timer {
 
 export interface StaggeredOptions<Way, Found> {
   readonly clock: Timer
-  /** Of one way; `signal` aborts when another was quicker. */
+  /** Tries one alternative. `signal` aborts if another succeeds first. */
   readonly attempt: (way: Way, signal: AbortSignal) => Promise<Found>
-  /** Milliseconds that a way has to itself, unless it fails before. */
+  /** Milliseconds before the next alternative starts, unless the current one fails sooner. */
   readonly headStartMs: number
   readonly signal: AbortSignal
 }
 
 /**
- * What the first way that works gives, the others being called off. Each begins when the one before has failed or has had its head start. Rejects with
- * the failure of the first way when all fail, or with the reason of `signal`; there must be at least one way.
+ * Resolves with the first successful attempt, and cancels the others. Each attempt starts when the previous one has failed or used up its
+ * head start. If all fail, it rejects with the first alternative's error. It also rejects if `signal` aborts. `ways` must not be empty.
  */
 export async function firstThatWorks<Way, Found>(
   ways: readonly Way[],

@@ -10,14 +10,14 @@ const PACKAGES = ['@tensorflow/tfjs-node-gpu', '@tensorflow/tfjs-node']
 
 const moduleFolders = new Set<string>()
 
-/** Makes this thread look first where the user's network module would find its own imports. */
+/** Makes this thread search for TensorFlow first where the user's network module `file` would find its own imports. */
 export function searchBeside(file: string): void {
   moduleFolders.add(dirname(file))
 }
 
 /**
- * The node_modules folders to look in, in order. npm's global packages lie beside a folder of commands; the wheel and a clone bring their
- * own Node, so PATH is searched too.
+ * The node_modules folders to search, in order. npm's global packages are next to a folder of executables. The Python wheel and a clone use
+ * their own Node, so the folders on PATH are considered too.
  */
 export function searchedFolders({ PATH = '', npm_config_prefix, NPM_CONFIG_PREFIX } = process.env): readonly string[] {
   const isWindows = process.platform === 'win32'
@@ -35,11 +35,11 @@ export function nativePackages(places = searchedFolders()): readonly string[] {
 }
 
 /**
- * TensorFlow reads these variables once, when it is loaded, and sees only what the main thread has set. The user's own values stay. Threads and
- * oneDNN change the rounding, so a deterministic run keeps TensorFlow's defaults.
+ * Sets TensorFlow's environment variables, unless the user already has. TensorFlow reads them once when it loads, and sees only those that
+ * the main thread set. The thread count and oneDNN affect rounding, so a deterministic run keeps TensorFlow's defaults for them.
  */
 export function configureNative({ deterministic, cores }: { readonly deterministic?: boolean; readonly cores?: number }): void {
-  // Keeps warnings and errors.
+  // Level 1 hides informational messages, but keeps warnings and errors.
   process.env.TF_CPP_MIN_LOG_LEVEL ??= '1'
   if (deterministic) return
   // TensorFlow enables oneDNN on some CPUs only; without it, strided convolutions take three times as long.

@@ -1,4 +1,7 @@
-/** Passes what a custom environment throws to this thread's platform, because messages between threads lose the stack. */
+/**
+ * Passes the errors that a custom environment throws to a listener in the same thread, because a message to another thread would lose the
+ * stack trace.
+ */
 
 let listener: (error: unknown) => void = () => undefined
 
@@ -6,13 +9,13 @@ export function onThrown(next: (error: unknown) => void): void {
   listener = next
 }
 
-/** Returns `error`, to be thrown again. */
+/** Reports `error` to the listener, and returns it so that the caller can rethrow it. */
 export function noteThrown(error: unknown): unknown {
   listener(error)
   return error
 }
 
-/** Messages that differ only in numbers, such as that of the environment's copy, are of one kind. */
+/** A key for grouping error messages. Messages that differ only in numbers, such as the environment's index, get the same key. */
 export function kindOf(message: string): string {
   return message.replace(/\d+/g, '#')
 }

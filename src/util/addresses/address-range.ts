@@ -1,8 +1,8 @@
-/** Where an address lies: its address and subnet as quotas count them, and whether it is public. Pure. */
+/** Classifies an IP address for the per-address quotas: its address range, its subnet, and whether it is public. The functions are pure. */
 import { ipBytes } from './ip.ts'
 
 export interface AddressRange {
-  /** IPv4 address, or the /64 of IPv6, which one customer has. */
+  /** The IPv4 address, or for IPv6 the /64, which is what one customer gets. */
   readonly address: string
   /** The /24 of IPv4, the /48 of IPv6. */
   readonly subnet: string
@@ -10,7 +10,10 @@ export interface AddressRange {
   readonly isPublic: boolean
 }
 
-/** Of a multiaddr that begins with an IP address. null for any other, and for a relayed one, because its IP address is that of the relay. */
+/**
+ * Classifies a multiaddr that begins with an IP address. Returns null for any other, and for a relayed one, whose IP address is the
+ * relay's.
+ */
 export function networkOf(multiaddr: string): AddressRange | null {
   const [, kind, host] = multiaddr.split('/')
   if (host === undefined || multiaddr.includes('/p2p-circuit')) return null

@@ -1,10 +1,18 @@
-/** Which addresses of a peer lead to it from furthest away, and so which to tell and to dial first. Pure. */
+/**
+ * Sorts a peer's addresses by how widely they are reachable, which decides the order for advertising and dialling them. The functions are
+ * pure.
+ */
 import { isLoopback, isRelayed } from './address.ts'
 import { networkOf } from './address-range.ts'
 
 /**
- * From everywhere; through a relay; from its own network; a further IPv6 address where there is one of the same reach already (a machine has
- * several at a time); from containers and virtual machines on it; from itself.
+ * From where an address can be reached, widest first:
+ * - `public`: from anywhere.
+ * - `relay`: through a relay.
+ * - `local`: from the peer's own network.
+ * - `spare`: an additional IPv6 address with the same reach as an earlier one. A machine often has several.
+ * - `bridge`: from containers and virtual machines on the peer's machine.
+ * - `loopback`: from the peer's machine only.
  */
 const REACHES = ['public', 'relay', 'local', 'spare', 'bridge', 'loopback'] as const
 
@@ -12,7 +20,10 @@ type Reach = (typeof REACHES)[number]
 
 const NOBODY: ReadonlySet<string> = new Set()
 
-/** Those that reach furthest first, otherwise in the given order. `bridges`: IP addresses that only containers and virtual machines of their machine reach. */
+/**
+ * Sorts addresses with the most widely reachable first; ties keep their order. `bridges` are the IP addresses that only the machine's own
+ * containers and virtual machines can reach.
+ */
 export function byReach(addresses: readonly string[], bridges: ReadonlySet<string> = NOBODY): readonly string[] {
   const taken = new Set<Reach>()
   const ranked = addresses.map((address) => {
@@ -24,7 +35,7 @@ export function byReach(addresses: readonly string[], bridges: ReadonlySet<strin
   return ranked.sort((a, b) => a.rank - b.rank).map(({ address }) => address)
 }
 
-/** In which order to dial: whoever is reached through a relay only can be sent no parameters, so that comes last. */
+/** Sorts addresses for dialling. Relayed ones come last, because parameters cannot be sent through a relay. */
 export function toDial(addresses: readonly string[]): readonly string[] {
   const sorted = byReach(addresses)
   return [...sorted.filter((address) => !isRelayed(address)), ...sorted.filter(isRelayed)]
@@ -34,6 +45,6 @@ function reachOf(address: string, bridges: ReadonlySet<string>): Reach {
   if (isRelayed(address)) return 'relay'
   if (isLoopback(address)) return 'loopback'
   if (bridges.has(address.split('/')[2] ?? '')) return 'bridge'
-  // Whoever announces a name means it for others.
+  // A DNS name counts as public, because a peer that announces one intends others to use it.
   return networkOf(address)?.isPublic === false ? 'local' : 'public'
 }

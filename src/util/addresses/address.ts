@@ -1,9 +1,7 @@
 /**
- * Addresses as people write them: a multiaddr over TCP, with or without a peer id, or HOST:PORT. Pure: nothing is looked up or dialled.
- *
+ * Parses addresses as users write them: a TCP multiaddr, with or without a peer id, or HOST:PORT. Nothing is resolved or dialled.
  *   /ip4/192.168.1.5/tcp/4001/p2p/12D3KooW...   /dns4/example.org/tcp/4001   192.168.1.5:4001   [::1]:4001
- *
- * A peer behind a relay has the relay's address, then its own identity: /ip4/203.0.113.9/tcp/4001/p2p/RELAY/p2p-circuit/p2p/PEER
+ * A peer behind a relay has the relay's address followed by its own id: /ip4/203.0.113.9/tcp/4001/p2p/RELAY/p2p-circuit/p2p/PEER
  */
 import type { PeerId } from '../../ports/network.ts'
 import { nearest } from '../nearest.ts'
@@ -14,12 +12,14 @@ import { peerIdBytes } from './peer-id.ts'
 export type AddressUse = 'dial' | 'listen'
 
 /**
- * `target`: the multiaddr without the peer id; `peer`: the identity that the text names, or null.
- * `fault`: what is wrong and what was probably meant, to follow "... is no address: ".
+ * A parsed address, or a `fault` that says what is wrong and what was probably meant. The fault is written to follow "... is no address: ".
  */
 export type AddressVerdict = Address | { readonly fault: string }
 
-/** `relay`: the address of the relay, with its identity, of a peer behind one; `target` then ends in /p2p-circuit and `peer` is named. */
+/**
+ * `target` is the multiaddr without the peer id, and `peer` is that id, or null if the text has none. For a peer behind a relay, `relay` is
+ * the relay's address with its id, `target` ends in /p2p-circuit, and `peer` is always set.
+ */
 export interface Address {
   readonly target: string
   readonly peer: PeerId | null
@@ -37,17 +37,17 @@ export function peerOf(multiaddr: string): PeerId | null {
   return at < 0 ? null : multiaddr.slice(at + 5)
 }
 
-/** The multiaddr with `peer` at its end, unless it names one. */
+/** Appends `peer` to the multiaddr, unless it already contains a peer id. */
 export function withPeer(multiaddr: string, peer: PeerId): string {
   return multiaddr.includes('/p2p/') ? multiaddr : `${multiaddr}/p2p/${peer}`
 }
 
-/** The multiaddr of what was read, with the peer id where it is known. */
+/** The multiaddr of a parsed address, including the peer id if it is known. */
 export function multiaddrOf({ target, peer }: Pick<Address, 'target' | 'peer'>): string {
   return peer === null ? target : `${target}/p2p/${peer}`
 }
 
-/** Whether only this machine reaches it. */
+/** Whether the address is reachable only from this machine. */
 export function isLoopback(address: string): boolean {
   return /^\/ip4\/127\.|^\/ip6\/::1\//.test(address)
 }
@@ -56,7 +56,7 @@ const CIRCUIT = '/p2p-circuit'
 
 const HOST_KINDS = ['ip4', 'ip6', 'dns', 'dns4', 'dns6']
 
-/** Other transports, which libp2p knows and Grapevine does not speak. They are no misspellings of TCP. */
+/** Transports that libp2p has but Grapevine does not support. They must not be reported as misspellings of "tcp". */
 const OTHER_TRANSPORTS = ['udp', 'quic', 'quic-v1', 'ws', 'wss', 'webrtc', 'webtransport', 'unix', 'memory']
 
 export function readAddress(text: string, use: AddressUse): AddressVerdict {
@@ -84,7 +84,7 @@ function readMultiaddr(text: string, use: AddressUse): AddressVerdict {
     : { fault: `something follows the peer id; did you mean ${target}/p2p/${id}?` }
 }
 
-/** What follows /p2p-circuit: the peer behind the relay. */
+/** Parses the part after /p2p-circuit, which names the peer behind the relay. */
 function readCircuit(relay: string, rest: readonly string[]): AddressVerdict {
   const [p2p, id = '', ...more] = rest
   if (p2p !== 'p2p' || peerIdBytes(id) === null)
@@ -125,7 +125,7 @@ function misspelt(text: string, word: string, choices: readonly string[]): Addre
 
 function isHost(kind: string, host: string): boolean {
   if (kind === 'ip4' || kind === 'ip6') return ipBytes(kind, host) !== null
-  // Labels of at most 63 characters, 253 in all (RFC 1035); the last is not a number, or it were an unfinished IPv4 address.
+  // A DNS name has labels of at most 63 characters, and 253 in all (RFC 1035). A numeric last label would be an incomplete IPv4 address.
   const labels = host.replace(/\.$/, '').split('.')
   return host.length <= 253 && labels.every(isLabel) && !/^\d+$/.test(labels.at(-1) ?? '')
 }
@@ -138,7 +138,7 @@ function isPort(text: string, use: AddressUse): boolean {
   return isDecimal(text, 65_535) && (use === 'listen' || text !== '0')
 }
 
-/** A whole number up to `max` as one writes it, without leading zeros. */
+/** Whether `text` is a decimal integer up to `max`, without leading zeros. */
 function isDecimal(text: string, max: number): boolean {
   return /^(0|[1-9]\d{0,9})$/.test(text) && Number(text) <= max
 }

@@ -13,7 +13,7 @@ const PREFIX = [0x00, 0x24, 0x08, 0x01, 0x12, 0x20]
 
 /** The bytes of an Ed25519 peer id; null for any other text. */
 export function peerIdBytes(id: PeerId): Uint8Array | null {
-  // A text of more characters cannot be one; base58 decoding takes quadratic time.
+  // Reject long input early, because it cannot be an id and base58 decoding takes quadratic time.
   if (id.length > 2 * PEER_ID_BYTES) return null
   try {
     const bytes = fromString(id, 'base58btc')
@@ -23,7 +23,7 @@ export function peerIdBytes(id: PeerId): Uint8Array | null {
   }
 }
 
-/** The text of an Ed25519 peer id; null when `bytes` are none. */
+/** The text of an Ed25519 peer id, or null if `bytes` is not one. */
 export function peerIdText(bytes: Uint8Array): PeerId | null {
   return isEd25519(bytes) ? asText(bytes, 'base58btc') : null
 }

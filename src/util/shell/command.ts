@@ -1,10 +1,10 @@
 /** Commands of this program as text that works when it is pasted into a shell. */
 import { quoted } from './quoted.ts'
 
-/** By name, without the dashes. true: a switch; a list repeats the flag; undefined and false leave it out. */
+/** Flags by name, without the dashes. True is a switch, a list repeats the flag, and undefined or false leaves it out. */
 export type Flags = Readonly<Record<string, boolean | string | readonly string[] | undefined>>
 
-/** Quoted. */
+/** The flags as command-line words, quoted for the user's shell. */
 export function flagWords(flags: Flags): string[] {
   return Object.entries(flags).flatMap(([name, value]) => {
     if (value === undefined || typeof value === 'boolean') return value === true ? [`--${name}`] : []
@@ -12,12 +12,12 @@ export function flagWords(flags: Flags): string[] {
   })
 }
 
-/** `words`: the command and its arguments. */
+/** `words` are the subcommand and its arguments. */
 export function commandLine(words: readonly string[], flags: Flags = {}): string {
   return ['grapevine', ...words.map((word) => quoted(word)), ...flagWords(flags)].join(' ')
 }
 
-/** Flags as a command line or a program gave them, as text. */
+/** Converts flags from a command line or a library call into their text form. */
 export function typedFlags(given: Readonly<Record<string, unknown>>): Flags {
   const text = (value: unknown) => (typeof value === 'string' ? value : JSON.stringify(value))
   const typed = (value: unknown) => {

@@ -1,14 +1,17 @@
 /**
- * One word of a command that a person pastes into a shell. On Windows the shell is a guess, so a word has the form that cmd, PowerShell and Git Bash
- * all read alike, wherever there is one.
+ * Quotes one word of a command that a user will paste into a shell. On Windows the shell is only a guess, so a form that cmd, PowerShell
+ * and Git Bash all read alike is used whenever there is one.
  */
 import { type Shell, userShell } from './user-shell.ts'
 
-/** zsh expands a leading =, and PowerShell a leading @. */
+/** Words that need no quotes in a POSIX shell. A leading = or @ is excluded, because zsh expands the first and PowerShell the second. */
 const BARE_IN_SH = /^[\w%+:,./-][\w@%+=:,./-]*$/
-/** PowerShell makes a list at a comma and splits what begins with a dash; Git Bash eats backslashes. */
+/**
+ * Words that need no quotes on Windows. PowerShell treats a comma as a list and splits a word that starts with a dash, and Git Bash drops
+ * backslashes.
+ */
 const BARE_ON_WINDOWS = /^[\w+:./][\w+=:./-]*$/
-/** What one of Windows' shells reads even in double quotes, or cmd once PowerShell has taken the quotes off. */
+/** Text that some Windows shell interprets even inside double quotes, or that cmd interprets after PowerShell has removed the quotes. */
 const SPECIAL_IN_QUOTES = /["“”„$`%!&|<>^]|\\\\|\\$|^$/
 
 export function quoted(word: string, shell: Shell = userShell()): string {
@@ -20,7 +23,7 @@ export function quoted(word: string, shell: Shell = userShell()): string {
   return forPowerShell(shell === 'powershell' ? word : forCmd(word))
 }
 
-/** The path of a program as the first word. PowerShell takes a quoted one for text, unless & calls it. */
+/** Quotes a program's path as the first word of a command. PowerShell treats a quoted path as a string unless & precedes it. */
 export function quotedProgram(path: string, shell: Shell): string {
   const isPowerShell = shell === 'powershell' || shell === 'legacy-powershell'
   const word = quoted(path, isPowerShell ? 'powershell' : shell)
@@ -31,14 +34,14 @@ function forSh(word: string): string {
   return `'${word.replaceAll("'", "'\\''")}'`
 }
 
-/** Typographic quotes end a text, too. */
+/** Typographic quotes are doubled too, because PowerShell also ends a string at them. */
 function forPowerShell(word: string): string {
   return `'${word.replace(/['‘’‚‛]/g, '$&$&')}'`
 }
 
 /**
- * As the C runtime reads a command line: a quote is doubled, and so are the backslashes before one. cmd expands %NAME% even in quotes, so the quotes
- * end around each %, and become part of a name that no variable has.
+ * Quotes for the C runtime's command-line parser: a quote is doubled, and so are the backslashes before one. cmd expands %NAME% even inside
+ * quotes, so each % is placed outside them. The quotes then become part of the variable's name, which matches no variable.
  */
 function forCmd(word: string): string {
   const inQuotes = (part: string) => `"${part.replace(/\\+(?="|$)/g, '$&$&').replaceAll('"', '""')}"`

@@ -1,14 +1,17 @@
-/** The shell that a printed command will be pasted into, as far as the environment shows it. */
+/** Guesses from environment variables which shell a printed command will be pasted into. */
 
 export type Variables = Readonly<Record<string, string | undefined>>
 
 /**
- * `powershell`: version 7, which quotes a program's arguments itself. `legacy-powershell`: it puts them into the command line as they are, which
- * Windows PowerShell 5.1 does for every program, and 7 for npm.cmd.
+ * `powershell` is version 7, which quotes a program's arguments itself. `legacy-powershell` passes them unquoted, as Windows PowerShell 5.1
+ * does for every program, and version 7 does for npm.cmd.
  */
 export type Shell = 'sh' | 'git-bash' | 'cmd' | 'powershell' | 'legacy-powershell'
 
-/** cmd's own mark, PROMPT, says little: every .cmd file that starts a program sets it, too. So it is the shell where no other has left one. */
+/**
+ * On Windows, cmd is assumed if there is no sign of another shell. Its own variable PROMPT proves little, because every .cmd launcher sets
+ * it too.
+ */
 export function userShell(platform: string = globalThis.process?.platform, env: Variables = globalThis.process?.env): Shell {
   if (platform !== 'win32') return 'sh'
   if (env.MSYSTEM) return 'git-bash'
@@ -16,10 +19,10 @@ export function userShell(platform: string = globalThis.process?.platform, env: 
   const modules = (env.PSModulePath ?? env.PSMODULEPATH ?? '').split(';')
   if (modules.some((folder) => /powershell[\\_]7|\\Users\\.*\\PowerShell\\Modules/i.test(folder)))
     return isThroughNpm(env) ? 'legacy-powershell' : 'powershell'
-  // Windows sets the system's folders of modules for all programs; PowerShell adds the user's, and .CPL to PATHEXT.
+  // Windows sets the system's module folders for all programs. Only PowerShell adds the user's folder, and adds .CPL to PATHEXT.
   const hasOwn = modules.some((folder) => /\\Users\\.*\\WindowsPowerShell\\Modules/i.test(folder))
   if (hasOwn || /\.CPL\b/i.test(env.PATHEXT ?? '')) return 'legacy-powershell'
-  // Cygwin's.
+  // SHELL without PROMPT indicates Cygwin, which quotes like Git Bash.
   return env.SHELL && !env.PROMPT ? 'git-bash' : 'cmd'
 }
 

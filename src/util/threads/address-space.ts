@@ -1,8 +1,11 @@
-/** The addresses that `ulimit -v` leaves this process on Linux. Threads and WebAssembly memories reserve far more of them than they use. */
+/**
+ * Tracks the virtual address space that `ulimit -v` leaves this process on Linux. Threads and WebAssembly memories reserve far more of it
+ * than they use.
+ */
 import { readFileSync } from 'node:fs'
 import { GrapevineError } from '../errors.ts'
 
-/** Kept free for heaps and for threads that are still starting: V8 aborts the process where those find no room. */
+/** The address space kept free for heaps and for threads that are still starting. V8 aborts the process if those run out of room. */
 const HEADROOM_BYTES = 512 * 1_048_576
 
 const limitBytes = globalThis.process?.platform === 'linux' ? numberIn('limits', /^Max address space +(\d+)/m) : null
@@ -14,7 +17,7 @@ export function spareAddresses(): number {
     : limitBytes - HEADROOM_BYTES - 1_024 * (numberIn('status', /^VmSize:\s+(\d+)/m) ?? 0)
 }
 
-/** For `what`, which could not be allocated; null without a limit. */
+/** The error for a failed allocation of `what`, or null if the address space is not limited. */
 export function overAddressLimit(what: string): GrapevineError | null {
   if (limitBytes === null) return null
   const message = `The address space is limited by ulimit -v ${limitBytes / 1_024}, which leaves no room for ${what}; raise that limit, or use fewer threads or a smaller network, batch or replay buffer.`

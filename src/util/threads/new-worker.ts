@@ -1,4 +1,4 @@
-/** The only place that starts a thread of Node. */
+/** The only module that starts Node worker threads. */
 
 import { Worker, type WorkerOptions } from 'node:worker_threads'
 import { ownFile } from '../own-files.ts'
@@ -6,17 +6,17 @@ import { overAddressLimit, spareAddresses } from './address-space.ts'
 
 const SOURCE_WORKER = 'platform/node/entries/source-worker.cjs'
 
-/** MiB of addresses for a thread's compiled code under `ulimit -v`. V8 would reserve 512; a learner's code takes a few. */
+/** The MiB of address space for a thread's compiled code under `ulimit -v`. V8 would reserve 512, but a learner's code needs only a few. */
 const LIMITED_CODE_MIB = 32
-/** Addresses that a new thread takes: that code, its stack and its first heap. */
+/** The address space that a new thread needs for its compiled code, its stack and its initial heap. */
 const THREAD_BYTES = 96 * 1_048_576
 
-/** Threads that have not reserved their addresses yet. */
+/** The number of threads that are starting and have not reserved their address space yet. */
 let starting = 0
 
 /**
- * `entry` is a `.js` file in the published package. In the source tree it is a `.ts` file, and is loaded through the cache of stripped sources:
- * a thread that strips its modules itself takes a second of CPU time to start. Throws `address_space`.
+ * `entry` is a `.js` file in the published package. In the source tree it is a `.ts` file, which is loaded through the cache of
+ * type-stripped sources, because stripping types would cost each thread a second of CPU time. Throws `address_space`.
  */
 export function newWorker(entry: URL, options: WorkerOptions): Worker {
   const spare = spareAddresses()

@@ -1,36 +1,40 @@
 /**
- * The only place that sets flags of V8. A flag that a version does not expect can abort the process, so flags are set on the versions listed here
- * and on no other; callers work without them, a little slower. Flags belong to the whole process, so its threads take turns.
+ * The only module that sets V8 flags. An unexpected flag can abort the process, so flags are set only on the V8 versions listed here.
+ * Callers also work without them, a little more slowly. Flags apply to the whole process, so threads take a lock to change them
+ * temporarily.
  */
 import { setFlagsFromString } from 'node:v8'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 
-/** Of Node 22 to 26. Add a version once the tests of the built package and of the kernels' bits pass on it. */
+/** The V8 versions of Node 22 to 26. Add a version once the built package's tests and the kernels' bit-exactness tests pass on it. */
 const TRIED_V8 = ['12.4', '12.9', '13.6', '14.1', '14.6']
 
-/** Milliseconds after which a thread that keeps its turn counts as terminated: a hundred times what compiling the kernels takes. */
+/**
+ * Milliseconds after which a thread that still holds the lock is assumed to have been terminated. It is a hundred times as long as
+ * compiling the kernels takes.
+ */
 const TURN_TIMEOUT_MS = 5_000
 
 const TURN = 'grapevine V8 flags'
-/** 1 while a thread has flags up. */
+/** The lock, which is 1 while a thread has temporary flags set. */
 const turn = (getEnvironmentData(TURN) as Int32Array | undefined) ?? new Int32Array(new SharedArrayBuffer(4))
 
 const [major, minor] = process.versions.v8.split('.')
 
-/** The major version of this V8; null where flags were not tried on it. */
+/** The major version of this V8, or null if the flags have not been tested on it. */
 export const triedV8: number | null = TRIED_V8.includes(`${major}.${minor}`) ? Number(major) : null
 
-/** Threads that this one starts from now on take turns with it. */
+/** Shares the lock with the threads that this thread starts from now on. */
 export function shareFlagTurns(): void {
   setEnvironmentData(TURN, turn)
 }
 
-/** For the rest of the process. */
+/** Sets a flag for the rest of the process's life. */
 export function setFlag(flag: string): void {
   if (triedV8 !== null) setFlagsFromString(flag)
 }
 
-/** Does `work` with `flags` up, and takes them down in reverse order; a number goes back to 0. */
+/** Runs `work` with `flags` set, and then unsets them in reverse order. A numeric flag is reset to 0. */
 export function withFlags<Result>(flags: readonly string[], work: () => Result): Result {
   if (triedV8 === null) return work()
   while (Atomics.compareExchange(turn, 0, 0, 1) !== 0) if (Atomics.wait(turn, 0, 1, TURN_TIMEOUT_MS) === 'timed-out') break
